@@ -9,7 +9,7 @@ import pg from "pg";
 import { expect, it, onTestFailed, onTestFinished } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { hasPostgres, PostgresServer } from "../kit/outside/postgres-server.ts";
-import { releasedProgram } from "../kit/repository/releases.ts";
+import { LAST_RELEASE, releasedProgram } from "../kit/repository/releases.ts";
 import { repositoryRoot } from "../kit/skips.ts";
 
 const TOPICS = ["customers", "orders"];
@@ -123,4 +123,29 @@ it("it takes over from a member of 0.7.0, on brokers of 0.7.0", {
   expect(lags.map(({ lag }) => lag)).toEqual(Array(12).fill(0n));
   await pool.query(REBUILD);
   await expect.poll(table, PATIENT).toEqual(written);
+});
+
+const newest = skip
+  ? undefined
+  : releasedProgram(LAST_RELEASE.version, "time order in a deployment");
+
+it(`instances of ${LAST_RELEASE.version} and of this build take over from each other, and keep the order`, {
+  skip: !newest,
+  timeout: 300_000,
+}, async () => {
+  const { written, start, table, caughtUp, stopWriting } = await shop(newest);
+  const released = join(newest, "../../../..");
+  let working;
+  for (const clone of [released, repositoryRoot, released, repositoryRoot]) {
+    const next = start({ orderBy: "time", clone });
+    // The two compete for a while, as in a rolling deployment.
+    await sleep(working ? 2_000 : 0);
+    working?.kill("SIGKILL");
+    const { applyCount } = next;
+    await expect.poll(() => next.applyCount, PATIENT).toBeGreaterThan(applyCount + 3);
+    working = next;
+  }
+  await stopWriting();
+  await caughtUp();
+  expect(await table()).toEqual(written);
 });

@@ -8,6 +8,9 @@ import { STRATA } from "../kit/strata/strata-program.ts";
 // A release's SDK and broker store results of jobs, snapshots and cursors. Both SDKs use them on this
 // build's broker, at the release's feature level and at its own. Each writer returns its check.
 
+/** That of release 0.8.0. */
+const FIRST_LEVEL_WITH_TIME_ORDER = 8;
+
 type Check = (log: Stratalog) => Promise<void>;
 
 async function writeResults(writer: Stratalog): Promise<Check> {
@@ -78,9 +81,35 @@ async function writeCursor(writer: Stratalog): Promise<Check> {
   };
 }
 
+/** Both SDKs must agree on the order, also of equal timestamps, and on a cursor within it. */
+async function writeTimeOrder(writer: Stratalog): Promise<Check> {
+  const topic = "moves";
+  await writer.admin().createTopic({ name: topic, partitions: 3 });
+  const startMs = Date.now();
+  for (let value = 0; value < 12; value++) {
+    const timestamp = startMs + Math.floor(value / 2);
+    await writer.producer().send({ topic, partition: 2 - (value % 3), timestamp, value });
+  }
+  const replay = writer.replay({ topic, orderBy: "time" });
+  const steps = [];
+  for await (const record of replay) steps.push({ value: record.json(), cursor: replay.cursor });
+  const values = steps.map(({ value }) => value);
+  expect(values).toHaveLength(12);
+  return async (log) => {
+    const read = async (from) => {
+      const seen = [];
+      for await (const record of log.replay({ topic, orderBy: "time", from }))
+        seen.push(record.json());
+      return seen;
+    };
+    expect(await read("earliest")).toEqual(values);
+    expect(await read({ cursor: steps[4].cursor })).toEqual(values.slice(5));
+  };
+}
+
 describe.for(RELEASES.filter(({ level }) => level >= LEVEL.jobResults))(
   "the results, snapshots and cursors of release $version",
-  ({ version }) => {
+  ({ version, level }) => {
     const old = releasedProgram(version, `results, snapshots and cursors of ${version}`) ?? "";
 
     it.skipIf(old === "")("serve both SDKs during an upgrade and after it", async () => {
@@ -90,6 +119,7 @@ describe.for(RELEASES.filter(({ level }) => level >= LEVEL.jobResults))(
       await broker.start();
       await using released = await releasedClient(old, cluster.addresses);
       const writers = [writeResults, writeEntitySnapshot, writeViewSnapshot, writeCursor];
+      if (level >= FIRST_LEVEL_WITH_TIME_ORDER) writers.push(writeTimeOrder);
       const checks = await Promise.all(writers.map((write) => write(released)));
       const checkAll = async (): Promise<void> => {
         await using current = connect({ brokers: cluster.addresses });
