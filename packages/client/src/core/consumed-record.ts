@@ -1,12 +1,14 @@
 import { CodedError, decodeUtf8, decodeUtf8Strict, encodeBase64 } from "@stratalog/base";
 import type { ByteViews, RecordCursor, RecordHeader } from "@stratalog/record-batch";
 import { checkNull, isNonNull } from "./serdes/non-null.ts";
+import { copyBytes } from "./copy-bytes.ts";
 import { showAs } from "./inspect.ts";
 import { isPromiseLike } from "./serdes/json-form.ts";
 import type { Origin } from "./origin.ts";
 import { toPublicOffset } from "./public-offset.ts";
+import { bytesTransferred } from "./transferred-bytes.ts";
 import { serdeFor } from "./serdes/per-record.ts";
-import { parseJson, type Deserializer, withoutSchemaId } from "./serdes/serde.ts";
+import { mayKeepBytes, parseJson, type Deserializer, withoutSchemaId } from "./serdes/serde.ts";
 
 /** How a consumer turns bytes into keys and values; without a serde they are bytes. */
 export interface ConsumerSerdes<Key, Value> {
@@ -21,20 +23,34 @@ export interface RecordOrigin<Key, Value> {
   readonly serdes: ConsumerSerdes<Key, Value>;
   /** Set where the records are jobs. */
   readonly jobOrigin?: Origin;
+  /**
+   * The offset of the one record whose bytes the application gets as views. All others give copies,
+   * because a transfer of a view's buffer would take the bytes of the records around it along.
+   */
+  lentOffset?: number;
 }
 
 /** What a record takes from the cursor of its batch. */
 export type RecordFields = Pick<
   RecordCursor,
   "offset" | "timestampMs" | "keyStart" | "keyLength" | "valueStart" | "valueLength" | "headers"
-> & { readonly views: ByteViews | Pick<ByteViews, "of"> };
+> & { readonly headerCount?: number; readonly views: ByteViews | Pick<ByteViews, "of"> };
+
+type Field = "key" | "value";
+
+let readInPlace: (record: ConsumedRecord<unknown, unknown>, field: Field) => Uint8Array | null;
+
+/** A record's key or value without a copy, for the SDK's own use. The application must not get it. */
+export function viewOf(record: ConsumedRecord<unknown, unknown>, field: Field): Uint8Array | null {
+  return readInPlace(record, field);
+}
 
 /**
  * A record that was read from a topic.
  *
  * The key and value are decoded each time you access them, so fields that you do not use cost
- * nothing. Their bytes are views that keep the whole batch in memory. Copy them if you hold on to
- * them for long.
+ * nothing. Their bytes may be views into a buffer that other records share. Copy them with
+ * `new Uint8Array(bytes)` before you keep, change or transfer them.
  *
  * `Null` is `never` if the serde for values comes from {@link nonNull}.
  */
@@ -52,8 +68,8 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
   readonly #keyLength: number;
   readonly #valueStart: number;
   readonly #valueLength: number;
-  /** Undefined until their first use, if `#views` can decode them then. */
-  #headers: readonly RecordHeader[] | undefined;
+  #headers: readonly RecordHeader[] | "none" | "undecoded";
+  #copies: { key?: Uint8Array; value?: Uint8Array } | undefined;
 
   /** Records are created by consumers and replays. Do not call this yourself. */
   constructor(origin: RecordOrigin<Key, Value>, cursor: RecordFields) {
@@ -66,6 +82,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
     this.#valueStart = cursor.valueStart;
     this.#valueLength = cursor.valueLength;
     if (!("headers" in this.#views)) this.#headers = cursor.headers();
+    else this.#headers = cursor.headerCount === 0 ? "none" : "undecoded";
   }
 
   /** The name of the record's topic. */
@@ -85,7 +102,9 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
 
   /** The record's headers, in order. A name may occur more than once. */
   get headers(): readonly RecordHeader[] {
-    return (this.#headers ??= (this.#views as ByteViews).headers(this.#valueEnd));
+    if (this.#headers === "none") this.#headers = [];
+    else if (this.#headers === "undecoded") this.#headers = this.#decodeHeaders();
+    return this.#headers;
   }
 
   /**
@@ -93,7 +112,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
    * cannot be decoded.
    */
   get key(): Key | null {
-    return this.#decode("key", this.keyBytes, this.#origin.serdes.key);
+    return this.#decode("key", this.#origin.serdes.key);
   }
 
   /**
@@ -101,17 +120,17 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
    * tombstone. Throws SERDE_FAILED if it cannot be decoded, or is null despite {@link nonNull}.
    */
   get value(): Value | Null {
-    return this.#decode("value", this.valueBytes, this.#origin.serdes.value) as Value | Null;
+    return this.#decode("value", this.#origin.serdes.value) as Value | Null;
   }
 
   /** The raw bytes of the key, or null if the record has no key. */
   get keyBytes(): Uint8Array | null {
-    return this.#views.of(this.#keyStart, this.#keyLength);
+    return this.#bytesOf("key");
   }
 
   /** The raw bytes of the value, or null for a tombstone. */
   get valueBytes(): Uint8Array | null {
-    return this.#views.of(this.#valueStart, this.#valueLength);
+    return this.#bytesOf("value");
   }
 
   /** Returns the key as a UTF-8 string, or null if the record has no key. */
@@ -132,16 +151,19 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
     const views = this.#views;
     // Only a value that begins with a zero can have a registry's prefix.
     if (this.#valueLength > 0 && "text" in views && views.bytes[this.#valueStart] !== 0) {
+      this.#checkAttached();
       return parseJson(views.text(this.#valueStart, this.#valueLength)) as T;
     }
-    const bytes = this.valueBytes;
+    const bytes = this.#viewOf("value");
     // The caller names the type; a serde with a validator is the way to have it checked.
     return (bytes === null ? null : parseJson(decodeUtf8(withoutSchemaId(bytes)))) as T;
   }
 
   /** Returns the last header with this name as a string, or undefined if there is none. */
   header(name: string): string | undefined {
-    if (this.#headers === undefined && typeof name === "string") {
+    if (this.#headers === "none") return undefined;
+    if (this.#headers === "undecoded" && typeof name === "string") {
+      this.#checkAttached();
       return (this.#views as ByteViews).headerText(this.#valueEnd, name);
     }
     const found = this.headers.findLast((header) => header.key === name)?.value;
@@ -155,7 +177,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
   toJSON(): object {
     const { topic, partition, timestamp } = this;
     const offset = this.offset.toString();
-    const [key, value] = [this.keyBytes, this.valueBytes].map((bytes) => {
+    const [key, value] = [this.#viewOf("key"), this.#viewOf("value")].map((bytes) => {
       const shown = readable(bytes);
       return shown === null || typeof shown === "string" ? shown : { base64: encodeBase64(shown) };
     });
@@ -163,6 +185,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
   }
 
   static {
+    readInPlace = (record, field) => record.#viewOf(field);
     // Most fields are getters, which `console.log` would not show.
     showAs(ConsumedRecord, (record) => ({
       topic: record.topic,
@@ -179,15 +202,51 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
     return this.#valueStart + Math.max(0, this.#valueLength);
   }
 
+  /** Whether the application may get the bytes without a copy. Without `ByteViews` they are its own. */
+  get #givesViews(): boolean {
+    return this.#origin.lentOffset === this.position || !("bytes" in this.#views);
+  }
+
+  #viewOf(field: Field): Uint8Array | null {
+    const length = field === "key" ? this.#keyLength : this.#valueLength;
+    if (length < 0) return null;
+    this.#checkAttached();
+    return this.#views.of(field === "key" ? this.#keyStart : this.#valueStart, length);
+  }
+
+  /** The bytes for the application. A copy is made once, and again if it has been transferred. */
+  #bytesOf(field: Field): Uint8Array | null {
+    const known = this.#copies?.[field];
+    if (known !== undefined && known.length > 0) return known;
+    const view = this.#viewOf(field);
+    if (view === null || this.#givesViews) return view;
+    return ((this.#copies ??= {})[field] = copyBytes(view));
+  }
+
+  #decodeHeaders(): readonly RecordHeader[] {
+    this.#checkAttached();
+    const headers = (this.#views as ByteViews).headers(this.#valueEnd);
+    if (this.#givesViews) return headers;
+    return headers.map(({ key, value }) => ({ key, value: value && copyBytes(value) }));
+  }
+
+  /** A detached buffer reads as empty, so texts and headers would be wrong without an error. */
+  #checkAttached(): void {
+    if ((this.#views as Partial<ByteViews>).bytes?.length === 0) throw bytesTransferred(this);
+  }
+
   #text(start: number, length: number): string | null {
-    if (length >= 0 && "text" in this.#views) return this.#views.text(start, length);
+    if (length < 0) return null;
+    this.#checkAttached();
+    if ("text" in this.#views) return this.#views.text(start, length);
     const bytes = this.#views.of(start, length);
     return bytes === null ? null : decodeUtf8(bytes);
   }
 
-  #decode<T>(what: string, bytes: Uint8Array | null, serde: Deserializer<T> | undefined): T | null {
+  #decode<T>(what: Field, serde: Deserializer<T> | undefined): T | null {
     // Without a serde the type parameter is its default, bytes.
-    if (serde === undefined) return bytes as T | null;
+    if (serde === undefined) return this.#bytesOf(what) as T | null;
+    const bytes = mayKeepBytes(serde) ? this.#bytesOf(what) : this.#viewOf(what);
     try {
       if (bytes === null) return checkNull(null, serde);
       const decoded = serdeFor(serde, this).deserialize(bytes);

@@ -8,6 +8,7 @@ import { type Feed, lacksRoom } from "./feed.ts";
 import { FeedBatch } from "./feed-batch.ts";
 import { Fetcher } from "./fetcher.ts";
 import { TimeOrder } from "./time-order.ts";
+import { TransferRecovery } from "./transfer-recovery.ts";
 
 const SHARING = { arrival: "none", paced: "paced", time: "even" } as const;
 
@@ -41,6 +42,7 @@ export class BatchQueue<Key, Value> {
   readonly fetcher: Fetcher;
   readonly #options: BatchQueueOptions<Key, Value>;
   readonly #timeOrder: TimeOrder | undefined;
+  readonly #recovery: TransferRecovery;
   /** The feeds whose inbox may have something, with the one that has waited longest first. */
   readonly #ready = new Set<Feed>();
   readonly #stopped = new Map<Feed, CodedError>();
@@ -70,6 +72,9 @@ export class BatchQueue<Key, Value> {
         onFailed: (_feed, error) => this.fail(error),
       },
     });
+    this.#recovery = new TransferRecovery(this.fetcher, options.cluster.environment.logger);
+    // A merge cannot take back the records that it has put in order.
+    if (options.order === "time") this.#recovery.mayLend = false;
     scope.onClose(() => {
       this.#fillTimer?.cancel();
       for (const { inbox } of this.#ready) inbox.clear();
@@ -119,10 +124,13 @@ export class BatchQueue<Key, Value> {
       for (let round; (round = this.#roundFor(size)) !== undefined; ) {
         const { feed, origin } = round;
         const runs = feed.inbox.take(sizeOf?.(feed) ?? size, this.#options.endOf(feed));
-        if (runs === undefined) continue;
-        const batch = new FeedBatch(feed, origin, runs);
-        round.recordCount += batch.count;
-        return batch;
+        if (runs !== undefined) {
+          const batch = new FeedBatch(feed, origin, runs, this.#recovery);
+          round.recordCount += batch.count;
+          return batch;
+        }
+        const { detachedFrom } = feed.inbox;
+        if (detachedFrom !== undefined) this.#recovery.refetch(feed, detachedFrom);
       }
     } catch (error) {
       // A reader that tries again gets the other partitions first.
@@ -157,7 +165,9 @@ export class BatchQueue<Key, Value> {
       if (feed === undefined) return undefined;
       const { topic, partition, inbox } = feed;
       const runs = inbox.take(size, endOf(feed), () => order.next() === feed);
-      if (runs !== undefined) return new FeedBatch(feed, { topic, partition, serdes }, runs);
+      if (runs === undefined) continue;
+      const origin = { topic, partition, serdes, lentOffset: -1 };
+      return new FeedBatch(feed, origin, runs, this.#recovery);
     }
   }
 
@@ -173,7 +183,7 @@ export class BatchQueue<Key, Value> {
       if (feed.inbox.isEmpty) this.#ready.delete(feed);
       else if ((waitMs = Math.min(waitMs, this.#waitMsOf(feed, size))) <= 0) {
         const { topic, partition } = feed;
-        const origin = { topic, partition, serdes: this.#options.serdes };
+        const origin = { topic, partition, serdes: this.#options.serdes, lentOffset: -1 };
         return (this.#round = { feed, origin, recordCount: 0 });
       }
     }

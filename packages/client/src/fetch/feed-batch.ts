@@ -1,7 +1,9 @@
-import type { RecordOrigin } from "../core/consumed-record.ts";
+import type { ConsumedRecord, RecordOrigin } from "../core/consumed-record.ts";
+import { bytesTransferred } from "../core/transferred-bytes.ts";
 import { BatchReader, rewoundTo } from "./core/batch-reader.ts";
 import { type BatchExtent, type RecordRun, releaseRuns } from "./core/record-run.ts";
 import type { Feed } from "./feed.ts";
+import type { TransferRecovery } from "./transfer-recovery.ts";
 
 type Reader<Key, Value> = Pick<BatchReader<Key, Value>, "next">;
 
@@ -10,32 +12,60 @@ export class FeedBatch<Key, Value> implements BatchExtent {
   readonly feed: Feed;
   readonly reader: Reader<Key, Value>;
   readonly from: number;
-  readonly end: number;
-  readonly count: number;
+  /** Both shrink to the records that were read if a transfer takes the bytes of the others. */
+  end: number;
+  count: number;
   readonly #origin: RecordOrigin<Key, Value>;
   readonly #runs: RecordRun;
   readonly #generation: number;
-  #isInUse = false;
+  readonly #recovery: TransferRecovery;
+  #state: "taken" | "in use" | "released" = "taken";
 
-  constructor(feed: Feed, origin: RecordOrigin<Key, Value>, runs: RecordRun) {
+  constructor(
+    feed: Feed,
+    origin: RecordOrigin<Key, Value>,
+    runs: RecordRun,
+    recovery: TransferRecovery,
+  ) {
     let { end, count } = runs;
     for (let run = runs.next; run !== undefined; run = run.next) {
       end = run.end;
       count += run.count;
     }
     this.feed = feed;
-    this.reader = new BatchReader(origin, runs);
+    this.reader = new BatchReader(origin, runs, this.#onDetached);
     this.from = runs.from;
     this.end = end;
     this.count = count;
     this.#origin = origin;
     this.#runs = runs;
     this.#generation = feed.generation;
+    this.#recovery = recovery;
+  }
+
+  /** Whether a transfer has taken the bytes of its first records. */
+  get isDetached(): boolean {
+    return this.#runs.cursor?.isDetached === true;
+  }
+
+  /**
+   * Lets a record give its bytes as views instead of copies, until the next call. That is safe only
+   * while the application has no other record that it may still read, and if the batch may end early.
+   */
+  lend(record: ConsumedRecord<Key, Value> | undefined): void {
+    const isLent = record !== undefined && this.#state !== "released" && this.#recovery.mayLend;
+    this.#origin.lentOffset = isLent ? record.position : -1;
+  }
+
+  /** Fetches the partition again from an offset, and so outdates this batch and all later ones. */
+  refetchFrom(offset: number): void {
+    this.feed.generation++;
+    this.#recovery.refetch(this.feed, offset);
   }
 
   /** A new reader that begins at an offset, for records that are read a second time. */
   readerFrom(offset: number): Reader<Key, Value> {
-    return new BatchReader(this.#origin, rewoundTo(offset, this.#runs));
+    return new BatchReader(this.#origin, rewoundTo(offset, this.#runs), this.#onDetached);
   }
 
   /** False after a seek, pause or removal of its feed. */
@@ -45,7 +75,7 @@ export class FeedBatch<Key, Value> implements BatchExtent {
 
   /** Notes that handlers have all of its records, so the partition may fetch more meanwhile. */
   markInUse(): void {
-    this.#isInUse = true;
+    this.#state = "in use";
     for (let run: RecordRun | undefined = this.#runs; run; run = run.next) {
       run.share.use(run.sizeBytes);
     }
@@ -53,6 +83,29 @@ export class FeedBatch<Key, Value> implements BatchExtent {
 
   /** Frees its part of the fetch buffer, so that the broker may send more. Must be called once. */
   release(): void {
-    releaseRuns(this.#runs, this.#isInUse);
+    releaseRuns(this.#runs, this.#state === "in use");
+    this.#state = "released";
   }
+
+  readonly #onDetached = (readTo: number, readCount: number): void => {
+    // The reader's position has passed such a batch, so the batch can no longer end early.
+    if (this.#state === "released" || !this.isCurrent()) {
+      throw bytesTransferred({ ...this.#origin, position: readTo });
+    }
+    this.end = readTo;
+    this.count = readCount;
+    this.refetchFrom(readTo);
+  };
+}
+
+/** Like `next`, but lends each record that it returns. */
+export function lending<Key, Value, Read extends ConsumedRecord<Key, Value>>(
+  batch: Pick<FeedBatch<Key, Value>, "lend">,
+  next: () => Read | undefined,
+): () => Read | undefined {
+  return () => {
+    const record = next();
+    batch.lend(record);
+    return record;
+  };
 }

@@ -94,10 +94,7 @@ export class Fetcher {
   /** Begins to read a partition at an offset. */
   add(topic: string, partition: number, offset: number): Feed {
     const feed = newFeed(topic, partition, offset, this.#cluster.telemetry);
-    this.#feeds.add(feed);
-    this.#scheduleRoute();
-    this.#silence.start();
-    this.#backlogs?.start();
+    this.#start(feed);
     return feed;
   }
 
@@ -132,6 +129,15 @@ export class Fetcher {
     else this.#scheduleRoute();
   }
 
+  /** Drops a feed's inbox and fetches again from an offset, even if fetching had finished. */
+  refetch(feed: Feed, offset: number): void {
+    feed.inbox.clear();
+    feed.position = offset;
+    if (feed.state === "paused") return;
+    this.#unsubscribe(feed);
+    this.#start(feed);
+  }
+
   /** Continues at a later offset; batches that were fetched before stay readable. */
   skip(feed: Feed, offset: number): void {
     feed.position = offset;
@@ -155,6 +161,13 @@ export class Fetcher {
   /** The error of an aborted wait, with the open transaction that it waited for. */
   withHold(error: unknown): unknown {
     return withHold(error, this.#feeds);
+  }
+
+  #start(feed: Feed): void {
+    this.#feeds.add(feed);
+    this.#scheduleRoute();
+    this.#silence.start();
+    this.#backlogs?.start();
   }
 
   /** Ends a feed's subscription and makes its fetched batches outdated. */

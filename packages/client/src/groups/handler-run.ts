@@ -59,6 +59,11 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   readonly #stop = new AbortController();
   /** Milliseconds that running handlers get when they must end. */
   #drainMs: number;
+  /**
+   * Whether a handler gets its record's bytes as views. A transfer of those must not hit a record
+   * that is running or done out of order, or whose bytes a dead letter or a result still needs.
+   */
+  readonly #lendsBytes: boolean;
   #failure: unknown;
   /** Repeats `#stop.signal.aborted`, whose getter is too slow to call for each record. */
   #isStopped = false;
@@ -71,6 +76,10 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     this.#options = options;
     this.#stop.signal.addEventListener("abort", () => (this.#isStopped = true));
     this.#drainMs = options.settings.drainTimeoutMs ?? DRAIN_TIMEOUT_MS;
+    const isSequential =
+      options.settings.concurrency === 1 && options.settings.orderBy === "partition";
+    this.#lendsBytes =
+      isSequential && options.deadLetters === undefined && options.results === undefined;
     this.#scheduler = new WorkScheduler(options.settings.concurrency);
     this.#failures = new FailureLog(recordWording(), options.cluster.environment);
     this.#calls = new HandlerCalls({
@@ -270,6 +279,12 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     while (results?.isFull !== true) {
       const work = this.#scheduler.next();
       if (work === undefined) break;
+      const { batch } = work.item.batch;
+      if (batch.isDetached) {
+        this.#fetchAgain(work);
+        continue;
+      }
+      if (this.#lendsBytes) batch.lend(work.item.record);
       this.#calls.call(work, nowMs ?? this.#nowMs());
       nowMs = this.#nowMs();
       if (!source.yielder.isDueAt(nowMs)) continue;
@@ -277,6 +292,18 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       return;
     }
     this.#isStarting = false;
+  }
+
+  /** Starts a partition again at a record whose bytes an earlier handler has transferred. */
+  #fetchAgain(work: RecordWork<Key, Value>): void {
+    const { lane, batch: held } = work.item;
+    const { position } = lane;
+    this.#scheduler.discard(work);
+    lane.passDoneRecords();
+    if (lane.isLeaving || lane.isOver) return;
+    this.drop(partitionName(position));
+    position.moveTo(position.passed);
+    held.batch.refetchFrom(position.passed);
   }
 
   #onDone(work: RecordWork<Key, Value>, result: unknown): void {

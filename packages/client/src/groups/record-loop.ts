@@ -2,6 +2,7 @@ import { CodedError } from "@stratalog/base";
 import { ConsumedBatch } from "../fetch/core/consumed-batch.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import type { BatchSize } from "../fetch/core/batch-size.ts";
+import { lending } from "../fetch/feed-batch.ts";
 import { abortedError } from "../runtime/scope.ts";
 import type { BatchSource, OwnedBatch } from "./batch-source.ts";
 import type { CurrentDelivery } from "./current-delivery.ts";
@@ -68,7 +69,8 @@ export class RecordLoop<Key, Value> {
         const reading = this.#delivery.read(batch);
         if (size.isWhole) reading.keepTo(end);
         const next = (): ConsumedRecord<Key, Value> | undefined => reading.next();
-        const beginPass = (): typeof next => reading.beginPass();
+        const beginPass = (): typeof next =>
+          size.isWhole ? reading.beginPass() : lending(batch, reading.beginPass());
         yield new ConsumedBatch({
           topic,
           partition,
@@ -159,6 +161,7 @@ export class RecordLoop<Key, Value> {
 
   #read(current: OwnedBatch<Key, Value>): ConsumedRecord<Key, Value> | undefined {
     const record = current.batch.reader.next();
+    current.batch.lend(record);
     if (record === undefined) return undefined;
     current.position.deliver(record.position);
     this.#delivery.begin(current.position, record.position + 1);

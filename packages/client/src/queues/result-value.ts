@@ -1,9 +1,10 @@
 import { CodedError, encodeUtf8, messageOf } from "@stratalog/base";
 import type { JobResult } from "@stratalog/protocol";
 import { RESULT_BYTES_MAX, resultTooLarge } from "@stratalog/record-batch";
+import { copyBytes } from "../core/copy-bytes.ts";
 import { checkNull } from "../core/serdes/non-null.ts";
 import type { Outcome } from "./core/settlement.ts";
-import type { Serde } from "../core/serdes/serde.ts";
+import { mayKeepBytes, type Serde } from "../core/serdes/serde.ts";
 import { encodeField } from "../produce/field-encoding.ts";
 
 const DONE_WITH_NOTHING: Outcome = { action: "done", result: {} };
@@ -33,7 +34,7 @@ function resultOf(returned: unknown, serde: Serde<unknown>): Partial<JobResult> 
 export function returnedBy({ value, isNull }: JobResult, serde: Serde<unknown>): unknown {
   if (value === undefined) return isNull ? checkNull(null, serde) : undefined;
   try {
-    return serde.deserialize(value);
+    return serde.deserialize(mayKeepBytes(serde) ? copyBytes(value) : value);
   } catch (cause) {
     const message = `the value could not be deserialized: ${messageOf(cause)}`;
     throw new CodedError("SERDE_FAILED", message, { cause });

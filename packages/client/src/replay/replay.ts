@@ -9,6 +9,7 @@ import {
   type BatchSize,
   batchSizeOf,
 } from "../fetch/core/batch-size.ts";
+import { lending } from "../fetch/feed-batch.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
 import { interruptible } from "../runtime/interruptible.ts";
 import { takeOptions } from "../runtime/take-options.ts";
@@ -104,9 +105,20 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
         if (batch === undefined) return;
         const { feed, from, end, count } = batch;
         const { topic, partition, highWatermark } = feed;
-        const next = (): ConsumedRecord<Key, Value> | undefined => this.#nextOf(batch);
+        const read = (): ConsumedRecord<Key, Value> | undefined => this.#nextOf(batch);
+        const next = size.isWhole ? read : lending(batch, read);
         const warn = (text: string): void => warnOnce(this.#logger, { topic }, text);
-        yield new ConsumedBatch({ topic, partition, from, end, count, highWatermark, next, warn });
+        yield new ConsumedBatch({
+          topic,
+          partition,
+          from,
+          end,
+          count,
+          highWatermark,
+          next,
+          extent: batch,
+          warn,
+        });
       }
     } catch (error) {
       if (!left.aborted || !isInterruption(error)) throw error;
@@ -128,6 +140,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
     const read = (): ConsumedRecord<Key, Value, Null> | undefined => {
       for (; current !== undefined; current = this.#reader.take()) {
         const record = this.#nextOf(current);
+        current.lend(record);
         if (record !== undefined) return record;
       }
       return undefined;

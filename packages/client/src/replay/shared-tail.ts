@@ -1,5 +1,6 @@
 import { decodeUtf8 } from "@stratalog/base";
-import type { ConsumedRecord, RecordFields } from "../core/consumed-record.ts";
+import { type ConsumedRecord, type RecordFields, viewOf } from "../core/consumed-record.ts";
+import { copyBytes } from "../core/copy-bytes.ts";
 import type { KnownTopic } from "../connection/core/metadata-cache.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { homesOf } from "./replay-ranges.ts";
@@ -80,8 +81,13 @@ export class SharedTail {
 }
 
 function copyOf(record: ConsumedRecord<unknown, unknown>): CopiedRecord {
-  const parts = [record.keyBytes, record.valueBytes].map(copyBytes);
-  const headers = record.headers.map(({ key, value }) => ({ key, value: copyBytes(value) }));
+  const parts = [viewOf(record, "key"), viewOf(record, "value")].map(
+    (view) => view && copyBytes(view),
+  );
+  const headers = record.headers.map(({ key, value }) => ({
+    key,
+    value: value && copyBytes(value),
+  }));
   const contents = [...parts, ...headers.flatMap(({ key, value }) => [key, value])];
   return {
     partition: record.partition,
@@ -96,9 +102,4 @@ function copyOf(record: ConsumedRecord<unknown, unknown>): CopiedRecord {
     views: { of: (start) => parts[start] ?? null },
     headers: () => headers,
   };
-}
-
-/** A Buffer stays a Buffer, whose own `slice` would not copy. */
-function copyBytes(bytes: Uint8Array | null): Uint8Array | null {
-  return bytes && Uint8Array.prototype.slice.call(bytes);
 }

@@ -5,7 +5,7 @@ import type { IndexedRecords } from "./indexed-replay.ts";
 
 /** Records of one partition: fetched, or found by the key index. */
 export interface TopicBatch<Key, Value>
-  extends Pick<FeedBatch<Key, Value>, "reader" | "from" | "end" | "count" | "release"> {
+  extends Pick<FeedBatch<Key, Value>, "reader" | "from" | "end" | "count" | "lend" | "release"> {
   readonly feed: Pick<Feed, "topic" | "partition" | "highWatermark">;
 }
 
@@ -37,6 +37,8 @@ export class IndexedBatches<Key, Value> {
       from: records[0]?.position ?? end,
       end,
       count: records.length,
+      // All records of a page exist at once, so each gives copies.
+      lend: () => {},
       release: () => {},
     };
   }

@@ -1,3 +1,4 @@
+import { viewOf } from "../core/consumed-record.ts";
 import { fromPublicOffset, toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
 import type { Scope } from "../runtime/scope.ts";
@@ -122,6 +123,6 @@ function fromTombstone(nextOffset: number | undefined, liveOffset = 0): number |
   return nextOffset === undefined ? undefined : Math.max(nextOffset, liveOffset - 1);
 }
 
-function isTombstone({ valueBytes }: EventRecord<unknown>): boolean {
-  return valueBytes === null;
+function isTombstone(record: EventRecord<unknown>): boolean {
+  return viewOf(record, "value") === null;
 }

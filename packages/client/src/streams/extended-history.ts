@@ -1,4 +1,5 @@
 import { crc32c } from "@stratalog/record-batch";
+import { viewOf } from "../core/consumed-record.ts";
 import type { Origin } from "../core/origin.ts";
 import type { FoldedHistory } from "./core/entity-snapshot.ts";
 import type { EventRecord } from "./stream-types.ts";
@@ -21,6 +22,6 @@ export function extendedHistory(
 }
 
 /** The checksum by which a history recognises its last event. */
-export function eventChecksum({ valueBytes }: EventRecord<unknown>): number {
-  return crc32c(valueBytes ?? new Uint8Array());
+export function eventChecksum(record: EventRecord<unknown>): number {
+  return crc32c(viewOf(record, "value") ?? new Uint8Array());
 }

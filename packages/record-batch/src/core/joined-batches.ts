@@ -29,7 +29,9 @@ interface Boundary {
  */
 export class JoinedBatches {
   readonly bytes: Uint8Array;
-  /** The position of the first damaged batch. Without one, it is the length of `bytes`. */
+  /** The length that `bytes` had before any transfer of its buffer. */
+  readonly sizeBytes: number;
+  /** The position of the first damaged batch. Without one, it is `sizeBytes`. */
   readonly intactBytes: number;
   /** How many records the batches before that position have. */
   readonly recordCount: number;
@@ -41,13 +43,19 @@ export class JoinedBatches {
     this.#views = new ByteViews(bytes);
     const intact = intactPart(bytes, this.#views.data, "together");
     this.bytes = bytes;
+    this.sizeBytes = bytes.length;
     this.intactBytes = intact.position;
     this.recordCount = intact.recordCount;
     this.endOffset = intact.offset;
   }
 
   get isDamaged(): boolean {
-    return this.intactBytes < this.bytes.length;
+    return this.intactBytes < this.sizeBytes;
+  }
+
+  /** Whether the buffer of `bytes` was transferred, so that no batch can be read any more. */
+  get isDetached(): boolean {
+    return this.bytes.length < this.sizeBytes;
   }
 
   /** Whether an intact batch has a record at each of its offsets, and is not compressed. */

@@ -119,6 +119,11 @@ export class RecordCursor {
     return this.#bytes;
   }
 
+  /** Whether the buffer of `bytes` was transferred, which makes its unread records look damaged. */
+  get isDetached(): boolean {
+    return this.#bytes.length < this.#firstSection.end;
+  }
+
   /** Makes views of `bytes`, also after the cursor has moved on. */
   get views(): ByteViews {
     return (this.#views ??= new ByteViews(this.#bytes));
@@ -129,6 +134,7 @@ export class RecordCursor {
     while (this.#remaining === 0 || this.isCorrupt) {
       if (this.isCorrupt || this.#position !== this.#batchEnd) return this.#becomeCorrupt();
       if (this.#position >= this.#joinedEnd) return false;
+      if (this.isDetached) return this.#becomeCorrupt();
       this.#beginNextBatch();
     }
     const bodyBytes = this.#readVarint();

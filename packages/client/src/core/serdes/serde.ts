@@ -15,9 +15,7 @@ export interface Serde<T> {
    * yourself. If this function throws, the caller gets SERDE_FAILED with the error as its cause.
    */
   serialize(value: T): Uint8Array | string | null;
-  /**
-   * Converts bytes to a value. The bytes are a view into a batch, so copy them if you keep them.
-   */
+  /** Converts bytes to a value. They may be a view into a batch, so copy them if you keep them. */
   deserialize(bytes: Uint8Array): T;
 }
 
@@ -68,6 +66,19 @@ export interface JsonOptions {
   readonly roundTrip: boolean;
 }
 
+/** Marks a `deserialize` whose result shares no memory with its bytes. `nonNull` keeps the mark. */
+const KEEPS_NO_BYTES = Symbol.for("stratalog.keepsNoBytes");
+
+function keepingNoBytes<T>(deserialize: (value: Uint8Array) => T): (value: Uint8Array) => T {
+  return Object.assign(deserialize, { [KEEPS_NO_BYTES]: true });
+}
+
+/** Whether a serde may pass its bytes on to the application, as any but `string` and `json` may. */
+export function mayKeepBytes(serde: Pick<Deserializer<unknown>, "deserialize">): boolean {
+  // A serde without the method must fail where it is called, with SERDE_FAILED.
+  return (serde.deserialize as { [KEEPS_NO_BYTES]?: true } | undefined)?.[KEEPS_NO_BYTES] !== true;
+}
+
 /** A serde that passes bytes through unchanged. */
 export const bytes: Serde<Uint8Array> = {
   serialize: (value) => value,
@@ -77,11 +88,11 @@ export const bytes: Serde<Uint8Array> = {
 /** A serde for UTF-8 strings. Reading invalid UTF-8 fails with SERDE_FAILED. */
 export const string: Serde<string> = {
   serialize: (value) => value,
-  deserialize(value) {
+  deserialize: keepingNoBytes((value) => {
     const text = decodeUtf8Strict(value);
     if (text === undefined) throw new CodedError("SERDE_FAILED", "the bytes are not valid UTF-8");
     return text;
-  },
+  }),
 };
 
 /**
@@ -104,11 +115,11 @@ export function json<T>(schema?: StandardSchema<T>, options?: JsonOptions): Serd
       schema === undefined
         ? (value) => jsonForm(value, "refused")
         : schemaWriter(schema, roundTrip),
-    deserialize(value) {
+    deserialize: keepingNoBytes((value) => {
       const parsed = parseJson(string.deserialize(withoutSchemaId(value)));
       // Without a validator the type is not checked.
       return schema === undefined ? (parsed as T) : validated(schema, parsed);
-    },
+    }),
   };
 }
 

@@ -8,17 +8,34 @@ export interface RecordRange {
   readonly cursor: RecordCursor | undefined;
   readonly from: number;
   readonly to: number;
+  /** How many records it has, if that is known. */
+  readonly count?: number;
   readonly next?: RecordRange | undefined;
 }
 
-/** Reads the records of a list of ranges, one by one. */
+/**
+ * Reads the records of a list of ranges, one by one. Every reader of fetched records reads through
+ * this class, which leaves a range only after it has delivered all of that range's records.
+ */
 export class BatchReader<Key, Value> {
   readonly #origin: RecordOrigin<Key, Value>;
+  readonly #onDetached: ((readTo: number, readCount: number) => void) | undefined;
   #range: RecordRange | undefined;
+  /** The offset after the last record that was delivered. */
+  #readTo: number;
+  #readCount = 0;
+  #countBeforeRange = 0;
 
-  constructor(origin: RecordOrigin<Key, Value>, range: RecordRange | undefined) {
+  /** `onDetached` is called if the reader ends early, because a transfer has taken its bytes. */
+  constructor(
+    origin: RecordOrigin<Key, Value>,
+    range: RecordRange | undefined,
+    onDetached?: (readTo: number, readCount: number) => void,
+  ) {
     this.#origin = origin;
     this.#range = range;
+    this.#readTo = range?.from ?? 0;
+    this.#onDetached = onDetached;
   }
 
   /** The next record; undefined at the end. Throws CORRUPT_BATCH when the bytes are damaged. */
@@ -27,10 +44,30 @@ export class BatchReader<Key, Value> {
       const { cursor } = range;
       if (cursor === undefined) continue;
       while (cursor.next() && cursor.offset < range.to) {
-        if (cursor.offset >= range.from) return new ConsumedRecord(this.#origin, cursor);
+        if (cursor.offset < range.from) continue;
+        this.#readTo = cursor.offset + 1;
+        this.#readCount++;
+        return new ConsumedRecord(this.#origin, cursor);
       }
-      if (cursor.isCorrupt) throw this.#damaged(Math.max(range.from, cursor.baseOffset));
+      if (!this.#isComplete(range, cursor)) return this.#endEarly(range, cursor);
+      this.#countBeforeRange = this.#readCount;
     }
+    return undefined;
+  }
+
+  /** Whether every record of a range was delivered, now that its cursor has ended. */
+  #isComplete({ count }: RecordRange, cursor: RecordCursor): boolean {
+    if (count === undefined) return !cursor.isCorrupt;
+    const hasAll = this.#readCount - this.#countBeforeRange >= count;
+    return hasAll && (!cursor.isCorrupt || cursor.isDetached);
+  }
+
+  #endEarly(range: RecordRange, cursor: RecordCursor): undefined {
+    if (!cursor.isDetached || this.#onDetached === undefined) {
+      throw this.#damaged(Math.max(range.from, cursor.baseOffset));
+    }
+    this.#onDetached(this.#readTo, this.#readCount);
+    this.#range = undefined;
     return undefined;
   }
 

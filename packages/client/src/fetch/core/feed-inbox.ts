@@ -104,10 +104,20 @@ export class FeedInbox {
     return this.#first === undefined ? -1 : baseOffsetOf(this.#first.batches.bytes, this.#position);
   }
 
+  /** The next offset, if a transfer has taken the bytes of its record. `take` stops there. */
+  get detachedFrom(): number | undefined {
+    if (this.#rest !== undefined) {
+      return this.#rest.cursor?.isDetached === true ? this.#rest.from : undefined;
+    }
+    const first = this.#first;
+    const hasUnopened = first !== undefined && this.#position < first.batches.sizeBytes;
+    return hasUnopened && first.batches.isDetached ? first.from : undefined;
+  }
+
   add(arrival: FetchedBatches): void {
     const last = this.#last;
     // Holes take no credit, so a reader that is not reading must not collect one for each push.
-    if (arrival.batches.bytes.length === 0 && last?.end === arrival.from) {
+    if (arrival.batches.sizeBytes === 0 && last?.end === arrival.from) {
       last.end = arrival.end;
       return;
     }
@@ -123,7 +133,7 @@ export class FeedInbox {
     this.#rest = undefined;
     this.#unopenedCount = 0;
     for (let arrival; (arrival = this.#first) !== undefined; this.#shift()) {
-      arrival.share.release(arrival.batches.bytes.length - this.#position);
+      arrival.share.release(arrival.batches.sizeBytes - this.#position);
     }
   }
 
@@ -172,15 +182,16 @@ export class FeedInbox {
   }
 
   #nextRun(max: number, to: number, isNext?: () => boolean): RecordRun | undefined {
+    if (this.detachedFrom !== undefined) return undefined;
     let run = this.#rest;
     this.#rest = undefined;
     for (let arrival; run === undefined && (arrival = this.#first) !== undefined; ) {
-      const { length } = arrival.batches.bytes;
+      const { sizeBytes } = arrival.batches;
       this.#restArrivedMs = arrival.arrivedMs;
-      if (this.#position === length) run = holeAtEndOf(arrival, to);
+      if (this.#position === sizeBytes) run = holeAtEndOf(arrival, to);
       else run = this.#open(arrival, isNext === undefined ? max : 0, to);
-      if (this.#position === length && arrival.from >= arrival.end) this.#shift();
-      if (run === undefined && isNext?.() === false) break;
+      if (this.#position === sizeBytes && arrival.from >= arrival.end) this.#shift();
+      if (run === undefined && (this.detachedFrom !== undefined || isNext?.() === false)) break;
     }
     return run;
   }

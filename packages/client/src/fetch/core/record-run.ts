@@ -26,6 +26,7 @@ export interface BufferShare {
  * follow each other. A run with a `count` of 0 is a hole: offsets that have no record.
  */
 export interface RecordRun extends BatchExtent, RecordRange {
+  readonly count: number;
   readonly share: BufferShare;
   readonly sizeBytes: number;
   /** The next run of the batch that a reader gets. */
@@ -34,7 +35,9 @@ export interface RecordRun extends BatchExtent, RecordRange {
 
 /** The extent of a compacted batch's records in a range. Leaves the cursor before the first one. */
 export function sparseExtent(cursor: RecordCursor, wanted: BatchExtent): BatchExtent {
-  let [from, end, count] = [wanted.from, wanted.from, 0];
+  let from = wanted.from;
+  let end = wanted.from;
+  let count = 0;
   while (cursor.next() && cursor.offset < wanted.end) {
     if (cursor.offset < wanted.from) continue;
     if (count === 0) from = cursor.offset;
@@ -62,7 +65,8 @@ export function splitRun(run: RecordRun, count: number): readonly [RecordRun, Re
   const end = rest.offset + 1;
   const peek = rest.fork();
   if (!peek.next()) return [run];
-  const [from, next] = [peek.offset, undefined];
+  const from = peek.offset;
+  const next = undefined;
   return [
     { cursor, from: run.from, end, to: end, count, share, sizeBytes: 0, next },
     { cursor: rest, from, end: run.end, to, count: run.count - count, share, sizeBytes, next },

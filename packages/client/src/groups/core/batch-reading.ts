@@ -9,7 +9,7 @@ interface Reader<Read> {
 export interface ReadableBatch<Read> {
   /** First offset to read. */
   readonly from: number;
-  /** Offset after the last record. */
+  /** Offset after the last record. It shrinks if the reader ends early. */
   readonly end: number;
   readonly count: number;
   readonly reader: Reader<Read>;
@@ -43,6 +43,8 @@ export class BatchReading<Read extends { readonly position: number }> {
   end: number;
   count: number;
   readonly #batch: ReadableBatch<Read>;
+  /** Where the batch ends unless it ends early. */
+  readonly #fullEnd: number;
   readonly #onEndedEarly: () => void;
   readonly #attemptsBefore = TransactionAttempt.startedCount;
   readonly #passes: Pass[] = [];
@@ -60,6 +62,7 @@ export class BatchReading<Read extends { readonly position: number }> {
     this.end = batch.end;
     this.count = batch.count;
     this.#batch = batch;
+    this.#fullEnd = batch.end;
     this.#reader = batch.reader;
     this.#onEndedEarly = onEndedEarly;
   }
@@ -92,14 +95,16 @@ export class BatchReading<Read extends { readonly position: number }> {
     return () => (reader === this.#reader ? this.next() : undefined);
   }
 
-  /** The next record; undefined at the end, or after a seek, pause or revocation. */
+  /** The next record; undefined at the end, or after a seek, pause, revocation or transfer. */
   next(): Read | undefined {
     if (this.#batch.isCurrent() || this.to < this.#keptTo || this.#isKept?.(this.to) === true) {
       const record = this.#reader.next();
-      if (record === undefined) return undefined;
-      this.to = record.position + 1;
-      this.#readCount++;
-      return record;
+      if (record !== undefined) {
+        this.to = record.position + 1;
+        this.#readCount++;
+        return record;
+      }
+      if (this.#batch.end === this.#fullEnd) return undefined;
     }
     this.end = this.to;
     this.count = this.#readCount;
@@ -137,7 +142,7 @@ export class BatchReading<Read extends { readonly position: number }> {
 
   /** Whether `offset` passes records that the batch has kept back by ending early. */
   skipsRecords(offset: number): boolean {
-    return this.end < this.#batch.end && this.to < offset && offset <= this.#batch.end;
+    return this.end < this.#fullEnd && this.to < offset && offset <= this.#fullEnd;
   }
 
   /** Throws if `offset` skips records. */

@@ -1,0 +1,32 @@
+import type { Logger } from "@stratalog/base";
+import { COPY_BEFORE_TRANSFER } from "../core/transferred-bytes.ts";
+import { warnOnce } from "../runtime/warn-once.ts";
+import type { Feed } from "./feed.ts";
+import type { Fetcher } from "./fetcher.ts";
+
+const WARNING =
+  "the ArrayBuffer of a record's bytes was transferred, but it held other records too. The reader " +
+  `fetches those again, and copies each record from now on: ${COPY_BEFORE_TRANSFER}`;
+
+/**
+ * Repairs a reader after `postMessage(value, [value.buffer])`. That call detaches the buffer of a
+ * whole message from a broker, which may hold the next records of several partitions.
+ */
+export class TransferRecovery {
+  /** Views stop at the first transfer, or each further record would cost another fetch. */
+  mayLend = true;
+  readonly #fetcher: Fetcher;
+  readonly #logger: Logger;
+
+  constructor(fetcher: Fetcher, logger: Logger) {
+    this.#fetcher = fetcher;
+    this.#logger = logger;
+  }
+
+  /** Fetches the records of a feed again from an offset on. */
+  refetch(feed: Feed, offset: number): void {
+    this.mayLend = false;
+    warnOnce(this.#logger, { topic: feed.topic }, WARNING);
+    this.#fetcher.refetch(feed, offset);
+  }
+}
