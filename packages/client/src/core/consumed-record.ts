@@ -41,7 +41,10 @@ type Field = "key" | "value";
 let readInPlace: (record: ConsumedRecord<unknown, unknown>, field: Field) => Uint8Array | null;
 
 /** A record's key or value without a copy, for the SDK's own use. The application must not get it. */
-export function viewOf(record: ConsumedRecord<unknown, unknown>, field: Field): Uint8Array | null {
+export function bytesInPlace(
+  record: ConsumedRecord<unknown, unknown>,
+  field: Field,
+): Uint8Array | null {
   return readInPlace(record, field);
 }
 

@@ -40,6 +40,8 @@ interface Round<Key, Value> {
 /** Hands out the fetched records of all partitions in batches, in turns or by time, without waiting. */
 export class BatchQueue<Key, Value> {
   readonly fetcher: Fetcher;
+  /** Lets a reader leave a feed's records in its inbox. It must call `wake` when it wants them. */
+  isWanted: ((feed: Feed) => boolean) | undefined;
   readonly #options: BatchQueueOptions<Key, Value>;
   readonly #timeOrder: TimeOrder | undefined;
   readonly #recovery: TransferRecovery;
@@ -79,6 +81,10 @@ export class BatchQueue<Key, Value> {
       this.#fillTimer?.cancel();
       for (const { inbox } of this.#ready) inbox.clear();
     });
+  }
+
+  get bufferBytes(): number {
+    return this.#options.bufferBytes;
   }
 
   /** Whether everything that was fetched has been taken. */
@@ -123,7 +129,8 @@ export class BatchQueue<Key, Value> {
       if (this.#timeOrder !== undefined) return this.#takeEarliest(this.#timeOrder, size);
       for (let round; (round = this.#roundFor(size)) !== undefined; ) {
         const { feed, origin } = round;
-        const runs = feed.inbox.take(sizeOf?.(feed) ?? size, this.#options.endOf(feed));
+        const limited = this.#withinMemory(feed, sizeOf?.(feed) ?? size);
+        const runs = feed.inbox.take(limited, this.#options.endOf(feed));
         if (runs !== undefined) {
           const batch = new FeedBatch(feed, origin, runs, this.#recovery);
           round.recordCount += batch.count;
@@ -174,13 +181,13 @@ export class BatchQueue<Key, Value> {
   /** The partition to read now. If all still wait for more records, `changed` resolves in time. */
   #roundFor(size: BatchSize): Round<Key, Value> | undefined {
     const round = this.#round;
-    const goesOn = round !== undefined && !size.isExact && round.recordCount < ANY_SIZE.max;
-    if (goesOn && !round.feed.inbox.isEmpty) return round;
+    if (round !== undefined && this.#goesOn(round, size)) return round;
     this.#endRound();
     this.#fillTimer?.cancel();
     let waitMs = Number.POSITIVE_INFINITY;
     for (const feed of this.#ready) {
       if (feed.inbox.isEmpty) this.#ready.delete(feed);
+      else if (this.isWanted?.(feed) === false) continue;
       else if ((waitMs = Math.min(waitMs, this.#waitMsOf(feed, size))) <= 0) {
         const { topic, partition } = feed;
         const origin = { topic, partition, serdes: this.#options.serdes, lentOffset: -1 };
@@ -191,6 +198,30 @@ export class BatchQueue<Key, Value> {
     const isWaiting = Number.isFinite(waitMs);
     this.#fillTimer = isWaiting ? timers.after(Math.ceil(waitMs), () => this.wake()) : undefined;
     return undefined;
+  }
+
+  #goesOn({ feed, recordCount }: Round<Key, Value>, size: BatchSize): boolean {
+    if (feed.inbox.isEmpty || this.isWanted?.(feed) === false) return false;
+    return size.isExact ? this.#mustFinishSplitBatch(feed) : recordCount < ANY_SIZE.max;
+  }
+
+  /**
+   * A compressed batch that was split waits in its inbox decompressed. Once those of the other
+   * partitions fill the buffer, a partition must read its own to the end, and open no further one.
+   */
+  #mustFinishSplitBatch(feed: Feed): boolean {
+    if ((feed.inbox.rest?.unpackedBytes ?? 0) === 0) return false;
+    let othersBytes = 0;
+    for (const other of this.#ready) {
+      if (other !== feed) othersBytes += other.inbox.rest?.unpackedBytes ?? 0;
+    }
+    return othersBytes >= this.#options.bufferBytes;
+  }
+
+  #withinMemory(feed: Feed, size: BatchSize): BatchSize {
+    const restCount = feed.inbox.rest?.count ?? size.max;
+    const isLast = restCount < size.max && this.#mustFinishSplitBatch(feed);
+    return isLast ? { ...size, max: restCount } : size;
   }
 
   #endRound(): void {

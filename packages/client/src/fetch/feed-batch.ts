@@ -15,6 +15,8 @@ export class FeedBatch<Key, Value> implements BatchExtent {
   /** Both shrink to the records that were read if a transfer takes the bytes of the others. */
   end: number;
   count: number;
+  /** The memory of its decompressed records. */
+  readonly unpackedBytes: number;
   readonly #origin: RecordOrigin<Key, Value>;
   readonly #runs: RecordRun;
   readonly #generation: number;
@@ -27,16 +29,18 @@ export class FeedBatch<Key, Value> implements BatchExtent {
     runs: RecordRun,
     recovery: TransferRecovery,
   ) {
-    let { end, count } = runs;
+    let { end, count, unpackedBytes } = runs;
     for (let run = runs.next; run !== undefined; run = run.next) {
       end = run.end;
       count += run.count;
+      unpackedBytes += run.unpackedBytes;
     }
     this.feed = feed;
     this.reader = new BatchReader(origin, runs, this.#onDetached);
     this.from = runs.from;
     this.end = end;
     this.count = count;
+    this.unpackedBytes = unpackedBytes;
     this.#origin = origin;
     this.#runs = runs;
     this.#generation = feed.generation;
@@ -50,7 +54,7 @@ export class FeedBatch<Key, Value> implements BatchExtent {
 
   /**
    * Lets a record give its bytes as views instead of copies, until the next call. That is safe only
-   * while the application has no other record that it may still read, and if the batch may end early.
+   * if the application will read no earlier record any more, and if the batch may end early.
    */
   lend(record: ConsumedRecord<Key, Value> | undefined): void {
     const isLent = record !== undefined && this.#state !== "released" && this.#recovery.mayLend;

@@ -1,5 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { PartitionPosition } from "./core/positions.ts";
+import type { TopicPartition } from "../core/topic-partition.ts";
 import type { BatchQueue } from "../fetch/batch-queue.ts";
 import { ANY_SIZE, AS_STORED, type BatchSize } from "../fetch/core/batch-size.ts";
 import type { FeedBatch } from "../fetch/feed-batch.ts";
@@ -41,6 +42,20 @@ export class BatchSource<Key, Value> {
     // A crash loses the rest of a batch that was committed ahead, so such batches stay small.
     this.#recordsSize = options.commitsAhead ? AS_STORED : ANY_SIZE;
     this.yielder = new EventLoopYielder(options.environment, () => options.owner.caughtUp());
+  }
+
+  /** The memory that the reader may fill. */
+  get bufferBytes(): number {
+    return this.#queue.bufferBytes;
+  }
+
+  /** Leaves the batches of unwanted partitions unopened. Call `wake` when one is wanted again. */
+  takeOnly(isWanted: ((partition: TopicPartition) => boolean) | undefined): void {
+    this.#queue.isWanted = isWanted;
+  }
+
+  wake(): void {
+    this.#queue.wake();
   }
 
   /** The next batch if it can be had without waiting. Otherwise call `next`. */

@@ -1,6 +1,7 @@
 import { CodedError, deferred, type Deferred, type Timer } from "@stratalog/base";
 import { retryDelayMs } from "../handlers/core/retry-policy.ts";
 import { partitionName } from "../core/topic-partition.ts";
+import { UnpackLimit } from "./core/unpack-limit.ts";
 import { WorkScheduler } from "./core/work-scheduler.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { FailureLog } from "../handlers/failure-log.ts";
@@ -49,6 +50,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   readonly #cluster: Cluster;
   readonly #options: HandlerRunOptions<Key, Value>;
   readonly #scheduler: WorkScheduler<HandledRecord<Key, Value>>;
+  readonly #limit: UnpackLimit;
   readonly #calls: HandlerCalls<Key, Value>;
   /** Logs the errors that end up neither in a dead letter nor in the rejection of the run. */
   readonly #failures: FailureLog<HandledRecord<Key, Value>>;
@@ -81,6 +83,11 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     this.#lendsBytes =
       isSequential && options.deadLetters === undefined && options.results === undefined;
     this.#scheduler = new WorkScheduler(options.settings.concurrency);
+    this.#limit = new UnpackLimit({
+      limitBytes: options.source.bufferBytes,
+      hasIdleHandler: () => this.#scheduler.isStarved,
+      needsRecords: (name) => this.#lanes.get(name)?.needsRecords ?? true,
+    });
     this.#failures = new FailureLog(recordWording(), options.cluster.environment);
     this.#calls = new HandlerCalls({
       cluster: options.cluster,
@@ -108,6 +115,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     this.#watchStuck();
     const onAbort = (): void => this.#stop.abort();
     signal?.addEventListener("abort", onAbort, { once: true });
+    source.takeOnly((partition) => this.#limit.admits(partition));
     try {
       if (signal?.aborted === true) onAbort();
       for (;;) {
@@ -120,6 +128,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       if (!this.#isStopped) this.fail(error);
     } finally {
       signal?.removeEventListener("abort", onAbort);
+      source.takeOnly(undefined);
     }
     await this.finish();
     if (this.#failure !== undefined) throw this.#failure;
@@ -241,9 +250,15 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     const known = this.#lanes.get(key);
     if (known?.position === position) return known;
     const { settings, table, results } = this.#options;
-    const { orderBy: order, readAhead } = settings;
-    const owned = table.signalOf(position);
-    const lane = new RunLane<Key, Value>({ position, order, readAhead, owned, results });
+    const lane = new RunLane<Key, Value>({
+      position,
+      order: settings.orderBy,
+      readAhead: settings.readAhead,
+      concurrency: settings.concurrency,
+      limit: this.#limit,
+      owned: table.signalOf(position),
+      results,
+    });
     this.#lanes.set(key, lane);
     return lane;
   }
@@ -292,6 +307,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       return;
     }
     this.#isStarting = false;
+    if (this.#limit.reopens()) source.wake();
   }
 
   /** Starts a partition again at a record whose bytes an earlier handler has transferred. */
@@ -307,7 +323,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   }
 
   #onDone(work: RecordWork<Key, Value>, result: unknown): void {
-    const { lane } = work.item;
+    const { lane, batch } = work.item;
     // The handler's signal has aborted, so the handler may have stopped early.
     if (lane.isOver) {
       this.#leaveUndone(work);
@@ -315,7 +331,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     }
     if (this.#options.results !== undefined) work.item.result = result;
     this.#scheduler.finish(work);
-    lane.finishRecord(work.item.batch);
+    lane.finishRecord(batch);
     this.#afterWork(lane);
   }
 

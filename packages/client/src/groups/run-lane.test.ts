@@ -1,6 +1,7 @@
 import { expect, test, vi } from "vitest";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import { PartitionPosition } from "./core/positions.ts";
+import { UnpackLimit } from "./core/unpack-limit.ts";
 import { WorkScheduler } from "./core/work-scheduler.ts";
 import type { WorkOrder } from "./core/work-window.ts";
 import type { FeedBatch } from "../fetch/feed-batch.ts";
@@ -12,7 +13,19 @@ import { pauseStuckLanes } from "./stuck-lanes.ts";
 function laneOf(batchCount: number, order: WorkOrder = "key") {
   const position = new PartitionPosition({ topic: "t", partition: 0 }, 0, -1);
   const owned = new AbortController().signal;
-  const lane = new RunLane<string, string>({ position, order, readAhead: 4, owned });
+  const limit = new UnpackLimit({
+    limitBytes: 1,
+    hasIdleHandler: () => true,
+    needsRecords: () => true,
+  });
+  const lane = new RunLane<string, string>({
+    position,
+    order,
+    readAhead: 4,
+    concurrency: 2,
+    limit,
+    owned,
+  });
   const scheduler = new WorkScheduler<HandledRecord<string, string>>(2);
   const released = Array.from({ length: batchCount }, () => 0);
   for (let at = 0; at < batchCount; at++) {
@@ -28,6 +41,7 @@ function laneOf(batchCount: number, order: WorkOrder = "key") {
     const batch = {
       from,
       end: from + 3,
+      unpackedBytes: 0,
       reader: { next: read },
       isCurrent: () => true,
       markInUse: () => {},
@@ -68,8 +82,9 @@ test("a batch is released once, after its last record", () => {
   const { lane, scheduler, released } = laneOf(1);
   for (let work = scheduler.next(); work !== undefined; work = scheduler.next()) {
     expect(released).toEqual([0]);
+    const { batch } = work.item;
     scheduler.finish(work);
-    lane.finishRecord(work.item.batch);
+    lane.finishRecord(batch);
   }
   expect(released).toEqual([1]);
   lane.retire();
@@ -87,8 +102,9 @@ test.each(["drain", "end"])(
     expect(released).toEqual([0, 1, 1]);
     const [first, second] = running;
     if (first === undefined || second === undefined) throw new Error("two records run");
+    const { batch } = first.item;
     scheduler.finish(first);
-    lane.finishRecord(first.item.batch);
+    lane.finishRecord(batch);
     scheduler.discard(second);
     lane.retire();
     expect(released).toEqual([1, 1, 1]);

@@ -1,6 +1,7 @@
 import { CodedError, deferred, type Deferred } from "@stratalog/base";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import type { PartitionPosition } from "./core/positions.ts";
+import type { UnpackLimit } from "./core/unpack-limit.ts";
 import { type Work, type WorkOrder, WorkWindow } from "./core/work-window.ts";
 import type { FailureWording } from "../handlers/failure-log.ts";
 import type { FeedBatch } from "../fetch/feed-batch.ts";
@@ -59,6 +60,9 @@ export class RunLane<Key, Value> {
   readonly window: WorkWindow<HandledRecord<Key, Value>>;
   readonly #isKeyed: boolean;
   readonly #neededCount: number;
+  /** How many of its records can run at once. */
+  readonly #concurrency: number;
+  readonly #limit: UnpackLimit;
   readonly #waiting: HeldBatch<Key, Value>[] = [];
   readonly #controller = new AbortController();
   /** Aborts when the outcome of its handlers no longer counts. */
@@ -80,6 +84,8 @@ export class RunLane<Key, Value> {
     readonly position: PartitionPosition;
     readonly order: WorkOrder;
     readonly readAhead: number;
+    readonly concurrency: number;
+    readonly limit: UnpackLimit;
     /** Aborts when the partition is removed. */
     readonly owned: AbortSignal;
     readonly results?: ResultSink | undefined;
@@ -88,6 +94,8 @@ export class RunLane<Key, Value> {
     this.position = position;
     this.#isKeyed = order === "key";
     this.#neededCount = order === "partition" ? NEEDED_IN_ORDER : readAhead;
+    this.#concurrency = order === "partition" ? 1 : options.concurrency;
+    this.#limit = options.limit;
     const offset = position.delivered;
     const onDropped = ({ batch }: HandledRecord<Key, Value>): void => this.finishRecord(batch);
     const onPassed =
@@ -107,6 +115,22 @@ export class RunLane<Key, Value> {
     return this.#waiting.length > 0;
   }
 
+  /** Whether a further batch could give a handler a record. */
+  get needsRecords(): boolean {
+    const { window } = this;
+    return !this.hasWaitingBatches && window.hasRoom && window.unfinishedCount < this.#concurrency;
+  }
+
+  /** Whether it takes no more records until some of its own are done. */
+  get isFull(): boolean {
+    return !this.window.hasRoom || (this.#limit.isReached && !this.needsRecords);
+  }
+
+  /** Whether fetched batches wait for it, here or in their inbox. */
+  get hasBacklog(): boolean {
+    return this.hasWaitingBatches || this.#limit.hasRefused(this.position);
+  }
+
   /** Whether it has unfinished records whose outcome still counts. */
   get isBusy(): boolean {
     return !this.window.isIdle && !this.isDiscarded;
@@ -123,6 +147,7 @@ export class RunLane<Key, Value> {
 
   /** Adds a fetched batch. */
   addBatch(batch: FeedBatch<Key, Value>): void {
+    this.#limit.heldBytes += batch.unpackedBytes;
     this.#waiting.push({ batch, unfinishedCount: 0, isExhausted: false });
   }
 
@@ -208,7 +233,9 @@ export class RunLane<Key, Value> {
 
   /** Releases a batch once all of its records are done or dropped. */
   #releaseIfDone(held: HeldBatch<Key, Value>): void {
-    if (held.isExhausted && held.unfinishedCount === 0) held.batch.release();
+    if (!held.isExhausted || held.unfinishedCount > 0) return;
+    this.#limit.heldBytes -= held.batch.unpackedBytes;
+    held.batch.release();
   }
 }
 

@@ -23,7 +23,7 @@ export function pauseStuckLanes<Key, Value>(
     lane.doneToAtLastCheck = window.doneTo;
     if (!hasStopped || isAlone || table.get(position) !== position) continue;
     fill(lane);
-    if (window.hasRoom || !lane.hasWaitingBatches) continue;
+    if (!lane.isFull || !lane.hasBacklog) continue;
     lane.isStuck = true;
     table.pause(position, "run");
     lane.dropWaiting();
@@ -35,7 +35,7 @@ export function resumeIfUnstuck<Key, Value>(
   lane: RunLane<Key, Value>,
   table: PartitionTable,
 ): void {
-  if (!lane.isStuck || lane.hasWaitingBatches || !lane.window.hasRoom || lane.isDiscarded) return;
+  if (!lane.isStuck || lane.hasWaitingBatches || lane.isFull || lane.isDiscarded) return;
   lane.isStuck = false;
   table.resume(lane.position, "run");
 }

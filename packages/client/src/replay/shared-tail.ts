@@ -1,5 +1,5 @@
 import { decodeUtf8 } from "@stratalog/base";
-import { type ConsumedRecord, type RecordFields, viewOf } from "../core/consumed-record.ts";
+import { type ConsumedRecord, type RecordFields, bytesInPlace } from "../core/consumed-record.ts";
 import { copyBytes } from "../core/copy-bytes.ts";
 import type { KnownTopic } from "../connection/core/metadata-cache.ts";
 import type { Cluster } from "../connection/cluster.ts";
@@ -81,7 +81,7 @@ export class SharedTail {
 }
 
 function copyOf(record: ConsumedRecord<unknown, unknown>): CopiedRecord {
-  const parts = [viewOf(record, "key"), viewOf(record, "value")].map(
+  const parts = [bytesInPlace(record, "key"), bytesInPlace(record, "value")].map(
     (view) => view && copyBytes(view),
   );
   const headers = record.headers.map(({ key, value }) => ({

@@ -1,4 +1,4 @@
-import { viewOf } from "../core/consumed-record.ts";
+import { bytesInPlace } from "../core/consumed-record.ts";
 import { fromPublicOffset, toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
 import type { Scope } from "../runtime/scope.ts";
@@ -124,5 +124,5 @@ function fromTombstone(nextOffset: number | undefined, liveOffset = 0): number |
 }
 
 function isTombstone(record: EventRecord<unknown>): boolean {
-  return viewOf(record, "value") === null;
+  return bytesInPlace(record, "value") === null;
 }

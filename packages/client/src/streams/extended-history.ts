@@ -1,5 +1,5 @@
 import { crc32c } from "@stratalog/record-batch";
-import { viewOf } from "../core/consumed-record.ts";
+import { bytesInPlace } from "../core/consumed-record.ts";
 import type { Origin } from "../core/origin.ts";
 import type { FoldedHistory } from "./core/entity-snapshot.ts";
 import type { EventRecord } from "./stream-types.ts";
@@ -23,5 +23,5 @@ export function extendedHistory(
 
 /** The checksum by which a history recognises its last event. */
 export function eventChecksum(record: EventRecord<unknown>): number {
-  return crc32c(viewOf(record, "value") ?? new Uint8Array());
+  return crc32c(bytesInPlace(record, "value") ?? new Uint8Array());
 }

@@ -1,5 +1,5 @@
 import { encodeUtf8 } from "@stratalog/base";
-import { viewOf } from "../core/consumed-record.ts";
+import { bytesInPlace } from "../core/consumed-record.ts";
 import { isPromiseLike } from "../core/serdes/json-form.ts";
 import { KeyFilter } from "../replay/core/key-filter.ts";
 import { publicResult } from "../core/public-result.ts";
@@ -88,7 +88,7 @@ function caughtUpAt(positions: CursorOffsets): FollowItem<never> {
 
 function itemOf<Event>(record: EventRecord<Event>): FollowItem<Event> | Promise<FollowItem<Event>> {
   const key = record.keyText() ?? "";
-  if (viewOf(record, "value") === null) return { kind: "deleted", key, record };
+  if (bytesInPlace(record, "value") === null) return { kind: "deleted", key, record };
   const withEvent = (event: unknown): FollowItem<Event> => {
     return { kind: "event", key, event: event as Event, record };
   };
@@ -101,7 +101,7 @@ function filterOf({ keys, prefix = "" }: FollowOptions): (record: EventRecord<un
   const filter = keys && new KeyFilter(keys);
   const start = encodeUtf8(prefix);
   return (record) => {
-    const key = viewOf(record, "key");
+    const key = bytesInPlace(record, "key");
     return (
       key !== null &&
       start.every((byte, at) => key[at] === byte) &&

@@ -1,5 +1,5 @@
 import { CodedError, decodeUtf8Strict } from "@stratalog/base";
-import { type ConsumedRecord, viewOf } from "../core/consumed-record.ts";
+import { type ConsumedRecord, bytesInPlace } from "../core/consumed-record.ts";
 import { builtInClassOf, isPromiseLike } from "../core/serdes/json-form.ts";
 import { viewKeyOf } from "./core/view-header.ts";
 import type { TopicBatch } from "../replay/topic-batch.ts";
@@ -218,7 +218,7 @@ export class ViewStates<State, Key, Value> {
   #keyOf(record: ConsumedRecord<Key, Value>): string | null {
     const { keyOf } = this.#options;
     if (keyOf !== undefined) return keyOf(record);
-    const bytes = viewOf(record, "key");
+    const bytes = bytesInPlace(record, "key");
     if (bytes !== null) return viewKeyOf(bytes, decodeUtf8Strict(bytes));
     const where = `${record.topic}/${record.partition} at ${record.position}`;
     throw new CodedError(

@@ -31,7 +31,8 @@ const READ_AGAIN =
  * array first.
  *
  * A rebalance, pause or seek ends a consumer's batch early, unless you ask for `whole` batches.
- * A transfer of a record's buffer can end a replay's batch early too. `endOffset` and `count` then shrink to the records that the iteration has delivered.
+ * So does a transfer of a record's buffer, also in a replay. `endOffset` and `count` then shrink to
+ * the records that the iteration has delivered.
  */
 export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array, Null extends null = null>
   implements Iterable<ConsumedRecord<Key, Value, Null>>

@@ -104,6 +104,11 @@ export class FeedInbox {
     return this.#first === undefined ? -1 : baseOffsetOf(this.#first.batches.bytes, this.#position);
   }
 
+  /** What is left of the last stored batch that was opened, if that batch was split. */
+  get rest(): Pick<RecordRun, "count" | "unpackedBytes"> | undefined {
+    return this.#rest;
+  }
+
   /** The next offset, if a transfer has taken the bytes of its record. `take` stops there. */
   get detachedFrom(): number | undefined {
     if (this.#rest !== undefined) {
@@ -242,6 +247,7 @@ export class FeedInbox {
       count: extent.count,
       share,
       sizeBytes,
+      unpackedBytes: cursor === undefined || cursor.bytes === bytes ? 0 : cursor.bytes.length,
       next: undefined,
     };
   }
@@ -281,5 +287,15 @@ function holeAtEndOf(arrival: FetchedBatches, to: number): RecordRun | undefined
   const end = Math.min(arrival.end, to);
   arrival.from = arrival.end;
   if (end <= from) return undefined;
-  return { cursor: undefined, from, end, to, count: 0, share, sizeBytes: 0, next: undefined };
+  return {
+    cursor: undefined,
+    from,
+    end,
+    to,
+    count: 0,
+    share,
+    sizeBytes: 0,
+    unpackedBytes: 0,
+    next: undefined,
+  };
 }

@@ -29,6 +29,8 @@ export interface RecordRun extends BatchExtent, RecordRange {
   readonly count: number;
   readonly share: BufferShare;
   readonly sizeBytes: number;
+  /** The memory of its decompressed records, which the fetch buffer does not count. */
+  readonly unpackedBytes: number;
   /** The next run of the batch that a reader gets. */
   next: RecordRun | undefined;
 }
@@ -55,7 +57,7 @@ export function sparseExtent(cursor: RecordCursor, wanted: BatchExtent): BatchEx
  * fetch buffer. If damage hides that place, the run stays whole. Its reader reports any damage.
  */
 export function splitRun(run: RecordRun, count: number): readonly [RecordRun, RecordRun?] {
-  const { cursor, to, share, sizeBytes } = run;
+  const { cursor } = run;
   if (cursor === undefined || run.count <= count) return [run];
   const rest = cursor.fork();
   while (rest.next() && rest.offset < run.from);
@@ -65,11 +67,9 @@ export function splitRun(run: RecordRun, count: number): readonly [RecordRun, Re
   const end = rest.offset + 1;
   const peek = rest.fork();
   if (!peek.next()) return [run];
-  const from = peek.offset;
-  const next = undefined;
   return [
-    { cursor, from: run.from, end, to: end, count, share, sizeBytes: 0, next },
-    { cursor: rest, from, end: run.end, to, count: run.count - count, share, sizeBytes, next },
+    { ...run, end, to: end, count, sizeBytes: 0, unpackedBytes: 0, next: undefined },
+    { ...run, cursor: rest, from: peek.offset, count: run.count - count, next: undefined },
   ];
 }
 

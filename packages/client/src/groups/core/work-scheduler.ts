@@ -22,6 +22,11 @@ export class WorkScheduler<Item> {
     return this.#running;
   }
 
+  /** Whether another work could start, but none is ready. */
+  get isStarved(): boolean {
+    return this.#running.length < this.#concurrency && this.#firstReady === undefined;
+  }
+
   /** Queues a work if it is ready. */
   offer(work: Work<Item> | undefined): void {
     if (work?.state !== "ready") return;

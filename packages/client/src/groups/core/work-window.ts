@@ -7,7 +7,8 @@ export type WorkOrder = "partition" | "key" | "none";
 export interface Work<Item> {
   readonly window: WorkWindow<Item>;
   readonly offset: number;
-  readonly item: Item;
+  /** Unset once the work is done, unless `onPassed` needs it. */
+  item: Item;
   /** Works with the same key run one after the other. Undefined unless the order is by key. */
   readonly key: string | undefined;
   /** The work that waits for this one. */
@@ -99,6 +100,11 @@ export class WorkWindow<Item> {
     return !this.#isClosed && this.#size < this.#limit;
   }
 
+  /** The number of works that are neither done nor dropped. */
+  get unfinishedCount(): number {
+    return this.#unfinished;
+  }
+
   /** Whether every work is done or dropped. */
   get isIdle(): boolean {
     return this.#unfinished === 0;
@@ -158,6 +164,8 @@ export class WorkWindow<Item> {
     work.state = "done";
     this.#unfinished--;
     this.#advance();
+    // A work may wait long behind a slow one, and its item would keep a whole batch in memory.
+    if (this.#onPassed === undefined) work.item = undefined as never;
     const { follower, key } = work;
     work.follower = undefined;
     if (key !== undefined && follower === undefined) this.#newestByKey.delete(key);

@@ -1,5 +1,5 @@
 import { encodeUtf8 } from "@stratalog/base";
-import { type ConsumedRecord, viewOf } from "../../core/consumed-record.ts";
+import { type ConsumedRecord, bytesInPlace } from "../../core/consumed-record.ts";
 
 /** Accepts records whose key equals one of the given keys, byte by byte. */
 export class KeyFilter {
@@ -16,7 +16,7 @@ export class KeyFilter {
   }
 
   accepts(record: ConsumedRecord<unknown, unknown>): boolean {
-    const bytes = viewOf(record, "key");
+    const bytes = bytesInPlace(record, "key");
     if (bytes === null) return false;
     const candidates = this.#byLength.get(bytes.length);
     return candidates !== undefined && candidates.some((key) => isSame(key, bytes));
