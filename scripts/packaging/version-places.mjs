@@ -12,6 +12,7 @@ const PLACES = [
   { files: /^packages\/cli\/src\/program\.ts$/, before: /^const VERSION = "/ },
   { files: /(?<!CHANGELOG)\.md$/, before: /stratalog-(?:client|testing|cli)-/, after: /\.tgz/ },
   { files: /^docs\/operations\/production\.md$/, before: / stratalog:/ },
+  { files: /^docs\/reference\/commands\.md$/, before: / stratalog:/ },
   {
     files: /^docs\/operations\/kubernetes\.md$/,
     before: /\/stratalog:|`image\.tag` \| required; /,

@@ -35,6 +35,7 @@ describe("the version", () => {
     "packages/cli/src/program.ts",
     "cluster/chart/Chart.yaml",
     "docs/operations/kubernetes.md",
+    "docs/reference/commands.md",
   ])("is set in %s", (path) => {
     expect(textOf(path)).toContain("99.0.0-rc.1");
     expect(textOf(path)?.match(/\d+\.\d+\.\d+/g)).not.toContain(version);
