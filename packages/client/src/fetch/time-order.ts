@@ -6,6 +6,8 @@ import { needsLevel } from "../core/needs-level.ts";
 import { oneOf, orLeftOut } from "../core/options/option-kind.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import type { Scope } from "../runtime/scope.ts";
+import { disorderText } from "./core/disorder-text.ts";
+import { DisorderWatch } from "./core/disorder-watch.ts";
 import { FeedMerge } from "./core/feed-merge.ts";
 import type { Feed } from "./feed.ts";
 
@@ -21,12 +23,16 @@ interface Listener {
   fail(error: CodedError): void;
 }
 
-/** Merges feeds by time. It asks the leaders for their ends when needed, and logs long waits. */
+/**
+ * Merges feeds by time. It asks the leaders for their ends when needed, and logs long waits and
+ * timestamps that break the order.
+ */
 export class TimeOrder {
   readonly merge = new FeedMerge<Feed>();
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #listener: Listener;
+  readonly #watch: DisorderWatch<Feed>;
   #isAsking = false;
   #waitsSinceMs: number | undefined;
 
@@ -35,6 +41,7 @@ export class TimeOrder {
     this.#cluster = cluster;
     this.#scope = scope;
     this.#listener = listener;
+    this.#watch = new DisorderWatch(() => cluster.environment.clock.wallMs());
     if (cluster.cache.featureLevel < CREDIT_LEVEL) throw needsLevel(CREDIT_LEVEL, "time order");
   }
 
@@ -47,7 +54,17 @@ export class TimeOrder {
     if (awaited === "ends" && !this.#isAsking) {
       this.#askForEnds().catch((error: unknown) => this.#listener.fail(CodedError.from(error)));
     }
+    // A single partition keeps its own order, whatever its timestamps are.
+    if (feed !== undefined && this.merge.feedCount > 1) this.#warnOfDisorder(feed);
     return feed;
+  }
+
+  #warnOfDisorder(chosen: Feed): void {
+    const disorder = this.#watch.see(chosen);
+    if (disorder === undefined) return;
+    const { feed, offset } = disorder.batch;
+    const fields = { topic: feed.topic, partition: feed.partition, offset };
+    this.#cluster.environment.logger.warn(fields, disorderText(disorder));
   }
 
   /** No timeout may stand in for an answer, so this asks for as long as it takes. */

@@ -37,6 +37,10 @@ export class FeedMerge<Feed extends MergedFeed> {
     return this.#sources.map(({ feed }) => feed);
   }
 
+  get feedCount(): number {
+    return this.#sources.length;
+  }
+
   /** Either all feeds have a finite `to`, or none has. */
   add(feed: Feed, to: number): void {
     for (const source of this.#sources) source.existedTo = 0;
