@@ -23,6 +23,7 @@ export interface DlqShowOptions extends ConnectionOptions {
 export interface DlqRedriveOptions extends FormatOptions {
   readonly max?: number;
   readonly dryRun?: boolean;
+  readonly newTimestamp?: boolean;
   readonly indexed?: "skip" | "append";
 }
 
@@ -96,6 +97,7 @@ function addRedrive(dlq: Command, context: CliContext): void {
     .description("Sends dead letters back to their original partitions, unchanged.")
     .option("--dry-run", "count the dead letters by original topic without sending them")
     .option("--max <count>", "send at most this many dead letters", wholeNumber(1, COUNT_MAX))
+    .option("--new-timestamp", "give each record the present time instead of its old timestamp")
     .addOption(
       new Option(
         "--indexed <action>",
@@ -116,6 +118,9 @@ the command runs are left for the next redrive.
 
 If the brokers set offsets.retention.ms and no redrive runs for that long, they delete that group,
 and the next redrive starts again from the oldest dead letter. Check with --dry-run first.
+
+Use --new-timestamp if the topic is read in time order. With its old timestamp, a record comes
+earlier in a rebuild than it did live. The header redrive.original.timestamp then has the old one.
 
 A topic with deduplication stores a redriven record although it knows its message id. The command
 warns about this, also in a dry run.

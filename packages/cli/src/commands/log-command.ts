@@ -57,7 +57,7 @@ Examples:
       `
 Examples:
   strata log export .stratalog/broker-1 > records.jsonl
-  strata log export .stratalog/broker-1 --topic orders | strata produce orders-restored --json
+  strata log export .stratalog/broker-1 --topic orders | strata produce copy --json --keep-time-order
 
 A partition that has moved to another broker is read from its old files, for as long as this broker
 keeps them.

@@ -16,6 +16,7 @@ export interface ProduceCommandOptions extends ConnectionOptions, SchemaOptions 
   readonly json?: boolean;
   readonly keepPartitions?: boolean;
   readonly repartition?: boolean;
+  readonly keepTimeOrder?: boolean;
   readonly csv?: boolean;
   readonly separator?: string;
   readonly headingLine?: number;
@@ -34,7 +35,7 @@ Examples:
   strata produce orders --file orders.jsonl --key-field customer.id --compression zstd
   printf 'k1:v1\\nk2:NULL\\n' | strata produce pairs --key-separator : --null-marker NULL
   echo '{"key":"k1","value":"v1","headers":[{"key":"h","value":"x"}]}' | strata produce pairs --json
-  strata replay orders --json | strata produce orders-copy --json
+  strata replay orders --order-by time --json | strata produce orders-copy --json --keep-time-order
   strata produce customers --file customers.csv --csv --key-field "Customer no"
   strata produce payments --file payments.jsonl --key-field account --id-field id
   strata produce orders --file orders.jsonl --schema-registry http://localhost:8081 --value-schema orders-value
@@ -47,6 +48,10 @@ so keep your input in a file.
 With --json, each record goes to the partition named in its line. If the input is known to come from
 a topic with a different number of partitions, records are placed by key instead, and the command
 says so.
+
+Records keep the timestamps in their lines. Readers in time order compare whole batches, so a copy
+needs --keep-time-order, which stores a batch for each timestamp. That is slower, takes more space
+and compresses less. If records change partitions, the input must be in time order too.
 
 With --csv, each row becomes a JSON object of strings, with field names from the header row. The
 separator (comma, semicolon, tab or |) is detected from the header row. For --lines, a row's number
@@ -123,6 +128,7 @@ function withLineOptions(command: Command): Command {
         "with --json: choose each record's partition from its key",
       ).conflicts("partition"),
     )
+    .option("--keep-time-order", "with --json: store the records so that time order still holds")
     .addOption(
       new Option(
         "--null-marker <text>",
@@ -172,6 +178,7 @@ function problemOf(options: ProduceCommandOptions): string | undefined {
   if (json !== true && (keepPartitions ?? repartition) !== undefined) {
     return "--keep-partitions and --repartition need --json";
   }
+  if (json !== true && options.keepTimeOrder === true) return "--keep-time-order needs --json";
   if (csv === true) return undefined;
   if ((separator ?? headingLine ?? columns) !== undefined) {
     return "--separator, --heading-line and --columns need --csv";

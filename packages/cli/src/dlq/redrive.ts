@@ -1,7 +1,6 @@
 import { CodedError, machineTimers, type Timer } from "@stratalog/base";
 import {
   type ConsumedRecord,
-  originalHeaders,
   type Producer,
   readDeadLetter,
   redriveGroupOf,
@@ -17,6 +16,7 @@ import {
   waitingCount,
 } from "./dead-letter-topic.ts";
 import { IndexedOrigins, type IndexedPolicy } from "./indexed-origins.ts";
+import { redrivenCopy } from "./redriven-copy.ts";
 
 /** The result of a redrive or of a dry run. */
 export interface RedriveResult {
@@ -36,6 +36,8 @@ export interface RedriveOptions {
   readonly isDryRun: boolean;
   /** What to do with the letters of topics with a key index. Undefined: stop at the first. */
   readonly indexed: IndexedPolicy | undefined;
+  /** Whether records get the present time instead of their old timestamps. */
+  readonly hasNewTimestamp: boolean;
   readonly copyChecks: CopyChecks;
   readonly signal: AbortSignal;
   readonly onStart: (state: DeadLetterTopic) => void;
@@ -47,7 +49,7 @@ const CHUNK_RECORDS = 100;
 const POLL_MS = 500;
 
 /**
- * Sends dead letters back unchanged to their original partitions, up to the end that the topic has
+ * Sends dead letters back to their original partitions, up to the end that the topic has
  * at the start. Progress is committed through a consumer group: an interrupted redrive can
  * continue, and two concurrent ones share the work.
  */
@@ -182,7 +184,7 @@ class Redrive implements RedriveResult {
 
   /** Resolves to the offset after the last record that was sent back. */
   async #sendBack(producer: Producer, chunk: readonly ConsumedRecord[]): Promise<bigint> {
-    const { max, onProgress } = this.#options;
+    const { max, hasNewTimestamp, onProgress } = this.#options;
     let done = 0n;
     const sends: Promise<unknown>[] = [];
     const records = chunk.slice(0, max - this.#seenCount);
@@ -191,18 +193,14 @@ class Redrive implements RedriveResult {
       done = record.offset + 1n;
       const letter = this.#tally(record);
       if (letter === undefined) continue;
-      const { keyBytes: key, valueBytes: value, timestamp } = record;
-      const headers = originalHeaders(record.headers);
-      const { topic, partition } = letter;
-      const copy = { topic, partition, key, value, headers, timestamp, keepIdHeader: true };
-      sends.push(producer.send(copy));
+      sends.push(producer.send(redrivenCopy(record, letter, hasNewTimestamp)));
     }
     await Promise.all(sends);
     onProgress(this.#seenCount, this.#waiting);
     return done;
   }
 
-  /** Refuses, or warns about, letters that would repeat or replace a record of their topic. */
+  /** Refuses, or warns about, letters that would repeat, replace or precede a record. */
   async #check(records: readonly ConsumedRecord[]): Promise<void> {
     await this.#origins.check(records);
     for (const { headers, keyBytes } of records) {
@@ -210,6 +208,7 @@ class Redrive implements RedriveResult {
       if (topic === undefined || this.#origins.skips(topic)) continue;
       await this.#options.copyChecks.checkId(topic, headers);
       await this.#options.copyChecks.checkKey(topic, keyBytes);
+      if (!this.#options.hasNewTimestamp) await this.#options.copyChecks.checkRedrivenTime(topic);
     }
   }
 

@@ -109,6 +109,7 @@ export async function runDlqRedrive(
       max: options.max ?? Number.POSITIVE_INFINITY,
       isDryRun,
       indexed: options.indexed,
+      hasNewTimestamp: options.newTimestamp === true,
       copyChecks: new CopyChecks(client, context),
       signal,
       onStart: (state) => noteHeldLetters(context, state),

@@ -11,6 +11,7 @@ export class CopyChecks {
   readonly #context: CliContext;
   readonly #checkedForIds = new Set<string>();
   readonly #checkedForKeys = new Set<string>();
+  readonly #checkedForTimes = new Set<string>();
 
   constructor(client: Stratalog, context: CliContext) {
     this.#client = client;
@@ -43,6 +44,58 @@ export class CopyChecks {
       .catch(() => []);
     for (const { name } of queues.filter(({ unique }) => unique === "key")) {
       output.note(`strata: queue ${name} has unique keys, ${effect} the waiting job of its key`);
+    }
+  }
+
+  /** A record that is sent back is a new event with an old timestamp. */
+  async checkRedrivenTime(topic: string): Promise<void> {
+    if (this.#checkedForTimes.has(topic)) return;
+    this.#checkedForTimes.add(topic);
+    if (await this.#replacesTimestamps(topic)) return;
+    this.#context.output.note(
+      `strata: records that are sent back to ${topic} keep their old timestamps, so a rebuild in ` +
+        "time order gets them earlier than a live reader. --new-timestamp gives them the present time",
+    );
+  }
+
+  /** Returns a promise only for the first line that brings a timestamp to a topic. */
+  checkLoadedTime(topic: string, timestamp: number): Promise<void> | undefined {
+    if (this.#checkedForTimes.has(topic)) return undefined;
+    this.#checkedForTimes.add(topic);
+    return this.#warnOfLoadedTime(topic, timestamp);
+  }
+
+  async #warnOfLoadedTime(topic: string, timestamp: number): Promise<void> {
+    const { output } = this.#context;
+    if (await this.#replacesTimestamps(topic)) {
+      output.note(
+        `strata: ${topic} has message.timestamp.type=LogAppendTime, so the input loses its ` +
+          "timestamps and its time order. To keep them, set that only after the load",
+      );
+    } else if (await this.#hasRecordAfter(topic, timestamp)) {
+      output.note(
+        `strata: ${topic} already has later timestamps than the input, so time order can differ ` +
+          "between a live reader and a rebuild. Load history into an empty topic, or remove the " +
+          "timestamps from the input",
+      );
+    }
+  }
+
+  async #replacesTimestamps(topic: string): Promise<boolean> {
+    return (await this.#setting(topic, "message.timestamp.type")) === "LogAppendTime";
+  }
+
+  async #hasRecordAfter(topic: string, timestamp: number): Promise<boolean> {
+    const admin = this.#client.admin();
+    const { signal } = this.#context;
+    try {
+      // A search that finds nothing gives the end. That can only grow, so it is looked up first.
+      const ends = await admin.listOffsets({ topic, at: "latest" }, { signal });
+      const at = { timestamp: timestamp + 1 };
+      const found = await admin.listOffsets({ topic, at }, { signal });
+      return found.some(({ partition, offset }) => offset < (ends[partition]?.offset ?? 0n));
+    } catch {
+      return false;
     }
   }
 

@@ -16,6 +16,7 @@ import {
 import { CopyChecks } from "./copy-checks.ts";
 import type { InputHeaders, InputRecord } from "./input-record.ts";
 import { LineSet } from "./line-set.ts";
+import { LoadOrder } from "./load-order.ts";
 import { idOfLine } from "./record-id.ts";
 import { RecordPlacement } from "./record-placement.ts";
 import { highestPartitionIn, readInput } from "./produce-input.ts";
@@ -87,6 +88,7 @@ class ProduceRun {
   readonly #sent: SentLines;
   readonly #placement: RecordPlacement;
   readonly #copyChecks: CopyChecks;
+  readonly #order: LoadOrder;
   /** The next line to read. */
   #next = 1;
   #emptyCount = 0;
@@ -96,10 +98,11 @@ class ProduceRun {
     const { output, signal } = context;
     this.#request = request;
     this.#wanted = options.lines ?? LineSet.all;
-    this.#sent = new SentLines(
-      client.producer({ compression: options.compression }),
-      request.onPlace,
-    );
+    this.#sent = new SentLines(client.producer({ compression: options.compression }), {
+      onPlace: request.onPlace,
+      batchPerTimestamp: options.keepTimeOrder === true,
+    });
+    this.#order = new LoadOrder((text) => output.note(`strata: ${text}`));
     this.#copyChecks = new CopyChecks(client, context);
     this.#placement = new RecordPlacement(topic, options, {
       partitionCount: async () =>
@@ -191,6 +194,8 @@ class ProduceRun {
           const sent = addFields(record, this.#placement.partitionOf(record, line), line);
           const checked = this.#checkCopy(sent);
           if (checked !== undefined) await checked;
+          const timed = this.#checkTime(line, sent);
+          if (timed !== undefined) await timed;
           this.#sent.send(line, sent);
           const room = this.#sent.room();
           if (room !== undefined) await room;
@@ -205,6 +210,13 @@ class ProduceRun {
   /** A record with an id of its own is deduplicated, whatever its headers say. */
   #checkCopy({ topic, id, headers }: LineRecord): Promise<void> | undefined {
     return id === undefined ? this.#copyChecks.checkId(topic, headers) : undefined;
+  }
+
+  #checkTime(line: number, { topic, partition, timestamp }: LineRecord): Promise<void> | undefined {
+    if (timestamp === undefined) return undefined;
+    const keepsOrder = this.#request.options.keepTimeOrder === true;
+    this.#order.see({ line, timestamp, partition }, !keepsOrder && this.#sent.pendingCount > 0);
+    return this.#copyChecks.checkLoadedTime(topic, timestamp);
   }
 
   /**
@@ -234,7 +246,7 @@ class ProduceRun {
   }
 }
 
-type LineRecord = ProducerRecord & { readonly headers: InputHeaders };
+type LineRecord = ProducerRecord & { readonly headers: InputHeaders; readonly timestamp?: number };
 type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
 
 /** Size of a file for the progress bar; undefined for a pipe. */

@@ -5,6 +5,8 @@ import type { LineSet } from "./line-set.ts";
 
 /** More lines in flight do not raise the throughput. */
 const PENDING_MAX = 50_000;
+/** If each line can be a batch, more could wait for longer than the delivery timeout. */
+const PENDING_BATCHES_MAX = 2_000;
 /** Half of a producer's buffer: with a full buffer each further line would cost a promise. */
 const BUFFERED_BYTES_MAX = 16 * 1024 * 1024;
 /** Limit on the ranges in a suggested `--lines` option, which must be short enough to copy. */
@@ -13,10 +15,18 @@ const RANGES_MAX = 10;
 /** Receives the place of each acknowledged line. */
 export type PlaceListener = (partition: number, offset: number) => void;
 
+interface SendingOptions {
+  readonly onPlace?: PlaceListener | undefined;
+  /** Whether lines with different timestamps must not share a batch. */
+  readonly batchPerTimestamp?: boolean;
+}
+
 /** Sends lines and keeps their outcomes, so that a second run can leave out the stored ones. */
 export class SentLines {
   readonly #producer: Pick<Producer, "bufferedBytes" | "enqueue">;
   readonly #onPlace: PlaceListener | undefined;
+  readonly #batchPerTimestamp: boolean;
+  readonly #pendingMax: number;
   readonly #failedLines: number[] = [];
   #storedCount = 0;
   #duplicateCount = 0;
@@ -28,9 +38,16 @@ export class SentLines {
   #change: Deferred<void> | undefined;
   #failure: CodedError | undefined;
 
-  constructor(producer: Pick<Producer, "bufferedBytes" | "enqueue">, onPlace?: PlaceListener) {
+  constructor(producer: Pick<Producer, "bufferedBytes" | "enqueue">, options: SendingOptions = {}) {
     this.#producer = producer;
-    this.#onPlace = onPlace;
+    this.#onPlace = options.onPlace;
+    this.#batchPerTimestamp = options.batchPerTimestamp ?? false;
+    this.#pendingMax = this.#batchPerTimestamp ? PENDING_BATCHES_MAX : PENDING_MAX;
+  }
+
+  /** Number of lines in flight. */
+  get pendingCount(): number {
+    return this.#pendingCount;
   }
 
   /** Number of acknowledged lines, with the duplicates. */
@@ -64,8 +81,9 @@ export class SentLines {
     const onFailed = (error: unknown): void => this.#onFailed(line, CodedError.from(error));
     try {
       const waiter = { onStored: this.#onStored, onFailed };
+      const options = { waiter, batchPerTimestamp: this.#batchPerTimestamp };
       // `enqueue` returns a promise only when the producer cannot take the record at once.
-      this.#producer.enqueue(record, { waiter })?.catch(onFailed);
+      this.#producer.enqueue(record, options)?.catch(onFailed);
     } catch (error) {
       onFailed(error);
     }
@@ -132,7 +150,9 @@ export class SentLines {
   get #hasRoom(): boolean {
     // The first line goes alone, so that no others pile up while the producer looks up the topic.
     if (this.#storedCount === 0) return this.#pendingCount === 0;
-    return this.#pendingCount < PENDING_MAX && this.#producer.bufferedBytes < BUFFERED_BYTES_MAX;
+    return (
+      this.#pendingCount < this.#pendingMax && this.#producer.bufferedBytes < BUFFERED_BYTES_MAX
+    );
   }
 
   async #until(condition: () => boolean): Promise<void> {

@@ -43,7 +43,8 @@ export async function awaitKeyIndex(
   }
   output.note(
     `${topic} has no key index and works as before. To repartition its keys, copy it:\n  ` +
-      `strata replay ${topic} --json | strata produce NEW --json --repartition`,
+      `strata replay ${topic} --order-by time --json | ` +
+      "strata produce NEW --json --repartition --keep-time-order",
   );
   return EXIT.error;
 }

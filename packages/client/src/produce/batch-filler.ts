@@ -59,8 +59,12 @@ export class BatchFiller {
     input: EncodedRecord,
     partition: number | undefined,
     waiter: RecordWaiter | undefined,
+    batchPerTimestamp = false,
   ): void {
     const queue = this.topic(known).queueFor(known, input.key ?? input.id, partition);
+    if (batchPerTimestamp && queue.open && queue.open.firstTimestampMs !== input.timestampMs) {
+      this.#sender.prepare(queue, present(queue.closeOpen(), "the open batch"));
+    }
     this.appendTo(queue, known, input, waiter);
   }
 

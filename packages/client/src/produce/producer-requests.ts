@@ -59,4 +59,9 @@ export interface EnqueueOptions extends WaitOptions {
    * @deprecated Use `send` to get a record's outcome, or `flush` to learn of failures.
    */
   readonly waiter?: RecordWaiter;
+  /**
+   * @internal Keeps the record out of a batch with another timestamp, so that loaded history keeps
+   * its time order. The caller must limit the records in flight, because each can be a batch.
+   */
+  readonly batchPerTimestamp?: boolean;
 }

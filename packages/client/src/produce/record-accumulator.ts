@@ -1,5 +1,4 @@
 import { deferred } from "@stratalog/base";
-import type { RecordWaiter } from "./core/batch-waiters.ts";
 import { hasPartition, type KnownTopic } from "../connection/core/metadata-cache.ts";
 import type { PartitionQueue } from "./core/partition-queue.ts";
 import type { SendResult } from "../core/send-result.ts";
@@ -23,7 +22,7 @@ import {
   type RecordEncoding,
   type ReusedInput,
 } from "./producer-record.ts";
-import type { AtomicAppend, SendBatch } from "./producer-requests.ts";
+import type { AtomicAppend, EnqueueOptions, SendBatch } from "./producer-requests.ts";
 import { TextScratch } from "./text-scratch.ts";
 import { type FoundTopic, type Destination, TopicFinder } from "./topic-finder.ts";
 import { TurnClock } from "./turn-clock.ts";
@@ -92,21 +91,23 @@ export class RecordAccumulator {
   /** Adds a record to its batch. Returns a promise if the record has to wait for that. */
   add(
     record: ProducerRecord,
-    waiter: RecordWaiter | undefined,
+    options: EnqueueOptions | undefined,
     wait: AbortableWait | undefined,
   ): void | Promise<void> {
     const { topic, partition } = record;
+    const waiter = options?.waiter;
+    const batchPerTimestamp = options?.batchPerTimestamp;
     this.#time.beginCall();
     const input = this.#encode(record, topic);
     const known = this.#readyTopic(record);
     if (known !== undefined && !(input instanceof Promise)) {
-      this.#filler.append(known, input, partition, waiter);
+      this.#filler.append(known, input, partition, waiter, batchPerTimestamp);
       wait?.markTaken();
       return;
     }
     const place = { topic, partition, idWindow: hasId(record), wait };
     const admitted = this.#admit(topic, place, this.#keep(input), (found, kept) => {
-      this.#filler.append(found, kept, partition, waiter);
+      this.#filler.append(found, kept, partition, waiter, batchPerTimestamp);
     });
     return wait === undefined ? admitted : wait.race(admitted);
   }

@@ -107,7 +107,7 @@ export class RecordProducer<Key = unknown, Value = unknown> {
         : takeSendOptions(ENQUEUE_OPTIONS, options, record, this.#logger);
     const wait = abortableWait(taken?.signal);
     this.checkOpen(taken?.signal);
-    const admitted = this.#accumulator().add(placed(record, taken?.partition), taken?.waiter, wait);
+    const admitted = this.#accumulator().add(placed(record, taken?.partition), taken, wait);
     if (admitted === undefined) return;
     return new Admission(admitted, (error) => this.#noteFailure(error));
   }

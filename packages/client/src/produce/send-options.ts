@@ -53,7 +53,10 @@ export const PRODUCER_APPEND_OPTIONS: OptionSet = changeOptions("append", {
 const ENQUEUE = lastArgument("enqueue");
 
 /** The same for `enqueue`. */
-export const ENQUEUE_OPTIONS: OptionSet = { ...ENQUEUE, rules: { ...ENQUEUE.rules, waiter: ANY } };
+export const ENQUEUE_OPTIONS: OptionSet = {
+  ...ENQUEUE,
+  rules: { ...ENQUEUE.rules, waiter: ANY, batchPerTimestamp: ANY },
+};
 
 /** The rules of the first argument of `sendBatch`. */
 export const BATCH_FIELDS: OptionSetOf<SendBatch<unknown, unknown>> = {

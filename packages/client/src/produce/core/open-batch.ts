@@ -34,6 +34,7 @@ export class OpenBatch {
   readonly settledListeners: (() => void)[] = [];
   /** Whether a record has a message id. */
   hasIds = false;
+  firstTimestampMs: number | undefined;
   /** Set in a batch that consists of appends to keys. */
   readonly appends: readonly KeyAppend[] | undefined;
 
@@ -63,6 +64,7 @@ export class OpenBatch {
     if (recordCount >= BATCH_RECORDS_MAX) return false;
     const maxBytes = recordCount === 0 ? Number.MAX_SAFE_INTEGER : this.maxBytes;
     if (!this.#builder.tryAppend(record, maxBytes)) return false;
+    if (recordCount === 0) this.firstTimestampMs = record.timestampMs;
     const waiter =
       typeof recipient === "function" ? (this.sharedWaiter ??= recipient()) : recipient;
     this.#waiters.add(waiter, tag ?? waiter?.tag ?? 0);
