@@ -521,6 +521,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     await log.admin().resetOffsets(`${name}.redrive`, { to: "earliest", topics: [name] });
     await tab.go(`dead-letters/${name}`);
     await tab.press("Send all back");
+    await tab.sees(`strata dlq redrive ${name} --new-timestamp`);
     await tab.press("Send back");
     await tab.sees("No dead letters are waiting");
     expect(await stored(log, "sparse")).toHaveLength(3);

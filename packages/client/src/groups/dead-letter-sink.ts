@@ -38,6 +38,7 @@ export class DeadLetterSink implements DeadLetterSender {
   readonly #group: string;
   readonly #signal: AbortSignal;
   readonly #partitionCounts = new Map<string, Promise<number>>();
+  readonly #notedTopics = new Set<string>();
   #producer: RecordProducer | undefined;
 
   /** The consumer's `signal` aborts when it has closed. */
@@ -143,7 +144,18 @@ export class DeadLetterSink implements DeadLetterSender {
         ...errorFields(failure.error),
       },
       `${origin}/${partition} at ${offset} went to ${topic}: its handler failed ${times}: ` +
-        chainText(failure.error),
+        chainText(failure.error) +
+        this.#timeOrderNote(topic),
+    );
+  }
+
+  /** A reader often cannot tell that a dead letter is late, so each topic's first warning says it. */
+  #timeOrderNote(topic: string): string {
+    if (this.#notedTopics.has(topic)) return "";
+    this.#notedTopics.add(topic);
+    return (
+      ` (dead letters keep their old timestamps: to read ${topic} in time order, give it ` +
+      "message.timestamp.type=LogAppendTime)"
     );
   }
 

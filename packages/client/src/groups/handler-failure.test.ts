@@ -126,7 +126,9 @@ describe("a handler that fails", () => {
     await running;
     expect(seen).toEqual(["good"]);
     expect(warn.mock.lastCall?.[1]).toBe(
-      "orders/2 at 0 went to orders.dlq: its handler failed 3 times: TypeError: no price",
+      "orders/2 at 0 went to orders.dlq: its handler failed 3 times: TypeError: no price (dead " +
+        "letters keep their old timestamps: to read orders.dlq in time order, give it " +
+        "message.timestamp.type=LogAppendTime)",
     );
     warn.mockRestore();
     const [letter, ...rest] = lettersIn("orders.dlq");

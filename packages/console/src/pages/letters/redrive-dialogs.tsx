@@ -12,6 +12,16 @@ import { CopyWarnings } from "../records/copy-warnings.tsx";
 const REPLACES_NEWER =
   "In a compacted topic or a queue with unique keys, it replaces a newer record of its key.";
 
+function OldTimestampNote({ mailbox }: { mailbox: Mailbox }) {
+  return (
+    <Callout tone="plain">
+      A letter keeps its old timestamp, so a rebuild in time order gets it earlier than a live
+      reader. To give it the present time, use{" "}
+      <code>strata dlq redrive {mailbox.topic} --new-timestamp</code>.
+    </Callout>
+  );
+}
+
 export function SendAllDialog({ mailbox }: { mailbox: Mailbox }) {
   const { waitingCount } = mailbox;
   const [done, setDone] = useState({ sentCount: 0, skippedCount: 0 });
@@ -40,6 +50,7 @@ export function SendAllDialog({ mailbox }: { mailbox: Mailbox }) {
         filter hides it. Every group that reads the topic receives it again, even if the topic has
         deduplication and knows its message id. {REPLACES_NEWER} You can stop and continue later.
       </p>
+      <OldTimestampNote mailbox={mailbox} />
       <div class="stack tight">
         <Meter share={(done.sentCount + done.skippedCount) / waitingCount} />
         <small>
@@ -69,6 +80,7 @@ export function SendOneDialog({
         It returns unchanged to partition {letter.partition} of <ClientText text={letter.topic} />.
         All groups that read the topic get it again. {record.key !== null && REPLACES_NEWER}
       </p>
+      <OldTimestampNote mailbox={mailbox} />
       <CopyWarnings topic={letter.topic} record={record} />
       {record.offset !== nextLetter(mailbox, record.partition) && (
         <Callout tone="warn">
