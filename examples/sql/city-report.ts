@@ -14,7 +14,7 @@ type Ordered = { type: "ordered"; customer: string; cents: number };
 export const projectSales = (log: Stratalog, pool: Pool) =>
   log.project({
     group: "sales",
-    topics: ["customers", "orders"], // causes first, in case of equal timestamps
+    topics: ["customers", "orders"],
     orderBy: "time",
     value: nonNull(json<Moved | Ordered>()),
     store: postgresOffsets(pool),
