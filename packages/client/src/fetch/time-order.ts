@@ -6,9 +6,9 @@ import { needsLevel } from "../core/needs-level.ts";
 import { oneOf, orLeftOut } from "../core/options/option-kind.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import type { Scope } from "../runtime/scope.ts";
-import { disorderText } from "./core/disorder-text.ts";
 import { DisorderWatch } from "./core/disorder-watch.ts";
 import { FeedMerge } from "./core/feed-merge.ts";
+import { disorderText } from "./disorder-text.ts";
 import type { Feed } from "./feed.ts";
 
 /** The values of `orderBy`. Before 0.8.0, any value caused only a warning. */

@@ -1,5 +1,5 @@
-import { partitionName, type TopicPartition } from "../../core/topic-partition.ts";
-import type { Disorder, TimedBatch } from "./disorder-watch.ts";
+import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
+import type { Disorder, TimedBatch } from "./core/disorder-watch.ts";
 
 const USE_BROKER_TIME = "set message.timestamp.type=LogAppendTime on the topic";
 const LOAD_IN_ORDER = 'load history with "strata produce --json --keep-time-order"';

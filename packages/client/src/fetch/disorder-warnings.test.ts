@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { disorderText } from "./disorder-text.ts";
-import { DisorderWatch, WRITE_DELAY_MAX_MS } from "./disorder-watch.ts";
+import { DisorderWatch, WRITE_DELAY_MAX_MS } from "./core/disorder-watch.ts";
 
 const HOUR_MS = 3_600_000;
 const NOW_MS = Date.UTC(2026, 0, 31, 12);
