@@ -1,6 +1,5 @@
 import { present } from "@stratalog/base";
 import { MESSAGE_ID_HEADER } from "@stratalog/record-batch";
-import type { RecordWaiter } from "./core/batch-waiters.ts";
 import { type AppendListener, KeyAppend } from "./core/key-append.ts";
 import type { KnownTopic } from "../connection/core/metadata-cache.ts";
 import type { OpenBatch, Recipient } from "./core/open-batch.ts";
@@ -12,7 +11,7 @@ import type { BatchSends } from "./batch-sends.ts";
 import type { BufferMemory } from "./buffer-memory.ts";
 import type { ProducerSettings } from "./producer-options.ts";
 import type { EncodedRecord } from "./producer-record.ts";
-import type { AtomicAppend } from "./producer-requests.ts";
+import type { AtomicAppend, EnqueueOptions } from "./producer-requests.ts";
 import { ProducerTopic } from "./producer-topic.ts";
 import type { Sender } from "./sender.ts";
 import type { TurnClock } from "./turn-clock.ts";
@@ -58,8 +57,7 @@ export class BatchFiller {
     known: KnownTopic,
     input: EncodedRecord,
     partition: number | undefined,
-    waiter: RecordWaiter | undefined,
-    batchPerTimestamp = false,
+    { waiter, batchPerTimestamp = false }: EnqueueOptions = {},
   ): void {
     const queue = this.topic(known).queueFor(known, input.key ?? input.id, partition);
     if (batchPerTimestamp && queue.open && queue.open.firstTimestampMs !== input.timestampMs) {

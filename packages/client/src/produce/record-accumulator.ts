@@ -95,19 +95,17 @@ export class RecordAccumulator {
     wait: AbortableWait | undefined,
   ): void | Promise<void> {
     const { topic, partition } = record;
-    const waiter = options?.waiter;
-    const batchPerTimestamp = options?.batchPerTimestamp;
     this.#time.beginCall();
     const input = this.#encode(record, topic);
     const known = this.#readyTopic(record);
     if (known !== undefined && !(input instanceof Promise)) {
-      this.#filler.append(known, input, partition, waiter, batchPerTimestamp);
+      this.#filler.append(known, input, partition, options);
       wait?.markTaken();
       return;
     }
     const place = { topic, partition, idWindow: hasId(record), wait };
     const admitted = this.#admit(topic, place, this.#keep(input), (found, kept) => {
-      this.#filler.append(found, kept, partition, waiter, batchPerTimestamp);
+      this.#filler.append(found, kept, partition, options);
     });
     return wait === undefined ? admitted : wait.race(admitted);
   }
@@ -159,7 +157,7 @@ export class RecordAccumulator {
         const input = next instanceof Promise ? await this.#scope.race(next, wait?.signal) : next;
         await this.#whenReady(place, finding ?? this.#finder.find(place), dueMs, (found) => {
           if (input !== undefined) {
-            this.#filler.append(found, input, place.partition, results);
+            this.#filler.append(found, input, place.partition, { waiter: results });
             results.tag++;
           }
           next = this.#appendWhilePossible(found, records, results, wait);
