@@ -20,6 +20,8 @@ const FAILED_SEEDS = [
   { level: "core", seed: 1_475_103_833 },
   // Followers on slow disks were storing an earlier term's entries, which the run did not count.
   { level: "host log-store", seed: 1_475_103_694 },
+  // Each request for a producer id began at a frozen broker, which used up its short timeout.
+  { level: "all", seed: 770_097 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {

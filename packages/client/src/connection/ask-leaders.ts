@@ -1,6 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { fromWireError, type OffsetAnswer } from "@stratalog/protocol";
 import { LEADER_BACKOFF } from "./core/backoff.ts";
+import { isAbortedWait } from "./core/hold-up.ts";
 import type { Connection } from "../ports/transport.ts";
 import type { Cluster } from "./cluster.ts";
 import { answerTimeoutMs, retryUntil } from "./retry-until.ts";
@@ -82,11 +83,8 @@ export async function askLeaders<Question extends LeaderQuestion>(
             totalMs: leftMs(),
             signal,
           };
-          const answers = ask(
-            connection,
-            some.map(({ question }) => question),
-            limits,
-          );
+          const asked = some.map(({ question }) => question);
+          const answers = awaitLeader(cluster, asked, ask(connection, asked, limits));
           failures.push(...(await takeAnswers(answers, some, { connection, found })));
         }
       }),
@@ -140,6 +138,28 @@ async function takeAnswers<Question extends LeaderQuestion>(
     }
   }
   return failures;
+}
+
+/**
+ * The answer of the leader of some partitions. Forgets that leader if the caller aborts the wait,
+ * because calls that are always aborted before their timeout would never leave a frozen broker.
+ */
+export async function awaitLeader<Answer>(
+  cluster: Cluster,
+  questions: readonly LeaderQuestion[],
+  answering: Promise<Answer>,
+): Promise<Answer> {
+  const { clock } = cluster.environment;
+  const askedMs = clock.monotonicMs();
+  try {
+    return await answering;
+  } catch (thrown) {
+    const error = CodedError.from(thrown);
+    if (isAbortedWait(error, clock.monotonicMs() - askedMs)) {
+      for (const question of questions) forgetLeader(cluster, question, error);
+    }
+    throw error;
+  }
 }
 
 /** Replaces the cached leader by the one that the error names, or else forgets it. */

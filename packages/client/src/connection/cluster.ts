@@ -4,6 +4,7 @@ import { doubtAfter, doubtOf, mayBlameBroker } from "./core/address-order.ts";
 import { LEADER_BACKOFF, RETRY_BACKOFF } from "./core/backoff.ts";
 import { FirstContact } from "./core/first-contact.ts";
 import { checkNotReplaced } from "./core/foreign-address.ts";
+import { isAbortedWait, isOutOfTime } from "./core/hold-up.ts";
 import { LookUpTimeout } from "./core/look-up-timeout.ts";
 import { joinAddress, type KnownTopic, MetadataCache } from "./core/metadata-cache.ts";
 import { meetsNeeds, type TopicNeeds, unmetNeed } from "./core/topic-needs.ts";
@@ -316,7 +317,8 @@ export class Cluster {
   }
 
   /**
-   * One round: asks each broker until one succeeds. Returns errors worth a retry, throws others.
+   * One round: asks each broker until one succeeds or the time is up. Returns errors worth a retry,
+   * throws others.
    */
   async #askRound<S extends ServiceName, M extends UnaryName<S>>(
     call: AnyCall<S, M>,
@@ -328,6 +330,7 @@ export class Cluster {
     const firstMs = call.attemptTimeoutMs ?? adaptive?.ms(clock.monotonicMs()) ?? READ_TIMEOUT_MS;
     const attemptMs = Math.min(READ_TIMEOUT_MS_MAX, firstMs * 2 ** (attempt - 1));
     let refusal: CodedError | undefined;
+    let slowest: { readonly candidate: Candidate; readonly waitedMs: number } | undefined;
     const wish = { brokerId: call.brokerId, rotates: call.order === "rotate" };
     for (const candidate of this.#router.candidates(wish)) {
       this.scope.check(call.signal);
@@ -358,10 +361,17 @@ export class Cluster {
         const isEndedPoll = call.maxWaitMs !== undefined && error.code === "ABORTED";
         if (mayBlameBroker(error) && !isEndedPoll)
           this.#router.noteDoubt(candidate, doubtAfter(error, call.effect));
+        const waitedMs = clock.monotonicMs() - askedMs;
+        if (slowest === undefined || waitedMs > slowest.waitedMs) slowest = { candidate, waitedMs };
+        const isTimeUp = isOutOfTime(error, remainingMs - waitedMs);
+        if (isTimeUp || (isAbortedWait(error, slowest.waitedMs) && !isEndedPoll))
+          this.#router.noteHoldUp(slowest.candidate);
         if (isChange && error.outcomeUnknown) throw error;
         if (isUnreachable(error)) {
           this.#router.noteFailure(candidate);
           failures.set(candidate.name, error);
+          // The other brokers would get no time to answer, and then be blamed for that.
+          if (isTimeUp) break;
         } else {
           if (!error.retriable || FINAL.includes(error.code)) throw error;
           this.#markGood(candidate);

@@ -45,6 +45,8 @@ export class CoordinatorLink {
       } catch (thrown) {
         const error = CodedError.from(thrown);
         const isMissing = error.code === "UNKNOWN_TOPIC_OR_PARTITION" && topicLeftMs() <= 0;
+        // Calls that are always aborted before their timeout must leave a frozen broker too.
+        if (error.code === "ABORTED") this.#known = undefined;
         if (!error.retriable || isMissing) throw error;
         this.#known = undefined;
         if (error.code === "REQUEST_TIMED_OUT" && asked !== undefined) {

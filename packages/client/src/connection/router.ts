@@ -142,6 +142,10 @@ export class Router {
     if (entry !== undefined) void this.#leaveIfSilent(entry);
   }
 
+  noteHoldUp({ name }: Candidate): void {
+    this.#order.noteHoldUp(name, this.#environment.clock.monotonicMs());
+  }
+
   /** Notes that a broker has not responded. If it is relayed, the entry may be to blame. */
   suspect(brokerId: number, address: string): void {
     const route = this.#routes.get(keyOf(brokerId, address));

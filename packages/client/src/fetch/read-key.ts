@@ -4,7 +4,7 @@ import { openBatch, partitionOfKey, validateBatch } from "@stratalog/record-batc
 import { LEADER_BACKOFF } from "../connection/core/backoff.ts";
 import { BatchReader } from "./core/batch-reader.ts";
 import type { ConsumedRecord, ConsumerSerdes, RecordOrigin } from "../core/consumed-record.ts";
-import { forgetLeader } from "../connection/ask-leaders.ts";
+import { awaitLeader, forgetLeader } from "../connection/ask-leaders.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { pooledUtf8 } from "../produce/field-encoding.ts";
 import { answerTimeoutMs, type Outcome, retryUntil } from "../connection/retry-until.ts";
@@ -91,12 +91,12 @@ export async function readKey<Key, Value>(
     };
     const timeoutMs = answerTimeoutMs(attempt, limits.leftMs());
     try {
-      const value = await leader.call("StreamService", "read", request, {
+      const reading = leader.call("StreamService", "read", request, {
         timeoutMs,
         totalMs: limits.leftMs(),
         signal,
       });
-      return { ok: true, value };
+      return { ok: true, value: await awaitLeader(cluster, [{ topic, partition }], reading) };
     } catch (thrown) {
       cluster.scope.check(signal);
       const error = CodedError.from(thrown);

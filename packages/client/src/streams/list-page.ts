@@ -1,6 +1,6 @@
 import { CodedError, decodeUtf8, SUBCODE } from "@stratalog/base";
 import { parseListingCursor, type StreamEntity } from "@stratalog/protocol";
-import { forgetLeader } from "../connection/ask-leaders.ts";
+import { awaitLeader, forgetLeader } from "../connection/ask-leaders.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { LEADER_BACKOFF } from "../connection/core/backoff.ts";
 import { answerTimeoutMs, retryUntil } from "../connection/retry-until.ts";
@@ -78,7 +78,8 @@ async function askLeader(
     const totalMs = limits.leftMs();
     const call = { timeoutMs: answerTimeoutMs(attempt, totalMs), totalMs, signal };
     try {
-      return { ok: true, value: await leader.call("StreamService", "list", request, call) };
+      const listing = leader.call("StreamService", "list", request, call);
+      return { ok: true, value: await awaitLeader(cluster, [{ topic, partition }], listing) };
     } catch (thrown) {
       cluster.scope.check(signal);
       const error = CodedError.from(thrown);

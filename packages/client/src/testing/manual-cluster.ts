@@ -1,6 +1,7 @@
 import { CodedError, type Logger, SeededRandom, silentLogger } from "@stratalog/base";
 import type { ManualTime } from "@stratalog/base/testing";
 import { Cluster } from "../connection/cluster.ts";
+import { onAbort } from "../runtime/abort-watch.ts";
 import { Scope } from "../runtime/scope.ts";
 import type { CallLimits, Connection, StreamListener } from "../ports/transport.ts";
 
@@ -24,10 +25,11 @@ export function manualCluster(
 ): Cluster {
   const { brokers, answer, requestTimeoutMs = 30_000, logger = silentLogger } = options;
   const connect = (address: string): unknown => ({
-    call: (_service: string, method: string, request: object, { timeoutMs }: CallLimits) =>
+    call: (_service: string, method: string, request: object, { timeoutMs, signal }: CallLimits) =>
       new Promise((resolve, reject) => {
         const late = new CodedError("REQUEST_TIMED_OUT", `${address} did not answer`);
         const timer = time.after(timeoutMs, () => reject(late));
+        if (signal) onAbort(signal, () => reject(new CodedError("ABORTED", "aborted")));
         void answer(address, method, request)
           .then(resolve, reject)
           .finally(() => timer.cancel());

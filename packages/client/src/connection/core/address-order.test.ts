@@ -19,3 +19,17 @@ it("blames no broker for an unfinished restore", () => {
     mayBlameBroker(new CodedError("OFFSET_NOT_AVAILABLE", "not yet", { details }));
   expect([blames({}), blames({ subcode: "restore-unfinished" })]).toEqual([true, false]);
 });
+
+it("tries an address that held a call up last, until it answers a call that rotates", () => {
+  const order = new AddressOrder([]);
+  // The second address refused connections during an earlier outage.
+  const standingOf = (address) => (address === "a" ? "good" : "failed");
+  const ordered = (rotates, nowMs) =>
+    order.candidates(["a", "b"], { first: undefined, rotates, standingOf }, nowMs).ordered;
+  order.noteHoldUp("a", 0);
+  expect(ordered(true, 1_000)).toEqual(["b", "a"]);
+  expect(ordered(false, 60_000)).toEqual(["b", "a"]);
+  expect(ordered(true, 60_000)).toEqual(["a", "b"]);
+  order.noteAnswer("a");
+  expect(ordered(false, 60_000)).toEqual(["a", "b"]);
+});

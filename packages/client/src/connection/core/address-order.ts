@@ -14,6 +14,7 @@ const RANKS = {
   unusable: Infinity,
 };
 const SUSPECT_RANK = 3;
+const HOLD_UP_RANK = 5;
 const IN_DOUBT = new Set<Standing>(["untried", "failed", "unproven"]);
 
 /** What is known of an address. An "unproven" one must respond to a probe before it is tried. */
@@ -59,6 +60,8 @@ export class AddressOrder {
   #rotation = 0;
   /** When each address last failed to answer. */
   readonly #failedMs = new Map<string, number>();
+  /** When each address last held a call up, unless it has answered since. */
+  readonly #heldUpMs = new Map<string, number>();
   readonly #doubts = new Map<string, { weight: number; readonly sinceMs: number }>();
   #hadSetback = false;
 
@@ -68,12 +71,22 @@ export class AddressOrder {
 
   noteAnswer(address: string): void {
     this.#failedMs.delete(address);
+    this.#heldUpMs.delete(address);
     this.#lastGood = address;
   }
 
   noteFailure(address: string, nowMs: number): void {
     this.#failedMs.set(address, nowMs);
     if (this.#lastGood === address) this.#lastGood = undefined;
+  }
+
+  /**
+   * Notes that a call has ended without an answer, mostly spent on waiting for this address. A call
+   * with a short deadline gets no further than a frozen broker, so the next must begin elsewhere.
+   */
+  noteHoldUp(address: string, nowMs: number): void {
+    this.noteFailure(address, nowMs);
+    this.#heldUpMs.set(address, nowMs);
   }
 
   /** A lookup counts as a doubt only after a failure, which stale metadata may have caused. */
@@ -95,7 +108,8 @@ export class AddressOrder {
   }
 
   /**
-   * Orders the advertised and the given addresses. Those that did not answer recently come late.
+   * Orders the advertised and the given addresses. Those that did not answer recently come late,
+   * and those that held a call up come last, in the order in which they did so.
    * `skipped` has those that were put back because they are not known to work.
    */
   candidates(
@@ -109,14 +123,20 @@ export class AddressOrder {
     const all = [...new Set(named.filter((address) => address !== undefined))].map((address) => {
       const standing = standingOf(address);
       const failedMs = this.#failedMs.get(address) ?? Number.NEGATIVE_INFINITY;
-      const isWanted = standing === "relayed" && (rotates || address === first);
-      const rank = RANKS[isWanted ? "good" : standing];
-      const isSuspect = nowMs - failedMs < SUSPECT_MS;
-      return { address, standing, rank: isSuspect ? Math.max(rank, SUSPECT_RANK) : rank };
+      const heldUpMs = this.#heldUpMs.get(address);
+      const isWanted = rotates || address === first;
+      const rank = RANKS[isWanted && standing === "relayed" ? "good" : standing];
+      // A call that wants this address tries it again after a while, and so finds it recovered.
+      if (heldUpMs !== undefined && (!isWanted || nowMs - heldUpMs < SUSPECT_MS)) {
+        return { address, standing, rank: Math.max(rank, HOLD_UP_RANK), heldUpMs };
+      }
+      const leastRank = nowMs - failedMs < SUSPECT_MS ? SUSPECT_RANK : 0;
+      return { address, standing, rank: Math.max(rank, leastRank), heldUpMs: 0 };
     });
     const usable = all.filter(({ rank }) => Number.isFinite(rank));
+    usable.sort((a, b) => a.rank - b.rank || a.heldUpMs - b.heldUpMs);
     return {
-      ordered: usable.toSorted((a, b) => a.rank - b.rank).map(({ address }) => address),
+      ordered: usable.map(({ address }) => address),
       skipped: all.filter(({ standing }) => IN_DOUBT.has(standing)).map(({ address }) => address),
     };
   }
