@@ -2,7 +2,9 @@
 import { CodedError } from "@stratalog/base";
 import { partitionName } from "../core/topic-partition.ts";
 import type { OffsetStore, PositionKey, StoredPosition } from "../projections/offset-store.ts";
-import { codeOf, endedError, inTransaction, type PostgresConnection } from "./transaction.ts";
+import { endedError } from "./commit-guard.ts";
+import { codeOf, type PostgresConnection } from "./connection.ts";
+import { inTransaction } from "./transaction.ts";
 
 export type { PostgresConnection };
 
