@@ -97,6 +97,34 @@ describe.skipIf(!hasPostgres("offset stores on PostgreSQL"))("on PostgreSQL", ()
     expect(await offsets(table)).toEqual([10]);
   });
 
+  it("only a position that changes gets a new version of its row, but all are locked", async () => {
+    const keys = [2, 0, 1].map((partition) => ({ ...key, partition }));
+    const store = postgresOffsets(pool);
+    const ROWS = "SELECT xmin::text AS version FROM stratalog_offsets ORDER BY partition_id";
+    const versions = async () => (await pool.query(ROWS)).rows.map(({ version }) => version);
+    const positions = [2n, 0n, 1n].map((offset) => ({ offset, origin: "here" }));
+    await store.advanceAll(keys, async () => positions, limits);
+    const before = await versions();
+    const check = async (_sql, stored) => {
+      expect(stored).toEqual(positions);
+      expect((await pool.query(`${ROWS} FOR UPDATE SKIP LOCKED`)).rows).toEqual([]);
+      return stored;
+    };
+    await store.advanceAll(keys, check, limits);
+    expect(await versions()).toEqual(before);
+    const moved = positions.with(0, { offset: 3n, origin: "here" });
+    await store.advanceAll(keys, async () => moved, limits);
+    const isRewritten = (await versions()).map((version, at) => version !== before[at]);
+    expect(isRewritten).toEqual([false, false, true]);
+  });
+
+  it("a hidden error fails a transaction that changes no position", async () => {
+    const store = postgresOffsets(pool);
+    await store.advance(key, increment, limits);
+    const work = (sql, stored) => sql.query("SELECT 1 / 0").catch(() => stored);
+    await expect(store.advance(key, work, limits)).rejects.toThrow("transaction is aborted");
+  });
+
   it("a migration may make the group's column a uuid", async () => {
     await pool.query(
       `${MIGRATION} ALTER TABLE stratalog_offsets ALTER group_id TYPE uuid USING NULL`,
