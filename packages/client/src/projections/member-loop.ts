@@ -206,7 +206,7 @@ export class MemberLoop<Key, Value> implements ProjectionLoop {
     if (position === undefined || isGone() || this.reading.isClosed) return;
     const origin = originOf(this.#cluster.cache.clusterId ?? "", feed.topicId ?? assigned.topicId);
     const moves = [{ key, origin, from: state.stored, end }];
-    const step = { moves, records, signal: table.signalOf(key) };
+    const step = { moves, records, end, signal: table.signalOf(key) };
     const outcome = await (this.#attempt = this.#transactions.attempt(step, retries));
     if (outcome.kind === "applied") position.passAtLeast(end);
     if (isGone()) return;

@@ -178,7 +178,8 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
     const moves = this.#positions.map(({ key, origin, stored, feed }) => {
       return { key, origin, from: stored, end: batch?.ends.get(feed) ?? stored };
     });
-    const step = { moves, records: batch?.records ?? [], signal: this.#applying.signal };
+    const end = moves.reduce((sum, move) => sum + move.end, 0);
+    const step = { moves, records: batch?.records ?? [], end, signal: this.#applying.signal };
     const outcome = await this.#transactions.attempt(step, this.#retries);
     if (outcome.kind === "failed") {
       if (!step.signal.aborted) this.started.resolve();

@@ -9,7 +9,7 @@ import { isolateCalls } from "../handlers/isolate-calls.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { endAfter } from "../tracing/end-after.ts";
 import { Tracer } from "../tracing/tracer.ts";
-import { RetryState } from "./core/retry-state.ts";
+import { RetryState, type StepAttempt } from "./core/retry-state.ts";
 import type { PositionKey, StoredPosition } from "./offset-store.ts";
 import type { ProjectOptions } from "./project-options.ts";
 import {
@@ -29,6 +29,8 @@ interface Step<Key, Value> {
     readonly end: number;
   }[];
   readonly records: readonly ConsumedRecord<Key, Value>[];
+  /** The offset after the records. In time order, it is the sum over all partitions. */
+  readonly end: number;
   /** Aborts when the partitions are gone. */
   readonly signal: AbortSignal;
 }
@@ -71,6 +73,7 @@ export class StoreTransactions<Key, Value> {
   newRetries(): RetryState {
     return new RetryState({
       max: this.#options.max ?? MAX_DEFAULT,
+      timeoutMs: this.#options.timeoutMs ?? TIMEOUT_MS,
       attempts: this.#retry.attempts,
     });
   }
@@ -78,7 +81,7 @@ export class StoreTransactions<Key, Value> {
   /** Uses the store without a position, so that a table which is dropped later counts as lost. */
   async touch(signal: AbortSignal): Promise<void> {
     if (this.#options.store.advanceAll === undefined) return;
-    await Promise.allSettled([this.#advance({ moves: [], records: [], signal }, 1)]);
+    await Promise.allSettled([this.#advance({ moves: [], records: [], end: 0, signal }, 1)]);
   }
 
   /** Tries a step once, and notes that in `retries`. Rejects if the projection cannot continue. */
@@ -87,10 +90,13 @@ export class StoreTransactions<Key, Value> {
     retries: RetryState,
   ): Promise<Committed | { readonly kind: "failed"; readonly delayMs: number }> {
     const { clock, logger, random } = this.#cluster.environment;
-    const { group, timeoutMs = TIMEOUT_MS } = this.#options;
-    const [{ moves, records }, { attempt, error: earlier }] = [step, retries];
-    const extent = { end: sum(moves.map(({ end }) => end)), recordCount: records.length };
+    const { group } = this.#options;
+    const { moves, records, end } = step;
+    const { attempt, error: earlier } = retries;
     const startMs = clock.monotonicMs();
+    const measure = (): StepAttempt => {
+      return { end, recordCount: records.length, spentMs: clock.monotonicMs() - startMs };
+    };
     let outcome: Committed | CodedError;
     try {
       outcome = await this.#isolated(() => this.#advanceInSpan(step, attempt));
@@ -101,7 +107,7 @@ export class StoreTransactions<Key, Value> {
       const failed = { attempt: retries.failuresInARow + 1, error };
       const delayMs = retryDelayMs(this.#retry, failed, random);
       if (delayMs === undefined) throw failure;
-      retries.onFailed(extent, failure);
+      retries.onFailed(measure(), failure, delayMs);
       const item = { ...place, name: `projection ${group}: ${name}`, attempt };
       this.#failures.note(item, "has failed", error);
       return { kind: "failed", delayMs };
@@ -110,7 +116,8 @@ export class StoreTransactions<Key, Value> {
     const { offsets } = outcome;
     for (const [at, { key, from }] of moves.entries())
       warnIfGoneBack(logger, key, from, offsets[at] ?? 0);
-    retries.onSucceeded(extent, sum(offsets), clock.monotonicMs() - startMs < timeoutMs / 4);
+    if (outcome.kind === "applied") retries.onApplied(measure());
+    else retries.onMoved();
     if (earlier !== undefined && retries.error === undefined) {
       logger.info(describeStep(group, moves, []).place, `projection ${group} runs again`);
     }
@@ -188,8 +195,4 @@ export class StoreTransactions<Key, Value> {
       new CodedError("INVALID_CONFIG", `${method} must await work, and reject if work does`)
     );
   }
-}
-
-function sum(offsets: readonly number[]): number {
-  return offsets.reduce((total, offset) => total + offset, 0);
 }

@@ -1,51 +1,76 @@
-/** What one transaction covers. An offset of several partitions is the sum of theirs. */
-export interface StepExtent {
+import { type BatchAttempt, BatchLimit, type BatchOptions } from "./batch-limit.ts";
+
+/** One transaction. Without records, it checks a position or moves it past a gap. */
+export interface StepAttempt extends BatchAttempt {
+  /** The offset after its records. In time order, it is the sum over all partitions. */
   readonly end: number;
-  readonly recordCount: number;
 }
 
-/**
- * The retries of one partition, or in time order of all. A failing batch is halved until it fits
- * its time, or is the one stored batch that fails. It grows again once that range has been applied.
- */
+/** Where the failed batches end. A retry can take fewer records, so they are passed in steps. */
+interface FailedRecords {
+  /** The attempts are counted until the batch that failed first is applied. */
+  readonly firstEnd: number;
+  /** The error is reported until the batch that failed last is applied. */
+  readonly lastEnd: number;
+}
+
+/** The retries of one partition, or in time order of all. */
 export class RetryState {
-  /** The number of the next attempt. It counts for all records of the batch that failed first. */
+  /** The number of the next attempt, as `apply` sees it. */
   attempt = 1;
   /** Only these lengthen the backoff and use up `retry.attempts`. */
   failuresInARow = 0;
-  /** How many records that attempt takes, rounded up to whole stored batches. */
-  max: number;
   /** The last failure, until all of its records have been applied. */
   error: Error | undefined;
-  readonly #limits: { readonly max: number; readonly attempts: number };
-  #firstFailedEnd = -Infinity;
-  #failedEnd = -Infinity;
+  readonly #attempts: number;
+  readonly #limit: BatchLimit;
+  #failed: FailedRecords | undefined;
 
-  constructor(limits: { readonly max: number; readonly attempts: number }) {
-    this.#limits = limits;
-    this.max = limits.max;
+  constructor(options: BatchOptions & { readonly attempts: number }) {
+    this.#attempts = options.attempts;
+    this.#limit = new BatchLimit(options);
   }
 
-  onFailed({ end, recordCount }: StepExtent, error: Error): void {
+  /** How many records the next attempt takes, rounded up to whole stored batches. */
+  get max(): number {
+    // The error that stops the projection should name a single stored batch.
+    const isLastRetry = this.failuresInARow > 0 && this.failuresInARow + 1 >= this.#attempts;
+    return isLastRetry ? 1 : this.#limit.max;
+  }
+
+  onFailed(step: StepAttempt, error: Error, backoffMs: number): void {
+    if (step.recordCount > 0) {
+      this.#failed = { firstEnd: this.#failed?.firstEnd ?? step.end, lastEnd: step.end };
+      this.#limit.onFailed(step, backoffMs, this.failuresInARow > 0);
+    }
     this.error = error;
     this.failuresInARow++;
-    this.attempt = Math.min(this.attempt + 1, this.#limits.attempts);
-    if (recordCount === 0) return;
-    if (this.#firstFailedEnd === -Infinity) this.#firstFailedEnd = end;
-    this.#failedEnd = end;
-    // The error that stops the projection should name a single stored batch.
-    const isLast = this.attempt >= this.#limits.attempts;
-    this.max = isLast ? 1 : Math.ceil(Math.min(this.max, recordCount) / 2);
+    this.attempt = Math.min(this.attempt + 1, this.#attempts);
   }
 
-  /** `stored` is the offset afterwards. With `hasTime`, twice the records would fit the time limit. */
-  onSucceeded({ end, recordCount }: StepExtent, stored: number, hasTime: boolean): void {
-    const isFailureAhead = stored === end && end < this.#failedEnd;
-    if (recordCount > 0 || !isFailureAhead) this.failuresInARow = 0;
+  onApplied(step: StepAttempt): void {
+    const { firstEnd, lastEnd } = this.#failed ?? { firstEnd: step.end, lastEnd: step.end };
+    const isFailureAhead = step.end < lastEnd;
+    if (step.recordCount > 0) {
+      this.failuresInARow = 0;
+      this.#limit.onApplied(step, isFailureAhead);
+    }
+    // A check that succeeds says nothing about the records that have failed.
     if (isFailureAhead) return;
-    [this.error, this.#failedEnd] = [undefined, -Infinity];
-    if (stored !== end || end >= this.#firstFailedEnd)
-      [this.attempt, this.#firstFailedEnd] = [1, -Infinity];
-    if (hasTime && recordCount >= this.max) this.max = Math.min(2 * this.max, this.#limits.max);
+    this.failuresInARow = 0;
+    this.error = undefined;
+    if (step.end >= firstEnd) this.#forgetFailures();
+  }
+
+  /** The store had another position than expected, so the failed records are no longer the next. */
+  onMoved(): void {
+    this.#forgetFailures();
+  }
+
+  #forgetFailures(): void {
+    this.attempt = 1;
+    this.failuresInARow = 0;
+    this.error = undefined;
+    this.#failed = undefined;
   }
 }
