@@ -276,7 +276,7 @@ export class PartitionOwner {
     const { moves } = this.#table;
     const how = { isLeaving: reason === "moved", isKnown: this.#options.events.hasListeners };
     for (const each of ours) {
-      if (reason === "lost") this.reader.lose(partitionName(each));
+      if (reason === "lost") this.reader.lose?.(partitionName(each));
       const position = this.#table.get(each);
       if (position !== undefined && this.#settings.commit === "manual")
         moves.onRemoved(position, how);

@@ -64,7 +64,7 @@ export class ReadingControls {
       return;
     }
     for (const each of partitions ?? table.partitions()) {
-      reader().pause(partitionName(each));
+      reader().pause?.(partitionName(each));
       table.pause(each);
       this.#knownPauses?.add(partitionName(each));
     }
@@ -84,7 +84,7 @@ export class ReadingControls {
     for (const each of resumed) table.resume(each);
     // This comes last, because it calls handlers, which may pause again.
     for (const each of resumed) {
-      if (!table.isPausedByUser(each)) reader().resume(partitionName(each));
+      if (!table.isPausedByUser(each)) reader().resume?.(partitionName(each));
     }
   }
 
@@ -120,7 +120,7 @@ export class ReadingControls {
 
   /** Continues an assigned partition at another offset. */
   moveTo(partition: TopicPartition, offset: number): void {
-    this.#parts.reader().drop(partitionName(partition));
+    this.#parts.reader().drop?.(partitionName(partition));
     this.#parts.table.seek(partition, offset);
   }
 

@@ -20,6 +20,60 @@ export function warnIfGoneBack(
   );
 }
 
+/** Warns if a partition's stored offset is behind the one that its group had before the start. */
+export class LostPositionWarning {
+  readonly #logger: Logger;
+  readonly #key: PositionKey;
+  readonly #committed: number;
+  readonly #from: "earliest" | undefined;
+  /** Set while only the first batch can tell whether a record is applied again. */
+  #awaitsBatch = false;
+
+  constructor(logger: Logger, key: PositionKey, committed: number, from: "earliest" | undefined) {
+    this.#logger = logger;
+    this.#key = key;
+    this.#committed = committed;
+    this.#from = from;
+  }
+
+  onFirstRead(stored: number): void {
+    // With "earliest", the group's offset passes deleted records while the store keeps its 0.
+    this.#awaitsBatch = stored === 0 && this.#from === "earliest";
+    if (!this.#awaitsBatch && stored < this.#committed) this.#warn(stored);
+  }
+
+  onBatch(firstOffset: number): void {
+    if (this.#awaitsBatch && firstOffset < this.#committed) this.#warn(0);
+    this.#awaitsBatch = false;
+  }
+
+  #warn(offset: number): void {
+    const key = this.#key;
+    const committed = this.#committed;
+    this.#logger.warn(
+      { ...key, offset, committed },
+      `projection ${key.group}: its group has handled ${partitionName(key)} up to offset ` +
+        `${committed}, but its store has ${offset}, so the records from there on are applied again. ` +
+        "Unless this is a rebuild, the stored positions were lost, or a consumer or a projection " +
+        "with another database has the same group",
+    );
+  }
+}
+
+/** `start` is the stored offset at which the feed began. */
+export function warnOfMissedTombstones(
+  logger: Logger,
+  group: string,
+  feed: Feed,
+  start: number,
+): void {
+  if (start === 0 || feed.missedTombstonesBelow <= start) return;
+  const text =
+    `projection ${group}: compaction may have removed tombstones of ${feed.topic} before ` +
+    "they were applied, so the read model may keep deleted keys until you rebuild it";
+  warnOnce(logger, { group }, text);
+}
+
 /** Compares a stored offset with one that the group had before the store was read. */
 export function warnIfBehindGroup(
   logger: Logger,
@@ -35,18 +89,4 @@ export function warnIfBehindGroup(
       "Unless this is a rebuild, the stored positions were lost, or a consumer or a projection " +
       "with another database has the same group",
   );
-}
-
-/** `start` is the stored offset at which the feed began. */
-export function warnOfMissedTombstones(
-  logger: Logger,
-  group: string,
-  feed: Feed,
-  start: number,
-): void {
-  if (start === 0 || feed.missedTombstonesBelow <= start) return;
-  const text =
-    `projection ${group}: compaction may have removed tombstones of ${feed.topic} before ` +
-    "they were applied, so the read model may keep deleted keys until you rebuild it";
-  warnOnce(logger, { group }, text);
 }

@@ -6,19 +6,15 @@ export const CHECK_INTERVAL_MS = 5_000;
 /** Where a member is with one of its partitions. */
 export class PartitionState {
   /**
-   * - "unchecked": paused until its stored position has been read, which is tried at `dueAtMs`.
+   * - "new": just assigned, and paused until its stored position has been read.
+   * - "unchecked": paused because that position could not be read, which is tried again at `dueAtMs`.
    * - "reading": its next batch continues at `stored`. Without one, it is checked at `dueAtMs`.
-   * - "backing-off": paused after a failed batch, and read again from `stored` at `dueAtMs`.
+   * - "backing-off": a batch has failed, and the records from `stored` on are tried at `dueAtMs`.
    */
-  phase: "unchecked" | "reading" | "backing-off" = "unchecked";
-  dueAtMs = -Infinity;
+  phase: "new" | "unchecked" | "reading" | "backing-off" = "new";
+  dueAtMs = 0;
   /** The offset that the store had last. */
   stored = UNKNOWN;
-
-  /** Whether it was just assigned, and nothing has been tried yet. */
-  get isNew(): boolean {
-    return this.dueAtMs === -Infinity;
-  }
 
   readFrom(stored: number, nowMs: number): void {
     this.phase = "reading";
