@@ -22,8 +22,10 @@ export function sqliteOffsets(db: Database): OffsetStore<Database> {
         });
         const next = await work(db, stored);
         if (!db.inTransaction) throw new Error("the transaction has ended inside apply");
-        for (const { offset, origin } of next)
-          db.run(SAVE, [...(ids.shift() ?? []), offset, origin]);
+        for (const [at, { offset, origin }] of next.entries()) {
+          const isSame = offset === stored[at]?.offset && origin === stored[at].origin;
+          if (!isSame) db.run(SAVE, [...(ids[at] ?? []), offset, origin]);
+        }
         db.exec("COMMIT");
       } finally {
         if (db.inTransaction) db.exec("ROLLBACK");

@@ -6,41 +6,47 @@ import { BUFFER_BYTES_DEFAULT } from "../fetch/buffer-bytes.ts";
 import { AS_STORED } from "../fetch/core/batch-size.ts";
 import type { Feed } from "../fetch/feed.ts";
 import type { Scope } from "../runtime/scope.ts";
-import type { PositionKey } from "./offset-store.ts";
+import { HeldBatch } from "./held-batch.ts";
+import type { OrderedPartition } from "./ordered-partitions.ts";
 import type { ProjectOptions } from "./project-options.ts";
 import { startAfter } from "./projection-errors.ts";
 import { warnOfMissedTombstones } from "./projection-warnings.ts";
 
-/** A partition, with the offset that the store had last. */
-interface Source {
-  readonly key: PositionKey;
-  readonly stored: number;
-}
-
 /** Whole stored batches in time order, for one transaction. */
 export interface MergedBatch<Key, Value> {
   readonly records: readonly ConsumedRecord<Key, Value>[];
-  /** The offset after them, for each feed that they move. */
-  readonly ends: ReadonlyMap<Feed | undefined, number>;
-  /** Whether there is nothing to apply, and no refused offset to compare with the store. */
-  readonly isEmpty: boolean;
-  /** Goes on after this batch, once it is applied. Throws if the next records were deleted. */
-  pass(): void;
+  /** The offset after them, for each partition that they move. */
+  readonly ends: ReadonlyMap<OrderedPartition, number>;
+  /** How many stored batches they are. A gap without records counts as one. */
+  readonly storedCount: number;
 }
 
-/** Keeps the next records of a merge until they are applied, so that a retry can take fewer. */
+/** What a feed reads. */
+interface Source {
+  readonly partition: OrderedPartition;
+  /** The stored offset at which the feed began. */
+  readonly start: number;
+}
+
+/** Reads all partitions in time order. It keeps records until they are applied, for the retries. */
 export class MergedRecords<Key, Value> {
   readonly queue: BatchQueue<Key, Value>;
-  /** The feeds whose next offset the broker has refused. */
-  readonly #refusals = new Map<Feed, CodedError>();
-  readonly #feeds: { readonly feed: Feed; readonly source: Source; readonly start: number }[] = [];
   readonly #cluster: Cluster;
   readonly #options: ProjectOptions<unknown, Key, Value>;
-  readonly #records: ConsumedRecord<Key, Value>[] = [];
-  readonly #stored: { readonly feed: Feed; readonly end: number; readonly count: number }[] = [];
+  readonly #sources = new Map<Feed, Source>();
+  /** The feeds that have stopped, because the broker has refused their next offset. */
+  readonly #refusals = new Map<Feed, CodedError>();
+  /** The stored batches that have left the merge and are not applied yet, in order. */
+  readonly #pending: HeldBatch<Key, Value>[] = [];
 
-  constructor(cluster: Cluster, scope: Scope, options: ProjectOptions<unknown, Key, Value>) {
-    const { key, value, bufferBytes = BUFFER_BYTES_DEFAULT } = options;
+  /** Begins to read at the stored offsets, until `scope` closes. */
+  constructor(
+    cluster: Cluster,
+    scope: Scope,
+    options: ProjectOptions<unknown, Key, Value>,
+    partitions: readonly OrderedPartition[],
+  ) {
+    const { topics, key, value, bufferBytes = BUFFER_BYTES_DEFAULT } = options;
     this.#cluster = cluster;
     this.#options = options;
     this.queue = new BatchQueue({
@@ -57,47 +63,69 @@ export class MergedRecords<Key, Value> {
         this.queue.wake();
       },
     });
-  }
-
-  /** Begins to read a partition. Among equal times, the one that was added first comes first. */
-  add(source: Source): Feed {
-    const feed = this.queue.add(source.key.topic, source.key.partition, source.stored);
-    this.#feeds.push({ feed, source, start: source.stored });
-    return feed;
-  }
-
-  /** The first stored batches that have `max` records together, or those that are ready. */
-  peek(max: number): MergedBatch<Key, Value> {
-    const [records, stored] = [this.#records, this.#stored];
-    for (let batch; records.length < max && (batch = this.queue.take(AS_STORED)) !== undefined; ) {
-      const { length } = records;
-      for (let record; (record = batch.reader.next()) !== undefined; ) records.push(record);
-      batch.release();
-      stored.push({ feed: batch.feed, end: batch.end, count: records.length - length });
+    // Among stored batches with equal times, the merge prefers the feed that was added first.
+    const rankOf = (partition: OrderedPartition): number => topics.indexOf(partition.key.topic);
+    for (const partition of partitions.toSorted((a, b) => rankOf(a) - rankOf(b))) {
+      const feed = this.queue.add(partition.key.topic, partition.key.partition, partition.stored);
+      this.#sources.set(feed, { partition, start: partition.stored });
+      partition.feed = feed;
     }
-    const ends = new Map<Feed, number>();
-    let [recordCount, storedCount] = [0, 0];
-    for (const { feed, end, count } of stored) {
-      if (recordCount >= max) break;
-      ends.set(feed, end);
-      recordCount += count;
+  }
+
+  /**
+   * The first stored batches that have `max` records together, or those that are ready. They stay
+   * the first until `onApplied`.
+   */
+  next(max: number): MergedBatch<Key, Value> | undefined {
+    const records: ConsumedRecord<Key, Value>[] = [];
+    const ends = new Map<OrderedPartition, number>();
+    let storedCount = 0;
+    while (records.length < max) {
+      const stored = this.#pending[storedCount] ?? this.#takeFromMerge();
+      if (stored === undefined) break;
+      stored.readInto(records);
+      ends.set(this.#sourceOf(stored.feed).partition, stored.end);
       storedCount++;
     }
-    const refused = this.#feeds.filter(
-      ({ feed }) => ends.size === 0 && feed.state === "stopped" && feed.inbox.isEmpty,
-    );
-    const pass = (): void => {
-      records.splice(0, recordCount);
-      stored.splice(0, storedCount);
-      const { group, from } = this.#options;
-      for (const { feed, source } of refused) {
-        const error = this.#refusals.get(feed) as CodedError;
-        this.queue.fetcher.skip(feed, startAfter(error, source.key, source.stored, from));
-      }
-      for (const { feed, start } of this.#feeds)
-        warnOfMissedTombstones(this.#cluster.environment.logger, group, feed, start);
-    };
-    const isEmpty = ends.size === 0 && refused.length === 0;
-    return { records: records.slice(0, recordCount), ends, isEmpty, pass };
+    return storedCount === 0 ? undefined : { records, ends, storedCount };
+  }
+
+  onApplied({ storedCount }: MergedBatch<Key, Value>): void {
+    this.#pending.splice(0, storedCount);
+  }
+
+  /** The refused feeds whose fetched records have all left the merge. */
+  refusedFeeds(): readonly Feed[] {
+    return [...this.#refusals.keys()].filter((feed) => feed.inbox.isEmpty);
+  }
+
+  /**
+   * Moves a refused feed to its first remaining record, or throws if that would skip records. The
+   * store must have confirmed the partition's offset since the refusal.
+   */
+  skipDeleted(feed: Feed): void {
+    const { partition } = this.#sourceOf(feed);
+    const refusal = this.#refusals.get(feed) as CodedError;
+    partition.skippedTo = startAfter(refusal, partition.key, partition.stored, this.#options.from);
+    this.#refusals.delete(feed);
+    this.queue.fetcher.skip(feed, partition.skippedTo);
+  }
+
+  warnOfMissedTombstones(): void {
+    for (const [feed, { start }] of this.#sources)
+      warnOfMissedTombstones(this.#cluster.environment.logger, this.#options.group, feed, start);
+  }
+
+  #takeFromMerge(): HeldBatch<Key, Value> | undefined {
+    const batch = this.queue.take(AS_STORED);
+    if (batch === undefined) return undefined;
+    this.#sourceOf(batch.feed).partition.lostPosition?.onBatch(batch.from);
+    const held = new HeldBatch(batch);
+    this.#pending.push(held);
+    return held;
+  }
+
+  #sourceOf(feed: Feed): Source {
+    return this.#sources.get(feed) as Source;
   }
 }

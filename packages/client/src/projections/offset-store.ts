@@ -36,7 +36,10 @@ export interface OffsetStore<Tx> {
     work: (tx: Tx, stored?: StoredPosition) => Promise<StoredPosition>,
     limits: StoreLimits,
   ): Promise<void>;
-  /** Like `advance`, for any number of a group's positions, locked in order. Time order needs it. */
+  /**
+   * Like `advance`, for any number of a group's positions, locked in order. Time order needs it.
+   * `keys` differs from call to call, and a position that `work` returns unchanged need not be saved.
+   */
   advanceAll?(
     keys: readonly PositionKey[],
     work: (

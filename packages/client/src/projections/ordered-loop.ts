@@ -1,44 +1,44 @@
 import { CodedError, deferred } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import { isTemporary } from "../connection/retry-until.ts";
-import { partitionName } from "../core/topic-partition.ts";
-import type { Feed } from "../fetch/feed.ts";
 import { type ConsumerStatus, feedError } from "../groups/consumer-status.ts";
 import { EventLoopYielder } from "../groups/event-loop-yielder.ts";
-import { fetchStored } from "../groups/start-offsets.ts";
-import { wholeTopic } from "../replay/newest-topic.ts";
 import { Scope } from "../runtime/scope.ts";
-import { CHECK_INTERVAL_MS, UNKNOWN } from "./core/partition-state.ts";
+import { ComparedPositions } from "./core/compared-positions.ts";
+import { CHECK_INTERVAL_MS } from "./core/partition-state.ts";
 import type { RetryState } from "./core/retry-state.ts";
 import { GroupMirror } from "./group-mirror.ts";
 import { type MergedBatch, MergedRecords } from "./merged-records.ts";
-import type { PositionKey } from "./offset-store.ts";
+import {
+  findPartitions,
+  hasTopicChanged,
+  isAwaited,
+  type OrderedPartition,
+} from "./ordered-partitions.ts";
 import type { ProjectOptions } from "./project-options.ts";
 import type { ProjectionLoop } from "./projection-loop.ts";
-import { warnIfBehindGroup } from "./projection-warnings.ts";
 import { StoreTransactions } from "./store-transactions.ts";
 
-interface Position {
-  readonly key: PositionKey;
-  readonly origin: string;
-  /** Of the topic, when it was looked up. */
-  readonly partitionCount: number;
-  /** The group's offset at that time. */
-  readonly committed: number;
-  /** The offset that the store had last. */
-  stored: number;
-  /** Set while this instance leads. */
-  feed?: Feed | undefined;
-}
+/** Each state has a method, which runs until it returns the next state. */
+type State =
+  /** The partitions are unknown, because the projection starts or a topic has changed. */
+  | "looking-up"
+  /** The partitions are known, and their stored positions are not. */
+  | "loading-positions"
+  /** The instance reads the topics and applies their records, until it finds a position moved. */
+  | "leading"
+  /** Another instance may be at work. This one reads only the store, until that stands still. */
+  | "standing-by";
+
+/** "moved": the store had other offsets than this instance expected, so nothing was applied. */
+type Outcome = "applied" | "moved" | "failed";
 
 /** An instance takes over once the stored positions have stood still for this long. */
 const STANDBY_MS = 1_000;
 
 /**
  * Applies all partitions in time order. Instances join no group, and only the store decides between
- * them: a transaction applies its records only if every position is as expected. An instance that
- * finds one moved stands by. On a quiet topic all of them read, and the first to get the lock
- * leads.
+ * them. On a quiet topic all of them lead, and the first to get the lock for a record goes on.
  */
 export class OrderedLoop<Key, Value> implements ProjectionLoop {
   readonly started = deferred<void>();
@@ -49,9 +49,10 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
   readonly #transactions: StoreTransactions<Key, Value>;
   readonly #retries: RetryState;
   readonly #mirror: GroupMirror;
-  /** By name, so that instances with another order of `topics` lock them in the same order. */
-  #positions: readonly Position[] = [];
+  #partitions: readonly OrderedPartition[] = [];
   #lookUpError: CodedError | undefined;
+  /** When a leader next compares all positions with the store, and sends all to the group. */
+  #fullCheckAtMs = 0;
 
   constructor(cluster: Cluster, scope: Scope, options: ProjectOptions<unknown, Key, Value>) {
     this.reading = new Scope("projection", cluster.environment.timers, scope);
@@ -69,30 +70,17 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
 
   /** One partition that is out of reach holds all others back. */
   get connection(): ConsumerStatus {
-    const errors = this.#positions.map(({ feed }) => feed && feedError(this.#cluster, feed));
+    const errors = this.#partitions.map(({ feed }) => feed && feedError(this.#cluster, feed));
     const error = this.#lookUpError ?? errors.find(Boolean);
-    if (this.#positions.length === 0) return { state: "connecting", error };
+    if (this.#partitions.length === 0) return { state: "connecting", error };
     return { state: error === undefined ? "running" : "disconnected", error };
   }
 
+  /** Once `reading` is closed, the next wait or transaction throws. */
   async run(): Promise<void> {
-    const { logger, timers } = this.#cluster.environment;
     await this.#cluster.contact(this.reading.signal);
-    for (;;) {
-      const isFirst = this.#positions.length === 0;
-      if (isFirst || this.#isOutdated()) {
-        while (!(await this.#lookUp())) await this.reading.sleep(STANDBY_MS);
-        while ((await this.#attempt()) === "failed");
-      }
-      for (const { key, committed, stored } of isFirst ? this.#positions : []) {
-        warnIfBehindGroup(logger, key, committed, stored);
-      }
-      const leading = new Scope("projection", timers, this.reading);
-      await this.#lead(leading).finally(() => leading.close());
-      for (const position of this.#positions) position.feed = undefined;
-      do await this.reading.sleep(STANDBY_MS);
-      while (!this.#isOutdated() && (await this.#attempt()) !== "applied");
-    }
+    let state: State = "looking-up";
+    for (;;) state = await this.#enter(state);
   }
 
   abort(): void {
@@ -103,95 +91,141 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
     await this.#mirror.sending;
   }
 
-  /** Finds the partitions. Returns false while a topic is missing or the brokers are down. */
-  async #lookUp(): Promise<boolean> {
-    const [cluster, { group }, { signal }] = [this.#cluster, this.#options, this.reading];
-    const topics = [...new Set(this.#options.topics)].toSorted();
+  #enter(state: State): Promise<State> {
+    switch (state) {
+      case "looking-up":
+        return this.#lookUp();
+      case "loading-positions":
+        return this.#loadPositions();
+      case "leading":
+        return this.#lead();
+      case "standing-by":
+        return this.#standBy();
+    }
+  }
+
+  async #lookUp(): Promise<State> {
+    const { topics } = this.#options;
+    const { signal } = this.reading;
     try {
-      await cluster.refresh(topics, signal);
-      const isAwaited = (topic: string): boolean =>
-        cluster.cache.topic(topic)?.isRestoring ??
-        cluster.cache.topicError(topic)?.retriable ??
-        true;
-      if (topics.some(isAwaited)) this.started.resolve();
-      const known = await Promise.all(topics.map((topic) => wholeTopic(cluster, topic, signal)));
-      const found = known.flatMap(({ name: topic, origin, leaders }) =>
-        leaders.map((_leader, partition) => {
-          return { key: { group, topic, partition }, origin, partitionCount: leaders.length };
-        }),
-      );
-      const partitions = found.map(({ key }) => key);
-      const { committed } = await fetchStored(cluster, group, { partitions, signal });
-      this.#positions = found.map((each) => {
-        return { ...each, committed: committed.get(partitionName(each.key)) ?? 0, stored: UNKNOWN };
-      });
+      await this.#cluster.refresh([...new Set(topics)], signal);
+      if (topics.some((topic) => isAwaited(this.#cluster, topic))) this.started.resolve();
+      const isStart = this.#partitions.length === 0;
+      this.#partitions = await findPartitions(this.#cluster, this.#options, { signal, isStart });
       this.#lookUpError = undefined;
+      return "loading-positions";
     } catch (error) {
       this.#lookUpError = CodedError.from(error);
       if (!isTemporary(error)) throw error;
+      await this.reading.sleep(STANDBY_MS);
+      return "looking-up";
     }
-    return this.#lookUpError === undefined;
   }
 
-  /** Whether a topic has been deleted, created again or given more partitions since the lookup. */
-  #isOutdated(): boolean {
-    return this.#positions.some(({ key, origin, partitionCount, feed }) => {
-      const known = this.#cluster.cache.topic(key.topic);
-      if (known?.origin !== origin || known.leaders.length > partitionCount) return true;
-      if ((feed?.partitionCount ?? 0) <= partitionCount) return false;
-      this.#cluster.refreshIfOld(known, this.#nowMs(), 0);
-      return true;
-    });
+  async #loadPositions(): Promise<State> {
+    if ((await this.#transact(this.#partitions)) === "failed") return "loading-positions";
+    for (const { lostPosition, stored } of this.#partitions) lostPosition?.onFirstRead(stored);
+    this.#onFullCheck();
+    return "leading";
   }
 
-  /** Applies records until something else moves a position, or a topic changes. */
-  async #lead(scope: Scope): Promise<void> {
-    const merged = new MergedRecords(this.#cluster, scope, this.#options);
-    const rankOf = ({ key }: Position): number => this.#options.topics.indexOf(key.topic);
-    for (const position of this.#positions.toSorted((a, b) => rankOf(a) - rankOf(b)))
-      position.feed = merged.add(position);
+  async #lead(): Promise<State> {
+    const scope = new Scope("projection", this.#cluster.environment.timers, this.reading);
+    try {
+      const merged = new MergedRecords(this.#cluster, scope, this.#options, this.#partitions);
+      // The start is over once the group has the stored offsets, so that `waitForGroup` sees those.
+      this.#updateGroup();
+      await scope.waitFor(this.#mirror.sending, CHECK_INTERVAL_MS);
+      scope.check();
+      this.started.resolve();
+      await this.#applyUntilOvertaken(merged);
+    } finally {
+      scope.close();
+      for (const partition of this.#partitions) partition.feed = undefined;
+    }
+    return "standing-by";
+  }
+
+  async #standBy(): Promise<State> {
+    await this.reading.sleep(STANDBY_MS);
+    if (hasTopicChanged(this.#cluster, this.#partitions)) return "looking-up";
+    return (await this.#transact(this.#partitions)) === "applied" ? "leading" : "standing-by";
+  }
+
+  /** Returns when something else has moved a position, or a topic has changed. */
+  async #applyUntilOvertaken(merged: MergedRecords<Key, Value>): Promise<void> {
+    const compared = new ComparedPositions(this.#partitions);
     const yielder = new EventLoopYielder(this.#cluster.environment, async () => {});
-    this.#commitToGroup();
-    await scope.waitFor(this.#mirror.sending, CHECK_INTERVAL_MS);
-    scope.check();
-    this.started.resolve();
-    for (let checkAtMs = this.#nowMs() + CHECK_INTERVAL_MS; !this.#isOutdated(); ) {
+    while (!hasTopicChanged(this.#cluster, this.#partitions)) {
       const changed = merged.queue.changed();
-      const batch = merged.peek(this.#retries.max);
-      if (batch.isEmpty && this.#nowMs() < checkAtMs) {
-        await scope.waitFor(changed, STANDBY_MS).then(() => merged.queue.wake());
+      const batch = merged.next(this.#retries.max);
+      // A refusal is judged only when all records before it are applied.
+      const refused = batch === undefined ? merged.refusedFeeds() : [];
+      const isFullCheck = refused.length > 0 || this.#nowMs() >= this.#fullCheckAtMs;
+      if (batch === undefined && !isFullCheck) {
+        // Waking up now and then lets the merge log a long wait.
+        await this.reading.waitFor(changed, STANDBY_MS);
+        merged.queue.wake();
         continue;
       }
-      const outcome = await this.#attempt(batch);
+      const moving = new Set(batch?.ends.keys());
+      const partitions = isFullCheck ? this.#partitions : compared.choose(moving);
+      const outcome = await this.#transact(partitions, batch);
       if (outcome === "failed") continue;
-      if (outcome === "moved") return;
-      this.#commitToGroup();
-      batch.pass();
-      checkAtMs = this.#nowMs() + CHECK_INTERVAL_MS;
+      if (outcome === "moved") {
+        // Standing by begins with all positions known, or it would take a round longer.
+        if (partitions.length < this.#partitions.length) await this.#transact(this.#partitions);
+        return;
+      }
+      compared.onApplied(moving);
+      if (batch !== undefined) merged.onApplied(batch);
+      if (isFullCheck) this.#onFullCheck();
+      for (const feed of refused) merged.skipDeleted(feed);
+      this.#updateGroup();
+      merged.warnOfMissedTombstones();
       if (yielder.isDue) await yielder.yield();
     }
   }
 
-  /** Reads the stored positions, or applies a batch. After a failure it waits for the backoff. */
-  async #attempt(batch?: MergedBatch<Key, Value>): Promise<"applied" | "moved" | "failed"> {
+  /**
+   * Reads the stored positions of `partitions`, and applies the batch if they are as expected. After
+   * a failure it waits for the backoff.
+   */
+  async #transact(
+    partitions: readonly OrderedPartition[],
+    batch?: MergedBatch<Key, Value>,
+  ): Promise<Outcome> {
     this.reading.check();
-    const moves = this.#positions.map(({ key, origin, stored, feed }) => {
-      return { key, origin, from: stored, end: batch?.ends.get(feed) ?? stored };
-    });
-    const end = moves.reduce((sum, move) => sum + move.end, 0);
-    const step = { moves, records: batch?.records ?? [], end, signal: this.#applying.signal };
+    const endOf = (each: OrderedPartition): number => batch?.ends.get(each) ?? each.stored;
+    const step = {
+      moves: partitions.map((each) => {
+        return { key: each.key, origin: each.origin, from: each.stored, end: endOf(each) };
+      }),
+      records: batch?.records ?? [],
+      end: this.#partitions.reduce((sum, each) => sum + endOf(each), 0),
+      signal: this.#applying.signal,
+    };
     const outcome = await this.#transactions.attempt(step, this.#retries);
     if (outcome.kind === "failed") {
       if (!step.signal.aborted) this.started.resolve();
       await this.reading.sleep(outcome.delayMs);
     } else {
-      for (const [at, each] of this.#positions.entries()) each.stored = outcome.offsets[at] ?? 0;
+      for (const [at, each] of partitions.entries()) each.stored = outcome.offsets[at] ?? 0;
     }
     return outcome.kind;
   }
 
-  #commitToGroup(): void {
-    this.#mirror.set(this.#positions.map(({ key, stored }) => ({ ...key, offset: stored })));
+  #onFullCheck(): void {
+    this.#fullCheckAtMs = this.#nowMs() + CHECK_INTERVAL_MS;
+    this.#mirror.forgetSent();
+  }
+
+  #updateGroup(): void {
+    this.#mirror.update(
+      this.#partitions.map(({ key, stored, skippedTo }) => {
+        return { ...key, offset: stored === 0 ? skippedTo : stored };
+      }),
+    );
   }
 
   #nowMs(): number {

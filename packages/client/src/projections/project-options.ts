@@ -27,8 +27,8 @@ export interface ProjectOptions<
   /** The topics to read. They do not have to exist yet. */
   readonly topics: readonly string[];
   /**
-   * "time" merges all partitions as in a replay, and equal times go by the order of `topics`. One
-   * instance then works, and the others stand by. Default: "partition", an order only within each.
+   * "time" merges all partitions as in a replay. One instance then works, and the others stand by.
+   * Default: "partition", an order only within each.
    */
   readonly orderBy?: "partition" | "time" | undefined;
   /** Keeps the positions, such as `postgresOffsets(pool)` of `@stratalog/client/postgres`. */

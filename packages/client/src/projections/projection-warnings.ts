@@ -73,20 +73,3 @@ export function warnOfMissedTombstones(
     "they were applied, so the read model may keep deleted keys until you rebuild it";
   warnOnce(logger, { group }, text);
 }
-
-/** Compares a stored offset with one that the group had before the store was read. */
-export function warnIfBehindGroup(
-  logger: Logger,
-  key: PositionKey,
-  committed: number,
-  offset: number,
-): void {
-  if (offset >= committed) return;
-  logger.warn(
-    { ...key, offset, committed },
-    `projection ${key.group}: its group has handled ${partitionName(key)} up to offset ` +
-      `${committed}, but its store has ${offset}, so the records from there on are applied again. ` +
-      "Unless this is a rebuild, the stored positions were lost, or a consumer or a projection " +
-      "with another database has the same group",
-  );
-}

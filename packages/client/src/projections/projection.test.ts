@@ -6,7 +6,8 @@ it("a projection whose cluster is replaced stops, and says to rebuild", async ()
   const orders = await FakeOrders.start();
   onTestFinished(() => orders.stop());
   await orders.fill(1, 1);
-  const [positions, apply] = [new Map(), vi.fn()];
+  const positions = new Map();
+  const apply = vi.fn();
   const advance = async ({ partition }, work) =>
     void positions.set(partition, await work(undefined, positions.get(partition)));
   const options = { group: "billing", topics: ["orders"], store: { advance }, apply };

@@ -98,7 +98,8 @@ export class RunningProjection<Key, Value> implements Projection, ClientPart {
       { timeoutMs, drainTimeoutMs: undefined },
       DEFAULT_TIMES,
     );
-    const [scope, loop] = [this.#scope, this.#loop];
+    const scope = this.#scope;
+    const loop = this.#loop;
     loop.reading.close();
     const drained = scope.waitFor(this.#running, drainMs).then(() => loop.abort());
     const left = this.#closing?.closed ?? drained.then(() => loop.leave(totalMs));
