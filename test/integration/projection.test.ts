@@ -1,9 +1,21 @@
 /// <reference lib="esnext.disposable" />
 // The rules of log.project, with a store in memory. test/postgres has the real database.
+import { channel } from "node:diagnostics_channel";
+import { setTimeout as sleep } from "node:timers/promises";
 import { deferred, silentLogger } from "@stratalog/base";
 import { json, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  describe,
+  expect,
+  it,
+  onTestFinished,
+  vi,
+} from "vitest";
 import { MemoryDatabase } from "../kit/loads/memory-database.ts";
 
 const PATIENT = { timeout: 30_000 };
@@ -22,7 +34,9 @@ afterAll(() => cluster.stop());
 beforeEach(async () => {
   testCount += 1;
   orderBy = undefined;
-  [store, lines, topic] = [new MemoryDatabase(), [], `bank-${testCount}`];
+  store = new MemoryDatabase();
+  lines = [];
+  topic = `bank-${testCount}`;
   // The client also logs any wait of two seconds, which depends on the machine's load.
   const note = (_fields, text) => void (text.startsWith("waiting: ") || lines.push(text));
   log = cluster.connect({ logger: { ...silentLogger, warn: note, error: note } });
@@ -148,6 +162,26 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     expect(store.rows).toEqual([3]);
   });
 
+  it("has no lag in a partition that was emptied, and restarts there without a warning", async () => {
+    await send(1, 2);
+    await log.admin().deleteRecords(topic, { before: "latest" });
+    const offsets = async () =>
+      (await log.admin().describeGroup(topic)).offsets.map(({ offset }) => offset);
+    for (const _start of [1, 2]) {
+      await using _projection = await project({ from: "earliest" });
+      await expect.poll(offsets, PATIENT).toEqual([2n, 0n]);
+    }
+    await send(3);
+    const projection = await project({ from: "earliest" });
+    await caughtUp();
+    await projection.close();
+    expect([store.rows, lines]).toEqual([[3], []]);
+    store.partitions.clear();
+    await project({ from: "earliest" });
+    await expect.poll(() => store.rows, PATIENT).toEqual([3]);
+    expect(lines).toEqual([expect.stringContaining("up to offset 3, but its store has 0")]);
+  });
+
   it("stops when its topic is created again, and does not start on another cluster", async () => {
     await send(1);
     const failure = failureOf();
@@ -238,6 +272,45 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     expect(store.rows).toEqual([...Array(16).keys()]);
   });
 
+  it("keeps its batches large behind a rate limit", async () => {
+    for (let value = 0; value < 200; value++) await send(value);
+    const sizes = [];
+    let calls = 0;
+    await project({
+      max: 20,
+      apply: (records, tx) =>
+        ++calls % 4 === 1 ? sizes.push(records.length) && apply(records, tx) : fail(),
+    });
+    await caughtUp();
+    expect(store.rows).toEqual([...Array(200).keys()]);
+    expect(sizes.length).toBeLessThan(30);
+  });
+
+  it("takes a single stored batch only for its last attempt", async () => {
+    for (let value = 0; value < 100; value++) await send(value);
+    const counted = vi.fn(apply).mockImplementationOnce(fail);
+    await project({ retry: { backoffMs: 1, attempts: 2 }, apply: counted });
+    await caughtUp();
+    expect(store.rows).toEqual([...Array(100).keys()]);
+    expect(counted.mock.calls[1][0]).toHaveLength(1);
+    expect(counted.mock.calls.length).toBeLessThan(10);
+  });
+
+  it("does not fetch its records again after a failure that passes", async () => {
+    for (let value = 0; value < 10; value++) await send(value);
+    const fetches = channel("stratalog:client:fetched");
+    let fetchedCount = 0;
+    const count = (event) => void (event.topic === topic && (fetchedCount += event.recordCount));
+    fetches.subscribe(count);
+    onTestFinished(() => fetches.unsubscribe(count));
+    await project({
+      max: 2,
+      apply: (records, tx, { attempt }) => (attempt === 1 ? fail() : apply(records, tx)),
+    });
+    await caughtUp();
+    expect([store.rows, fetchedCount]).toEqual([[...Array(10).keys()], 10]);
+  });
+
   it("applies a backlog that does not fit its time limit", async () => {
     for (let value = 0; value < 8; value++) await send(value);
     const slow = (records, tx) => (records.length > 2 ? deferred().promise : apply(records, tx));
@@ -286,7 +359,7 @@ it("lets other partitions go on while one is retried", async () => {
   expect([store.rows.length, projection.status.state]).toEqual([2, "running"]);
 });
 
-it("in time order, one transaction covers several partitions, and equal times go by topics", async () => {
+it("in time order, one transaction covers several partitions, and batches of equal times go by topics", async () => {
   const topics = [`causes-of-${topic}`, topic];
   await log.admin().createTopic({ name: topics[0], partitions: 2 });
   for (const value of [3, 2, 1, 0]) {
@@ -299,6 +372,68 @@ it("in time order, one transaction covers several partitions, and equal times go
   expect(store.rows).toEqual([0, 1, 2, 3]);
   expect(counted.mock.calls.length).toBeLessThan(4);
   expect(lines).toEqual([expect.stringContaining("instanceId is ignored")]);
+});
+
+describe("in time order with many partitions", () => {
+  const PARTITIONS = 40;
+  /** Writes a chain of events, and waits for each before it writes the next. */
+  async function sendEach(partitions: readonly number[]): Promise<void> {
+    for (const partition of partitions) {
+      const to = await log.producer().send({ topic, partition, value: partition });
+      await log.admin().waitForGroup(topic, { to });
+      await sleep(2);
+    }
+  }
+  beforeEach(async () => {
+    orderBy = "time";
+    await log.admin().addPartitions(topic, PARTITIONS);
+  });
+
+  it("an event gives the store only a few positions", async () => {
+    await project();
+    await sendEach([1]);
+    const advanceAll = vi.spyOn(store, "advanceAll");
+    await sendEach([...Array(20).keys()]);
+    const counts = advanceAll.mock.calls.map(([keys]) => keys.length).toSorted((a, b) => a - b);
+    // The others may have coincided with the check of all positions.
+    expect(counts[10]).toBeLessThanOrEqual(6);
+  });
+
+  it("an event commits only its own partition, and all are committed at intervals", async () => {
+    await project();
+    await sendEach([1]);
+    const offsetOfFirst = async () => {
+      const { offsets } = await log.admin().describeGroup(topic);
+      return offsets.find(({ partition }) => partition === 1).offset;
+    };
+    const offsets = [];
+    // A round may coincide with the commit of all offsets.
+    while (!offsets.includes(0n) && offsets.length < 10) {
+      await log.admin().resetOffsets(topic, { topic, partition: 1, to: "earliest" });
+      await sendEach([2]);
+      offsets.push(await offsetOfFirst());
+    }
+    expect(offsets).toContain(0n);
+    await expect.poll(offsetOfFirst, PATIENT).toBe(1n);
+  });
+
+  it("no event is applied before the lost ones of other partitions", async () => {
+    await project();
+    await sendEach([1, 2, 3, 4, 5, 6, 7, 8]);
+    const backup = new Map(store.partitions);
+    await sendEach([9]);
+    store.partitions = backup;
+    await sendEach([10]);
+    expect(store.rows).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+  });
+
+  it("the check of all positions is made even while events arrive", async () => {
+    await project();
+    await sendEach([1, 2, 3, 4, 5, 6, 7, 8]);
+    store.setOffset(`${topic}/1`, 0);
+    while (!lines.join().includes(`${topic}/1 has gone back`)) await sendEach([8]);
+    await expect.poll(() => store.rows.filter((row) => row === 1), PATIENT).toEqual([1, 1]);
+  });
 });
 
 it.for([
