@@ -30,8 +30,8 @@ export class GroupMirror {
   }
 
   /**
-   * Makes the next update commit every position. Call it regularly, because a late commit of another
-   * instance can overwrite them.
+   * Makes the next update commit every position. Call it regularly, because a late commit of
+   * another instance can overwrite them.
    */
   forgetSent(): void {
     this.#sent.clear();

@@ -7,8 +7,9 @@ const RECENT_COUNT = 4;
  * - Those that it moves, so that no record is applied twice.
  * - The first of all, so that the transactions of all instances wait for each other.
  * - Those that moved last. A store that goes back, in a failover or for a rebuild, loses its last
- *   transaction, and no record may be applied before its lost causes. One position would prove that.
- *   The others notice an instance that has since applied concurrent writes in another order.
+ *   transaction, and no record may be applied before its lost causes. One position would show the
+ *   loss. The others make it unlikely that another instance hides it, by applying concurrent writes
+ *   again in another order.
  *
  * What other instances apply to the remaining partitions does no harm. They keep the order too, so
  * they have applied no effect of a record whose position has not moved.

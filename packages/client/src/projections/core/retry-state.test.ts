@@ -12,8 +12,8 @@ interface Call {
 }
 
 /**
- * Tries batches of single events with the default backoff, until `count` are applied. `apply` returns
- * the time that it takes, or fails at once. The sizes in the result are negative for failed batches.
+ * Tries batches of single events with the default backoff, until `count` are applied. `apply`
+ * returns the time that it takes, or fails at once. The size of a failed batch is negative.
  */
 function sizesOf(count: number, apply: (call: Call) => number | "fails", options = {}): number[] {
   const retries = new RetryState({ ...OPTIONS, ...options });
