@@ -57,13 +57,18 @@ export class BatchFiller {
     known: KnownTopic,
     input: EncodedRecord,
     partition: number | undefined,
-    { waiter, batchPerTimestamp = false }: EnqueueOptions = {},
+    options: EnqueueOptions | undefined,
   ): void {
     const queue = this.topic(known).queueFor(known, input.key ?? input.id, partition);
-    if (batchPerTimestamp && queue.open && queue.open.firstTimestampMs !== input.timestampMs) {
+    const { open } = queue;
+    if (
+      options?.batchPerTimestamp === true &&
+      open &&
+      open.firstTimestampMs !== input.timestampMs
+    ) {
       this.#sender.prepare(queue, present(queue.closeOpen(), "the open batch"));
     }
-    this.appendTo(queue, known, input, waiter);
+    this.appendTo(queue, known, input, options?.waiter);
   }
 
   /** The same for the record of a `send`, whose promise the caller must take from the result. */
