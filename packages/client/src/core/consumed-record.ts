@@ -24,10 +24,10 @@ export interface RecordOrigin<Key, Value> {
   /** Set where the records are jobs. */
   readonly jobOrigin?: Origin;
   /**
-   * The offset of the one record whose bytes the application gets as views. All others give copies,
-   * because a transfer of a view's buffer would take the bytes of the records around it along.
+   * Names the one record whose bytes the application gets as views. All others give copies, because
+   * a transfer of a view's buffer would take the bytes of the records around it along.
    */
-  lentOffset?: number;
+  lent?: { readonly offset: number } | undefined;
 }
 
 /** What a record takes from the cursor of its batch. */
@@ -71,7 +71,8 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
   readonly #keyLength: number;
   readonly #valueStart: number;
   readonly #valueLength: number;
-  #headers: readonly RecordHeader[] | "none" | "undecoded";
+  /** Until their first use only their number, if `#views` can decode them then. */
+  #headers: readonly RecordHeader[] | number;
   #copies: { key?: Uint8Array; value?: Uint8Array } | undefined;
 
   /** Records are created by consumers and replays. Do not call this yourself. */
@@ -84,8 +85,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
     this.#keyLength = cursor.keyLength;
     this.#valueStart = cursor.valueStart;
     this.#valueLength = cursor.valueLength;
-    if (!("headers" in this.#views)) this.#headers = cursor.headers();
-    else this.#headers = cursor.headerCount === 0 ? "none" : "undecoded";
+    this.#headers = "headers" in this.#views ? (cursor.headerCount as number) : cursor.headers();
   }
 
   /** The name of the record's topic. */
@@ -105,8 +105,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
 
   /** The record's headers, in order. A name may occur more than once. */
   get headers(): readonly RecordHeader[] {
-    if (this.#headers === "none") this.#headers = [];
-    else if (this.#headers === "undecoded") this.#headers = this.#decodeHeaders();
+    if (typeof this.#headers === "number") this.#headers = this.#decodeHeaders();
     return this.#headers;
   }
 
@@ -115,7 +114,9 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
    * cannot be decoded.
    */
   get key(): Key | null {
-    return this.#decode("key", this.#origin.serdes.key);
+    const serde = this.#origin.serdes.key;
+    // Without a serde the type parameter is its default, bytes.
+    return serde === undefined ? (this.keyBytes as Key | null) : this.#decode("key", serde);
   }
 
   /**
@@ -123,17 +124,19 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
    * tombstone. Throws SERDE_FAILED if it cannot be decoded, or is null despite {@link nonNull}.
    */
   get value(): Value | Null {
-    return this.#decode("value", this.#origin.serdes.value) as Value | Null;
+    const serde = this.#origin.serdes.value;
+    return (serde === undefined ? this.valueBytes : this.#decode("value", serde)) as Value | Null;
   }
 
   /** The raw bytes of the key, or null if the record has no key. */
   get keyBytes(): Uint8Array | null {
-    return this.#bytesOf("key");
+    return this.#isLent ? this.#views.of(this.#keyStart, this.#keyLength) : this.#copyOf("key");
   }
 
   /** The raw bytes of the value, or null for a tombstone. */
   get valueBytes(): Uint8Array | null {
-    return this.#bytesOf("value");
+    if (!this.#isLent) return this.#copyOf("value");
+    return this.#views.of(this.#valueStart, this.#valueLength);
   }
 
   /** Returns the key as a UTF-8 string, or null if the record has no key. */
@@ -164,8 +167,8 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
 
   /** Returns the last header with this name as a string, or undefined if there is none. */
   header(name: string): string | undefined {
-    if (this.#headers === "none") return undefined;
-    if (this.#headers === "undecoded" && typeof name === "string") {
+    if (this.#headers === 0) return undefined;
+    if (typeof this.#headers === "number" && typeof name === "string") {
       this.#checkAttached();
       return (this.#views as ByteViews).headerText(this.#valueEnd, name);
     }
@@ -205,9 +208,8 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
     return this.#valueStart + Math.max(0, this.#valueLength);
   }
 
-  /** Whether the application may get the bytes without a copy. Without `ByteViews` they are its own. */
-  get #givesViews(): boolean {
-    return this.#origin.lentOffset === this.position || !("bytes" in this.#views);
+  get #isLent(): boolean {
+    return this.#origin.lent?.offset === this.position;
   }
 
   #viewOf(field: Field): Uint8Array | null {
@@ -217,19 +219,21 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
     return this.#views.of(field === "key" ? this.#keyStart : this.#valueStart, length);
   }
 
-  /** The bytes for the application. A copy is made once, and again if it has been transferred. */
-  #bytesOf(field: Field): Uint8Array | null {
+  /** A copy is made once, and again if it has been transferred. */
+  #copyOf(field: Field): Uint8Array | null {
     const known = this.#copies?.[field];
     if (known !== undefined && known.length > 0) return known;
     const view = this.#viewOf(field);
-    if (view === null || this.#givesViews) return view;
+    // Without `ByteViews`, the record's bytes are copies already.
+    if (view === null || !("bytes" in this.#views)) return view;
     return ((this.#copies ??= {})[field] = copyBytes(view));
   }
 
   #decodeHeaders(): readonly RecordHeader[] {
+    if (this.#headers === 0) return [];
     this.#checkAttached();
     const headers = (this.#views as ByteViews).headers(this.#valueEnd);
-    if (this.#givesViews) return headers;
+    if (this.#isLent) return headers;
     return headers.map(({ key, value }) => ({ key, value: value && copyBytes(value) }));
   }
 
@@ -246,10 +250,8 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
     return bytes === null ? null : decodeUtf8(bytes);
   }
 
-  #decode<T>(what: Field, serde: Deserializer<T> | undefined): T | null {
-    // Without a serde the type parameter is its default, bytes.
-    if (serde === undefined) return this.#bytesOf(what) as T | null;
-    const bytes = mayKeepBytes(serde) ? this.#bytesOf(what) : this.#viewOf(what);
+  #decode<T>(what: Field, serde: Deserializer<T>): T | null {
+    const bytes = this.#isLent || !mayKeepBytes(serde) ? this.#viewOf(what) : this.#copyOf(what);
     try {
       if (bytes === null) return checkNull(null, serde);
       const decoded = serdeFor(serde, this).deserialize(bytes);

@@ -173,7 +173,7 @@ export class BatchQueue<Key, Value> {
       const { topic, partition, inbox } = feed;
       const runs = inbox.take(size, endOf(feed), () => order.next() === feed);
       if (runs === undefined) continue;
-      const origin = { topic, partition, serdes, lentOffset: -1 };
+      const origin = { topic, partition, serdes, lent: undefined };
       return new FeedBatch(feed, origin, runs, this.#recovery);
     }
   }
@@ -190,7 +190,7 @@ export class BatchQueue<Key, Value> {
       else if (this.isWanted?.(feed) === false) continue;
       else if ((waitMs = Math.min(waitMs, this.#waitMsOf(feed, size))) <= 0) {
         const { topic, partition } = feed;
-        const origin = { topic, partition, serdes: this.#options.serdes, lentOffset: -1 };
+        const origin = { topic, partition, serdes: this.#options.serdes, lent: undefined };
         return (this.#round = { feed, origin, recordCount: 0 });
       }
     }

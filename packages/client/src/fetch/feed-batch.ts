@@ -1,4 +1,4 @@
-import type { ConsumedRecord, RecordOrigin } from "../core/consumed-record.ts";
+import type { RecordOrigin } from "../core/consumed-record.ts";
 import { bytesTransferred } from "../core/transferred-bytes.ts";
 import { BatchReader, rewoundTo } from "./core/batch-reader.ts";
 import { type BatchExtent, type RecordRun, releaseRuns } from "./core/record-run.ts";
@@ -17,10 +17,13 @@ export class FeedBatch<Key, Value> implements BatchExtent {
   count: number;
   /** The memory of its decompressed records. */
   readonly unpackedBytes: number;
+  readonly #reader: BatchReader<Key, Value>;
   readonly #origin: RecordOrigin<Key, Value>;
   readonly #runs: RecordRun;
   readonly #generation: number;
   readonly #recovery: TransferRecovery;
+  /** Reused, so that lending a record by its offset allocates nothing. */
+  #named: { offset: number } | undefined;
   #state: "taken" | "in use" | "released" = "taken";
 
   constructor(
@@ -36,7 +39,7 @@ export class FeedBatch<Key, Value> implements BatchExtent {
       unpackedBytes += run.unpackedBytes;
     }
     this.feed = feed;
-    this.reader = new BatchReader(origin, runs, this.#onDetached);
+    this.reader = this.#reader = new BatchReader(origin, runs, this.#onDetached);
     this.from = runs.from;
     this.end = end;
     this.count = count;
@@ -53,12 +56,13 @@ export class FeedBatch<Key, Value> implements BatchExtent {
   }
 
   /**
-   * Lets a record give its bytes as views instead of copies, until the next call. That is safe only
-   * if the application will read no earlier record any more, and if the batch may end early.
+   * Lets the record that was read last give its bytes as views instead of copies, or else the one at
+   * `offset`. The caller must hand out one record at a time, and allow the batch to end early.
    */
-  lend(record: ConsumedRecord<Key, Value> | undefined): void {
-    const isLent = record !== undefined && this.#state !== "released" && this.#recovery.mayLend;
-    this.#origin.lentOffset = isLent ? record.position : -1;
+  lend(offset?: number): void {
+    if (!this.#recovery.mayLend) return;
+    if (offset === undefined) this.#origin.lent = this.#reader;
+    else (this.#origin.lent = this.#named ??= { offset }).offset = offset;
   }
 
   /** Fetches the partition again from an offset, and so outdates this batch and all later ones. */
@@ -89,6 +93,7 @@ export class FeedBatch<Key, Value> implements BatchExtent {
   release(): void {
     releaseRuns(this.#runs, this.#state === "in use");
     this.#state = "released";
+    if (this.#origin.lent === this.#reader) this.#origin.lent = undefined;
   }
 
   readonly #onDetached = (readTo: number, readCount: number): void => {
@@ -99,17 +104,5 @@ export class FeedBatch<Key, Value> implements BatchExtent {
     this.end = readTo;
     this.count = readCount;
     this.refetchFrom(readTo);
-  };
-}
-
-/** Like `next`, but lends each record that it returns. */
-export function lending<Key, Value, Read extends ConsumedRecord<Key, Value>>(
-  batch: Pick<FeedBatch<Key, Value>, "lend">,
-  next: () => Read | undefined,
-): () => Read | undefined {
-  return () => {
-    const record = next();
-    batch.lend(record);
-    return record;
   };
 }

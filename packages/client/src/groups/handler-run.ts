@@ -299,7 +299,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
         this.#fetchAgain(work);
         continue;
       }
-      if (this.#lendsBytes) batch.lend(work.item.record);
+      if (this.#lendsBytes) batch.lend(work.offset);
       this.#calls.call(work, nowMs ?? this.#nowMs());
       nowMs = this.#nowMs();
       if (!source.yielder.isDueAt(nowMs)) continue;

@@ -2,7 +2,6 @@ import { CodedError } from "@stratalog/base";
 import { ConsumedBatch } from "../fetch/core/consumed-batch.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import type { BatchSize } from "../fetch/core/batch-size.ts";
-import { lending } from "../fetch/feed-batch.ts";
 import { abortedError } from "../runtime/scope.ts";
 import type { BatchSource, OwnedBatch } from "./batch-source.ts";
 import type { CurrentDelivery } from "./current-delivery.ts";
@@ -69,8 +68,7 @@ export class RecordLoop<Key, Value> {
         const reading = this.#delivery.read(batch);
         if (size.isWhole) reading.keepTo(end);
         const next = (): ConsumedRecord<Key, Value> | undefined => reading.next();
-        const beginPass = (): typeof next =>
-          size.isWhole ? reading.beginPass() : lending(batch, reading.beginPass());
+        const beginPass = (): typeof next => reading.beginPass();
         yield new ConsumedBatch({
           topic,
           partition,
@@ -161,7 +159,6 @@ export class RecordLoop<Key, Value> {
 
   #read(current: OwnedBatch<Key, Value>): ConsumedRecord<Key, Value> | undefined {
     const record = current.batch.reader.next();
-    current.batch.lend(record);
     if (record === undefined) return undefined;
     current.position.deliver(record.position);
     this.#delivery.begin(current.position, record.position + 1);
@@ -180,6 +177,7 @@ export class RecordLoop<Key, Value> {
       this.release();
       this.#current = source.take(signal, size);
     } while (this.#passHole());
+    if (size?.isWhole !== true) this.#current?.batch.lend();
     return this.#current !== undefined;
   }
 
@@ -192,6 +190,7 @@ export class RecordLoop<Key, Value> {
       this.#current = await source.next(signal, size);
       if (isReleased()) throw abortedError(signal);
     } while (this.#passHole());
+    if (size?.isWhole !== true) this.#current?.batch.lend();
     return this.#current !== undefined;
   }
 

@@ -9,7 +9,6 @@ import {
   type BatchSize,
   batchSizeOf,
 } from "../fetch/core/batch-size.ts";
-import { lending } from "../fetch/feed-batch.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
 import { interruptible } from "../runtime/interruptible.ts";
 import { takeOptions } from "../runtime/take-options.ts";
@@ -105,8 +104,8 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
         if (batch === undefined) return;
         const { feed, from, end, count } = batch;
         const { topic, partition, highWatermark } = feed;
-        const read = (): ConsumedRecord<Key, Value> | undefined => this.#nextOf(batch);
-        const next = size.isWhole ? read : lending(batch, read);
+        if (!size.isWhole) batch.lend();
+        const next = (): ConsumedRecord<Key, Value> | undefined => this.#nextOf(batch);
         const warn = (text: string): void => warnOnce(this.#logger, { topic }, text);
         yield new ConsumedBatch({
           topic,
@@ -138,10 +137,11 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
       return { done: true, value: undefined };
     };
     const read = (): ConsumedRecord<Key, Value, Null> | undefined => {
-      for (; current !== undefined; current = this.#reader.take()) {
+      while (current !== undefined) {
         const record = this.#nextOf(current);
-        current.lend(record);
         if (record !== undefined) return record;
+        current = this.#reader.take();
+        current?.lend();
       }
       return undefined;
     };
@@ -149,6 +149,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
       for (;;) {
         current = await this.#next();
         if (current === undefined || isDone) return finish();
+        current.lend();
         const value = read();
         if (value !== undefined) return { done: false, value };
       }

@@ -18,11 +18,12 @@ export interface RecordRange {
  * this class, which leaves a range only after it has delivered all of that range's records.
  */
 export class BatchReader<Key, Value> {
+  /** The offset of the last record that was delivered. */
+  offset = -1;
+  readonly #from: number;
   readonly #origin: RecordOrigin<Key, Value>;
   readonly #onDetached: ((readTo: number, readCount: number) => void) | undefined;
   #range: RecordRange | undefined;
-  /** The offset after the last record that was delivered. */
-  #readTo: number;
   #readCount = 0;
   #countBeforeRange = 0;
 
@@ -34,24 +35,35 @@ export class BatchReader<Key, Value> {
   ) {
     this.#origin = origin;
     this.#range = range;
-    this.#readTo = range?.from ?? 0;
+    this.#from = range?.from ?? 0;
     this.#onDetached = onDetached;
   }
 
-  /** The next record; undefined at the end. Throws CORRUPT_BATCH when the bytes are damaged. */
+  /**
+   * The next record; undefined at the end. Throws CORRUPT_BATCH when the bytes are damaged. This
+   * method is short so that V8 inlines it into the application's loop, and need not allocate records.
+   */
   next(): ConsumedRecord<Key, Value> | undefined {
+    const cursor = this.#advance();
+    return cursor && new ConsumedRecord(this.#origin, cursor);
+  }
+
+  /** Returns the cursor at the next record. */
+  #advance(): RecordCursor | undefined {
     for (let range = this.#range; range !== undefined; range = this.#range = range.next) {
       const { cursor } = range;
       if (cursor === undefined) continue;
       while (cursor.next() && cursor.offset < range.to) {
         if (cursor.offset < range.from) continue;
-        this.#readTo = cursor.offset + 1;
+        this.offset = cursor.offset;
         this.#readCount++;
-        return new ConsumedRecord(this.#origin, cursor);
+        return cursor;
       }
       if (!this.#isComplete(range, cursor)) return this.#endEarly(range, cursor);
       this.#countBeforeRange = this.#readCount;
     }
+    // The application may have collected the records in an array, where none may be lent.
+    if (this.#origin.lent === this) this.#origin.lent = undefined;
     return undefined;
   }
 
@@ -66,7 +78,7 @@ export class BatchReader<Key, Value> {
     if (!cursor.isDetached || this.#onDetached === undefined) {
       throw this.#damaged(Math.max(range.from, cursor.baseOffset));
     }
-    this.#onDetached(this.#readTo, this.#readCount);
+    this.#onDetached(Math.max(this.#from, this.offset + 1), this.#readCount);
     this.#range = undefined;
     return undefined;
   }

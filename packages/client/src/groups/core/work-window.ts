@@ -7,7 +7,7 @@ export type WorkOrder = "partition" | "key" | "none";
 export interface Work<Item> {
   readonly window: WorkWindow<Item>;
   readonly offset: number;
-  /** Unset once the work is done, unless `onPassed` needs it. */
+  /** It may be unset once the work is done. */
   item: Item;
   /** Works with the same key run one after the other. Undefined unless the order is by key. */
   readonly key: string | undefined;
@@ -165,7 +165,8 @@ export class WorkWindow<Item> {
     this.#unfinished--;
     this.#advance();
     // A work may wait long behind a slow one, and its item would keep a whole batch in memory.
-    if (this.#onPassed === undefined) work.item = undefined as never;
+    const isWaiting = work.offset >= this.#doneTo;
+    if (isWaiting && this.#onPassed === undefined) work.item = undefined as never;
     const { follower, key } = work;
     work.follower = undefined;
     if (key !== undefined && follower === undefined) this.#newestByKey.delete(key);
