@@ -399,6 +399,17 @@ describe("in time order with many partitions", () => {
     expect(counts[10]).toBeLessThanOrEqual(6);
   });
 
+  it("a store that replaces all its positions in each call gets all keys, as in 0.8.0", async () => {
+    let positions = [];
+    const applied: number[] = [];
+    const advanceAll = async (_keys, work) => void (positions = await work(applied, positions));
+    await project({ store: { advance: fail, advanceAll } });
+    const values = [...Array(20).keys()];
+    await sendEach(values);
+    expect([applied.length, lines]).toEqual([values.length, []]);
+    expect(positions).toHaveLength(PARTITIONS);
+  });
+
   it("an event commits only its own partition, and all are committed at intervals", async () => {
     await project();
     await sendEach([1]);

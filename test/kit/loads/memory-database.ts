@@ -1,5 +1,8 @@
 import type { OffsetStore, PositionKey, StoredPosition } from "@stratalog/client";
 
+/** The SDK's mark on an `advanceAll` that need not get all keys. */
+export const SOME_KEYS_MARK = { [Symbol.for("stratalog.takesSomeKeys")]: true };
+
 /** What a projection has made of one partition. */
 export interface PartitionRows<Row> extends StoredPosition {
   readonly rows: readonly Row[];
@@ -43,6 +46,11 @@ export class MemoryDatabase<Row> implements OffsetStore<Row[]> {
       const position = positions[at] ?? { offset: 0n, origin: null, rows };
       this.partitions.set(name, { rows: before[at]?.rows ?? [], ...position });
     }
+  }
+
+  static {
+    // Like `postgresOffsets`, it gets only some keys in time order.
+    Object.assign(MemoryDatabase.prototype.advanceAll, SOME_KEYS_MARK);
   }
 
   /** Sets an offset by hand, as an operator would. */

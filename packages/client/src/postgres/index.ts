@@ -1,5 +1,6 @@
 // `@stratalog/client/postgres`: takes a pool of `pg` by its shape, and does not import that package.
 import { CodedError } from "@stratalog/base";
+import { takingSomeKeys } from "../projections/core/some-keys.ts";
 import type { OffsetStore } from "../projections/offset-store.ts";
 import type { PostgresConnection } from "./connection.ts";
 import { createIfMissing, lockPositions, savePositions } from "./offsets-table.ts";
@@ -59,7 +60,7 @@ export function postgresOffsets<Sql extends PostgresConnection>(
     hadTable = true;
   };
   return {
-    advanceAll,
+    advanceAll: takingSomeKeys(advanceAll),
     advance: (key, work, limits) =>
       advanceAll([key], async (sql, [stored]) => [await work(sql as Sql, stored)], limits),
   };

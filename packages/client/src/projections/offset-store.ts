@@ -37,8 +37,8 @@ export interface OffsetStore<Tx> {
     limits: StoreLimits,
   ): Promise<void>;
   /**
-   * Like `advance`, for any number of a group's positions, locked in order. Time order needs it.
-   * `keys` differs from call to call, and a position that `work` returns unchanged need not be saved.
+   * Like `advance`, for any number of a group's positions, locked in order. Time order needs it. A
+   * position that `work` returns unchanged need not be saved.
    */
   advanceAll?(
     keys: readonly PositionKey[],

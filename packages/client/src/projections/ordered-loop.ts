@@ -7,6 +7,7 @@ import { Scope } from "../runtime/scope.ts";
 import { ComparedPositions } from "./core/compared-positions.ts";
 import { CHECK_INTERVAL_MS } from "./core/partition-state.ts";
 import type { RetryState } from "./core/retry-state.ts";
+import { takesSomeKeys } from "./core/some-keys.ts";
 import { GroupMirror } from "./group-mirror.ts";
 import { type MergedBatch, MergedRecords } from "./merged-records.ts";
 import {
@@ -155,6 +156,7 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
   /** Returns when something else has moved a position, or a topic has changed. */
   async #applyUntilOvertaken(merged: MergedRecords<Key, Value>): Promise<void> {
     const compared = new ComparedPositions(this.#partitions);
+    const needsAllKeys = !takesSomeKeys(this.#options.store);
     const yielder = new EventLoopYielder(this.#cluster.environment, async () => {});
     while (!hasTopicChanged(this.#cluster, this.#partitions)) {
       const changed = merged.queue.changed();
@@ -169,7 +171,7 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
         continue;
       }
       const moving = new Set(batch?.ends.keys());
-      const partitions = isFullCheck ? this.#partitions : compared.choose(moving);
+      const partitions = isFullCheck || needsAllKeys ? this.#partitions : compared.choose(moving);
       const outcome = await this.#transact(partitions, batch);
       if (outcome === "failed") continue;
       if (outcome === "moved") {

@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import type { OffsetStore } from "@stratalog/client";
 import { must } from "@stratalog/simulator";
-import { MemoryDatabase } from "../../../loads/memory-database.ts";
+import { MemoryDatabase, SOME_KEYS_MARK } from "../../../loads/memory-database.ts";
 import type { ClientProcess } from "../../runner/client-process.ts";
 import type { Workload } from "../../runner/simulation.ts";
 import type { World } from "../../runner/world.ts";
@@ -31,13 +31,12 @@ function faultyStores(world: World, database: MemoryDatabase<readonly Written[]>
       if (strikes(10, "fails")) throw new Error("database: the commit has failed");
       return positions;
     };
+    const advanceAll: typeof database.advanceAll = (keys, work) =>
+      database.advanceAll(keys, (...given) => work(...given).then(beforeCommit)).then(afterCommit);
     return {
       advance: (key, work) =>
         database.advance(key, (...given) => work(...given).then(beforeCommit)).then(afterCommit),
-      advanceAll: (keys, work) =>
-        database
-          .advanceAll(keys, (...given) => work(...given).then(beforeCommit))
-          .then(afterCommit),
+      advanceAll: Object.assign(advanceAll, SOME_KEYS_MARK),
     };
   };
 }
