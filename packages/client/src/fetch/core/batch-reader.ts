@@ -40,31 +40,36 @@ export class BatchReader<Key, Value> {
   }
 
   /**
-   * The next record; undefined at the end. Throws CORRUPT_BATCH when the bytes are damaged. This
-   * method is short so that V8 inlines it into the application's loop, and need not allocate records.
+   * The next record; undefined at the end. Throws CORRUPT_BATCH when the bytes are damaged. V8
+   * inlines this method into the application's loop, so all rare work is in others.
    */
   next(): ConsumedRecord<Key, Value> | undefined {
-    const cursor = this.#advance();
-    return cursor && new ConsumedRecord(this.#origin, cursor);
-  }
-
-  /** Returns the cursor at the next record. */
-  #advance(): RecordCursor | undefined {
-    for (let range = this.#range; range !== undefined; range = this.#range = range.next) {
+    for (let range = this.#range; range !== undefined; range = this.#leave(range)) {
       const { cursor } = range;
       if (cursor === undefined) continue;
       while (cursor.next() && cursor.offset < range.to) {
         if (cursor.offset < range.from) continue;
         this.offset = cursor.offset;
         this.#readCount++;
-        return cursor;
+        return new ConsumedRecord(this.#origin, cursor);
       }
-      if (!this.#isComplete(range, cursor)) return this.#endEarly(range, cursor);
-      this.#countBeforeRange = this.#readCount;
     }
-    // The application may have collected the records in an array, where none may be lent.
-    if (this.#origin.lent === this) this.#origin.lent = undefined;
     return undefined;
+  }
+
+  /** Goes on to the next range, unless records of this one are missing. */
+  #leave(range: RecordRange): RecordRange | undefined {
+    const { cursor } = range;
+    if (cursor === undefined || this.#isComplete(range, cursor)) {
+      this.#countBeforeRange = this.#readCount;
+      this.#range = range.next;
+    } else if (cursor.isDetached && this.#onDetached !== undefined) {
+      this.#onDetached(Math.max(this.#from, this.offset + 1), this.#readCount);
+      this.#range = undefined;
+    } else throw this.#damaged(Math.max(range.from, cursor.baseOffset));
+    // The application may have collected the records in an array, where none may be lent.
+    if (this.#range === undefined && this.#origin.lent === this) this.#origin.lent = undefined;
+    return this.#range;
   }
 
   /** Whether every record of a range was delivered, now that its cursor has ended. */
@@ -72,15 +77,6 @@ export class BatchReader<Key, Value> {
     if (count === undefined) return !cursor.isCorrupt;
     const hasAll = this.#readCount - this.#countBeforeRange >= count;
     return hasAll && (!cursor.isCorrupt || cursor.isDetached);
-  }
-
-  #endEarly(range: RecordRange, cursor: RecordCursor): undefined {
-    if (!cursor.isDetached || this.#onDetached === undefined) {
-      throw this.#damaged(Math.max(range.from, cursor.baseOffset));
-    }
-    this.#onDetached(Math.max(this.#from, this.offset + 1), this.#readCount);
-    this.#range = undefined;
-    return undefined;
   }
 
   #damaged(offset: number): CodedError {
