@@ -241,6 +241,24 @@ describe("a handler that transfers its value", () => {
     expect(restCount).toBe(COUNT - 1);
   });
 
+  it.for([
+    { topic: "single", follow: false },
+    { topic: "single", follow: true },
+    { topic: "batched", follow: false },
+    { topic: "batched", follow: true },
+  ])("keeps the time order of %j", async (options) => {
+    const orders: string[][] = [[], []];
+    for (const order of orders) {
+      for await (const record of log.replay({ ...options, orderBy: "time" })) {
+        const { partition, position, value } = record;
+        if (order.push(`${partition}/${position}`) === COUNT) break;
+        if (order === orders[1]) structuredClone(value, { transfer: [value.buffer] });
+      }
+    }
+    expect(orders[1]).toEqual(orders[0]);
+    expect(warnings).toEqual([expect.stringContaining("was transferred")]);
+  });
+
   it.for([{}, { deadLetter: true }])("gets that value again in a retry, with %j", async (more) => {
     const lengths: number[] = [];
     const handler = ({ value }) => {

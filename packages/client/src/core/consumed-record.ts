@@ -1,6 +1,7 @@
 import { CodedError, decodeUtf8, decodeUtf8Strict, encodeBase64 } from "@stratalog/base";
 import type { ByteViews, RecordCursor, RecordHeader } from "@stratalog/record-batch";
 import { checkNull, isNonNull } from "./serdes/non-null.ts";
+import type { ByteCopier } from "./byte-copier.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { showAs } from "./inspect.ts";
 import { isPromiseLike } from "./serdes/json-form.ts";
@@ -28,6 +29,8 @@ export interface RecordOrigin<Key, Value> {
    * a transfer of a view's buffer would take the bytes of the records around it along.
    */
   lent?: { readonly offset: number } | undefined;
+  /** Default: each copy gets a buffer of its own. */
+  readonly copier?: ByteCopier;
 }
 
 /** What a record takes from the cursor of its batch. */
@@ -226,7 +229,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
     const view = this.#viewOf(field);
     // Without `ByteViews`, the record's bytes are copies already.
     if (view === null || !("bytes" in this.#views)) return view;
-    return ((this.#copies ??= {})[field] = copyBytes(view));
+    return ((this.#copies ??= {})[field] = this.#copy(view));
   }
 
   #decodeHeaders(): readonly RecordHeader[] {
@@ -234,7 +237,11 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
     this.#checkAttached();
     const headers = (this.#views as ByteViews).headers(this.#valueEnd);
     if (this.#isLent) return headers;
-    return headers.map(({ key, value }) => ({ key, value: value && copyBytes(value) }));
+    return headers.map(({ key, value }) => ({ key, value: value && this.#copy(value) }));
+  }
+
+  #copy(view: Uint8Array): Uint8Array {
+    return this.#origin.copier?.copy(view) ?? copyBytes(view);
   }
 
   /** A detached buffer reads as empty, so texts and headers would be wrong without an error. */

@@ -1,6 +1,7 @@
 import { CodedError, deferred, type Deferred, type Timer } from "@stratalog/base";
 import { isCodecLoaded, loadCodec } from "@stratalog/record-batch";
 import type { Cluster } from "../connection/cluster.ts";
+import { ByteCopier } from "../core/byte-copier.ts";
 import type { ConsumerSerdes, RecordOrigin } from "../core/consumed-record.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { ANY_SIZE, type BatchSize } from "./core/batch-size.ts";
@@ -45,6 +46,7 @@ export class BatchQueue<Key, Value> {
   readonly #options: BatchQueueOptions<Key, Value>;
   readonly #timeOrder: TimeOrder | undefined;
   readonly #recovery: TransferRecovery;
+  readonly #copier = new ByteCopier();
   /** The feeds whose inbox may have something, with the one that has waited longest first. */
   readonly #ready = new Set<Feed>();
   readonly #stopped = new Map<Feed, CodedError>();
@@ -74,9 +76,10 @@ export class BatchQueue<Key, Value> {
         onFailed: (_feed, error) => this.fail(error),
       },
     });
-    this.#recovery = new TransferRecovery(this.fetcher, options.cluster.environment.logger);
-    // A merge cannot take back the records that it has put in order.
-    if (options.order === "time") this.#recovery.mayLend = false;
+    this.#recovery = new TransferRecovery((feed, offset) => {
+      this.#timeOrder?.merge.awaitAgain(feed);
+      this.fetcher.refetch(feed, offset);
+    }, options.cluster.environment.logger);
     scope.onClose(() => {
       this.#fillTimer?.cancel();
       for (const { inbox } of this.#ready) inbox.clear();
@@ -136,8 +139,7 @@ export class BatchQueue<Key, Value> {
           round.recordCount += batch.count;
           return batch;
         }
-        const { detachedFrom } = feed.inbox;
-        if (detachedFrom !== undefined) this.#recovery.refetch(feed, detachedFrom);
+        this.#refetchIfDetached(feed);
       }
     } catch (error) {
       // A reader that tries again gets the other partitions first.
@@ -166,16 +168,24 @@ export class BatchQueue<Key, Value> {
   }
 
   #takeEarliest(order: TimeOrder, size: BatchSize): FeedBatch<Key, Value> | undefined {
-    const { serdes, endOf } = this.#options;
+    const { endOf } = this.#options;
     for (;;) {
       const feed = order.next();
       if (feed === undefined) return undefined;
-      const { topic, partition, inbox } = feed;
-      const runs = inbox.take(size, endOf(feed), () => order.next() === feed);
-      if (runs === undefined) continue;
-      const origin = { topic, partition, serdes, lent: undefined };
-      return new FeedBatch(feed, origin, runs, this.#recovery);
+      const runs = feed.inbox.take(size, endOf(feed), () => order.next() === feed);
+      if (runs === undefined) this.#refetchIfDetached(feed);
+      else return new FeedBatch(feed, this.#originOf(feed), runs, this.#recovery);
     }
+  }
+
+  #refetchIfDetached(feed: Feed): void {
+    const { detachedFrom } = feed.inbox;
+    if (detachedFrom !== undefined) this.#recovery.refetch(feed, detachedFrom);
+  }
+
+  #originOf({ topic, partition }: Feed): RecordOrigin<Key, Value> {
+    const { serdes } = this.#options;
+    return { topic, partition, serdes, lent: undefined, copier: this.#copier };
   }
 
   /** The partition to read now. If all still wait for more records, `changed` resolves in time. */
@@ -189,9 +199,7 @@ export class BatchQueue<Key, Value> {
       if (feed.inbox.isEmpty) this.#ready.delete(feed);
       else if (this.isWanted?.(feed) === false) continue;
       else if ((waitMs = Math.min(waitMs, this.#waitMsOf(feed, size))) <= 0) {
-        const { topic, partition } = feed;
-        const origin = { topic, partition, serdes: this.#options.serdes, lent: undefined };
-        return (this.#round = { feed, origin, recordCount: 0 });
+        return (this.#round = { feed, origin: this.#originOf(feed), recordCount: 0 });
       }
     }
     const { timers } = this.#options.cluster.environment;

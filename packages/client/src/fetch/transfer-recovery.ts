@@ -2,7 +2,6 @@ import type { Logger } from "@stratalog/base";
 import { COPY_BEFORE_TRANSFER } from "../core/transferred-bytes.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import type { Feed } from "./feed.ts";
-import type { Fetcher } from "./fetcher.ts";
 
 const WARNING =
   "the ArrayBuffer of a record's bytes was transferred, but it held other records too. The reader " +
@@ -15,11 +14,11 @@ const WARNING =
 export class TransferRecovery {
   /** Views stop at the first transfer, or each further record would cost another fetch. */
   mayLend = true;
-  readonly #fetcher: Fetcher;
+  readonly #refetch: (feed: Feed, offset: number) => void;
   readonly #logger: Logger;
 
-  constructor(fetcher: Fetcher, logger: Logger) {
-    this.#fetcher = fetcher;
+  constructor(refetch: (feed: Feed, offset: number) => void, logger: Logger) {
+    this.#refetch = refetch;
     this.#logger = logger;
   }
 
@@ -27,6 +26,6 @@ export class TransferRecovery {
   refetch(feed: Feed, offset: number): void {
     this.mayLend = false;
     warnOnce(this.#logger, { topic: feed.topic }, WARNING);
-    this.#fetcher.refetch(feed, offset);
+    this.#refetch(feed, offset);
   }
 }

@@ -37,6 +37,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
   readonly #filter: KeyFilter | undefined;
   readonly #follows: boolean;
   readonly #isByTime: boolean;
+  readonly #hasOnProgress: boolean;
   readonly #logger: Logger;
 
   /** @internal Use `Stratalog.replay`. */
@@ -46,6 +47,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
     this.#filter = keys === undefined ? undefined : new KeyFilter(keys);
     this.#logger = cluster.environment.logger;
     this.#isByTime = options.orderBy === "time";
+    this.#hasOnProgress = options.onProgress !== undefined;
     this.#follows = follow && to === undefined;
     if (follow && !this.#follows) {
       const text = "replay: follow is ignored, because the option to sets an end";
@@ -130,7 +132,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
   [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<Key, Value, Null>> {
     let current: TopicBatch<Key, Value> | undefined;
     let isDone = false;
-    const { meter } = this.#reader;
+    const meter = this.#hasOnProgress ? this.#reader.meter : undefined;
     const finish = (): IteratorResult<ConsumedRecord<Key, Value, Null>> => {
       isDone = true;
       this.#reader.scope.close();
@@ -160,7 +162,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
         try {
           // Checked for each record, because a batch may have thousands.
           this.#reader.check();
-          if (meter.isDueWithinBatch() && current !== undefined) this.#reportWithin(current);
+          if (meter?.isDueWithinBatch() && current !== undefined) this.#reportWithin(current);
           const value = read();
           if (value !== undefined) return Promise.resolve({ done: false, value });
         } catch (error) {

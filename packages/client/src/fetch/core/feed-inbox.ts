@@ -81,12 +81,13 @@ export class FeedInbox {
 
   /**
    * The largest timestamp of the next stored batch, or Infinity if the inbox is empty. A hole,
-   * damage and the rest of a split batch need not wait for anything, so their time is −Infinity.
+   * damage, detached bytes and the rest of a split batch need not wait, so their time is −Infinity.
    */
   get nextTimeMs(): number {
     const batches = this.#first?.batches;
     if (this.#rest !== undefined || this.#position === batches?.intactBytes) return -Infinity;
     if (batches === undefined) return Infinity;
+    if (batches.isDetached) return -Infinity;
     const timeMs = maxTimestampOf(batches.bytes, this.#position);
     // Early releases stored the −1 that some of Kafka's clients send.
     return timeMs === -1 ? baseTimestampOf(batches.bytes, this.#position) : timeMs;

@@ -18,6 +18,8 @@ interface Source<Feed> {
   end: number;
   /** The batches before this offset existed when that round began. */
   existedTo: number;
+  /** The offset up to which the feed had arrived before it went back. */
+  refetchedTo: number;
 }
 
 /**
@@ -44,7 +46,17 @@ export class FeedMerge<Feed extends MergedFeed> {
   /** Either all feeds have a finite `to`, or none has. */
   add(feed: Feed, to: number): void {
     for (const source of this.#sources) source.existedTo = 0;
-    this.#sources.push({ feed, to, timeMs: Infinity, end: to < Infinity ? to : 0, existedTo: 0 });
+    const end = to < Infinity ? to : 0;
+    this.#sources.push({ feed, to, timeMs: Infinity, end, existedTo: 0, refetchedTo: 0 });
+  }
+
+  /** Call it before a feed drops its inbox to fetch it again. No batch passes it until then. */
+  awaitAgain(feed: Feed): void {
+    for (const source of this.#sources) {
+      if (source.feed !== feed) continue;
+      source.timeMs = Infinity;
+      source.refetchedTo = Math.max(source.refetchedTo, feed.position);
+    }
   }
 
   /** The feed whose next batch may be taken. No other inbox may be taken from, or cleared. */
@@ -61,7 +73,7 @@ export class FeedMerge<Feed extends MergedFeed> {
         firstMs = source.timeMs;
       } else if (source.timeMs === Infinity && feed.position < source.to) {
         isAnyQuiet = true;
-        if (feed.position < source.end) behind = feed;
+        if (feed.position < Math.max(source.end, source.refetchedTo)) behind = feed;
       }
     }
     this.awaited = undefined;
