@@ -61,7 +61,7 @@ const ROWS: readonly Row[] = [
     "packages/raft-host/src/core/message-framing.test.ts",
     "refuse a length of zero or beyond the limit before anything is stored",
   ],
-  ["http.max.connections", "new connections are closed at once"],
+  ["http.max.connections", "an idle connection is closed, or else the new one"],
   ["max.message.bytes", "MESSAGE_TOO_LARGE"],
   [
     "disk.reserve.bytes",

@@ -73,9 +73,44 @@ describe("HttpListener", () => {
     expect([broken.status, await broken.text()]).toEqual([500, "internal error\n"]);
   });
 
+  it("answers a malformed request with 400, unless an answer has begun", async () => {
+    const site: Site = {
+      answer: (_path, _request, response) => new Promise(() => response.write("begun")),
+    };
+    const url = await serve(pages, { site });
+    const malformed = "GET /?name=müller HTTP/1.1\r\nhost: a\r\n\r\n";
+    expect(await raw(url, malformed)).toMatch(/^HTTP\/1.1 400 .*percent-encode/s);
+    const socket = connect(Number(new URL(url).port), "127.0.0.1");
+    socket.write("GET /long HTTP/1.1\r\nhost: a\r\n\r\n");
+    await once(socket, "readable");
+    socket.write(malformed);
+    expect(await text(socket)).toMatch(/^HTTP\/1.1 200 .*begun\r\n$/s);
+  });
+
+  it("closes the connection that has been idle longest to make room, and no busy one", async () => {
+    const site: Site = { answer: () => new Promise(() => {}) };
+    const url = await serve(pages, { connectionsMax: 3, site });
+    const request = (path: string) => {
+      const socket = connect(Number(new URL(url).port), "127.0.0.1");
+      socket.write(`GET ${path} HTTP/1.1\r\nhost: a\r\n\r\n`);
+      return socket;
+    };
+    const busy = request("/never").resume();
+    const older = request("/");
+    const [answer] = await once(older, "data");
+    // A load balancer keeps its connections for 60 s.
+    expect(Number(/timeout=(\d+)/.exec(String(answer))?.[1])).toBeGreaterThan(60);
+    const newer = request("/");
+    await once(newer, "data");
+    const closing = once(older, "close");
+    expect((await fetch(url)).status).toBe(200);
+    await closing;
+    expect([busy.closed, newer.closed, lines]).toEqual([false, false, []]);
+  });
+
   it("closes connections that speak no HTTP, with a line", async () => {
     const url = await serve(pages);
-    expect(await raw(url, "\x16\x03\x01 nonsense\r\n\r\n")).toBe("");
+    expect(await raw(url, "\x16\x03\x01 nonsense\r\n\r\n")).toMatch(/^HTTP\/1.1 400 /);
     expect(lines).toMatchObject([{ address: "127.0.0.1", reason: expect.stringContaining("TLS") }]);
     expect((await fetch(url)).status).toBe(200);
   });
@@ -134,7 +169,7 @@ describe("HttpListener", () => {
     };
     const [slow, stuck] = [begin("/api/v1/calls"), begin("/api/v1/calls")];
     await once(stuck, "connect");
-    expect(await text(begin("/api/v1/log-in"))).toBe("");
+    expect(await text(begin("/api/v1/log-in"))).toMatch(/^HTTP\/1.1 408 /);
     slow.write("ow");
     expect(await text(slow)).toContain("slow");
     expect(await text(stuck)).toBe("");

@@ -5,6 +5,7 @@ import {
   type Server,
   type ServerOptions,
   type ServerResponse,
+  STATUS_CODES,
 } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { Socket } from "node:net";
@@ -23,6 +24,7 @@ import { clientAddress } from "../sockets/client-address.ts";
 import { followCertificates, type ListenerTls, tlsServerOptions } from "../sockets/listener-tls.ts";
 import { logRefusedConnection } from "../sockets/refused-connection.ts";
 import { failureStatus } from "./failure-status.ts";
+import { HttpConnections } from "./http-connections.ts";
 import type { HttpDoor } from "./http-door.ts";
 import { type HttpPath, isPathOf, PATH_OPERATIONS } from "./path-operations.ts";
 
@@ -71,23 +73,16 @@ const CONNECTIONS_MAX_DEFAULT = 256;
  * no page reads: those of a login proxy, and of every other port of the host.
  */
 export const HEADER_BYTES_MAX = 32 * 1024;
-/** Time for a client to finish sending headers that are too large, and to read the answer. */
+/** Time for a client to finish sending a request that is refused, and to read the answer. */
 const LINGER_MS = 2_000;
 const REQUEST_MS_DEFAULT = 5_000;
 /** The path whose bodies hold records, and how many times `requestMs` they get in addition. */
 const UPLOAD_PATH: HttpPath = "/api/v1/calls";
 const UPLOAD_GRACE_FACTOR = 5;
-const KEEP_ALIVE_MS = 10_000;
+/** Load balancers reuse a connection for up to a minute, and answer 502 if the server closes it first. */
+const KEEP_ALIVE_MS = 75_000;
 /** A client that takes nothing of its answer for this long loses its connection. */
 const STALLED_MS = 30_000;
-
-const HEADERS_TOO_LARGE = [
-  "HTTP/1.1 431 Request Header Fields Too Large",
-  "connection: close",
-  "content-type: text/plain; charset=utf-8",
-  "",
-  `the headers of this request have more than ${HEADER_BYTES_MAX} bytes: delete the cookies of this host\n`,
-].join("\r\n");
 
 function boundsOf(requestMs: number): ServerOptions {
   return {
@@ -105,6 +100,7 @@ export class HttpListener {
   readonly #options: HttpListenerOptions;
   readonly #server: Server;
   readonly #refusals: RefusalLog;
+  readonly #connections: HttpConnections;
   /** Requests for `UPLOAD_PATH` that the site has neither refused nor answered. */
   readonly #uploads = new WeakMap<Duplex, IncomingMessage>();
   #stopFollowingCertificates: () => void = () => {};
@@ -113,6 +109,7 @@ export class HttpListener {
     this.#options = options;
     this.#refusals = new RefusalLog(options.logger, machineClock);
     const answer = (request: IncomingMessage, response: ServerResponse): void => {
+      this.#connections.onRequest(request.socket, response);
       this.#answer(request, response).catch((error: unknown) => {
         options.logger.error({ err: error, path: pathOf(request) }, "a page failed");
         if (!response.headersSent) respond(response, plain(500, "internal error"));
@@ -121,10 +118,12 @@ export class HttpListener {
     };
     this.#server = this.#createServer(answer);
     const { connectionsMax = CONNECTIONS_MAX_DEFAULT } = options;
-    this.#server.maxConnections = connectionsMax;
-    this.#server.on("drop", (dropped?: { readonly remoteAddress?: string }) => {
+    this.#connections = new HttpConnections(connectionsMax);
+    this.#server.on("connection", (socket: Socket) => {
+      if (this.#connections.admit(socket)) return;
       const reason = `the port has ${connectionsMax} connections, the limit of http.max.connections`;
-      logRefusedConnection(this.#refusals, clientAddress(dropped ?? {}), reason);
+      logRefusedConnection(this.#refusals, clientAddress(socket), reason);
+      socket.destroy();
     });
     this.#server.timeout = STALLED_MS;
     // The sockets of a server that listens on a port are TCP sockets.
@@ -148,24 +147,36 @@ export class HttpListener {
 
   /** Ends a connection whose request Node could not read. */
   #endBroken({ code = "" }: NodeJS.ErrnoException, socket: Socket): void {
-    const log = (reason: string): void =>
-      logRefusedConnection(this.#refusals, clientAddress(socket), reason);
+    // Node reports each further chunk of a request that has been refused already.
+    if (socket.writableEnded) return;
     if (code === "HPE_HEADER_OVERFLOW") {
-      // Node reports each further chunk. Closing with unread bytes would discard the answer.
-      if (socket.writableEnded) return;
-      log(`the headers of a request have more than ${HEADER_BYTES_MAX} bytes`);
-      socket.end(HEADERS_TOO_LARGE);
-      backgroundTimers.after(LINGER_MS, () => socket.destroy());
-      return;
-    }
-    if (code === "ERR_HTTP_REQUEST_TIMEOUT") {
-      if (this.#extendUpload(socket)) return;
-      // Browsers open connections that they may never use.
-      if (socket.bytesRead > 0) log("a request did not arrive in time");
+      const reason = `the headers of a request have more than ${HEADER_BYTES_MAX} bytes`;
+      this.#refuse(socket, 431, reason, "delete the cookies of this host");
     } else if (code.startsWith("HPE_")) {
-      log(`the client sent something other than HTTP/1, such as TLS or gRPC (${code})`);
+      const reason = `the client sent something other than HTTP/1, such as TLS or gRPC (${code})`;
+      this.#refuse(socket, 400, reason, "check the port, and percent-encode the URL");
+    } else if (code !== "ERR_HTTP_REQUEST_TIMEOUT" || socket.bytesRead === 0) {
+      // Browsers open connections that they may never use.
+      socket.destroy();
+    } else if (!this.#extendUpload(socket)) {
+      this.#refuse(socket, 408, "a request did not arrive in time", "send it again");
     }
-    socket.destroy();
+  }
+
+  /** A proxy takes a connection that closes without an answer for a sign of a broken server. */
+  #refuse(socket: Socket, status: number, reason: string, advice: string): void {
+    logRefusedConnection(this.#refusals, clientAddress(socket), reason);
+    if (!socket.writable || this.#connections.isAnswering(socket)) return void socket.destroy();
+    const lines = [
+      `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
+      "connection: close",
+      "content-type: text/plain; charset=utf-8",
+      "",
+      `${reason}: ${advice}\n`,
+    ];
+    socket.end(lines.join("\r\n"));
+    // Closing with unread bytes would discard the answer.
+    backgroundTimers.after(LINGER_MS, () => socket.destroy());
   }
 
   /** Node has one time limit for all paths, and reports it once for a request. */
