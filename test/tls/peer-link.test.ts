@@ -223,6 +223,38 @@ describe.skipIf(!canMakeCertificates("peer links over TLS"))("TcpPeerLink over T
     router.close();
   });
 
+  it("and a link without TLS both say that they disagree", async () => {
+    const sides = await Promise.all(
+      [tlsOf(directory), undefined].map(async (tls, at) => {
+        const logged: unknown[] = [];
+        const logger = { ...silentLogger, warn: (fields: object) => logged.push(fields) };
+        const listen = { host: RIG_HOST, port: 0 };
+        const link = new TcpPeerLink({
+          listen,
+          timers: machineTimers,
+          random: testRandom,
+          logger,
+          tls,
+        });
+        const problems = new Set<string | undefined>();
+        const handler = new RecordingPeerHandler();
+        handler.onPeerDown = (_peer, _reason, problem?: string) => void problems.add(problem);
+        link.setHello(testHello(RIG_BROKERS[at]));
+        return { link, logged, problems, port: (await link.start(handler)).port };
+      }),
+    );
+    for (const [at, { link }] of sides.entries()) {
+      link.setPeers(new Map([[RIG_BROKERS[1 - at], { host: RIG_HOST, port: sides[1 - at].port }]]));
+    }
+    await until(() => sides.every(({ problems }) => problems.size > 0));
+    for (const { link, logged, problems } of sides) {
+      await link.stop();
+      expect([...problems]).toEqual([expect.stringContaining("one broker uses TLS")]);
+      expect(logged.length).toBeGreaterThan(0);
+      for (const fields of logged) expect(JSON.stringify(fields)).toContain("one broker uses TLS");
+    }
+  });
+
   it("closes a connection that does not shake hands, and stops with one open", async () => {
     const link = createLink(0, directory, RIG_HOST, { handshakeTimeoutMs: 500 });
     link.setHello(testHello(FIRST));

@@ -63,6 +63,20 @@ export type HandshakeDecoding =
   | { readonly kind: "malformed"; readonly reason: string }
   | { readonly kind: "handshake"; readonly handshake: Handshake; readonly endPosition: number };
 
+/** The refusal and the warning of brokers that disagree about TLS. Both sides give the same. */
+export const TLS_MISMATCH =
+  "one broker uses TLS on its peer port and the other does not: set listeners.peer.tls on all " +
+  "brokers, or on none";
+
+/** The type of the record that begins a TLS handshake (RFC 8446, section 5.1). */
+const TLS_HANDSHAKE = 0x16;
+
+/** What the first byte of a connection says about the side that has dialled. */
+export function protocolOf(firstByte: number | undefined): "plain" | "tls" | "unknown" {
+  if (firstByte === MAGIC[0]) return "plain";
+  return firstByte === TLS_HANDSHAKE ? "tls" : "unknown";
+}
+
 export function encodeHandshake(handshake: Handshake): Uint8Array {
   const text = encodeUtf8(JSON.stringify(jsonOf(handshake)));
   const bytes = new Uint8Array(HANDSHAKE_HEADER_BYTES + text.length);
@@ -93,6 +107,7 @@ function blockNumber(handshake: Handshake): number {
  * on.
  */
 export function decodeHandshake(bytes: Uint8Array): HandshakeDecoding {
+  if (protocolOf(bytes[0]) === "tls") return malformed(TLS_MISMATCH);
   for (const [position, expected] of MAGIC.entries()) {
     if (position >= bytes.length) return { kind: "incomplete" };
     if (bytes[position] !== expected) return malformed("not a Stratalog peer");

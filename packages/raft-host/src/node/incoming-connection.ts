@@ -1,6 +1,13 @@
 import type { Socket } from "node:net";
-import { type BrokerId, type Logger, SlabMemory, type Timer, type Timers } from "@stratalog/base";
-import { encodeHandshake, type Handshake } from "../core/handshake.ts";
+import {
+  type BrokerId,
+  type Logger,
+  type RefusalLog,
+  SlabMemory,
+  type Timer,
+  type Timers,
+} from "@stratalog/base";
+import { encodeHandshake, type Handshake, TLS_MISMATCH } from "../core/handshake.ts";
 import { MalformedMessageError } from "../core/malformed-message.ts";
 import { MessageAssembler, PING_KIND } from "../core/message-framing.ts";
 import {
@@ -42,6 +49,7 @@ export interface IncomingOptions {
   readonly copyMemory: CopyMemory;
   readonly timers: Timers;
   readonly logger: Logger;
+  readonly warnings: RefusalLog;
   readonly events: IncomingEvents;
 }
 
@@ -136,6 +144,13 @@ export class IncomingConnection {
   }
 
   #greet(handshake: ReadHandshake): void {
+    if (handshake.type === "malformed" && handshake.reason === TLS_MISMATCH) {
+      const fields = { reason: TLS_MISMATCH, address: this.#socket.remoteAddress };
+      this.#options.warnings.warn(TLS_MISMATCH, fields, "a peer connection was refused");
+      // The other side cannot read a refusal, but it notices that the answer is not TLS.
+      this.#refuse({ type: "refusal", reason: TLS_MISMATCH });
+      return;
+    }
     if (handshake.type === "malformed") throw new MalformedMessageError(handshake.reason);
     if (handshake.type !== "hello" && handshake.type !== "relay") {
       throw new MalformedMessageError("not a hello");

@@ -1,5 +1,6 @@
 import { CodedError, type Logger, type RefusalLog, type Timer, type Timers } from "@stratalog/base";
 import type { Socket } from "node:net";
+import { TLS_MISMATCH } from "../core/handshake.ts";
 import { MessageBatch, PING_KIND } from "../core/message-framing.ts";
 import type {
   CopyMemory,
@@ -46,6 +47,8 @@ type LaneState = "greeting" | "open" | "closed";
  * lane they always count in full, so a dead peer is still detected in time.
  */
 const QUEUED_PING = 0.1;
+/** What OpenSSL, depending on its version, makes of an answer that is not TLS. */
+const NOT_TLS = /wrong version number|packet length too long/i;
 /** An unused lane other than the control lane sends one of so many pings. Each wakes two brokers. */
 const UNUSED_PING_INTERVALS = 10;
 
@@ -169,6 +172,10 @@ export class OutgoingLane {
       this.#options.events.onOpen(this.#options.lane, answer.hello);
       return;
     }
+    this.#reject(problem);
+  }
+
+  #reject(problem: string | undefined): void {
     const { address, warnings } = this.#options;
     // The key is the problem alone: all peers may refuse this broker for the same reason.
     warnings.warn(`${problem}`, { ...address, problem }, "peer handshake failed");
@@ -192,6 +199,7 @@ export class OutgoingLane {
     // Only the host of a dead process refuses. An unreachable host proves nothing about the
     // process.
     if (code === "ECONNREFUSED") this.#downReason = "refused";
+    else if (NOT_TLS.test(error.message)) this.#reject(TLS_MISMATCH);
     else if (isTlsFailure(error, code)) {
       this.#downReason = "rejected";
       this.#problem = error.message;

@@ -1,6 +1,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
 import type { RefusalLog } from "@stratalog/base";
+import { protocolOf, TLS_MISMATCH } from "../core/handshake.ts";
 import { certificateRefusal } from "./certificate-refusal.ts";
 import type { TcpPeerLinkOptions } from "./tcp-options.ts";
 
@@ -17,8 +18,8 @@ export interface PeerServerOptions extends Pick<TcpPeerLinkOptions, "tls"> {
   /** Connections that may be in their TLS handshake at one time. */
   readonly handshakeCountMax: number;
   /**
-   * Takes over a connection, after its TLS handshake if it has one. `refusal` says why the peer's
-   * certificate is not accepted. If it is set, the connection may be used only to send that reason.
+   * Takes over a connection, after its TLS handshake if it has one. `refusal` says why the peer is
+   * not accepted. If it is set, the connection may be used only to send that reason.
    */
   readonly accept: (socket: Socket, refusal: string | undefined) => void;
 }
@@ -36,14 +37,15 @@ export function createPeerServer(options: PeerServerOptions): PeerServer {
       "a peer connection failed its TLS handshake",
     );
   const handshakes = new Set<Socket>();
-  const server = createTlsServer({
+  const secure = createTlsServer({
     ...tls.current,
     requestCert: tls.requiresClientCertificate,
     // Checked below: TLS itself would end the connection without a reason for the other side.
     rejectUnauthorized: false,
     handshakeTimeout: options.handshakeTimeoutMs,
   });
-  server.on("connection", (socket: Socket) => {
+  // The first byte is read before TLS gets it, so that a broker without TLS can learn the reason.
+  const server = createServer((socket) => {
     if (handshakes.size >= options.handshakeCountMax) {
       warn("too many are under way; see peer.max.handshakes", socket.remoteAddress);
       socket.destroy();
@@ -51,8 +53,14 @@ export function createPeerServer(options: PeerServerOptions): PeerServer {
     }
     handshakes.add(socket);
     socket.once("close", () => handshakes.delete(socket));
+    peekFirstByte(socket, options.handshakeTimeoutMs, (firstByte) => {
+      if (protocolOf(firstByte) !== "plain") return void secure.emit("connection", socket);
+      handshakes.delete(socket);
+      warn(TLS_MISMATCH, socket.remoteAddress);
+      accept(socket, TLS_MISMATCH);
+    });
   });
-  server.on("secureConnection", (socket) => {
+  secure.on("secureConnection", (socket) => {
     // An encrypted socket has no reference to its TCP connection. Both have the same remote end.
     for (const open of handshakes) if (hasSameEnd(open, socket)) handshakes.delete(open);
     const refusal = tls.requiresClientCertificate
@@ -61,11 +69,11 @@ export function createPeerServer(options: PeerServerOptions): PeerServer {
     if (refusal !== undefined) warn(refusal, socket.remoteAddress);
     accept(socket, refusal);
   });
-  server.on("tlsClientError", (error, socket) => {
+  secure.on("tlsClientError", (error, socket) => {
     warn(error.message, socket.remoteAddress);
     socket.destroy();
   });
-  const stopFollowingCertificates = tls.onChange(() => server.setSecureContext(tls.current));
+  const stopFollowingCertificates = tls.onChange(() => secure.setSecureContext(tls.current));
   return {
     server,
     stop: () => {
@@ -73,6 +81,18 @@ export function createPeerServer(options: PeerServerOptions): PeerServer {
       for (const socket of handshakes) socket.destroy();
     },
   };
+}
+
+/** Leaves the byte in the socket. Closes a socket that ends or stays silent instead. */
+function peekFirstByte(socket: Socket, timeoutMs: number, onByte: (byte: number) => void): void {
+  const close = (): void => void socket.destroy();
+  socket.on("error", close).setTimeout(timeoutMs, close);
+  socket.once("readable", () => {
+    const chunk = socket.setTimeout(0, close).read() as Buffer | null;
+    if (chunk === null) return close();
+    socket.unshift(chunk);
+    onByte(chunk.readUInt8(0));
+  });
 }
 
 function hasSameEnd(a: Socket, b: Socket): boolean {

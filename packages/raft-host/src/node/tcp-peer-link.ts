@@ -258,7 +258,7 @@ export class TcpPeerLink implements PeerLink {
     }
     const limits = this.#limits;
     const events = this.#incomingEvents();
-    const shared = { socket, refusal, limits, timers, logger, events };
+    const shared = { socket, refusal, limits, timers, logger, events, warnings: this.#warnings };
     this.#incoming.add(new IncomingConnection({ ...shared, copyMemory: this.copyMemory }));
   }
 
