@@ -112,6 +112,19 @@ it("keeps the blanks of cells, and says so", async () => {
   expect(notes.join()).toMatch(/spaces are kept in cells.*the key " 7" is stored with its spaces/);
 });
 
+it.each<[string, CsvFormat, number]>([
+  ["name,city,id\nAnn, Oslo, 7\nBo, Rome, 8\n", {}, 1],
+  ["Ann, Oslo, 7\n", { columns: "name,city,id" }, 1],
+  ["name, city, id\nAnn, Oslo, 7\n", {}, 1],
+  ["name,city,id\nAnn, Oslo,7\nBo, , \n", {}, 0],
+])(
+  "warns once if every separator of a row has a space after it: %j",
+  async (saved, format, count) => {
+    const { notes } = await read(saved, format);
+    expect(notes.filter((note) => note.includes("spaces are kept"))).toHaveLength(count);
+  },
+);
+
 it("says which line it took for the heading", async () => {
   expect((await read("Ann,Oslo\nBo,Bergen\n")).notes).toEqual([
     'line 1 is the header row; the columns are "Ann", "Oslo"',

@@ -7,6 +7,7 @@ import { NOT_UTF8 } from "./json-line.ts";
 import { idInField } from "./record-id.ts";
 
 const NAMES_SHOWN_LENGTH = 200;
+const BLANKS_KEPT = "such spaces are kept in cells";
 const TITLE_HINT = "use --heading-line to skip a title, or --separator to set the cell separator";
 
 /** How the rows of a table become records. */
@@ -77,10 +78,7 @@ class Columns {
     this.#nullMarker = nullMarker;
     this.#warn = warn;
     if (columns === undefined && names.length > 1 && written[1]?.startsWith(" ") === true) {
-      warn(
-        "blanks",
-        () => "the header row has a space after its separator; such spaces are kept in cells",
-      );
+      warn("blanks", () => `the header row has a space after its separator; ${BLANKS_KEPT}`);
     }
     const twice = names.find((name, index) => name !== "" && names.indexOf(name) < index);
     if (twice !== undefined) {
@@ -111,6 +109,9 @@ class Columns {
     if (names.length > 1 && names.every((name, index) => cells[index]?.trim() === name)) {
       this.#warn("heading again", () => `line ${line} repeats the header row and is skipped`);
       return undefined;
+    }
+    if (names.length > 1 && cells.every((cell, index) => index === 0 || /^ +[^ ]/.test(cell))) {
+      this.#warn("blanks", () => `line ${line} has a space after each separator; ${BLANKS_KEPT}`);
     }
     const members: string[] = [];
     for (const [index, name] of names.entries()) {
