@@ -27,6 +27,7 @@ const ALIASED_NODES_MAX = 1_000_000;
 /** The parser needs hundreds of times a text's size, so a longer one must look right at its start. */
 const UNCHECKED_LENGTH_MAX = 256 * 1024;
 const MERGE_KEY = "<<";
+const STRING_OR_COMMENT = /"[^"\\]*(?:\\.[^"\\]*)*"?|\/\/.*|\/\*[^]*?(?:\*\/|$)/g;
 const QUOTE_STAR = 'a value that starts with * needs quotes, as in "*"';
 
 /** Parses YAML or JSON into values that know their lines. Undefined after a syntax error. */
@@ -34,6 +35,10 @@ export function parseYaml(bytes: Uint8Array, problems: Problems): FileNode | und
   const text = decodeTextFile(bytes).replaceAll(/\r\n?/g, "\n");
   // A failed `strata export > FILE` leaves such a file, and applying it must not look like success.
   if (text.trim() === "") return problems.add(1, "the file is empty");
+  const commentLine = lineOfJsonComment(text);
+  if (commentLine !== undefined) {
+    return problems.add(commentLine, "JSON has no comments: remove this one, or start it with #");
+  }
   if (text.length > UNCHECKED_LENGTH_MAX && !startsLikeClusterFile(text)) {
     const advice = "to send records, use `strata produce`";
     return problems.add(1, `a cluster file starts with a key such as "topics"; ${advice}`);
@@ -50,6 +55,24 @@ export function parseYaml(bytes: Uint8Array, problems: Problems): FileNode | und
   const targets = aliasTargets(document);
   const root = new TreeBuilder({ targets, text, lines, problems }).build(document.contents, 1, 0);
   return problems.count === before ? root : undefined;
+}
+
+/** The first comment of a text that is JSON apart from its comments. YAML takes those for values. */
+function lineOfJsonComment(text: string): number | undefined {
+  if (!/^\s*[{/]/.test(text)) return undefined;
+  let start: number | undefined;
+  const json = text.replaceAll(STRING_OR_COMMENT, (token, at: number) => {
+    if (token.startsWith('"')) return token;
+    start ??= at;
+    return "";
+  });
+  if (start === undefined) return undefined;
+  try {
+    JSON.parse(json);
+  } catch {
+    return undefined;
+  }
+  return text.slice(0, start).split("\n").length;
 }
 
 function startsLikeClusterFile(text: string): boolean {

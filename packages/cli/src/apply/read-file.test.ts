@@ -42,6 +42,25 @@ describe("a cluster file", () => {
     expect(read(variant)).toEqual({ file: read(SAMPLE).file, problems: [] });
   });
 
+  it.each([
+    ['// ours\n{ "topics": [] }', 1],
+    ['{\n  // ours\n  "topics": []\n}', 2],
+    ['{ "topics": [\n  { "name": "a" }, /* "b"\n */ { "name": "c" }\n] }', 2],
+  ])("names the comment in the JSON %j", (text, line) => {
+    expect(read(text).problems).toEqual([expect.stringMatching(`^${line}: JSON has no comments`)]);
+  });
+
+  it.each(['{ "x-a": "\\" // b" }', "{ x-a: http://b }", '# see a//b\n{ "topics": [] }'])(
+    "finds no comment in %j",
+    (text) => expect(read(text).problems).toEqual([]),
+  );
+
+  it("does not take null for a name", () => {
+    expect(read('{ "topics": [{ "name": null }, { "name": "null" }] }').problems).toEqual([
+      "1: name is null; it must be a string",
+    ]);
+  });
+
   it("keeps names and values as they were written", () => {
     const { file, problems } = read(`
       topics:

@@ -83,7 +83,8 @@ export function readText(
   const field = fields.get(key);
   if (field === undefined) return undefined;
   const { value: node, line } = field;
-  if (node.type === "scalar" && node.text !== "") return { value: node.text, line };
+  if (node.type === "scalar" && node.text !== "" && !isNull(node))
+    return { value: node.text, line };
   return problems.add(line, `${key} is ${shownNode(node)}; it must be a string`);
 }
 
