@@ -19,6 +19,7 @@ const OWN_SETTINGS = [
   "remote.upload.interval.ms",
   "import.source",
   "restored.from",
+  "imported.from",
 ];
 
 const [TOPIC, BROKER, GROUP] = [2, 4, 32];

@@ -15,5 +15,6 @@ it("the help of topic create lists every setting that users have a reason to set
     "message.timestamp.difference.max.ms",
     "import.source",
     "restored.from",
+    "imported.from",
   ]);
 });

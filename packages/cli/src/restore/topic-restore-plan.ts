@@ -31,6 +31,7 @@ const LEFT_OUT = new Set([
   "leader.replication.throttled.replicas",
   "follower.replication.throttled.replicas",
   "restored.from",
+  "imported.from",
   SOURCE_SETTING,
 ]);
 

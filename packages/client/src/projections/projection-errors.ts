@@ -5,18 +5,11 @@ import type { PositionKey, StoredPosition } from "./offset-store.ts";
 
 const REBUILD = "rebuild the read model, by emptying its tables and deleting its stored positions";
 
-/** Why a projection cannot continue at a stored position, if there is a reason. */
-export function positionError(
-  key: PositionKey,
-  stored: StoredPosition,
-  origin: string,
-): CodedError | undefined {
-  if (!/^\d{1,16}$/.test(String(stored.offset))) {
-    const message = `the store returned ${stored.offset} as the offset of ${partitionName(key)}`;
-    return new CodedError("INVALID_CONFIG", `${message}: it must be a bigint of at least 0`);
-  }
-  const isForeign = Number(stored.offset) > 0 && (stored.origin ?? origin) !== origin;
-  return isForeign ? originError(key) : undefined;
+/** The error for a stored position whose offset is no offset. */
+export function offsetError(key: PositionKey, { offset }: StoredPosition): CodedError | undefined {
+  if (/^\d{1,16}$/.test(String(offset))) return undefined;
+  const message = `the store returned ${offset} as the offset of ${partitionName(key)}`;
+  return new CodedError("INVALID_CONFIG", `${message}: it must be a bigint of at least 0`);
 }
 
 /** Where to go on after a broker has refused a stored offset. Throws if that would skip records. */
@@ -94,12 +87,36 @@ export function transactionError(
     : Object.assign(new Error(message, { cause }), { details: place });
 }
 
-function originError(key: PositionKey): CodedError {
-  return new CodedError(
-    "INVALID_REQUEST",
-    `the stored position of ${partitionName(key)} is from another cluster, or from before the ` +
-      `topic was restored or created again: ${REBUILD}. ` +
-      "If the topic was deleted by mistake, restore it first",
-    { details: { ...key, subcode: SUBCODE.otherOrigin } },
+/** The error for a position whose offset may belong to another record by now. */
+export function originError(key: PositionKey): CodedError {
+  return foreignPositionError(
+    key,
+    `is from another cluster, or from before the topic was restored or created again: ${REBUILD}. ` +
+      "If the topic was deleted by mistake, restore it first. If `strata import` has copied it, " +
+      "do not rebuild, but set the origin of the stored positions to null",
   );
+}
+
+/** The error for a position of an import's source, before the copy is verified. */
+export function unfinishedImportError(key: PositionKey): CodedError {
+  return foreignPositionError(
+    key,
+    "is from another cluster, and the topic is still being imported: start the projection after " +
+      "`strata import kafka finish`",
+  );
+}
+
+/** The error for a position of an import's source that lies beyond the verified copy. */
+export function unverifiedError(key: PositionKey, offset: bigint, end: number): CodedError {
+  return foreignPositionError(
+    key,
+    `is ${offset} in the import's source, but the copy was verified only up to ${end}, so the ` +
+      `read model has records that this topic lacks: import the topic again, or ${REBUILD}`,
+  );
+}
+
+function foreignPositionError(key: PositionKey, problem: string): CodedError {
+  const message = `the stored position of ${partitionName(key)} ${problem}`;
+  const details = { ...key, subcode: SUBCODE.otherOrigin };
+  return new CodedError("INVALID_REQUEST", message, { details });
 }

@@ -10,14 +10,10 @@ import type { Scope } from "../runtime/scope.ts";
 import { endAfter } from "../tracing/end-after.ts";
 import { Tracer } from "../tracing/tracer.ts";
 import { RetryState, type StepAttempt } from "./core/retry-state.ts";
+import { ForeignPositions, isForeign } from "./foreign-positions.ts";
 import type { PositionKey, StoredPosition } from "./offset-store.ts";
 import type { ProjectOptions } from "./project-options.ts";
-import {
-  describeStep,
-  positionError,
-  timeoutError,
-  transactionError,
-} from "./projection-errors.ts";
+import { describeStep, offsetError, timeoutError, transactionError } from "./projection-errors.ts";
 import { warnIfGoneBack } from "./projection-warnings.ts";
 
 /** Moves stored positions from one offset to another, with all the records between the two. */
@@ -53,6 +49,7 @@ export class StoreTransactions<Key, Value> {
   readonly #scope: Scope;
   readonly #options: ProjectOptions<unknown, Key, Value>;
   readonly #retry: RetryPolicy;
+  readonly #foreign: ForeignPositions;
   readonly #failures: FailureLog<{ readonly name: string; readonly attempt: number }>;
   /** Isolating only `apply` would cut it off from a transaction in the store's AsyncLocalStorage. */
   readonly #isolated = isolateCalls((call: () => Promise<Committed | CodedError>) => call());
@@ -63,6 +60,7 @@ export class StoreTransactions<Key, Value> {
     this.#cluster = cluster;
     this.#scope = scope;
     this.#options = options;
+    this.#foreign = new ForeignPositions(cluster);
     const attempts = retry?.attempts ?? Number.POSITIVE_INFINITY;
     this.#retry = runSettings({ retry: { ...retry, attempts } }, "after").retry;
     const wording = { fields: { group }, items: `transactions of projection ${group}` };
@@ -159,10 +157,14 @@ export class StoreTransactions<Key, Value> {
         move,
         stored: found[at] ?? { offset: 0n, origin: move.origin },
       }));
-      outcome = rows
-        .map(({ move, stored }) => positionError(move.key, stored, move.origin))
-        .find(Boolean);
-      if (outcome !== undefined) return rows.map(({ stored }) => stored);
+      for (const { move, stored } of rows) {
+        outcome = offsetError(move.key, stored);
+        if (isForeign(stored, move.origin)) {
+          outcome ??= await this.#foreign.refusal(move, stored, signal);
+          signal.throwIfAborted();
+        }
+        if (outcome !== undefined) return rows.map((row) => row.stored);
+      }
       // The offsets differ after a lost answer, another instance's write or a database's failover.
       const isNext = rows.every(({ move, stored }) => Number(stored.offset) === move.from);
       if (isNext && records.length > 0) await this.#options.apply([...records], tx, context);

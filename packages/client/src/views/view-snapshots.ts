@@ -42,7 +42,7 @@ type BoundsLookup = (partitions?: readonly number[]) => Promise<readonly ReplayP
 const MISMATCH: Record<Mismatch, string> = {
   "other-view": "seems to belong to another open view",
   "other-partitions": "includes partitions that the view does not read",
-  restored: "is from before a restore or recovery",
+  restored: "is from before a restore, recovery or import",
 };
 
 /**

@@ -234,8 +234,20 @@ export const TOPIC_CONFIG = {
     level: LEVEL.restoredTopics,
     isUnlisted: true,
     meaning:
-      "Set by `strata topic restore` to the topic's former ids, by which views recognize their " +
-      "snapshots.",
+      "Set by `strata topic restore` and `strata import` to the topic's former ids, by which " +
+      "views recognize their snapshots.",
+  },
+  "imported.from": {
+    kind: "text",
+    type: "text",
+    default: "",
+    // Older versions of Kafka's protocol cannot carry a string of 32 KiB.
+    lengthMax: 32_000,
+    level: LEVEL.verifiedCopies,
+    isUnlisted: true,
+    meaning:
+      "Set by `strata import` to the ids of the source and the copy, and each partition's " +
+      "verified end. Projections continue from the source's positions up to those ends.",
   },
 } as const satisfies Record<string, TopicSettingRow>;
 

@@ -134,6 +134,8 @@ export const LEVEL = {
   finalBackups: 8,
   /** The topic setting `restored.from`, and commits of a restore beside the members of a group. */
   restoredTopics: 8,
+  /** The topic setting `imported.from`. */
+  verifiedCopies: 9,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -4,6 +4,13 @@ import { type TopicConfigOverrides, topicSetting } from "./topic-config.ts";
 /** How `import.source` begins while `strata topic restore` fills a topic. */
 export const RESTORE_SOURCE = "restore ";
 
+/** The settings that say where one topic's records come from. They are wrong for any other topic. */
+export const HISTORY_SETTINGS: ReadonlySet<string> = new Set([
+  "import.source",
+  "imported.from",
+  "restored.from",
+]);
+
 /** Whether a topic has only a part of its records so far, and must not be read. */
 export function isRestoring(overrides: TopicConfigOverrides): boolean {
   return topicSetting(overrides, "import.source").startsWith(RESTORE_SOURCE);

@@ -48,6 +48,8 @@ interface TextRule extends Rule {
   readonly kind: "text";
   readonly type: "text";
   readonly default: string;
+  /** Default 255. */
+  readonly lengthMax?: number;
 }
 
 /** What a setting accepts, and its default. */
@@ -98,7 +100,7 @@ export function allowedValues(rule: TopicSettingRule): string {
     case "version":
       return "a version of Kafka";
     case "text":
-      return `a string of at most ${TEXT_LENGTH_MAX} characters`;
+      return `a string of at most ${rule.lengthMax ?? TEXT_LENGTH_MAX} characters`;
   }
 }
 
@@ -119,7 +121,7 @@ function isAllowed(rule: TopicSettingRule, value: string): boolean {
     case "version":
       return VERSION.test(value);
     case "text":
-      return value.length <= TEXT_LENGTH_MAX;
+      return value.length <= (rule.lengthMax ?? TEXT_LENGTH_MAX);
   }
 }
 

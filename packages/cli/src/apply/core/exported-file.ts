@@ -1,5 +1,6 @@
 import { QUEUE_SETTINGS } from "@stratalog/base";
 import { optionDeclarations, type UserDescription } from "@stratalog/client";
+import { HISTORY_SETTINGS } from "@stratalog/metadata";
 import {
   type ClusterState,
   type AccessInCluster,
@@ -28,8 +29,9 @@ export function exportedFile({ topics, queues, access }: ClusterState): Record<s
 
 function topicEntry(topic: TopicInCluster): object {
   const { name, partitionCount: partitions, replicationFactor } = topic;
-  // These say where one topic's records come from, and would be wrong for a new topic.
-  const { "import.source": _source, "restored.from": _ids, ...settings } = ownSettings(topic);
+  const settings = Object.fromEntries(
+    Object.entries(ownSettings(topic)).filter(([setting]) => !HISTORY_SETTINGS.has(setting)),
+  );
   const options = typedOptions(settings);
   const covered = new Set(newTopicSettings({ name, ...options }).map((setting) => setting.name));
   const config = Object.entries(settings)
