@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { CodedError, type ErrorCode, machineClock, machineTimers, sleep } from "@stratalog/base";
-import type { Stratalog } from "@stratalog/client";
+import type { KeyIndexDescription, Stratalog } from "@stratalog/client";
 import { readSecret } from "../access/secret-input.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
@@ -12,6 +12,7 @@ import type { PlanStep } from "./core/plan-step.ts";
 import { stepText, subjectOf } from "./core/step-text.ts";
 import { inGroups } from "./in-groups.ts";
 import { type LoadedFile, refusalOf } from "./load-file.ts";
+import { missingPermissions } from "./missing-permissions.ts";
 import { performStep } from "./perform-step.ts";
 import { readState } from "./read-state.ts";
 
@@ -108,9 +109,7 @@ class Application {
     const state = await readState(client, file.content, signal);
     const { steps, notes, problems } = planChanges(file.content, state, machineClock.wallMs());
     const refusals =
-      problems.length > 0
-        ? problems
-        : (await inGroups(steps, (step) => this.#check(step, state.featureLevel))).flat();
+      problems.length > 0 ? problems : await this.#checkAll(steps, state.featureLevel);
     if (refusals.length > 0) {
       const sorted = refusals.toSorted((a, b) => a.line - b.line);
       throw refusalOf(file.name, sorted, this.#hasChanged);
@@ -128,6 +127,12 @@ class Application {
     if (this.#told.has(text)) return false;
     this.#told.add(text);
     return true;
+  }
+
+  async #checkAll(steps: readonly PlanStep[], featureLevel: number): Promise<readonly Problem[]> {
+    const { client, signal } = this.#parts;
+    const refused = await inGroups(steps, (step) => this.#check(step, featureLevel));
+    return [...refused.flat(), ...(await missingPermissions(client, steps, signal))];
   }
 
   /** Reads the step's password, and asks a broker whether it would accept the step. */
@@ -183,14 +188,24 @@ class Application {
   }
 
   async #perform(step: PlanStep): Promise<void> {
-    const { client, output, signal } = this.#parts;
+    const { client, signal } = this.#parts;
     const { name, call } = step;
     const describe = () => client.admin().describeKeyIndex(name, { signal });
+    if (step.phase === "erasure") {
+      // An earlier run may have begun the index, and been interrupted.
+      const index = await describe();
+      if (index.state !== "ready") await this.#awaitIndex(name, index);
+    }
     const buildsIndex = call.type === "alterConfig" && turnsIndexOn(call.changes.set);
     const before = buildsIndex ? await describe() : undefined;
     await performStep(client, step, { signal, dryRun: false, password: this.#passwords.get(name) });
-    if (before === undefined) return;
-    // The brokers turn the index off again if they find a key in the wrong partition.
+    if (before !== undefined) await this.#awaitIndex(name, before);
+  }
+
+  /** The brokers turn the index off again if they find a key in the wrong partition. */
+  async #awaitIndex(name: string, before: KeyIndexDescription): Promise<void> {
+    const { client, output, signal } = this.#parts;
+    const describe = () => client.admin().describeKeyIndex(name, { signal });
     const wait = { describe, output, signal, clock: machineClock, timers: machineTimers };
     if ((await awaitKeyIndex(name, before, wait)) === EXIT.ok) return;
     throw new CodedError("INVALID_CONFIG", "the key index could not be built");

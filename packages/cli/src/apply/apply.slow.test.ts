@@ -279,6 +279,31 @@ describe("a change", () => {
   });
 });
 
+describe("erasure on an existing topic", () => {
+  const wanted = (name: string): string =>
+    `topics: [{ name: ${name}, keyIndex: true, erasure: { withinMs: 1d }, deletionProtection: true }]`;
+
+  it("waits for the key index that the same file turns on", async () => {
+    await converge("topics: [{ name: people }]");
+    await log.producer().send({ topic: "people", key: "k", value: "v" });
+    expect(await pending(wanted("people"))).toHaveLength(2);
+    await converge(wanted("people"), "--yes");
+  });
+
+  it("waits for a key index that an earlier run has begun", async () => {
+    await converge("topics: [{ name: begun }]");
+    await log.producer().send({ topic: "begun", key: "k", value: "v" });
+    await log.admin().alterConfig("begun", { set: { "index.keys": "true" } });
+    await converge(wanted("begun"), "--yes");
+  });
+});
+
+it("an export says that it leaves out a pause", async () => {
+  await converge("queues: [{ name: resting }]");
+  await log.admin().pauseQueue("resting");
+  await expect.poll(exported).toContain("# It leaves out that queue resting is paused.");
+});
+
 describe("a change that loses something", () => {
   beforeAll(() =>
     converge(`
@@ -412,5 +437,29 @@ describe("users", () => {
     const { stdout, stderr } = await run(["export", ...login]);
     expect(stdout.match(/name: .*/g)).toEqual(["name: team-a", "name: team-b", "name: team-b"]);
     expect(stderr).toContain("leaves out users and quotas");
+    expect(stdout).toContain("leaves out any topics and queues that this user may not see");
+  });
+
+  it.each([
+    ["queues: [{ name: half-a, schedules: [{ name: s, everyMs: 1h }] }]", "write on topic half-a"],
+    [
+      "topics: [{ name: half-table, config: { cleanup.policy: delete } }]\n" +
+        "queues: [{ name: other, topic: half-table }]",
+      "manage on group other",
+    ],
+  ])("are refused before the first change if a later one is denied: %s", async (text, missing) => {
+    await converge(`
+      topics: [{ name: half-table, config: { cleanup.policy: compact } }]
+      users:
+        - name: half
+          passwordFile: password
+          grants: [{ manage: "half-*", read: "half-*", manageGroup: "half-*" }]
+    `);
+    const login = ["--user", "half", "--password-file", join(folder, "password")];
+    for (const flag of ["--dry-run", "--yes"]) {
+      const { code, stderr } = await apply(text, flag, ...login);
+      expect(code, stderr).toBe(5);
+      expect(stderr).toMatch(new RegExp(`nothing was changed\\n.*user half needs ${missing}`));
+    }
   });
 });

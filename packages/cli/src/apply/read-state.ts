@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { QueueSummary, Stratalog } from "@stratalog/client";
-import { LEVEL, queueRetention } from "@stratalog/metadata";
+import { erasureMsOf, LEVEL, queueRetention, wantsKeyIndex } from "@stratalog/metadata";
 import { unlessDenied } from "../access/unless-denied.ts";
 import { queuesIfAny } from "../queue/find-queues.ts";
 import type { ClusterFile } from "./core/cluster-file.ts";
@@ -41,9 +41,15 @@ export async function readState(
     ...(file?.queues ?? []).map(({ name, topic }) => topic?.value ?? name),
     ...queues.filter(({ name }) => wantedQueues.has(name)).map(({ topic }) => topic),
   ]);
+  const withErasure = new Set(
+    file?.topics.filter(({ settings }) => settings.has("erasure.ms")).map(({ name }) => name),
+  );
   const topics = await inGroups(
     listed.filter(({ name }) => named.has(name)),
-    ({ name }) => readTopic(client, name, queues, signal),
+    async ({ name }) => {
+      const topic = await readTopic(client, name, queues, signal);
+      return withErasure.has(name) ? await withIndexState(client, topic, signal) : topic;
+    },
   );
   const needsAccess = file === undefined || file.users.length + file.quotas.length > 0;
   const reading =
@@ -81,6 +87,17 @@ async function readTopic(
   if (isHeld || !queueRetention(ownSettings(topic)).removesDone) return topic;
   const ends = await admin.listOffsets({ topic: name, at: "latest" }, { signal });
   return { ...topic, isUnused: ends.every(({ offset }) => offset === 0n) };
+}
+
+async function withIndexState(
+  client: Stratalog,
+  topic: TopicInCluster,
+  signal: AbortSignal,
+): Promise<TopicInCluster> {
+  const settings = ownSettings(topic);
+  if (!wantsKeyIndex(settings) || erasureMsOf(settings) !== undefined) return topic;
+  const { state } = await client.admin().describeKeyIndex(topic.name, { signal });
+  return { ...topic, isBuildingIndex: state !== "ready" };
 }
 
 async function readSchedules(

@@ -20,9 +20,15 @@ export async function runExport(options: ExportOptions, context: CliContext): Pr
   const joinedCount = queues.filter(({ origin }) => origin === "joined").length;
   const gaps = [
     ...(access === undefined && featureLevel >= LEVEL.accessControl
-      ? ["users and quotas, which only an administrator may read"]
+      ? [
+          "users and quotas, which only an administrator may read",
+          "any topics and queues that this user may not see",
+        ]
       : []),
     ...(joinedCount > 0 ? [`${formatCounted(joinedCount, "queue")} of Kafka share groups`] : []),
+    ...queues
+      .filter(({ origin, isPaused }) => origin === "created" && isPaused)
+      .map(({ name }) => `that queue ${name} is paused`),
   ];
   for (const gap of gaps) output.note(`strata: the export leaves out ${gap}`);
   const content = exportedFile(state);

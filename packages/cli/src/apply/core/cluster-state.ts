@@ -22,6 +22,8 @@ export interface TopicInCluster
   readonly partitionCount: number;
   /** Whether it never had a record. This is looked up only for topics that remove finished jobs. */
   readonly isUnused?: boolean;
+  /** Whether its key index is unfinished. This is looked up only if a file turns erasure on. */
+  readonly isBuildingIndex?: boolean;
 }
 
 export interface QueueInCluster extends QueueSummary {

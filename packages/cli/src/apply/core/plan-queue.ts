@@ -69,6 +69,10 @@ function creation(queue: QueueGoal, topic: TopicGoal, planning: Planning): PlanS
       ],
       losses: skipsRecords ? firstHolderLosses(topic, line, planning) : [],
       isDependent: isCompacted(ownSettings(topic.found)),
+      needs: [
+        { right: "manage", resource: "group", pattern: name },
+        { right: "read", resource: "topic", pattern: on },
+      ],
       call: { type: "createQueue", queue: { name, topic: on, ...valuesOf(given) } },
     },
   ];

@@ -40,6 +40,7 @@ export function planSchedules(
         action: before === undefined ? "create" : "change",
         differences,
         isDependent: found === undefined || topic.changes.has("max.message.bytes"),
+        needs: [{ right: "write", resource: "topic", pattern: queue.topic }],
         call: { type: "schedule", queue, schedule },
       },
     ];

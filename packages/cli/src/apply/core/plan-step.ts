@@ -48,7 +48,8 @@ export type Loss = Given<string>;
 /**
  * The phases of a plan. Within a topic, each lifts the restrictions that would refuse the next:
  * a rate limit and a key index refuse more partitions, compaction refuses a queue, and a unique
- * queue refuses more partitions again. What deletes records waits until new queues hold theirs.
+ * queue refuses more partitions again. What deletes records waits until new queues hold theirs,
+ * and erasure waits for its key index.
  */
 export const PHASES = [
   "new topics",
@@ -59,6 +60,7 @@ export const PHASES = [
   "compaction off",
   "new queues",
   "topic settings",
+  "erasure",
   "fewer replicas",
   "schedules",
   "new users",
@@ -81,6 +83,8 @@ export interface PlanStep {
   readonly losses?: readonly Loss[];
   /** A broker's dry run would refuse the step for want of an earlier one. */
   readonly isDependent?: boolean;
+  /** The permissions of a dependent step, unless the dry run of an earlier step checks them. */
+  readonly needs?: readonly Grant[];
   readonly call: StepCall;
 }
 

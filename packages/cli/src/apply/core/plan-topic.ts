@@ -1,4 +1,5 @@
 import {
+  erasureMsOf,
   isCompacted,
   isProtected,
   LEVEL,
@@ -15,6 +16,9 @@ import { currentValue, hasQueueLimit, type TopicGoal } from "./topic-goal.ts";
 
 type ExistingGoal = TopicGoal & { readonly found: TopicInCluster };
 
+/** Erasure needs a key index that is ready, and a protected topic would refuse erasure. */
+const AFTER_KEY_INDEX: ReadonlySet<string> = new Set(["erasure.ms", "deletion.protection"]);
+
 /** The steps that create a topic or change it. */
 export function planTopic(goal: TopicGoal, planning: Planning): readonly PlanStep[] {
   const { found } = goal;
@@ -29,7 +33,7 @@ export function planTopic(goal: TopicGoal, planning: Planning): readonly PlanSte
   return [
     ...replicaChange(existing, planning),
     ...growth(existing, planning),
-    ...settingsChange(existing, planning),
+    ...settingsChanges(existing, planning),
   ];
 }
 
@@ -144,7 +148,28 @@ function growth(goal: ExistingGoal, { state, problems }: Planning): PlanStep[] {
   ];
 }
 
-/** All settings change in one call, because some are valid only together. */
+/** All settings change in one call, because some are valid only together. Only erasure may wait. */
+function settingsChanges(goal: ExistingGoal, planning: Planning): PlanStep[] {
+  const { found, changes, settings } = goal;
+  const before = ownSettings(found);
+  const hasIndex = wantsKeyIndex(before) && found.isBuildingIndex !== true;
+  // A protected topic refuses erasure, and only the dry run of a single step shows that in time.
+  if (hasIndex || isProtected(before) || erasureMsOf(settings) === undefined) {
+    return settingsChange(goal, planning);
+  }
+  const change = (isLater: boolean): PlanStep[] => {
+    const some = [...changes].filter(([name]) => AFTER_KEY_INDEX.has(name) === isLater);
+    return settingsChange({ ...goal, changes: new Map(some) }, planning);
+  };
+  const needs = [{ right: "manage", resource: "topic", pattern: found.name }] as const;
+  return [
+    ...change(false),
+    ...change(true).map(
+      (step): PlanStep => ({ ...step, phase: "erasure", isDependent: true, needs }),
+    ),
+  ];
+}
+
 function settingsChange(goal: ExistingGoal, { notes }: Planning): PlanStep[] {
   const { wanted, found, changes } = goal;
   const [first] = changes.values();
