@@ -15,6 +15,7 @@ import { formatCount, formatCounted, formatDuration, shareBar } from "../output/
 import { loggedProgress } from "../output/logged-progress.ts";
 import type { Output } from "../output/output.ts";
 import { type ImportFlags, readSource } from "./import-flags.ts";
+import { remainingSteps } from "./left-behind-text.ts";
 import { planText } from "./plan-text.ts";
 
 /** What the subcommands of `strata import kafka` do. */
@@ -63,11 +64,13 @@ async function finish(context: CliContext, flags: ImportFlags): Promise<void> {
   for (const name of openBefore) {
     output.note(`${name} was already open: it is not verified, and no group is copied for it`);
   }
-  if (topics.length === 0) return;
-  const copied = `${formatCounted(groups.length, "group")} copied`;
-  output.note(
-    `${formatCounted(topics.length, "topic")} opened, ${copied}: start the clients here.`,
-  );
+  const remaining = remainingSteps(finished);
+  if (topics.length > 0) {
+    const opened = `${formatCounted(topics.length, "topic")} opened`;
+    const copied = `${formatCounted(groups.length, "group")} copied`;
+    output.note(`${opened}, ${copied}${remaining.length > 0 ? "." : ": start the clients here."}`);
+  }
+  for (const step of remaining) output.note(`\n${step}`);
 }
 
 async function withClusters<T>(

@@ -2,12 +2,17 @@ import { formatBytes } from "@stratalog/base";
 import type { ImportPlan, TopicPlan } from "@stratalog/kafka-import";
 import { formatCount, formatCounted } from "../output/figures.ts";
 import { formatTable } from "../output/table.ts";
+import { queueWarning, section } from "./left-behind-text.ts";
 
 const STATES = { absent: "new", importing: "begun", foreign: "in the way", open: "in the way" };
+const STRATALOG_NOTE =
+  "The source is a Stratalog cluster. `strata export` has its users and grants, but every service\n" +
+  "needs a new password or token. To move a whole cluster and keep everything, do not import it:\n" +
+  'see "Moving a cluster" in the manual.';
 
 /** A plan as text: a table of the topics, then a section for each thing to know. */
 export function planText(plan: ImportPlan): string {
-  const { topics, groups, shareGroupIds, obstacles } = plan;
+  const { topics, groups, queues, obstacles } = plan;
   const headings = ["topic", "partitions", "offsets", "size", "policy", "transactions", "here"];
   const namesOf = (isOne: (topic: TopicPlan) => boolean): readonly string[] =>
     topics.filter(isOne).map(({ name }) => name);
@@ -32,8 +37,9 @@ export function planText(plan: ImportPlan): string {
       "Groups whose offsets the finish step copies (they must have no members by then):",
       groups.map(({ groupId, hasMembers }) => `${groupId}${hasMembers ? " (has members)" : ""}`),
     ),
-    section("Share groups, which are not copied:", listed(shareGroupIds)),
+    queueWarning(queues),
     aclSection(plan),
+    plan.isFromStratalog ? [STRATALOG_NOTE] : [],
     section("The import would fail:", obstacles),
   ];
   const table = formatTable(headings, topics.map(rowOf));
@@ -81,22 +87,19 @@ function differenceLines(topics: readonly TopicPlan[]): readonly string[] {
   });
 }
 
-function aclSection({ acls }: ImportPlan): readonly string[] {
-  const left = "Users, passwords, quotas and ACLs are not copied.";
+function aclSection({ acls, isFromStratalog }: ImportPlan): readonly string[] {
+  const left = "Users, passwords, tokens, quotas and ACLs are not copied.";
   if (acls === undefined) {
     const hidden = "Groups that this user may not describe are also hidden, and are not copied.";
     return [`${left} The source's user may not list the ACLs.\n${hidden}`];
   }
+  if (isFromStratalog) return [left];
   if (acls.count === 0) return [`${left} The source has no ACLs.`];
   const takenCount = acls.count - acls.unequal.length;
   const taken = `${left} Of the source's ACLs, kafka-acls can create ${formatCount(takenCount)} here.`;
   if (acls.unequal.length === 0) return [taken];
   const lines = acls.unequal.map(({ acl, reason }) => `${acl}: ${reason}`);
   return section(`${taken} These have no equivalent:`, lines);
-}
-
-function section(heading: string, lines: readonly string[]): readonly string[] {
-  return lines.length === 0 ? [] : [[heading, ...lines].join("\n  ")];
 }
 
 function listed(names: readonly string[]): readonly string[] {

@@ -1,5 +1,5 @@
 import { keptSettings, type SettingDifference } from "./kept-settings.ts";
-import type { SourceGroup, SourceRange, SourceSetting } from "./source-facts.ts";
+import type { SourceGroup, SourceQueue, SourceRange, SourceSetting } from "./source-facts.ts";
 import { obstacleOf, type TargetState } from "./topic-state.ts";
 
 /** What both clusters say about one topic. */
@@ -11,6 +11,8 @@ export interface TopicFacts {
   readonly sizeBytes: number | undefined;
   /** Whether the source remembers a transactional producer of the topic. */
   readonly hasTransactionalProducers: boolean;
+  /** Whether the source's user may not read its records. */
+  readonly isReadDenied: boolean;
   readonly state: TargetState;
   /** The replication factor in the target cluster. Undefined if there is a `refusal`. */
   readonly replicationFactor: number | undefined;
@@ -29,6 +31,10 @@ export interface PlanFacts {
   readonly topics: readonly TopicFacts[];
   readonly groups: readonly SourceGroup[];
   readonly shareGroupIds: readonly string[];
+  readonly queues: readonly SourceQueue[];
+  readonly isFromStratalog: boolean;
+  /** What the import needs and its user in the target lacks, such as "read on group billing". */
+  readonly missingPermissions: readonly string[];
   /** Undefined when the source's user may not read the ACLs. */
   readonly acls: { readonly count: number; readonly unequal: readonly UnequalAcl[] } | undefined;
 }
@@ -49,7 +55,7 @@ export interface TopicPlan
 }
 
 /** What an import would do, and what it cannot keep. */
-export interface ImportPlan extends Omit<PlanFacts, "topics" | "groups"> {
+export interface ImportPlan extends Omit<PlanFacts, "topics" | "groups" | "missingPermissions"> {
   readonly topics: readonly TopicPlan[];
   readonly groups: readonly Pick<SourceGroup, "groupId" | "hasMembers">[];
   /** What would make the import fail. */
@@ -73,16 +79,22 @@ export function groupObstacle({ groupId }: SourceGroup): string | undefined {
 }
 
 /** Makes the plan. */
-export function importPlanOf(facts: PlanFacts): ImportPlan {
+export function importPlanOf({ missingPermissions, ...facts }: PlanFacts): ImportPlan {
   const ofTopics = facts.topics.flatMap(({ name, state, refusal }) => {
     const obstacle = obstacleOf(state) ?? (refusal && `cannot be created: ${refusal}`);
     return obstacle === undefined ? [] : [`topic ${name} ${obstacle}`];
   });
+  const unreadable = facts.topics.filter(({ isReadDenied }) => isReadDenied);
   return {
     ...facts,
     topics: facts.topics.map(topicPlanOf),
     groups: facts.groups.map(({ groupId, hasMembers }) => ({ groupId, hasMembers })),
-    obstacles: [...ofTopics, ...facts.groups.flatMap((group) => groupObstacle(group) ?? [])],
+    obstacles: [
+      ...ofTopics,
+      ...facts.groups.flatMap((group) => groupObstacle(group) ?? []),
+      ...unreadable.map(({ name }) => `the source's user needs Read on topic ${name}`),
+      ...missingPermissions.map((permission) => `this cluster's user needs ${permission}`),
+    ],
   };
 }
 

@@ -27,7 +27,7 @@ it("names what it leaves out, and what acts otherwise", () => {
     "remote.storage.enable": "true",
     "vendor.feature": "true",
   };
-  const history = { "import.source": "older", "restored.from": "an-id" };
+  const history = { "import.source": "older", "restored.from": "an-id", "imported.from": "a b 1" };
   const { config, named } = kept("topic", { ...otherwise, ...left, ...history });
   expect(config).toEqual(otherwise);
   expect(named).toEqual(Object.keys({ ...otherwise, ...left }).toSorted());

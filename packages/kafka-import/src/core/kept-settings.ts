@@ -2,6 +2,7 @@ import {
   ARCHIVE_TOPIC_CONFIG,
   checkReplicaMinimum,
   checkTopicSetting,
+  HISTORY_SETTINGS,
   TOPIC_CONFIG,
   topicSettingRule,
 } from "@stratalog/metadata";
@@ -25,6 +26,8 @@ export interface SettingDifference {
   readonly reason: string;
 }
 
+type Setting = Pick<SourceSetting, "name" | "value">;
+
 interface SettingDecision {
   readonly isKept: boolean;
   readonly reason?: string | undefined;
@@ -35,8 +38,17 @@ interface SettingDecision {
  * records.
  */
 const ALWAYS_KEPT = new Set(["retention.ms", "retention.bytes", "max.message.bytes"]);
-/** Stratalog's own settings that depend on state which an import does not copy. */
-const SET_AFTERWARDS = new Set(["index.keys", "erasure.ms", "message.id.window.ms", "remove.done"]);
+/**
+ * Stratalog's own settings that depend on state which an import does not copy, or that would keep it
+ * from following the source's deletions. Erasure needs the index, and protection refuses the others.
+ */
+const SET_AFTERWARDS = [
+  "index.keys",
+  "message.id.window.ms",
+  "erasure.ms",
+  "remove.done",
+  "deletion.protection",
+];
 
 /**
  * Chooses the settings that make the new topic behave like its source, including inherited ones.
@@ -56,20 +68,33 @@ export function keptSettings(
   return { config, differences };
 }
 
+/** The settings that an import leaves for afterwards and its topic still lacks, in order of setting. */
+export function missingSettings(
+  source: readonly Setting[],
+  target: readonly Setting[],
+): readonly Setting[] {
+  const turnedOn = (settings: readonly Setting[], name: string): Setting | undefined => {
+    const off = String(topicSettingRule(name)?.default);
+    return settings.find((each) => each.name === name && each.value.trim().toLowerCase() !== off);
+  };
+  return SET_AFTERWARDS.flatMap((name) => {
+    const wanted = turnedOn(source, name);
+    return wanted && !turnedOn(target, name) ? [{ name, value: wanted.value.trim() }] : [];
+  });
+}
+
 function decideSetting(
   { name, value, origin }: SourceSetting,
   replicationFactor: number,
 ): SettingDecision {
   const rule = topicSettingRule(name);
   const isDefault = rule === undefined ? origin === "default" : value === String(rule.default);
-  if (name === SOURCE_SETTING || name === "restored.from") return { isKept: false };
+  if (HISTORY_SETTINGS.has(name)) return { isKept: false };
   if (isDefault && !ALWAYS_KEPT.has(name)) return { isKept: false };
   if (rule === undefined) return leftOut("there is no such setting here");
   if (name in ARCHIVE_TOPIC_CONFIG)
     return leftOut("tiered storage is configured separately in this cluster");
-  // A protected topic could not follow the deletions in its source.
-  if (SET_AFTERWARDS.has(name) || name === "deletion.protection")
-    return leftOut("set it once the import has finished");
+  if (SET_AFTERWARDS.includes(name)) return leftOut("set it once the import has finished");
   if (name.endsWith(".throttled.replicas")) return leftOut("it names brokers of the source");
   const problem =
     checkTopicSetting(name, value) ?? checkReplicaMinimum({ [name]: value }, replicationFactor);

@@ -1,4 +1,4 @@
-import { BatchBuilder } from "@stratalog/record-batch";
+import { BatchBuilder, ERASE_HEADER, patchBaseOffset } from "@stratalog/record-batch";
 import { expect, it } from "vitest";
 import { sourceBatch as at } from "../testing/source-batches.ts";
 import { RecordComparison } from "./record-comparison.ts";
@@ -7,6 +7,7 @@ function compare(source: Uint8Array[], stored: Uint8Array[], options = {}) {
   const { fromOffset, ...rest } = {
     fromOffset: 0,
     isCompacted: false,
+    hasErasure: false,
     keyBudget: { left: 9 },
     ...options,
   };
@@ -62,4 +63,39 @@ it("accepts what the source has compacted since, but no key whose tombstone was 
   expect(() => compare(source, missed, { isCompacted })).toThrow("offset 1 of t/0 has a key that");
   const keyBudget = { left: 1 };
   expect(compare(source, missed, { isCompacted, keyBudget }).untrackedCount).toBe(1);
+});
+
+function markAt(offset: number, key: string): Uint8Array {
+  const builder = new BatchBuilder();
+  const headers = [{ key: ERASE_HEADER, value: null }];
+  builder.append({ key: Buffer.from(key), value: null, timestampMs: 1, headers });
+  const batch = builder.build();
+  patchBaseOffset(batch, 0, offset);
+  return batch;
+}
+
+it("accepts that one side has erased a key's records, but only before a mark of that key", () => {
+  const keyBudget = { left: 1 };
+  const hasErasure = true;
+  const whole = at(0, ["a=1", "a=", "b=1"]);
+  const erased = at(2, ["b=1"]);
+  const mark = markAt(3, "a");
+  expect(compare([erased, mark], [whole, mark], { hasErasure, keyBudget })).toMatchObject({
+    verifiedCount: 2,
+    surplusCount: 2,
+    untrackedCount: 0,
+  });
+  expect(keyBudget.left).toBe(1);
+  expect(compare([whole, mark], [erased, mark], { hasErasure }).verifiedCount).toBe(2);
+  expect(() => compare([erased, mark], [whole, mark])).toThrow("not a committed record");
+  for (const later of [at(3, ["a="]), at(3, ["a=2"]), markAt(3, "b")]) {
+    expect(() => compare([erased, later], [whole, later], { hasErasure })).toThrow(
+      "offset 0 of t/0 is not a committed record",
+    );
+    expect(() => compare([whole, later], [erased, later], { hasErasure })).toThrow(
+      "offset 0 of t/0 is missing here",
+    );
+  }
+  const after = [mark, at(4, ["a=3"])];
+  expect(() => compare([mark], after, { hasErasure })).toThrow("offset 4 of t/0 is not");
 });

@@ -3,6 +3,7 @@ import {
   crc32c,
   decodeBatch,
   endOffsetOf,
+  ERASE_HEADER,
   murmur2,
   recordCountOf,
   type RecordView,
@@ -15,10 +16,20 @@ export interface ComparisonOptions {
   readonly label: string;
   /** Whether the source may have removed records since they were copied. */
   readonly isCompacted: boolean;
+  /** Whether the source's replicas remove a key's records, each in its time, after an erasure mark. */
+  readonly hasErasure: boolean;
   /** How many more keys may be tracked in memory. All partitions share this object. */
   readonly keyBudget: { left: number };
   /** Tells whether two byte arrays are equal. */
   readonly isSame: (a: Uint8Array, b: Uint8Array) => boolean;
+}
+
+/** A record that only one side has. A later record of its key can explain that. */
+interface Difference {
+  readonly offset: number;
+  readonly problem: string;
+  /** Compaction needs any later record, and erasure needs a mark. */
+  readonly cause: "compaction" | "erasure";
 }
 
 /** A batch is compared from here on, which skips its base offset, length and leader epoch. */
@@ -32,13 +43,13 @@ const START_OVER = "delete the topic here, and import it again";
 export class RecordComparison {
   /** How many of the source's records were found in the target. */
   verifiedCount = 0;
-  /** How many records are only in the target, because the source has compacted them away since. */
+  /** How many records are only in the target, because the source has compacted or erased them. */
   surplusCount = 0;
-  /** How many of the surplus records could not be tracked, because the key budget was used up. */
+  /** How many of the differences could not be tracked, because the key budget was used up. */
   untrackedCount = 0;
   readonly #options: ComparisonOptions;
-  /** The offsets of surplus records for which the target has no later record yet, by key hash. */
-  readonly #unreplaced = new Map<number, number>();
+  /** The differences that no later record has explained yet, by key hash. */
+  readonly #unexplained = new Map<number, Difference>();
   #range = { fromOffset: 0, toOffset: 0 };
   /**
    * The source's remaining batches, and the remaining records of the current one. Both are
@@ -63,14 +74,14 @@ export class RecordComparison {
     if (this.#isNextBatch(stored)) {
       this.#batches.pop();
       this.verifiedCount += recordCountOf(stored, 0);
-      if (this.#unreplaced.size > 0) for (const { key } of decodeBatch(stored)) this.#replace(key);
+      if (this.#unexplained.size > 0) for (const each of decodeBatch(stored)) this.#explainBy(each);
       return;
     }
     for (const record of this.#recordsOf(stored)) {
-      this.#replace(record.key);
+      this.#takeMissingBelow(record.offset);
+      this.#explainBy(record);
       const expected = this.#nextUpTo(record.offset);
       if (expected === undefined) this.#takeSurplus(record);
-      else if (expected.offset < record.offset) this.#fail(expected.offset, "is missing here");
       else if (this.#isSameRecord(expected, record)) this.verifiedCount++;
       else this.#fail(record.offset, "differs from the source's");
     }
@@ -78,19 +89,14 @@ export class RecordComparison {
 
   /** Ends the range. */
   end(): void {
-    const left = this.#nextUpTo(this.#range.toOffset);
-    if (left !== undefined) this.#fail(left.offset, "is missing here");
+    this.#takeMissingBelow(this.#range.toOffset);
     this.#batches = [];
   }
 
-  /**
-   * Ends the partition. Throws if a surplus record was never replaced in the target. The source
-   * must then have deleted its key with a tombstone, and removed that tombstone before it was
-   * copied.
-   */
+  /** Ends the partition. Throws if a difference was never explained. */
   conclude(): void {
-    const [offset] = this.#unreplaced.values();
-    if (offset !== undefined) this.#fail(offset, "has a key that the source has deleted since");
+    const [first] = this.#unexplained.values();
+    if (first !== undefined) this.#fail(first.offset, first.problem);
   }
 
   #isNextBatch(stored: Uint8Array): boolean {
@@ -125,22 +131,54 @@ export class RecordComparison {
     );
   }
 
-  #takeSurplus({ offset, key, value }: RecordView): void {
-    const { isCompacted, keyBudget } = this.#options;
-    if (!isCompacted) this.#fail(offset, "is not a committed record of the source");
+  #takeSurplus(record: RecordView): void {
+    const { offset, key, value } = record;
     this.surplusCount++;
-    if (key === null || value === null) return;
-    if (keyBudget.left === 0) {
-      this.untrackedCount++;
-      return;
+    if (!this.#options.isCompacted) {
+      this.#expectMark(record, "is not a committed record of the source");
+    } else if (key !== null && value !== null) {
+      // Without a later record, the source has removed the key's tombstone before it was copied.
+      const problem = "has a key that the source has deleted since";
+      this.#track(key, { offset, problem, cause: "compaction" });
     }
-    keyBudget.left--;
-    this.#unreplaced.set(hashOf(key), offset);
   }
 
-  #replace(key: Uint8Array | null): void {
-    if (key === null || this.#unreplaced.size === 0) return;
-    if (this.#unreplaced.delete(hashOf(key))) this.#options.keyBudget.left++;
+  /** The copy may have been read from a replica that was further with an erasure than this one. */
+  #takeMissingBelow(offset: number): void {
+    for (let missing; (missing = this.#nextUpTo(offset - 1)) !== undefined; ) {
+      this.#expectMark(missing, "is missing here");
+    }
+  }
+
+  #expectMark({ offset, key }: RecordView, problem: string): void {
+    if (!this.#options.hasErasure || key === null) this.#fail(offset, problem);
+    this.#track(key, { offset, problem, cause: "erasure" });
+  }
+
+  #track(key: Uint8Array, difference: Difference): void {
+    const { keyBudget } = this.#options;
+    const hash = hashOf(key);
+    const earlier = this.#unexplained.get(hash);
+    if (earlier !== undefined) {
+      // A mark explains both, and any other record explains only compaction.
+      if (earlier.cause === "compaction") this.#unexplained.set(hash, difference);
+    } else if (keyBudget.left === 0) {
+      this.untrackedCount++;
+    } else {
+      keyBudget.left--;
+      this.#unexplained.set(hash, difference);
+    }
+  }
+
+  #explainBy({ key, value, headers }: RecordView): void {
+    if (key === null || this.#unexplained.size === 0) return;
+    const hash = hashOf(key);
+    const cause = this.#unexplained.get(hash)?.cause;
+    if (cause === undefined) return;
+    const isMark = value === null && headers.some((header) => header.key === ERASE_HEADER);
+    if (cause === "erasure" && !isMark) return;
+    this.#unexplained.delete(hash);
+    this.#options.keyBudget.left++;
   }
 
   #isSameRecord(a: RecordView, b: RecordView): boolean {

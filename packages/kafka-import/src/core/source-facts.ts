@@ -52,6 +52,20 @@ export interface SourceGroup {
   }[];
 }
 
+/** A queue of the source. Kafka calls it a share group. */
+export interface SourceQueue {
+  readonly name: string;
+  /** Undefined if the source does not report it. */
+  readonly topic: string | undefined;
+  /** The number of jobs that are not finished. Undefined if the source does not report it. */
+  readonly unfinishedCount: number | undefined;
+}
+
+/** Whether the source is a Stratalog cluster. The ids of Kafka's clusters have another form. */
+export function isStratalog({ clusterId }: Pick<SourceView, "clusterId">): boolean {
+  return /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/.test(clusterId);
+}
+
 /** A partition in messages and as a key: "orders/3". */
 export function labelOf(place: Pick<SourcePartition, "topic" | "partition">): string {
   return `${place.topic}/${place.partition}`;

@@ -1,8 +1,9 @@
-import { sleep } from "@stratalog/base";
+import { CodedError, sleep } from "@stratalog/base";
+import { copySettings } from "../core/copy-settings.ts";
 import { importError } from "../core/import-error.ts";
-import { keptSettings } from "../core/kept-settings.ts";
+import { keptSettings, missingSettings } from "../core/kept-settings.ts";
 import { isChosen } from "../core/selection.ts";
-import { labelOf, type SourceTopic } from "../core/source-facts.ts";
+import { isStratalog, labelOf, type SourceQueue, type SourceTopic } from "../core/source-facts.ts";
 import { checkIdle, activityBetween, type SourceSnapshot } from "../core/source-activity.ts";
 import {
   missingTopicNote,
@@ -27,8 +28,23 @@ export interface FinishImportOptions extends ImportOptions {
   readonly untilStopped?: (() => Promise<void>) | undefined;
 }
 
-/** What `finishKafkaImport` has done. */
-export interface FinishedImport {
+/** What `finishKafkaImport` has done, and what it leaves to the operator. */
+export interface FinishedImport extends OpenedTopics {
+  /** The source's queues on the topics. None of them is copied. */
+  readonly queues: readonly SourceQueue[];
+  /** The source's settings that the topics still lack. They must be set in this order. */
+  readonly missingSettings: readonly MissingSetting[];
+  /** Copies of Stratalog topics on which projections do not accept their stored positions. */
+  readonly unrecognizedCopies: readonly string[];
+}
+
+interface MissingSetting {
+  readonly topic: string;
+  readonly name: string;
+  readonly value: string;
+}
+
+interface OpenedTopics {
   readonly topics: readonly VerifiedTopic[];
   /**
    * Topics that were open to producers already. Neither they nor their groups' offsets were
@@ -47,46 +63,97 @@ const PASS_INTERVAL_MS = 1_000;
  */
 export function finishKafkaImport(options: FinishImportOptions): Promise<FinishedImport> {
   return ImportSession.run(options, async (session) => {
-    const { stillMs = 2_000, untilStopped, signal } = options;
-    const openBefore = await openTopics(session);
-    await noteHiddenResources(session);
-    const closed = () => session.chosen.filter(({ name }) => !openBefore.includes(name));
-    if (closed().length === 0) return { topics: [], openBefore, groups: [] };
-    const [copies, verifiers] = [new TopicCopies(session), new TopicVerifiers(session)];
-    const pass = async (ranges?: SourceSnapshot["ranges"]): Promise<void> => {
-      await copies.include(closed());
-      await copies.catchUp(ranges ?? (await session.rangesOf(copies.topics)));
-      await verifiers.verify(copies.all);
+    const opened = await verifyAndOpen(session, options);
+    // A repeated call reports this too, because the first may have been killed before its report.
+    const lacks = await inParallel(session.chosen, (topic) => lacksOf(session, topic));
+    return {
+      ...opened,
+      queues: await session.queuesOf(session.chosen),
+      missingSettings: lacks.flatMap(({ settings }) => settings),
+      unrecognizedCopies: lacks.flatMap(({ topic, isUnrecognized }) =>
+        isUnrecognized ? [topic] : [],
+      ),
     };
-    const takeSnapshot = async (): Promise<SourceSnapshot> => {
-      await session.retrier.retry(() => session.refresh());
-      const topics = [...new Map([...closed(), ...copies.topics].map((t) => [t.name, t])).values()];
-      return { ranges: await session.rangesOf(topics), ...(await session.groupsOf(topics)) };
-    };
-    if (untilStopped !== undefined) await keepUp(session, pass, untilStopped);
-
-    const snapshot = await takeSnapshot();
-    const checkNoActivity = async (advice: string): Promise<void> => {
-      const now = await takeSnapshot();
-      const activity = activityBetween(snapshot, now);
-      if (activity === undefined) return checkIdle(now);
-      throw importError("WRONG_EXPECTED_OFFSET", `in the source, ${activity}: ${advice}`);
-    };
-    checkIdle(snapshot);
-    await sleep(session.time.timers, stillMs, signal);
-    await checkNoActivity("stop them, and finish again");
-    await pass(snapshot.ranges);
-    await checkNoActivity("stop them, and finish again");
-    const topics = verifiers.conclude();
-    await inParallel(copies.topics, (topic) => noteChangedSettings(session, topic));
-    await inParallel(snapshot.groups, (group) => session.commitGroup(group, "finish again"));
-    await inParallel(copies.topics, ({ name }) => session.open(name));
-    await checkNoActivity("the topics are open here, and lack the latest changes");
-    const groups = snapshot.groups.map(({ groupId, offsets }) => {
-      return { groupId, offsetCount: offsets.length };
-    });
-    return { topics, openBefore, groups };
   });
+}
+
+async function verifyAndOpen(
+  session: ImportSession,
+  options: FinishImportOptions,
+): Promise<OpenedTopics> {
+  const { stillMs = 2_000, untilStopped, signal } = options;
+  const openBefore = await openTopics(session);
+  await noteHiddenResources(session);
+  const closed = () => session.chosen.filter(({ name }) => !openBefore.includes(name));
+  if (closed().length === 0) return { topics: [], openBefore, groups: [] };
+  const copies = new TopicCopies(session);
+  const verifiers = new TopicVerifiers(session);
+  const pass = async (ranges?: SourceSnapshot["ranges"]): Promise<void> => {
+    await copies.include(closed());
+    await copies.catchUp(ranges ?? (await session.rangesOf(copies.topics)));
+    await verifiers.verify(copies.all);
+  };
+  const takeSnapshot = async (): Promise<SourceSnapshot> => {
+    await session.retrier.retry(() => session.refresh());
+    const topics = [...new Map([...closed(), ...copies.topics].map((t) => [t.name, t])).values()];
+    return { ranges: await session.rangesOf(topics), ...(await session.groupsOf(topics)) };
+  };
+  if (untilStopped !== undefined) await keepUp(session, pass, untilStopped);
+
+  const snapshot = await takeSnapshot();
+  const checkNoActivity = async (advice: string): Promise<void> => {
+    const now = await takeSnapshot();
+    const activity = activityBetween(snapshot, now);
+    if (activity === undefined) return checkIdle(now);
+    throw importError("WRONG_EXPECTED_OFFSET", `in the source, ${activity}: ${advice}`);
+  };
+  checkIdle(snapshot);
+  await sleep(session.time.timers, stillMs, signal);
+  await checkNoActivity("stop them, and finish again");
+  await pass(snapshot.ranges);
+  await checkNoActivity("stop them, and finish again");
+  const topics = verifiers.conclude();
+  await inParallel(copies.topics, (topic) => noteChangedSettings(session, topic));
+  await inParallel(snapshot.groups, (group) => session.commitGroup(group, "finish again"));
+  await inParallel(copies.topics, (topic) =>
+    openCopy(session, topic, verifiers.endOffsetsOf(topic.name)),
+  );
+  await checkNoActivity("the topics are open here, and lack the latest changes");
+  const groups = snapshot.groups.map(({ groupId, offsets }) => {
+    return { groupId, offsetCount: offsets.length };
+  });
+  return { topics, openBefore, groups };
+}
+
+/** Opens a topic. With the same change, a copy of a Stratalog topic notes how far it is verified. */
+async function openCopy(
+  session: ImportSession,
+  { name, topicId }: SourceTopic,
+  endOffsets: readonly number[],
+): Promise<void> {
+  const { admin, retrier, call, view, targetClusterId } = session;
+  if (!isStratalog(view)) return await session.open(name);
+  const target = await retrier.retry(() => admin.describeTopic(name, call));
+  const source = { clusterId: view.clusterId, topicId };
+  const copy = { clusterId: targetClusterId, topicId: target.topicId };
+  try {
+    await session.open(name, copySettings(source, copy, endOffsets));
+  } catch (error) {
+    // A cluster below feature level 9 refuses the settings. The result then names the topic.
+    if (CodedError.from(error).code !== "INVALID_CONFIG") throw error;
+    await session.open(name);
+  }
+}
+
+async function lacksOf(session: ImportSession, source: SourceTopic) {
+  const { name: topic } = source;
+  const target = (await session.describeTarget(topic)) ?? { config: [] };
+  const missing = missingSettings(await session.settingsOf(source), target.config);
+  return {
+    topic,
+    settings: missing.map((setting) => ({ topic, ...setting })),
+    isUnrecognized: isStratalog(session.view) && settingIn(target, "imported.from") === "",
+  };
 }
 
 async function keepUp(

@@ -5,6 +5,7 @@ import type { PlanFacts } from "../core/import-plan.ts";
 import { checkSelection, chosenTopics, type ImportSelection } from "../core/selection.ts";
 import {
   labelOf,
+  type SourceQueue,
   type SourceRange,
   type SourceSetting,
   type SourceTopic,
@@ -14,6 +15,7 @@ import { settingIn } from "../core/topic-state.ts";
 import { sourceAcls } from "../kafka/source-acls.ts";
 import { SourceCluster, type SourceOptions } from "../kafka/source-cluster.ts";
 import { type SourceGroups, sourceGroups } from "../kafka/source-groups.ts";
+import { sourceQueues } from "../kafka/source-queues.ts";
 import { ignoreRefusal, sourceRanges, sourceSettings } from "../kafka/source-topics.ts";
 import { ImportTarget, type TargetOptions } from "./import-target.ts";
 import type { RetryPacer } from "./retrier.ts";
@@ -44,14 +46,21 @@ export interface ImportOptions extends ImportSelection, TargetOptions {
 export class ImportSession extends ImportTarget {
   readonly options: ImportOptions;
   readonly source: SourceCluster;
+  readonly targetClusterId: string;
   /** Counts the time without progress across the rounds of reading. */
   readonly paceRounds: RetryPacer;
   #view: SourceView;
 
-  private constructor(options: ImportOptions, source: SourceCluster, view: SourceView) {
+  private constructor(
+    options: ImportOptions,
+    source: SourceCluster,
+    view: SourceView,
+    targetClusterId: string,
+  ) {
     super(options);
     this.options = options;
     this.source = source;
+    this.targetClusterId = targetClusterId;
     this.paceRounds = this.retrier.pacer();
     this.#view = view;
   }
@@ -78,7 +87,7 @@ export class ImportSession extends ImportTarget {
       if (clusterId === view.clusterId) {
         throw importError("INVALID_CONFIG", "the source and the target are the same cluster");
       }
-      const session = new ImportSession(options, source, view);
+      const session = new ImportSession(options, source, view, clusterId);
       await session.#checkEmptyEnds();
       return await step(session);
     } finally {
@@ -141,6 +150,12 @@ export class ImportSession extends ImportTarget {
     const names = new Set(topics.map(({ name }) => name));
     const wanted = { topics: names, excluded: this.options.excludedGroups };
     return this.askSource((view) => sourceGroups(this.source, view, wanted));
+  }
+
+  /** Excluded groups count too, because their topics are copied all the same. */
+  queuesOf(topics: readonly SourceTopic[]): Promise<readonly SourceQueue[]> {
+    const names = new Set(topics.map(({ name }) => name));
+    return this.askSource((view) => sourceQueues(this.source, view, names));
   }
 
   /** Lists the source's ACLs. Resolves to undefined if the source's user may not do that. */

@@ -1,6 +1,7 @@
+import { GrantIndex, grantText } from "@stratalog/access";
 import { CodedError, present } from "@stratalog/base";
 import { type ImportPlan, importPlanOf, type TopicFacts } from "../core/import-plan.ts";
-import { labelOf, type SourceTopic } from "../core/source-facts.ts";
+import { isStratalog, labelOf, type SourceGroup, type SourceTopic } from "../core/source-facts.ts";
 import { sourceIdentity, targetState } from "../core/topic-state.ts";
 import { sourceSizes, transactionalTopics } from "../kafka/source-topics.ts";
 import { type ImportOptions, ImportSession } from "./import-session.ts";
@@ -15,16 +16,53 @@ export function planKafkaImport(options: ImportOptions): Promise<ImportPlan> {
     const ranges = await session.rangesOf(chosen);
     const sizes = await session.askSource(() => sourceSizes(source, partitions()));
     const transactional = await session.askSource(() => transactionalTopics(source, partitions()));
+    const unreadable = await session.askSource(() => source.unreadableTopics());
     const topics = await inParallel(chosen, async (topic) => ({
       name: topic.name,
       ranges: topic.partitions.map((each) => present(ranges.get(labelOf(each)), "a range")),
       sizeBytes: sizes.get(topic.name),
       hasTransactionalProducers: transactional.has(topic.name),
+      isReadDenied: unreadable.has(topic.name),
       ...(await previewTopic(session, topic)),
     }));
-    const acls = await session.acls();
-    return importPlanOf({ topics, acls, ...(await session.groupsOf(chosen)) });
+    const { groups, shareGroupIds } = await session.groupsOf(chosen);
+    return importPlanOf({
+      topics,
+      acls: await session.acls(),
+      groups,
+      shareGroupIds,
+      queues: await session.queuesOf(chosen),
+      isFromStratalog: isStratalog(session.view),
+      missingPermissions: await missingPermissions(session, groups),
+    });
   });
+}
+
+/** Storing batches, reading them back and committing offsets have no dry run in the brokers. */
+async function missingPermissions(
+  { options, retrier, call, chosen }: ImportSession,
+  groups: readonly SourceGroup[],
+): Promise<readonly string[]> {
+  const access = options.client.access();
+  const { mode, user } = await retrier.retry(() => access.describe(call));
+  if (mode !== "enforce") return [];
+  const { grants } = await retrier.retry(() => access.describeUser(user, call));
+  const granted = new GrantIndex(grants);
+  const needed = [
+    ...chosen.flatMap(({ name: pattern }) =>
+      (["manage", "read"] as const).map((right) => ({
+        right,
+        resource: "topic" as const,
+        pattern,
+      })),
+    ),
+    ...groups.map(
+      ({ groupId }) => ({ right: "read", resource: "group", pattern: groupId }) as const,
+    ),
+  ];
+  return needed
+    .filter(({ right, resource, pattern }) => !granted.allows(right, resource, pattern))
+    .map(grantText);
 }
 
 async function previewTopic(

@@ -1,6 +1,6 @@
 import { groupBy } from "@stratalog/base";
 import { loadCodec } from "@stratalog/record-batch";
-import { RecordComparison } from "../core/record-comparison.ts";
+import { type ComparisonOptions, RecordComparison } from "../core/record-comparison.ts";
 import { labelOf, type SourceTopic } from "../core/source-facts.ts";
 import { settingIn } from "../core/topic-state.ts";
 import type { ImportSession } from "./import-session.ts";
@@ -15,7 +15,7 @@ export interface VerifiedTopic {
   readonly partitionCount: number;
   /** The number of the source's committed records. Each was found at its offset in the target. */
   readonly recordCount: number;
-  /** How many records are only in the target, because the source has compacted them away since. */
+  /** How many records are only in the target, because the source has compacted or erased them. */
   readonly surplusCount: number;
 }
 
@@ -66,7 +66,7 @@ export class TopicVerifiers {
         const sum = (count: "verifiedCount" | "surplusCount" | "untrackedCount"): number =>
           verifiers.reduce((total, { comparison }) => total + comparison[count], 0);
         if (sum("untrackedCount") > 0) {
-          const what = `${sum("untrackedCount")} records of ${name} that the source has compacted`;
+          const what = `${sum("untrackedCount")} records of ${name} that only one side has`;
           this.#session.options.note(`not checked: whether the source deleted the keys of ${what}`);
         }
         const counts = { recordCount: sum("verifiedCount"), surplusCount: sum("surplusCount") };
@@ -74,25 +74,40 @@ export class TopicVerifiers {
       });
   }
 
+  /** The offsets up to which a topic is verified, by partition. */
+  endOffsetsOf(topic: string): readonly number[] {
+    const ends: number[] = [];
+    for (let next; (next = this.#verifiers.get(labelOf({ topic, partition: ends.length }))); ) {
+      ends.push(next.endOffset);
+    }
+    return ends;
+  }
+
   async #add(copies: readonly PartitionCopy[]): Promise<void> {
     const [first] = copies;
-    const isCompacted = first !== undefined && (await this.#isCompacted(first.sourceTopic));
+    if (first === undefined) return;
+    const removals = await this.#removalsIn(first.sourceTopic);
     for (const { sourceTopic, partition, startOffset } of copies) {
       const label = labelOf({ topic: sourceTopic.name, partition });
       const keyBudget = this.#keyBudget;
-      const comparison = new RecordComparison({ label, isCompacted, keyBudget, isSame });
+      const comparison = new RecordComparison({ label, ...removals, keyBudget, isSame });
       const start = { sourceTopic, partition, startOffset, comparison, onVerified: this.#count };
       this.#verifiers.set(label, new PartitionVerifier(this.#session, start));
     }
   }
 
-  /**
-   * Checks both sides, because the target has the policy that the source had when the import began.
-   */
-  async #isCompacted(topic: SourceTopic): Promise<boolean> {
-    if (await this.#session.isCompacted(topic)) return true;
-    const target = await this.#session.describeTarget(topic.name);
-    return target !== undefined && settingIn(target, "cleanup.policy").includes("compact");
+  /** How the source may have removed records from the middle of a topic. */
+  async #removalsIn(
+    topic: SourceTopic,
+  ): Promise<Pick<ComparisonOptions, "isCompacted" | "hasErasure">> {
+    const source = { config: await this.#session.settingsOf(topic) };
+    // The target has the policy that the source had when the import began.
+    const target = (await this.#session.describeTarget(topic.name)) ?? source;
+    const policies = [source, target].map((side) => settingIn(side, "cleanup.policy"));
+    return {
+      isCompacted: policies.some((policy) => policy.includes("compact")),
+      hasErasure: Number(settingIn(source, "erasure.ms")) > 0,
+    };
   }
 
   readonly #count = (sizeBytes: number): void => {

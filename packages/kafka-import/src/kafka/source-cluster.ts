@@ -32,6 +32,10 @@ interface Link {
 
 const LOOPBACK = /^(?:localhost|::1|127(?:\.\d{1,3}){3})$/i;
 
+/** Two of the bits by which Kafka reports what a user may do with a topic. */
+const READ_BIT = 1 << 3;
+const DESCRIBE_BIT = 1 << 8;
+
 /** Connections to the brokers of the source, opened on demand. */
 export class SourceCluster {
   readonly #options: SourceOptions;
@@ -67,6 +71,16 @@ export class SourceCluster {
     return { clusterId, brokerIds: [...this.#addresses.keys()], topics: new Map(topics) };
   }
 
+  /** The topics that the user may see but not read. Kafka reports that from 2.3 on. */
+  async unreadableTopics(): Promise<ReadonlySet<string | null>> {
+    const { topics } = await this.#metadata({ withPermissions: true });
+    // A listed topic may be described, so without that bit the source has reported no permissions.
+    const denied = topics.filter(
+      ({ topicAuthorizedOperations: bits }) => (bits & (DESCRIBE_BIT | READ_BIT)) === DESCRIBE_BIT,
+    );
+    return new Set(denied.map(({ name }) => name));
+  }
+
   /** Sends a request to a broker of the last view. */
   async call<A extends Api>(
     brokerId: number,
@@ -87,12 +101,12 @@ export class SourceCluster {
     for (const { socket } of this.#links.values()) socket.close(this.#closing);
   }
 
-  async #metadata(): Promise<ResponseOf<typeof metadataApi>> {
+  async #metadata({ withPermissions = false } = {}): Promise<ResponseOf<typeof metadataApi>> {
     const request = {
       topics: null,
       allowAutoTopicCreation: false,
       includeClusterAuthorizedOperations: false,
-      includeTopicAuthorizedOperations: false,
+      includeTopicAuthorizedOperations: withPermissions,
     };
     const known = [this.#metadataBroker ?? [], ...this.#seeds, ...this.#addresses.values()].flat();
     let failure: CodedError | undefined;

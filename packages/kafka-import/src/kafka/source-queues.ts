@@ -1,0 +1,49 @@
+import {
+  describeShareGroupOffsetsApi,
+  KAFKA_ERRORS,
+  listGroupsApi,
+} from "@stratalog/kafka-protocol";
+import type { SourceQueue, SourceView } from "../core/source-facts.ts";
+import { checkErrorCode } from "./kafka-failure.ts";
+import type { SourceCluster } from "./source-cluster.ts";
+import { ignoreRefusal } from "./source-topics.ts";
+
+/** The queues on these topics, and those whose topic the source does not report, sorted by name. */
+export async function sourceQueues(
+  source: SourceCluster,
+  { brokerIds }: SourceView,
+  topics: ReadonlySet<string>,
+): Promise<readonly SourceQueue[]> {
+  const queues: SourceQueue[] = [];
+  const asking = brokerIds.map(async (brokerId) => {
+    const listed = await source.call(brokerId, listGroupsApi, {});
+    checkErrorCode(listed.errorCode, "to list its groups");
+    for (const { groupId, protocolType } of listed.groups) {
+      if (protocolType === "share") queues.push(...(await queuesOf(source, brokerId, groupId)));
+    }
+  });
+  await Promise.all(asking);
+  return queues
+    .filter(({ topic }) => topic === undefined || topics.has(topic))
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** A share group has one queue on each of its topics. */
+async function queuesOf(
+  source: SourceCluster,
+  brokerId: number,
+  name: string,
+): Promise<readonly SourceQueue[]> {
+  const request = { groups: [{ groupId: name, topics: null }] };
+  const asking = source.call(brokerId, describeShareGroupOffsetsApi, request);
+  const [group] = (await asking.catch(ignoreRefusal))?.groups ?? [];
+  if (group?.errorCode !== KAFKA_ERRORS.NONE) {
+    return [{ name, topic: undefined, unfinishedCount: undefined }];
+  }
+  return group.topics.map(({ topicName: topic, partitions }) => {
+    const lags = partitions.map(({ lag }) => lag);
+    const isKnown = lags.every((lag) => lag >= 0);
+    const unfinishedCount = isKnown ? lags.reduce((sum, lag) => sum + lag, 0) : undefined;
+    return { name, topic, unfinishedCount };
+  });
+}
