@@ -1,6 +1,6 @@
 // What an import from another Stratalog cluster keeps for applications, and what it says of the rest.
 import { CodedError, silentLogger } from "@stratalog/base";
-import { json, type Stratalog } from "@stratalog/client";
+import { json, MemorySnapshotStore, type Stratalog } from "@stratalog/client";
 import { finishKafkaImport } from "@stratalog/kafka-import";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -185,6 +185,18 @@ describe.each([undefined, "time"] as const)("a projection with orderBy %s", (ord
     await applyIn(log, 3);
     expect(store.rows).toEqual([1, 2, 3]);
   });
+});
+
+it("a view does not discard the only copy of its totals", async () => {
+  const topic = "usage";
+  await old.admin().createTopic({ name: topic, partitions: 1 });
+  for (const value of ["a", "b"]) await old.producer().send({ topic, key: "ann", value });
+  const view = { topic, store: new MemorySnapshotStore(), fold: (count = 0) => count + 1 };
+  await old.materialize(view);
+  await old.admin().deleteRecords(topic, { before: { offset: 1 } });
+  await finish(topic);
+  await expect(log.materialize(view)).rejects.toThrow("acceptSnapshot");
+  expect((await log.materialize({ ...view, acceptSnapshot: true })).get("ann")).toBe(2);
 });
 
 it("the plan names each permission that the import would lack, on both sides", async () => {

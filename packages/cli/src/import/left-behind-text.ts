@@ -32,7 +32,8 @@ export function remainingSteps(finished: FinishedImport): readonly string[] {
     ...section(
       "warning: this cluster has not noted where these topics come from, which needs feature level 9.\n" +
         "Before a projection on them starts here, set the origin of its stored positions to null, as in\n" +
-        "`UPDATE stratalog_offsets SET origin = NULL WHERE topic = '...'`. It then needs no rebuild.",
+        "`UPDATE stratalog_offsets SET origin = NULL WHERE topic = '...'`. It then needs no rebuild,\n" +
+        "unless it has applied records in the source after this import.",
       unrecognizedCopies,
     ),
     ...section(

@@ -92,8 +92,8 @@ export function originError(key: PositionKey): CodedError {
   return foreignPositionError(
     key,
     `is from another cluster, or from before the topic was restored or created again: ${REBUILD}. ` +
-      "If the topic was deleted by mistake, restore it first. If `strata import` has copied it, " +
-      "do not rebuild, but set the origin of the stored positions to null",
+      "If the topic was deleted by mistake, restore it first. If `strata import` has copied it " +
+      "with all applied records, set the origin of the stored positions to null instead",
   );
 }
 

@@ -3,7 +3,7 @@ import type { Origin } from "../../core/origin.ts";
 /**
  * Reads the topic setting `imported.from`, which is "SOURCE COPY END,END,...": two origins, and the
  * offset up to which the import has verified each partition. Returns those ends if the setting is
- * about these two origins. A restore keeps the setting but may lose records, and changes the origin.
+ * about these two origins. A restore may lose records, so its new origin voids the setting.
  */
 export function verifiedEnds(
   setting: string,
