@@ -41,6 +41,7 @@ it.each([
   [[S3], { url: "s3://logs/a/b", bucket: "logs", prefix: "a/b/", keys: { from: "environment" } }],
   [[S3], { endpoint: "https://s3.us-east-1.amazonaws.com", isPathStyle: false }],
   [[S3, "region=cn-north-1"], { endpoint: "https://s3.cn-north-1.amazonaws.com.cn" }],
+  [[S3, "region=eusc-de-east-1"], { endpoint: "https://s3.eusc-de-east-1.amazonaws.eu" }],
   [["url=s3://my.logs"], { prefix: "", isPathStyle: true }],
   [[S3, "endpoint=HTTP://127.0.0.1:9/"], { endpoint: "http://127.0.0.1:9", isPathStyle: true }],
   [[S3, "endpoint=https://s3.example", "path.style=false"], { isPathStyle: false }],

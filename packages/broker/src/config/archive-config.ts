@@ -168,6 +168,11 @@ function placeOf(
 }
 
 function atAmazon(region: string): Pick<S3Address, "endpoint" | "region"> {
-  const endpoint = `https://s3.${region}.amazonaws.com${region.startsWith("cn-") ? ".cn" : ""}`;
-  return { endpoint, region };
+  return { endpoint: `https://s3.${region}.${amazonDomainOf(region)}`, region };
+}
+
+/** China and the European Sovereign Cloud have domains of their own. */
+function amazonDomainOf(region: string): string {
+  if (region.startsWith("cn-")) return "amazonaws.com.cn";
+  return region.startsWith("eusc-") ? "amazonaws.eu" : "amazonaws.com";
 }
