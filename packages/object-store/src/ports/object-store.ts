@@ -42,6 +42,8 @@ export interface ListingOptions {
 export interface ListedObject {
   readonly name: string;
   readonly sizeBytes: number;
+  /** The object is in cold storage. It can be read only while the store keeps a restored copy. */
+  readonly isCold?: true;
 }
 
 /**

@@ -83,14 +83,16 @@ export function urlOf(address: S3Address, { key, query = {} }: S3Request): URL {
   return url;
 }
 
-/** Some stores ignore a wrong SHA-256, and all check the MD5. The signature covers it. */
+/**
+ * Some stores ignore a wrong SHA-256, and all check the MD5. The signature covers it. There is no
+ * Content-Type, because the signer would leave it out, and Ceph refuses one that is not signed.
+ */
 function headersOfBody(body: readonly Uint8Array[]): Record<string, string> {
   const md5 = createHash("md5");
   for (const part of body) md5.update(part);
   return {
     "content-length": String(objectSizeBytes(body)),
     "content-md5": md5.digest("base64"),
-    "content-type": "application/octet-stream",
   };
 }
 

@@ -114,6 +114,18 @@ export function failureOfEncryption(address: S3Address): StoreFailure {
   );
 }
 
+/** The failure of a listing that the store has taken for the download of an object. */
+export function failureOfEndpoint(address: S3Address): StoreFailure {
+  const { hostname, pathname } = new URL(address.endpoint);
+  const { bucket } = address;
+  const namesBucket = pathname.endsWith(`/${bucket}`) || hostname.startsWith(`${bucket}.`);
+  const advice = namesBucket
+    ? `remove the bucket's name, ${bucket}, from the endpoint`
+    : "check that the endpoint names no bucket, and check the path style";
+  const message = `${placeOf(address)} answered 404 NoSuchKey to a listing: ${advice}.`;
+  return new StoreFailure("no-bucket", message);
+}
+
 /** The failure of a request that got no whole answer. */
 export function failureOfConnection(address: S3Address, error: unknown): StoreFailure {
   const code = systemCode(error) ?? "no reason";

@@ -66,6 +66,40 @@ it("signs an upload with its MD5 and session token, and keeps the connection", a
   expect(requests[1]?.socket).toBe(requests[0]?.socket);
 });
 
+it("sends no header that Ceph refuses without a signature", async () => {
+  const { store, requests } = await storeThat((response) => response.setHeader("etag", "1").end());
+  await store.put("a", [encodeUtf8("01")]);
+  const { headers } = requests[0]!;
+  const signed = /SignedHeaders=([^,]*)/.exec(headers.authorization!)![1]!.split(";");
+  const checked = Object.keys(headers).filter((name) => /^(host$|content-type$|x-amz-)/.test(name));
+  expect(signed).toEqual(expect.arrayContaining(checked));
+});
+
+it.each([
+  ["/logs", "remove the bucket's name, logs, from the endpoint"],
+  ["/other", "check that the endpoint names no bucket"],
+])(
+  "blames an endpoint that ends in %s if a listing is taken for a download",
+  async (path, advice) => {
+    const { endpoint } = await storeThat((response) => {
+      response.writeHead(404).end("<Error><Code>NoSuchKey</Code></Error>");
+    });
+    const { store } = await storeThat(() => {}, { endpoint: endpoint + path });
+    await expect(store.list("")).rejects.toThrow(advice);
+  },
+);
+
+it("lists which objects are in cold storage", async () => {
+  const rows = ["DEEP_ARCHIVE", "GLACIER", "GLACIER_IR", "STANDARD"].map(
+    (name) =>
+      `<Contents><Key>p/${name}</Key><Size>1</Size><StorageClass>${name}</StorageClass></Contents>`,
+  );
+  const body = `<ListBucketResult>${rows.join("")}</ListBucketResult>`;
+  const { store } = await storeThat((response) => response.end(body));
+  const cold = (await store.list("")).filter(({ isCold }) => isCold);
+  expect(cold.map(({ name }) => name)).toEqual(["DEEP_ARCHIVE", "GLACIER"]);
+});
+
 it("asks only uploads for encryption, and notices a store that ignores that", async () => {
   const { store, requests } = await storeThat((response) => response.setHeader("etag", "1").end(), {
     encryption: "AES256",

@@ -12,7 +12,12 @@ import {
 import type { S3Address } from "../ports/store-address.ts";
 import type { WholeResponse } from "./http-exchange.ts";
 import { S3Client, type S3Request } from "./s3-client.ts";
-import { failureOfAnswer, failureOfEncryption, failureOfProtocol } from "./s3-failures.ts";
+import {
+  failureOfAnswer,
+  failureOfEncryption,
+  failureOfEndpoint,
+  failureOfProtocol,
+} from "./s3-failures.ts";
 import { keysFrom } from "./s3-keys.ts";
 import { errorWord, type ListingPage, parseListing, rootElement } from "./s3-xml.ts";
 
@@ -109,7 +114,8 @@ export class S3ObjectStore implements ObjectStore {
     for (let pageCount = 0; listed.length < limit; pageCount++) {
       if (pageCount === PAGES_MAX) throw failureOfProtocol(this.#address, "never ends a listing");
       const page = await this.#page({ ...query, "max-keys": `${pageSize}` }, signal);
-      for (const { name: key, sizeBytes } of page.objects) {
+      for (const object of page.objects) {
+        const key = object.name;
         if (listed.length === limit) return listed;
         const name = key.slice(root.length);
         if (!key.startsWith(root) || !isObjectName(name)) continue;
@@ -119,7 +125,7 @@ export class S3ObjectStore implements ObjectStore {
         if (name < prefix || name <= (listed.at(-1)?.name ?? after)) {
           throw failureOfProtocol(this.#address, "lists objects out of order");
         }
-        listed.push({ name, sizeBytes });
+        listed.push({ ...object, name });
       }
       if (!page.isTruncated) break;
       if (page.continuationToken === undefined) {
@@ -140,9 +146,10 @@ export class S3ObjectStore implements ObjectStore {
   async #page(query: ListingQuery, signal: AbortSignal | undefined): Promise<ListingPage> {
     const request = { method: "GET", key: "", query: { "list-type": "2", ...query } } as const;
     const answer = await this.#send(request, 0, signal);
-    if (!isSuccess(answer)) throw failureOfAnswer(this.#address, answer);
-    const page = parseListing(answer.body);
+    const page = isSuccess(answer) ? parseListing(answer.body) : undefined;
     if (page !== undefined) return page;
+    if (isNoSuchKey(answer)) throw failureOfEndpoint(this.#address);
+    if (!isSuccess(answer)) throw failureOfAnswer(this.#address, answer);
     throw answer.body.length === 0 || rootElement(answer.body) === "ListBucketResult"
       ? failureOfProtocol(this.#address, "sent an incomplete listing", "faulty")
       : failureOfProtocol(this.#address, "sent no listing");

@@ -9,6 +9,9 @@ export interface ListingPage {
   readonly continuationToken: string | undefined;
 }
 
+/** Objects in other storage classes, such as GLACIER_IR, can be read at once. */
+const COLD_CLASSES = new Set(["GLACIER", "DEEP_ARCHIVE"]);
+
 const ENTITIES: Readonly<Record<string, string>> = {
   amp: "&",
   lt: "<",
@@ -24,6 +27,7 @@ export function parseListing(body: Uint8Array): ListingPage | undefined {
   const objects = Array.from(xml.matchAll(/<Contents>(.*?)<\/Contents>/gs), ([, row = ""]) => ({
     name: textOf(row, "Key") ?? "",
     sizeBytes: Number(textOf(row, "Size")),
+    ...(COLD_CLASSES.has(textOf(row, "StorageClass") ?? "") && { isCold: true as const }),
   }));
   if (objects.some(({ name, sizeBytes }) => name === "" || !(sizeBytes >= 0))) return undefined;
   return {
