@@ -28,6 +28,8 @@ export interface ObjectFacts {
 export interface StoredObject extends ObjectFacts {
   readonly name: string;
   readonly sizeBytes: number;
+  /** The listing says that the object is in cold storage. */
+  readonly isCold?: true;
 }
 
 const OFFSET_DIGITS = 14;
@@ -80,13 +82,13 @@ export function nameAfter(folder: string, offset: number): string {
  */
 export function parseObjectName(
   folder: string,
-  { name, sizeBytes }: Pick<StoredObject, "name" | "sizeBytes">,
+  listed: Omit<StoredObject, keyof ObjectFacts>,
 ): StoredObject | undefined {
-  const match = OBJECT_NAME.exec(name.slice(folder.length));
+  const match = OBJECT_NAME.exec(listed.name.slice(folder.length));
   if (match === null) return undefined;
   const at = (field: number): number => Number.parseInt(match[field] as string, 16);
   const offsets = { endOffset: at(1), firstOffset: at(2), bytesBefore: at(3) };
-  return { name, sizeBytes, ...offsets, maxTimestampMs: at(4), closedMs: at(5), lastCrc: at(6) };
+  return { ...listed, ...offsets, maxTimestampMs: at(4), closedMs: at(5), lastCrc: at(6) };
 }
 
 /** Whether a name in any folder is that of an object of records. */

@@ -1,3 +1,4 @@
+import { StoreFailure } from "@stratalog/object-store";
 import { describe, expect, test } from "vitest";
 import { ArchiveHarness } from "../testing/archive-harness.ts";
 
@@ -90,6 +91,21 @@ describe("a check", () => {
     harness.objects.objects.clear();
     const trouble = expect.stringContaining("the same bucket");
     expect(await verified(harness)).toMatchObject({ faults: [], trouble });
+  });
+
+  test("fails at an object in cold storage, unless the store has restored it", async () => {
+    const harness = await archived(12);
+    const { name } = harness.listed()[1];
+    const list = harness.objects.list.bind(harness.objects);
+    harness.objects.list = async (...request) =>
+      (await list(...request)).map((one) => (one.name === name ? { ...one, isCold: true } : one));
+    expect(await verified(harness)).toMatchObject({ objectCount: 3, trouble: undefined });
+    const get = harness.objects.get.bind(harness.objects);
+    harness.objects.get = (wanted, range) =>
+      wanted === name ? Promise.reject(new StoreFailure("other", "frozen")) : get(wanted, range);
+    const trouble = expect.stringContaining(`${name} is in cold storage`);
+    for (const isDeep of [false, true])
+      expect(await verified(harness, isDeep)).toMatchObject({ faults: [], trouble });
   });
 
   test("does not report what is deleted while it runs", async () => {

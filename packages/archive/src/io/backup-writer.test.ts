@@ -102,3 +102,11 @@ test("a restored cluster claims only the store that has its former id", async ()
   await bucket.claim("former");
   expect(store.names()).toEqual(["c/id", "former/id"]);
 });
+
+test("a store that does not list what was just written is not claimed", async () => {
+  const { store, bucket } = await setUp();
+  store.list = () => Promise.resolve([]);
+  await expect(bucket.claim()).rejects.toThrow("does not list the object c/id");
+  store.list = () => Promise.reject(new Error("NoSuchKey"));
+  await expect(bucket.claim()).rejects.toThrow("NoSuchKey");
+});

@@ -127,8 +127,17 @@ export class Bucket {
     await this.writeId(this.#storeId);
   }
 
+  /**
+   * Rejects unless a listing shows the object. With a wrong endpoint, uploads and downloads can work
+   * in another folder, and the cluster would take the store for lost once that is corrected.
+   */
   async writeId(storeId: string | undefined): Promise<void> {
-    await this.store.put(idName(this.clusterId, storeId), [encodeUtf8(this.clusterId)]);
+    const name = idName(this.clusterId, storeId);
+    await this.store.put(name, [encodeUtf8(this.clusterId)]);
+    const [listed] = await this.store.list(name, { limit: 1 });
+    if (listed?.name === name) return;
+    const message = `${this.store.url} does not list the object ${name}, which was just written: check that the endpoint names no bucket`;
+    throw new StoreFailure("no-bucket", message);
   }
 
   /** Rejects with a `StoreFailure` if the store does not answer. */

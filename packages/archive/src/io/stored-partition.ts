@@ -130,6 +130,11 @@ export class StoredPartition {
     return decodeHead(this.place, object, bytes);
   }
 
+  /** Downloads one byte, to find out whether the store gives the object out. */
+  async probe(object: StoredObject): Promise<void> {
+    await this.#get(object.name, { start: 0, length: 1 });
+  }
+
   async block(object: StoredObject, row: BlockRow): Promise<ArchivedBlock> {
     const range = { start: row.position, length: row.sizeBytes };
     const bytes = row.sizeBytes === 0 ? new Uint8Array() : await this.#get(object.name, range);

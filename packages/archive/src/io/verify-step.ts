@@ -1,4 +1,5 @@
 import type { Clock } from "@stratalog/base";
+import { StoreFailure } from "@stratalog/object-store";
 import type { ObjectFault, VerifiedStep, VerifyRequest } from "@stratalog/partition";
 import { skipGap } from "../core/archive-gaps.ts";
 import type { ArchiveState } from "../core/archive-state.ts";
@@ -8,9 +9,10 @@ import { damageOf } from "./read-twice.ts";
 import type { StoredPartition } from "./stored-partition.ts";
 
 const LISTED_OBJECTS = 1_000;
-/** A deep step starts no further download after this many bytes, or after `DEEP_MS`. */
+/** A deep step starts no further download after this many bytes. */
 const DEEP_BYTES = 64 * 1024 * 1024;
-const DEEP_MS = 1_000;
+/** No step starts a further download after this time. */
+const DOWNLOADS_MS = 1_000;
 
 /**
  * Verifies a limited number of objects from `request.fromOffset` on, choosing the same objects as a
@@ -24,14 +26,15 @@ export async function verifyStep(
 ): Promise<VerifiedStep> {
   const { startOffset, endOffset } = state;
   let offset = Math.max(request.fromOffset, startOffset);
-  let [objectCount, sizeBytes] = [0, 0];
+  let objectCount = 0;
+  let sizeBytes = 0;
   const faults: ObjectFault[] = [];
   const result = (): VerifiedStep => {
     return { startOffset, endOffset, nextOffset: offset, objectCount, sizeBytes, faults };
   };
   if (offset >= endOffset) return result();
   if (offset === startOffset) faults.push(...(await restorePointFaults(stored, state)));
-  const deadlineMs = clock.monotonicMs() + DEEP_MS;
+  const deadlineMs = clock.monotonicMs() + DOWNLOADS_MS;
   const stretch = folderRangeAt(stored.place, state, offset);
   const page = await stored.page(stretch.folder, offset, LISTED_OBJECTS);
   const objects = page.filter((object) => object.endOffset <= stretch.endOffset);
@@ -48,7 +51,7 @@ export async function verifyStep(
       offset = gap.endOffset;
       continue;
     }
-    const message = request.isDeep ? await damageOf(() => stored.readAll(object)) : undefined;
+    const message = await checkObject(stored, object, request.isDeep);
     if (message !== undefined) {
       const range = { fromOffset: offset, endOffset: object.endOffset };
       faults.push({ object: object.name, isMissing: false, isMark: false, ...range, message });
@@ -56,9 +59,29 @@ export async function verifyStep(
     offset = object.endOffset;
     objectCount++;
     sizeBytes += object.sizeBytes;
-    if (request.isDeep && (sizeBytes >= DEEP_BYTES || clock.monotonicMs() >= deadlineMs)) break;
+    if (request.isDeep && sizeBytes >= DEEP_BYTES) break;
+    if ((request.isDeep || object.isCold) && clock.monotonicMs() >= deadlineMs) break;
   }
   return result();
+}
+
+/**
+ * Returns the damage of an object, if any. One that is stuck in cold storage is not damaged, and
+ * must not lead an operator to give up its records, so it fails the step instead.
+ */
+async function checkObject(
+  stored: StoredPartition,
+  object: StoredObject,
+  isDeep: boolean,
+): Promise<string | undefined> {
+  try {
+    if (isDeep) return await damageOf(() => stored.readAll(object));
+    return object.isCold ? await damageOf(() => stored.probe(object)) : undefined;
+  } catch (error) {
+    if (!(object.isCold && error instanceof StoreFailure)) throw error;
+    const message = `the object ${object.name} is in cold storage, and cannot be read: ${error.message}`;
+    throw new StoreFailure(error.trouble, message);
+  }
 }
 
 function gapAt(fromOffset: number, stretch: FolderRange, objects: readonly StoredObject[]) {
