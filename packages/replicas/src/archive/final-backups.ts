@@ -22,19 +22,26 @@ import type { BackupLag } from "@stratalog/partition";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
 import type { Call, DeletionBackups, PendingDeletion } from "@stratalog/services";
 import type { LocalBroker } from "../local-broker.ts";
+import {
+  afterAnswer,
+  afterFailure,
+  type BackupGap,
+  type BackupGoal,
+  type BackupWait,
+  beginWait,
+} from "./backup-wait.ts";
 import { type ClusterBackups, LATEST_STATE } from "./cluster-backups.ts";
 import { type ProgressSources, throwNotLeader } from "./progress-calls.ts";
 
 const WAIT_MS_MAX = 30_000;
-/** Long enough for a failed upload to be repeated, or for a short transaction to end. */
-const OBSTACLE_WAIT_MS = 3_000;
 /** A leader that is silent for longer may have a successor. */
 const ANSWER_MS = 2_000;
 /** After this time, a request for several topics keeps the rest for their first uploads. */
 const SECOND_UPLOAD_WITHIN_MS = 500;
 const POLLING = { firstMs: 5, maxMs: 100 };
 
-const [count, text] = [shape.integer(0), shape.optional(shape.text)];
+const count = shape.integer(0);
+const text = shape.optional(shape.text);
 
 /** Makes a group's leader upload now. Without a target, the leader chooses its present state. */
 const HURRY = declareCall({
@@ -44,8 +51,16 @@ const HURRY = declareCall({
   answer: jsonBody<BackupLag>(shape.object({ target: count, lacks: text, obstacle: text })),
 });
 
+/** For how long the archive keeps what was deleted. */
+interface KeepingTimes {
+  /** For topics. */
+  readonly deleteDelayMs: number;
+  /** For records. */
+  readonly backupRetentionMs: number;
+}
+
 interface Options {
-  readonly configured: Readonly<Record<"deleteDelayMs" | "backupRetentionMs", number>> | undefined;
+  readonly configured: KeepingTimes | undefined;
   readonly progress: ProgressSources;
   readonly logger: Logger;
 }
@@ -69,67 +84,88 @@ export class FinalBackups implements DeletionBackups {
 
   async backUp(deletion: PendingDeletion, call: Omit<Call, "principal">): Promise<number> {
     const { view, steadyTime } = this.#local;
+    const { configured, logger } = this.#options;
     const { topic: name, records, spentMs = 0 } = deletion;
     const topic = topicByName(view.image, name);
-    if (topic === undefined || !this.#isRestorable(topic, deletion)) return 0;
+    if (topic === undefined || configured === undefined) return 0;
+    if (view.image.featureLevel < LEVEL.finalBackups) return 0;
+    if (!isUndoable(deletion, topic, configured)) return 0;
+
     const startMs = steadyTime.clock.monotonicMs();
-    const untilMs = startMs + Math.min(call.timeoutMs / 2, WAIT_MS_MAX) - spentMs;
-    const ofRecords = topic.partitions
-      .filter(({ partition }) => records === undefined || partition === records.partition)
-      .map(async ({ group, partition }) => {
-        const missing = await this.#await(group, untilMs, records?.before);
-        return missing && { partition, lacks: "any records since the last upload", ...missing };
-      });
-    const ofState = this.#await(CONTROLLER_GROUP, untilMs).then(
-      (missing) => missing && { lacks: LATEST_STATE, ...missing },
-    );
-    const all = await Promise.all([...ofRecords, ofState]);
+    const deadlineMs = startMs + Math.min(call.timeoutMs / 2, WAIT_MS_MAX) - spentMs;
+    const [recordGaps, stateGaps] = await Promise.all([
+      this.#backUpRecords(topic, records, deadlineMs),
+      this.#backUpState(deadlineMs),
+    ]);
+    const gaps = [...recordGaps, ...stateGaps];
     // Producers have gone on writing during that upload, and a second one is much shorter.
-    const isComplete = all.every((missing) => missing === undefined);
-    if (records === undefined && isComplete && spentMs < SECOND_UPLOAD_WITHIN_MS)
-      await Promise.all(topic.partitions.map(({ group }) => this.#await(group, untilMs)));
+    if (records === undefined && gaps.length === 0 && spentMs < SECOND_UPLOAD_WITHIN_MS)
+      await this.#backUpRecords(topic, records, deadlineMs);
+
     if (call.signal.aborted) throw new CodedError("ABORTED", "the deletion was cancelled");
-    for (const missing of all.filter((one) => one !== undefined)) {
-      const fields = { topic: name, ...missing };
-      this.#options.logger.warn(fields, "the backup before a deletion is incomplete");
-    }
+    for (const gap of gaps)
+      logger.warn({ topic: name, ...gap }, "the backup before a deletion is incomplete");
     return Math.floor(steadyTime.clock.monotonicMs() - startMs);
   }
 
-  #isRestorable({ config }: TopicImage, { records }: PendingDeletion): boolean {
-    const { deleteDelayMs = 0, backupRetentionMs = 0 } = this.#options.configured ?? {};
-    if (this.#local.view.image.featureLevel < LEVEL.finalBackups || !isArchived(config))
-      return false;
-    if (records === undefined) return deleteDelayMs > 0;
-    const isKept = !hasCleanupPolicy(config, "compact") && erasureMsOf(config) === undefined;
-    // An import deletes only what its source no longer has.
-    return backupRetentionMs > 0 && isKept && !isImporting(config);
+  /** Backs up the given records, or else all partitions. */
+  async #backUpRecords(
+    topic: TopicImage,
+    records: PendingDeletion["records"],
+    deadlineMs: number,
+  ): Promise<readonly (BackupGap & { readonly partition: number })[]> {
+    const gaps = topic.partitions
+      .filter(({ partition }) => records === undefined || partition === records.partition)
+      .map(async ({ group, partition }) => {
+        const gap = await this.#awaitBackup(group, { target: records?.before, deadlineMs });
+        return gap ? [{ partition, lacks: "any records since the last upload", ...gap }] : [];
+      });
+    return (await Promise.all(gaps)).flat();
   }
 
-  /** Asks a group's leader until its backup is complete, or returns why it is not. */
-  async #await(group: GroupNumber, untilMs: number, before?: number) {
-    const { calls, leaders, steadyTime } = this.#local;
-    const { clock, timers } = steadyTime;
-    let missing: { lacks?: string; reason: string } = { reason: "the time ran out" };
-    let [target, dueMs] = [before, untilMs];
-    for (let attempt = 1; clock.monotonicMs() < dueMs; attempt++) {
+  /** Backs up the metadata, and the progress of groups and queues. */
+  async #backUpState(deadlineMs: number): Promise<readonly BackupGap[]> {
+    const gap = await this.#awaitBackup(CONTROLLER_GROUP, { target: undefined, deadlineMs });
+    return gap ? [{ lacks: LATEST_STATE, ...gap }] : [];
+  }
+
+  /** Asks a group's leader until its backup is complete, or returns what it lacks. */
+  async #awaitBackup(group: GroupNumber, goal: BackupGoal): Promise<BackupGap | undefined> {
+    const { clock, timers } = this.#local.steadyTime;
+    let wait = beginWait(goal);
+    for (let attempt = 1; clock.monotonicMs() < wait.giveUpAtMs; attempt++) {
       try {
-        const leader = leaders.leaderOf(group)?.leader ?? throwNotLeader();
-        const timeoutMs = Math.ceil(Math.min(ANSWER_MS, untilMs - clock.monotonicMs()));
-        const request = { group, ...(target !== undefined && { target }) };
-        const lag = await HURRY.ask(calls, leader, request, { timeoutMs });
-        if (lag.lacks === undefined) return undefined;
-        target = lag.target;
-        missing = { lacks: lag.lacks, reason: lag.obstacle ?? "the time ran out" };
-        dueMs = lag.obstacle ? Math.min(dueMs, clock.monotonicMs() + OBSTACLE_WAIT_MS) : untilMs;
+        const lag = await this.#askLeader(group, wait);
+        const next = afterAnswer(wait, lag, clock.monotonicMs());
+        if (next === "complete") return undefined;
+        wait = next;
       } catch (error) {
-        // The next leader chooses its own target.
-        target = before;
-        if (missing.lacks === undefined) missing.reason = `no leader answers: ${messageOf(error)}`;
+        wait = afterFailure(wait, messageOf(error));
       }
-      const leftMs = Math.max(0, dueMs - clock.monotonicMs());
+      const leftMs = Math.max(0, wait.giveUpAtMs - clock.monotonicMs());
       await sleep(timers, Math.min(backoffDelayMs(POLLING, attempt), Math.ceil(leftMs)));
     }
-    return missing;
+    return wait.gap;
   }
+
+  #askLeader(group: GroupNumber, { goal, target }: BackupWait): Promise<BackupLag> {
+    const { calls, leaders, steadyTime } = this.#local;
+    const leader = leaders.leaderOf(group)?.leader ?? throwNotLeader();
+    const leftMs = goal.deadlineMs - steadyTime.clock.monotonicMs();
+    const request = { group, ...(target !== undefined && { target }) };
+    return HURRY.ask(calls, leader, request, { timeoutMs: Math.ceil(Math.min(ANSWER_MS, leftMs)) });
+  }
+}
+
+/** Whether the archive would keep what is deleted. Otherwise an upload is not worth the wait. */
+function isUndoable(
+  { records }: PendingDeletion,
+  { config }: TopicImage,
+  { deleteDelayMs, backupRetentionMs }: KeepingTimes,
+): boolean {
+  if (!isArchived(config)) return false;
+  if (records === undefined) return deleteDelayMs > 0;
+  const isKept = !hasCleanupPolicy(config, "compact") && erasureMsOf(config) === undefined;
+  // An import deletes only what its source no longer has.
+  return backupRetentionMs > 0 && isKept && !isImporting(config);
 }
