@@ -160,7 +160,7 @@ test("refusals say what would work, and change nothing", async () => {
   await expectRefusal("taken --at yesterday", "--at yesterday is not a time");
   await expectRefusal("taken --at -9d", "give a later time");
   await expectRefusal("empty --as copy", "the archive has no records");
-  await expectRefusal("never", "No backup has an archived topic of that name");
+  await expectRefusal("never", "The archive has no topic of that name");
   expect(await admin.listTopics()).toEqual(topics);
 
   await admin.deleteTopic("taken");
@@ -279,10 +279,29 @@ test("partitions that were added later come back, and groups skip nothing in the
   for (const key of ["b", "c"]) await producer.send({ topic, partition: 1, key, value: "1" });
   await planned(topic, "0 to 1");
   await admin.deleteTopic(topic);
-  expect(await expectDone(`grown --at ${atMs} --group *`)).not.toContain("warning");
+  const notes = await expectDone(`grown --at ${atMs} --group *`);
+  expect(notes).toContain("billing had no offset in partition 1, and starts at the first record");
+  expect(notes).not.toContain("warning");
   expect((await recordsOf(topic)).toSorted()).toEqual(["0 a", "0 b", "1 c"]);
   const { offsets } = await admin.describeGroup("billing");
   expect(offsets.map(({ offset }) => offset)).toEqual([1n, 0n]);
+});
+
+test("a plan names every permission that its groups need, before anything is created", async () => {
+  const topic = "shared";
+  await objectsOf(await create(topic), ["a"]);
+  for (const group of ["ours", "theirs"])
+    await admin.commitOffsets(group, [{ topic, partition: 0, offset: 1 }]);
+  await planned("shared --as plan", "records: ours, theirs");
+  await enforced.user("owner", "describe cluster", "manage topic mine", "read group our*");
+  const lack = "user owner lacks read on topic mine, read on group theirs";
+  const { code, stderr } = await restore("shared --as mine --group *", "owner");
+  expect(stderr).toContain(lack);
+  expect(code).not.toBe(0);
+  await expectRefusal("shared --as mine --group *", lack, "owner");
+  await expect(admin.describeTopic("mine")).rejects.toThrow("mine");
+  await enforced.access.grant("owner", [{ right: "read", resource: "topic", pattern: "mine" }]);
+  await expectDone("shared --as mine --group ours", "owner");
 });
 
 test("the printed commands give a protected topic its former retention", async () => {

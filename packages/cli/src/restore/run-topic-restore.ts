@@ -3,6 +3,7 @@ import { type ArchiveSource, findArchivedTopic } from "@stratalog/broker";
 import type { Stratalog } from "@stratalog/client";
 import { ImportTarget } from "@stratalog/kafka-import";
 import { LEVEL } from "@stratalog/metadata";
+import { checkPermissions } from "../access/check-permissions.ts";
 import { rangeTable, timeOfFlag, timeText } from "../cluster/cluster-restore.ts";
 import { useStore } from "../cluster/use-store.ts";
 import type { CliContext } from "../commands/cli-context.ts";
@@ -14,6 +15,7 @@ import { loggedProgress } from "../output/logged-progress.ts";
 import { TopicRestore } from "./topic-restore.ts";
 import {
   groupWarnings,
+  plannedOperations,
   planNotes,
   planTopicRestore,
   retentionAdvice,
@@ -47,6 +49,7 @@ export async function runTopicRestore(
     for (const text of planNotes(archived, plan)) note(text);
     checkRecords(plan, allowsGaps);
     const restore = new TopicRestore(target, archived, plan, { atMs: metadataAtMs, featureLevel });
+    await checkPermissions(client.access(), plannedOperations(plan), signal);
     if ((await restore.check()) === "begun") note("this continues an unfinished restore");
     if (isExecuted) {
       const show = loggedProgress(output);

@@ -9,6 +9,7 @@ import {
   type TopicConfigOverrides,
   type TopicImage,
 } from "@stratalog/metadata";
+import type { PlannedOperation } from "../access/check-permissions.ts";
 import { faultsOf, timeText } from "../cluster/cluster-restore.ts";
 import type { RestoreTopicOptions } from "../commands/restore-topic-command.ts";
 
@@ -80,6 +81,15 @@ function restoredSettings(topic: TopicImage, replicationFactor: number): TopicCo
   return { ...Object.fromEntries(kept), ...NO_RETENTION };
 }
 
+/** What the restore needs permissions for. */
+export function plannedOperations({ name, groups }: TopicRestorePlan): readonly PlannedOperation[] {
+  const operations: PlannedOperation[] = [{ operation: "importRecords", name }];
+  // Committing an offset needs the permission to read its topic.
+  if (groups.length > 0) operations.push({ operation: "fetch", name });
+  for (const { groupId } of groups) operations.push({ operation: "commitOffsets", name: groupId });
+  return operations;
+}
+
 /** What the operator must know about a plan besides its offsets. */
 export function planNotes(archived: ArchivedTopic, plan: TopicRestorePlan): readonly string[] {
   const { topic, clusterId, metadataAtMs, damagedBackups, lifetimes } = archived;
@@ -106,6 +116,7 @@ export function planNotes(archived: ArchivedTopic, plan: TopicRestorePlan): read
       "an erasure in the restored topic does not reach the original or its archive, nor the reverse",
     "queues and schedules are not restored",
     list("groups whose offsets are restored", restored),
+    ...firstRecordNotes(archived, plan),
     list("groups whose offsets are restored only with --group", groupsLeftOut(archived, plan)),
     archived.groups.length === 0 && "the backup has no offsets of groups in this topic",
     archived.isPartial &&
@@ -114,6 +125,23 @@ export function planNotes(archived: ArchivedTopic, plan: TopicRestorePlan): read
       `warning: several topics have had this name, and --at chooses one: ${lifetimes.join(", or ")}`,
   ];
   return notes.filter((note) => note !== false);
+}
+
+/** A group that began at the end, and never committed in a partition, now gets its older records. */
+function firstRecordNotes({ groups }: ArchivedTopic, plan: TopicRestorePlan): readonly string[] {
+  const restored = new Set(plan.groups.map(({ groupId }) => groupId));
+  const withRecords = plan.partitions
+    .filter(({ startOffset, endOffset }) => startOffset < endOffset)
+    .map(({ partition }) => partition);
+  return groups
+    .filter(({ groupId }) => restored.has(groupId))
+    .flatMap(({ groupId, offsets }) => {
+      const committed = new Set(offsets.map(({ partition }) => partition));
+      const others = withRecords.filter((partition) => !committed.has(partition));
+      if (others.length === 0) return [];
+      const where = `${others.length === 1 ? "partition" : "partitions"} ${others.join(", ")}`;
+      return `group ${groupId} had no offset in ${where}, and starts at the first record there`;
+    });
 }
 
 function groupsLeftOut({ groups }: ArchivedTopic, plan: TopicRestorePlan): readonly string[] {

@@ -74,7 +74,7 @@ export class TopicRestore {
     this.#identity = RESTORE_SOURCE + digest.slice(0, 16);
   }
 
-  /** Throws if the cluster would refuse the restore. It changes nothing. */
+  /** Throws if the topic can be neither created nor continued. It changes nothing. */
   async check(): Promise<"new" | "begun"> {
     const found = await this.#target.describeTarget(this.#plan.name);
     if (found === undefined) await this.#create({ dryRun: true });

@@ -1,18 +1,17 @@
-import { type Backup, listBackups } from "@stratalog/archive";
+import { listBackups } from "@stratalog/archive";
 import { CodedError } from "@stratalog/base";
-import {
-  erasureMsOf,
-  isArchived,
-  isRestoring,
-  type MetadataImage,
-  topicByName,
-  type TopicImage,
-  wantsKeyIndex,
-} from "@stratalog/metadata";
+import { isArchived, isRestoring, type MetadataImage, topicByName } from "@stratalog/metadata";
 import type { ObjectStore } from "@stratalog/object-store";
 import { readNewestMetadata } from "@stratalog/replicas";
 import { backedUpMetadata } from "./backed-up-metadata.ts";
 import { timeOf } from "./cluster-line.ts";
+import { nameHistory } from "./name-history.ts";
+import {
+  type Lifetime,
+  lifetimesIn,
+  topicToRestore,
+  type TopicToRestore,
+} from "./topic-lifetimes.ts";
 
 /** Which topic is meant: the one that had a name at a time. */
 export interface TopicChoice {
@@ -22,15 +21,9 @@ export interface TopicChoice {
 }
 
 /** What the backups of the metadata say about a topic. */
-export interface BackedUpTopic {
-  /** It has all partitions, including those that were added after the chosen time. */
-  readonly topic: TopicImage;
-  /** The time of the backup that the topic's settings come from. */
-  readonly metadataAtMs: number;
+export interface BackedUpTopic extends TopicToRestore {
   /** The range of times of each topic that has had the name and is whole, oldest first. */
   readonly lifetimes: readonly string[];
-  /** Whether the topic was itself still being restored in its last backup. */
-  readonly isPartial: boolean;
   readonly damagedBackups: readonly string[];
 }
 
@@ -39,65 +32,51 @@ export async function backedUpTopic(
   store: ObjectStore,
   choice: TopicChoice,
 ): Promise<BackedUpTopic & { readonly image: MetadataImage }> {
-  const { name } = choice;
-  const { topics, formerIds } = await nameHistory(store, choice);
-  const lifetimes = [...topics.values()]
-    .filter(({ topic }) => !isRestoring(topic.config))
-    .map(({ from, to }) => `from ${from} to ${to}`)
-    .toReversed();
-  const flags = formerIds.map((id) => `--cluster-id ${id}`).join(" or ");
-  const advice = flags && `. For a time before this cluster was restored, add ${flags}`;
-  const { backup, image, damaged } = await backedUpMetadata(store, choice).catch(
-    (cause: unknown) => {
-      const { code, message } = CodedError.from(cause);
-      throw code === "INVALID_REQUEST" ? new CodedError(code, message + advice) : cause;
-    },
-  );
-  const then = topicByName(image, name);
-  if (then === undefined || !isArchived(then.config)) {
-    const problem = then ? `topic ${name} has no tiered storage` : `there is no topic ${name}`;
-    const message = `${problem} in the backup of ${timeOf(backup)}. ${timesText(lifetimes)}`;
-    throw new CodedError("INVALID_REQUEST", message + advice);
+  try {
+    return await findTopic(store, choice);
+  } catch (error) {
+    const { code, message } = CodedError.from(error);
+    if (code !== "INVALID_REQUEST") throw error;
+    throw new CodedError(code, message + clusterAdvice(await formerIds(store, choice.clusterId)));
   }
-  const listed = topics.get(then.topicId);
-  // A running cluster may have written `backup` after the history was read.
-  const last = listed && listed.backup.takenMs > backup.takenMs ? listed : { backup, topic: then };
-  const chosen = needsLastSettings(then, last.topic) ? last : { backup, topic: then };
-  const topic = { ...chosen.topic, partitions: last.topic.partitions };
-  const metadataAtMs = chosen.backup.takenMs;
-  const isPartial = isRestoring(last.topic.config);
-  return { image, topic, metadataAtMs, lifetimes, isPartial, damagedBackups: damaged };
 }
 
-/** Whether the records that were written later do not fit the settings of `then`. */
-function needsLastSettings(then: TopicImage, last: TopicImage): boolean {
-  // Only a topic with erasure carries out erasure marks.
-  if (erasureMsOf(then.config) === undefined && erasureMsOf(last.config) !== undefined) return true;
-  // A key index needs each key in one partition.
-  return wantsKeyIndex(then.config) && last.partitions.length > then.partitions.length;
-}
-
-/** Finds the archived topics that have had a name, newest first, each with its last backup. */
-async function nameHistory(store: ObjectStore, { clusterId, name }: TopicChoice) {
-  const topics = new Map<string, { backup: Backup; topic: TopicImage; from: string; to: string }>();
-  let formerIds: readonly string[] | undefined;
-  let to = "now";
-  for (const backup of (await listBackups(store, clusterId, "metadata")).toReversed()) {
-    const { intact } = await readNewestMetadata(store, [backup]);
-    if (intact === undefined) continue;
-    formerIds ??= intact.image.archive?.earlier.map((one) => one.clusterId);
-    const topic = topicByName(intact.image, name);
-    if (topic !== undefined && isArchived(topic.config)) {
-      const last = topics.get(topic.topicId) ?? { backup, topic, to };
-      topics.set(topic.topicId, { ...last, from: timeOf(backup) });
-    }
-    to = new Date(backup.takenMs - 1).toISOString();
+async function findTopic(store: ObjectStore, choice: TopicChoice) {
+  const { clusterId, name } = choice;
+  const { backup, image, damaged } = await backedUpMetadata(store, choice);
+  // The history is read second, so that it includes `backup` even while a cluster writes new ones.
+  const lifetimes = lifetimesIn(await nameHistory(store, clusterId, name));
+  const ranges = lifetimes.filter(({ last }) => !isRestoring(last.topic.config)).map(rangeText);
+  const topic = topicByName(image, name);
+  if (topic === undefined || !isArchived(topic.config)) {
+    const problem = topic ? `topic ${name} has no tiered storage` : `there is no topic ${name}`;
+    const message = `${problem} in the backup of ${timeOf(backup)}. ${timeAdvice(ranges)}`;
+    throw new CodedError("INVALID_REQUEST", message);
   }
-  return { topics, formerIds: formerIds ?? [] };
+  const restored = topicToRestore({ backup, topic }, lifetimes);
+  return { ...restored, image, lifetimes: ranges, damagedBackups: damaged };
 }
 
-function timesText(lifetimes: readonly string[]): string {
-  if (lifetimes.length === 0) return "No backup has an archived topic of that name";
+/** The ids that a cluster had before it was restored or recovered. */
+async function formerIds(store: ObjectStore, clusterId: string): Promise<readonly string[]> {
+  const backups = await listBackups(store, clusterId, "metadata");
+  const { intact } = await readNewestMetadata(store, backups);
+  return intact?.image.archive?.earlier.map((one) => one.clusterId) ?? [];
+}
+
+function rangeText({ fromMs, toMs }: Lifetime): string {
+  const to = toMs === undefined ? "now" : new Date(toMs).toISOString();
+  return `from ${new Date(fromMs).toISOString()} to ${to}`;
+}
+
+function timeAdvice(ranges: readonly string[]): string {
+  if (ranges.length === 0)
+    return "The archive has no topic of that name, and keeps a deleted one only for remote.delete.delay.ms";
   const several = "Several topics have had that name, one in each range. ";
-  return `${lifetimes.length > 1 ? several : ""}Give --at a time ${lifetimes.join(", or ")}`;
+  return `${ranges.length > 1 ? several : ""}Give --at a time ${ranges.join(", or ")}`;
+}
+
+function clusterAdvice(clusterIds: readonly string[]): string {
+  const flags = clusterIds.map((id) => `--cluster-id ${id}`).join(" or ");
+  return flags && `. For a time before this cluster was restored, add ${flags}`;
 }
