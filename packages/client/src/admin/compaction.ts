@@ -2,6 +2,7 @@ import { toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { listOffsets } from "../connection/list-offsets.ts";
+import { allPartitions } from "./all-partitions.ts";
 import type { AdminCallOptions } from "./admin-types.ts";
 
 /** How far the leader's replica of a partition is compacted. */
@@ -34,7 +35,7 @@ export async function describeCompaction(
   topic: string,
   { partitions, signal }: DescribeCompactionOptions,
 ): Promise<readonly PartitionCompaction[]> {
-  const numbers = partitions ?? [...(await cluster.topic(topic, signal)).leaders.keys()];
+  const numbers = partitions ?? (await allPartitions(cluster, topic, signal));
   const questions = numbers.map((partition) => ({ topic, partition, at: "earliest" as const }));
   return (await listOffsets(cluster, questions, signal)).flatMap(({ partition, compaction }) => {
     if (compaction === null) return [];

@@ -11,8 +11,10 @@ import { publicResult } from "../core/public-result.ts";
 import { askLeaders, type FoundOffset, type LeaderQuestion } from "../connection/ask-leaders.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { listOffsets, offsetSpecOf } from "../connection/list-offsets.ts";
+import { whileLeading } from "../connection/while-leading.ts";
 import type { TakenChange } from "./admin-call.ts";
 import type { DeleteRecordsOptions, PartitionOffset, TopicDescription } from "./admin-types.ts";
+import { allPartitions } from "./all-partitions.ts";
 import { askForTopic } from "./topic-changes.ts";
 import { hasProtection } from "./topic-settings.ts";
 
@@ -41,9 +43,9 @@ export async function deleteRecords(
   if (!END.accepts(before)) {
     throw new CodedError("INVALID_REQUEST", `before must be ${END.allowed}`);
   }
-  const known = await cluster.topic(topic, signal);
-  const partitions =
-    options.partitions ?? (only === undefined ? [...known.leaders.keys()] : [only]);
+  const named = options.partitions ?? (only === undefined ? undefined : [only]);
+  if (named !== undefined) await cluster.topic(topic, signal);
+  const partitions = named ?? (await allPartitions(cluster, topic, signal));
   const deletions = await deletionsOf(cluster, { topic, partitions }, options);
   const left = isDryRun
     ? await planDeletions(cluster, topic, deletions, signal)
@@ -67,8 +69,12 @@ function askToDelete(
         }),
       };
       const timeoutMs = Math.max(limits.timeoutMs, Math.min(ANSWER_MS, limits.totalMs));
-      const patient = { ...limits, timeoutMs };
-      return (await connection.call("AdminService", "deleteRecords", request, patient)).answers;
+      const send = (ended: AbortSignal) => {
+        const patient = { ...limits, timeoutMs, signal: ended };
+        return connection.call("AdminService", "deleteRecords", request, patient);
+      };
+      const slow = { leader: connection, partitions: group, signal, send };
+      return (await whileLeading(cluster, slow)).answers;
     },
   });
 }
@@ -89,7 +95,8 @@ async function planDeletions(
     const questions = deletions.map(({ partition }) => ({ topic, partition, at }));
     return listOffsets(cluster, questions, signal);
   };
-  const [starts, ends] = [await ask("earliest"), await ask("latest")];
+  const starts = await ask("earliest");
+  const ends = await ask("latest");
   return deletions.map(({ partition, before }, index) => {
     const start = present(starts[index], "the partition's start").offset;
     const end = present(ends[index], "the partition's end").offset;

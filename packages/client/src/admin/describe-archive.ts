@@ -4,6 +4,7 @@ import { toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { listOffsets } from "../connection/list-offsets.ts";
+import { allPartitions } from "./all-partitions.ts";
 import type {
   ArchiveDescription,
   DescribeArchiveOptions,
@@ -57,7 +58,7 @@ export async function describeTopicArchive(
   topic: string,
   { partitions, signal }: DescribeTopicArchiveOptions,
 ): Promise<readonly PartitionArchive[]> {
-  const numbers = partitions ?? [...(await cluster.topic(topic, signal)).leaders.keys()];
+  const numbers = partitions ?? (await allPartitions(cluster, topic, signal));
   const questions = numbers.map((partition) => ({ topic, partition, at: "earliest" as const }));
   return (await listOffsets(cluster, questions, signal)).flatMap(({ partition, archive }) =>
     archive ? partitionArchive(partition, archive) : [],

@@ -3,6 +3,7 @@ import { publicResult } from "../core/public-result.ts";
 import type { FoundOffset } from "../connection/ask-leaders.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { listOffsets } from "../connection/list-offsets.ts";
+import { allPartitions } from "./all-partitions.ts";
 import type { HoldingTransaction } from "./admin-types.ts";
 import type { DescribeEndsOptions, PartitionEnds } from "./transaction-types.ts";
 
@@ -12,7 +13,7 @@ export async function describeEnds(
   topic: string,
   { partitions, signal }: DescribeEndsOptions,
 ): Promise<readonly PartitionEnds[]> {
-  const numbers = partitions ?? [...(await cluster.topic(topic, signal)).leaders.keys()];
+  const numbers = partitions ?? (await allPartitions(cluster, topic, signal));
   const questions = numbers.map((partition) => ({ topic, partition, at: "latest" as const }));
   return (await listOffsets(cluster, questions, signal)).map((end) =>
     publicResult({

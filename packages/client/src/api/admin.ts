@@ -58,6 +58,7 @@ import {
   type PartitionCompaction,
 } from "../admin/compaction.ts";
 import { type BatchImport, importBatches } from "../admin/import-batches.ts";
+import { allPartitions } from "../admin/all-partitions.ts";
 import { deleteRecords } from "../admin/delete-records.ts";
 import { describeArchive, describeTopicArchive } from "../admin/describe-archive.ts";
 import { changeDrain, describeDrain } from "../admin/drain.ts";
@@ -304,8 +305,8 @@ export class Admin {
   ): Promise<readonly PartitionOffset[]> {
     const { signal } = this.#read("listOffsets", options);
     const { topic, at, partitions: wanted } = takeRead(this.#cluster, OFFSET_LOOKUP, lookup);
-    const known = await this.#cluster.topic(topic, signal);
-    const partitions = wanted ?? known.leaders.map((_leader, index) => index);
+    if (wanted !== undefined) await this.#cluster.topic(topic, signal);
+    const partitions = wanted ?? (await allPartitions(this.#cluster, topic, signal));
     const spec = offsetSpecOf(at);
     const questions = partitions.map((partition) => ({ topic, partition, at: spec }));
     const found = await listOffsets(this.#cluster, questions, signal);

@@ -15,6 +15,7 @@ import type {
   ResetPoint,
   ResetRequest,
 } from "../../admin/admin-types.ts";
+import { allPartitions } from "../../admin/all-partitions.ts";
 import { holderAt, stableOffsetAt } from "../../admin/partition-ends.ts";
 
 const RESET_PLACE = placeOf(["earliest", "latest"], ["offset", "timestamp", "shift"]);
@@ -75,7 +76,8 @@ export async function planReset(
     const questions = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
     return listOffsets(cluster, questions, signal);
   };
-  const [earliest, latest] = [await ask("earliest"), await ask("latest")];
+  const earliest = await ask("earliest");
+  const latest = await ask("latest");
   const rule = ruleOf(to);
   const isByTime = typeof rule === "object" && "timestampMs" in rule;
   const atTime = isByTime ? await ask(rule) : [];
@@ -144,8 +146,8 @@ async function wantedPartitions(
   }
   const all: TopicPartition[] = [];
   for (const topic of topics) {
-    const { leaders } = await cluster.topic(topic, signal);
-    const numbers = partitions ?? leaders.map((_leader, partition) => partition);
+    if (partitions !== undefined) await cluster.topic(topic, signal);
+    const numbers = partitions ?? (await allPartitions(cluster, topic, signal));
     all.push(...numbers.map((partition) => ({ topic, partition })));
   }
   return all;
