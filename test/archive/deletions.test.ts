@@ -3,9 +3,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { connect } from "@stratalog/client";
+import { Admin, connect } from "@stratalog/client";
 import { Kafka, logLevel } from "kafkajs";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { runStrata } from "../kit/strata/in-process-strata.ts";
 import { eventually } from "../kit/waits/eventually.ts";
@@ -86,17 +86,54 @@ test("the records before an open transaction are uploaded, and the command warns
   await expectRestorable("open", at);
 });
 
-test("the command and its dry run warn of paused uploads", async () => {
+test("the commands and their dry runs warn of paused uploads before they delete", async () => {
   await fill("paused", { "remote.log.copy.disable": "true" });
   await eventually(
     "the archive's beginning",
-    async () => (await log.admin().describeTopicArchive("paused")).length > 0,
+    async () => (await log.admin().describeTopicArchive("paused")).length === PARTITIONS.length,
   );
-  for (const flag of ["--dry-run", "--yes"]) {
-    const { code, stderr } = await strata(`topic delete paused ${flag}`);
-    expect(stderr).toContain("may lack its newest records: remote.log.copy.disable");
-    expect(code).toBe(0);
+  const ofNothing = await strata("topic delete-records paused --before 0 --yes");
+  expect(ofNothing).toMatchObject({ code: 0, stderr: expect.not.stringContaining("warning") });
+  for (const command of ["delete-records paused --before 1", "delete paused"]) {
+    const method = command.startsWith("delete-records") ? "deleteRecords" : "deleteTopic";
+    const original = Admin.prototype[method];
+    const warning = /warning: the archive may lack .* records: remote.log.copy.disable/;
+    expect(await strata(`topic ${command} --dry-run`)).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(warning),
+    });
+    // A command that stops at the deletion itself shows what it has printed before.
+    const spy = vi.spyOn(Admin.prototype, method).mockImplementation(function (topic, options) {
+      return options.dryRun
+        ? original.call(this, topic, options)
+        : Promise.reject(new Error("cut"));
+    });
+    const { stderr } = await strata(`topic ${command} --yes`).finally(() => spy.mockRestore());
+    expect(stderr).toMatch(warning);
+    expect(stderr).toContain("cut");
   }
+});
+
+test("calls about all partitions include those that the client has just added", async () => {
+  const admin = log.admin();
+  const topic = "grown";
+  await admin.createTopic({ name: topic, partitions: 1 });
+  const calls = [
+    () => admin.listOffsets({ topic, at: "latest" }),
+    () => admin.describeEnds(topic),
+    () => admin.deleteRecords(topic, { before: "latest" }),
+    () => admin.resetOffsets("readers", { topic, to: "earliest" }),
+  ];
+  await admin.describeEnds(topic);
+  for (const [index, call] of calls.entries()) {
+    await admin.addPartitions(topic, index + 2);
+    expect(await call()).toHaveLength(index + 2);
+  }
+  await admin.addPartitions(topic, 6);
+  await eventually(
+    "six archives",
+    async () => (await admin.describeTopicArchive(topic)).length === 6,
+  );
 });
 
 test("a dry run refuses to delete records until their window of message ids is shortened", async () => {

@@ -1,52 +1,110 @@
-import type { Admin, ArchiveDescription } from "@stratalog/client";
+// What the commands that delete say about the archive. No deletion fails for want of an answer here.
+import type { Admin, BrokerStore, DeleteRecordsOptions, PartitionArchive } from "@stratalog/client";
 import { LEVEL } from "@stratalog/metadata";
 import { optionalAnswer } from "../cluster/optional-answer.ts";
 import { formatSpan } from "../output/figures.ts";
 import { holdLines } from "../transaction/hold-text.ts";
 
-/** What becomes of the objects of a topic that is deleted now; no lines when it has no archive. */
-export async function deletionNotice(
+/** The lines about a topic's archive. Both are absent when it has none. */
+export interface DeletionNotice {
+  /** To show before the deletion: why a restore may not bring everything back. */
+  readonly warning?: string | undefined;
+  /** To show afterwards: what becomes of the objects. */
+  readonly outcome?: string;
+}
+
+/** What is known of a topic's uploads. What a failed or denied call would have told is left out. */
+interface Uploads {
+  readonly partitionCount: number;
+  /** A partition is missing until its archive has begun. */
+  readonly partitions: ReadonlyMap<number, PartitionArchive>;
+  readonly brokers: readonly BrokerStore[];
+  readonly featureLevel: number;
+}
+
+/** For a topic that is about to be deleted. */
+export async function topicDeletionNotice(
   admin: Admin,
   topic: string,
   signal: AbortSignal,
-): Promise<readonly string[]> {
+): Promise<DeletionNotice> {
+  const uploads = await describeUploads(admin, topic, signal);
+  if (uploads === undefined) return {};
+  const delayMs = uploads.brokers.find(({ url }) => url !== undefined)?.deleteDelayMs;
+  if (delayMs === 0)
+    return { outcome: "its archive is deleted with it, because remote.delete.delay.ms is 0" };
+  const time =
+    delayMs === undefined
+      ? "the brokers' remote.delete.delay.ms"
+      : `${formatSpan(delayMs)} (remote.delete.delay.ms)`;
+  const ends = await optionalAnswer((call) => admin.describeEnds(topic, call), signal);
+  const [hold] = holdLines(ends.value ?? []);
+  const all = Array.from({ length: uploads.partitionCount }, (_, partition) => partition);
+  const behind = all.filter((partition) => uploads.partitions.get(partition)?.pendingBytes !== 0);
+  const obstacle =
+    uploadObstacle(uploads, behind) ?? (hold && `uploads stop at an open transaction, and ${hold}`);
+  return {
+    warning: obstacle && `warning: the archive may lack its newest records: ${obstacle}`,
+    outcome: `its objects stay in the archive for ${time}. Until then, \`strata topic restore --group '*'\` brings back the uploaded records`,
+  };
+}
+
+/** Warns if records that are about to be deleted cannot be uploaded first. */
+export async function recordDeletionWarning(
+  admin: Admin,
+  topic: string,
+  deletion: DeleteRecordsOptions & { readonly signal: AbortSignal },
+): Promise<string | undefined> {
+  const uploads = await describeUploads(admin, topic, deletion.signal);
+  if (uploads === undefined) return undefined;
+  const { value: starts = [] } = await optionalAnswer(
+    (call) => admin.deleteRecords(topic, { ...deletion, ...call, dryRun: true }),
+    deletion.signal,
+  );
+  const behind = starts
+    .filter(
+      ({ partition, offset }) => offset > (uploads.partitions.get(partition)?.endOffset ?? 0n),
+    )
+    .map(({ partition }) => partition);
+  const obstacle = uploadObstacle(uploads, behind);
+  return obstacle && `warning: the archive may lack some of these records: ${obstacle}`;
+}
+
+/** Undefined for a topic without an archive. */
+async function describeUploads(
+  admin: Admin,
+  topic: string,
+  signal: AbortSignal,
+): Promise<Uploads | undefined> {
   const { value: described } = await optionalAnswer(
     (call) => admin.describeTopic(topic, call),
     signal,
   );
   const enable = described?.config.find(({ name }) => name === "remote.storage.enable");
-  if (enable?.value.trim().toLowerCase() !== "true") return [];
-  // Who may delete a topic need not have the right to see the cluster.
-  const { value } = await optionalAnswer(
-    (call) => admin.describeArchive({ ...call, topic }),
-    signal,
-  );
-  const delayMs = value?.brokers.find(({ url }) => url !== undefined)?.deleteDelayMs;
-  if (delayMs === 0) return ["its archive is deleted with it, because remote.delete.delay.ms is 0"];
-  const time =
-    delayMs === undefined
-      ? "the brokers' remote.delete.delay.ms"
-      : `${formatSpan(delayMs)} (remote.delete.delay.ms)`;
-  const upgrade = await optionalAnswer((call) => admin.describeUpgrade(call), signal);
-  const ends = await optionalAnswer((call) => admin.describeEnds(topic, call), signal);
-  const [hold] = holdLines(ends.value ?? []);
-  const obstacle =
-    (value && uploadObstacle(value, upgrade.value?.featureLevel)) ??
-    (hold && `uploads stop at an open transaction, and ${hold}`);
-  return [
-    `its objects stay in the archive for ${time}. Until then, \`strata topic restore --group '*'\` brings back the uploaded records`,
-    ...(obstacle ? [`warning: the archive may lack its newest records: ${obstacle}`] : []),
-  ];
+  if (described === undefined || enable?.value.trim().toLowerCase() !== "true") return undefined;
+  const [ofTopic, ofCluster, upgrade] = await Promise.all([
+    optionalAnswer((call) => admin.describeTopicArchive(topic, call), signal),
+    // This call needs the permission to see the cluster, but also answers while a leader is missing.
+    optionalAnswer((call) => admin.describeArchive({ ...call, topic }), signal),
+    optionalAnswer((call) => admin.describeUpgrade(call), signal),
+  ]);
+  const partitions = ofTopic.value ?? ofCluster.value?.topics[0]?.partitions ?? [];
+  return {
+    partitionCount: described.partitions.length,
+    partitions: new Map(partitions.map((each) => [each.partition, each])),
+    brokers: ofCluster.value?.brokers ?? [],
+    featureLevel: upgrade.value?.featureLevel ?? Infinity,
+  };
 }
 
-function uploadObstacle(
-  { brokers, topics: [topic] }: ArchiveDescription,
-  level = Infinity,
-): string | undefined {
-  if (level < LEVEL.finalBackups)
+/** Why the deletion will not upload what the partitions in `behind` still lack. */
+function uploadObstacle(uploads: Uploads, behind: readonly number[]): string | undefined {
+  if (behind.length === 0) return undefined;
+  if (uploads.featureLevel < LEVEL.finalBackups)
     return `below feature level ${LEVEL.finalBackups}, a deletion does not upload them first`;
-  const behind = topic?.partitions.filter(({ pendingBytes }) => pendingBytes > 0) ?? [];
-  if (behind.some(({ isPaused }) => isPaused))
+  const archives = behind.flatMap((partition) => uploads.partitions.get(partition) ?? []);
+  if (archives.some(({ isPaused }) => isPaused))
     return "remote.log.copy.disable has paused the uploads";
-  return behind[0] && [...behind, ...brokers].find(({ trouble }) => trouble !== undefined)?.trouble;
+  const failing = [...archives, ...uploads.brokers].find(({ trouble }) => trouble !== undefined);
+  return failing?.trouble ?? archives.find(({ isOverdue }) => isOverdue)?.overdueReason;
 }

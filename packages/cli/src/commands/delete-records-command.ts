@@ -67,7 +67,11 @@ Examples:
         );
         for (const line of holdLines(held))
           output.note(`strata: an open transaction blocks the deletion: ${line}`);
-        return await client.admin().deleteRecords(name, { ...selection, before, dryRun });
+        const deletion = { ...selection, before, dryRun };
+        const { recordDeletionWarning } = await import("../archive/deletion-notice.ts");
+        const warning = await recordDeletionWarning(client.admin(), name, deletion);
+        if (warning !== undefined) output.note(warning);
+        return await client.admin().deleteRecords(name, deletion);
       });
       await printFacts(context, options, {
         json: left,

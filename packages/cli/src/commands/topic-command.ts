@@ -55,13 +55,14 @@ Examples:
     example: "strata topic delete clicks",
     run: async (client, name, { signal, dryRun }, { notice }) => {
       const queues = await queuesOf(client, name, signal);
-      const { deletionNotice } = await import("../archive/deletion-notice.ts");
-      const ofArchive = await deletionNotice(client.admin(), name, signal);
+      const { topicDeletionNotice } = await import("../archive/deletion-notice.ts");
+      const { warning, outcome } = await topicDeletionNotice(client.admin(), name, signal);
+      if (warning !== undefined) context.output.note(warning);
       await client.admin().deleteTopic(name, { signal, dryRun });
       notice?.show();
       const verb = dryRun ? "would be" : "is";
       for (const queue of queues) context.output.note(`its queue ${queue} ${verb} deleted too`);
-      for (const line of ofArchive) context.output.note(line);
+      if (outcome !== undefined) context.output.note(outcome);
     },
   });
   addDeleteRecords(topic, context);
