@@ -128,8 +128,8 @@ export class Bucket {
   }
 
   /**
-   * Rejects unless a listing shows the object. With a wrong endpoint, uploads and downloads can work
-   * in another folder, and the cluster would take the store for lost once that is corrected.
+   * Rejects unless a listing shows the object. With a wrong endpoint, uploads and downloads can
+   * work in another folder, and the cluster would take the store for lost once that is corrected.
    */
   async writeId(storeId: string | undefined): Promise<void> {
     const name = idName(this.clusterId, storeId);

@@ -13,7 +13,7 @@ export interface DeletionNotice {
   readonly outcome?: string;
 }
 
-/** What is known of a topic's uploads. What a failed or denied call would have told is left out. */
+/** What is known of a topic's uploads. A call that fails or is denied leaves its fields empty. */
 interface Uploads {
   readonly partitionCount: number;
   /** A partition is missing until its archive has begun. */

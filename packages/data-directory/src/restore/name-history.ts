@@ -11,8 +11,8 @@ type ReadUse = (backup: Backup) => Promise<NameUse | undefined>;
 
 /**
  * Reads how a topic's name was used, oldest first: in the first and the last intact backup of the
- * metadata, and on both sides of each change. A bucket can have thousands of backups, so the changes
- * are found by bisection.
+ * metadata, and on both sides of each change. A bucket can have thousands of backups, so the
+ * changes are found by bisection.
  */
 export async function nameHistory(
   store: ObjectStore,

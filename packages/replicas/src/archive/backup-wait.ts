@@ -35,7 +35,7 @@ export function beginWait(goal: BackupGoal): BackupWait {
 }
 
 /** Uploads that make progress get all the time. An obstacle has a few seconds to go away. */
-export function afterAnswer(
+export function waitAfterAnswer(
   { goal, giveUpAtMs }: BackupWait,
   { target, lacks, obstacle }: BackupLag,
   nowMs: number,
@@ -50,7 +50,7 @@ export function afterAnswer(
 }
 
 /** The next leader chooses its own target. An earlier answer says more than this failure. */
-export function afterFailure(wait: BackupWait, failure: string): BackupWait {
+export function waitAfterFailure(wait: BackupWait, failure: string): BackupWait {
   const hasAnswer = wait.gap.lacks !== undefined;
   const gap = hasAnswer ? wait.gap : { reason: `no leader answers: ${failure}` };
   return { ...wait, target: wait.goal.target, gap };

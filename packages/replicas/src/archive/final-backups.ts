@@ -23,8 +23,8 @@ import { declareCall, jsonBody } from "@stratalog/raft-host";
 import type { Call, DeletionBackups, PendingDeletion } from "@stratalog/services";
 import type { LocalBroker } from "../local-broker.ts";
 import {
-  afterAnswer,
-  afterFailure,
+  waitAfterAnswer,
+  waitAfterFailure,
   type BackupGap,
   type BackupGoal,
   type BackupWait,
@@ -136,11 +136,11 @@ export class FinalBackups implements DeletionBackups {
     for (let attempt = 1; clock.monotonicMs() < wait.giveUpAtMs; attempt++) {
       try {
         const lag = await this.#askLeader(group, wait);
-        const next = afterAnswer(wait, lag, clock.monotonicMs());
+        const next = waitAfterAnswer(wait, lag, clock.monotonicMs());
         if (next === "complete") return undefined;
         wait = next;
       } catch (error) {
-        wait = afterFailure(wait, messageOf(error));
+        wait = waitAfterFailure(wait, messageOf(error));
       }
       const leftMs = Math.max(0, wait.giveUpAtMs - clock.monotonicMs());
       await sleep(timers, Math.min(backoffDelayMs(POLLING, attempt), Math.ceil(leftMs)));
