@@ -282,6 +282,13 @@ groups:
           summary: The peer port is not protected
           description: "A client could pose as a broker on the peer port of {{ $labels.instance }}."
           runbook_url: docs/operations/monitoring.md#stratalogpeerportweak
+      - alert: StratalogTokenExpires
+        expr: max by (job) (stratalog_access_tokens_expiring{lifetime="long"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: A token expires soon
+          description: "Tokens without a successor that expire soon, or have expired: {{ $value }}. strata cluster health names them to an administrator."
+          runbook_url: docs/operations/monitoring.md#stratalogtokenexpires
       - alert: StratalogCertificateExpires
         expr: stratalog_certificate_expiring > 0
         labels: { severity: warning }

@@ -53,6 +53,7 @@ const TROUBLES = [
   ["LogInsFail", 'access_events_total event="log-in-failed"', "0+1", "0+60"],
   ["AccessOutdated", "access_age_seconds", 5, 61],
   ["PeerPortWeak", "access_peer_port_weak", 0, 1],
+  ["TokenExpires", 'access_tokens_expiring lifetime="long"', 0, 1],
   ["CertificateExpires", 'certificate_expiring file="tls.crt"', 0, 1],
   ["RenewalRefused", 'certificate_renewal_refused file="tls.crt"', 0, 1],
 ] as const;
@@ -93,6 +94,7 @@ it.skipIf(!hasPromtool)("Prometheus raises each alert for its own trouble only",
     // Brokers before 0.5.0 lack the first series.
     scenario({ cluster_partitions_leaderless: "_", partitions_leaderless: 1 }, "NoLeader"),
     scenario({ disk_free_bytes: "100000-9" }),
+    scenario({ 'access_tokens_expiring lifetime="brief"': 1 }),
     scenario({ queue_oldest_job_seconds: 601, 'queue_throttled reason="rate"': 1 }),
     scenario({ 'queue_job_events_total event="dead"': "_x65 1" }, "JobsDead"),
   ];

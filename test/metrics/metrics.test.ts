@@ -76,6 +76,7 @@ describe("the metrics of a broker", () => {
       "direction",
       "event",
       "group",
+      "lifetime",
       "method",
       "mode",
       "node",

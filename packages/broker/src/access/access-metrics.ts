@@ -1,4 +1,4 @@
-import { ACCESS_MODES } from "@stratalog/access";
+import { ACCESS_MODES, expiringTokens } from "@stratalog/access";
 import type { Services } from "@stratalog/services";
 import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
 import type { BrokerAccess } from "./broker-access.ts";
@@ -32,6 +32,20 @@ export function addAccessMetrics(
     name: "access_users",
     help: "Users of the cluster.",
     read: () => metadata.image.access.users.size,
+  });
+  metrics.addLabelledGauge({
+    name: "access_tokens_expiring",
+    help:
+      "Tokens that have expired or are in the last tenth of their lifetime (at most 30 days), " +
+      "and whose user has none that lasts longer. The lifetime is brief (a day or less) or long.",
+    labels: ["lifetime"],
+    read: () => {
+      const tokens = expiringTokens(metadata.image.access, access.host.time.clock.wallMs());
+      return ["brief", "long"].map((lifetime) => ({
+        labels: { lifetime },
+        value: tokens.filter((token) => token.lifetime === lifetime).length,
+      }));
+    },
   });
   metrics.addGauge({
     name: "access_slowed_users",

@@ -51,8 +51,9 @@ export interface ReplicationDescription {
   readonly underReplicatedInternal?: readonly string[];
   /**
    * Signs of data that the cluster has lost, such as another cluster's backup in its object store,
-   * addresses that several brokers advertise, topics whose compaction does not advance, and
-   * certificates that expire soon or could not be renewed. Not reported before 0.4.0.
+   * addresses that several brokers advertise, topics whose compaction does not advance,
+   * certificates that could not be renewed, and certificates and tokens that expire soon. Not
+   * reported before 0.4.0.
    */
   readonly warnings?: readonly string[];
   /** The brokers that did not respond, with the reason. */

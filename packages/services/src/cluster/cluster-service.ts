@@ -1,3 +1,4 @@
+import { managesAccess } from "@stratalog/access";
 import {
   type BrokerId,
   type ClusterId,
@@ -25,7 +26,9 @@ import {
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
+import { tokenWarnings } from "../access/token-warnings.ts";
 import { ANSWER_SHARE, type Call } from "../call.ts";
+import type { AccessHost } from "../ports/access-host.ts";
 import type { ClusterMetadata, Leaders } from "../ports/cluster.ts";
 import type { ClusterUpgrade, UpgradeCommand, UpgradeView } from "../ports/cluster-upgrade.ts";
 import type { Drains } from "../ports/drains.ts";
@@ -88,10 +91,13 @@ export interface ClusterOverview {
   /** Without internal topics. */
   readonly topicCount: number;
   readonly partitionCount: number;
+  /** Whether counts and risks cover only the topics that the caller may describe. */
+  readonly hasHiddenTopics: boolean;
 }
 
 export interface ClusterServiceOptions {
   readonly access: Access;
+  readonly accessHost: Pick<AccessHost, "time">;
   readonly metadata: ClusterMetadata;
   readonly leaders: Leaders;
   readonly health: Health;
@@ -140,7 +146,8 @@ export class ClusterService {
     const leaderCounts = new Map<BrokerId, number>();
     const replicaCounts = new Map<BrokerId, number>();
     // Every user may ask, so the counts cover only what the caller may see.
-    const seesAll = access.allows(principal, "describeCluster");
+    const seesAll =
+      access.allows(principal, "describeCluster") || access.allows(principal, "describeTopic", "*");
     const topics = [...image.topics.values()].filter(
       ({ name }) => seesAll || access.allows(principal, "describeTopic", name),
     );
@@ -173,6 +180,8 @@ export class ClusterService {
       rackRisks: vitalRacks(image, groupsOf(image, topics)),
       topicCount: clientTopics.length,
       partitionCount: clientTopics.reduce((sum, topic) => sum + topic.partitions.length, 0),
+      // The flag follows from the permissions alone, so it does not tell whether other topics exist.
+      hasHiddenTopics: !seesAll,
     };
   }
 
@@ -216,7 +225,9 @@ export class ClusterService {
     checkFormed(this.#options.metadata);
     const { health } = this.#options;
     const storeTrouble = health.ownStore()?.trouble;
-    return { ...replicationView(this.#options), ...health.ownTroubles(), storeTrouble };
+    const troubles = health.ownTroubles();
+    const warnings = [...troubles.warnings, ...this.#tokenWarnings(principal)];
+    return { ...replicationView(this.#options), ...troubles, warnings, storeTrouble };
   }
 
   /** The cluster's feature level, and what prevents raising it. */
@@ -251,6 +262,14 @@ export class ClusterService {
   }: Pick<Call, "principal" | "timeoutMs">): Promise<number> {
     this.#options.access.demand(principal, "initProducer");
     return await this.#options.producerIds.next({ timeoutMs });
+  }
+
+  /** Only those who may list the users learn whose tokens expire. */
+  #tokenWarnings(principal: Principal): readonly string[] {
+    const { metadata, accessHost } = this.#options;
+    const state = metadata.image.access;
+    const wallMs = accessHost.time.clock.wallMs();
+    return tokenWarnings(state, wallMs, { namesUsers: managesAccess(state, principal) });
   }
 
   #visibleTopics(includeInternal: boolean, principal: Principal): readonly TopicAnswer[] {
