@@ -125,6 +125,27 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
     expect(refusals.filter(({ user }) => user === name)).toEqual([]);
   });
 
+  it("says that a group has topics which the user may not see, and plans no reset that would be refused", async () => {
+    const admin = rig.root.admin();
+    await admin.createTopic({ name: "calm", partitions: 1 });
+    const offsets = ["calm", "payments"].map((topic) => ({ topic, partition: 0, offset: 0 }));
+    await admin.commitOffsets("audit", offsets);
+    const rights = grants("read group audit", "describe topic calm");
+    await rig.access.createUser({ name: "on-call", password: PASSWORD, grants: rights });
+    await using tab = await ConsoleTab.open(browser, `${url}#/groups`);
+    await logIn(tab, "on-call");
+    await tab.sees(/audit\s+No members\s+calm\s+0\s+≥ 0/);
+    await tab.go("groups/audit");
+    await tab.sees("Their lag is not included");
+    expect(await tab.front.innerText()).not.toMatch(/Caught up|payments/);
+    await tab.press("Reset offsets");
+    await tab.sees("Their offsets stay as they are");
+    await tab.sees(/this reset needs read on topic calm/i);
+    expect(await tab.page.getByRole("button", { name: "Store these offsets" }).isDisabled()).toBe(
+      true,
+    );
+  });
+
   it("ends a live view with its token, and returns to it after the next login", async () => {
     const { token, id } = await rig.access.createToken({ user: "adm" });
     const live = `${url}#/topics/payments?live=on`;

@@ -10,6 +10,7 @@ import {
 /** Entries beside a package's own and its `/testing`. */
 const OTHER_ENTRIES = [
   // Browsers cannot load the rest of that package.
+  "@stratalog/access/permissions",
   "@stratalog/access/scram-client",
   // A broker without an archive must not load these.
   "@stratalog/object-store/adapters",

@@ -39,7 +39,14 @@ export async function listTokens(
       name === undefined
         ? await unlessDenied(access.listUsers({ signal: context.signal }))
         : undefined;
-    return all ?? [await access.describeUser(name, { signal: context.signal })];
+    if (all !== undefined) return all;
+    const user = await access.describeUser(name, { signal: context.signal });
+    if (name === undefined) {
+      context.output.note(
+        `strata: the list has only the tokens of user ${user.name}, who is no administrator`,
+      );
+    }
+    return [user];
   });
   const tokens = users.flatMap((user) =>
     user.tokens.map((token) => ({ user: user.name, ...token })),

@@ -8,6 +8,7 @@ import {
   withFormatOptions,
 } from "./client-command.ts";
 import type { CliContext } from "./cli-context.ts";
+import { noteLimitedList } from "../access/list-note.ts";
 import { formatCounted } from "../output/figures.ts";
 import { printHolds } from "../transaction/hold-text.ts";
 import { addDeleteOffsets } from "./delete-offsets-command.ts";
@@ -51,9 +52,11 @@ Examples:
   strata group list -o json`,
     )
     .action(async (options: FormatOptions) => {
-      const groups = await useClient(options, (client) =>
-        client.admin().listGroups({ signal: context.signal }),
-      );
+      const groups = await useClient(options, async (client) => {
+        const listed = await client.admin().listGroups({ signal: context.signal });
+        if (listed.length === 0) await noteLimitedList(client, { things: "groups" }, context);
+        return listed;
+      });
       await printFacts(context, options, {
         json: groups,
         headings: ["group", "state", "members", "coordinator"],
@@ -86,7 +89,8 @@ Examples:
         if (options.output === "table") {
           const known = partitions.reduce((sum, each) => sum + (each.lag ?? 0n), 0n);
           // The lag is unknown without a committed offset or an answer of the leader.
-          const isWhole = partitions.every(({ lag }) => lag !== undefined);
+          const isWhole =
+            described.hasHiddenTopics !== true && partitions.every(({ lag }) => lag !== undefined);
           const lag = isWhole ? known : `at least ${known}`;
           context.output.line(
             `${groupId}: ${state}, ${formatCounted(members.length, "member")}, coordinated by broker ${coordinator}, lag ${lag}`,

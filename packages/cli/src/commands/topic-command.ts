@@ -28,6 +28,7 @@ import { collect, collectSetting, partitionCount, replicaCount } from "./option-
 import { addRestoreTopic } from "./restore-topic-command.ts";
 import { briefRetentionWarning, retentionInWords } from "../apply/core/change-in-words.ts";
 import { confirmLosses } from "../safety/confirm-losses.ts";
+import { noteLimitedList } from "../access/list-note.ts";
 
 /** Adds `strata topic`. */
 export function addTopicCommand(program: Command, context: CliContext): void {
@@ -171,13 +172,15 @@ Examples:
       async (
         options: FormatOptions & { readonly prefix?: string; readonly internal?: boolean },
       ) => {
-        const topics = await useClient(options, (client) =>
-          client.admin().listTopics({
-            signal: context.signal,
-            includeInternal: options.internal === true,
-            ...(options.prefix === undefined ? {} : { prefix: options.prefix }),
-          }),
-        );
+        const topics = await useClient(options, async (client) => {
+          const { prefix = "", internal: includeInternal = false } = options;
+          const listed = await client
+            .admin()
+            .listTopics({ signal: context.signal, includeInternal, prefix });
+          if (listed.length === 0)
+            await noteLimitedList(client, { things: "topics", prefix }, context);
+          return listed;
+        });
         await printFacts(context, options, {
           json: topics,
           headings: ["topic", "partitions", "replicas"],

@@ -6,6 +6,7 @@ import {
   redriveGroupOf,
   type Stratalog,
 } from "@stratalog/client";
+import { permissionsOf } from "../access/permissions-of.ts";
 import { whenAborted } from "../commands/when-aborted.ts";
 import { formatCounted } from "../output/figures.ts";
 import type { CopyChecks } from "../records/copy-checks.ts";
@@ -103,6 +104,7 @@ class Redrive implements RedriveResult {
     this.#waiting = waiting;
   }
 
+  /** Counts what `send` would send, and fails if the user may not send it. */
   async count(
     starts: ReadonlyMap<number, bigint>,
     ends: ReadonlyMap<number, bigint>,
@@ -115,6 +117,10 @@ class Redrive implements RedriveResult {
       this.#tally(record);
       if (this.#isAtMax) break;
     }
+    if (this.#seenCount === 0) return;
+    const permissions = await permissionsOf(this.#client, signal);
+    permissions.demand("joinGroup", redriveGroupOf(topic));
+    for (const origin of this.counts.keys()) permissions.demand("produce", origin);
   }
 
   async send(ends: ReadonlyMap<number, bigint>): Promise<void> {

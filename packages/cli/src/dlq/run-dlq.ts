@@ -12,6 +12,7 @@ import { type DeadLetterTopic, describeDeadLetters, waitingCount } from "./dead-
 import { letterAsJson, letterAsText, stackLines } from "./letter-text.ts";
 import { redrive } from "./redrive.ts";
 import { recordDecoding } from "../schemas/record-decoding.ts";
+import { noteLimitedList } from "../access/list-note.ts";
 
 const ENDING = ".dlq";
 
@@ -34,6 +35,8 @@ export async function runDlqList(
     );
     const listed = await queuesIfAny(client, { signal });
     const wanted = listed.filter(({ topic }) => topics.length === 0 || topics.includes(topic));
+    if (topics.length === 0)
+      await noteLimitedList(client, { things: "topics and queues" }, context);
     return [states, await describeQueues(client, wanted, context)] as const;
   });
   for (const state of found) noteHeldLetters(context, state);

@@ -1,3 +1,4 @@
+import { noteLimitedList } from "../access/list-note.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import { type FormatOptions, printFacts, useClient } from "../commands/client-command.ts";
 import type { QueueNameOptions } from "../commands/queue-options.ts";
@@ -14,6 +15,7 @@ export async function runQueueList(
   const { topic } = options;
   const queues = await useClient(options, async (client) => {
     const listed = await client.admin().listQueues({ topic, signal: context.signal });
+    if (listed.length === 0) await noteLimitedList(client, { things: "queues" }, context);
     return await describeQueues(client, listed, context);
   });
   await printFacts(context, options, {

@@ -7,6 +7,7 @@ import {
   type WrittenErasure,
 } from "@stratalog/client";
 import { erasureMsOf } from "@stratalog/metadata";
+import { permissionsOf } from "../access/permissions-of.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import { DRY_RUN_NOTE, printFacts, useClient } from "../commands/client-command.ts";
 import type { Entity } from "../commands/stream-command.ts";
@@ -58,14 +59,21 @@ export async function runStreamDelete(
   });
 }
 
-/** Checks the topics and the revision by reading. The permissions to write are not checked. */
+/** Checks the permissions, the topics and the revision by reading. */
 async function preview(
   client: Stratalog,
   { topic, key }: Entity,
   { expect, erase, snapshots, output: format, notice }: StreamDeleteOptions,
   { output, signal }: CliContext,
 ): Promise<number> {
+  const permissions = await permissionsOf(client, signal);
+  permissions.demand("produce", topic);
   for (const name of snapshots === undefined ? [topic] : [topic, snapshots]) {
+    if (erase === true) {
+      for (const operation of ["fetch", "produce", "deleteRecords"] as const) {
+        permissions.demand(operation, name);
+      }
+    }
     const { config } = await client.admin().describeTopic(name, { signal });
     const settings = Object.fromEntries(config.map((one) => [one.name, one.value]));
     if (erase !== true || erasureMsOf(settings) !== undefined) continue;

@@ -1,6 +1,7 @@
 import { groupBy } from "@stratalog/base";
 import type { TransactionDescription, TransactionSummary } from "@stratalog/client";
 import { printChange, printResult } from "../access/access-run.ts";
+import { noteLimitedList } from "../access/list-note.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import {
   type DryRunFlag,
@@ -21,9 +22,10 @@ export async function runTransactionList(
   context: CliContext,
 ): Promise<void> {
   const { prefix = "", all: includeIdle = false } = options;
-  const listed = await useClient(options, (client) =>
-    client.admin().listTransactions({ prefix, includeIdle, signal: context.signal }),
-  );
+  const { listed, isLimited } = await useClient(options, async (client) => ({
+    listed: await client.admin().listTransactions({ prefix, includeIdle, signal: context.signal }),
+    isLimited: await noteLimitedList(client, { things: "transactions", prefix }, context),
+  }));
   const transactions = listed.toSorted((a, b) => openedOrLast(a) - openedOrLast(b));
   await printFacts(context, options, {
     json: transactions,
@@ -33,12 +35,12 @@ export async function runTransactionList(
       each.state,
       each.openedAtMs === undefined ? "-" : openSpanText(each.openedAtMs),
       timeoutText(each),
-      each.partitionCount,
+      each.hasHiddenTopics === true ? `more than ${each.partitionCount}` : each.partitionCount,
       each.producerId,
       each.coordinator,
     ]),
   });
-  if (transactions.length > 0 || includeIdle || options.output === "json") return;
+  if (transactions.length > 0 || includeIdle || isLimited || options.output === "json") return;
   context.output.note("no transaction is open; --all also shows idle ids");
 }
 
@@ -52,6 +54,10 @@ export async function runTransactionDescribe(
     client.admin().describeTransaction(id, { signal: context.signal }),
   );
   printResult(context, options, described, descriptionLines(described));
+  if (described.hasHiddenTopics !== true) return;
+  context.output.note(
+    "strata: the transaction also writes to topics that this user has no permission to describe",
+  );
 }
 
 /** Runs `strata transaction abort`. */

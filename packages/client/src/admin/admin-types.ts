@@ -156,6 +156,11 @@ export interface ClusterDescription {
   readonly topicCount: number;
   /** The number of partitions. */
   readonly partitionCount: number;
+  /**
+   * True if the risks and all counts, those of the brokers too, cover only the topics that the user
+   * may describe. Not reported before 0.9.0.
+   */
+  readonly hasHiddenTopics?: boolean;
 }
 
 /** Which offsets to look up. */
@@ -276,6 +281,11 @@ export interface GroupDescription {
   readonly members: readonly GroupMember[];
   /** The committed offsets. Each is the offset of the next record to read. */
   readonly offsets: readonly CommittedOffset[];
+  /**
+   * True if the group also reads topics that the user may not describe. Their offsets and
+   * partitions are left out. Not reported before 0.9.0.
+   */
+  readonly hasHiddenTopics?: boolean;
 }
 
 /** The oldest open transaction of a partition. Readers cannot get past it until it ends. */

@@ -64,6 +64,7 @@ export function groupDescription(group: DescribeGroupResponse): GroupDescription
     coordinator: group.coordinatorId,
     members: group.members,
     offsets: publicCommits(group.offsets),
+    ...(group.hasHiddenTopics && { hasHiddenTopics: true }),
   };
 }
 

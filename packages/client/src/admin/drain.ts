@@ -3,6 +3,7 @@ import type { MethodResponse } from "../ports/transport.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { TakenChange } from "./admin-call.ts";
 import type { AdminCallOptions, DrainDescription } from "./admin-types.ts";
+import { ownPermissions } from "./own-permissions.ts";
 
 const DURATION_MS_MAX = 24 * 60 * 60 * 1_000;
 
@@ -27,6 +28,8 @@ export async function changeDrain(
   const target = { brokerId, signal };
   const request = { brokerId, durationMs };
   if (!isDryRun) return await callBroker(cluster, target, "changeDrain", request);
+  const permissions = await ownPermissions(cluster, signal);
+  permissions.demand("manageCluster");
   if (!(durationMs >= 0 && durationMs <= DURATION_MS_MAX)) {
     const message = `durationMs must be from 0 to ${DURATION_MS_MAX}`;
     throw new CodedError("INVALID_REQUEST", message);

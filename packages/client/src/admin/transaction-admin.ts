@@ -1,4 +1,4 @@
-import { CodedError, present } from "@stratalog/base";
+import { boundUnnamedId, CodedError, present, userOfUnnamed } from "@stratalog/base";
 import type { TransactionSummary as WireSummary } from "@stratalog/protocol";
 import { RETRY_BACKOFF } from "../connection/core/backoff.ts";
 import { ungroup } from "../core/topic-partition.ts";
@@ -16,6 +16,7 @@ import type {
   TransactionDescription,
   TransactionSummary,
 } from "./transaction-types.ts";
+import { ownPermissions } from "./own-permissions.ts";
 
 const BROKER_TIMEOUT_MS = 5_000;
 /** More ids than a broker holds: a limit against one that never ends the list. */
@@ -72,6 +73,10 @@ export class TransactionAdmin {
   async abortTransaction(transactionalId: string, options: AdminChangeOptions): Promise<boolean> {
     const { signal, isDryRun } = takeChange(this.#cluster, ADMIN_OPTIONS.abortTransaction, options);
     if (isDryRun) {
+      const permissions = await ownPermissions(this.#cluster, signal);
+      const unnamedId = boundUnnamedId(transactionalId, permissions.user);
+      const isOwn = unnamedId !== undefined && userOfUnnamed(unnamedId) === permissions.user;
+      if (!isOwn) permissions.demand("endTransaction", transactionalId);
       const answer = await this.#askCoordinator("describeTransaction", transactionalId, signal);
       return answer.transaction?.state === "open";
     }
@@ -169,5 +174,6 @@ function summaryOf(wire: WireSummary): TransactionSummary {
     lastOutcome: OUTCOMES[wire.lastOutcome],
     partitionCount,
     coordinator: wire.coordinatorId,
+    ...(wire.hasHiddenTopics && { hasHiddenTopics: true }),
   };
 }

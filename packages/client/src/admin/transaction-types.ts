@@ -24,6 +24,11 @@ export interface TransactionSummary {
   readonly partitionCount: number;
   /** The id of the broker that coordinates the transaction. */
   readonly coordinator: number;
+  /**
+   * True if the transaction also writes to topics that the user may not describe. Their partitions
+   * are neither counted nor listed. Not reported before 0.9.0.
+   */
+  readonly hasHiddenTopics?: boolean;
 }
 
 /** A transactional id, with the partitions of its current transaction. */

@@ -213,6 +213,7 @@ export class Admin {
       ...(response.rackRisks.length > 0 && { rackRisks: response.rackRisks }),
       topicCount: response.topicCount,
       partitionCount: response.partitionCount,
+      ...(response.hasHiddenTopics && { hasHiddenTopics: true }),
     };
   }
 
@@ -440,8 +441,9 @@ export class Admin {
   }
 
   /**
-   * Returns a group's lag in each partition that has an owner or a committed offset. Rejects with
-   * GROUP_NOT_FOUND if the group does not exist.
+   * Returns a group's lag in each partition that has an owner or a committed offset. Topics that the
+   * user may not describe are left out, with a warning in the log; `describeGroup` then reports
+   * `hasHiddenTopics`. Rejects with GROUP_NOT_FOUND if the group does not exist.
    */
   async groupLag(groupId: string, options: AdminCallOptions = {}): Promise<readonly GroupLag[]> {
     const { signal } = this.#read("groupLag", options);
@@ -459,8 +461,9 @@ export class Admin {
 
   /**
    * Returns what `resetOffsets` would set, without changing anything. An offset outside a partition
-   * is moved to the nearest valid one. Rejects with GROUP_NOT_EMPTY if the group has members, and
-   * with INVALID_REQUEST if there is no partition to reset or no offset to shift.
+   * is moved to the nearest valid one. It needs the same permissions as the reset. Rejects with
+   * GROUP_NOT_EMPTY if the group has members, and with INVALID_REQUEST if there is no partition to
+   * reset or no offset to shift.
    */
   async planOffsetReset(
     groupId: string,

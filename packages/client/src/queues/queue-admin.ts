@@ -47,6 +47,7 @@ import {
 import { needsLevel } from "../core/needs-level.ts";
 import {
   applyTopicOptions,
+  checkTopicOptions,
   compareDeduplication,
   requireProtectionLevel,
 } from "./queue-topic-options.ts";
@@ -100,7 +101,8 @@ export class QueueAdmin {
         ? await this.#validate({ createQueue: request }, signal)
         : await callQueue(cluster, "createQueue", request, signal);
       const created = summaryOf(response.queue);
-      if (!isDryRun) await applyTopicOptions(cluster, wanted, created.topic, signal);
+      if (isDryRun) await checkTopicOptions(cluster, wanted, created.topic, signal);
+      else await applyTopicOptions(cluster, wanted, created.topic, signal);
       await this.#warnOfRisks(created, signal);
       return { ...created, isNew: true };
     } catch (error) {

@@ -7,6 +7,7 @@ import { windowMsOf } from "../admin/topic-settings.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { needsLevel } from "../core/needs-level.ts";
 import type { NewQueue } from "./queue-types.ts";
+import { ownPermissions } from "../admin/own-permissions.ts";
 
 const WINDOW = "message.id.window.ms";
 const PROTECTION_LEVEL = 7;
@@ -58,6 +59,23 @@ export async function applyTopicOptions(
       `queue ${wanted.name} was created, but ${options} may still be off; set ${settings} on ` +
       `topic ${name}: ${cause.message}`;
     throw new CodedError(cause.code, message, { cause });
+  }
+}
+
+/** The dry run of `applyTopicOptions`: throws if the user may not change the topic as needed. */
+export async function checkTopicOptions(
+  cluster: Cluster,
+  wanted: NewQueue,
+  name: string,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const needsProtection = wanted.deletionProtection === true;
+  if (!needsProtection && (windowMsOf(wanted.deduplication) ?? 0) === 0) return;
+  const permissions = await ownPermissions(cluster, signal);
+  if (permissions.allows("alterTopic", name)) return;
+  // This user could not have created the topic, so it exists.
+  if (needsProtection || windowMsOfTopic(await askForTopic(cluster, name, signal)) === 0) {
+    permissions.demand("alterTopic", name);
   }
 }
 

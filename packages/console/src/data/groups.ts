@@ -31,7 +31,7 @@ export interface GroupProgress {
   readonly partitions: readonly PartitionLag[];
   /** Sum over the partitions whose lag is known. */
   readonly lag: number;
-  /** Whether a partition with records, or without a leader, is missing from the sum. */
+  /** Whether the sum lacks a hidden topic, or a partition with records or without a leader. */
   readonly isPartial: boolean;
   readonly trend: Trend;
 }
@@ -84,7 +84,8 @@ export async function progressOfGroups(
         return { ...place, committed, end, lag, owner: ownerOf(group, place) };
       });
     const lag = totalOf(partitions, (each) => each.lag);
-    const isPartial = partitions.some((each) => each.lag === undefined && each.end !== 0);
+    const isPartial =
+      group.hasHiddenTopics || partitions.some((each) => each.lag === undefined && each.end !== 0);
     const trend = extendTrend(trends.get(group.groupId), browserClock.wallMs(), lag);
     trends.set(group.groupId, trend);
     return { group, topics, partitions, lag, isPartial, trend };

@@ -62,6 +62,9 @@ export function NeedsAttention() {
           <Button label={`Show all ${countText(lines.length)}`} onClick={() => setFolded(false)} />
         </div>
       )}
+      {lines.length > 0 && !seesAll && (
+        <p class="muted">There may be more, among those that you have no permission to see.</p>
+      )}
       {concerns?.isPartial && (
         <p class="muted">There may be more, because a broker or a partition did not respond.</p>
       )}

@@ -411,6 +411,11 @@ export interface DescribeClusterResponse {
    * rack, and from brokers before 0.5.0.
    */
   readonly rackRisks: readonly RackRisk[];
+  /**
+   * True if the counts and risks cover only the topics that the caller may describe, because it may
+   * describe neither the cluster nor all topics. Always false from brokers before 0.9.0.
+   */
+  readonly hasHiddenTopics: boolean;
 }
 
 /** A rack that hosts at least half of the replicas of some Raft groups with three or more. */
@@ -540,8 +545,9 @@ export interface DescribeReplicationResponse {
   /** Why it cannot use its object store, as a sentence; otherwise absent. */
   readonly storeTrouble?: string;
   /**
-   * Messages about data that the cluster may have lost, misconfigured brokers or stalled
-   * compaction. Several brokers may send the same one. Empty before 0.4.0.
+   * Messages about data that the cluster may have lost, misconfigured brokers, stalled
+   * compaction, or certificates and tokens that expire. Several brokers may send the same one. Empty
+   * before 0.4.0.
    */
   readonly warnings: readonly string[];
 }

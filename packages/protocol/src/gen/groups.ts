@@ -337,7 +337,10 @@ export interface FetchOffsetsRequest {
 
 /** The offsets. */
 export interface FetchOffsetsResponse {
-  /** One per requested partition (offset -1: nothing committed), or all committed offsets. */
+  /**
+   * One per requested partition (offset -1: nothing committed), or all committed offsets in the
+   * topics that the caller may describe. DescribeGroup tells whether there are others.
+   */
   readonly offsets: readonly PartitionOffset[];
 }
 
@@ -400,6 +403,11 @@ export interface DescribeGroupResponse {
   readonly offsets: readonly PartitionOffset[];
   /** Number of the broker that coordinates it. */
   readonly coordinatorId: number;
+  /**
+   * True if offsets, subscriptions or partitions were left out because the caller may not describe
+   * their topics. Always false from brokers before 0.9.0.
+   */
+  readonly hasHiddenTopics: boolean;
 }
 
 /** One member. */

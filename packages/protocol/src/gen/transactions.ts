@@ -197,6 +197,11 @@ export interface TransactionSummary {
   readonly partitionCount: number;
   /** Number of the broker that coordinates it. */
   readonly coordinatorId: number;
+  /**
+   * True if partitions were left out because the caller may not describe their topics. Always false
+   * from brokers before 0.9.0.
+   */
+  readonly hasHiddenTopics: boolean;
 }
 
 /** The id to describe. */

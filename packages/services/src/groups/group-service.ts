@@ -112,7 +112,11 @@ export class GroupService {
     const group = await this.#coordinator.describeGroup(groupId);
     const isVisible = (topic: string): boolean =>
       this.#access.allows(principal, "describeTopic", topic);
-    return namesIn(group).every(isVisible) ? group : withTopics(group, isVisible);
+    const hidden = namesIn(group).filter((name) => !isVisible(name));
+    if (hidden.length === 0) return group;
+    // The topics that a prefix or pattern matches have names of their own in the description.
+    const hasHiddenTopics = hidden.some((name) => !name.endsWith("*"));
+    return { ...withTopics(group, isVisible), hasHiddenTopics };
   }
 
   async delete(groupId: string, { principal }: Pick<Call, "principal">): Promise<void> {

@@ -131,6 +131,8 @@ export interface GroupDetails {
   readonly assignor: string;
   readonly members: readonly MemberDetails[];
   readonly offsets: readonly GroupOffset[];
+  /** Whether topics were left out because the caller may not describe them. */
+  readonly hasHiddenTopics?: boolean;
 }
 
 /** Offsets committed outside a session. */

@@ -40,6 +40,8 @@ export interface TransactionDetails {
   readonly openedAtMs: number | undefined;
   /** The participants. A group takes part through its partition of the groups' topic. */
   readonly partitions: readonly NamedPartitions[];
+  /** Whether topics were left out because the caller may not describe them. */
+  readonly hasHiddenTopics?: boolean;
 }
 
 /**

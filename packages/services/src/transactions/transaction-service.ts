@@ -189,6 +189,7 @@ export class TransactionService {
       const known = topicByName(metadata.image, topic);
       return known !== undefined && isInternal(known);
     });
-    return { ...details, partitions };
+    if (partitions.length === details.partitions.length) return details;
+    return { ...details, partitions, hasHiddenTopics: true };
   }
 }

@@ -14,6 +14,7 @@ import type {
   PartitionReset,
 } from "../../admin/admin-types.ts";
 import { groupDescription, publicCommits } from "../../admin/describe.ts";
+import { ownPermissions } from "../../admin/own-permissions.ts";
 import { planReset, refuseMembers } from "./group-offsets.ts";
 
 type Change = Pick<TakenChange<unknown>, "signal" | "isDryRun">;
@@ -46,7 +47,6 @@ export async function resetOffsets(
     ...(partitions && { partitions }),
     ...(signal && { signal }),
   });
-  if (isDryRun) return plan;
   const offsets = plan.map((each) => ({ ...each, offset: each.to }));
   try {
     await commitOffsets(cluster, { groupId, offsets }, { signal, isDryRun });
@@ -72,6 +72,8 @@ export async function deleteEmptyGroup(
     });
     return;
   }
+  const permissions = await ownPermissions(cluster, signal);
+  permissions.demand("deleteGroup", groupId);
   const { members } = await askForGroup(cluster, groupId, signal);
   if (members.length > 0) throw hasMembers("GROUP_NOT_EMPTY", groupId);
 }
@@ -122,8 +124,12 @@ export async function commitOffsets(
   if (offsets.length === 0 || offsets.length > COMMITTED_OFFSETS_MAX) {
     throw new CodedError("INVALID_REQUEST", `pass 1 to ${COMMITTED_OFFSETS_MAX} offsets`);
   }
+  const topics = [...new Set(offsets.map(({ topic }) => topic))];
+  const permissions = await ownPermissions(cluster, signal);
+  permissions.demand("commitOffsets", groupId);
+  for (const topic of topics) permissions.demand("fetch", topic);
   const group = await groupIfAny(cluster, groupId, signal);
-  await cluster.refresh([...new Set(offsets.map(({ topic }) => topic))], signal);
+  await cluster.refresh(topics, signal);
   for (const { topic, partition } of offsets) {
     const { leaders } = await cluster.topic(topic, signal);
     if (partition >= 0 && partition < leaders.length) continue;

@@ -17,6 +17,7 @@ import type {
 } from "../../admin/admin-types.ts";
 import { allPartitions } from "../../admin/all-partitions.ts";
 import { holderAt, stableOffsetAt } from "../../admin/partition-ends.ts";
+import { warnOnce } from "../../runtime/warn-once.ts";
 
 const RESET_PLACE = placeOf(["earliest", "latest"], ["offset", "timestamp", "shift"]);
 
@@ -26,6 +27,10 @@ export async function groupLag(
   group: GroupDescription,
   signal: AbortSignal | undefined,
 ): Promise<readonly GroupLag[]> {
+  if (group.hasHiddenTopics === true) {
+    const text = `${hiddenTopicsText(group)}, so their lag is not included`;
+    warnOnce(cluster.environment.logger, { group: group.groupId }, text);
+  }
   const owners = new Map(
     group.members.flatMap(({ memberId, clientId, owned }) =>
       ungroup(owned).map((each) => [partitionName(each), { memberId, clientId }] as const),
@@ -138,6 +143,17 @@ async function wantedPartitions(
   }
   if (topics === undefined) {
     const known = (group?.offsets ?? []).map(({ topic, partition }) => ({ topic, partition }));
+    if (group?.hasHiddenTopics === true) {
+      const hidden = hiddenTopicsText(group);
+      if (known.length === 0) {
+        throw new CodedError(
+          "ACCESS_DENIED",
+          `${hidden}, and no others: there is nothing to reset`,
+        );
+      }
+      const text = `${hidden}, so the reset leaves their offsets as they are`;
+      cluster.environment.logger.warn({ group: group.groupId }, text);
+    }
     if (known.length > 0) return known.toSorted(byPlace);
     throw new CodedError(
       "INVALID_REQUEST",
@@ -182,6 +198,10 @@ async function endsOf(
     );
   }
   return ends;
+}
+
+function hiddenTopicsText({ groupId }: GroupDescription): string {
+  return `group ${groupId} reads topics that this user has no permission to describe`;
 }
 
 function committedOffsets(group: GroupDescription): ReadonlyMap<string, number> {

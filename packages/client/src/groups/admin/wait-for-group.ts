@@ -26,12 +26,16 @@ const PAUSE_MS_MAX = 100;
 const POLLS_BEFORE_READ = 20;
 const POLLS_PER_ORIGIN_CHECK = 10;
 
-/** The committed offsets by partition name, or why they are unknown. */
-type Committed = ReadonlyMap<string, bigint> | CodedError;
+/** What one poll has learned about a group. */
+interface Committed {
+  /** The committed offsets, by partition name. */
+  readonly offsets: ReadonlyMap<string, bigint>;
+  readonly hasHiddenTopics: boolean;
+}
 
 /** What all waiters for one group share. */
 interface Poll {
-  readonly runs: SharedRuns<Committed>;
+  readonly runs: SharedRuns<Committed | CodedError>;
   /** The oldest sets the pace, so that a stream of new waiters does not flood a slow group. */
   readonly waiters: Set<{ readonly sinceMs: number }>;
   dueAtMs: number;
@@ -66,9 +70,13 @@ export async function waitForGroup(
       if (CodedError.is(committed)) {
         cluster.waits.note(`group ${groupId}`, committed.message, sinceMs);
       } else {
-        goals = goals.filter((goal) => (committed.get(partitionName(goal)) ?? 0n) < goal.end);
+        const { offsets, hasHiddenTopics } = committed;
+        goals = goals.filter((goal) => (offsets.get(partitionName(goal)) ?? 0n) < goal.end);
+        // After a permission is revoked, the topic's offsets would be missing for ever.
+        if (hasHiddenTopics && round % POLLS_PER_ORIGIN_CHECK === 0)
+          await refuseHiddenTopics(cluster, goals, options.signal);
         if (++pollCount !== POLLS_BEFORE_READ || options.to !== "end") continue;
-        for (const goal of goals.filter((each) => !committed.has(partitionName(each)))) {
+        for (const goal of goals.filter((each) => !offsets.has(partitionName(each)))) {
           if (await hasNoRecords(cluster, goal, options.signal)) {
             goals = goals.filter((each) => each !== goal);
           }
@@ -89,11 +97,32 @@ async function confirmOrigins(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   if (writes.length === 0) return;
-  const topics = writes.map(({ topic }) => topic);
+  await refreshTopics(cluster, writes, signal);
+  await checkGoals(cluster, writes, signal);
+}
+
+/** Throws ACCESS_DENIED if the user may not describe the topic of a goal. */
+async function refuseHiddenTopics(
+  cluster: Cluster,
+  goals: readonly ReadGoal[],
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  await refreshTopics(cluster, goals, signal);
+  for (const { topic } of goals) {
+    const error = cluster.cache.topicError(topic);
+    if (error?.code === "ACCESS_DENIED") throw error;
+  }
+}
+
+async function refreshTopics(
+  cluster: Cluster,
+  goals: readonly ReadGoal[],
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const topics = goals.map(({ topic }) => topic);
   await cluster.refresh(topics, signal).catch((error: unknown) => {
     if (!isOutage(error)) throw error;
   });
-  await checkGoals(cluster, writes, signal);
 }
 
 async function goalsFor(
@@ -138,13 +167,14 @@ async function askWhenDue(
   groupId: string,
   poll: Poll,
   signal: AbortSignal,
-): Promise<Committed> {
+): Promise<Committed | CodedError> {
   const { clock } = cluster.environment;
   await cluster.scope.sleep(Math.max(0, poll.dueAtMs - clock.monotonicMs()), signal);
   try {
     // Unlike a fetch of the offsets, a description does not wait for the group's transactions.
-    const { offsets } = await askForGroup(cluster, groupId, signal);
-    return new Map(offsets.map((each) => [partitionName(each), each.offset]));
+    const { offsets, hasHiddenTopics = false } = await askForGroup(cluster, groupId, signal);
+    const byName = new Map(offsets.map((each) => [partitionName(each), each.offset]));
+    return { offsets: byName, hasHiddenTopics };
   } catch (thrown) {
     const error = CodedError.from(thrown);
     // A group that has not started is behind.

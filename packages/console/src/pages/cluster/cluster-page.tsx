@@ -133,7 +133,12 @@ function Health({ picture }: { picture: ClusterPicture }) {
         No controller
       </Badge>,
     );
-  return <>{badges.length === 0 ? <Badge tone="good">Healthy</Badge> : badges}</>;
+  if (badges.length > 0) return <>{badges}</>;
+  return (
+    <Badge tone="good">
+      {may("describeTopic", "*") ? "Healthy" : "Healthy as far as you may see"}
+    </Badge>
+  );
 }
 
 function Totals({ watch: { picture, rate } }: { watch: ClusterWatch }) {

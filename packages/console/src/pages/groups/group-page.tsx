@@ -87,9 +87,7 @@ export function GroupPage({ groupId }: { groupId: string }) {
       <LoadNote of={loaded} />
       {progress && (
         <>
-          {!may("describeTopic", "*") && (
-            <Callout tone="plain">The lag covers only the topics that you may see.</Callout>
-          )}
+          <HiddenTopicsNote group={progress.group} />
           <HeldReaders
             topics={progress.topics}
             effect="Later records count as lag only after the transaction ends."
@@ -113,9 +111,22 @@ export function GroupPage({ groupId }: { groupId: string }) {
   );
 }
 
-function outlookOf({ lag, trend, isPartial, partitions }: GroupProgress) {
+function HiddenTopicsNote({ group }: Pick<GroupProgress, "group">) {
+  if (group.hasHiddenTopics) {
+    return (
+      <Callout tone="warn">
+        This group reads topics that you have no permission to see. Their lag is not included.
+      </Callout>
+    );
+  }
+  // A coordinator before 0.9.0 does not say whether it has left topics out.
+  if (may("describeTopic", "*")) return null;
+  return <Callout tone="plain">The lag covers only the topics that you may see.</Callout>;
+}
+
+function outlookOf({ group, lag, trend, isPartial, partitions }: GroupProgress) {
   const slope = slopeOf(trend);
-  if (partitions.length === 0) return "–";
+  if (partitions.length === 0 || group.hasHiddenTopics) return "–";
   if (lag === 0 && !isPartial) return "Caught up";
   if (slope === undefined) return "–";
   if (slope < 0)

@@ -37,7 +37,8 @@ const COLUMNS: readonly TableColumn<GroupSummary & { progress: GroupProgress | u
   {
     title: "Records behind",
     look: "number",
-    cell: ({ progress }) => (progress?.topics.length ? <b>{lagText(progress)}</b> : undefined),
+    cell: ({ progress }) =>
+      progress?.topics.length || progress?.isPartial ? <b>{lagText(progress)}</b> : undefined,
   },
   {
     title: "Over time",

@@ -1,3 +1,4 @@
+import { CodedError } from "@stratalog/base";
 import type { ResetRule } from "@stratalog/client";
 import { useState } from "preact/hooks";
 import { readMoment, utcText } from "../../browser/calendar.ts";
@@ -12,10 +13,11 @@ import {
   type PlannedOffset,
   planGroupReset,
 } from "../../data/groups.ts";
+import { may, rightText } from "../../data/session.ts";
 import { Segments, Select, TextField } from "../../parts/controls.tsx";
 import { DataTable, type TableColumn } from "../../parts/data-table.tsx";
 import { FormDialog } from "../../parts/dialog.tsx";
-import { ErrorNote, LoadNote, showToast } from "../../parts/notes.tsx";
+import { Callout, ErrorNote, LoadNote, showToast } from "../../parts/notes.tsx";
 
 const KINDS = ["Start", "End", "Time", "Offset", "Shift"] as const;
 type Kind = (typeof KINDS)[number];
@@ -25,6 +27,9 @@ const HINTS: Partial<Record<Kind, string>> = {
   Offset: "The same offset in every partition.",
   Shift: "Moves each committed offset forward (10) or back (-10).",
 };
+
+const HIDDEN_TOPICS_NOTE =
+  "This group reads topics that you have no permission to see. Their offsets stay as they are.";
 
 const COLUMNS: readonly TableColumn<PlannedOffset>[] = [
   { title: "Partition", cell: partitionLabel },
@@ -45,6 +50,14 @@ function ruleOf(kind: Kind, text: string): ResetRule | undefined {
 function hintOf(kind: Kind, rule: ResetRule | undefined): string | undefined {
   const isTime = typeof rule === "object" && "timestampMs" in rule;
   return isTime ? `That is ${utcText(rule.timestampMs)}.` : HINTS[kind];
+}
+
+function missingPermission(plan: readonly PlannedOffset[]): CodedError | undefined {
+  const denied = plan.find(({ topic }) => !may("fetch", topic));
+  return (
+    denied &&
+    new CodedError("ACCESS_DENIED", `this reset needs ${rightText("fetch", denied.topic)}`)
+  );
 }
 
 /** Shows a plan, and stores exactly that plan. */
@@ -68,7 +81,7 @@ export function ResetDialog({
     [kind, text, scope],
   );
   const plan = loaded.data ?? [];
-  const obstacle = membersInTheWay(group);
+  const obstacle = membersInTheWay(group) ?? missingPermission(plan);
   const moved = (sign: number): string =>
     plural(
       totalOf(plan, ({ offset, committed = offset }) => Math.max(0, sign * (offset - committed))),
@@ -89,6 +102,7 @@ export function ResetDialog({
       submit={submit}
     >
       <ErrorNote error={obstacle} />
+      {group.hasHiddenTopics && <Callout tone="warn">{HIDDEN_TOPICS_NOTE}</Callout>}
       <div class="bar apart">
         <Select
           label="Partitions"

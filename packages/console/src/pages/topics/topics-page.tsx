@@ -217,5 +217,6 @@ function slowestGroupColumn(groups: readonly GroupProgress[]): TableColumn<Named
       )
     );
   };
-  return { title: "Slowest group", look: "number extra", cell };
+  const title = may("describeGroup", "*") ? "Slowest group" : "Slowest group you may see";
+  return { title, look: "number extra", cell };
 }

@@ -6,7 +6,7 @@ import { callApi } from "../../data/api.ts";
 import { transactionWishes } from "../../data/transactions.ts";
 import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
 import { PageHead, Stat } from "../../parts/layout.tsx";
-import { EmptyState, LoadNote } from "../../parts/notes.tsx";
+import { Callout, EmptyState, LoadNote } from "../../parts/notes.tsx";
 import { IfAllowed } from "../../parts/rights.tsx";
 import {
   AbortButton,
@@ -76,6 +76,11 @@ function AllowedTransaction({ id }: { id: string }) {
           <p class="muted">
             Producer {String(transaction.producerId)}, epoch {transaction.epoch}
           </p>
+          {transaction.hasHiddenTopics && (
+            <Callout tone="warn">
+              This transaction also writes to topics that you have no permission to see.
+            </Callout>
+          )}
           {rows.length > 0 && <DataTable label="Partitions" rows={rows} columns={COLUMNS} />}
           {pager}
         </>

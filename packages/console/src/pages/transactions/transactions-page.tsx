@@ -31,7 +31,10 @@ const COLUMNS: readonly TableColumn<TransactionSummary>[] = [
   {
     title: "Partitions",
     look: "number extra",
-    cell: ({ state, partitionCount }) => (state === "idle" ? undefined : partitionCount),
+    cell: ({ state, partitionCount, hasHiddenTopics }) => {
+      if (state === "idle") return undefined;
+      return hasHiddenTopics ? `> ${partitionCount}` : partitionCount;
+    },
   },
 ];
 const ACTION_COLUMN: TableColumn<TransactionSummary> = {
@@ -48,6 +51,7 @@ export function TransactionsPage() {
   const { transactions = [], silentCount = 0, isCut = false } = listed.data ?? {};
   const { rows, pager } = paged(transactions, 25);
   const openCount = transactions.filter(({ state }) => state === "open").length;
+  const hasTable = transactions.length > 0 || prefix !== "";
   const toggleIdle = (): void =>
     setParameters({ idle: includeIdle ? undefined : "on", page: undefined });
   if (listed.error?.code === "UNSUPPORTED_VERSION") return <TooOldForTransactions />;
@@ -72,13 +76,16 @@ export function TransactionsPage() {
           {plural(silentCount, "broker")} did not respond, so transactions may be missing.
         </Callout>
       )}
+      {hasTable && !may("describeTransaction", `${prefix}*`) && (
+        <Callout tone="plain">The list has only the transactions that you may see.</Callout>
+      )}
       {isCut && (
         <Callout tone="warn">
           A broker has too many ids to list. Type the beginning of an id to find the others.
         </Callout>
       )}
       {listed.data &&
-        (transactions.length > 0 || prefix !== "" ? (
+        (hasTable ? (
           <DataTable
             label="Transactions"
             rows={rows}
