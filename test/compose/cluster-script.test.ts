@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { runStrata } from "../kit/strata/in-process-strata.ts";
 import { RunningProgram } from "../kit/strata/strata-process.ts";
-import { standInHosts } from "./stand-in-hosts.ts";
+import { standInHosts } from "../kit/compose/stand-in-hosts.ts";
 
 const BROKERS = ["broker-1", "broker-2", "broker-3"];
 const DOCKER = `#!/bin/sh

@@ -1,5 +1,5 @@
 import { eventually } from "../kit/waits/eventually.ts";
-import { type Engine, execute } from "./engine.ts";
+import { type Engine, execute } from "../kit/compose/engine.ts";
 
 const HEALTHY_MS_MAX = 120_000;
 const POLL_MS = 250;

@@ -8,10 +8,10 @@ import { blocksOf, codeOf } from "../kit/repository/told-commands.ts";
 import { repositoryRoot } from "../kit/skips.ts";
 import { canMakeCertificates, makeCertificates, pemOf } from "../kit/clusters/certificates.ts";
 import { withBrokers } from "../kit/strata/manual-reader.ts";
-import { prepareBaseImage } from "./base-image.ts";
+import { prepareBaseImage } from "../kit/compose/base-image.ts";
 import { ComposeCluster } from "./compose-cluster.ts";
-import { execute } from "./engine.ts";
-import { requiredEngine } from "./test-image.ts";
+import { execute } from "../kit/compose/engine.ts";
+import { requiredEngine } from "../kit/compose/test-image.ts";
 
 // docker-compose.yml on a real engine: takes minutes, so it runs only when it is asked for by
 // STRATALOG_REQUIRE=docker. DOCKER_HOST names an engine that is not at the usual place, STRATALOG_IMAGE

@@ -15,7 +15,7 @@ import { needsS3Server, S3Server } from "../kit/outside/s3-server.ts";
 import { canRun } from "../kit/skips.ts";
 import { STRATA } from "../kit/strata/strata-program.ts";
 import { eventually } from "../kit/waits/eventually.ts";
-import { blocksUnder, ProductionReader } from "./production-reader.ts";
+import { blocksUnder, ProductionReader } from "../kit/compose/production-reader.ts";
 
 const topic = "orders";
 const KEYS = ["ann", "bob", "cy", "dee", "eve", "flo"];

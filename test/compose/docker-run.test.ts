@@ -7,8 +7,8 @@ import { freePorts } from "../kit/clusters/free-ports.ts";
 import { blocksOf } from "../kit/repository/told-commands.ts";
 import { repositoryRoot } from "../kit/skips.ts";
 import { eventually } from "../kit/waits/eventually.ts";
-import { execute } from "./engine.ts";
-import { requiredEngine, testImage } from "./test-image.ts";
+import { execute } from "../kit/compose/engine.ts";
+import { requiredEngine, testImage } from "../kit/compose/test-image.ts";
 
 const engine = requiredEngine("docker run of the image");
 const INSECURE = "--env=STRATALOG_INSECURE=true";

@@ -7,8 +7,8 @@ import { connect, type Stratalog } from "@stratalog/client";
 import { expect, it, onTestFinished } from "vitest";
 import { freePorts } from "../kit/clusters/free-ports.ts";
 import { ComposeCluster } from "./compose-cluster.ts";
-import { type Engine, execute } from "./engine.ts";
-import { requiredEngine, testImage } from "./test-image.ts";
+import { type Engine, execute } from "../kit/compose/engine.ts";
+import { requiredEngine, testImage } from "../kit/compose/test-image.ts";
 
 const engine = requiredEngine("brokers with little memory");
 const BROKERS = ["broker-1", "broker-2", "broker-3"];

@@ -8,9 +8,9 @@ import { pipeline } from "node:stream";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { needsS3Server, S3Server } from "../kit/outside/s3-server.ts";
 import { canRun } from "../kit/skips.ts";
-import { blocksUnder, ProductionReader } from "./production-reader.ts";
-import { standInHosts } from "./stand-in-hosts.ts";
-import { hasComposePlugin, testImage } from "./test-image.ts";
+import { blocksUnder, ProductionReader } from "../kit/compose/production-reader.ts";
+import { standInHosts } from "../kit/compose/stand-in-hosts.ts";
+import { hasComposePlugin, testImage } from "../kit/compose/test-image.ts";
 
 const NAME = "the on-call procedures in containers";
 const isPossible = hasComposePlugin(NAME) && canRun(needsS3Server(NAME));

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { freePorts } from "../kit/clusters/free-ports.ts";
 import { repositoryRoot } from "../kit/skips.ts";
-import { hasImage, prepareBaseImage } from "./base-image.ts";
-import { execute } from "./engine.ts";
-import { requiredEngine } from "./test-image.ts";
+import { hasImage, prepareBaseImage } from "../kit/compose/base-image.ts";
+import { execute } from "../kit/compose/engine.ts";
+import { requiredEngine } from "../kit/compose/test-image.ts";
 
 const POSTGRES = "postgres:17";
 const BROKER_PORTS = ["PORT", "KAFKA_PORT", "HTTP_PORT"].flatMap((kind) =>

@@ -7,9 +7,9 @@ import { createServer } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { Kafka, logLevel } from "kafkajs";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { blocksUnder, ProductionReader } from "./production-reader.ts";
-import { standInHosts } from "./stand-in-hosts.ts";
-import { hasComposePlugin, testImage } from "./test-image.ts";
+import { blocksUnder, ProductionReader } from "../kit/compose/production-reader.ts";
+import { standInHosts } from "../kit/compose/stand-in-hosts.ts";
+import { hasComposePlugin, testImage } from "../kit/compose/test-image.ts";
 
 const MINUTES_MS = 60_000;
 const FIRST_RECORD = '{"amount":3}';

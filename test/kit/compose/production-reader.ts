@@ -3,11 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, type Stratalog } from "@stratalog/client";
 import { expect } from "vitest";
-import { AcknowledgedLoad } from "../kit/loads/acknowledged-load.ts";
-import { blocksOf, codeOf, textOf } from "../kit/repository/told-commands.ts";
-import { repositoryRoot } from "../kit/skips.ts";
-import { type Finished, RunningProgram } from "../kit/strata/strata-process.ts";
-import { STRATA } from "../kit/strata/strata-program.ts";
+import { AcknowledgedLoad } from "../loads/acknowledged-load.ts";
+import { blocksOf, codeOf, textOf } from "../repository/told-commands.ts";
+import { repositoryRoot } from "../skips.ts";
+import { type Finished, RunningProgram } from "../strata/strata-process.ts";
+import { STRATA } from "../strata/strata-program.ts";
 
 const PAGE = "docs/operations/production.md";
 

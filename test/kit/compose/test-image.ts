@@ -1,4 +1,4 @@
-import { canRun, isRequired } from "../kit/skips.ts";
+import { canRun, isRequired } from "../skips.ts";
 import { prepareBaseImage } from "./base-image.ts";
 import { type Engine, execute, findEngine } from "./engine.ts";
 

@@ -3,7 +3,7 @@ import { cp, mkdir, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { realpathSync } from "node:fs";
-import { execute } from "./engine.ts";
+import { execute } from "../compose/engine.ts";
 
 const DEBIAN = "bookworm";
 /** The Dockerfile's major version of Node. */
