@@ -110,6 +110,7 @@ export const ADMIN_ROWS: Readonly<Record<string, CallRow>> = {
 
   "Admin.describeCluster": reads(admin((a, o) => a.describeCluster(o))),
   "Admin.describeReplication": reads(admin((a, o) => a.describeReplication(o))),
+  "Admin.describeBroker": reads(admin((a, o) => a.describeBroker(1, o))),
   "Admin.describeDrain": reads(admin((a, o) => a.describeDrain(1, o))),
   "Admin.startDrain": hasDryRun(admin((a, o) => a.startDrain(1, 0, o))),
   "Admin.endDrain": hasDryRun(admin((a, o) => a.endDrain(1, o))),

@@ -1,14 +1,14 @@
-import type { FileSystem } from "@stratalog/log-store";
 import type { BrokerFacts, BrokerSetting } from "@stratalog/services";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import { consoleUrlOf } from "../config/console-config.ts";
 import { settingRule } from "../config/setting-rules.ts";
 import type { SettingName } from "../config/settings.ts";
+import type { Environment } from "../environment.ts";
 
 /** What this broker tells clients about its configuration and disk. */
 export function brokerFacts(
   config: BrokerConfig,
-  fileSystem: FileSystem,
+  { fileSystem, clock }: Pick<Environment, "fileSystem" | "clock">,
   httpPort: number,
 ): BrokerFacts {
   const { dataDir, topicDefaults } = config;
@@ -22,8 +22,10 @@ export function brokerFacts(
   });
   const { replicationFactor } = topicDefaults;
   const { pollTiming, classicSessionMs } = config.groups;
+  const startMs = clock.monotonicMs();
   return {
     directory: dataDir,
+    uptimeMs: () => Math.floor(clock.monotonicMs() - startMs),
     space: () => fileSystem.space(dataDir),
     consoleUrl: consoleUrlOf(config, httpPort),
     allSettings: config.explained,

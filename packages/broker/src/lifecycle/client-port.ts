@@ -186,7 +186,7 @@ function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
     coordinator,
     transactionCoordinator: cluster.transactions,
     accessHost: parts.access.host,
-    brokerFacts: brokerFacts(config, environment.fileSystem, parts.httpPort),
+    brokerFacts: brokerFacts(config, environment, parts.httpPort),
     upgrade,
     drains,
     elections: cluster.elections,

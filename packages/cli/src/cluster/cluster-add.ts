@@ -4,6 +4,7 @@ import { settingsYaml } from "../broker/settings-yaml.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import { useClient } from "../commands/client-command.ts";
 import type { AddOptions } from "../commands/membership-commands.ts";
+import { askArchiveSettings } from "./archive-settings.ts";
 import { bracketed, isLocalOnly, listenAddress } from "./host-address.ts";
 
 /** Distance between the ports of two brokers on one machine. */
@@ -20,15 +21,21 @@ interface Listener {
 /** Runs `strata cluster add`. */
 export async function runAdd(id: number, options: AddOptions, context: CliContext): Promise<void> {
   const { output } = context;
-  const cluster = await useClient(options, (client) =>
-    client.admin().describeCluster({ signal: context.signal }),
-  );
-  const settings = newBrokerSettings(cluster, { ...options, id });
+  const { cluster, archive } = await useClient(options, async (client) => {
+    const admin = client.admin();
+    const described = await admin.describeCluster({ signal: context.signal });
+    return {
+      cluster: described,
+      archive: await askArchiveSettings(admin, described, context.signal),
+    };
+  });
+  const settings = { ...newBrokerSettings(cluster, { ...options, id }), ...archive.settings };
   if (options.output === "json") output.line(JSON.stringify(settings, undefined, 2));
   else output.line(`# Broker ${id} of cluster ${cluster.clusterId}\n${settingsYaml(settings)}`);
   if (!isLocalOnly(options.host)) {
     output.note("Add the settings that the other brokers share, including those for TLS.");
   }
+  for (const note of archive.notes) output.note(note);
   for (const name of ["external", "kafka.external"]) {
     const host = settings[`listeners.${name}.advertised.host`];
     if (typeof host !== "string" || host === options.host) continue;

@@ -2,6 +2,7 @@ import { formatBytes } from "@stratalog/base";
 import type { Admin, BrokerDescription } from "@stratalog/client";
 import { formatCount, formatCounted } from "../output/figures.ts";
 import type { Goal } from "./await-goal.ts";
+import { decommissionWarnings } from "./decommission-warnings.ts";
 import { brokerNames } from "./repairs-text.ts";
 import type { ChangeCall, AcceptedChange } from "./run-change.ts";
 
@@ -17,7 +18,6 @@ export async function decommission(
   }
   const { brokers } = await admin.describeCluster({ signal: call.signal });
   const health = (await admin.describeRepairs({ signal: call.signal })).brokers;
-  await admin.decommissionBrokers(ids, call);
   const leaving = brokers
     .filter(({ brokerId }) => ids.includes(brokerId))
     .map(({ brokerId, replicaCount, leaderCount, isControllerVoter }) => {
@@ -27,11 +27,14 @@ export async function decommission(
   const staying = brokers
     .filter(({ brokerId, isLeaving }) => isLeaving !== true && !ids.includes(brokerId))
     .map(({ brokerId }) => brokerId);
+  // The warnings need answers from the leaving brokers, which may be gone soon after the change.
+  const warnings = await decommissionWarnings(admin, staying, call.signal);
+  await admin.decommissionBrokers(ids, call);
   const facts = { leaving, staying };
   const goal = removal(admin, ids, call);
   if (leaving.length === 0) return { text: goal.text, facts };
   const lines = [...leaving.map(loadText), `all of it moves to ${brokerNames(staying)}`];
-  return { text: lines.join("\n"), facts, goal };
+  return { text: lines.join("\n"), facts, warnings, goal };
 }
 
 function loadText(

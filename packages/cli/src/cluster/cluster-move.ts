@@ -29,7 +29,7 @@ export async function move(
   return {
     text: `${topic}/${partition} moves from ${brokerNames(before)} to ${after.join(", ")}`,
     facts,
-    warning: sharingWarning(brokers, after),
+    warnings: [sharingWarning(brokers, after)],
     goal,
   };
 }

@@ -35,7 +35,7 @@ export async function beginRebalance(admin: Admin, call: ChangeCall): Promise<Ac
       warning === undefined
         ? "the brokers are already balanced; no move is needed"
         : "no move is planned";
-    return { text: text + sizes, facts, warning };
+    return { text: text + sizes, facts, warnings: [warning] };
   }
   const summary = `${formatCounted(moves.length, "move")}, ${formatBytes(bytesLeftOf(moves))} to copy`;
   const text = call.validateOnly ? `${summary}\n${repairsTable(moves)}${sizes}` : summary;

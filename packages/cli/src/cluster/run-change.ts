@@ -19,8 +19,8 @@ export interface AcceptedChange {
   readonly text: string;
   /** The same for `--json`. */
   readonly facts: object;
-  /** Why the change may be unwise. */
-  readonly warning?: string | undefined;
+  /** Why the change may be unwise. A check that found nothing leaves undefined. */
+  readonly warnings?: readonly (string | undefined)[];
   /** Absent when there is nothing to wait for. */
   readonly goal?: Goal;
 }
@@ -56,10 +56,10 @@ export async function runChange(
   const validateOnly = options.dryRun === true;
   await useClient(options, async (client) => {
     const admin = client.admin();
-    const { text, facts, warning, goal } = await begin(admin, { signal, validateOnly });
+    const { text, facts, warnings = [], goal } = await begin(admin, { signal, validateOnly });
     options.notice?.show();
     if (options.output === "table") output.line(text);
-    if (warning !== undefined) output.note(`warning: ${warning}`);
+    for (const warning of warnings.filter(Boolean)) output.note(`warning: ${warning}`);
     const finish = async (): Promise<ChangeEnd> => {
       if (validateOnly) return { state: "dry-run", repairs: [] };
       if (goal === undefined) return { state: "done", repairs: [] };

@@ -53,6 +53,7 @@ Examples:
   strata cluster add 4 --host log-4 --rack b > broker.yaml
   strata cluster add 4 --host 127.0.0.1 > broker-4.yaml
 
+The file has the cluster's seeds, its listeners, and the settings of its archive without the keys.
 The cluster does not change until you start the new broker. The broker then receives its share of
 the replicas automatically.`,
     )

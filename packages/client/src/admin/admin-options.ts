@@ -132,6 +132,7 @@ export const ADMIN_OPTIONS = {
 
   describeCluster: readCall("describeCluster"),
   describeReplication: readCall("describeReplication"),
+  describeBroker: readCall("describeBroker"),
   describeDrain: readCall("describeDrain"),
   startDrain: changeCall("startDrain"),
   endDrain: changeCall("endDrain"),

@@ -1,8 +1,9 @@
-import { CodedError, SUBCODE } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { MethodResponse } from "../ports/transport.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { TakenChange } from "./admin-call.ts";
 import type { AdminCallOptions, DrainDescription } from "./admin-types.ts";
+import { askBroker, type BrokerTarget } from "./ask-broker.ts";
 import { ownPermissions } from "./own-permissions.ts";
 
 const DURATION_MS_MAX = 24 * 60 * 60 * 1_000;
@@ -13,7 +14,7 @@ export async function describeDrain(
   brokerId: number,
   { signal }: AdminCallOptions,
 ): Promise<DrainDescription> {
-  return await callBroker(cluster, { brokerId, signal }, "describeDrain", { brokerId });
+  return await askForDrain(cluster, { brokerId, signal }, "describeDrain", { brokerId });
 }
 
 /**
@@ -27,48 +28,27 @@ export async function changeDrain(
 ): Promise<DrainDescription> {
   const target = { brokerId, signal };
   const request = { brokerId, durationMs };
-  if (!isDryRun) return await callBroker(cluster, target, "changeDrain", request);
+  if (!isDryRun) return await askForDrain(cluster, target, "changeDrain", request);
   const permissions = await ownPermissions(cluster, signal);
   permissions.demand("manageCluster");
   if (!(durationMs >= 0 && durationMs <= DURATION_MS_MAX)) {
     const message = `durationMs must be from 0 to ${DURATION_MS_MAX}`;
     throw new CodedError("INVALID_REQUEST", message);
   }
-  return await callBroker(cluster, target, "describeDrain", { brokerId });
+  return await askForDrain(cluster, target, "describeDrain", { brokerId });
 }
 
-async function callBroker(
+async function askForDrain(
   cluster: Cluster,
-  { brokerId, signal }: { readonly brokerId: number; readonly signal: AbortSignal | undefined },
+  target: BrokerTarget,
   method: "describeDrain" | "changeDrain",
   request: { readonly brokerId: number },
 ): Promise<DrainDescription> {
-  await cluster.refresh([], signal);
-  const connection = cluster.broker(brokerId);
-  if (connection === undefined) {
-    const message = `the cluster has no broker ${brokerId} that serves clients`;
-    throw new CodedError("INVALID_REQUEST", message, { details: { isMissing: true } });
-  }
-  const limits = { timeoutMs: cluster.options.requestTimeoutMs, signal };
-  try {
-    const { drain } = await connection.call("AdminService", method, request, limits);
-    return descriptionOf(brokerId, drain);
-  } catch (error) {
-    throw brokerFailure(brokerId, CodedError.from(error));
-  }
-}
-
-function brokerFailure(brokerId: number, cause: CodedError): CodedError {
-  if (cause.code === "UNSUPPORTED_VERSION") {
-    const message =
-      `broker ${brokerId} runs an older release, which cannot be drained; it hands its ` +
-      "leaderships over when it is stopped";
-    return new CodedError(cause.code, message, { cause });
-  }
-  if (cause.code !== "BROKER_NOT_AVAILABLE") return cause;
-  const message = `broker ${brokerId} does not answer: ${cause.message}`;
-  const subcode = cause.details["subcode"] ?? SUBCODE.silentBroker;
-  return new CodedError(cause.code, message, { cause, details: { subcode } });
+  const { drain } = await askBroker(cluster, target, {
+    send: (broker, limits) => broker.call("AdminService", method, request, limits),
+    ifUnsupported: "cannot be drained; it hands its leaderships over when it is stopped",
+  });
+  return descriptionOf(target.brokerId, drain);
 }
 
 function descriptionOf(

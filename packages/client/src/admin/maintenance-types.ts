@@ -32,6 +32,26 @@ export interface BrokerFeatureLevels {
  */
 export type UpgradeAction = "finish" | "hold" | "resume";
 
+/** What a running broker reports about itself. */
+export interface BrokerDetails {
+  /** The id of the broker. */
+  readonly brokerId: number;
+  /** The time since the broker started, in milliseconds. Brokers before 0.9.0 do not report it. */
+  readonly uptimeMs: number | undefined;
+  /** All of its settings. They name the files that hold secrets, but contain no secret. */
+  readonly settings: readonly BrokerSetting[];
+}
+
+/** One setting of a broker. */
+export interface BrokerSetting {
+  /** The name of the setting, such as "num.partitions". */
+  readonly name: string;
+  /** The value in effect, or an empty string if there is none. */
+  readonly value: string;
+  /** True if no file, environment variable or flag sets it. */
+  readonly isDefault: boolean;
+}
+
 /** The progress of draining a broker for maintenance. */
 export interface DrainDescription {
   /** The id of the broker. */

@@ -19,6 +19,7 @@ import type {
 import type {
   AdminCallOptions,
   AdminChangeOptions,
+  BrokerDetails,
   ChangeUpgradeOptions,
   ClusterDescription,
   CommittedOffset,
@@ -61,6 +62,7 @@ import { type BatchImport, importBatches } from "../admin/import-batches.ts";
 import { allPartitions } from "../admin/all-partitions.ts";
 import { deleteRecords } from "../admin/delete-records.ts";
 import { describeArchive, describeTopicArchive } from "../admin/describe-archive.ts";
+import { describeBroker } from "../admin/describe-broker.ts";
 import { changeDrain, describeDrain } from "../admin/drain.ts";
 import {
   askForGroup,
@@ -226,6 +228,12 @@ export class Admin {
     const described = await this.describeCluster(signalOnly(taken));
     const limits = { ...signalOnly(taken), brokerTimeoutMs: BROKER_TIMEOUT_MS };
     return replicationOf(this.#cluster, described, limits);
+  }
+
+  /** Asks a running broker for its settings and its uptime. */
+  async describeBroker(brokerId: number, options: AdminCallOptions = {}): Promise<BrokerDetails> {
+    const { signal } = this.#read("describeBroker", options);
+    return await describeBroker(this.#cluster, { brokerId, signal });
   }
 
   /** Returns whether a broker is being drained, and how many partitions it still leads. */

@@ -503,6 +503,8 @@ export interface DescribeBrokerResponse {
   readonly consoleUrl: string;
   /** With include_settings: every setting. */
   readonly settings: readonly BrokerConfigEntry[];
+  /** Milliseconds since the broker started. Absent from brokers before 0.9.0. */
+  readonly uptimeMs?: number;
 }
 
 /** One setting of a broker. */

@@ -34,6 +34,7 @@ export interface BrokerOverview {
   readonly diskFreeBytes: number;
   readonly consoleUrl: string | undefined;
   readonly settings: readonly ExplainedSetting[];
+  readonly uptimeMs: number;
 }
 
 export interface BrokerServiceOptions {
@@ -69,6 +70,7 @@ export class BrokerService {
       diskFreeBytes: freeBytes,
       consoleUrl: facts.consoleUrl,
       settings: includeSettings ? facts.allSettings : [],
+      uptimeMs: facts.uptimeMs(),
     };
   }
 

@@ -27,6 +27,8 @@ export interface BrokerFacts {
   readonly consoleUrl: string | undefined;
   /** The data directory. */
   readonly directory: string;
+  /** Time since the broker started. */
+  uptimeMs(): number;
   /** Size of the directory's file system. */
   space(): Promise<{ readonly totalBytes: number; readonly freeBytes: number }>;
 }

@@ -9,5 +9,6 @@ export const fakeBrokerFacts: BrokerFacts = {
   allSettings: [],
   consoleUrl: undefined,
   directory: "/data",
+  uptimeMs: () => 0,
   space: () => Promise.resolve({ totalBytes: 1_000, freeBytes: 600 }),
 };

@@ -1,0 +1,47 @@
+import { CodedError, SUBCODE } from "@stratalog/base";
+import type { Cluster } from "../connection/cluster.ts";
+
+/** The broker that a call is about, and which alone can answer it. */
+export interface BrokerTarget {
+  readonly brokerId: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+interface Question<Answer> {
+  send(
+    broker: NonNullable<ReturnType<Cluster["broker"]>>,
+    limits: { readonly timeoutMs: number; readonly signal: AbortSignal | undefined },
+  ): Promise<Answer>;
+  /** Completes "broker N runs an older release, which". */
+  readonly ifUnsupported: string;
+}
+
+/** Asks one broker, without a retry. The errors name that broker. */
+export async function askBroker<Answer>(
+  cluster: Cluster,
+  { brokerId, signal }: BrokerTarget,
+  question: Question<Answer>,
+): Promise<Answer> {
+  await cluster.refresh([], signal);
+  const connection = cluster.broker(brokerId);
+  if (connection === undefined) {
+    const message = `the cluster has no broker ${brokerId} that serves clients`;
+    throw new CodedError("INVALID_REQUEST", message, { details: { isMissing: true } });
+  }
+  try {
+    return await question.send(connection, { timeoutMs: cluster.options.requestTimeoutMs, signal });
+  } catch (error) {
+    throw brokerFailure(brokerId, CodedError.from(error), question.ifUnsupported);
+  }
+}
+
+function brokerFailure(brokerId: number, cause: CodedError, ifUnsupported: string): CodedError {
+  if (cause.code === "UNSUPPORTED_VERSION") {
+    const message = `broker ${brokerId} runs an older release, which ${ifUnsupported}`;
+    return new CodedError(cause.code, message, { cause });
+  }
+  if (cause.code !== "BROKER_NOT_AVAILABLE") return cause;
+  const message = `broker ${brokerId} does not answer: ${cause.message}`;
+  const subcode = cause.details["subcode"] ?? SUBCODE.silentBroker;
+  return new CodedError(cause.code, message, { cause, details: { subcode } });
+}
