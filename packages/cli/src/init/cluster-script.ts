@@ -116,11 +116,36 @@ reset_admin() (
   recreate "$1"
 )
 
+# Fails with the advice $2 if the broker $1 is running.
+require_stopped() {
+  running=$(compose "$1" ps -q --status running "$(service "$1")" < /dev/null)
+  [ -z "$running" ] || fail "$1 is running. $2"
+}
+
+# Runs the commands $2 in the data directory of the broker $1, as that broker's user.
+in_volume() { compose "$1" run --rm --no-deps -T --entrypoint sh "$(service "$1")" -c "cd /var/lib/stratalog && $2"; }
+
+# gzip's checksum reveals a copy that was cut short. After a failure, the word at the end spoils the copy too.
+save_data() {
+  require_stopped "$1" "Stop all brokers first: ./cluster.sh stop"
+  in_volume "$1" '[ -n "$(ls -A)" ] && ls -A | tar -I "gzip -1" -cf - -T - || { echo incomplete && exit 1; }' < /dev/null ||
+    fail "Cannot save the data of $1: its volume is empty, or see the error above."
+}
+
+load_data() {
+  copy "$1" < /dev/null
+  require_stopped "$1" "Load the data before its first start."
+  in_volume "$1" '[ -z "$(ls -A)" ]' < /dev/null ||
+    fail "The volume of $1 is not empty. If you do not need its data, run there: docker compose down -v"
+  in_volume "$1" 'tar -xzof - && sync -f . || { find . -mindepth 1 -delete && exit 1; }' ||
+    fail "The data did not arrive completely on $1. Run this again."
+  echo "$1: loaded the data"
+}
+
 restore() {
   for broker in $brokers; do
     copy "$broker" >&2
-    running=$(compose "$broker" ps -q --status running "$(service "$broker")")
-    [ -z "$running" ] || fail "$broker is running. A restore is for a cluster that has lost all its disks."
+    require_stopped "$broker" "A restore is for a cluster that has lost all its disks."
   done
   # The seed with the lowest id would otherwise form an empty cluster. The others join it.
   strata "$first" cluster restore /var/lib/stratalog --config ${mounted(FILES.settings)} "$@" < /dev/null
@@ -153,6 +178,9 @@ case "$command/$#" in
     done
     healthy "$broker"
     ;;
+  stop/*) for broker in $brokers; do compose "$broker" stop "$(service "$broker")"; done ;;
+  save-data/1) save_data "$1" ;;
+  load-data/1) load_data "$1" ;;
   copy/* | logs/*) for broker in $brokers; do "$command" "$broker"; done ;;
   recreate/1 | password/1 | restore/*) "$command" "$@" ;;
   restore-topic/*) as_admin "$first" topic restore --config ${mounted(FILES.settings)} "$@" ;;
@@ -172,10 +200,13 @@ export function clusterScript(name: string, hosts: readonly string[]): string {
   return `#!/bin/sh
 usage="Usage, where BROKER is a name such as ${brokers[0]}:
   ./cluster.sh start [BROKER...]    start the brokers that are down
+  ./cluster.sh stop [BROKER...]     stop the brokers, and keep their data
   ./cluster.sh restart [BROKER...]  restart one broker at a time, while the cluster is healthy
   ./cluster.sh recreate BROKER      restart this broker even if the cluster is unhealthy
-  ./cluster.sh copy [BROKER...]     check the files${hasHosts ? " and copy them" : ""}, which the commands above do too
+  ./cluster.sh copy [BROKER...]     check the files${hasHosts ? " and copy them" : ""}, which start, restart and recreate do too
   ./cluster.sh logs [BROKER...]     show the end of the brokers' logs
+  ./cluster.sh save-data BROKER     write the data of this stopped broker to standard output
+  ./cluster.sh load-data BROKER     read such data from standard input into this broker's empty volume
   ./cluster.sh password USER        generate secrets/USER.password, unless it exists
   ./cluster.sh reset-admin BROKER   restart this broker, and have it set the password in ${FILES.adminPassword}
   ./cluster.sh restore-topic ...    run strata topic restore with the brokers' settings for the backup

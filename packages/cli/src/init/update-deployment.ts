@@ -109,7 +109,10 @@ function newHosts(
 ): readonly string[] {
   if (listed === undefined) return [];
   if (known.length === 0) {
-    throw refusal("this deployment is for one machine, and cannot get hosts: use a new directory");
+    throw refusal(
+      "this deployment is for one machine, and cannot get hosts: use a new directory, or " +
+        'follow "Moving a cluster" in the manual to keep its data',
+    );
   }
   const left = known.filter((host) => !listed.includes(host));
   if (left.length > 0) {
