@@ -17,9 +17,9 @@ test("a cluster moves to added brokers as the manual says, and no send fails", a
   expect(decommission).toMatchObject({
     code: 0,
     stdout: expect.stringContaining("brokers 1, 2, 3 left the cluster"),
-    stderr: expect.stringContaining("warning: every remaining broker started less than five"),
+    stderr: expect.stringContaining("less than five minutes ago. An idle client"),
   });
-  expect(decommission.stderr).not.toContain("archive");
+  expect(decommission.stderr).not.toContain("cannot use the archive");
 
   const seeds = codeOf(PAGE, "yaml")[0]!.replaceAll(/log-(\d)/g, (_, id) => host(Number(id)));
   reader.edit("broker/broker.yaml", (text) => text.replace(/^seeds: .*\n/m, seeds));

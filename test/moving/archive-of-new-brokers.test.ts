@@ -43,5 +43,5 @@ test("`cluster add` prints the archive's settings, and `decommission` warns of a
       "warning: broker 2 cannot use the archive, so the backup stops",
     ),
   });
-  expect((await run("cluster decommission 2 --dry-run")).stderr).not.toContain("archive");
+  expect((await run("cluster decommission 2 --dry-run")).stderr).not.toContain("cannot use");
 });

@@ -247,8 +247,9 @@ class Instance {
   }
 
   async #repeat(kind: string, write: (name: string) => Promise<void>): Promise<void> {
-    for (let count = 0; this.#isWriting; count++) {
-      const name = `${this.#name}-${kind}-${count}`;
+    let count = 0;
+    while (this.#isWriting) {
+      const name = `${this.#name}-${kind}-${count++}`;
       await write(name).catch((error) => this.#ledger.failedSends.push(`${name}: ${error}`));
       await delay(PAUSE_MS);
     }

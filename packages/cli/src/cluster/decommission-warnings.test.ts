@@ -24,6 +24,7 @@ it("warns of idle clients only while no remaining broker has run for five minute
   const warning = [expect.stringContaining("An idle client")];
   expect(await warningsFor([MINUTE_MS, 4 * MINUTE_MS])).toEqual(warning);
   expect(await warningsFor([MINUTE_MS, "down"])).toEqual(warning);
+  expect(await warningsFor(["down", "down"])).toEqual([expect.stringContaining("may have")]);
   expect(await warningsFor([MINUTE_MS, 5 * MINUTE_MS])).toEqual([]);
   expect(await warningsFor([MINUTE_MS, undefined])).toEqual([]);
 });
@@ -33,6 +34,9 @@ it("names the remaining brokers that lack the archive or cannot reach it", async
   const refused = { ...STORE, isUsable: false, trouble: "access denied" };
   expect(await warningsFor(old, [STORE, {}, refused])).toEqual([
     expect.stringContaining("brokers 4, 5 cannot use the archive"),
+  ]);
+  expect(await warningsFor(old, [STORE, STORE])).toEqual([
+    expect.stringContaining("broker 5 did not report"),
   ]);
   expect(await warningsFor(old, [{}, STORE, STORE])).toEqual([]);
   expect(await warningsFor(old, [{}, {}, {}])).toEqual([]);

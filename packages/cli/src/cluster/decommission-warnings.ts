@@ -24,8 +24,11 @@ async function archiveWarning(
   staying: readonly number[],
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const { value: archive } = await optionalAnswer((call) => admin.describeArchive(call), signal);
-  if (archive === undefined) return undefined;
+  const answer = await optionalAnswer((call) => admin.describeArchive(call), signal);
+  const archive = answer.value;
+  if (archive === undefined) {
+    return answer.error?.code === "UNSUPPORTED_VERSION" ? undefined : uncheckedWarning(staying);
+  }
   // Without an archived topic, the archive still has the backup of users, settings and offsets.
   const isUsed = archive.topics.length > 0 || archive.brokers.some(({ url }) => url !== undefined);
   if (!isUsed) return undefined;
@@ -33,11 +36,18 @@ async function archiveWarning(
     .filter(({ brokerId }) => staying.includes(brokerId))
     .filter(({ url, isUsable, trouble }) => url === undefined || (!isUsable && trouble))
     .map(({ brokerId }) => brokerId);
-  if (unable.length === 0) return undefined;
+  if (unable.length === 0) {
+    const silent = staying.filter((id) => !archive.brokers.some(({ brokerId }) => brokerId === id));
+    return silent.length === 0 ? undefined : uncheckedWarning(silent);
+  }
   return (
     `${brokerNames(unable)} cannot use the archive, so the backup stops for what moves there: ` +
     "give every broker the same remote.* settings and keys, and check `strata cluster health`"
   );
+}
+
+function uncheckedWarning(ids: readonly number[]): string {
+  return `${brokerNames(ids)} did not report on the archive in time: check \`strata cluster health\``;
 }
 
 async function clientWarning(
@@ -48,12 +58,12 @@ async function clientWarning(
   const answers = await Promise.all(
     staying.map((id) => optionalAnswer((call) => admin.describeBroker(id, call), signal)),
   );
-  const uptimesMs = answers.flatMap(({ value }) => value?.uptimeMs ?? []);
-  const isOlderRelease = answers.some(({ value }) => value && value.uptimeMs === undefined);
-  if (isOlderRelease || uptimesMs.length === 0) return undefined;
-  if (Math.max(...uptimesMs) >= DISCOVERY_MS) return undefined;
+  const uptimesMs = answers.flatMap(({ value }) => (value ? [value.uptimeMs] : []));
+  // A broker of an older release reports no uptime, and is hardly one that was just added.
+  if (uptimesMs.some((ms) => ms === undefined || ms >= DISCOVERY_MS)) return undefined;
+  const verb = uptimesMs.length === staying.length ? "started" : "may have started";
   return (
-    "every remaining broker started less than five minutes ago. An idle client that knows only " +
+    `every remaining broker ${verb} less than five minutes ago. An idle client that knows only ` +
     "the leaving brokers loses the cluster: keep one of them until the five minutes have passed " +
     "(`strata cluster decommission --cancel` keeps a broker), or restart such clients with the " +
     "new addresses"
