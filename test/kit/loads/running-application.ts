@@ -45,8 +45,8 @@ class Ledger {
 
 /**
  * An application for tests that change the cluster under it. It sends records that a consumer group
- * reads, updates entities that a projection follows, adds and runs jobs, and has a schedule. It logs
- * in with a token.
+ * reads, updates entities that a projection follows, adds and runs jobs, and has a schedule. It
+ * logs in with a token.
  */
 export class RunningApplication implements AsyncDisposable {
   readonly #ledger = new Ledger();
@@ -120,8 +120,8 @@ export class RunningApplication implements AsyncDisposable {
   }
 
   /**
-   * Stops the application, and checks that nothing acknowledged is lost or doubled, that no finished
-   * job or committed record came again, and that the projection is complete without a rebuild.
+   * Stops the application, and checks that nothing acknowledged is lost or doubled, that no
+   * finished job or committed record came again, and that the projection needs no rebuild.
    */
   async finish(): Promise<void> {
     await this.keepsWorking();

@@ -1,4 +1,4 @@
-import type { Admin, BrokerSetting, ClusterDescription } from "@stratalog/client";
+import type { Admin, ReportedSetting, ClusterDescription } from "@stratalog/client";
 import { optionalAnswer } from "./optional-answer.ts";
 
 const URL_SETTING = "remote.storage.url";
@@ -7,7 +7,7 @@ const UNKNOWN =
   "warning: no broker reported its settings. If the cluster has an archive, add its remote.* settings.";
 
 /** What a new broker needs to use the cluster's archive. */
-export interface ArchiveSettings {
+export interface NewBrokerArchive {
   readonly settings: Readonly<Record<string, string>>;
   /** What the operator has to provide besides the settings. */
   readonly notes: readonly string[];
@@ -18,7 +18,7 @@ export async function askArchiveSettings(
   admin: Pick<Admin, "describeBroker">,
   { brokers }: Pick<ClusterDescription, "brokers">,
   signal: AbortSignal,
-): Promise<ArchiveSettings> {
+): Promise<NewBrokerArchive> {
   const answers = await Promise.all(
     brokers
       .filter(({ isFenced }) => !isFenced)
@@ -32,14 +32,14 @@ export async function askArchiveSettings(
   return settings ? { settings, notes: notesOn(settings) } : { settings: {}, notes: [] };
 }
 
-function remoteSettings(all: readonly BrokerSetting[]): ArchiveSettings["settings"] {
+function remoteSettings(all: readonly ReportedSetting[]): NewBrokerArchive["settings"] {
   const given = all.filter(
     ({ name, value, isDefault }) => name.startsWith("remote.") && !isDefault && value !== "",
   );
   return Object.fromEntries(given.map(({ name, value }) => [name, value]));
 }
 
-function notesOn(settings: ArchiveSettings["settings"]): readonly string[] {
+function notesOn(settings: NewBrokerArchive["settings"]): readonly string[] {
   const url = settings[URL_SETTING] ?? "";
   if (url.startsWith("file:")) return [`The archive ${url} must be the same directory there.`];
   const notes = FILE_SETTINGS.filter((name) => name in settings).map(

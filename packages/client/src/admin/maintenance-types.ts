@@ -39,11 +39,11 @@ export interface BrokerDetails {
   /** The time since the broker started, in milliseconds. Brokers before 0.9.0 do not report it. */
   readonly uptimeMs: number | undefined;
   /** All of its settings. They name the files that hold secrets, but contain no secret. */
-  readonly settings: readonly BrokerSetting[];
+  readonly settings: readonly ReportedSetting[];
 }
 
 /** One setting of a broker. */
-export interface BrokerSetting {
+export interface ReportedSetting {
   /** The name of the setting, such as "num.partitions". */
   readonly name: string;
   /** The value in effect, or an empty string if there is none. */
