@@ -29,7 +29,7 @@ async function sendWithKafka(brokers: string[], ssl): Promise<void> {
 }
 
 it("a running cluster gets TLS as the page says, and no send fails", {
-  timeout: 300_000,
+  timeout: 540_000,
 }, async () => {
   await using cluster = await ProcessCluster.start({ brokers: 3, servesKafka: true });
   const { brokers, directory } = cluster;

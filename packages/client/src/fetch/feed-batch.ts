@@ -56,8 +56,8 @@ export class FeedBatch<Key, Value> implements BatchExtent {
   }
 
   /**
-   * Lets the record that was read last give its bytes as views instead of copies, or else the one at
-   * `offset`. The caller must hand out one record at a time, and allow the batch to end early.
+   * Lets the record at `offset`, or by default the one that was read last, give views instead of
+   * copies. The caller must hand out one record at a time, and allow the batch to end early.
    */
   lend(offset?: number): void {
     if (!this.#recovery.mayLend) return;

@@ -231,5 +231,5 @@ function isTlsFailure(error: Error, code: string): boolean {
   if (code === "EPROTO") return true;
   // An error of the system has the name of its call, or combines the errors of several addresses.
   const isOfNetwork = "syscall" in error || error.name === "AggregateError";
-  return !isOfNetwork && code !== "ECONNRESET";
+  return !isOfNetwork && code !== "ECONNRESET" && code !== "EPIPE";
 }

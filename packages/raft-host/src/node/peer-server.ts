@@ -12,7 +12,7 @@ export interface PeerServer {
   stop(): void;
 }
 
-export interface PeerServerOptions extends Pick<TcpPeerLinkOptions, "tls"> {
+export interface PeerServerOptions extends Pick<TcpPeerLinkOptions, "timers" | "tls"> {
   readonly warnings: RefusalLog;
   readonly handshakeTimeoutMs: number;
   /** Connections that may be in their TLS handshake at one time. */
@@ -53,7 +53,7 @@ export function createPeerServer(options: PeerServerOptions): PeerServer {
     }
     handshakes.add(socket);
     socket.once("close", () => handshakes.delete(socket));
-    peekFirstByte(socket, options.handshakeTimeoutMs, (firstByte) => {
+    peekFirstByte(socket, options, (firstByte) => {
       if (protocolOf(firstByte) !== "plain") return void secure.emit("connection", socket);
       handshakes.delete(socket);
       warn(TLS_MISMATCH, socket.remoteAddress);
@@ -84,11 +84,17 @@ export function createPeerServer(options: PeerServerOptions): PeerServer {
 }
 
 /** Leaves the byte in the socket. Closes a socket that ends or stays silent instead. */
-function peekFirstByte(socket: Socket, timeoutMs: number, onByte: (byte: number) => void): void {
+function peekFirstByte(
+  socket: Socket,
+  { timers, handshakeTimeoutMs }: PeerServerOptions,
+  onByte: (byte: number) => void,
+): void {
   const close = (): void => void socket.destroy();
-  socket.on("error", close).setTimeout(timeoutMs, close);
+  const timer = timers.after(handshakeTimeoutMs, close);
+  socket.on("error", close).once("close", () => timer.cancel());
   socket.once("readable", () => {
-    const chunk = socket.setTimeout(0, close).read() as Buffer | null;
+    timer.cancel();
+    const chunk = socket.read() as Buffer | null;
     if (chunk === null) return close();
     socket.unshift(chunk);
     onByte(chunk.readUInt8(0));

@@ -71,6 +71,7 @@ export class TcpPeerLink implements PeerLink {
     const { handshakeTimeoutMs, greetingCountMax: handshakeCountMax } = this.#limits;
     this.#listener = createPeerServer({
       tls,
+      timers: options.timers,
       warnings: this.#warnings,
       handshakeTimeoutMs,
       handshakeCountMax,

@@ -3,7 +3,7 @@ const TAKES_SOME_KEYS = Symbol.for("stratalog.takesSomeKeys");
 
 /**
  * Marks an `advanceAll` that leaves the positions alone which it is not given. Any other gets all
- * keys in each call, as in 0.8.0, because it may keep the positions in one document and replace that.
+ * keys in each call, because it may keep the positions in one document and replace that.
  */
 export function takingSomeKeys<AdvanceAll extends object>(advanceAll: AdvanceAll): AdvanceAll {
   return Object.assign(advanceAll, { [TAKES_SOME_KEYS]: true });
