@@ -1,4 +1,5 @@
-// A dry run needs the permissions of its change, also where it only reads.
+// A dry run says when its user lacks a permission for the change. One that only reads just warns.
+import { silentLogger } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import {
@@ -101,16 +102,22 @@ it.each<[string, string[], Change]>([
           .createQueue({ name: `mail-${userCount}`, topic: "orders", ...setting }, options),
     ],
   ),
-])("%s and its dry run need the same permissions", async (_name, rights, change) => {
+])("%s and its dry run check the same permissions", async (name, rights, change) => {
+  const runsOnBroker = /^(?:deleteOffsets|createQueue)/.test(name);
   const codesOf = async (given: readonly string[]) => {
-    const log = rig.connect({ user: await newUser(given), password: PASSWORD });
+    const warned: string[] = [];
+    const logger = { ...silentLogger, warn: ({ code }) => void (code && warned.push(code)) };
+    const log = rig.connect({ user: await newUser(given), password: PASSWORD }, { logger });
     return [
-      await codeOf(change(log, { dryRun: true })),
+      [await codeOf(change(log, { dryRun: true })), ...warned].join(", but warns of "),
       await codeOf(change(log, { dryRun: false })),
     ];
   };
   for (const fewer of withoutOne(rights)) {
-    expect(await codesOf(fewer), fewer.join()).toEqual(["ACCESS_DENIED", "ACCESS_DENIED"]);
+    expect(await codesOf(fewer), fewer.join()).toEqual([
+      runsOnBroker ? "ACCESS_DENIED" : "OK, but warns of ACCESS_DENIED",
+      "ACCESS_DENIED",
+    ]);
   }
   expect(await codesOf(rights)).toEqual(["OK", "OK"]);
 });
@@ -125,6 +132,7 @@ it("a user needs no permission to preview the abort of its own unnamed transacti
 });
 
 it.each([
+  ["topic delete-records orders --before 0 --yes", ["manage topic orders"]],
   [
     "dlq redrive orders.dlq",
     ["read topic orders.dlq", "read group orders.dlq.redrive", "write topic orders"],
@@ -136,19 +144,23 @@ it.each([
       ["read", "write", "manage"].map((right) => `${right} topic ${name}`),
     ),
   ],
-])("strata %s and its dry run need the same permissions", async (line, rights) => {
+])("strata %s and its dry run check the same permissions", async (line, rights) => {
   const codeFor = async (given: readonly string[], flags: string) => {
     const variables = { STRATALOG_USER: await newUser(given), STRATALOG_PASSWORD: PASSWORD };
     const brokers = rig.cluster.addresses.join();
-    const { code } = await runStrata(
+    const { code, stderr } = await runStrata(
       `${line.replace("KEY", `key-${userCount}`)} --brokers ${brokers}${flags}`,
       variables,
     );
-    return code;
+    return flags !== "" && stderr.includes("would fail with ACCESS_DENIED")
+      ? `${code}, warns`
+      : code;
   };
   for (const fewer of withoutOne(rights)) {
     const codes = [await codeFor(fewer, " --dry-run"), await codeFor(fewer, "")];
-    expect(codes, fewer.join()).toEqual([EXIT_DENIED, EXIT_DENIED]);
+    // Without the permission to read the topic, the dry run fails by itself.
+    const mayRead = line.startsWith("topic") || fewer.includes(rights[0]);
+    expect(codes, fewer.join()).toEqual([mayRead ? "0, warns" : expect.anything(), EXIT_DENIED]);
   }
   expect([await codeFor(rights, " --dry-run"), await codeFor(rights, "")]).toEqual([0, 0]);
 });

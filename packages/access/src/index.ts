@@ -6,7 +6,7 @@ export * from "./core/grant.ts";
 export { GrantIndex } from "./core/grant-index.ts";
 export { type Identity, identityShape, userOf } from "./core/identity.ts";
 export { NEEDS, type Operation } from "./core/needs.ts";
-export { Permissions } from "./core/permissions.ts";
+export { Permissions, type PlannedOperation } from "./core/permissions.ts";
 export type { Quota, Rate } from "./core/quota.ts";
 export { RateBucket } from "./core/rate-bucket.ts";
 export { expiringTokens } from "./core/token-expiry.ts";

@@ -3,6 +3,12 @@ import { GrantIndex } from "./grant-index.ts";
 import { ADMINISTRATION, type Grant, grantText } from "./grant.ts";
 import { NEEDS, type Operation } from "./needs.ts";
 
+/** An operation on the topic, group or transaction of a name. */
+export interface PlannedOperation {
+  readonly operation: Operation;
+  readonly name?: string;
+}
+
 /** What a client works out from its own grants about what the brokers would allow it. */
 export class Permissions {
   readonly user: string;
@@ -24,12 +30,25 @@ export class Permissions {
     return right === undefined || this.#index.allows(right, resource, name);
   }
 
+  /** A sentence with every permission that the user lacks for these operations, if there is one. */
+  lackOf(planned: readonly PlannedOperation[]): string | undefined {
+    const lacking = planned
+      .filter(({ operation, name }) => !this.allows(operation, name))
+      .map(({ operation, name = "" }) => {
+        const { right = "describe", resource } = NEEDS[operation];
+        return grantText({ right, resource, pattern: name });
+      });
+    return lacking.length === 0
+      ? undefined
+      : `user ${this.user} lacks ${[...new Set(lacking)].join(", ")}`;
+  }
+
   /** Throws the ACCESS_DENIED that a broker would answer with. */
   demand(operation: Operation, name = ""): void {
-    if (this.allows(operation, name)) return;
+    const message = this.lackOf([{ operation, name }]);
+    if (message === undefined) return;
     const { user } = this;
     const { right = "describe", resource } = NEEDS[operation];
-    const message = `user ${user} lacks ${grantText({ right, resource, pattern: name })}`;
     throw new CodedError("ACCESS_DENIED", message, { details: { user, right, resource } });
   }
 }

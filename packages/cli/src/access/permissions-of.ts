@@ -1,4 +1,4 @@
-import { Permissions } from "@stratalog/access";
+import { Permissions, type PlannedOperation } from "@stratalog/access";
 import { CodedError } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 
@@ -14,4 +14,14 @@ export async function permissionsOf(client: Stratalog, signal: AbortSignal): Pro
     if (CodedError.from(error).code === "UNSUPPORTED_VERSION") return Permissions.unlimited();
     throw error;
   }
+}
+
+/** Warns if the user may not make the change that a dry run describes. */
+export async function noteUnlessAllowed(
+  client: Stratalog,
+  planned: readonly PlannedOperation[],
+  { signal, note }: { readonly signal: AbortSignal; readonly note: (text: string) => void },
+): Promise<void> {
+  const lack = (await permissionsOf(client, signal)).lackOf(planned);
+  if (lack !== undefined) note(`strata: the change itself would fail with ACCESS_DENIED: ${lack}`);
 }

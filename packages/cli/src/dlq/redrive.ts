@@ -6,7 +6,7 @@ import {
   redriveGroupOf,
   type Stratalog,
 } from "@stratalog/client";
-import { permissionsOf } from "../access/permissions-of.ts";
+import { noteUnlessAllowed } from "../access/permissions-of.ts";
 import { whenAborted } from "../commands/when-aborted.ts";
 import { formatCounted } from "../output/figures.ts";
 import type { CopyChecks } from "../records/copy-checks.ts";
@@ -41,6 +41,7 @@ export interface RedriveOptions {
   readonly hasNewTimestamp: boolean;
   readonly copyChecks: CopyChecks;
   readonly signal: AbortSignal;
+  readonly note: (text: string) => void;
   readonly onStart: (state: DeadLetterTopic) => void;
   readonly onProgress: (sentCount: number, waiting: bigint) => void;
 }
@@ -104,7 +105,7 @@ class Redrive implements RedriveResult {
     this.#waiting = waiting;
   }
 
-  /** Counts what `send` would send, and fails if the user may not send it. */
+  /** Counts what `send` would send, and warns if the user may not send it. */
   async count(
     starts: ReadonlyMap<number, bigint>,
     ends: ReadonlyMap<number, bigint>,
@@ -118,9 +119,9 @@ class Redrive implements RedriveResult {
       if (this.#isAtMax) break;
     }
     if (this.#seenCount === 0) return;
-    const permissions = await permissionsOf(this.#client, signal);
-    permissions.demand("joinGroup", redriveGroupOf(topic));
-    for (const origin of this.counts.keys()) permissions.demand("produce", origin);
+    const writes = [...this.counts.keys()].map((name) => ({ operation: "produce", name }) as const);
+    const join = { operation: "joinGroup", name: redriveGroupOf(topic) } as const;
+    await noteUnlessAllowed(this.#client, [join, ...writes], this.#options);
   }
 
   async send(ends: ReadonlyMap<number, bigint>): Promise<void> {

@@ -115,6 +115,7 @@ export async function runDlqRedrive(
       hasNewTimestamp: options.newTimestamp === true,
       copyChecks: new CopyChecks(client, context),
       signal,
+      note: (text) => context.output.note(text),
       onStart: (state) => noteHeldLetters(context, state),
       onProgress: (sent, waiting) => output.progress(`${sent} of ${waiting}`),
     }),

@@ -3,7 +3,7 @@ import { type ArchiveSource, findArchivedTopic } from "@stratalog/broker";
 import type { Stratalog } from "@stratalog/client";
 import { ImportTarget } from "@stratalog/kafka-import";
 import { LEVEL } from "@stratalog/metadata";
-import { checkPermissions } from "../access/check-permissions.ts";
+import { permissionsOf } from "../access/permissions-of.ts";
 import { rangeTable, timeOfFlag, timeText } from "../cluster/cluster-restore.ts";
 import { useStore } from "../cluster/use-store.ts";
 import type { CliContext } from "../commands/cli-context.ts";
@@ -49,7 +49,11 @@ export async function runTopicRestore(
     for (const text of planNotes(archived, plan)) note(text);
     checkRecords(plan, allowsGaps);
     const restore = new TopicRestore(target, archived, plan, { atMs: metadataAtMs, featureLevel });
-    await checkPermissions(client.access(), plannedOperations(plan), signal);
+    const permissions = await permissionsOf(client, signal);
+    const lack = permissions.lackOf(plannedOperations(plan));
+    if (lack !== undefined) {
+      throw new CodedError("ACCESS_DENIED", lack, { details: { user: permissions.user } });
+    }
     if ((await restore.check()) === "begun") note("this continues an unfinished restore");
     if (isExecuted) {
       const show = loggedProgress(output);

@@ -1,3 +1,4 @@
+import type { PlannedOperation } from "@stratalog/access";
 import { CodedError, formatBytes } from "@stratalog/base";
 import type { ArchivedTopic, RestoreReport } from "@stratalog/broker";
 import { type ImportTarget, SOURCE_SETTING } from "@stratalog/kafka-import";
@@ -9,7 +10,6 @@ import {
   type TopicConfigOverrides,
   type TopicImage,
 } from "@stratalog/metadata";
-import type { PlannedOperation } from "../access/check-permissions.ts";
 import { faultsOf, timeText } from "../cluster/cluster-restore.ts";
 import type { RestoreTopicOptions } from "../commands/restore-topic-command.ts";
 

@@ -7,7 +7,7 @@ import {
   type WrittenErasure,
 } from "@stratalog/client";
 import { erasureMsOf } from "@stratalog/metadata";
-import { permissionsOf } from "../access/permissions-of.ts";
+import { noteUnlessAllowed } from "../access/permissions-of.ts";
 import type { CliContext } from "../commands/cli-context.ts";
 import { DRY_RUN_NOTE, printFacts, useClient } from "../commands/client-command.ts";
 import type { Entity } from "../commands/stream-command.ts";
@@ -66,14 +66,14 @@ async function preview(
   { expect, erase, snapshots, output: format, notice }: StreamDeleteOptions,
   { output, signal }: CliContext,
 ): Promise<number> {
-  const permissions = await permissionsOf(client, signal);
-  permissions.demand("produce", topic);
-  for (const name of snapshots === undefined ? [topic] : [topic, snapshots]) {
-    if (erase === true) {
-      for (const operation of ["fetch", "produce", "deleteRecords"] as const) {
-        permissions.demand(operation, name);
-      }
-    }
+  const names = snapshots === undefined ? [topic] : [topic, snapshots];
+  const erasing = erase === true ? (["fetch", "produce", "deleteRecords"] as const) : [];
+  const planned = [
+    { operation: "produce", name: topic } as const,
+    ...names.flatMap((name) => erasing.map((operation) => ({ operation, name }))),
+  ];
+  await noteUnlessAllowed(client, planned, { signal, note: (text) => output.note(text) });
+  for (const name of names) {
     const { config } = await client.admin().describeTopic(name, { signal });
     const settings = Object.fromEntries(config.map((one) => [one.name, one.value]));
     if (erase !== true || erasureMsOf(settings) !== undefined) continue;

@@ -15,7 +15,7 @@ import { whileLeading } from "../connection/while-leading.ts";
 import type { TakenChange } from "./admin-call.ts";
 import type { DeleteRecordsOptions, PartitionOffset, TopicDescription } from "./admin-types.ts";
 import { allPartitions } from "./all-partitions.ts";
-import { ownPermissions } from "./own-permissions.ts";
+import { warnUnlessAllowed } from "./own-permissions.ts";
 import { askForTopic } from "./topic-changes.ts";
 import { hasProtection } from "./topic-settings.ts";
 
@@ -87,8 +87,7 @@ async function planDeletions(
   deletions: readonly Deletion[],
   signal: AbortSignal | undefined,
 ): Promise<readonly LogStart[]> {
-  const permissions = await ownPermissions(cluster, signal);
-  permissions.demand("deleteRecords", topic);
+  await warnUnlessAllowed(cluster, [{ operation: "deleteRecords", name: topic }], signal);
   const described = await askForTopic(cluster, topic, signal);
   if (hasProtection(described)) {
     throw refusalError(protectionRefusal(topic, "its records cannot be deleted"));

@@ -4,7 +4,7 @@ import type { Cluster } from "../connection/cluster.ts";
 import type { TakenChange } from "./admin-call.ts";
 import type { AdminCallOptions, DrainDescription } from "./admin-types.ts";
 import { askBroker, type BrokerTarget } from "./ask-broker.ts";
-import { ownPermissions } from "./own-permissions.ts";
+import { warnUnlessAllowed } from "./own-permissions.ts";
 
 const DURATION_MS_MAX = 24 * 60 * 60 * 1_000;
 
@@ -29,8 +29,7 @@ export async function changeDrain(
   const target = { brokerId, signal };
   const request = { brokerId, durationMs };
   if (!isDryRun) return await askForDrain(cluster, target, "changeDrain", request);
-  const permissions = await ownPermissions(cluster, signal);
-  permissions.demand("manageCluster");
+  await warnUnlessAllowed(cluster, [{ operation: "manageCluster" }], signal);
   if (!(durationMs >= 0 && durationMs <= DURATION_MS_MAX)) {
     const message = `durationMs must be from 0 to ${DURATION_MS_MAX}`;
     throw new CodedError("INVALID_REQUEST", message);

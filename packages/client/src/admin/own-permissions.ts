@@ -1,11 +1,31 @@
-import { Permissions } from "@stratalog/access/permissions";
+import { Permissions, type PlannedOperation } from "@stratalog/access/permissions";
 import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import { isUnknownMethod } from "../connection/core/access-errors.ts";
 
 type Grants = ConstructorParameters<typeof Permissions>[1];
 
-/** Asks what this client may do. A dry run that only reads needs that to fail as its change would. */
+/**
+ * Warns if the user may not make the change that a dry run describes. A dry run that only reads
+ * must not fail then, because released programs make it with the permission to describe alone.
+ */
+export async function warnUnlessAllowed(
+  cluster: Cluster,
+  planned: readonly PlannedOperation[],
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const permissions = await ownPermissions(cluster, signal);
+  warnOfLack(cluster, permissions.lackOf(planned));
+}
+
+/** Warns of the result of `Permissions.lackOf`. */
+export function warnOfLack(cluster: Cluster, lack: string | undefined): void {
+  if (lack === undefined) return;
+  const text = `the change itself would fail with ACCESS_DENIED: ${lack}`;
+  cluster.environment.logger.warn({ code: "ACCESS_DENIED" }, text);
+}
+
+/** Asks what this client may do. */
 export async function ownPermissions(
   cluster: Cluster,
   signal: AbortSignal | undefined,

@@ -10,7 +10,7 @@ import { repairsDescription } from "./describe.ts";
 import type { RepairsDescription, ReplicaChangeOptions } from "./repair-types.ts";
 import { replaceArchive } from "./replace-archive.ts";
 import { askForTopic } from "./topic-changes.ts";
-import { ownPermissions } from "./own-permissions.ts";
+import { warnUnlessAllowed } from "./own-permissions.ts";
 
 const UINT32_MAX = 2 ** 32 - 1;
 /** Before it describes repairs, the controller waits some seconds for each broker's answer. */
@@ -71,8 +71,7 @@ export class RepairAdmin {
     );
     const request = { topic: place.topic, partition: wholeNumber("partition", place.partition) };
     if (!isDryRun) return (await this.#call("cancelMove", request, signal)).wasMoving;
-    const permissions = await ownPermissions(this.#cluster, signal);
-    permissions.demand("manageCluster");
+    await warnUnlessAllowed(this.#cluster, [{ operation: "manageCluster" }], signal);
     return await this.#isMoving(request, signal);
   }
 

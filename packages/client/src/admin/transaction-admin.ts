@@ -16,7 +16,7 @@ import type {
   TransactionDescription,
   TransactionSummary,
 } from "./transaction-types.ts";
-import { ownPermissions } from "./own-permissions.ts";
+import { ownPermissions, warnOfLack } from "./own-permissions.ts";
 
 const BROKER_TIMEOUT_MS = 5_000;
 /** More ids than a broker holds: a limit against one that never ends the list. */
@@ -76,7 +76,8 @@ export class TransactionAdmin {
       const permissions = await ownPermissions(this.#cluster, signal);
       const unnamedId = boundUnnamedId(transactionalId, permissions.user);
       const isOwn = unnamedId !== undefined && userOfUnnamed(unnamedId) === permissions.user;
-      if (!isOwn) permissions.demand("endTransaction", transactionalId);
+      const planned = { operation: "endTransaction", name: transactionalId } as const;
+      if (!isOwn) warnOfLack(this.#cluster, permissions.lackOf([planned]));
       const answer = await this.#askCoordinator("describeTransaction", transactionalId, signal);
       return answer.transaction?.state === "open";
     }

@@ -469,7 +469,7 @@ export class Admin {
 
   /**
    * Returns what `resetOffsets` would set, without changing anything. An offset outside a partition
-   * is moved to the nearest valid one. It needs the same permissions as the reset. Rejects with
+   * is moved to the nearest valid one. It warns if the user may not make the reset. Rejects with
    * GROUP_NOT_EMPTY if the group has members, and with INVALID_REQUEST if there is no partition to
    * reset or no offset to shift.
    */

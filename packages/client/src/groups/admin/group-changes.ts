@@ -14,7 +14,7 @@ import type {
   PartitionReset,
 } from "../../admin/admin-types.ts";
 import { groupDescription, publicCommits } from "../../admin/describe.ts";
-import { ownPermissions } from "../../admin/own-permissions.ts";
+import { warnUnlessAllowed } from "../../admin/own-permissions.ts";
 import { planReset, refuseMembers } from "./group-offsets.ts";
 
 type Change = Pick<TakenChange<unknown>, "signal" | "isDryRun">;
@@ -72,8 +72,7 @@ export async function deleteEmptyGroup(
     });
     return;
   }
-  const permissions = await ownPermissions(cluster, signal);
-  permissions.demand("deleteGroup", groupId);
+  await warnUnlessAllowed(cluster, [{ operation: "deleteGroup", name: groupId }], signal);
   const { members } = await askForGroup(cluster, groupId, signal);
   if (members.length > 0) throw hasMembers("GROUP_NOT_EMPTY", groupId);
 }
@@ -125,9 +124,12 @@ export async function commitOffsets(
     throw new CodedError("INVALID_REQUEST", `pass 1 to ${COMMITTED_OFFSETS_MAX} offsets`);
   }
   const topics = [...new Set(offsets.map(({ topic }) => topic))];
-  const permissions = await ownPermissions(cluster, signal);
-  permissions.demand("commitOffsets", groupId);
-  for (const topic of topics) permissions.demand("fetch", topic);
+  const reads = topics.map((name) => ({ operation: "fetch", name }) as const);
+  await warnUnlessAllowed(
+    cluster,
+    [{ operation: "commitOffsets", name: groupId }, ...reads],
+    signal,
+  );
   const group = await groupIfAny(cluster, groupId, signal);
   await cluster.refresh(topics, signal);
   for (const { topic, partition } of offsets) {
