@@ -132,7 +132,7 @@ it("a user needs no permission to preview the abort of its own unnamed transacti
 });
 
 it.each([
-  ["topic delete-records orders --before 0 --yes", ["manage topic orders"]],
+  ["topic delete-records bank --before 0 --yes", ["manage topic bank"]],
   [
     "dlq redrive orders.dlq",
     ["read topic orders.dlq", "read group orders.dlq.redrive", "write topic orders"],

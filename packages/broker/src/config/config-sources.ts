@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { CodedError, decodeTextFile, isError, messageOf } from "@stratalog/base";
-import { parse } from "yaml";
+import { isScalar, parse } from "yaml";
 import { refusePropertiesFile } from "./kafka-advice.ts";
 import { brokerSettings, SETTING_NAMES, type SettingName } from "./settings.ts";
 
@@ -104,6 +104,15 @@ function flatten(mapping: Readonly<Record<string, unknown>>, prefix: string): [s
   });
 }
 
+/**
+ * Whether a file has a key twice that it may have only once. `strata cluster add` prints the
+ * archive's settings, and older scripts append them to its output, so those may be repeated.
+ */
+function isRepeatedKey(a: unknown, b: unknown): boolean {
+  const isSame = isScalar(a) && isScalar(b) && a.value === b.value;
+  return isSame && !String(a.value).startsWith("remote.");
+}
+
 /** The values of a YAML file. Errors: INVALID_CONFIG for text that is not a YAML mapping. */
 export function valuesOfFile(file: ConfigFile): GivenValue[] {
   // A lone CR ends a line in YAML, which the parser does not support.
@@ -111,8 +120,8 @@ export function valuesOfFile(file: ConfigFile): GivenValue[] {
   let document: unknown;
   let asTexts: unknown;
   try {
-    document = parse(text, { maxAliasCount: 0 });
-    asTexts = parse(text, { schema: "failsafe", logLevel: "error" });
+    document = parse(text, { maxAliasCount: 0, uniqueKeys: isRepeatedKey });
+    asTexts = parse(text, { schema: "failsafe", logLevel: "error", uniqueKeys: false });
   } catch (error) {
     refusePropertiesFile(file.path, text);
     const reason = isError(error) ? (error.message.split("\n")[0] ?? "") : String(error);

@@ -91,6 +91,12 @@ it("a setting that a file has twice gets a warning, and one that a flag override
   });
 });
 
+it("a file may repeat the archive's settings, and no others", () => {
+  const urls = "remote.storage.url: file:///bucket-1\nremote.storage.url: file:///bucket-2";
+  expect(JSON.stringify(load(`node.id: 5\n${urls}`))).toMatch(/^(?!.*bucket-1).*bucket-2/);
+  expect(() => load("node.id: 5\nnode.id: 6")).toThrow("not valid YAML");
+});
+
 describe("a host", () => {
   const kafka = "insecure: true\nlisteners.kafka.port: 9092\n";
 
