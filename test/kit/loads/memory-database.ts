@@ -50,7 +50,7 @@ export class MemoryDatabase<Row> implements OffsetStore<Row[]> {
 
   static {
     // Like `postgresOffsets`, it gets only some keys in time order.
-    Object.assign(MemoryDatabase.prototype.advanceAll, SOME_KEYS_MARK);
+    Object.assign(Reflect.get(MemoryDatabase.prototype, "advanceAll"), SOME_KEYS_MARK);
   }
 
   /** Sets an offset by hand, as an operator would. */
