@@ -1,11 +1,20 @@
 import { ManualTime } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
+import { ConsumedRecord } from "../core/consumed-record.ts";
+import { string } from "../core/serdes/serde.ts";
 import { Scope } from "../runtime/scope.ts";
 import { EventReader } from "./event-reader.ts";
 
+function recordOf(value: string | null, offset: number) {
+  const origin = { topic: "t", partition: 0, serdes: { key: undefined, value: string } };
+  const views = { of: () => Buffer.from(value ?? "") };
+  const fields = { keyLength: -1, valueLength: value?.length ?? -1, headers: () => [] };
+  return new ConsumedRecord(origin, { offset, views, ...fields });
+}
+
 /** A reader of one key at a broker that, like 0.3.0, names no deletion unless `named` does. */
 function readerOf(values: readonly (string | null)[], named = {}) {
-  const all = values.map((value, position) => ({ position, value, valueBytes: value }));
+  const all = values.map(recordOf);
   const requests = [];
   const readPage = async (query) => {
     requests.push(query);
