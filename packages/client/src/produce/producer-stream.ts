@@ -13,7 +13,7 @@ import type { Objections } from "./core/append-verdicts.ts";
 import { PartialWindow } from "./core/partial-window.ts";
 import type { PartitionQueue } from "./core/partition-queue.ts";
 import type { ProduceBatch } from "./core/produce-batch.ts";
-import { RoundTrip } from "./core/round-trip.ts";
+import { RoundTrip, SMALL_BATCH_BYTES } from "./core/round-trip.ts";
 import type { Connection } from "../ports/transport.ts";
 import { SharedStreams, type StreamShare, type StreamUser } from "./shared-streams.ts";
 import { conditionToWire, objectionsOf } from "./wire-conditions.ts";
@@ -53,7 +53,6 @@ const APPENDS_PER_MESSAGE = 1_024;
 const CONDITION_BYTES = 12;
 /** To get off a relayed stream, new batches pause for at most this long in each period. */
 const MOVE = { pauseMs: 1_000, periodMs: 10_000 };
-const SMALL_BATCH_BYTES = 16 * 1024;
 const ROUND_TRIP_SAMPLES = 16;
 /** Brokers refuse an append with this timeout at once, before it reaches a topic or a metric. */
 const PROBE = { timeoutMs: 2 ** 32 - 1 };

@@ -6,8 +6,10 @@ import type { Objections } from "./core/append-verdicts.ts";
 import { RETRY_BACKOFF } from "../connection/core/backoff.ts";
 import type { Cut, PartitionQueue } from "./core/partition-queue.ts";
 import { givenUpError, isWaiting, type ProduceBatch, stampBatch } from "./core/produce-batch.ts";
+import { travelsInRounds } from "./core/send-rounds.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { Scope } from "../runtime/scope.ts";
+import { type Dispatcher, DispatchScheduler } from "./dispatch-scheduler.ts";
 import { IdentitySource } from "./identity-source.ts";
 import { LeaderSearch } from "./leader-search.ts";
 import { oldestBatchFailure, overdueError, unansweredReason } from "./overdue.ts";
@@ -34,7 +36,7 @@ const UNKNOWN_TOPIC_MS = 5_000;
  * one open batch, which still takes records, and a lane, which orders and numbers the closed
  * batches. An identity is a producer id with its epoch.
  */
-export class Sender {
+export class Sender implements Dispatcher {
   readonly identities: IdentitySource;
   readonly #cluster: Cluster;
   readonly #settings: ProducerSettings;
@@ -44,6 +46,7 @@ export class Sender {
   readonly #dirty: PartitionQueue[] = [];
   /** Queues with records, which `#sweep` checks for old batches. */
   readonly #busy = new Set<PartitionQueue>();
+  readonly #scheduler: DispatchScheduler;
   readonly #alarms: QueueAlarms;
   readonly #search: LeaderSearch;
   readonly #stalled: StalledBatches;
@@ -68,6 +71,7 @@ export class Sender {
     this.#scope = options.scope;
     this.#listener = options.listener;
     this.identities = new IdentitySource(cluster);
+    this.#scheduler = DispatchScheduler.of(cluster);
     this.#alarms = new QueueAlarms(cluster.environment, (queue) => this.markDirty(queue));
     this.#search = new LeaderSearch(cluster, this.#alarms);
     this.#stalled = new StalledBatches(cluster, options.settings.deliveryTimeoutMs);
@@ -93,7 +97,7 @@ export class Sender {
     this.#busy.add(queue);
     if (this.#isScheduled || this.#scope.isClosed) return;
     this.#isScheduled = true;
-    this.#cluster.environment.timers.endOfTurn(() => this.#dispatch());
+    this.#scheduler.schedule(this);
     this.#sweepTimer ??= this.#cluster.environment.timers.after(SWEEP_MS, () => this.#sweep());
   }
 
@@ -145,6 +149,7 @@ export class Sender {
     for (const stream of this.#streams.values()) stream.cancel();
     this.#streams.clear();
     for (const queue of this.#busy) {
+      this.#scheduler.forget(queue);
       queue.closeAll();
       for (const batch of queue.lane.batches().slice()) {
         this.#listener.onGivenUp(queue, batch, givenUpError(batch, error));
@@ -160,7 +165,8 @@ export class Sender {
     return this.#cluster.environment.clock.monotonicMs();
   }
 
-  #dispatch(): void {
+  /** Sends what the dirty queues have. Only the scheduler calls this. */
+  dispatch(): void {
     this.#isScheduled = false;
     this.#listener.onTurn();
     if (this.#scope.isClosed) return;
@@ -179,7 +185,7 @@ export class Sender {
     const { gate } = this.#settings;
     if (gate !== undefined && !queue.isEmpty && !gate(queue, this)) return;
     lane.settle();
-    if (queue.isOverdue || this.#mayClosePartial(queue, nowMs)) this.#closeOpen(queue);
+    if (this.#mayClose(queue, nowMs)) this.#closeOpen(queue);
     else if (queue.isHeldUp(nowMs)) this.#settings.moveOn(queue);
     if (queue.isEmpty) {
       if (!queue.isDirty) this.#busy.delete(queue);
@@ -214,15 +220,22 @@ export class Sender {
     // The stream's `onDrain` schedules every queue with records.
   }
 
-  /** True once the lane allows, and so do `lingerMs` and the window unless `drain` waits. */
-  #mayClosePartial(queue: PartitionQueue, nowMs: number): boolean {
+  /**
+   * Whether the open batch may leave before it is full. The lane must allow that. So must the
+   * round, `lingerMs` and the window, unless `drain` waits.
+   */
+  #mayClose(queue: PartitionQueue, nowMs: number): boolean {
     const { open } = queue;
     if (open === undefined) return false;
     const leader = this.#cluster.cache.leader(queue.topic, queue.partition);
     const stream = leader && this.#streams.get(leader.brokerId);
-    const dueMs = queue.partialDueMs(stream?.window.isQuiet === true ? stream.roundTrip.ms : 0);
+    const roundTripMs = stream?.roundTrip.ms ?? 0;
+    const dueMs = queue.partialDueMs(stream?.window.isQuiet === true ? roundTripMs : 0);
     if (dueMs === undefined) return false;
     if (this.#drainCount > 0) return true;
+    const isInRounds = travelsInRounds(open.sizeBytes, roundTripMs);
+    if (isInRounds && this.#scheduler.hold(queue, this)) return false;
+    if (queue.isOverdue) return true;
     const remainingMs = Math.max(dueMs, open.createdMs + this.#settings.lingerMs) - nowMs;
     if (remainingMs > 0) this.#alarms.wakeAfter(queue, remainingMs);
     return remainingMs <= 0 && stream?.window.admit(queue, open.sizeBytes) !== false;
@@ -241,6 +254,7 @@ export class Sender {
     if (identity !== undefined) stampBatch(batch, identity);
     const known = this.#cluster.cache.topic(queue.topic);
     batch.origin = known?.origin;
+    if (travelsInRounds(batch.bufferedBytes, stream.roundTrip.ms)) this.#scheduler.onSent(queue);
     stream.push(sent, {
       topic: queue.topic,
       partition: queue.partition,
@@ -277,6 +291,7 @@ export class Sender {
   }
 
   #onStored({ queue, batch, brokerId }: SentBatch, baseOffset: number): void {
+    this.#scheduler.onAnswer(queue);
     this.#cluster.trust(brokerId);
     this.#cluster.telemetry.stored(queue, batch, { baseOffset, nowMs: this.#nowMs() });
     queue.lane.onStored(batch);
@@ -287,6 +302,7 @@ export class Sender {
 
   #onRefused(sent: SentBatch, error: CodedError, objections: Objections | undefined): void {
     const { queue, batch } = sent;
+    this.#scheduler.onAnswer(queue);
     const cut = objections && queue.dropRefused(batch, objections);
     if (cut !== undefined) return this.#onCut(queue, batch, cut);
     switch (queue.lane.onRefused(batch, error)) {
@@ -323,6 +339,7 @@ export class Sender {
   }
 
   #onUnanswered(sent: SentBatch, failure: CodedError): void {
+    this.#scheduler.onAnswer(sent.queue);
     const error = unansweredReason(sent.batch, failure, this.#nowMs());
     sent.queue.lane.onUnanswered(sent.batch, error);
     if (isAccessError(error)) {

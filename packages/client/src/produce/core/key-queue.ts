@@ -55,7 +55,7 @@ export class KeyQueue extends PartitionQueue {
     return this.#waiting.length === 0 && this.lane.batchCount === 0;
   }
 
-  /** Appends never linger: they gather only while a batch is in flight. */
+  /** Appends never linger: they gather only while a batch or a round is in flight. */
   override get isOverdue(): boolean {
     return this.lane.batchCount === 0;
   }

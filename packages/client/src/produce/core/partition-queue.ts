@@ -9,6 +9,7 @@ import { SHORT_BACKLOG_MS } from "./partitioner.ts";
 import type { AppendCondition, ProduceBatch } from "./produce-batch.ts";
 import { type LaneOptions, ProduceLane } from "./produce-lane.ts";
 import { isRefusedRecord } from "./refused-records.ts";
+import { LONG_LINK_MS } from "./round-trip.ts";
 import { splitBatch } from "./split-batch.ts";
 
 /** The partition, and the limits of its batches. */
@@ -44,8 +45,6 @@ export interface Cut {
   readonly rest: ProduceBatch[];
 }
 
-/** From this round trip on, the wait for an acknowledgement is worth a second partial batch. */
-const LONG_LINK_MS = 20;
 const FIRST_BATCH_BYTES = 1_024;
 /** No batch grows for this long after a pause for a quota: larger batches make longer pauses. */
 const THROTTLED_MS = 60_000;

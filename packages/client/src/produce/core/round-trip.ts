@@ -1,3 +1,8 @@
+/** From this round trip on, the wait for an acknowledgement is worth a second partial batch. */
+export const LONG_LINK_MS = 20;
+/** Below this size, the time and the cost of a batch hardly depend on its bytes. */
+export const SMALL_BATCH_BYTES = 16 * 1024;
+
 /**
  * Estimates a round trip as the shortest of the latest answers, which a passing delay does not
  * change. The estimate is 0 until there are enough answers.

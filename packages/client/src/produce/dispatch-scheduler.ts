@@ -1,0 +1,98 @@
+import type { Timer } from "@stratalog/base";
+import type { PartitionQueue } from "./core/partition-queue.ts";
+import { SendRounds } from "./core/send-rounds.ts";
+import type { Cluster } from "../connection/cluster.ts";
+import type { ClientEnvironment } from "../ports/environment.ts";
+
+/** What the scheduler calls of a `Sender`. */
+export interface Dispatcher {
+  /** Sends what its dirty queues have. */
+  dispatch(): void;
+  markDirty(queue: PartitionQueue): void;
+}
+
+const BY_CLUSTER = new WeakMap<Cluster, DispatchScheduler>();
+
+/**
+ * Lets all senders of one client dispatch together, at the end of a turn of the event loop. So its
+ * producers, streams and queues share their rounds, and one timer.
+ */
+export class DispatchScheduler {
+  readonly #environment: ClientEnvironment;
+  readonly #rounds = new SendRounds<PartitionQueue>();
+  readonly #scheduled = new Set<Dispatcher>();
+  /** The senders of the queues that wait for the next round. */
+  readonly #senders = new WeakMap<PartitionQueue, Dispatcher>();
+  #isScheduled = false;
+  #alarm: { readonly dueMs: number; readonly timer: Timer } | undefined;
+
+  static of(cluster: Cluster): DispatchScheduler {
+    const scheduler = BY_CLUSTER.get(cluster) ?? new DispatchScheduler(cluster.environment);
+    BY_CLUSTER.set(cluster, scheduler);
+    return scheduler;
+  }
+
+  private constructor(environment: ClientEnvironment) {
+    this.#environment = environment;
+  }
+
+  /** Has the sender dispatch at the end of this turn of the event loop. */
+  schedule(sender: Dispatcher): void {
+    this.#scheduled.add(sender);
+    this.#runAtEndOfTurn();
+  }
+
+  /** Whether the queue must wait for the next round. Its sender then marks it dirty. */
+  hold(queue: PartitionQueue, sender: Dispatcher): boolean {
+    const isHeld = this.#rounds.hold(queue);
+    if (isHeld) this.#senders.set(queue, sender);
+    return isHeld;
+  }
+
+  onSent(queue: PartitionQueue): void {
+    this.#rounds.onSent(queue);
+  }
+
+  /** The queue's batch was stored or refused, or will get no answer. */
+  onAnswer(queue: PartitionQueue): void {
+    this.#rounds.onAnswer(queue, this.#environment.clock.monotonicMs());
+    this.#runAtEndOfTurn();
+  }
+
+  /** The queue's sender has stopped. */
+  forget(queue: PartitionQueue): void {
+    const nowMs = this.#environment.clock.monotonicMs();
+    this.#rounds.forget(queue, nowMs);
+    this.#setAlarm(nowMs);
+  }
+
+  #runAtEndOfTurn(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#environment.timers.endOfTurn(() => this.#run());
+  }
+
+  #run(): void {
+    const nowMs = this.#environment.clock.monotonicMs();
+    for (const queue of this.#rounds.endIfDue(nowMs)) this.#senders.get(queue)?.markDirty(queue);
+    const senders = [...this.#scheduled];
+    this.#scheduled.clear();
+    this.#isScheduled = false;
+    for (const sender of senders) sender.dispatch();
+    this.#rounds.startIfBusy(nowMs);
+    this.#setAlarm(nowMs);
+  }
+
+  #setAlarm(nowMs: number): void {
+    const dueMs = this.#rounds.releaseMs;
+    if (dueMs === this.#alarm?.dueMs) return;
+    this.#alarm?.timer.cancel();
+    this.#alarm = undefined;
+    if (dueMs === undefined) return;
+    const timer = this.#environment.timers.after(Math.max(0, Math.ceil(dueMs - nowMs)), () => {
+      this.#alarm = undefined;
+      this.#runAtEndOfTurn();
+    });
+    this.#alarm = { dueMs, timer };
+  }
+}
