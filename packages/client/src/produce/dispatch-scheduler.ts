@@ -5,7 +5,7 @@ import type { Cluster } from "../connection/cluster.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
 
 /** What the scheduler calls of a `Sender`. */
-export interface Dispatcher {
+export interface ScheduledSender {
   /** Sends what its dirty queues have. */
   dispatch(): void;
   markDirty(queue: PartitionQueue): void;
@@ -20,9 +20,9 @@ const BY_CLUSTER = new WeakMap<Cluster, DispatchScheduler>();
 export class DispatchScheduler {
   readonly #environment: ClientEnvironment;
   readonly #rounds = new SendRounds<PartitionQueue>();
-  readonly #scheduled = new Set<Dispatcher>();
+  readonly #scheduled = new Set<ScheduledSender>();
   /** The senders of the queues that wait for the next round. */
-  readonly #senders = new WeakMap<PartitionQueue, Dispatcher>();
+  readonly #senders = new WeakMap<PartitionQueue, ScheduledSender>();
   #isScheduled = false;
   #alarm: { readonly dueMs: number; readonly timer: Timer } | undefined;
 
@@ -37,13 +37,13 @@ export class DispatchScheduler {
   }
 
   /** Has the sender dispatch at the end of this turn of the event loop. */
-  schedule(sender: Dispatcher): void {
+  schedule(sender: ScheduledSender): void {
     this.#scheduled.add(sender);
     this.#runAtEndOfTurn();
   }
 
   /** Whether the queue must wait for the next round. Its sender then marks it dirty. */
-  hold(queue: PartitionQueue, sender: Dispatcher): boolean {
+  hold(queue: PartitionQueue, sender: ScheduledSender): boolean {
     const isHeld = this.#rounds.hold(queue);
     if (isHeld) this.#senders.set(queue, sender);
     return isHeld;

@@ -9,7 +9,7 @@ import { givenUpError, isWaiting, type ProduceBatch, stampBatch } from "./core/p
 import { travelsInRounds } from "./core/send-rounds.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { Scope } from "../runtime/scope.ts";
-import { type Dispatcher, DispatchScheduler } from "./dispatch-scheduler.ts";
+import { type ScheduledSender, DispatchScheduler } from "./dispatch-scheduler.ts";
 import { IdentitySource } from "./identity-source.ts";
 import { LeaderSearch } from "./leader-search.ts";
 import { oldestBatchFailure, overdueError, unansweredReason } from "./overdue.ts";
@@ -36,7 +36,7 @@ const UNKNOWN_TOPIC_MS = 5_000;
  * one open batch, which still takes records, and a lane, which orders and numbers the closed
  * batches. An identity is a producer id with its epoch.
  */
-export class Sender implements Dispatcher {
+export class Sender implements ScheduledSender {
   readonly identities: IdentitySource;
   readonly #cluster: Cluster;
   readonly #settings: ProducerSettings;
