@@ -16,7 +16,10 @@ import { posix } from "node:path";
 
 export const MANUAL_INDEX = "docs/README.md";
 export const HOME = "scripts/site/home.md";
-/** Lists the paths that had a page in a release. That of a folder ends with a slash. */
+/**
+ * Lists the paths that had a page in a release. That of a folder ends with a slash. If the file or
+ * folder has moved, its line continues with " -> " and the new path.
+ */
 export const RELEASED_PAGES = "scripts/site/released-pages.txt";
 /** These pages only say where their text has moved, so the index and the search leave them out. */
 export const MOVED = new Set([
@@ -40,8 +43,13 @@ const FOR_USERS = /^(?:examples|proto)\/.*\.(?:ts|mjs|js|py|go|proto)$|\.ya?ml$/
 export function collectPages(repository) {
   const reached = new Set([HOME, "README.md", MANUAL_INDEX]);
   const site = { pages: new Map(), images: new Set(), problems: [] };
+  const moves = releasedMoves(repository);
+  for (const [path, newPath] of moves) {
+    if (targetOf(repository, newPath) !== undefined) continue;
+    site.problems.push(`${RELEASED_PAGES} moves ${path} to ${newPath}, which is not there`);
+  }
   for (const path of releasedPaths(repository)) {
-    const target = targetOf(repository, path);
+    const target = moves.has(path) ? undefined : targetOf(repository, path);
     if (target === undefined && /^docs\/.*\.md$/.test(path)) {
       site.problems.push(`${path} was released, so keep a page there that links to its new place`);
     }
@@ -49,10 +57,12 @@ export function collectPages(repository) {
   }
   // The loop also visits the paths that it adds.
   for (const path of reached) {
-    const kind = repository.kindOf(path);
+    // An old address shows the whole page of the new one, so that its anchors still work.
+    const source = moves.has(path) ? (targetOf(repository, moves.get(path)) ?? path) : path;
+    const kind = repository.kindOf(source);
     const render = { file: filePage, folder: folderPage }[kind] ?? removedPage;
-    const markdown = render(repository, path);
-    const folder = { file: posix.dirname(path), folder: path }[kind] ?? ".";
+    const markdown = render(repository, source);
+    const folder = { file: posix.dirname(source), folder: source }[kind] ?? ".";
     const siteFolder = posix.dirname(sitePathOf(repository, path));
     const links = [];
     const body = markdown.replaceAll(LINK, (match, _ticks, link) => {
@@ -69,7 +79,7 @@ export function collectPages(repository) {
       const href = posix.relative(`/${siteFolder}`, `/${sitePathOf(repository, target)}`);
       return `](${href}${anchor === undefined ? "" : `#${anchor}`})`;
     });
-    const text = `---\n${frontMatterOf(path, kind)}\n---\n\n${body}`;
+    const text = `---\n${frontMatterOf(path, source === path ? kind : undefined)}\n---\n\n${body}`;
     site.pages.set(path, { title: titleOf(markdown), text, links });
   }
   return site;
@@ -80,7 +90,17 @@ export function collectPages(repository) {
  * @returns {string[]}
  */
 export function releasedPaths(repository) {
-  return repository.read(RELEASED_PAGES).match(/.+/g) ?? [];
+  return repository.read(RELEASED_PAGES).match(/^\S+/gm) ?? [];
+}
+
+/**
+ * The present paths of the released pages that have moved, by their released ones.
+ * @param {Repository} repository
+ * @returns {Map<string, string>}
+ */
+export function releasedMoves(repository) {
+  const lines = repository.read(RELEASED_PAGES).matchAll(/^(\S+) -> (\S+)$/gm);
+  return new Map(Array.from(lines, ([, path, newPath]) => [path, newPath]));
 }
 
 function frontMatterOf(path, kind) {

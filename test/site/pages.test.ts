@@ -99,6 +99,20 @@ describe("the pages", () => {
     expect(site.problems).toEqual([]);
   });
 
+  it("show a moved page at its released address too, outside of the search", () => {
+    const site = siteOf({
+      [RELEASED_PAGES]: "a/README.md -> b/c/README.md\na/x.ts -> b/gone.ts\n",
+      "README.md": "# Home",
+      "b/c/README.md": "# C\n## Rules\n[home](../../README.md)",
+    });
+    expect(site.sitePaths).toContain("a/index.md");
+    expect(site.textOf("a/README.md")).toContain("## Rules\n[home](../overview.md)");
+    expect(site.textOf("a/README.md")).toContain("search: false");
+    expect(site.problems).toEqual([
+      `${RELEASED_PAGES} moves a/x.ts to b/gone.ts, which is not there`,
+    ]);
+  });
+
   it("have a released page of the manual reported when it is removed", () => {
     expect(siteOf({ "README.md": "# Home", [RELEASED_PAGES]: "docs/a.md\n" }).problems).toEqual([
       "docs/a.md was released, so keep a page there that links to its new place",
@@ -147,7 +161,8 @@ describe("the site of this repository", () => {
     const menu = JSON.stringify(menuOf(workingTree, pages));
     const isInMenu = (path: string) => menu.includes(`"/${path.replace(/(?:README)?\.md$/, "")}"`);
     const isSearched = (path: string) => pages.get(path).text.startsWith("---\nsearch: true");
-    const wanted = /^(?:docs|decisions)\/.*\.md$|^packages\/[^/]+\/(?:README|ERRORS|METRICS)\.md$/;
+    const wanted =
+      /^(?:docs|decisions)\/.*\.md$|^packages\/(?:[^/]+\/)?(?!src\/|testdata\/|data\/|examples\/)[^/]+\/(?:README|ERRORS|METRICS)\.md$/;
     const paths = files.map(({ path }) => path).filter((path) => wanted.test(path));
     const pointers = ["README", "kubernetes", "operations", "recipes/order-shop", "running"].map(
       (name) => `docs/${name}.md`,
