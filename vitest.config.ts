@@ -4,7 +4,13 @@ import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { testSeed } from "./packages/base/src/testing/test-seed.ts";
 import { COMPILED_MODULES, COMPILED_PATH, SOURCE_MODULES } from "./scripts/tests/modules.ts";
-import { isSimulation, isStaticCheck, testFiles, tierOf } from "./scripts/tests/tiers.mjs";
+import {
+  isSimulation,
+  isStaticCheck,
+  LONG_TESTS,
+  testFiles,
+  tierOf,
+} from "./scripts/tests/tiers.mjs";
 
 /** The test commands name their tier. Without one, vitest can run any file. */
 const tier = process.env["TEST_TIER"] ?? "";
@@ -31,19 +37,14 @@ const projectByFile = new Map(files.map((path) => [path, projectOf(path)]));
 const filesOf = (name: string): string[] =>
   files.filter((path) => projectByFile.get(path) === name);
 
-/** Tests of half a minute and more. */
-const LONG = [
-  /\/(?:other-clients|tools|moving-groups|node-clients|own-project|rolling-upgrade|released-programs|joining|full-disk|readme|dev|object-store\/contract)\.test\.ts$/,
-  /\/(?:simulations|failed-seeds|found-seeds|fuzz|released-data|inspect-beside-container\.slow|balancer|redeploy|soak|smoke\/cluster)\.test\.ts$/,
-  /(?:-simulation|-faults|crash)(?:\.slow)?\.test\.ts$/,
-];
-
 /** Starts the long tests first, so that none of them runs alone at the end. */
 class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     // A shared process ends when the next file belongs to another project.
     const rank = ({ moduleId, project }: TestSpecification): number =>
-      project.name !== "packages" && LONG.some((names) => names.test(moduleId)) ? 0 : 1;
+      project.name !== "packages" && LONG_TESTS.some((end) => moduleId.endsWith(`${end}.test.ts`))
+        ? 0
+        : 1;
     return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
   }
 }
@@ -111,8 +112,8 @@ export default defineConfig(({ mode }) => ({
     coverage: {
       reporter: ["text-summary", "html"],
       reportOnFailure: true,
-      include: ["packages/*/src/**/*.ts"],
-      exclude: ["packages/*/src/{testing,gen}/**"],
+      include: ["packages/**/src/**/*.ts"],
+      exclude: ["packages/**/src/{testing,gen}/**", "**/node_modules/**"],
     },
     projects: projects(mode),
   },

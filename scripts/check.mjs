@@ -85,7 +85,7 @@ const rows = [
   ],
   testRow("tidy rules, and checks of the changed files", checks),
   testRow("changed tests", changedTests),
-  testRow(`unit tests of ${tested.map((path) => path.split("/")[1]).join(", ")}`, tested),
+  testRow(`unit tests of ${tested.map((path) => path.split("/").at(-3)).join(", ")}`, tested),
   testRow(featureTests, files),
 ];
 

@@ -15,6 +15,7 @@ import {
 import { join, relative } from "node:path";
 import process from "node:process";
 import { setTimeout as delay } from "node:timers/promises";
+import { packageFolders } from "./packages.mjs";
 import { root, toolPath } from "./tools.mjs";
 
 const modules = join(root, "node_modules");
@@ -84,19 +85,16 @@ function writeStamp(stamp) {
   renameSync(draft, stampPath);
 }
 
-function packageFolders() {
-  const packages = readdirSync(join(root, "packages"), { withFileTypes: true })
-    .filter((entry) => entry.isDirectory())
-    .map((entry) => join(root, "packages", entry.name));
+function workspaceFolders() {
   const others = ["test", "lab", "bench", "examples", "scripts", "scripts/docs"];
-  return [...packages, ...others.map((name) => join(root, name))];
+  return [...packageFolders(), ...others].map((folder) => join(root, folder));
 }
 
 /** What an installation depends on: the lockfile, every manifest, the platform and the Node that chose binaries. */
 function installDigest() {
   const hash = createHash("sha256");
   hash.update(`${process.platform} ${process.arch} ${process.versions.modules}\n`);
-  const manifests = packageFolders().map((folder) => join(folder, "package.json"));
+  const manifests = workspaceFolders().map((folder) => join(folder, "package.json"));
   const files = ["pnpm-lock.yaml", "pnpm-workspace.yaml", "package.json", ".npmrc"];
   for (const path of [...files.map((name) => join(root, name)), ...manifests]) {
     if (existsSync(path)) hash.update(relative(root, path)).update(readFileSync(path));
@@ -124,7 +122,7 @@ function buildDigest() {
   }
   const proto = join(root, "proto");
   if (existsSync(proto)) for (const path of sourceFiles(proto)) addFile(path);
-  for (const folder of packageFolders()) {
+  for (const folder of workspaceFolders()) {
     for (const name of existsSync(folder) ? readdirSync(folder) : []) {
       if (/^(?:tsconfig.*\.json|build\.mjs)$/.test(name)) addFile(join(folder, name));
     }
@@ -144,7 +142,7 @@ function remove(path) {
 
 /** Whether every package has its dependencies. A stamp cannot tell that a folder was deleted. */
 function hasDependencies() {
-  return [root, ...packageFolders()].every((folder) => {
+  return [root, ...workspaceFolders()].every((folder) => {
     const { dependencies, devDependencies } = readJson(join(folder, "package.json"));
     return Object.keys({ ...dependencies, ...devDependencies }).every((name) =>
       existsSync(join(folder, "node_modules", name, "package.json")),
@@ -154,7 +152,7 @@ function hasDependencies() {
 
 /** pnpm trusts what it finds in node_modules, so a doubtful installation has to go first. */
 function removeInstallation() {
-  for (const folder of packageFolders()) remove(join(folder, "node_modules"));
+  for (const folder of workspaceFolders()) remove(join(folder, "node_modules"));
   for (const name of readdirSync(modules)) {
     // .cache has the outside programs of the tests, which take minutes to install.
     if (name !== ".cache" && name !== STAMP) remove(join(modules, name));
@@ -163,7 +161,7 @@ function removeInstallation() {
 
 /** The compiler trusts its earlier output in the same way. */
 function removeBuild() {
-  for (const folder of packageFolders()) remove(join(folder, "dist"));
+  for (const folder of workspaceFolders()) remove(join(folder, "dist"));
 }
 
 async function install() {

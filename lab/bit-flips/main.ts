@@ -15,6 +15,7 @@
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { packageFolder } from "../../scripts/packages.mjs";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import type { FlipEnding, FlipOutcome } from "@stratalog/log-store/testing";
 import { RunLedger } from "../run-ledger/run-ledger.ts";
@@ -36,7 +37,7 @@ const SOURCES = (
   "controller replicas coordinators level-store key-index simulator"
 )
   .split(" ")
-  .map((name) => `packages/${name}`);
+  .map(packageFolder);
 
 type Kind = FlipKind | "index";
 

@@ -7,6 +7,7 @@
  * test-results/crash-matrix.jsonl. Exit code 1 when a recovered log was wrong.
  */
 import { join } from "node:path";
+import { packageFolder } from "../../scripts/packages.mjs";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import {
   COMPACTION_EVENTS,
@@ -106,7 +107,7 @@ async function main(): Promise<void> {
     index: false,
   });
   const commit = sourcesState(
-    ["base", "record-batch", "log-store", "key-index"].map((name) => `packages/${name}`),
+    ["base", "record-batch", "log-store", "key-index"].map(packageFolder),
   );
   if (options.compaction && options.index) throw new Error("give --compaction or --index");
   const { from: first, states: statesWanted, steps } = options;

@@ -2,7 +2,7 @@ import type { SourceTree, TextFile } from "../../test/kit/repository/source-tree
 
 /** Code that takes its input from TEST_SEED, through fast-check or by asking for a seed. */
 const USES_SEED = /^import .* from "fast-check";|^import \{[^}]*\btestSeeds?\b[^}]*\} from/m;
-const TEST_SUPPORT = /^(?:test|lab)\/|^packages\/[^/]+\/src\/testing\//;
+const TEST_SUPPORT = /^(?:test|lab)\/|^packages\/.+\/src\/testing\//;
 
 /**
  * The test files that try something else with another TEST_SEED: those that use the seed

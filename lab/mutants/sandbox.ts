@@ -4,7 +4,6 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
   rmSync,
   symlinkSync,
@@ -12,6 +11,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
+import { packageFolders } from "../../scripts/packages.mjs";
 
 /** A copy of the sources in which bugs are planted, so that the work tree is never touched. */
 export class Sandbox {
@@ -30,7 +30,7 @@ export class Sandbox {
       cpSync(join(root, path), join(this.#folder, path));
     }
     symlinkSync(join(root, "node_modules"), join(this.#folder, "node_modules"));
-    const members = readdirSync(join(root, "packages")).map((name) => join("packages", name));
+    const members = packageFolders();
     for (const member of [...members, "test", "bench", "lab"]) this.#linkModules(root, member);
     // Released packages find ours in the root's modules, which lead back to the work tree.
     const ours = join(this.#folder, "packages", "testing", "node_modules", "@stratalog");

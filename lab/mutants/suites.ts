@@ -1,3 +1,5 @@
+import { packageFolder } from "../../scripts/packages.mjs";
+import { testFiles } from "../../scripts/tests/tiers.mjs";
 import type { Mutant, MutantSuite } from "./mutant.ts";
 import { PLANTED_IN_ACCESS } from "./planted/access.ts";
 import { PLANTED_IN_ARCHIVE } from "./planted/archive.ts";
@@ -22,10 +24,14 @@ import { PLANTED_IN_STREAMS, PLANTED_IN_TRANSFERS } from "./planted/streams.ts";
 import { PLANTED_TOGETHER } from "./planted/together.ts";
 import { PLANTED_IN_TRANSACTIONS, type TransactionMutant } from "./planted/transactions.ts";
 
+const TEST_FILES = testFiles();
 const COMPACTION_CHECK = ["tsx", "-C", "@stratalog/source", "lab/mutants/compaction-check.ts"];
 
 /** A run of one package's tests in one thread, which starts in half the time. */
 function check(...folders: readonly string[]): readonly string[] {
+  // Vitest ignores a part of a path that matches nothing, as long as another one matches.
+  const unmatched = folders.find((part) => !TEST_FILES.some((path) => path.includes(part)));
+  if (unmatched !== undefined) throw new Error(`no test file has "${unmatched}" in its path`);
   return [
     "vitest",
     "run",
@@ -43,7 +49,7 @@ function seeds(preset: string, count: number): readonly string[] {
 }
 
 function packages(...names: readonly string[]): readonly string[] {
-  return names.map((name) => `packages/${name}`);
+  return names.map(packageFolder);
 }
 
 const QUEUE_PARTS = {

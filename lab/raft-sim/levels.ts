@@ -8,6 +8,7 @@ import {
   runPartitionSimulation,
   runRaftSimulation,
 } from "@stratalog/simulator";
+import { packageFolder } from "../../scripts/packages.mjs";
 import type { PresetName } from "../../test/kit/simulation/presets.ts";
 
 /** One way to simulate Raft from a seed, for the command line. */
@@ -31,7 +32,7 @@ export interface SimulationLevel {
 const KERNEL = ["packages/simulator/src/kernel", "packages/simulator/src/raft/violation.ts"];
 const CORE = ["packages/raft-ts/src/core", "packages/base/src/seeded-random.ts"];
 const HOSTS = [
-  ...["base", "log-store", "raft-ts", "raft-host"].map((name) => `packages/${name}/src`),
+  ...["base", "log-store", "raft-ts", "raft-host"].map((name) => `${packageFolder(name)}/src`),
   ...["raft", "network", "members"].map((name) => `packages/simulator/src/${name}`),
 ];
 
@@ -110,12 +111,16 @@ class CoverageSums {
 function archiveLevel(): SimulationLevel {
   const sums = new CoverageSums();
   const { dependsOn, chunkSeeds } = partitionLevel(false);
-  const own = ["archive/src", "object-store/src", "simulator/src/archive"];
+  const own = [
+    "packages/archive/src",
+    "packages/object-store/src",
+    "packages/simulator/src/archive",
+  ];
   return {
     name: "archive",
     flags: " --level archive",
     chunkSeeds,
-    dependsOn: [...dependsOn, ...own.map((folder) => `packages/${folder}`)],
+    dependsOn: [...dependsOn, ...own],
     run: async (seed) => {
       const { covered, eventCount, simulatedMs, digest, faults } = await runArchiveSimulation(seed);
       sums.add(covered);

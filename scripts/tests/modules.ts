@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import type { Plugin } from "vitest/config";
 
-const SOURCE_PATH = /^(.*\/packages\/[^/]+)\/src\/(.*)\.ts$/;
+const SOURCE_PATH = /^(.*\/packages\/(?:[^/]+\/)??[^/]+)\/src\/(.*)\.ts$/;
 
 /** Node gets these conditions too, so `import` or `module` here would mislead every `require`. */
 function resolvingBy(condition: string) {
@@ -35,4 +35,4 @@ export const COMPILED_MODULES = {
 };
 
 /** The files that vitest leaves to Node. */
-export const COMPILED_PATH = /\/packages\/[^/]+\/dist\//;
+export const COMPILED_PATH = /\/packages\/(?:[^/]+\/)?[^/]+\/dist\//;

@@ -1,5 +1,6 @@
 // Which tests `npm run check` runs for a change.
-import { STATIC_CHECKS } from "./tiers.mjs";
+import { PACKAGE_SOURCE } from "../packages.mjs";
+import { isIn, STATIC_CHECKS } from "./tiers.mjs";
 
 const SDK = "packages/client/src/";
 
@@ -45,9 +46,7 @@ const SLOW = /\b(?:ProcessCluster|isRequired|canRun)\b/;
  * @param {{ path: string, text: string }[]} tests
  */
 export function selectTests(changed, tests) {
-  const folders = [
-    ...new Set(changed.flatMap((path) => /^packages\/[^/]+\/src\//.exec(path) ?? [])),
-  ];
+  const folders = [...new Set(changed.flatMap((path) => PACKAGE_SOURCE.exec(path) ?? []))];
   const sources = changed.filter((path) => /(?<!\.test)\.ts$/.test(path));
   const features = Object.keys(FEATURES).filter((name) =>
     sources.some((path) => isIn(path, FEATURES[name].sources)),
@@ -62,12 +61,12 @@ export function selectTests(changed, tests) {
 
 /** Like `STATIC_CHECKS`, but these need git, a shell or a broker, or belong to a package. */
 export const OTHER_CHECKS = {
-  "test/upgrade/released-contract.test.ts": /^proto\//,
-  "test/site/pages.test.ts": /\.md$|^scripts\/site\//,
-  "test/metrics/metrics.test.ts": /metrics/i,
-  "packages/client/src/error-codes.test.ts": /error-codes|errors\.md$/i,
-  "test/commands/ci-run.test.ts": /^\.ci\//,
-  "test/commands/workflows.test.ts": /^\.github\/|^scripts\/tests\/stages/,
+  "test/upgrade/released-contract.test.ts": ["proto/"],
+  "test/site/pages.test.ts": [/\.md$/, "scripts/site/"],
+  "test/metrics/metrics.test.ts": [/metrics/i],
+  "packages/client/src/error-codes.test.ts": [/error-codes|errors\.md$/i],
+  "test/commands/ci-run.test.ts": [".ci/"],
+  "test/commands/workflows.test.ts": [".github/", "scripts/tests/stages"],
 };
 
 /**
@@ -75,8 +74,12 @@ export const OTHER_CHECKS = {
  * @param {string[]} changed
  */
 export function selectChecks(changed) {
+  const isChanged = (concern) =>
+    changed.some((path) =>
+      concern instanceof RegExp ? concern.test(path) : isIn(path, [concern]),
+    );
   return Object.entries({ ...STATIC_CHECKS, ...OTHER_CHECKS })
-    .filter(([, concerns]) => changed.some((path) => concerns.test(path)))
+    .filter(([, concerns]) => concerns.some(isChanged))
     .map(([path]) => path);
 }
 
@@ -87,8 +90,4 @@ export function selectChecks(changed) {
  */
 export function selectChangedTests(changed, selected) {
   return changed.filter((path) => path.endsWith(".test.ts") && !isIn(path, selected));
-}
-
-function isIn(path, folders) {
-  return folders.some((folder) => path.startsWith(folder));
 }

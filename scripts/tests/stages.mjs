@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { root } from "../tools.mjs";
-import { filesThatNeed } from "./tiers.mjs";
+import { filesThatNeed, isIn } from "./tiers.mjs";
 
 /**
  * @typedef {object} Stage
@@ -20,7 +20,7 @@ import { filesThatNeed } from "./tiers.mjs";
 /** @returns {Stage[]} */
 export function allStages() {
   const kafka = filesThatNeed("kafka-clients");
-  const tools = kafka.filter((path) => /^test\/kafka\/(?:tools|share)\//.test(path));
+  const tools = kafka.filter((path) => isIn(path, ["test/kafka/tools/", "test/kafka/share/"]));
   const imports = kafka.filter((path) => path.startsWith("test/kafka/import/"));
   const clients = kafka.filter((path) => !tools.includes(path) && !imports.includes(path));
   const upgrades = filesThatNeed("release");

@@ -6,35 +6,96 @@ import { root } from "../tools.mjs";
 const TEST_FOLDERS = ["packages", "bench", "test", "lab", "examples"];
 const NOT_SOURCE = new Set(["node_modules", "dist", "lib", "target"]);
 
-/** Tests of the repository's own files, each with the changes after which `npm run check` runs it. */
+/**
+ * Tests of the repository's own files, each with the changes after which `npm run check` runs it:
+ * beginnings of paths, or a pattern.
+ */
 export const STATIC_CHECKS = {
-  "test/tidy/": /^/,
-  "test/docs/commands.test.ts": /\.md$|^package\.json$/,
-  "test/docs/examples.test.ts": /\.md$|^(?:examples|test\/docs\/given|packages\/client)\//,
-  "test/docs/generated-pages.test.ts":
-    /^(?:docs\/reference|scripts\/docs|packages\/(?:base|broker|cli|client|testing))\//,
-  "test/limits/page.test.ts": /^(?:docs\/reference|test\/limits|packages\/broker)\//,
-  "lab/mutants/planted.test.ts": /^(?:packages|lab\/mutants)\//,
-  "lab/subjects.test.ts": /^lab\//,
+  "test/tidy/": [/^/],
+  "test/docs/commands.test.ts": [/\.md$/, "package.json"],
+  "test/docs/examples.test.ts": [/\.md$/, "examples/", "test/docs/given/", "packages/client/"],
+  "test/docs/generated-pages.test.ts": [
+    "docs/reference/",
+    "scripts/docs/",
+    "packages/base/",
+    "packages/broker/",
+    "packages/cli/",
+    "packages/client/",
+    "packages/testing/",
+  ],
+  "test/limits/page.test.ts": ["docs/reference/", "test/limits/", "packages/broker/"],
+  "lab/mutants/planted.test.ts": ["packages/", "lab/mutants/"],
+  "lab/subjects.test.ts": ["lab/"],
 };
 const QUICK = ["packages/", "bench/", "test/smoke/", "test/metrics/metrics.test.ts"];
 
 /** Long tests that only compute: they neither open ports nor wait for real time. */
 const SIMULATIONS = [
-  /^(?:test\/simulated\/|test\/smoke\/simulations\.|test\/kit\/simulation\/|lab\/raft-sim\/)/,
-  /^packages\/(?:simulator|log-store|groups\/src\/testing|coordinators|partition|replicas)\/.*\.slow\.test\.ts$/,
-  /^lab\/explore\/found-seeds\./,
-  /\.property\.slow\.test\.ts$/,
+  "test/simulated/",
+  "test/smoke/simulations.",
+  "test/kit/simulation/",
+  "lab/raft-sim/",
+  "lab/explore/found-seeds.",
+];
+/** The slow tests in these folders are simulations too, and so are all slow property tests. */
+const SIMULATING_FOLDERS = [
+  "packages/simulator/",
+  "packages/log-store/",
+  "packages/groups/src/testing/",
+  "packages/coordinators/",
+  "packages/partition/",
+  "packages/replicas/",
+];
+
+/** How the paths of tests end that take half a minute or more, without ".test.ts". */
+export const LONG_TESTS = [
+  "/other-clients",
+  "/tools",
+  "/moving-groups",
+  "/node-clients",
+  "/own-project",
+  "/rolling-upgrade",
+  "/released-programs",
+  "/joining",
+  "/full-disk",
+  "/readme",
+  "/dev",
+  "/object-store/contract",
+  "/simulations",
+  "/failed-seeds",
+  "/found-seeds",
+  "/fuzz",
+  "/released-data",
+  "/inspect-beside-container.slow",
+  "/balancer",
+  "/redeploy",
+  "/soak",
+  "/smoke/cluster",
+  "/adding-brokers",
+  "/turning-on-tls",
+  "-simulation.slow",
+  "-faults",
+  "crash.slow",
+  "-simulation",
 ];
 
 /** @param {string} path */
 export function isStaticCheck(path) {
-  return Object.keys(STATIC_CHECKS).some((start) => path.startsWith(start));
+  return isIn(path, Object.keys(STATIC_CHECKS));
 }
 
 /** @param {string} path */
 export function isSimulation(path) {
-  return SIMULATIONS.some((pattern) => pattern.test(path));
+  if (isIn(path, SIMULATIONS) || path.endsWith(".property.slow.test.ts")) return true;
+  return path.endsWith(".slow.test.ts") && isIn(path, SIMULATING_FOLDERS);
+}
+
+/**
+ * @param {string} path
+ * @param {string[]} starts folders, or other beginnings of paths
+ */
+export function isIn(path, starts) {
+  return starts.some((start) => path.startsWith(start));
 }
 
 /**
@@ -42,7 +103,7 @@ export function isSimulation(path) {
  * @param {string} path relative to the repository
  */
 export function tierOf(path) {
-  const isQuick = isStaticCheck(path) || QUICK.some((start) => path.startsWith(start));
+  const isQuick = isStaticCheck(path) || isIn(path, QUICK);
   return isQuick && !path.endsWith(".slow.test.ts") ? "quick" : "system";
 }
 

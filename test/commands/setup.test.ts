@@ -48,11 +48,12 @@ function freshClone() {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), text, { mode: 0o755 });
   };
+  write("packages/cli/package.json", "{}");
   write("packages/cli/src/main.ts", "");
   write("scripts/package.json", '{ "devDependencies": { "typescript": "catalog:" } }');
   write("bin/npx", `#!/usr/bin/env node\n${NPX}`);
   write("bin/npx.cmd", '@node "%~dp0npx"');
-  for (const name of ["setup.mjs", "tools.mjs"]) {
+  for (const name of ["setup.mjs", "packages.mjs", "tools.mjs"]) {
     cpSync(join(root, "scripts", name), join(folder, "scripts", name));
   }
   const setUp = (FAULT = "") => {

@@ -89,6 +89,19 @@ describe("the layers rule", () => {
     expect(check()).toEqual([]);
   });
 
+  it("finds a package without a row, in a layer's folder too", () => {
+    expect(check({ "packages/server/new/package.json": manifest("new") })[0]).toContain(
+      "add a row",
+    );
+  });
+
+  it("finds an import that points up, and a layer that another one runs through", () => {
+    const rows = (table) => problems(checkLayers({ files: [] }, table)).join("\n");
+    expect(rows({ "low/a": ["b"], "high/b": [] })).toContain("low/a -> b");
+    expect(rows({ "low/a": [], "high/b": ["a"], "low/c": ["b"] })).toContain("low/c is apart");
+    expect(rows({ "low/a": [], "low/c": ["a"], "high/b": ["c"] })).not.toContain("layers.json");
+  });
+
   it("finds an undeclared and an extra dependency", () => {
     expect(check({ "packages/log/package.json": manifest("@stratalog/log") })[0]).toContain(
       "does not depend on",

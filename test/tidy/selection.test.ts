@@ -1,6 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { packageFolders } from "../../scripts/packages.mjs";
+import { COMPILED_PATH } from "../../scripts/tests/modules.ts";
 import {
   FEATURE_TEST_FOLDERS,
   FEATURES,
@@ -10,7 +12,7 @@ import {
   selectChecks,
   selectTests,
 } from "../../scripts/tests/selection.mjs";
-import { STATIC_CHECKS, testFiles } from "../../scripts/tests/tiers.mjs";
+import { LONG_TESTS, STATIC_CHECKS, testFiles } from "../../scripts/tests/tiers.mjs";
 import { root } from "../../scripts/tools.mjs";
 
 const SDK = "packages/client/src/";
@@ -54,6 +56,23 @@ it.each([
   ["packages/partition/src/index.ts", "lab/mutants/planted.test.ts"],
 ])("a change to %s selects the check %s", (path, check) => {
   expect(selectChecks([path])).toContain(check);
+});
+
+it("each listed long test exists", () => {
+  const paths = testFiles();
+  const isThere = (end: string) => paths.some((path) => path.endsWith(`${end}.test.ts`));
+  expect(LONG_TESTS.filter((end) => !isThere(end))).toEqual([]);
+});
+
+it("a change to any package selects its tests", () => {
+  const sources = packageFolders().map((folder) => `${folder}/src/`);
+  const changed = sources.map((folder) => `${folder}io/a.ts`);
+  expect(selectTests(changed, []).folders).toEqual(sources);
+});
+
+it("the tests load every package in one form", () => {
+  const compiled = packageFolders().map((folder) => join(root, folder, "dist/index.js"));
+  expect(compiled.filter((path) => !COMPILED_PATH.test(path.replaceAll("\\", "/")))).toEqual([]);
 });
 
 it("each listed check exists", () => {

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
+import { packageFolders } from "../../scripts/packages.mjs";
 import { LAYERS, npmNameOf } from "./layers.ts";
 import { checkComments } from "./rules/comments-rule.ts";
 import { checkCores } from "./rules/core-rule.ts";
@@ -12,6 +13,7 @@ import { checkKit } from "./rules/kit-rule.ts";
 import { checkLayers } from "./rules/layers-rule.ts";
 import { checkLinks } from "../kit/repository/check-links.ts";
 import { checkNames, SHARED_NAMES } from "./rules/names-rule.ts";
+import { checkPaths } from "./rules/paths-rule.ts";
 import { checkPortability } from "./rules/portability-rule.ts";
 import { checkReach } from "./rules/reach-rule.ts";
 import { checkRelease } from "./rules/release-rule.ts";
@@ -19,7 +21,13 @@ import { checkSdkLayers } from "./rules/sdk-layers-rule.ts";
 import { checkSeeds } from "./rules/seeds-rule.ts";
 import { checkShape } from "./rules/shape-rule.ts";
 import { checkWords } from "./rules/words-rule.ts";
-import { readSourceTree, type Violation } from "../kit/repository/source-tree.ts";
+import {
+  listFiles,
+  packageOf,
+  productionFiles,
+  readSourceTree,
+  type Violation,
+} from "../kit/repository/source-tree.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const tree = readSourceTree(root);
@@ -32,8 +40,14 @@ function report(violations: readonly Violation[]): string {
 }
 
 describe("the repository", () => {
-  it("has files to look at", () => {
-    expect(tree.files.length).toBeGreaterThan(50);
+  it("shows the rules the source of every package that ships", () => {
+    const seen = new Set(productionFiles(tree).map(({ path }) => packageOf(path)));
+    const unseen = packageFolders().filter((folder) => !seen.has(folder));
+    expect(unseen.toSorted()).toEqual(["packages/simulator", "packages/testing"].toSorted());
+  });
+
+  it("names no path that matches nothing", () => {
+    expect(report(checkPaths(tree, listFiles(root)))).toBe("");
   });
 
   it("keeps its arrows: manifests, references and imports equal the layer table", () => {

@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, relative } from "node:path";
+import { PACKAGE_SOURCE } from "../../../scripts/packages.mjs";
 
 /** A text file of the repository. `path` is relative to its root, with forward slashes. */
 export interface TextFile {
@@ -44,12 +45,16 @@ const FILE_SIZE_MAX_BYTES = 256 * 1024;
  * make.
  */
 export function readSourceTree(root: string): SourceTree {
-  const paths = listWithGit(root) ?? listByWalking(root, root);
-  const files = paths
+  const files = listFiles(root)
     .filter((path) => isText(path) && existsSync(join(root, path)))
     .filter((path) => statSync(join(root, path)).size <= FILE_SIZE_MAX_BYTES)
     .map((path) => ({ path, text: readFileSync(join(root, path), "utf8") }));
   return { files };
+}
+
+/** The paths of the files that `readSourceTree` chooses from. */
+export function listFiles(root: string): string[] {
+  return listWithGit(root) ?? listByWalking(root, root);
 }
 
 function isText(path: string): boolean {
@@ -97,7 +102,7 @@ export function typescriptFiles(tree: SourceTree): readonly TextFile[] {
 export function productionFiles(tree: SourceTree): readonly TextFile[] {
   return typescriptFiles(tree).filter(
     ({ path }) =>
-      /^packages\/[^/]+\/src\//.test(path) &&
+      PACKAGE_SOURCE.test(path) &&
       !path.endsWith(".test.ts") &&
       !path.includes("/testing/") &&
       !path.startsWith("packages/testing/") &&
@@ -105,9 +110,14 @@ export function productionFiles(tree: SourceTree): readonly TextFile[] {
   );
 }
 
-/** Name of the package folder that a path lies in. */
+/** Whether the path is that of a package's package.json. */
+export function isManifest(path: string): boolean {
+  return /^packages\/(?:[^/]+\/)?[^/]+\/package\.json$/.test(path);
+}
+
+/** The folder of the package that has this source file. */
 export function packageOf(path: string): string | undefined {
-  return /^packages\/([^/]+)\//.exec(path)?.[1];
+  return PACKAGE_SOURCE.exec(path)?.[0].replace(/\/src\/$/, "");
 }
 
 /**

@@ -42,7 +42,7 @@ const INLINE = new RegExp(`(?<!\`)\`((?:[A-Z_]+=\\S+ )*(?:${PROGRAMS}) [^\`\\n]+
 /** Pages for readers: all of the repository's Markdown but what is kept as a record. */
 export function pages(): readonly { readonly path: string; readonly text: string }[] {
   return readSourceTree(repositoryRoot).files.filter(
-    ({ path }) => path.endsWith(".md") && !/^(?:decisions|packages\/[^/]+\/testdata)\//.test(path),
+    ({ path }) => path.endsWith(".md") && !/^(?:decisions|packages\/.+\/testdata)\//.test(path),
   );
 }
 

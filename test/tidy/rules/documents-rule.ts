@@ -14,7 +14,7 @@ export function checkDocuments(
 function checkReadmes(tree: SourceTree, packages: readonly string[]): readonly Violation[] {
   const paths = new Set(tree.files.map((file) => file.path));
   return packages
-    .map((name) => `packages/${name}/README.md`)
+    .map((folder) => `packages/${folder}/README.md`)
     .filter((path) => !paths.has(path))
     .map((path) => ({ path, problem: "missing: each package says what it is" }));
 }

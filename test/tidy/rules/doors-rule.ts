@@ -11,25 +11,26 @@ interface Door {
   readonly what: string;
   readonly pattern: RegExp;
   readonly in: "import" | "code";
-  readonly allowed: readonly RegExp[];
+  /** Beginnings of paths. */
+  readonly allowed: readonly string[];
   readonly instead: string;
 }
 
-const BROWSER_TIME = /^packages\/console\/src\/browser\/browser-time\.ts$/;
+const BROWSER_TIME = "packages/console/src/browser/browser-time.ts";
 
 const DOORS: readonly Door[] = [
   {
     what: "the machine's timers",
     pattern: /\b(?:setTimeout|setInterval|setImmediate)\s*\(/,
     in: "code",
-    allowed: [/^packages\/base\/src\/node\/machine-timers\.ts$/, BROWSER_TIME],
+    allowed: ["packages/base/src/node/machine-timers.ts", BROWSER_TIME],
     instead: "take the Timers port",
   },
   {
     what: "the machine's clock",
     pattern: /\bDate\.now\s*\(|\bnew Date\(\)|\bperformance\.now\s*\(|\bprocess\.hrtime/,
     in: "code",
-    allowed: [/^packages\/base\/src\/node\/machine-clock\.ts$/, BROWSER_TIME],
+    allowed: ["packages/base/src/node/machine-clock.ts", BROWSER_TIME],
     instead: "take the Clock port",
   },
   {
@@ -44,13 +45,14 @@ const DOORS: readonly Door[] = [
     pattern: /^(?:node:)?fs(?:\/promises)?$/,
     in: "import",
     allowed: [
-      /^packages\/log-store\/src\/io\/node-file-system(?:\/[\w-]+)?\.ts$/,
-      /^packages\/level-store\//,
-      /^packages\/object-store\/src\/(?:directory|s3)\//,
-      /^packages\/broker\/src\/config\//,
-      /^packages\/broker\/src\/node\//,
-      /^packages\/protocol\/src\//,
-      /^packages\/cli\//,
+      "packages/log-store/src/io/node-file-system",
+      "packages/level-store/",
+      "packages/object-store/src/directory/",
+      "packages/object-store/src/s3/",
+      "packages/broker/src/config/",
+      "packages/broker/src/node/",
+      "packages/protocol/src/",
+      "packages/cli/",
     ],
     instead: "take the FileSystem port",
   },
@@ -59,15 +61,17 @@ const DOORS: readonly Door[] = [
     pattern: /^node:(?:net|tls|http|http2|https|dgram)$/,
     in: "import",
     allowed: [
-      /^packages\/raft-host\/src\/node\//,
-      /^packages\/object-store\/src\/s3\//,
-      /^packages\/broker\/src\/node\//,
-      /^packages\/schemas\/src\/(?:node|testing)\//,
-      /^packages\/gateways\//,
-      /^packages\/client\/src\/grpc\//,
-      /^packages\/protocol\/src\/(?:reused-reads|read-trial)\.ts$/,
-      /^packages\/kafka-import\/src\/kafka\//,
-      /^packages\/cli\//,
+      "packages/raft-host/src/node/",
+      "packages/object-store/src/s3/",
+      "packages/broker/src/node/",
+      "packages/schemas/src/node/",
+      "packages/schemas/src/testing/",
+      "packages/gateways/",
+      "packages/client/src/grpc/",
+      "packages/protocol/src/reused-reads.ts",
+      "packages/protocol/src/read-trial.ts",
+      "packages/kafka-import/src/kafka/",
+      "packages/cli/",
     ],
     instead: "take the PeerLink port or a client",
   },
@@ -75,25 +79,21 @@ const DOORS: readonly Door[] = [
     what: "gRPC",
     pattern: /^@grpc\/|^grpc-health-check$/,
     in: "import",
-    allowed: [
-      /^packages\/protocol\/src\//,
-      /^packages\/client\/src\/grpc\//,
-      /^packages\/gateways\/src\/grpc\//,
-    ],
+    allowed: ["packages/protocol/src/", "packages/client/src/grpc/", "packages/gateways/src/grpc/"],
     instead: "take a service port",
   },
   {
     what: "child processes",
     pattern: /^node:(?:child_process|cluster)$/,
     in: "import",
-    allowed: [/^packages\/cli\//],
+    allowed: ["packages/cli/"],
     instead: "let the command line start processes",
   },
   {
     what: "threads",
     pattern: /^node:worker_threads$/,
     in: "import",
-    allowed: [/^packages\/broker\/src\/node\//],
+    allowed: ["packages/broker/src/node/"],
     instead: "take the BatchRecoder port",
   },
   {
@@ -108,7 +108,7 @@ const DOORS: readonly Door[] = [
     pattern: /\bconsole\.\w+/,
     in: "code",
     // Prints a program for the reader to paste; the program prints.
-    allowed: [/^packages\/cli\/src\/tour\/closing\.ts$/],
+    allowed: ["packages/cli/src/tour/closing.ts"],
     instead: "log through the Logger port; the command line prints through its output/ folder",
   },
 ];
@@ -116,7 +116,9 @@ const DOORS: readonly Door[] = [
 /** Effects pass only through the doors made for them. */
 export function checkDoors(tree: SourceTree): readonly Violation[] {
   return productionFiles(tree).flatMap((file) => {
-    const doors = DOORS.filter((door) => !door.allowed.some((allowed) => allowed.test(file.path)));
+    const doors = DOORS.filter(
+      (door) => !door.allowed.some((allowed) => file.path.startsWith(allowed)),
+    );
     const inCode = codeLines(file).flatMap((text, index) =>
       doors
         .filter((door) => door.in === "code" && door.pattern.test(text))

@@ -1,7 +1,8 @@
+import { basename, relative } from "node:path/posix";
 import { npmNameOf } from "../layers.ts";
 import {
   importsOf,
-  packageOf,
+  isManifest,
   type SourceTree,
   typescriptFiles,
   type Violation,
@@ -35,40 +36,56 @@ interface Manifest {
 export function checkLayers(tree: SourceTree, layers: Layers): readonly Violation[] {
   return [
     ...checkRows(layers),
-    ...Object.entries(layers).flatMap(([name, row]) => checkManifest(tree, name, row)),
-    ...Object.entries(layers).flatMap(([name, row]) => checkReferences(tree, name, row)),
+    ...checkListed(tree, layers),
+    ...Object.entries(layers).flatMap(([folder, row]) => checkManifest(tree, folder, row)),
+    ...Object.keys(layers).flatMap((folder) => checkReferences(tree, folder, layers)),
     ...checkImports(tree, layers),
   ];
 }
 
 /**
- * Every row names packages that stand above it in the table: no arrow can point down, so none can
- * close a ring.
+ * Imports point only downwards, between the layers and within each. The table begins with the
+ * lowest layer, so a row may name only earlier rows, and the rows of a layer must be adjacent.
  */
 function checkRows(layers: Layers): readonly Violation[] {
-  const order = Object.keys(layers);
-  return order.flatMap((name, index) =>
-    (layers[name] ?? [])
-      .filter((other) => !order.slice(0, index).includes(other))
-      .map((other) => ({
-        path: "scripts/layers.json",
-        problem: `${name} -> ${other}: a row may only name packages above it`,
-      })),
-  );
+  const folders = Object.keys(layers);
+  const layerOf = (folder = ""): string | undefined => folder.split("/")[0];
+  const problems = folders.flatMap((folder, index) => {
+    const earlier = folders.slice(0, index);
+    const upwards = (layers[folder] ?? [])
+      .filter((name) => !earlier.some((other) => basename(other) === name))
+      .map((name) => `${folder} -> ${name}: a row may only name packages above it`);
+    const lastOfLayer = earlier.findLastIndex((other) => layerOf(other) === layerOf(folder));
+    const isApart = lastOfLayer >= 0 && lastOfLayer < index - 1;
+    return isApart ? [...upwards, `${folder} is apart from the other rows of its layer`] : upwards;
+  });
+  return problems.map((problem) => ({ path: "scripts/layers.json", problem }));
+}
+
+/** A package without a row would escape all other checks. */
+function checkListed(tree: SourceTree, layers: Layers): readonly Violation[] {
+  return tree.files
+    .filter(({ path }) => isManifest(path) && folderOf(path, layers) === undefined)
+    .map(({ path }) => ({ path, problem: "add a row for this package to scripts/layers.json" }));
+}
+
+/** The row of the package that has this path. */
+function folderOf(path: string, layers: Layers): string | undefined {
+  return Object.keys(layers).find((folder) => path.startsWith(`packages/${folder}/`));
 }
 
 function checkManifest(
   tree: SourceTree,
-  name: string,
+  folder: string,
   row: readonly string[],
 ): readonly Violation[] {
-  const path = `packages/${name}/package.json`;
+  const path = `packages/${folder}/package.json`;
   const file = tree.files.find((candidate) => candidate.path === path);
   if (file === undefined) return [{ path, problem: "missing: the layer table has this package" }];
   const manifest = JSON.parse(file.text) as Manifest;
   const violations: Violation[] = [];
-  if (manifest.name !== npmNameOf(name)) {
-    violations.push({ path, problem: `name must be ${npmNameOf(name)}` });
+  if (manifest.name !== npmNameOf(folder)) {
+    violations.push({ path, problem: `name must be ${npmNameOf(folder)}` });
   }
   // What users install has our other packages inside of it: the release rule looks at its manifest.
   if (manifest.private !== true) return violations;
@@ -101,31 +118,28 @@ function checkManifest(
   return violations;
 }
 
-function checkReferences(
-  tree: SourceTree,
-  name: string,
-  row: readonly string[],
-): readonly Violation[] {
-  const path = `packages/${name}/tsconfig.json`;
+function checkReferences(tree: SourceTree, folder: string, layers: Layers): readonly Violation[] {
+  const path = `packages/${folder}/tsconfig.json`;
   const file = tree.files.find((candidate) => candidate.path === path);
   if (file === undefined) return [{ path, problem: "missing" }];
   const { references = [] } = JSON.parse(file.text) as { references?: readonly { path: string }[] };
   const found = references
     .map((reference) => reference.path)
     .filter((entry) => entry.startsWith("../"));
-  const wanted = row.map((other) => `../${other}`);
+  const wanted = Object.keys(layers)
+    .filter((other) => layers[folder]?.includes(basename(other)))
+    .map((other) => relative(folder, other));
   if (found.toSorted().join() === wanted.toSorted().join()) return [];
   return [{ path, problem: `references must be ${wanted.join(", ") || "none"}` }];
 }
 
 function checkImports(tree: SourceTree, layers: Layers): readonly Violation[] {
-  const names = Object.keys(layers);
-  const npmNames = new Map(names.map((name) => [npmNameOf(name), name]));
+  const npmNames = new Map(Object.keys(layers).map((folder) => [npmNameOf(folder), folder]));
   return typescriptFiles(tree).flatMap((file) => {
-    const from = packageOf(file.path);
+    const from = folderOf(file.path, layers);
     if (from === undefined) return [];
     return importsOf(file).flatMap(({ specifier, line }) => {
-      if (specifier.startsWith(".")) return checkRelative(file.path, specifier, line, from);
+      if (specifier.startsWith(".")) return checkRelative(file.path, specifier, line, layers);
       const root = specifier.startsWith("@")
         ? specifier.split("/").slice(0, 2).join("/")
         : specifier.split("/")[0];
@@ -141,7 +155,7 @@ function checkImports(tree: SourceTree, layers: Layers): readonly Violation[] {
           },
         ];
       }
-      if ((layers[from] ?? []).includes(target)) return [];
+      if ((layers[from] ?? []).includes(basename(target))) return [];
       return [{ path: file.path, line, problem: `${from} may not import ${target}` }];
     });
   });
@@ -151,9 +165,10 @@ function checkRelative(
   path: string,
   specifier: string,
   line: number,
-  from: string,
+  layers: Layers,
 ): readonly Violation[] {
   const resolved = new URL(specifier, `file:///${path}`).pathname.slice(1);
-  if (packageOf(resolved) === from || !resolved.startsWith("packages/")) return [];
+  const isOwn = folderOf(resolved, layers) === folderOf(path, layers);
+  if (isOwn || !resolved.startsWith("packages/")) return [];
   return [{ path, line, problem: `${specifier} reaches into another package; import it by name` }];
 }

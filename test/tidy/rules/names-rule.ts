@@ -52,7 +52,7 @@ export function checkNames(
       const first = owners.get(name) ?? owner;
       owners.set(name, first);
       if (first === owner) return [];
-      const problem = `${name} is exported by packages/${first} too: import it, or name what differs`;
+      const problem = `${name} is exported by ${first} too: import it, or name what differs`;
       return [{ path: file.path, line: index + 1, problem }];
     });
   });

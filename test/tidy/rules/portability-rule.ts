@@ -5,7 +5,7 @@ import {
 } from "../../kit/repository/source-tree.ts";
 
 /** The source that an application's tests may load. The command line and the console run alone. */
-const EMBEDDED = /^packages\/(?!cli\/|console\/)[^/]+\/src\/(?!is-error\.ts|.*\.test\.ts$)/;
+const EMBEDDED = /^packages\/.*(?<!\/cli|\/console)\/src\/(?!is-error\.ts|.*\.test\.ts$)/;
 
 const PITFALLS = [
   {

@@ -8,15 +8,15 @@ import {
 
 /** Files that are run or loaded by name rather than imported. */
 const ENTRIES = [
-  /^packages\/[^/]+\/src\/(?:testing\/)?index\.ts$/,
-  /^packages\/object-store\/src\/adapters\.ts$/,
+  /\/src\/(?:testing\/)?index\.ts$/,
+  /\/object-store\/src\/adapters\.ts$/,
   /^packages\/client\/src\/opentelemetry\/index\.ts$/,
   /(?:^|\/)main\.tsx?$/,
   /-thread\.ts$/,
   /\.test\.ts$/,
   /\.config\.ts$/,
   /^(?:scripts|bench|test|lab)\//,
-  /^packages\/[^/]+\/(?:examples|scripts)\//,
+  /^packages\/.*\/(?:examples|scripts)\//,
   /^examples\//,
 ];
 
@@ -45,7 +45,7 @@ function targetsOf(file: TextFile): readonly string[] {
 
 function checkTestingDoor(file: TextFile): readonly Violation[] {
   const mayUseTesting =
-    /\.test\.ts$|\/testing\/|^(?:test|lab|bench|scripts)\/|^packages\/(?:simulator|testing)\/|\.config\.ts$/.test(
+    /\.test\.ts$|\/testing\/|^(?:test|lab|bench|scripts)\/|\/simulator\/src\/|\.config\.ts$/.test(
       file.path,
     );
   if (mayUseTesting) return [];

@@ -1,4 +1,4 @@
-import type { SourceTree, Violation } from "../../kit/repository/source-tree.ts";
+import { isManifest, type SourceTree, type Violation } from "../../kit/repository/source-tree.ts";
 
 interface Manifest {
   readonly private?: boolean;
@@ -19,7 +19,7 @@ export function checkRelease(tree: SourceTree): readonly Violation[] {
     ),
   );
   const released = tree.files
-    .filter(({ path }) => /^packages\/[^/]+\/package\.json$/.test(path))
+    .filter(({ path }) => isManifest(path))
     .map(({ path, text }) => ({ path, manifest: JSON.parse(text) as Manifest }))
     .filter(({ manifest }) => manifest.private !== true);
   const root = tree.files.find(({ path }) => path === "package.json");
