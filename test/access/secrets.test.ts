@@ -7,7 +7,7 @@ import { inspect } from "node:util";
 import { connect } from "@stratalog/client";
 import { saslAuthenticateApi, saslHandshakeApi } from "@stratalog/kafka-protocol";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import type { CliContext } from "../../packages/cli/src/commands/cli-context.ts";
+import type { CliContext } from "../../packages/cli/src/shared/cli-context.ts";
 import { createProgram } from "../../packages/cli/src/program.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { RunningProgram } from "../kit/strata/strata-process.ts";

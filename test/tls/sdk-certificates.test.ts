@@ -7,7 +7,7 @@ import { machineClock, machineTimers, silentLogger } from "@stratalog/base";
 import { type ClientTls, connect } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { followTls } from "../../packages/cli/src/commands/tls-options.ts";
+import { followTls } from "../../packages/cli/src/shared/tls-options.ts";
 import { errorLine } from "../../packages/cli/src/output/error-line.ts";
 import { channelSecurity } from "../../packages/client/src/grpc/client-tls.ts";
 import { grpcTransport } from "../../packages/client/src/grpc/grpc-connection.ts";

@@ -1,7 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { CodedError, holdsToken, machineTimers } from "@stratalog/base";
 import { CommanderError } from "commander";
-import type { CliContext } from "./commands/cli-context.ts";
+import type { CliContext } from "./shared/cli-context.ts";
 import { errorLine } from "./output/error-line.ts";
 import { EXIT, exitCodeOf } from "./output/exit-codes.ts";
 import { ProcessOutput } from "./output/output.ts";

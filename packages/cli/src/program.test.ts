@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { describe, expect, it, vi } from "vitest";
-import type { CliContext } from "./commands/cli-context.ts";
+import type { CliContext } from "./shared/cli-context.ts";
 import { createProgram } from "./program.ts";
 
 function program() {

@@ -2,13 +2,13 @@
 import { ANONYMOUS_USER } from "@stratalog/access";
 import { CodedError } from "@stratalog/base";
 import type { AccessActivity, AccessAdmin, UserDescription } from "@stratalog/client";
-import type { CliContext } from "../commands/cli-context.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 import {
   DRY_RUN_NOTE,
   type DryRunFlag,
   type FormatOptions,
   useClient,
-} from "../commands/client-command.ts";
+} from "../shared/client-command.ts";
 
 /** Runs an action on the cluster's access control. */
 export function useAccess<T>(

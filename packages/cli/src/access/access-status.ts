@@ -1,7 +1,7 @@
 import type { AccessMode } from "@stratalog/access";
 import type { AccessRefusal } from "@stratalog/client";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { FormatOptions } from "../commands/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { FormatOptions } from "../shared/client-command.ts";
 import { formatTable } from "../output/table.ts";
 import { noteSilent, printResult, timeText, useAccess } from "./access-run.ts";
 import { isGrantedSince, isWithoutFields } from "./granted-since.ts";

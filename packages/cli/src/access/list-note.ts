@@ -1,6 +1,6 @@
 import type { Operation } from "@stratalog/access";
 import type { Stratalog } from "@stratalog/client";
-import type { CliContext } from "../commands/cli-context.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 
 /** The operations that a user needs on a name for a list to show it. */
 const NEEDS_OF_LIST = {

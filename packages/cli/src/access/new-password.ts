@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
 import { CodedError } from "@stratalog/base";
 import type { AccessAdmin } from "@stratalog/client";
-import type { NewPasswordOptions } from "../commands/access-subcommand.ts";
-import type { CliContext } from "../commands/cli-context.ts";
+import type { NewPasswordOptions } from "./access-subcommand.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 import { printResult, useAccess } from "./access-run.ts";
-import { askSecret, readSecret } from "./secret-input.ts";
+import { askSecret, readSecret } from "../shared/secret-input.ts";
 
 const GENERATED_BYTES = 16;
 

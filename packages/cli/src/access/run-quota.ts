@@ -1,7 +1,7 @@
 import { formatBytes } from "@stratalog/base";
 import type { UserQuota, UsageOnBroker } from "@stratalog/client";
-import type { CliContext } from "../commands/cli-context.ts";
-import { type DryRunFlag, type FormatOptions, printFacts } from "../commands/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { type DryRunFlag, type FormatOptions, printFacts } from "../shared/client-command.ts";
 import { formatCount } from "../output/figures.ts";
 import { findUser, noteSilent, printChange, useAccess } from "./access-run.ts";
 

@@ -1,8 +1,8 @@
 import { checkGrant, type Grant, GrantIndex, grantText, type Resource } from "@stratalog/access";
 import { CodedError } from "@stratalog/base";
 import type { Admin } from "@stratalog/client";
-import type { CliContext } from "../commands/cli-context.ts";
-import { type DryRunFlag, type FormatOptions, useClient } from "../commands/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { type DryRunFlag, type FormatOptions, useClient } from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { findUser, printChange, printResult, useAccess } from "./access-run.ts";

@@ -1,7 +1,7 @@
 import { CodedError, machineClock } from "@stratalog/base";
-import type { CliContext } from "../commands/cli-context.ts";
-import { type DryRunFlag, type FormatOptions, printFacts } from "../commands/client-command.ts";
-import type { TokenOptions } from "../commands/token-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { type DryRunFlag, type FormatOptions, printFacts } from "../shared/client-command.ts";
+import type { TokenOptions } from "./token-command.ts";
 import { printChange, printResult, timeText, useAccess } from "./access-run.ts";
 import { unlessDenied } from "./unless-denied.ts";
 

@@ -9,9 +9,9 @@ import {
 import { verifiersOf } from "@stratalog/access/scram-client";
 import { CodedError } from "@stratalog/base";
 import type { UserDescription } from "@stratalog/client";
-import type { NewPasswordOptions } from "../commands/access-subcommand.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import { type DryRunFlag, type FormatOptions, printFacts } from "../commands/client-command.ts";
+import type { NewPasswordOptions } from "./access-subcommand.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { type DryRunFlag, type FormatOptions, printFacts } from "../shared/client-command.ts";
 import { formatCounted } from "../output/figures.ts";
 import { findUser, printChange, printResult, useAccess } from "./access-run.ts";
 import { newPassword, storePassword } from "./new-password.ts";

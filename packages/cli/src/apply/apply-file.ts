@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import { CodedError, type ErrorCode, machineClock, machineTimers, sleep } from "@stratalog/base";
 import type { KeyIndexDescription, Stratalog } from "@stratalog/client";
-import { readSecret } from "../access/secret-input.ts";
-import type { CliContext } from "../commands/cli-context.ts";
+import { readSecret } from "../shared/secret-input.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { awaitKeyIndex } from "../stream/await-key-index.ts";
 import { turnsIndexOn } from "../stream/key-index-text.ts";

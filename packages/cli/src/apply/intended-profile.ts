@@ -1,7 +1,7 @@
-import type { ConnectionOptions } from "../commands/client-command.ts";
-import { clusterAddresses } from "../commands/cluster-address.ts";
+import type { ConnectionOptions } from "../shared/client-command.ts";
+import { clusterAddresses } from "../shared/cluster-address.ts";
 import type { Output } from "../output/output.ts";
-import { profileNamed, profilePath, readProfiles } from "../profile/profile-file.ts";
+import { profileNamed, profilePath, readProfiles } from "../shared/profile-file.ts";
 import { type LoadedFile, refusalOf } from "./load-file.ts";
 
 /**

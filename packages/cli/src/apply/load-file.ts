@@ -2,7 +2,7 @@ import { createReadStream } from "node:fs";
 import { dirname } from "node:path";
 import { addAbortSignal } from "node:stream";
 import { CodedError, inertLine, machineClock } from "@stratalog/base";
-import type { CliContext } from "../commands/cli-context.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 import { formatCounted } from "../output/figures.ts";
 import type { ClusterFile } from "./core/cluster-file.ts";
 import { type Problem, Problems } from "./core/problems.ts";

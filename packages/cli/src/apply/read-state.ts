@@ -2,7 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { QueueSummary, Stratalog } from "@stratalog/client";
 import { erasureMsOf, LEVEL, queueRetention, wantsKeyIndex } from "@stratalog/metadata";
 import { unlessDenied } from "../access/unless-denied.ts";
-import { queuesIfAny } from "../queue/find-queues.ts";
+import { queuesIfAny } from "../shared/find-queues.ts";
 import type { ClusterFile } from "./core/cluster-file.ts";
 import {
   type ClusterState,

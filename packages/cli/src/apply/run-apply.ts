@@ -1,7 +1,7 @@
 import type { Stratalog } from "@stratalog/client";
-import type { ApplyCommandOptions } from "../commands/apply-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import { DRY_RUN_NOTE, useClient } from "../commands/client-command.ts";
+import type { ApplyCommandOptions } from "./apply-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { DRY_RUN_NOTE, useClient } from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { applyFile } from "./apply-file.ts";

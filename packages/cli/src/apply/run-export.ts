@@ -1,7 +1,7 @@
 import { LEVEL } from "@stratalog/metadata";
-import type { ExportOptions } from "../commands/apply-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import { useClient } from "../commands/client-command.ts";
+import type { ExportOptions } from "./apply-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { useClient } from "../shared/client-command.ts";
 import { formatCounted } from "../output/figures.ts";
 import { exportedFile } from "./core/exported-file.ts";
 import { readState } from "./read-state.ts";

@@ -1,7 +1,7 @@
 import { formatBytes, groupBy } from "@stratalog/base";
 import type { ArchiveDescription, BrokerStore, PartitionArchive } from "@stratalog/client";
-import type { Findings } from "../cluster/findings.ts";
-import { namesOf } from "../cluster/findings.ts";
+import type { Findings } from "../shared/findings.ts";
+import { namesOf } from "../shared/findings.ts";
 import { formatDuration, formatSpan } from "../output/figures.ts";
 
 /** The store's answer is one small object, which takes milliseconds. */

@@ -1,6 +1,6 @@
 import { formatBytes } from "@stratalog/base";
 import type { ArchiveFault, PartitionArchive } from "@stratalog/client";
-import type { Facts } from "../commands/client-command.ts";
+import type { Facts } from "../shared/client-command.ts";
 import { formatSpan } from "../output/figures.ts";
 import { totalsOf } from "./archive-findings.ts";
 

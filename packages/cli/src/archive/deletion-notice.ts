@@ -1,7 +1,7 @@
 // What the commands that delete say about the archive. No deletion fails for want of an answer here.
 import type { Admin, BrokerStore, DeleteRecordsOptions, PartitionArchive } from "@stratalog/client";
 import { LEVEL } from "@stratalog/metadata";
-import { optionalAnswer } from "../cluster/optional-answer.ts";
+import { optionalAnswer } from "../shared/optional-answer.ts";
 import { formatSpan } from "../output/figures.ts";
 import { holdLines } from "../transaction/hold-text.ts";
 

@@ -1,7 +1,7 @@
 import type { ArchiveReplacement } from "@stratalog/client";
-import type { ArchiveReplaceOptions } from "../commands/archive-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import { printFacts, useClient } from "../commands/client-command.ts";
+import type { ArchiveReplaceOptions } from "./archive-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { printFacts, useClient } from "../shared/client-command.ts";
 import { formatCounted } from "../output/figures.ts";
 
 /** Runs `strata archive replace`. */

@@ -1,12 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import type { ArchiveDescription, BrokerStore, TopicArchive } from "@stratalog/client";
-import type { CliContext } from "../commands/cli-context.ts";
-import {
-  type Facts,
-  type FormatOptions,
-  printFacts,
-  useClient,
-} from "../commands/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { type Facts, type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted, formatDuration } from "../output/figures.ts";
 import { archiveFindings } from "./archive-findings.ts";

@@ -1,8 +1,8 @@
 import { formatBytes } from "@stratalog/base";
 import type { Admin, ArchiveVerification, VerifiedAmount } from "@stratalog/client";
-import type { ArchiveVerifyOptions } from "../commands/archive-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import { printFacts, useClient } from "../commands/client-command.ts";
+import type { ArchiveVerifyOptions } from "./archive-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { printFacts, useClient } from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted, shareBar } from "../output/figures.ts";
 import { remedyLines } from "./archive-text.ts";

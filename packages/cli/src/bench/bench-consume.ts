@@ -1,7 +1,7 @@
 import { machineClock } from "@stratalog/base";
-import type { BenchConsumeOptions } from "../commands/bench-command.ts";
-import { printFacts, useClient } from "../commands/client-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
+import type { BenchConsumeOptions } from "./bench-command.ts";
+import { printFacts, useClient } from "../shared/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCount } from "../output/figures.ts";
 

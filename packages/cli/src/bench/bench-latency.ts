@@ -1,8 +1,8 @@
 import { machineClock, machineTimers, sleep } from "@stratalog/base";
 import type { Consumer, Producer, Stratalog } from "@stratalog/client";
-import type { BenchLatencyOptions } from "../commands/bench-command.ts";
-import { printFacts, useClient } from "../commands/client-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
+import type { BenchLatencyOptions } from "./bench-command.ts";
+import { printFacts, useClient } from "../shared/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { progressBar } from "../output/figures.ts";
 import { benchValue, withBenchTopic } from "./bench-topic.ts";

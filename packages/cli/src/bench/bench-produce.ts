@@ -1,8 +1,8 @@
 import { machineClock } from "@stratalog/base";
 import type { Producer } from "@stratalog/client";
-import type { BenchProduceOptions } from "../commands/bench-command.ts";
-import { printFacts, useClient } from "../commands/client-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
+import type { BenchProduceOptions } from "./bench-command.ts";
+import { printFacts, useClient } from "../shared/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCount, progressBar } from "../output/figures.ts";
 import { benchValue, withBenchTopic } from "./bench-topic.ts";

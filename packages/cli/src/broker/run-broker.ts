@@ -14,8 +14,8 @@ import {
   readMemoryLimit,
   startBroker,
 } from "@stratalog/broker";
-import type { BrokerCommandOptions } from "../commands/broker-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
+import type { BrokerCommandOptions } from "./broker-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 import { clientWarnings } from "../output/client-warnings.ts";
 import { errorLine } from "../output/error-line.ts";
 import { EXIT } from "../output/exit-codes.ts";

@@ -1,5 +1,5 @@
 import type { Admin, ReportedSetting, ClusterDescription } from "@stratalog/client";
-import { optionalAnswer } from "./optional-answer.ts";
+import { optionalAnswer } from "../shared/optional-answer.ts";
 
 const URL_SETTING = "remote.storage.url";
 const FILE_SETTINGS = ["remote.storage.keys.file", "remote.storage.ca.file"];

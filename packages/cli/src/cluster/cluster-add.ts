@@ -1,9 +1,9 @@
 import { CodedError } from "@stratalog/base";
 import type { ClusterDescription } from "@stratalog/client";
-import { settingsYaml } from "../broker/settings-yaml.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import { useClient } from "../commands/client-command.ts";
-import type { AddOptions } from "../commands/membership-commands.ts";
+import { settingsYaml } from "../output/settings-yaml.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { useClient } from "../shared/client-command.ts";
+import type { AddOptions } from "./membership-commands.ts";
 import { askArchiveSettings } from "./archive-settings.ts";
 import { bracketed, isLocalOnly, listenAddress } from "./host-address.ts";
 

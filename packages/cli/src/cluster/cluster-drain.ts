@@ -1,8 +1,8 @@
 import { machineTimers, sleep } from "@stratalog/base";
 import type { Admin, DrainDescription } from "@stratalog/client";
-import { useClient } from "../commands/client-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { DrainOptions } from "../commands/drain-command.ts";
+import { useClient } from "../shared/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { DrainOptions } from "./drain-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 

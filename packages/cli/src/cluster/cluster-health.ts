@@ -1,15 +1,15 @@
 import { CodedError, machineClock, machineTimers, sleep } from "@stratalog/base";
 import type { Admin, ClusterDescription, Repair, ReplicationDescription } from "@stratalog/client";
 import { archiveFindings } from "../archive/archive-findings.ts";
-import { useClient } from "../commands/client-command.ts";
-import type { ClusterHealthOptions } from "../commands/cluster-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
+import { useClient } from "../shared/client-command.ts";
+import type { ClusterHealthOptions } from "./cluster-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
-import { type Findings, NAMES_MAX, namesOf } from "./findings.ts";
+import { type Findings, NAMES_MAX, namesOf } from "../shared/findings.ts";
 import { hasFullDisk } from "./full-disk.ts";
 import { majorityWarnings, sharedAddressOf } from "./machines.ts";
-import { optionalAnswer } from "./optional-answer.ts";
+import { optionalAnswer } from "../shared/optional-answer.ts";
 import { type ScrubSummary, scrubSummary, summaryText } from "./scrub-text.ts";
 
 const POLL_MS = 500;

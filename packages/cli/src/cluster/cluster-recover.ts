@@ -10,8 +10,8 @@ import {
   type RecoveryReport,
   surveyDirectories,
 } from "@stratalog/broker";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { RecoverOptions } from "../commands/recover-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { RecoverOptions } from "./recover-command.ts";
 import { formatTable } from "../output/table.ts";
 import { faultsOf, timeText, TORN_TRANSACTIONS } from "./cluster-restore.ts";
 import { namesStore, useStore } from "./use-store.ts";

@@ -1,7 +1,7 @@
 import type { Admin, RepairsDescription } from "@stratalog/client";
-import type { CliContext } from "../commands/cli-context.ts";
-import { useClient } from "../commands/client-command.ts";
-import type { RepairsOptions } from "../commands/replica-commands.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { useClient } from "../shared/client-command.ts";
+import type { RepairsOptions } from "./replica-commands.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import type { Goal } from "./await-goal.ts";
 import { repairsSummary, repairsTable } from "./repairs-text.ts";

@@ -1,8 +1,8 @@
 import { CodedError } from "@stratalog/base";
 import { directoryContent, localDirectory, successorsOf } from "@stratalog/broker";
-import type { CliContext } from "../commands/cli-context.ts";
-import { useClient } from "../commands/client-command.ts";
-import type { RestoreOnceOptions } from "../commands/restore-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { useClient } from "../shared/client-command.ts";
+import type { RestoreOnceOptions } from "./restore-command.ts";
 import { runRestore } from "./cluster-restore.ts";
 import { checkPeersEmpty } from "./empty-peers.ts";
 import { useStore } from "./use-store.ts";

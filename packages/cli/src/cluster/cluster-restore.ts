@@ -5,8 +5,8 @@ import {
   restoreCluster,
   type RestoreReport,
 } from "@stratalog/broker";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { RestoreOptions } from "../commands/restore-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { RestoreOptions } from "./restore-command.ts";
 import { formatTable } from "../output/table.ts";
 import { parseTime } from "../records/time-text.ts";
 import { gapAdvice, gapNotes } from "./gap-notes.ts";

@@ -1,8 +1,8 @@
 import { CodedError, machineTime, sleep, type Time } from "@stratalog/base";
 import type { Admin, BrokerScrub, ScrubDescription } from "@stratalog/client";
-import type { CliContext } from "../commands/cli-context.ts";
-import { useClient } from "../commands/client-command.ts";
-import type { ClusterScrubOptions } from "../commands/scrub-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { useClient } from "../shared/client-command.ts";
+import type { ClusterScrubOptions } from "./scrub-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { progressText, scrubText } from "./scrub-text.ts";
 

@@ -4,12 +4,12 @@ import type {
   BrokerRepairState,
   ReplicationDescription,
 } from "@stratalog/client";
-import { type FormatOptions, printFacts, useClient } from "../commands/client-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
+import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 import { formatCount, formatCounted, formatSpan } from "../output/figures.ts";
 import { hasFullDisk } from "./full-disk.ts";
 import { majorityWarnings, sharedAddressOf, sharesMachines } from "./machines.ts";
-import { optionalAnswer } from "./optional-answer.ts";
+import { optionalAnswer } from "../shared/optional-answer.ts";
 import { repairsSummary } from "./repairs-text.ts";
 
 const HEADINGS = [

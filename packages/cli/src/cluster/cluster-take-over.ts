@@ -1,6 +1,6 @@
 import type { Admin } from "@stratalog/client";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { LossOptions } from "../commands/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { LossOptions } from "../shared/client-command.ts";
 import { confirmLosses, hasTerminal } from "../safety/confirm-losses.ts";
 import type { AcceptedChange, ChangeCall } from "./run-change.ts";
 

@@ -1,7 +1,7 @@
 import { machineClock } from "@stratalog/base";
 import type { BrokerFeatureLevels, UpgradeAction, UpgradeDescription } from "@stratalog/client";
-import { type FormatOptions, printFacts, useClient } from "../commands/client-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
+import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 
 /** Runs `strata cluster upgrade`, with or without an action. */
 export async function runUpgrade(

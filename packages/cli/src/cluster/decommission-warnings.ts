@@ -1,5 +1,5 @@
 import type { Admin } from "@stratalog/client";
-import { optionalAnswer } from "./optional-answer.ts";
+import { optionalAnswer } from "../shared/optional-answer.ts";
 import { brokerNames } from "./repairs-text.ts";
 
 /** An idle client of Kafka's protocol looks for new brokers this often, and the SDK every minute. */

@@ -1,8 +1,8 @@
 import { machineTime } from "@stratalog/base";
 import type { Admin, Repair } from "@stratalog/client";
-import type { ChangeOptions } from "../commands/change-options.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import { useClient } from "../commands/client-command.ts";
+import type { ChangeOptions } from "../shared/change-options.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { useClient } from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { awaitGoal, type Goal, type WaitEnd } from "./await-goal.ts";
 import { repairsTable } from "./repairs-text.ts";

@@ -8,8 +8,8 @@ import {
   readOnlyStore,
   readConfigFile,
 } from "@stratalog/broker";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { StoreOptions } from "../commands/store-options.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { StoreOptions } from "../shared/store-options.ts";
 import { progressBar, shareBar } from "../output/figures.ts";
 
 const SETTING_OF_FLAG = [

@@ -3,14 +3,14 @@ import { CodedError, machineRandom, randomUuid } from "@stratalog/base";
 import { readConsoleFile } from "@stratalog/broker";
 import type { Stratalog } from "@stratalog/client";
 import { type CallTarget, ConsoleSite, HttpListener } from "@stratalog/gateways";
-import type { CliContext } from "../commands/cli-context.ts";
-import { profileFor, useClient } from "../commands/client-command.ts";
-import { clusterAddresses } from "../commands/cluster-address.ts";
-import type { ConsoleCommandOptions } from "../commands/console-command.ts";
-import { whenAborted } from "../commands/when-aborted.ts";
-import { LOOPBACK } from "../dev/dev-directory.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { profileFor, useClient } from "../shared/client-command.ts";
+import { clusterAddresses } from "../shared/cluster-address.ts";
+import type { ConsoleCommandOptions } from "./console-command.ts";
+import { whenAborted } from "../shared/when-aborted.ts";
+import { LOOPBACK } from "../dev-cluster/dev-directory.ts";
 import { clientWarnings } from "../output/client-warnings.ts";
-import { openRegistry } from "../schemas/open-registry.ts";
+import { openRegistry } from "../shared/open-registry.ts";
 import { openBrowser } from "./open-browser.ts";
 
 /** Runs `strata console` until Ctrl-C. */

@@ -1,23 +1,23 @@
 import { resolve } from "node:path";
 import { machineClock, machineTimers } from "@stratalog/base";
 import { loadBrokerConfig } from "@stratalog/broker";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { DevCommandOptions } from "../commands/dev-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { DevCommandOptions } from "./dev-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { noteWait } from "../output/note-wait.ts";
 import type { Output } from "../output/output.ts";
 import { STRATA } from "../output/strata-command.ts";
 import { formatTable } from "../output/table.ts";
-import { brokerCommandLine } from "./broker-command-line.ts";
-import { describeEnd } from "./broker-process.ts";
-import { chosenPorts } from "./chosen-ports.ts";
+import { brokerCommandLine } from "../dev-cluster/broker-command-line.ts";
+import { describeEnd } from "../dev-cluster/broker-process.ts";
+import { chosenPorts } from "../dev-cluster/chosen-ports.ts";
 import { prepareApply } from "./dev-apply.ts";
 import { archiveFlags, createArchiveDirectory } from "./dev-archive.ts";
-import { DevCluster } from "./dev-cluster.ts";
-import { type ClusterPlan, DevDirectory, LOOPBACK } from "./dev-directory.ts";
-import { DEV_DIRECTORY_NAME } from "./dev-directory-name.ts";
-import { claimUsualPorts, describeMovedPorts } from "./port-plan.ts";
-import { findRunning } from "./run-claim.ts";
+import { DevCluster } from "../dev-cluster/dev-cluster.ts";
+import { type ClusterPlan, DevDirectory, LOOPBACK } from "../dev-cluster/dev-directory.ts";
+import { DEV_DIRECTORY_NAME } from "../dev-cluster/dev-directory-name.ts";
+import { claimUsualPorts, describeMovedPorts } from "../dev-cluster/port-plan.ts";
+import { findRunning } from "../dev-cluster/run-claim.ts";
 
 /**
  * Runs `strata dev`: starts a local cluster and, with `--tour`, a demonstration that checks its own

@@ -2,7 +2,7 @@ import { inertLine } from "@stratalog/base";
 import { type ConsumedRecord, type DeadLetter, originalHeaders } from "@stratalog/client";
 import { shownBytes } from "../output/terminal-text.ts";
 import { recordAsFields, recordAsJson } from "../records/record-text.ts";
-import type { DecodedParts } from "../schemas/record-decoding.ts";
+import type { DecodedParts } from "../records/schemas/record-decoding.ts";
 
 /** A dead letter as one line of JSON: the original record, its origin and the failure. */
 export function letterAsJson(

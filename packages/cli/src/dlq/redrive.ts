@@ -7,7 +7,7 @@ import {
   type Stratalog,
 } from "@stratalog/client";
 import { noteUnlessAllowed } from "../access/permissions-of.ts";
-import { whenAborted } from "../commands/when-aborted.ts";
+import { whenAborted } from "../shared/when-aborted.ts";
 import { formatCounted } from "../output/figures.ts";
 import type { CopyChecks } from "../records/copy-checks.ts";
 import {

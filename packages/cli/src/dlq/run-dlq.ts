@@ -1,17 +1,17 @@
 import { readDeadLetter } from "@stratalog/client";
-import { printFacts, useClient } from "../commands/client-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { DlqListOptions, DlqRedriveOptions, DlqShowOptions } from "../commands/dlq-command.ts";
+import { printFacts, useClient } from "../shared/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { DlqListOptions, DlqRedriveOptions, DlqShowOptions } from "./dlq-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { formatTable } from "../output/table.ts";
-import { describeQueues, queuesIfAny } from "../queue/find-queues.ts";
+import { describeQueues, queuesIfAny } from "../shared/find-queues.ts";
 import { CopyChecks } from "../records/copy-checks.ts";
 import { holdLines } from "../transaction/hold-text.ts";
 import { type DeadLetterTopic, describeDeadLetters, waitingCount } from "./dead-letter-topic.ts";
 import { letterAsJson, letterAsText, stackLines } from "./letter-text.ts";
 import { redrive } from "./redrive.ts";
-import { recordDecoding } from "../schemas/record-decoding.ts";
+import { recordDecoding } from "../records/schemas/record-decoding.ts";
 import { noteLimitedList } from "../access/list-note.ts";
 
 const ENDING = ".dlq";

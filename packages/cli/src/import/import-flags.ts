@@ -1,8 +1,8 @@
 import { CodedError } from "@stratalog/base";
 import type { SourceOptions } from "@stratalog/kafka-import";
-import { askSecret, readSecret } from "../access/secret-input.ts";
-import type { FormatOptions } from "../commands/client-command.ts";
-import { readTls } from "../commands/tls-options.ts";
+import { askSecret, readSecret } from "../shared/secret-input.ts";
+import type { FormatOptions } from "../shared/client-command.ts";
+import { readTls } from "../shared/tls-options.ts";
 
 type LogIn = NonNullable<SourceOptions["logIn"]>;
 

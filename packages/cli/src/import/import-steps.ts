@@ -8,8 +8,8 @@ import {
   planKafkaImport,
   runKafkaImport,
 } from "@stratalog/kafka-import";
-import type { CliContext } from "../commands/cli-context.ts";
-import { printFacts, useClient } from "../commands/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { printFacts, useClient } from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCount, formatCounted, formatDuration, shareBar } from "../output/figures.ts";
 import { loggedProgress } from "../output/logged-progress.ts";

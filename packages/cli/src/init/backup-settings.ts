@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { CodedError, decodeTextFile } from "@stratalog/base";
-import type { InitComposeOptions } from "../commands/init-command.ts";
+import type { InitComposeOptions } from "./init-command.ts";
 import { type Deployment, FILES, mounted } from "./deployment.ts";
 
 /** The settings for the `--backup` options. Errors: INVALID_CONFIG when a broker would refuse them. */

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { verifiersOf } from "@stratalog/access/scram-client";
 import { CodedError, machineClock } from "@stratalog/base";
-import { readSecret } from "../access/secret-input.ts";
+import { readSecret } from "../shared/secret-input.ts";
 import { createCa, issueBrokerCertificate, type KeyPair } from "./certificates.ts";
 import { clusterScript } from "./cluster-script.ts";
 import { composeFile, hostFile } from "./compose-file.ts";

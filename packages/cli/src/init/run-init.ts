@@ -1,12 +1,12 @@
 import { basename, join, resolve } from "node:path";
 import { CodedError, messageOf } from "@stratalog/base";
-import { settingsYaml } from "../broker/settings-yaml.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { InitComposeOptions } from "../commands/init-command.ts";
+import { settingsYaml } from "../output/settings-yaml.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { InitComposeOptions } from "./init-command.ts";
 import type { Output } from "../output/output.ts";
 import { shellArgument } from "../output/shell-argument.ts";
 import { strataCommand } from "../output/strata-command.ts";
-import { profilePath, readProfiles, writeProfiles } from "../profile/profile-file.ts";
+import { profilePath, readProfiles, writeProfiles } from "../shared/profile-file.ts";
 import { backupKeys, backupSettings } from "./backup-settings.ts";
 import { projectNameOf } from "./compose-file.ts";
 import { createDeployment } from "./create-deployment.ts";

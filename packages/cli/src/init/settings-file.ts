@@ -1,4 +1,4 @@
-import { settingsYaml } from "../broker/settings-yaml.ts";
+import { settingsYaml } from "../output/settings-yaml.ts";
 import { bracketed } from "../cluster/host-address.ts";
 import {
   BROKER_NAME,

@@ -1,6 +1,6 @@
 import { CodedError, machineClock } from "@stratalog/base";
 import { isLocalOnly } from "../cluster/host-address.ts";
-import type { InitComposeOptions } from "../commands/init-command.ts";
+import type { InitComposeOptions } from "./init-command.ts";
 import type { Output } from "../output/output.ts";
 import { isSignedBy, issueBrokerCertificate, namesOf } from "./certificates.ts";
 import { clusterScript } from "./cluster-script.ts";

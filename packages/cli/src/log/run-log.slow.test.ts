@@ -8,7 +8,7 @@ import { runsOn } from "@stratalog/base/testing";
 import { loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect } from "@stratalog/client";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import type { CliContext } from "../commands/cli-context.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 import { exitCodeOf } from "../output/exit-codes.ts";
 import { createProgram } from "../program.ts";
 

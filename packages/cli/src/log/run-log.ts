@@ -1,8 +1,8 @@
 import { CodedError, SUBCODE } from "@stratalog/base";
 import { exportDataDirectory, inspectDataDirectory } from "@stratalog/broker";
-import { printFacts } from "../commands/client-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { LogExportOptions, LogReportOptions } from "../commands/log-command.ts";
+import { printFacts } from "../shared/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { LogExportOptions, LogReportOptions } from "./log-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { recordAsJson } from "../records/record-text.ts";
 

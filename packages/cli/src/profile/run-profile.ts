@@ -1,23 +1,23 @@
 import { resolve } from "node:path";
-import { readSecret } from "../access/secret-input.ts";
-import type { AuthOptions } from "../commands/auth-options.ts";
+import { readSecret } from "../shared/secret-input.ts";
+import type { AuthOptions } from "../shared/auth-options.ts";
 import {
   DRY_RUN_NOTE,
   type DryRunFlag,
   type FormatOptions,
   printFacts,
-} from "../commands/client-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { RegistryOptions } from "../commands/schema-options.ts";
-import type { TlsOptions } from "../commands/tls-options.ts";
-import { registryOf } from "../schemas/open-registry.ts";
+} from "../shared/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { RegistryOptions } from "../shared/schema-options.ts";
+import type { TlsOptions } from "../shared/tls-options.ts";
+import { registryOf } from "../shared/open-registry.ts";
 import {
   type Profile,
   profileNamed,
   profilePath,
   readProfiles,
   writeProfiles,
-} from "./profile-file.ts";
+} from "../shared/profile-file.ts";
 
 /** Options of `strata profile add`. */
 export interface ProfileOptions extends TlsOptions, AuthOptions, RegistryOptions {

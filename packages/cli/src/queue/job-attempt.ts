@@ -7,10 +7,10 @@ import {
   SUBCODE,
 } from "@stratalog/base";
 import type { Job, JobError } from "@stratalog/client";
-import { whenAborted } from "../commands/when-aborted.ts";
+import { whenAborted } from "../shared/when-aborted.ts";
 import { formatDuration } from "../output/figures.ts";
 import type { Output } from "../output/output.ts";
-import { durationAsFlag } from "../records/duration-text.ts";
+import { durationAsFlag } from "../shared/duration-text.ts";
 import { type CommandEnd, JobProcess } from "./job-process.ts";
 import { addressOf } from "./queue-text.ts";
 

@@ -1,9 +1,9 @@
 import { encodeUtf8, machineClock, machineTimers } from "@stratalog/base";
 import { bytes, type EndedJob, type Queue } from "@stratalog/client";
-import type { CliContext } from "../commands/cli-context.ts";
-import { printFacts, useClient } from "../commands/client-command.ts";
-import type { JobWaitOptions, QueueHistoryOptions } from "../commands/job-outcome-commands.ts";
-import type { NamedJob } from "../commands/queue-options.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { printFacts, useClient } from "../shared/client-command.ts";
+import type { JobWaitOptions, QueueHistoryOptions } from "./job-outcome-commands.ts";
+import type { NamedJob } from "./queue-options.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatDuration, formatSpan } from "../output/figures.ts";
 import { jsonOf } from "../records/record-text.ts";

@@ -1,18 +1,14 @@
 import { inertLine, machineClock } from "@stratalog/base";
 import type { JobFilter, JobByKey, JobStatus, QueuedJob } from "@stratalog/client";
-import type { CliContext } from "../commands/cli-context.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 import {
   DRY_RUN_NOTE,
   type FormatOptions,
   printFacts,
   useClient,
-} from "../commands/client-command.ts";
-import type {
-  CancelCommandOptions,
-  PeekCommandOptions,
-  SelectionOptions,
-} from "../commands/job-commands.ts";
-import type { NamedJob, JobFilterOptions, QueueNameOptions } from "../commands/queue-options.ts";
+} from "../shared/client-command.ts";
+import type { CancelCommandOptions, PeekCommandOptions, SelectionOptions } from "./job-commands.ts";
+import type { NamedJob, JobFilterOptions, QueueNameOptions } from "./queue-options.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { recordAsJson } from "../records/record-text.ts";

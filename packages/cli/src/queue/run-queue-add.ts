@@ -1,13 +1,13 @@
 import { encodeUtf8, machineClock } from "@stratalog/base";
 import { jobHeaders } from "@stratalog/client";
 import { JOB_HEADERS } from "@stratalog/record-batch";
-import type { CliContext } from "../commands/cli-context.ts";
-import { useClient } from "../commands/client-command.ts";
-import type { QueueAddOptions } from "../commands/queue-add-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { useClient } from "../shared/client-command.ts";
+import type { QueueAddOptions } from "./queue-add-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { badLine } from "../records/bad-line.ts";
-import { durationAsFlag } from "../records/duration-text.ts";
+import { durationAsFlag } from "../shared/duration-text.ts";
 import type { InputHeaders } from "../records/input-record.ts";
 import { sendInput } from "../records/run-produce.ts";
 import { timeInWords } from "../records/time-text.ts";

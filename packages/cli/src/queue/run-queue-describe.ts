@@ -7,15 +7,15 @@ import type {
   Schedule,
   Stratalog,
 } from "@stratalog/client";
-import { optionalAnswer } from "../cluster/optional-answer.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import { type FormatOptions, printFacts, useClient } from "../commands/client-command.ts";
-import type { QueueNameOptions } from "../commands/queue-options.ts";
+import { optionalAnswer } from "../shared/optional-answer.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
+import type { QueueNameOptions } from "./queue-options.ts";
 import { formatCount, formatCounted, formatSpan } from "../output/figures.ts";
-import { durationAsFlag } from "../records/duration-text.ts";
+import { durationAsFlag } from "../shared/duration-text.ts";
 import { strataCommand } from "../output/strata-command.ts";
 import { formatTable } from "../output/table.ts";
-import { queueAsJson } from "./find-queues.ts";
+import { queueAsJson } from "../shared/find-queues.ts";
 import { queueWarnings, shortenedText, STATES, stateWaitText } from "./queue-text.ts";
 import { scheduleAsJson, schedulesText } from "./schedule-text.ts";
 import { throttleNote } from "./throttle-text.ts";

@@ -1,9 +1,9 @@
 import { noteLimitedList } from "../access/list-note.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import { type FormatOptions, printFacts, useClient } from "../commands/client-command.ts";
-import type { QueueNameOptions } from "../commands/queue-options.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
+import type { QueueNameOptions } from "./queue-options.ts";
 import { formatSpan } from "../output/figures.ts";
-import { describeQueues, queueAsJson } from "./find-queues.ts";
+import { describeQueues, queueAsJson } from "../shared/find-queues.ts";
 import { STATES } from "./queue-text.ts";
 import { throttleNote } from "./throttle-text.ts";
 

@@ -1,12 +1,12 @@
-import type { CliContext } from "../commands/cli-context.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 import {
   DRY_RUN_NOTE,
   type FormatOptions,
   printFacts,
   useClient,
-} from "../commands/client-command.ts";
-import type { QueueNameOptions } from "../commands/queue-options.ts";
-import type { QueueScheduleOptions, UnscheduleOptions } from "../commands/schedule-commands.ts";
+} from "../shared/client-command.ts";
+import type { QueueNameOptions } from "./queue-options.ts";
+import type { QueueScheduleOptions, UnscheduleOptions } from "./schedule-commands.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { scheduleAsJson, schedulesText, summaryText } from "./schedule-text.ts";
 

@@ -1,7 +1,7 @@
 import { inertLine } from "@stratalog/base";
 import type { Schedule, ScheduleSummary } from "@stratalog/client";
 import { formatTable } from "../output/table.ts";
-import { durationAsFlag } from "../records/duration-text.ts";
+import { durationAsFlag } from "../shared/duration-text.ts";
 import { jsonOf } from "../records/record-text.ts";
 import { addressOf } from "./queue-text.ts";
 

@@ -1,6 +1,6 @@
 import type { Stratalog } from "@stratalog/client";
 import { MESSAGE_ID_HEADER } from "@stratalog/record-batch";
-import type { CliContext } from "../commands/cli-context.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 
 /**
  * Warns once for each topic in which a copied record has a surprising effect. A failed lookup does

@@ -1,5 +1,5 @@
 import { CodedError, encodeUtf8, textStart } from "@stratalog/base";
-import { BINARY } from "./encoding-name.ts";
+import { BINARY } from "../shared/encoding-name.ts";
 
 /** Bytes that `textStart` needs to detect an encoding. */
 const START_BYTES = 4;

@@ -1,8 +1,8 @@
 import type { ConsumedRecord } from "@stratalog/client";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { ConnectionOptions } from "../commands/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { ConnectionOptions } from "../shared/client-command.ts";
 import type { Output } from "../output/output.ts";
-import { type DecodedParts, recordDecoding } from "../schemas/record-decoding.ts";
+import { type DecodedParts, recordDecoding } from "./schemas/record-decoding.ts";
 import { recordAsFields, recordAsJson } from "./record-text.ts";
 
 const LINE_FEED = 0x0a;

@@ -1,10 +1,10 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { CodedError } from "@stratalog/base";
-import type { CliContext } from "../commands/cli-context.ts";
-import { whenAborted } from "../commands/when-aborted.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { whenAborted } from "../shared/when-aborted.ts";
 import type { CsvFormat } from "./csv-records.ts";
-import { BINARY } from "./encoding-name.ts";
+import { BINARY } from "../shared/encoding-name.ts";
 import { binaryFormatOf, INDENTED_JSON, textFormatOf } from "./file-format.ts";
 import { type InputEntry, type WarnOnce, warningOnce } from "./input-record.ts";
 import { utf8Of } from "./input-text.ts";

@@ -1,6 +1,6 @@
 import { decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
 import type { DecodedPart } from "@stratalog/schemas";
-import type { DecodedParts } from "../schemas/record-decoding.ts";
+import type { DecodedParts } from "./schemas/record-decoding.ts";
 
 const NO_BYTES = new Uint8Array();
 

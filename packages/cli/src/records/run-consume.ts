@@ -1,9 +1,9 @@
 import { machineClock, machineTimers } from "@stratalog/base";
 import type { ConsumerOptions, Stratalog } from "@stratalog/client";
-import { useClient } from "../commands/client-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { ConsumeCommandOptions } from "../commands/consume-command.ts";
-import { whenAborted } from "../commands/when-aborted.ts";
+import { useClient } from "../shared/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { ConsumeCommandOptions } from "./consume-command.ts";
+import { whenAborted } from "../shared/when-aborted.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { noteWait } from "../output/note-wait.ts";
 import {

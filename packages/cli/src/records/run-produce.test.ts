@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { partitionOfKey } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
 import { expect, it, onTestFinished } from "vitest";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { ProduceCommandOptions } from "../commands/produce-command.ts";
-import { LineSet } from "./line-set.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { ProduceCommandOptions } from "./produce-command.ts";
+import { LineSet } from "../shared/line-set.ts";
 import { runProduce } from "./run-produce.ts";
 
 const context: CliContext = {

@@ -1,10 +1,10 @@
 import { stat } from "node:fs/promises";
 import { CodedError, encodeUtf8, machineClock } from "@stratalog/base";
 import type { ProducerRecord, Stratalog } from "@stratalog/client";
-import { useClient } from "../commands/client-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { ProduceCommandOptions } from "../commands/produce-command.ts";
-import { whenAborted } from "../commands/when-aborted.ts";
+import { useClient } from "../shared/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { ProduceCommandOptions } from "./produce-command.ts";
+import { whenAborted } from "../shared/when-aborted.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import {
   formatCount,
@@ -15,13 +15,13 @@ import {
 } from "../output/figures.ts";
 import { CopyChecks } from "./copy-checks.ts";
 import type { InputHeaders, InputRecord } from "./input-record.ts";
-import { LineSet } from "./line-set.ts";
+import { LineSet } from "../shared/line-set.ts";
 import { LoadOrder } from "./load-order.ts";
 import { idOfLine } from "./record-id.ts";
 import { RecordPlacement } from "./record-placement.ts";
 import { highestPartitionIn, readInput } from "./produce-input.ts";
 import { type PlaceListener, SentLines } from "./sent-lines.ts";
-import { inputEncoding } from "../schemas/input-encoding.ts";
+import { inputEncoding } from "./schemas/input-encoding.ts";
 
 const PROGRESS_LINES = 1000;
 

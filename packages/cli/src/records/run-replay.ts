@@ -1,8 +1,8 @@
 import { CodedError, machineClock } from "@stratalog/base";
 import type { ReplayPoint, Stratalog } from "@stratalog/client";
-import { useClient } from "../commands/client-command.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { ReplayCommandOptions } from "../commands/replay-command.ts";
+import { useClient } from "../shared/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { ReplayCommandOptions } from "./replay-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import {
   POSITION_HELP,

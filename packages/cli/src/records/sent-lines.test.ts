@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import type { Producer } from "@stratalog/client";
 import { describe, expect, it } from "vitest";
-import { LineSet } from "./line-set.ts";
+import { LineSet } from "../shared/line-set.ts";
 import { SentLines } from "./sent-lines.ts";
 
 /** What a producer does with a record, as far as lines need it. */

@@ -1,7 +1,7 @@
 import { CodedError, type Deferred, deferred } from "@stratalog/base";
 import type { Producer, ProducerRecord } from "@stratalog/client";
 import { formatCount, formatCounted } from "../output/figures.ts";
-import type { LineSet } from "./line-set.ts";
+import type { LineSet } from "../shared/line-set.ts";
 
 /** More lines in flight do not raise the throughput. */
 const PENDING_MAX = 50_000;

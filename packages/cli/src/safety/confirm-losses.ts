@@ -1,8 +1,8 @@
 import { createInterface } from "node:readline";
 import { CodedError } from "@stratalog/base";
 import { CommanderError } from "commander";
-import type { CliContext } from "../commands/cli-context.ts";
-import { type LossOptions, selectedCluster } from "../commands/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { type LossOptions, selectedCluster } from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 
 /**

@@ -3,9 +3,9 @@ import { CodedError, QUEUE_SETTINGS } from "@stratalog/base";
 import type { NewQueue, Stratalog, TopicDescription } from "@stratalog/client";
 import { checkTopicSetting, queueRetention, topicLosses } from "@stratalog/metadata";
 import { unlessDenied } from "../access/unless-denied.ts";
-import { changeInWords } from "../apply/core/change-in-words.ts";
-import { firstHolderLoss, queueLoss } from "../apply/core/queue-loss.ts";
-import { queuesIfAny } from "../queue/find-queues.ts";
+import { changeInWords } from "./core/change-in-words.ts";
+import { firstHolderLoss, queueLoss } from "./core/queue-loss.ts";
+import { queuesIfAny } from "../shared/find-queues.ts";
 
 type Config = TopicDescription["config"];
 

@@ -1,13 +1,13 @@
 import { CodedError, decodeUtf8, encodeUtf8, formatBytes } from "@stratalog/base";
 import { bytes, type EventStream } from "@stratalog/client";
 import { BATCH_RECORDS_MAX, schemaFrameOf } from "@stratalog/record-batch";
-import type { CliContext } from "../commands/cli-context.ts";
-import { useClient } from "../commands/client-command.ts";
-import type { Entity, StreamAppendOptions } from "../commands/stream-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { useClient } from "../shared/client-command.ts";
+import type { Entity, StreamAppendOptions } from "./stream-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { isBlank } from "../records/blank-line.ts";
-import { BINARY } from "../records/encoding-name.ts";
+import { BINARY } from "../shared/encoding-name.ts";
 import { readInput } from "../records/produce-input.ts";
 import {
   eventsOfLines,

@@ -8,13 +8,10 @@ import {
 } from "@stratalog/client";
 import { erasureMsOf } from "@stratalog/metadata";
 import { noteUnlessAllowed } from "../access/permissions-of.ts";
-import type { CliContext } from "../commands/cli-context.ts";
-import { DRY_RUN_NOTE, printFacts, useClient } from "../commands/client-command.ts";
-import type { Entity } from "../commands/stream-command.ts";
-import type {
-  StreamDeleteOptions,
-  StreamErasureOptions,
-} from "../commands/stream-delete-commands.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { DRY_RUN_NOTE, printFacts, useClient } from "../shared/client-command.ts";
+import type { Entity } from "./stream-command.ts";
+import type { StreamDeleteOptions, StreamErasureOptions } from "./stream-delete-commands.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { readInput } from "../records/produce-input.ts";
 

@@ -1,8 +1,8 @@
 import { inertLine } from "@stratalog/base";
 import type { ListedEntity } from "@stratalog/client";
-import type { CliContext } from "../commands/cli-context.ts";
-import { useClient } from "../commands/client-command.ts";
-import type { StreamListOptions } from "../commands/stream-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { useClient } from "../shared/client-command.ts";
+import type { StreamListOptions } from "./stream-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { shownBytes } from "../output/terminal-text.ts";
 import { jsonOf } from "../records/record-text.ts";

@@ -1,7 +1,7 @@
 import { bytes, type Revision } from "@stratalog/client";
-import type { CliContext } from "../commands/cli-context.ts";
-import { useClient } from "../commands/client-command.ts";
-import type { Entity, StreamReadOptions } from "../commands/stream-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { useClient } from "../shared/client-command.ts";
+import type { Entity, StreamReadOptions } from "./stream-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { printRecords } from "../records/print-records.ts";
 

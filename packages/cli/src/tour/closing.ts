@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
-import type { DevCluster } from "../dev/dev-cluster.ts";
-import { LOOPBACK } from "../dev/dev-directory.ts";
-import { DEV_DIRECTORY_NAME } from "../dev/dev-directory-name.ts";
+import type { DevCluster } from "../dev-cluster/dev-cluster.ts";
+import { LOOPBACK } from "../dev-cluster/dev-directory.ts";
+import { DEV_DIRECTORY_NAME } from "../dev-cluster/dev-directory-name.ts";
 import type { Output } from "../output/output.ts";
 import { shellArgument } from "../output/shell-argument.ts";
 import { strataCommand } from "../output/strata-command.ts";

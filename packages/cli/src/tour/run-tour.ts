@@ -1,7 +1,7 @@
 import { machineClock } from "@stratalog/base";
 import { connect, type Stratalog } from "@stratalog/client";
-import type { CliContext } from "../commands/cli-context.ts";
-import type { DevCluster } from "../dev/dev-cluster.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import type { DevCluster } from "../dev-cluster/dev-cluster.ts";
 import { readEventFile } from "../history/event-file.ts";
 import type { History } from "../history/history.ts";
 import { readOwnHistory } from "../history/own-history.ts";

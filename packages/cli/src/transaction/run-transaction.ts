@@ -2,14 +2,14 @@ import { groupBy } from "@stratalog/base";
 import type { TransactionDescription, TransactionSummary } from "@stratalog/client";
 import { printChange, printResult } from "../access/access-run.ts";
 import { noteLimitedList } from "../access/list-note.ts";
-import type { CliContext } from "../commands/cli-context.ts";
+import type { CliContext } from "../shared/cli-context.ts";
 import {
   type DryRunFlag,
   type FormatOptions,
   printFacts,
   useClient,
-} from "../commands/client-command.ts";
-import type { TransactionListOptions } from "../commands/transaction-command.ts";
+} from "../shared/client-command.ts";
+import type { TransactionListOptions } from "./transaction-command.ts";
 import { formatDuration, formatSpan } from "../output/figures.ts";
 import { formatTable } from "../output/table.ts";
 import { openSpanText } from "./hold-text.ts";

@@ -10,8 +10,8 @@ import { type QueueInCluster, ownSettings } from "./cluster-state.ts";
 import { valuesOf } from "./read-fields.ts";
 import { type Loss, type Planning, requireLevel, type PlanStep } from "./plan-step.ts";
 import { finalOption, hasQueueLimit, type QueueGoal, type TopicGoal } from "./topic-goal.ts";
-import { changeInWords } from "./change-in-words.ts";
-import { firstHolderLoss, queueLoss } from "./queue-loss.ts";
+import { changeInWords } from "../../safety/core/change-in-words.ts";
+import { firstHolderLoss, queueLoss } from "../../safety/core/queue-loss.ts";
 
 /** The step that creates a queue or changes its settings, if it needs one. */
 export function planQueue(

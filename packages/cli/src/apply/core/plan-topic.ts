@@ -8,7 +8,7 @@ import {
   topicLosses,
   wantsKeyIndex,
 } from "@stratalog/metadata";
-import { briefRetentionWarning, changeInWords } from "./change-in-words.ts";
+import { briefRetentionWarning, changeInWords } from "../../safety/core/change-in-words.ts";
 import type { WantedSetting } from "./cluster-file.ts";
 import { type TopicInCluster, ownSettings } from "./cluster-state.ts";
 import { type Difference, type Planning, requireLevel, type PlanStep } from "./plan-step.ts";

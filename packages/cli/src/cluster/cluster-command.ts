@@ -1,0 +1,122 @@
+import type { UpgradeAction } from "@stratalog/client";
+import { Argument, type Command } from "commander";
+import { type FormatOptions, withFormatOptions } from "../shared/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { addDrain } from "./drain-command.ts";
+import { addMembershipCommands } from "./membership-commands.ts";
+import { valuesOf, wholeNumber } from "../shared/option-parsers.ts";
+import { addReplicaCommands } from "./replica-commands.ts";
+import { addRecover } from "./recover-command.ts";
+import { addRestore } from "./restore-command.ts";
+import { addScrub } from "./scrub-command.ts";
+
+/** Options of `strata cluster health`. */
+export interface ClusterHealthOptions extends FormatOptions {
+  readonly wait: number;
+}
+
+/** Adds `strata cluster`. */
+export function addClusterCommand(program: Command, context: CliContext): void {
+  const cluster = program
+    .command("cluster")
+    .summary("inspect, resize, repair and upgrade the cluster")
+    .description(
+      "Shows the state of the cluster, and manages its size, repairs, maintenance and upgrades.",
+    )
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata cluster status
+  strata cluster health --wait 60
+  strata cluster repairs
+  strata cluster scrub --wait
+  strata cluster decommission 4
+  strata cluster drain 2
+  strata cluster upgrade`,
+    );
+  withFormatOptions(cluster.command("status"))
+    .description("Shows each broker with its partitions and replication lag.")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata cluster status
+  strata cluster status --brokers 127.0.0.1:9105,127.0.0.1:9115 -o json
+
+"leads" and "holds" count partitions, including internal ones. "behind" is the number of batches
+that the broker has not replicated yet. "moving" is the number of replicas moving to or from the
+broker. "level" is the highest feature level that its release supports.`,
+    )
+    .action(async (options: FormatOptions) => {
+      const { showStatus } = await import("./cluster-status.ts");
+      await showStatus(options, context);
+    });
+  withFormatOptions(cluster.command("health"))
+    .description("Lists the cluster's problems, and exits with code 10 if there are any.")
+    .option(
+      "--wait <seconds>",
+      "wait up to this long for the cluster to become healthy",
+      wholeNumber(0, 3_600),
+      0,
+    )
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata cluster health
+  strata cluster health --wait 60 && ./deploy.sh
+
+A healthy cluster has a controller, a leader for every partition, and all replicas in sync. No
+broker is fenced, no replica is damaged or lost, no disk is full and no repair is blocked.
+Compaction and tiered storage work. Replica moves that are not repairs do not count as problems.
+
+Warnings do not change the exit code. They report risks, and signs of lost data: another cluster's
+backup in the object store, or files that may be the only copy of acknowledged records. They also
+name each topic whose uploads or compaction do not advance, and the reason, as well as damaged
+ranges and overdue scrubs. Once all brokers have completed a scrub, a note gives its time.`,
+    )
+    .action(async (options: ClusterHealthOptions) => {
+      const { checkHealth } = await import("./cluster-health.ts");
+      context.setExitCode(await checkHealth(options, context));
+    });
+  addMembershipCommands(cluster, context);
+  addReplicaCommands(cluster, context);
+  addScrub(cluster, context);
+  addDrain(cluster, context);
+  addUpgrade(cluster, context);
+  addRecover(cluster, context);
+  addRestore(cluster, context);
+}
+
+function addBroker(text: string, previous: readonly number[] = []): readonly number[] {
+  return [...previous, ...valuesOf(text).map(wholeNumber(1, 65_535))];
+}
+
+function addUpgrade(cluster: Command, context: CliContext): void {
+  const action = new Argument("[action]", "the change to make; omit it to show the current state");
+  withFormatOptions(cluster.command("upgrade"))
+    .description(
+      "Shows the cluster's feature level and the levels that each broker supports, or " +
+        "controls when the level is raised.",
+    )
+    .addArgument(action.choices(["finish", "hold", "resume"]))
+    .option("--without <broker>", "finish even though this broker is lost (repeatable)", addBroker)
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata cluster upgrade
+  strata cluster upgrade hold
+  strata cluster upgrade finish
+  strata cluster upgrade finish --without 3
+
+The level is raised automatically once every broker has run the new release for a day. Until then
+you can roll any broker back to the previous release. "finish" raises the level now. "hold" keeps
+the current level until you run "finish" or "resume".`,
+    )
+    .action(async (chosen: UpgradeAction | undefined, options: FormatOptions) => {
+      const { runUpgrade } = await import("./cluster-upgrade.ts");
+      await runUpgrade(chosen, options, context);
+    });
+}

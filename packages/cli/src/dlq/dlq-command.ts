@@ -1,0 +1,136 @@
+import { type Command, Option } from "commander";
+import {
+  type ConnectionOptions,
+  type FormatOptions,
+  withClusterOption,
+  withFormatOptions,
+} from "../shared/client-command.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import { wholeNumber } from "../shared/option-parsers.ts";
+import { withDecodingOptions } from "../shared/schema-options.ts";
+
+export type DlqListOptions = FormatOptions;
+
+/** Options of `strata dlq show`. */
+export interface DlqShowOptions extends ConnectionOptions {
+  readonly all?: boolean;
+  readonly max?: number;
+  readonly stack?: boolean;
+  readonly json?: boolean;
+}
+
+/** Options of `strata dlq redrive`. */
+export interface DlqRedriveOptions extends FormatOptions {
+  readonly max?: number;
+  readonly dryRun?: boolean;
+  readonly newTimestamp?: boolean;
+  readonly indexed?: "skip" | "append";
+}
+
+const COUNT_MAX = 1_000_000_000;
+
+/** Adds `strata dlq`. */
+export function addDlqCommand(program: Command, context: CliContext): void {
+  const dlq = program.command("dlq");
+  dlq.summary("inspect and redrive dead-letter topics");
+  dlq.description(
+    "Works with dead-letter queues: topics that hold the records which a handler failed to " +
+      "process.",
+  );
+  dlq.addHelpText(
+    "after",
+    `
+Examples:
+  strata dlq list
+  strata dlq show orders.dlq
+  strata dlq redrive orders.dlq --dry-run`,
+  );
+  addList(dlq, context);
+  addShow(dlq, context);
+  addRedrive(dlq, context);
+}
+
+function addList(dlq: Command, context: CliContext): void {
+  withFormatOptions(dlq.command("list [topics...]"))
+    .description(
+      "Lists dead-letter topics, and queues that have dead jobs. By default it lists the " +
+        "topics whose names end in .dlq.",
+    )
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata dlq list
+  strata dlq list orders.dlq failed-payments -o json
+
+A queue keeps its own dead jobs. Use "strata queue peek --state dead" to see them, and "strata queue
+revive" to retry them.`,
+    )
+    .action(async (topics: readonly string[], options: DlqListOptions) => {
+      const { runDlqList } = await import("./run-dlq.ts");
+      await runDlqList(topics, options, context);
+    });
+}
+
+function addShow(dlq: Command, context: CliContext): void {
+  withDecodingOptions(withClusterOption(dlq.command("show <topic>")))
+    .description("Prints each dead letter with its origin and the error that caused it.")
+    .option("--all", "include dead letters that were already redriven")
+    .option("--max <count>", "stop after this many dead letters", wholeNumber(1, COUNT_MAX))
+    .option("--stack", "print the stack trace and causes of each error, as --json always does")
+    .option("--json", "print one JSON object per line")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata dlq show orders.dlq
+  strata dlq show orders.dlq --all --max 10 --json`,
+    )
+    .action(async (topic: string, options: DlqShowOptions) => {
+      const { runDlqShow } = await import("./run-dlq.ts");
+      await runDlqShow(topic, options, context);
+    });
+}
+
+function addRedrive(dlq: Command, context: CliContext): void {
+  withFormatOptions(dlq.command("redrive <topic>"))
+    .description("Sends dead letters back to their original partitions, unchanged.")
+    .option("--dry-run", "count the dead letters by original topic without sending them")
+    .option("--max <count>", "send at most this many dead letters", wholeNumber(1, COUNT_MAX))
+    .option("--new-timestamp", "give each record the present time instead of its old timestamp")
+    .addOption(
+      new Option(
+        "--indexed <action>",
+        "what to do with dead letters from a topic that has a key index",
+      ).choices(["skip", "append"]),
+    )
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata dlq redrive orders.dlq --dry-run                    preview
+  strata dlq redrive orders.dlq                              send them back
+  strata dlq redrive orders.dlq --max 100 -o json
+
+The command commits its progress as the group <topic>.redrive, so an interrupted redrive resumes
+where it stopped. After a crash, at most 100 records are sent twice. Dead letters that arrive while
+the command runs are left for the next redrive.
+
+If the brokers set offsets.retention.ms and no redrive runs for that long, they delete that group,
+and the next redrive starts again from the oldest dead letter. Check with --dry-run first.
+
+Use --new-timestamp if the topic is read in time order. With its old timestamp, a record comes
+earlier in a rebuild than it did live. The header redrive.original.timestamp then has the old one.
+
+A topic with deduplication stores a redriven record although it knows its message id. The command
+warns about this, also in a dry run.
+
+In a topic with a key index, a redriven record would be stored as a second event of its key, so the
+command stops before such a record. "--indexed skip" marks these records as done without sending
+them. "--indexed append" sends them anyway.`,
+    )
+    .action(async (topic: string, options: DlqRedriveOptions) => {
+      const { runDlqRedrive } = await import("./run-dlq.ts");
+      context.setExitCode(await runDlqRedrive(topic, options, context));
+    });
+}
