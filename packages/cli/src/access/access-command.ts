@@ -2,15 +2,11 @@ import type { AccessMode } from "@stratalog/access";
 import type { UserGrant } from "@stratalog/client";
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
 import { RIGHT_FLAGS } from "./core/right-flags.ts";
-import {
-  addSubcommand,
-  examples,
-  type NewPasswordOptions,
-  withNewCredential,
-} from "./access-subcommand.ts";
+import { addSubcommand, examples, withNewCredential } from "./access-subcommand.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { destructive, dryRunOption, type FormatOptions } from "../shared/client-command.ts";
 import { collect } from "../shared/option-parsers.ts";
+import type { NewPasswordOptions } from "./new-password.ts";
 
 type Thing = Omit<Required<UserGrant>, "right">;
 

@@ -1,13 +1,5 @@
 import { type Command, Option } from "commander";
-import { type FormatOptions, withFormatOptions } from "../shared/client-command.ts";
-
-/** Options of the commands that set a password. Without any, one is generated. */
-export interface NewPasswordOptions extends FormatOptions {
-  readonly newPasswordFile?: string;
-  readonly ask?: boolean;
-  /** The user gets no password. */
-  readonly certificate?: boolean;
-}
+import { withFormatOptions } from "../shared/client-command.ts";
 
 /** The end of a help text: command lines without the word `strata`, then remarks. */
 export function examples(lines: readonly string[], remarks?: string): string {

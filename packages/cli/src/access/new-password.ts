@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { CodedError } from "@stratalog/base";
 import type { AccessAdmin } from "@stratalog/client";
-import type { NewPasswordOptions } from "./access-subcommand.ts";
 import type { CliContext } from "../shared/cli-context.ts";
+import type { FormatOptions } from "../shared/client-command.ts";
 import { printResult, useAccess } from "./access-run.ts";
 import { askSecret, readSecret } from "../shared/secret-input.ts";
 
@@ -14,6 +14,14 @@ interface PasswordChange {
   /** The password is undefined with `--certificate`. */
   readonly store: (access: AccessAdmin, password: string | undefined) => Promise<void>;
   readonly doneText: string;
+}
+
+/** Options of the commands that set a password. Without any, one is generated. */
+export interface NewPasswordOptions extends FormatOptions {
+  readonly newPasswordFile?: string;
+  readonly ask?: boolean;
+  /** The user gets no password. */
+  readonly certificate?: boolean;
 }
 
 /** A password from a file or the terminal, or else a random one. */

@@ -1,9 +1,15 @@
 import { CodedError, machineClock } from "@stratalog/base";
 import type { CliContext } from "../shared/cli-context.ts";
 import { type DryRunFlag, type FormatOptions, printFacts } from "../shared/client-command.ts";
-import type { TokenOptions } from "./token-command.ts";
 import { printChange, printResult, timeText, useAccess } from "./access-run.ts";
 import { unlessDenied } from "./unless-denied.ts";
+
+/** Options of `strata token create`. */
+export interface TokenOptions extends FormatOptions {
+  /** Milliseconds from now. */
+  readonly expires?: number;
+  readonly label?: string;
+}
 
 /** Runs `strata token create`. The token is alone on standard output, so `>` can save it. */
 export async function createToken(

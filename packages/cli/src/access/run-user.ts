@@ -9,12 +9,11 @@ import {
 import { verifiersOf } from "@stratalog/access/scram-client";
 import { CodedError } from "@stratalog/base";
 import type { UserDescription } from "@stratalog/client";
-import type { NewPasswordOptions } from "./access-subcommand.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { type DryRunFlag, type FormatOptions, printFacts } from "../shared/client-command.ts";
 import { formatCounted } from "../output/figures.ts";
 import { findUser, printChange, printResult, useAccess } from "./access-run.ts";
-import { newPassword, storePassword } from "./new-password.ts";
+import { newPassword, type NewPasswordOptions, storePassword } from "./new-password.ts";
 import { quotaText } from "./run-quota.ts";
 
 /** Runs `strata access init`. */

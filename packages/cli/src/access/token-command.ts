@@ -3,13 +3,7 @@ import { addSubcommand, examples } from "./access-subcommand.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { destructive, dryRunOption, type FormatOptions } from "../shared/client-command.ts";
 import { duration } from "../shared/option-parsers.ts";
-
-/** Options of `strata token create`. */
-export interface TokenOptions extends FormatOptions {
-  /** Milliseconds from now. */
-  readonly expires?: number;
-  readonly label?: string;
-}
+import type { TokenOptions } from "./run-token.ts";
 
 const CENTURY_MS = 36_500 * 86_400_000;
 const load = () => import("./run-token.ts");

@@ -2,7 +2,6 @@ import type { Command } from "commander";
 import {
   addSubcommand,
   examples,
-  type NewPasswordOptions,
   withNewCredential,
   withNewPassword,
 } from "./access-subcommand.ts";
@@ -13,6 +12,7 @@ import {
   dryRunOption,
   type FormatOptions,
 } from "../shared/client-command.ts";
+import type { NewPasswordOptions } from "./new-password.ts";
 
 const load = () => import("./run-user.ts");
 const GENERATED = "Unless a flag says otherwise, a password is generated and printed once.";

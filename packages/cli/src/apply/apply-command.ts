@@ -1,24 +1,13 @@
 import { type Command, Option } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
 import {
-  type ConnectionOptions,
   destructive,
-  type DryRunFlag,
   dryRunOption,
-  type FormatOptions,
   withClusterOption,
   withFormatOptions,
 } from "../shared/client-command.ts";
-
-/** Options of `strata apply`. */
-export interface ApplyCommandOptions extends FormatOptions, DryRunFlag {
-  readonly yes?: boolean;
-}
-
-/** Options of `strata export`. */
-export interface ExportOptions extends ConnectionOptions {
-  readonly output: "yaml" | "json";
-}
+import type { ApplyCommandOptions } from "./run-apply.ts";
+import type { ExportOptions } from "./run-export.ts";
 
 const APPLY_HELP = `
 Examples:

@@ -1,7 +1,11 @@
 import type { Stratalog } from "@stratalog/client";
-import type { ApplyCommandOptions } from "./apply-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import { DRY_RUN_NOTE, useClient } from "../shared/client-command.ts";
+import {
+  DRY_RUN_NOTE,
+  type DryRunFlag,
+  type FormatOptions,
+  useClient,
+} from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { applyFile } from "./apply-file.ts";
@@ -11,6 +15,11 @@ import type { LoadedFile } from "./load-file.ts";
 
 /** A deployment runs the command together with the brokers, which take a while to form a cluster. */
 const PATIENCE_MS = 60_000;
+
+/** Options of `strata apply`. */
+export interface ApplyCommandOptions extends FormatOptions, DryRunFlag {
+  readonly yes?: boolean;
+}
 
 /** Applies a file and prints the changes. Resolves to the exit code. */
 export async function runApply(

@@ -1,7 +1,6 @@
 import { LEVEL } from "@stratalog/metadata";
-import type { ExportOptions } from "./apply-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import { useClient } from "../shared/client-command.ts";
+import { type ConnectionOptions, useClient } from "../shared/client-command.ts";
 import { formatCounted } from "../output/figures.ts";
 import { exportedFile } from "./core/exported-file.ts";
 import { readState } from "./read-state.ts";
@@ -11,6 +10,11 @@ const HEADING = "Written by `strata export`. Apply it with `strata apply FILE`."
 const NO_PASSWORDS =
   "Passwords and tokens are not exported. Before you create these users in another cluster,\n" +
   "give each one that logs in with a password a passwordFile.";
+
+/** Options of `strata export`. */
+export interface ExportOptions extends ConnectionOptions {
+  readonly output: "yaml" | "json";
+}
 
 /** Runs `strata export`. */
 export async function runExport(options: ExportOptions, context: CliContext): Promise<void> {

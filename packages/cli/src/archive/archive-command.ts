@@ -6,16 +6,8 @@ import {
   type FormatOptions,
   withFormatOptions,
 } from "../shared/client-command.ts";
-
-/** Options of `strata archive verify`. */
-export interface ArchiveVerifyOptions extends FormatOptions {
-  readonly deep?: boolean;
-}
-
-/** Options of `strata archive replace`. */
-export interface ArchiveReplaceOptions extends FormatOptions {
-  readonly execute?: boolean;
-}
+import type { ArchiveReplaceOptions } from "./run-archive-replace.ts";
+import type { ArchiveVerifyOptions } from "./run-archive-verify.ts";
 
 const EXAMPLES = `
 Examples:

@@ -1,8 +1,12 @@
 import type { ArchiveReplacement } from "@stratalog/client";
-import type { ArchiveReplaceOptions } from "./archive-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import { printFacts, useClient } from "../shared/client-command.ts";
+import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
 import { formatCounted } from "../output/figures.ts";
+
+/** Options of `strata archive replace`. */
+export interface ArchiveReplaceOptions extends FormatOptions {
+  readonly execute?: boolean;
+}
 
 /** Runs `strata archive replace`. */
 export async function runArchiveReplace(

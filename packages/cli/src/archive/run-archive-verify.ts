@@ -1,14 +1,18 @@
 import { formatBytes } from "@stratalog/base";
 import type { Admin, ArchiveVerification, VerifiedAmount } from "@stratalog/client";
-import type { ArchiveVerifyOptions } from "./archive-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import { printFacts, useClient } from "../shared/client-command.ts";
+import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted, shareBar } from "../output/figures.ts";
 import { remedyLines } from "./archive-text.ts";
 import { NO_TOPICS } from "./run-archive-status.ts";
 
 const BAR_COLUMNS = 20;
+
+/** Options of `strata archive verify`. */
+export interface ArchiveVerifyOptions extends FormatOptions {
+  readonly deep?: boolean;
+}
 
 /** Runs `strata archive verify` and resolves to its exit code. */
 export function runArchiveVerify(

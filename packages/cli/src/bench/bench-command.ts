@@ -1,31 +1,10 @@
 import { type Command, Option } from "commander";
-import { type FormatOptions, withFormatOptions } from "../shared/client-command.ts";
+import { withFormatOptions } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { wholeNumber } from "../shared/option-parsers.ts";
-
-/** Options for the topic of a measurement. */
-interface BenchTopicOptions extends FormatOptions {
-  readonly topic?: string;
-  readonly partitions: number;
-  readonly size: number;
-}
-
-/** Options of `strata bench produce`. */
-export interface BenchProduceOptions extends BenchTopicOptions {
-  readonly records: number;
-  readonly compression: "none" | "gzip" | "lz4" | "zstd";
-}
-
-/** Options of `strata bench consume`. */
-export interface BenchConsumeOptions extends FormatOptions {
-  readonly max?: number;
-}
-
-/** Options of `strata bench latency`. */
-export interface BenchLatencyOptions extends BenchTopicOptions {
-  readonly rate: number;
-  readonly seconds: number;
-}
+import type { BenchConsumeOptions } from "./bench-consume.ts";
+import type { BenchLatencyOptions } from "./bench-latency.ts";
+import type { BenchProduceOptions } from "./bench-produce.ts";
 
 /** Adds `strata bench`. */
 export function addBenchCommand(program: Command, context: CliContext): void {

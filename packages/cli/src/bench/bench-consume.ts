@@ -1,11 +1,15 @@
 import { machineClock } from "@stratalog/base";
-import type { BenchConsumeOptions } from "./bench-command.ts";
-import { printFacts, useClient } from "../shared/client-command.ts";
+import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCount } from "../output/figures.ts";
 
 const PROGRESS_EVERY = 50_000;
+
+/** Options of `strata bench consume`. */
+export interface BenchConsumeOptions extends FormatOptions {
+  readonly max?: number;
+}
 
 /** Runs `strata bench consume` and resolves to its exit code. */
 export async function benchConsume(

@@ -1,16 +1,21 @@
 import { machineClock, machineTimers, sleep } from "@stratalog/base";
 import type { Consumer, Producer, Stratalog } from "@stratalog/client";
-import type { BenchLatencyOptions } from "./bench-command.ts";
 import { printFacts, useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { progressBar } from "../output/figures.ts";
-import { benchValue, withBenchTopic } from "./bench-topic.ts";
+import { type BenchTopicOptions, benchValue, withBenchTopic } from "./bench-topic.ts";
 import { LatencyRecorder, latencyCells } from "./latency-figures.ts";
 
 /** How long the consumer may take to catch up after the last acknowledgement. */
 const DELIVERY_GRACE_MS = 5_000;
 const SECOND_MS = 1000;
+
+/** Options of `strata bench latency`. */
+export interface BenchLatencyOptions extends BenchTopicOptions {
+  readonly rate: number;
+  readonly seconds: number;
+}
 
 /** Runs `strata bench latency` and resolves to its exit code. */
 export async function benchLatency(

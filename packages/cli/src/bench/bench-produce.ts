@@ -1,17 +1,22 @@
 import { machineClock } from "@stratalog/base";
 import type { Producer } from "@stratalog/client";
-import type { BenchProduceOptions } from "./bench-command.ts";
 import { printFacts, useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCount, progressBar } from "../output/figures.ts";
-import { benchValue, withBenchTopic } from "./bench-topic.ts";
+import { type BenchTopicOptions, benchValue, withBenchTopic } from "./bench-topic.ts";
 import { LatencyRecorder, latencyCells } from "./latency-figures.ts";
 
 const KEY_COUNT = 10_000;
 /** One record in this many is timed: timing each would distort the result. */
 const SAMPLE_EVERY = 101;
 const PROGRESS_EVERY = 10_000;
+
+/** Options of `strata bench produce`. */
+export interface BenchProduceOptions extends BenchTopicOptions {
+  readonly records: number;
+  readonly compression: "none" | "gzip" | "lz4" | "zstd";
+}
 
 /** Runs `strata bench produce` and resolves to its exit code. */
 export async function benchProduce(

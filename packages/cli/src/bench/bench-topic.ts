@@ -1,11 +1,19 @@
 import type { Stratalog } from "@stratalog/client";
 import { machineClock } from "@stratalog/base";
+import type { FormatOptions } from "../shared/client-command.ts";
 
 /** The topic of a measurement. */
 export interface BenchTopic {
   /** An existing topic, which is kept. Default: a new one, which is deleted afterwards. */
   readonly topic?: string;
   readonly partitions: number;
+}
+
+/** Options for the topic of a measurement. */
+export interface BenchTopicOptions extends FormatOptions {
+  readonly topic?: string;
+  readonly partitions: number;
+  readonly size: number;
 }
 
 /** Runs a measurement on its topic; a new topic is always deleted afterwards. */

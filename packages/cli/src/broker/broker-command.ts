@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
 import { collect } from "../shared/option-parsers.ts";
+import type { BrokerCommandOptions } from "./run-broker.ts";
 
 const EXAMPLES = `
 Examples:
@@ -11,15 +12,6 @@ Examples:
   strata broker --settings                list all settings and their defaults
 
 Flags override STRATALOG_* environment variables, which override the file.`;
-
-/** Options of `strata broker`. */
-export interface BrokerCommandOptions {
-  readonly config?: string;
-  readonly set: readonly string[];
-  readonly insecure?: boolean;
-  readonly check?: boolean;
-  readonly settings?: boolean;
-}
 
 /** Adds `strata broker`. */
 export function addBrokerCommand(program: Command, context: CliContext): void {

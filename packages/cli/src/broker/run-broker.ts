@@ -14,7 +14,6 @@ import {
   readMemoryLimit,
   startBroker,
 } from "@stratalog/broker";
-import type { BrokerCommandOptions } from "./broker-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { clientWarnings } from "../output/client-warnings.ts";
 import { errorLine } from "../output/error-line.ts";
@@ -26,6 +25,15 @@ import { nodeProcess } from "./node-process.ts";
 
 /** Added to the broker's own limit for a graceful stop, in case the stop hangs. */
 const STOP_GRACE_MS = 2000;
+
+/** Options of `strata broker`. */
+export interface BrokerCommandOptions {
+  readonly config?: string;
+  readonly set: readonly string[];
+  readonly insecure?: boolean;
+  readonly check?: boolean;
+  readonly settings?: boolean;
+}
 
 /** Runs `strata broker` and resolves to its exit code. */
 export async function runBroker(

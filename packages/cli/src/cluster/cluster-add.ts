@@ -2,8 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { ClusterDescription } from "@stratalog/client";
 import { settingsYaml } from "../output/settings-yaml.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import { useClient } from "../shared/client-command.ts";
-import type { AddOptions } from "./membership-commands.ts";
+import { type FormatOptions, useClient } from "../shared/client-command.ts";
 import { askArchiveSettings } from "./archive-settings.ts";
 import { bracketed, isLocalOnly, listenAddress } from "./host-address.ts";
 
@@ -16,6 +15,14 @@ interface Listener {
   readonly host: string;
   readonly port: number;
   readonly brokerId: number;
+}
+
+/** Options of `strata cluster add`. */
+export interface AddOptions extends FormatOptions {
+  readonly host: string;
+  readonly data?: string;
+  readonly rack?: string;
+  readonly machine?: string;
 }
 
 /** Runs `strata cluster add`. */

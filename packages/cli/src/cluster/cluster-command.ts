@@ -2,6 +2,7 @@ import type { UpgradeAction } from "@stratalog/client";
 import { Argument, type Command } from "commander";
 import { type FormatOptions, withFormatOptions } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
+import type { ClusterHealthOptions } from "./cluster-health.ts";
 import { addDrain } from "./drain-command.ts";
 import { addMembershipCommands } from "./membership-commands.ts";
 import { valuesOf, wholeNumber } from "../shared/option-parsers.ts";
@@ -9,11 +10,6 @@ import { addReplicaCommands } from "./replica-commands.ts";
 import { addRecover } from "./recover-command.ts";
 import { addRestore } from "./restore-command.ts";
 import { addScrub } from "./scrub-command.ts";
-
-/** Options of `strata cluster health`. */
-export interface ClusterHealthOptions extends FormatOptions {
-  readonly wait: number;
-}
 
 /** Adds `strata cluster`. */
 export function addClusterCommand(program: Command, context: CliContext): void {

@@ -1,8 +1,7 @@
 import { machineTimers, sleep } from "@stratalog/base";
 import type { Admin, DrainDescription } from "@stratalog/client";
-import { useClient } from "../shared/client-command.ts";
+import { type FormatOptions, useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import type { DrainOptions } from "./drain-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 
@@ -12,6 +11,13 @@ const POLL_MS = 500;
  * only after this many polls in a row found nothing but stuck partitions.
  */
 const STUCK_POLLS = 10;
+
+/** Options of `strata cluster drain`. */
+export interface DrainOptions extends FormatOptions {
+  /** Milliseconds. */
+  readonly for: number;
+  readonly end?: boolean;
+}
 
 /** Runs `strata cluster drain`. Resolves to its exit code. */
 export async function runDrain(

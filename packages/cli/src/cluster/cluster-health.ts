@@ -1,8 +1,7 @@
 import { CodedError, machineClock, machineTimers, sleep } from "@stratalog/base";
 import type { Admin, ClusterDescription, Repair, ReplicationDescription } from "@stratalog/client";
 import { archiveFindings } from "../archive/archive-findings.ts";
-import { useClient } from "../shared/client-command.ts";
-import type { ClusterHealthOptions } from "./cluster-command.ts";
+import { type FormatOptions, useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
@@ -13,6 +12,11 @@ import { optionalAnswer } from "../shared/optional-answer.ts";
 import { type ScrubSummary, scrubSummary, summaryText } from "./scrub-text.ts";
 
 const POLL_MS = 500;
+
+/** Options of `strata cluster health`. */
+export interface ClusterHealthOptions extends FormatOptions {
+  readonly wait: number;
+}
 
 /** Runs `strata cluster health` and resolves to its exit code. */
 export async function checkHealth(

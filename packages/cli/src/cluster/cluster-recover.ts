@@ -11,8 +11,8 @@ import {
   surveyDirectories,
 } from "@stratalog/broker";
 import type { CliContext } from "../shared/cli-context.ts";
-import type { RecoverOptions } from "./recover-command.ts";
 import { formatTable } from "../output/table.ts";
+import type { StoreOptions } from "../shared/store-options.ts";
 import { faultsOf, timeText, TORN_TRANSACTIONS } from "./cluster-restore.ts";
 import { namesStore, useStore } from "./use-store.ts";
 
@@ -22,6 +22,15 @@ const SKIPPED_WORK =
 const UNREQUESTED_COMMITS =
   "a transaction that its producer never committed may get committed, because some of this data " +
   "is from before feature level 5: check the last records of each transactional producer";
+
+/** Options of `strata cluster recover`. */
+export interface RecoverOptions extends StoreOptions {
+  readonly output: "table" | "json";
+  readonly survey?: boolean;
+  readonly with?: readonly string[];
+  readonly newId?: boolean;
+  readonly execute?: boolean;
+}
 
 /**
  * Runs `strata cluster recover`, which forms a new cluster from the surviving data directories. A

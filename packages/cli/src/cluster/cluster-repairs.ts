@@ -1,7 +1,6 @@
 import type { Admin, RepairsDescription } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
-import { useClient } from "../shared/client-command.ts";
-import type { RepairsOptions } from "./replica-commands.ts";
+import { type FormatOptions, useClient } from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import type { Goal } from "./await-goal.ts";
 import { repairsSummary, repairsTable } from "./repairs-text.ts";
@@ -12,6 +11,12 @@ const AT_REST: Goal = {
   includes: () => true,
   check: async (left) => (left.length === 0 ? "done" : "pending"),
 };
+
+/** Options of `strata cluster repairs`. */
+export interface RepairsOptions extends FormatOptions {
+  readonly watch?: boolean;
+  readonly now?: boolean;
+}
 
 /** Runs `strata cluster repairs`. */
 export async function runRepairs(options: RepairsOptions, context: CliContext): Promise<void> {

@@ -2,9 +2,9 @@ import { CodedError } from "@stratalog/base";
 import { directoryContent, localDirectory, successorsOf } from "@stratalog/broker";
 import type { CliContext } from "../shared/cli-context.ts";
 import { useClient } from "../shared/client-command.ts";
-import type { RestoreOnceOptions } from "./restore-command.ts";
 import { runRestore } from "./cluster-restore.ts";
 import { checkPeersEmpty } from "./empty-peers.ts";
+import type { RestoreOnceOptions } from "./restore-options.ts";
 import { useStore } from "./use-store.ts";
 
 /** How long the brokers of a running cluster have to answer. */

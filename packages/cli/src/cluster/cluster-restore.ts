@@ -6,10 +6,10 @@ import {
   type RestoreReport,
 } from "@stratalog/broker";
 import type { CliContext } from "../shared/cli-context.ts";
-import type { RestoreOptions } from "./restore-command.ts";
 import { formatTable } from "../output/table.ts";
 import { parseTime } from "../records/time-text.ts";
 import { gapAdvice, gapNotes } from "./gap-notes.ts";
+import type { RestoreOptions } from "./restore-options.ts";
 import { resumptionNotes } from "./resumption-notes.ts";
 import { useStore } from "./use-store.ts";
 

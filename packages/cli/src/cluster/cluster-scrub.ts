@@ -1,14 +1,19 @@
 import { CodedError, machineTime, sleep, type Time } from "@stratalog/base";
 import type { Admin, BrokerScrub, ScrubDescription } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
-import { useClient } from "../shared/client-command.ts";
-import type { ClusterScrubOptions } from "./scrub-command.ts";
+import { type FormatOptions, useClient } from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { progressText, scrubText } from "./scrub-text.ts";
 
 const POLL_MS = 500;
 /** A broker continues its pass after a restart, so a short silence does not end the wait. */
 const SILENCE_MS_MAX = 120_000;
+
+/** Options of `strata cluster scrub`. */
+export interface ClusterScrubOptions extends FormatOptions {
+  readonly now?: boolean;
+  readonly wait?: boolean;
+}
 
 /** Runs `strata cluster scrub`. Resolves to its exit code. */
 export async function runScrub(

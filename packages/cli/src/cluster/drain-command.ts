@@ -1,14 +1,8 @@
 import { type Command, Option } from "commander";
-import { type FormatOptions, withFormatOptions } from "../shared/client-command.ts";
+import { withFormatOptions } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { brokerNumber, duration } from "../shared/option-parsers.ts";
-
-/** Options of `strata cluster drain`. */
-export interface DrainOptions extends FormatOptions {
-  /** Milliseconds. */
-  readonly for: number;
-  readonly end?: boolean;
-}
+import type { DrainOptions } from "./cluster-drain.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;

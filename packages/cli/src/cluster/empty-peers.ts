@@ -3,8 +3,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { CodedError, decodeTextFile, messageOf } from "@stratalog/base";
 import { download } from "@stratalog/broker";
 import type { CliContext } from "../shared/cli-context.ts";
-import type { RestoreOnceOptions } from "./restore-command.ts";
 import { readPem } from "../shared/tls-options.ts";
+import type { RestoreOnceOptions } from "./restore-options.ts";
 
 /** How long brokers that start together with this one have to open their HTTP port. */
 const WAIT_MS = 30_000;

@@ -3,14 +3,7 @@ import { type ChangeOptions, WAITING_HELP, withChangeOptions } from "../shared/c
 import type { CliContext } from "../shared/cli-context.ts";
 import { destructive, type FormatOptions, withFormatOptions } from "../shared/client-command.ts";
 import { addBrokers, brokerNumber, hostName } from "../shared/option-parsers.ts";
-
-/** Options of `strata cluster add`. */
-export interface AddOptions extends FormatOptions {
-  readonly host: string;
-  readonly data?: string;
-  readonly rack?: string;
-  readonly machine?: string;
-}
+import type { AddOptions } from "./cluster-add.ts";
 
 /** Options of `strata cluster decommission`. */
 export interface DecommissionOptions extends ChangeOptions {

@@ -2,16 +2,8 @@ import { type Command, Option } from "commander";
 import { dryRunOption, withOutputOption } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { collect } from "../shared/option-parsers.ts";
-import { type StoreOptions, withStoreOptions } from "../shared/store-options.ts";
-
-/** Options of `strata cluster recover`. */
-export interface RecoverOptions extends StoreOptions {
-  readonly output: "table" | "json";
-  readonly survey?: boolean;
-  readonly with?: readonly string[];
-  readonly newId?: boolean;
-  readonly execute?: boolean;
-}
+import { withStoreOptions } from "../shared/store-options.ts";
+import type { RecoverOptions } from "./cluster-recover.ts";
 
 const EXAMPLES = `
 Examples:

@@ -2,19 +2,14 @@ import type { TopicPartition } from "@stratalog/client";
 import { type Command, Option } from "commander";
 import { type ChangeOptions, WAITING_HELP, withChangeOptions } from "../shared/change-options.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import { type FormatOptions, withFormatOptions } from "../shared/client-command.ts";
+import { withFormatOptions } from "../shared/client-command.ts";
 import { addBrokers, topicPartition } from "../shared/option-parsers.ts";
+import type { RepairsOptions } from "./cluster-repairs.ts";
 
 interface MoveOptions extends ChangeOptions {
   readonly from?: readonly number[];
   readonly to?: readonly number[];
   readonly cancel?: boolean;
-}
-
-/** Options of `strata cluster repairs`. */
-export interface RepairsOptions extends FormatOptions {
-  readonly watch?: boolean;
-  readonly now?: boolean;
 }
 
 /** Adds `strata cluster move`, `rebalance` and `repairs`. */

@@ -2,7 +2,6 @@ import type { Command } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
 import {
   acceptLossOption,
-  type ConnectionOptions,
   destructive,
   dryRunOption,
   type FormatOptions,
@@ -12,24 +11,8 @@ import {
   withOutputOption,
 } from "../shared/client-command.ts";
 import { brokerNumber, collect } from "../shared/option-parsers.ts";
-import { type StoreOptions, withStoreOptions } from "../shared/store-options.ts";
-
-/** Options of `strata cluster restore`. */
-export interface RestoreOptions extends StoreOptions {
-  readonly output: "table" | "json";
-  readonly clusterId?: string;
-  readonly metadataAt?: string;
-  readonly brokerId?: number;
-  readonly takeOver?: boolean;
-  readonly allowGaps?: boolean;
-  readonly rewind?: readonly string[];
-  readonly keepNewest?: readonly string[];
-  readonly execute?: boolean;
-}
-
-/** Options of `strata cluster restore-once`. */
-export type RestoreOnceOptions = RestoreOptions &
-  ConnectionOptions & { readonly peersFile?: string };
+import { withStoreOptions } from "../shared/store-options.ts";
+import type { RestoreOnceOptions, RestoreOptions } from "./restore-options.ts";
 
 /** Options of `strata cluster take-over`. */
 type TakeOverOptions = FormatOptions & LossOptions;

@@ -1,13 +1,8 @@
 import type { Command } from "commander";
-import { type FormatOptions, withFormatOptions } from "../shared/client-command.ts";
+import { withFormatOptions } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { addBrokers } from "../shared/option-parsers.ts";
-
-/** Options of `strata cluster scrub`. */
-export interface ClusterScrubOptions extends FormatOptions {
-  readonly now?: boolean;
-  readonly wait?: boolean;
-}
+import type { ClusterScrubOptions } from "./cluster-scrub.ts";
 
 /** Adds `strata cluster scrub`. */
 export function addScrub(cluster: Command, context: CliContext): void {

@@ -1,15 +1,9 @@
 import type { Command } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
-import { type ConnectionOptions, withClusterOption } from "../shared/client-command.ts";
+import { withClusterOption } from "../shared/client-command.ts";
 import { wholeNumber } from "../shared/option-parsers.ts";
 import { withRegistryOptions } from "../shared/schema-options.ts";
-
-/** Options of `strata console`. */
-export interface ConsoleCommandOptions extends ConnectionOptions {
-  readonly port?: number;
-  readonly readOnly?: boolean;
-  readonly open: boolean;
-}
+import type { ConsoleCommandOptions } from "./run-console.ts";
 
 const EXAMPLES = `
 Examples:

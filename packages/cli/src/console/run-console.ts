@@ -4,14 +4,20 @@ import { readConsoleFile } from "@stratalog/broker";
 import type { Stratalog } from "@stratalog/client";
 import { type CallTarget, ConsoleSite, HttpListener } from "@stratalog/gateways";
 import type { CliContext } from "../shared/cli-context.ts";
-import { profileFor, useClient } from "../shared/client-command.ts";
+import { type ConnectionOptions, profileFor, useClient } from "../shared/client-command.ts";
 import { clusterAddresses } from "../shared/cluster-address.ts";
-import type { ConsoleCommandOptions } from "./console-command.ts";
 import { whenAborted } from "../shared/when-aborted.ts";
 import { LOOPBACK } from "../dev-cluster/dev-directory.ts";
 import { clientWarnings } from "../output/client-warnings.ts";
 import { openRegistry } from "../shared/open-registry.ts";
 import { openBrowser } from "./open-browser.ts";
+
+/** Options of `strata console`. */
+export interface ConsoleCommandOptions extends ConnectionOptions {
+  readonly port?: number;
+  readonly readOnly?: boolean;
+  readonly open: boolean;
+}
 
 /** Runs `strata console` until Ctrl-C. */
 export function runConsole(options: ConsoleCommandOptions, context: CliContext): Promise<void> {

@@ -2,10 +2,10 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import type { LoadedFile } from "../apply/load-file.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import type { DevCommandOptions } from "./dev-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { type ClusterPlan, LOOPBACK } from "../dev-cluster/dev-directory.ts";
+import type { DevCommandOptions } from "./dev-options.ts";
 
 /**
  * Checks the file of `--apply` before any broker starts. Resolves to a function that applies it to

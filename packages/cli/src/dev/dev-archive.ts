@@ -2,7 +2,7 @@ import { mkdir } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
 import { CodedError } from "@stratalog/base";
 import { valuesOfFlags } from "@stratalog/broker";
-import type { DevCommandOptions } from "./dev-command.ts";
+import type { DevCommandOptions } from "./dev-options.ts";
 
 /** The settings that `--archive` stands for. Throws INVALID_CONFIG when `--set` names a store too. */
 export function archiveFlags({ archive, set }: DevCommandOptions): string[] {

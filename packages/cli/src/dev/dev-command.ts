@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { DEV_DIRECTORY_NAME } from "../dev-cluster/dev-directory-name.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { collect, wholeNumber } from "../shared/option-parsers.ts";
+import type { DevCommandOptions } from "./dev-options.ts";
 
 const EXAMPLES = `
 Examples:
@@ -54,17 +55,4 @@ export function addDevCommand(program: Command, context: CliContext): void {
       const { runDev } = await import("./run-dev.ts");
       context.setExitCode(await runDev(options, context));
     });
-}
-
-/** Options of `strata dev`. */
-export interface DevCommandOptions {
-  readonly brokers?: number;
-  readonly data: string;
-  readonly archive?: string;
-  readonly set: readonly string[];
-  readonly apply?: string;
-  readonly yes?: boolean;
-  readonly tour?: boolean;
-  readonly exit?: boolean;
-  readonly events?: string;
 }

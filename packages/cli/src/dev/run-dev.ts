@@ -2,7 +2,6 @@ import { resolve } from "node:path";
 import { machineClock, machineTimers } from "@stratalog/base";
 import { loadBrokerConfig } from "@stratalog/broker";
 import type { CliContext } from "../shared/cli-context.ts";
-import type { DevCommandOptions } from "./dev-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { noteWait } from "../output/note-wait.ts";
 import type { Output } from "../output/output.ts";
@@ -18,6 +17,7 @@ import { type ClusterPlan, DevDirectory, LOOPBACK } from "../dev-cluster/dev-dir
 import { DEV_DIRECTORY_NAME } from "../dev-cluster/dev-directory-name.ts";
 import { claimUsualPorts, describeMovedPorts } from "../dev-cluster/port-plan.ts";
 import { findRunning } from "../dev-cluster/run-claim.ts";
+import type { DevCommandOptions } from "./dev-options.ts";
 
 /**
  * Runs `strata dev`: starts a local cluster and, with `--tour`, a demonstration that checks its own

@@ -1,31 +1,9 @@
 import { type Command, Option } from "commander";
-import {
-  type ConnectionOptions,
-  type FormatOptions,
-  withClusterOption,
-  withFormatOptions,
-} from "../shared/client-command.ts";
+import { withClusterOption, withFormatOptions } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { wholeNumber } from "../shared/option-parsers.ts";
 import { withDecodingOptions } from "../shared/schema-options.ts";
-
-export type DlqListOptions = FormatOptions;
-
-/** Options of `strata dlq show`. */
-export interface DlqShowOptions extends ConnectionOptions {
-  readonly all?: boolean;
-  readonly max?: number;
-  readonly stack?: boolean;
-  readonly json?: boolean;
-}
-
-/** Options of `strata dlq redrive`. */
-export interface DlqRedriveOptions extends FormatOptions {
-  readonly max?: number;
-  readonly dryRun?: boolean;
-  readonly newTimestamp?: boolean;
-  readonly indexed?: "skip" | "append";
-}
+import type { DlqListOptions, DlqRedriveOptions, DlqShowOptions } from "./run-dlq.ts";
 
 const COUNT_MAX = 1_000_000_000;
 

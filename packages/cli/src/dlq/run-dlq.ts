@@ -1,7 +1,11 @@
 import { readDeadLetter } from "@stratalog/client";
-import { printFacts, useClient } from "../shared/client-command.ts";
+import {
+  type ConnectionOptions,
+  type FormatOptions,
+  printFacts,
+  useClient,
+} from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import type { DlqListOptions, DlqRedriveOptions, DlqShowOptions } from "./dlq-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { formatTable } from "../output/table.ts";
@@ -15,6 +19,9 @@ import { recordDecoding } from "../records/schemas/record-decoding.ts";
 import { noteLimitedList } from "../access/list-note.ts";
 
 const ENDING = ".dlq";
+
+/** Options of `strata dlq list`. */
+export type DlqListOptions = FormatOptions;
 
 /** Prints the dead-letter topics, or those that are named, and the queues with dead jobs. */
 export async function runDlqList(
@@ -61,6 +68,14 @@ export async function runDlqList(
   });
 }
 
+/** Options of `strata dlq show`. */
+export interface DlqShowOptions extends ConnectionOptions {
+  readonly all?: boolean;
+  readonly max?: number;
+  readonly stack?: boolean;
+  readonly json?: boolean;
+}
+
 /** Prints the dead letters that were not redriven (sent back) yet, or with `--all` every one. */
 export async function runDlqShow(
   topic: string,
@@ -96,6 +111,14 @@ export async function runDlqShow(
       if (left === 0) break;
     }
   });
+}
+
+/** Options of `strata dlq redrive`. */
+export interface DlqRedriveOptions extends FormatOptions {
+  readonly max?: number;
+  readonly dryRun?: boolean;
+  readonly newTimestamp?: boolean;
+  readonly indexed?: "skip" | "append";
 }
 
 /** Sends dead letters back and prints their number; resolves to the exit code. */

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { CodedError, decodeTextFile } from "@stratalog/base";
-import type { InitComposeOptions } from "./init-command.ts";
 import { type Deployment, FILES, mounted } from "./deployment.ts";
+import type { InitComposeOptions } from "./init-options.ts";
 
 /** The settings for the `--backup` options. Errors: INVALID_CONFIG when a broker would refuse them. */
 export async function backupSettings(options: InitComposeOptions): Promise<Deployment["backup"]> {

@@ -1,22 +1,7 @@
 import { isIP } from "node:net";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
-
-/** Options of `strata init compose`. */
-export interface InitComposeOptions {
-  readonly hosts?: readonly string[];
-  readonly address?: string;
-  readonly name?: string;
-  readonly image?: string;
-  readonly certName?: readonly string[];
-  readonly renew?: boolean;
-  readonly newCa?: boolean;
-  readonly backup?: string;
-  readonly backupEndpoint?: string;
-  readonly backupRegion?: string;
-  readonly backupKeysFile?: string;
-  readonly backupAwsRole?: boolean;
-}
+import type { InitComposeOptions } from "./init-options.ts";
 
 const EXAMPLES = `
 Examples:

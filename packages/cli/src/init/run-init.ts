@@ -2,7 +2,6 @@ import { basename, join, resolve } from "node:path";
 import { CodedError, messageOf } from "@stratalog/base";
 import { settingsYaml } from "../output/settings-yaml.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import type { InitComposeOptions } from "./init-command.ts";
 import type { Output } from "../output/output.ts";
 import { shellArgument } from "../output/shell-argument.ts";
 import { strataCommand } from "../output/strata-command.ts";
@@ -20,6 +19,7 @@ import {
   publicAddresses,
 } from "./deployment.ts";
 import { DeploymentDirectory } from "./deployment-directory.ts";
+import type { InitComposeOptions } from "./init-options.ts";
 import { checkHosts, updateDeployment } from "./update-deployment.ts";
 
 type Options = InitComposeOptions & { readonly defaultImage: string };

@@ -1,6 +1,5 @@
 import { CodedError, machineClock } from "@stratalog/base";
 import { isLocalOnly } from "../cluster/host-address.ts";
-import type { InitComposeOptions } from "./init-command.ts";
 import type { Output } from "../output/output.ts";
 import { isSignedBy, issueBrokerCertificate, namesOf } from "./certificates.ts";
 import { clusterScript } from "./cluster-script.ts";
@@ -8,6 +7,7 @@ import { brokerIdOf, hostFile, projectNameOf } from "./compose-file.ts";
 import { addCa, brokerKeyFiles, readCa } from "./create-deployment.ts";
 import { FILES } from "./deployment.ts";
 import { type DeploymentDirectory, MODE } from "./deployment-directory.ts";
+import type { InitComposeOptions } from "./init-options.ts";
 
 /** Adds hosts, a CA or a missing script, and issues a certificate on request or for a new name. */
 export async function updateDeployment(

@@ -2,19 +2,7 @@ import { type Command, Option } from "commander";
 import { withOutputOption } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { collect } from "../shared/option-parsers.ts";
-
-/** Options of `strata log inspect` and `strata log verify`. */
-export interface LogReportOptions {
-  readonly output: "table" | "json";
-}
-
-/** Options of `strata log export`. */
-export interface LogExportOptions {
-  /** Default: all. */
-  readonly topic?: readonly string[];
-  readonly setAside?: boolean;
-  readonly kept?: boolean;
-}
+import type { LogExportOptions, LogReportOptions } from "./run-log.ts";
 
 /** Adds `strata log`, which reads the data directory of a broker that is stopped. */
 export function addLogCommand(program: Command, context: CliContext): void {

@@ -2,11 +2,15 @@ import { CodedError, SUBCODE } from "@stratalog/base";
 import { exportDataDirectory, inspectDataDirectory } from "@stratalog/broker";
 import { printFacts } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import type { LogExportOptions, LogReportOptions } from "./log-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { recordAsJson } from "../records/record-text.ts";
 
 type Report = Awaited<ReturnType<typeof inspectDataDirectory>>;
+
+/** Options of `strata log inspect` and `strata log verify`. */
+export interface LogReportOptions {
+  readonly output: "table" | "json";
+}
 
 /** Prints the segments of each Raft group in a data directory, then the write-ahead log (WAL). */
 export async function runInspect(
@@ -74,6 +78,14 @@ export async function runVerify(
     printProblems(report, context);
   }
   return problems.length === 0 ? EXIT.ok : EXIT.error;
+}
+
+/** Options of `strata log export`. */
+export interface LogExportOptions {
+  /** Default: all. */
+  readonly topic?: readonly string[];
+  readonly setAside?: boolean;
+  readonly kept?: boolean;
 }
 
 /** Prints the records of a data directory, or of some topics in it. */

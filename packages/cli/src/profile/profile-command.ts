@@ -11,6 +11,7 @@ import type { CliContext } from "../shared/cli-context.ts";
 import { addressList } from "../shared/option-parsers.ts";
 import { withTlsOptions } from "../shared/tls-options.ts";
 import { withRegistryOptions } from "../shared/schema-options.ts";
+import type { ProfileOptions } from "./run-profile.ts";
 
 /** Adds `strata profile`. */
 export function addProfileCommand(program: Command, context: CliContext): void {
@@ -78,10 +79,8 @@ Profiles are stored in stratalog/profiles.json under XDG_CONFIG_HOME, or under ~
 not set. A profile holds the paths of key, certificate, password and token files, not their
 contents.`,
     )
-    .action(async (name: string, options: TlsOptionsWithBrokers) => {
+    .action(async (name: string, options: ProfileOptions) => {
       const { addProfile } = await import("./run-profile.ts");
       await addProfile(name, options, context);
     });
 }
-
-type TlsOptionsWithBrokers = Parameters<typeof import("./run-profile.ts").addProfile>[1];

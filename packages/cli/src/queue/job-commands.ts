@@ -3,7 +3,6 @@ import type { Command } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
 import {
   destructive,
-  type DryRunFlag,
   dryRunOption,
   type FormatOptions,
   withClusterOption,
@@ -14,31 +13,11 @@ import {
   type NamedJob,
   jobAddress,
   jobCount,
-  type JobFilterOptions,
   type QueueNameOptions,
   withJobFilter,
   withQueueTopic,
 } from "./queue-options.ts";
-
-/** Options of `strata queue peek`. */
-export interface PeekCommandOptions extends FormatOptions, QueueNameOptions, JobFilterOptions {
-  readonly max: number;
-  readonly after?: NamedJob;
-}
-
-/** Options of `strata queue revive` and `purge`. */
-export interface SelectionOptions extends FormatOptions, QueueNameOptions, JobFilterOptions {
-  readonly max?: number;
-  readonly all?: boolean;
-  readonly dryRun?: boolean;
-  readonly yes?: boolean;
-}
-
-/** Options of `strata queue cancel`. */
-export interface CancelCommandOptions extends QueueNameOptions, DryRunFlag {
-  readonly key?: readonly string[];
-  readonly abort?: boolean;
-}
+import type { CancelCommandOptions, PeekCommandOptions, SelectionOptions } from "./run-jobs.ts";
 
 const STATES: readonly JobState[] = ["waiting", "delayed", "locked", "retrying", "dead"];
 

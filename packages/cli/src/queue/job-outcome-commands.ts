@@ -1,26 +1,16 @@
 import type { Command } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
-import { type FormatOptions, withFormatOptions } from "../shared/client-command.ts";
+import { withFormatOptions } from "../shared/client-command.ts";
 import { duration } from "../shared/option-parsers.ts";
 import {
   addJobAddress,
   jobAddress,
   jobCount,
   type NamedJob,
-  type QueueNameOptions,
   WAIT_MS_MAX,
   withQueueTopic,
 } from "./queue-options.ts";
-
-/** Options of `strata queue wait` and `result`. */
-export interface JobWaitOptions extends FormatOptions, QueueNameOptions {
-  readonly timeout?: number;
-}
-
-/** Options of `strata queue history`. */
-export interface QueueHistoryOptions extends FormatOptions, QueueNameOptions {
-  readonly max: number;
-}
+import type { JobWaitOptions, QueueHistoryOptions } from "./run-job-outcomes.ts";
 
 const WAIT_EXAMPLES = `
 Examples:

@@ -3,18 +3,9 @@ import { type Command, Option } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
 import { withClusterOption } from "../shared/client-command.ts";
 import { duration, wholeNumber } from "../shared/option-parsers.ts";
-import { type ProduceCommandOptions, withInputOptions } from "../records/produce-command.ts";
-import { moment, type QueueNameOptions, withQueueTopic, YEAR_MS } from "./queue-options.ts";
-
-/** Options of `strata queue add`. */
-export interface QueueAddOptions extends ProduceCommandOptions, QueueNameOptions {
-  readonly delay?: number;
-  readonly at?: number;
-  readonly priority?: number;
-  readonly attempts?: number;
-  readonly backoff?: number;
-  readonly printAddress?: boolean;
-}
+import { withInputOptions } from "../records/produce-command.ts";
+import { moment, withQueueTopic, YEAR_MS } from "./queue-options.ts";
+import type { QueueAddOptions } from "./run-queue-add.ts";
 
 const EXAMPLES = `
 Examples:

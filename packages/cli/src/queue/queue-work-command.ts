@@ -2,24 +2,8 @@ import { type Command, Option } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
 import { withClusterOption } from "../shared/client-command.ts";
 import { duration, wholeNumber } from "../shared/option-parsers.ts";
-import {
-  jobCount,
-  LOCK_MS_MAX,
-  type QueueNameOptions,
-  WAIT_MS_MAX,
-  withQueueTopic,
-} from "./queue-options.ts";
-
-/** Options of `strata queue work`. */
-export interface QueueWorkOptions extends QueueNameOptions {
-  readonly concurrency: number;
-  readonly timeout?: number;
-  readonly drain: number;
-  readonly lock?: number;
-  readonly max?: number;
-  readonly name?: string;
-  readonly result?: boolean;
-}
+import { jobCount, LOCK_MS_MAX, WAIT_MS_MAX, withQueueTopic } from "./queue-options.ts";
+import type { QueueWorkOptions } from "./run-queue-work.ts";
 
 /** Each command takes three pipes, and many systems allow a process 1,024 files. */
 const CONCURRENCY_MAX = 256;

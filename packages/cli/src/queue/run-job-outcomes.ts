@@ -1,9 +1,8 @@
 import { encodeUtf8, machineClock, machineTimers } from "@stratalog/base";
 import { bytes, type EndedJob, type Queue } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
-import { printFacts, useClient } from "../shared/client-command.ts";
-import type { JobWaitOptions, QueueHistoryOptions } from "./job-outcome-commands.ts";
-import type { NamedJob } from "./queue-options.ts";
+import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
+import type { NamedJob, QueueNameOptions } from "./queue-options.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatDuration, formatSpan } from "../output/figures.ts";
 import { jsonOf } from "../records/record-text.ts";
@@ -20,6 +19,11 @@ interface AwaitedJob extends NamedJob, Pick<EndedJob, "address" | "error"> {
 
 /** Makes a call, and resolves to undefined if `--timeout` expires first. */
 type InTime = <T>(call: (signal: AbortSignal) => Promise<T>) => Promise<T | undefined>;
+
+/** Options of `strata queue wait` and `result`. */
+export interface JobWaitOptions extends FormatOptions, QueueNameOptions {
+  readonly timeout?: number;
+}
 
 /** Runs `strata queue wait`; resolves to its exit code. */
 export async function runJobWait(
@@ -77,6 +81,11 @@ export async function runJobResult(
     output.note(`strata: job ${job.address} has no result: ${detailsOf(job)}`);
   } else if (result !== undefined) output.fields([printable(result)]);
   return exitCodeOfJobs([job]);
+}
+
+/** Options of `strata queue history`. */
+export interface QueueHistoryOptions extends FormatOptions, QueueNameOptions {
+  readonly max: number;
 }
 
 /** Runs `strata queue history`. */

@@ -3,11 +3,11 @@ import type { JobFilter, JobByKey, JobStatus, QueuedJob } from "@stratalog/clien
 import type { CliContext } from "../shared/cli-context.ts";
 import {
   DRY_RUN_NOTE,
+  type DryRunFlag,
   type FormatOptions,
   printFacts,
   useClient,
 } from "../shared/client-command.ts";
-import type { CancelCommandOptions, PeekCommandOptions, SelectionOptions } from "./job-commands.ts";
 import type { NamedJob, JobFilterOptions, QueueNameOptions } from "./queue-options.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
@@ -17,6 +17,12 @@ import { addressOf, jobWaitText, shortenedBytes } from "./queue-text.ts";
 
 const KEY_COLUMNS = 20;
 const VALUE_COLUMNS = 32;
+
+/** Options of `strata queue peek`. */
+export interface PeekCommandOptions extends FormatOptions, QueueNameOptions, JobFilterOptions {
+  readonly max: number;
+  readonly after?: NamedJob;
+}
 
 /** Runs `strata queue peek`. */
 export async function runPeek(
@@ -75,6 +81,14 @@ export async function runGet(
   return EXIT.ok;
 }
 
+/** Options of `strata queue revive` and `purge`. */
+export interface SelectionOptions extends FormatOptions, QueueNameOptions, JobFilterOptions {
+  readonly max?: number;
+  readonly all?: boolean;
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+}
+
 /** Runs `strata queue revive` or `strata queue purge`. */
 export async function runSelection(
   action: "revive" | "purge",
@@ -92,6 +106,12 @@ export async function runSelection(
   }
   const jobs = `${formatCounted(count, "job")} of ${name}`;
   context.output.line(dryRun ? `would ${action} ${jobs}` : `${action}d ${jobs}`);
+}
+
+/** Options of `strata queue cancel`. */
+export interface CancelCommandOptions extends QueueNameOptions, DryRunFlag {
+  readonly key?: readonly string[];
+  readonly abort?: boolean;
 }
 
 /** Runs `strata queue cancel`; resolves to its exit code. */

@@ -1,9 +1,9 @@
 import { encodeUtf8, machineClock } from "@stratalog/base";
 import { jobHeaders } from "@stratalog/client";
 import { JOB_HEADERS } from "@stratalog/record-batch";
+import type { ProduceCommandOptions } from "../records/produce-options.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { useClient } from "../shared/client-command.ts";
-import type { QueueAddOptions } from "./queue-add-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { badLine } from "../records/bad-line.ts";
@@ -11,7 +11,18 @@ import { durationAsFlag } from "../shared/duration-text.ts";
 import type { InputHeaders } from "../records/input-record.ts";
 import { sendInput } from "../records/run-produce.ts";
 import { timeInWords } from "../records/time-text.ts";
+import type { QueueNameOptions } from "./queue-options.ts";
 import { addressOf } from "./queue-text.ts";
+
+/** Options of `strata queue add`. */
+export interface QueueAddOptions extends ProduceCommandOptions, QueueNameOptions {
+  readonly delay?: number;
+  readonly at?: number;
+  readonly priority?: number;
+  readonly attempts?: number;
+  readonly backoff?: number;
+  readonly printAddress?: boolean;
+}
 
 /** Runs `strata queue add` and resolves to its exit code. It ends early as `strata produce` does. */
 export async function runQueueAdd(

@@ -4,12 +4,12 @@ import { type Deferred, deferred, machineTimers } from "@stratalog/base";
 import type { Queue, QueueSummary } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
 import { useClient } from "../shared/client-command.ts";
-import type { QueueWorkOptions } from "./queue-work-command.ts";
 import { whenAborted } from "../shared/when-aborted.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCount } from "../output/figures.ts";
 import { type AttemptEnd, type AttemptPlan, attemptJob } from "./job-attempt.ts";
 import { COMMAND_RESULT, requireKeptResults } from "./kept-results.ts";
+import type { QueueNameOptions } from "./queue-options.ts";
 import { singleAttempts } from "./single-attempts.ts";
 
 /** What `strata queue work` was asked. */
@@ -27,6 +27,17 @@ const END_WORDS: Readonly<Record<AttemptEnd, string>> = {
   abort: "aborted",
   lost: "not confirmed",
 };
+
+/** Options of `strata queue work`. */
+export interface QueueWorkOptions extends QueueNameOptions {
+  readonly concurrency: number;
+  readonly timeout?: number;
+  readonly drain: number;
+  readonly lock?: number;
+  readonly max?: number;
+  readonly name?: string;
+  readonly result?: boolean;
+}
 
 /** Runs `strata queue work` until `max` attempts or Ctrl-C; resolves to its exit code. */
 export async function runQueueWork(request: WorkCommandLine, context: CliContext): Promise<number> {

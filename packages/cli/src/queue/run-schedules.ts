@@ -1,14 +1,27 @@
 import type { CliContext } from "../shared/cli-context.ts";
 import {
   DRY_RUN_NOTE,
+  type DryRunFlag,
   type FormatOptions,
   printFacts,
   useClient,
 } from "../shared/client-command.ts";
 import type { QueueNameOptions } from "./queue-options.ts";
-import type { QueueScheduleOptions, UnscheduleOptions } from "./schedule-commands.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { scheduleAsJson, schedulesText, summaryText } from "./schedule-text.ts";
+
+/** Options of `strata queue schedule`. */
+export interface QueueScheduleOptions extends FormatOptions, QueueNameOptions, DryRunFlag {
+  readonly cron?: string;
+  readonly timeZone?: string;
+  readonly every?: number;
+  readonly value?: string;
+  readonly key?: string;
+  readonly header?: readonly (readonly [string, string])[];
+  readonly priority?: number;
+  readonly attempts?: number;
+  readonly backoff?: number;
+}
 
 /** Runs `strata queue schedule`. */
 export async function runSchedule(
@@ -47,6 +60,11 @@ export async function runSchedules(
   if (options.output !== "json") return output.line(schedulesText(schedules));
   const json = schedules.map(scheduleAsJson);
   await printFacts(context, options, { json, headings: [], rows: [] });
+}
+
+/** Options of `strata queue unschedule`. */
+export interface UnscheduleOptions extends QueueNameOptions, DryRunFlag {
+  readonly ifExists?: boolean;
 }
 
 /** Runs `strata queue unschedule`; resolves to its exit code. */

@@ -2,7 +2,6 @@ import { type Command, Option } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
 import {
   destructive,
-  type DryRunFlag,
   dryRunOption,
   type FormatOptions,
   withClusterOption,
@@ -11,24 +10,7 @@ import {
 import { collectPairs, duration, wholeNumber } from "../shared/option-parsers.ts";
 import { withJobRetryOptions } from "./queue-add-command.ts";
 import { type QueueNameOptions, withQueueTopic } from "./queue-options.ts";
-
-/** Options of `strata queue schedule`. */
-export interface QueueScheduleOptions extends FormatOptions, QueueNameOptions, DryRunFlag {
-  readonly cron?: string;
-  readonly timeZone?: string;
-  readonly every?: number;
-  readonly value?: string;
-  readonly key?: string;
-  readonly header?: readonly (readonly [string, string])[];
-  readonly priority?: number;
-  readonly attempts?: number;
-  readonly backoff?: number;
-}
-
-/** Options of `strata queue unschedule`. */
-export interface UnscheduleOptions extends QueueNameOptions, DryRunFlag {
-  readonly ifExists?: boolean;
-}
+import type { QueueScheduleOptions, UnscheduleOptions } from "./run-schedules.ts";
 
 const EVERY_MS_MAX = 366 * 86_400_000;
 

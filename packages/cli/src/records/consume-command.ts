@@ -1,18 +1,10 @@
 import type { Command } from "commander";
+import type { ConsumeCommandOptions } from "./run-consume.ts";
 import { POSITION_HELP } from "./topic-position.ts";
-import { type ConnectionOptions, withClusterOption } from "../shared/client-command.ts";
+import { withClusterOption } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { wholeNumber } from "../shared/option-parsers.ts";
 import { withDecodingOptions } from "../shared/schema-options.ts";
-
-/** Options of `strata consume`. */
-export interface ConsumeCommandOptions extends ConnectionOptions {
-  readonly group?: string;
-  readonly from: string;
-  readonly max?: number;
-  readonly uncommitted?: boolean;
-  readonly json?: boolean;
-}
 
 const EXAMPLES = `
 Examples:

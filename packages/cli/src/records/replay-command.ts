@@ -1,23 +1,10 @@
 import { type Command, Option } from "commander";
+import type { ReplayCommandOptions } from "./run-replay.ts";
 import { POSITION_HELP } from "./topic-position.ts";
-import { type ConnectionOptions, withClusterOption } from "../shared/client-command.ts";
+import { withClusterOption } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { collect, wholeNumber } from "../shared/option-parsers.ts";
 import { withDecodingOptions } from "../shared/schema-options.ts";
-
-/** Options of `strata replay`. */
-export interface ReplayCommandOptions extends ConnectionOptions {
-  readonly from: string;
-  readonly to: string;
-  readonly follow?: boolean;
-  readonly orderBy: "partition" | "time";
-  readonly printCursor?: boolean;
-  readonly partition?: number;
-  readonly key?: readonly string[];
-  readonly max?: number;
-  readonly uncommitted?: boolean;
-  readonly json?: boolean;
-}
 
 const EXAMPLES = `
 Examples:

@@ -1,8 +1,7 @@
 import { machineClock, machineTimers } from "@stratalog/base";
 import type { ConsumerOptions, Stratalog } from "@stratalog/client";
-import { useClient } from "../shared/client-command.ts";
+import { type ConnectionOptions, useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import type { ConsumeCommandOptions } from "./consume-command.ts";
 import { whenAborted } from "../shared/when-aborted.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { noteWait } from "../output/note-wait.ts";
@@ -14,6 +13,15 @@ import {
 } from "./topic-position.ts";
 import { printRecords } from "./print-records.ts";
 import { offsetsAt, type TopicReading } from "./offsets-at.ts";
+
+/** Options of `strata consume`. */
+export interface ConsumeCommandOptions extends ConnectionOptions {
+  readonly group?: string;
+  readonly from: string;
+  readonly max?: number;
+  readonly uncommitted?: boolean;
+  readonly json?: boolean;
+}
 
 /** Parses `--from`; returns a message when it is invalid. */
 export function parseStart(options: ConsumeCommandOptions): ReadPosition | string {

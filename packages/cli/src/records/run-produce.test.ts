@@ -6,8 +6,8 @@ import { partitionOfKey } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
 import { expect, it, onTestFinished } from "vitest";
 import type { CliContext } from "../shared/cli-context.ts";
-import type { ProduceCommandOptions } from "./produce-command.ts";
 import { LineSet } from "../shared/line-set.ts";
+import type { ProduceCommandOptions } from "./produce-options.ts";
 import { runProduce } from "./run-produce.ts";
 
 const context: CliContext = {

@@ -3,7 +3,6 @@ import { CodedError, encodeUtf8, machineClock } from "@stratalog/base";
 import type { ProducerRecord, Stratalog } from "@stratalog/client";
 import { useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import type { ProduceCommandOptions } from "./produce-command.ts";
 import { whenAborted } from "../shared/when-aborted.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import {
@@ -17,6 +16,7 @@ import { CopyChecks } from "./copy-checks.ts";
 import type { InputHeaders, InputRecord } from "./input-record.ts";
 import { LineSet } from "../shared/line-set.ts";
 import { LoadOrder } from "./load-order.ts";
+import type { ProduceCommandOptions } from "./produce-options.ts";
 import { idOfLine } from "./record-id.ts";
 import { RecordPlacement } from "./record-placement.ts";
 import { highestPartitionIn, readInput } from "./produce-input.ts";

@@ -1,8 +1,7 @@
 import { CodedError, machineClock } from "@stratalog/base";
 import type { ReplayPoint, Stratalog } from "@stratalog/client";
-import { useClient } from "../shared/client-command.ts";
+import { type ConnectionOptions, useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import type { ReplayCommandOptions } from "./replay-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import {
   POSITION_HELP,
@@ -18,6 +17,20 @@ export interface ReplayBounds {
   readonly from: ReadPosition;
   /** Undefined: the end. */
   readonly to: Place | "stable" | undefined;
+}
+
+/** Options of `strata replay`. */
+export interface ReplayCommandOptions extends ConnectionOptions {
+  readonly from: string;
+  readonly to: string;
+  readonly follow?: boolean;
+  readonly orderBy: "partition" | "time";
+  readonly printCursor?: boolean;
+  readonly partition?: number;
+  readonly key?: readonly string[];
+  readonly max?: number;
+  readonly uncommitted?: boolean;
+  readonly json?: boolean;
 }
 
 /** Parses `--from` and `--to`; returns a message when one is invalid. */

@@ -1,19 +1,9 @@
 import type { Command } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
-import { dryRunOption, type FormatOptions, withFormatOptions } from "../shared/client-command.ts";
+import { dryRunOption, withFormatOptions } from "../shared/client-command.ts";
 import { collect, replicaCount } from "../shared/option-parsers.ts";
-import { type StoreOptions, withStoreOptions } from "../shared/store-options.ts";
-
-/** Options of `strata topic restore`. */
-export interface RestoreTopicOptions extends FormatOptions, StoreOptions {
-  readonly at: string;
-  readonly as?: string;
-  readonly group?: readonly string[];
-  readonly replicationFactor?: number;
-  readonly clusterId?: string;
-  readonly allowGaps?: boolean;
-  readonly execute?: boolean;
-}
+import { withStoreOptions } from "../shared/store-options.ts";
+import type { RestoreTopicOptions } from "./restore-topic-options.ts";
 
 const EXAMPLES = `
 Examples:

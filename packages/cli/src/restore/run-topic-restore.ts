@@ -8,10 +8,10 @@ import { rangeTable, timeOfFlag, timeText } from "../cluster/cluster-restore.ts"
 import { useStore } from "../cluster/use-store.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { selectedCluster, useClient } from "../shared/client-command.ts";
-import type { RestoreTopicOptions } from "./restore-topic-command.ts";
 import { clientWarnings } from "../output/client-warnings.ts";
 import { formatCount, shareBar } from "../output/figures.ts";
 import { loggedProgress } from "../output/logged-progress.ts";
+import type { RestoreTopicOptions } from "./restore-topic-options.ts";
 import { TopicRestore } from "./topic-restore.ts";
 import {
   groupWarnings,

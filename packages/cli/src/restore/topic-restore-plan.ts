@@ -11,7 +11,7 @@ import {
   type TopicImage,
 } from "@stratalog/metadata";
 import { faultsOf, timeText } from "../cluster/cluster-restore.ts";
-import type { RestoreTopicOptions } from "./restore-topic-command.ts";
+import type { RestoreTopicOptions } from "./restore-topic-options.ts";
 
 /** What the restore of one topic creates. */
 export interface TopicRestorePlan {

@@ -2,8 +2,8 @@ import { CodedError, decodeUtf8, encodeUtf8, formatBytes } from "@stratalog/base
 import { bytes, type EventStream } from "@stratalog/client";
 import { BATCH_RECORDS_MAX, schemaFrameOf } from "@stratalog/record-batch";
 import type { CliContext } from "../shared/cli-context.ts";
-import { useClient } from "../shared/client-command.ts";
-import type { Entity, StreamAppendOptions } from "./stream-command.ts";
+import { type FormatOptions, useClient } from "../shared/client-command.ts";
+import type { Entity } from "./entity.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { isBlank } from "../records/blank-line.ts";
@@ -19,6 +19,16 @@ import {
 
 /** No batch is larger, so an endless input is refused before it fills the memory. */
 const INPUT_BYTES_MAX = 16 * 1024 * 1024;
+
+/** Options of `strata stream append`. */
+export interface StreamAppendOptions extends FormatOptions {
+  readonly expect: number | "none" | "some" | "any";
+  readonly id?: string;
+  readonly file?: string;
+  readonly encoding?: string;
+  readonly raw?: boolean;
+  readonly header?: readonly (readonly [string, string])[];
+}
 
 /** Runs `strata stream append` and resolves to its exit code. */
 export async function runStreamAppend(

@@ -9,9 +9,15 @@ import {
 import { erasureMsOf } from "@stratalog/metadata";
 import { noteUnlessAllowed } from "../access/permissions-of.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import { DRY_RUN_NOTE, printFacts, useClient } from "../shared/client-command.ts";
-import type { Entity } from "./stream-command.ts";
-import type { StreamDeleteOptions, StreamErasureOptions } from "./stream-delete-commands.ts";
+import {
+  DRY_RUN_NOTE,
+  type DryRunFlag,
+  type FormatOptions,
+  printFacts,
+  useClient,
+} from "../shared/client-command.ts";
+import type { expectedRevision } from "../shared/option-parsers.ts";
+import type { Entity } from "./entity.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { readInput } from "../records/produce-input.ts";
 
@@ -19,6 +25,20 @@ import { readInput } from "../records/produce-input.ts";
 const PAUSE_MS = { first: 250, max: 30_000 };
 /** Ctrl-C is noticed within this time. */
 const STEP_MS = 100;
+
+/** Options of `strata stream erasure`. */
+export interface StreamErasureOptions extends FormatOptions {
+  readonly wait?: boolean;
+  readonly timeout?: number;
+}
+
+/** Options of `strata stream delete`. */
+export interface StreamDeleteOptions extends StreamErasureOptions, DryRunFlag {
+  readonly expect: ReturnType<typeof expectedRevision>;
+  readonly erase?: boolean;
+  readonly snapshots?: string;
+  readonly yes?: boolean;
+}
 
 /** Runs `strata stream delete` and resolves to its exit code. */
 export async function runStreamDelete(

@@ -1,14 +1,21 @@
 import { inertLine } from "@stratalog/base";
 import type { ListedEntity } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
-import { useClient } from "../shared/client-command.ts";
-import type { StreamListOptions } from "./stream-command.ts";
+import { type ConnectionOptions, useClient } from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { shownBytes } from "../output/terminal-text.ts";
 import { jsonOf } from "../records/record-text.ts";
 
 /** Many keys are printed page by page, in bounded memory. */
 const PAGE_ENTITIES = 5_000;
+
+/** Options of `strata stream list`. */
+export interface StreamListOptions extends ConnectionOptions {
+  readonly prefix?: string;
+  readonly max?: number;
+  readonly from?: string;
+  readonly json?: boolean;
+}
 
 /** Runs `strata stream list` and resolves to its exit code. A topic without keys is no error. */
 export async function runStreamList(

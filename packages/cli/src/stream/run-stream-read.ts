@@ -1,12 +1,20 @@
 import { bytes, type Revision } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
-import { useClient } from "../shared/client-command.ts";
-import type { Entity, StreamReadOptions } from "./stream-command.ts";
+import { type ConnectionOptions, useClient } from "../shared/client-command.ts";
+import type { Entity } from "./entity.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { printRecords } from "../records/print-records.ts";
 
 /** A long history is printed page by page, in bounded memory. */
 const PAGE_RECORDS = 1_000;
+
+/** Options of `strata stream read`, and `--json` of `last`. */
+export interface StreamReadOptions extends ConnectionOptions {
+  readonly backwards?: boolean;
+  readonly from?: number;
+  readonly max?: number;
+  readonly json?: boolean;
+}
 
 /** Runs `strata stream read` and resolves to its exit code. A key without events is no error. */
 export async function runStreamRead(

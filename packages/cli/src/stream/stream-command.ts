@@ -1,11 +1,6 @@
 import type { Command } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
-import {
-  type ConnectionOptions,
-  type FormatOptions,
-  withClusterOption,
-  withFormatOptions,
-} from "../shared/client-command.ts";
+import { withClusterOption, withFormatOptions } from "../shared/client-command.ts";
 import {
   collectPairs,
   encodingName,
@@ -14,39 +9,10 @@ import {
   wholeNumber,
 } from "../shared/option-parsers.ts";
 import { withDecodingOptions } from "../shared/schema-options.ts";
+import type { StreamAppendOptions } from "./run-stream-append.ts";
+import type { StreamListOptions } from "./run-stream-list.ts";
+import type { StreamReadOptions } from "./run-stream-read.ts";
 import { addStreamDeletion } from "./stream-delete-commands.ts";
-
-/** A key of a topic. */
-export interface Entity {
-  readonly topic: string;
-  readonly key: string;
-}
-
-/** Options of `strata stream read`, and `--json` of `last`. */
-export interface StreamReadOptions extends ConnectionOptions {
-  readonly backwards?: boolean;
-  readonly from?: number;
-  readonly max?: number;
-  readonly json?: boolean;
-}
-
-/** Options of `strata stream list`. */
-export interface StreamListOptions extends ConnectionOptions {
-  readonly prefix?: string;
-  readonly max?: number;
-  readonly from?: string;
-  readonly json?: boolean;
-}
-
-/** Options of `strata stream append`. */
-export interface StreamAppendOptions extends FormatOptions {
-  readonly expect: number | "none" | "some" | "any";
-  readonly id?: string;
-  readonly file?: string;
-  readonly encoding?: string;
-  readonly raw?: boolean;
-  readonly header?: readonly (readonly [string, string])[];
-}
 
 const JSON_HELP =
   "print one JSON object per record, with its position, time, key, value and headers";

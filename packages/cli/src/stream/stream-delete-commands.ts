@@ -1,29 +1,10 @@
 import type { Command } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
-import {
-  destructive,
-  type DryRunFlag,
-  dryRunOption,
-  type FormatOptions,
-  withFormatOptions,
-} from "../shared/client-command.ts";
+import { destructive, dryRunOption, withFormatOptions } from "../shared/client-command.ts";
 import { duration, expectedRevision } from "../shared/option-parsers.ts";
+import type { StreamDeleteOptions, StreamErasureOptions } from "./run-stream-delete.ts";
 
 const WAIT_MS_MAX = 24 * 86_400_000;
-
-/** Options of `strata stream erasure`. */
-export interface StreamErasureOptions extends FormatOptions {
-  readonly wait?: boolean;
-  readonly timeout?: number;
-}
-
-/** Options of `strata stream delete`. */
-export interface StreamDeleteOptions extends StreamErasureOptions, DryRunFlag {
-  readonly expect: ReturnType<typeof expectedRevision>;
-  readonly erase?: boolean;
-  readonly snapshots?: string;
-  readonly yes?: boolean;
-}
 
 const DELETE_EXAMPLES = `
 Examples:

@@ -9,12 +9,17 @@ import {
   printFacts,
   useClient,
 } from "../shared/client-command.ts";
-import type { TransactionListOptions } from "./transaction-command.ts";
 import { formatDuration, formatSpan } from "../output/figures.ts";
 import { formatTable } from "../output/table.ts";
 import { openSpanText } from "./hold-text.ts";
 
 const GROUPS_TOPIC = "__groups";
+
+/** Options of `strata transaction list`. */
+export interface TransactionListOptions extends FormatOptions {
+  readonly prefix?: string;
+  readonly all?: boolean;
+}
 
 /** Runs `strata transaction list`. */
 export async function runTransactionList(

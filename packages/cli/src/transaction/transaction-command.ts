@@ -6,12 +6,7 @@ import {
   type FormatOptions,
   withFormatOptions,
 } from "../shared/client-command.ts";
-
-/** Options of `strata transaction list`. */
-export interface TransactionListOptions extends FormatOptions {
-  readonly prefix?: string;
-  readonly all?: boolean;
-}
+import type { TransactionListOptions } from "./run-transaction.ts";
 
 const EXAMPLES = `
 Examples:

@@ -1,9 +1,9 @@
 import { CodedError } from "@stratalog/base";
-import type { ProduceCommandOptions } from "../produce-command.ts";
 import type { Output } from "../../output/output.ts";
 import { badLine } from "../bad-line.ts";
 import { type InputRecord, warningOnce } from "../input-record.ts";
 import { openRegistry } from "../../shared/open-registry.ts";
+import type { ProduceCommandOptions } from "../produce-options.ts";
 import type { SchemaEncoding } from "./schema-encoding.ts";
 
 /** Gives a record as it is to be stored; a promise only where a schema has a part in that. */

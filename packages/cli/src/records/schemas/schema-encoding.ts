@@ -6,11 +6,11 @@ import {
   type SchemaReader,
   SchemaWriter,
 } from "@stratalog/schemas";
-import type { ProduceCommandOptions } from "../produce-command.ts";
 import { badLine } from "../bad-line.ts";
 import type { InputRecord } from "../input-record.ts";
 import { NOT_UTF8 } from "../json-line.ts";
 import { readerOf } from "../../shared/open-registry.ts";
+import type { ProduceCommandOptions } from "../produce-options.ts";
 
 type Part = "key" | "value";
 

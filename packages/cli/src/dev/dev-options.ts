@@ -1,0 +1,12 @@
+/** Options of `strata dev`. */
+export interface DevCommandOptions {
+  readonly brokers?: number;
+  readonly data: string;
+  readonly archive?: string;
+  readonly set: readonly string[];
+  readonly apply?: string;
+  readonly yes?: boolean;
+  readonly tour?: boolean;
+  readonly exit?: boolean;
+  readonly events?: string;
+}
