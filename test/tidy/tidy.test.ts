@@ -9,6 +9,7 @@ import { checkCores } from "./rules/core-rule.ts";
 import { checkDocuments } from "./rules/documents-rule.ts";
 import { checkDoors } from "./rules/doors-rule.ts";
 import { checkIndex } from "./rules/index-rule.ts";
+import { checkFolderLayers } from "./rules/folder-layers-rule.ts";
 import { checkKit } from "./rules/kit-rule.ts";
 import { checkLayers } from "./rules/layers-rule.ts";
 import { checkLinks } from "../kit/repository/check-links.ts";
@@ -17,7 +18,6 @@ import { checkPaths } from "./rules/paths-rule.ts";
 import { checkPortability } from "./rules/portability-rule.ts";
 import { checkReach } from "./rules/reach-rule.ts";
 import { checkRelease } from "./rules/release-rule.ts";
-import { checkSdkLayers } from "./rules/sdk-layers-rule.ts";
 import { checkSeeds } from "./rules/seeds-rule.ts";
 import { checkShape } from "./rules/shape-rule.ts";
 import { checkWords } from "./rules/words-rule.ts";
@@ -54,8 +54,8 @@ describe("the repository", () => {
     expect(report(checkLayers(tree, LAYERS))).toBe("");
   });
 
-  it("keeps the layers of the SDK", () => {
-    expect(report(checkSdkLayers(tree))).toBe("");
+  it("keeps the layers of the SDK and of the command line", () => {
+    expect(report(checkFolderLayers(tree))).toBe("");
   });
 
   it("shares code between tests, lab and benchmarks only through the kit", () => {
