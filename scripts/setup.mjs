@@ -150,6 +150,13 @@ function hasDependencies() {
   });
 }
 
+/** pnpm does not correct its links in the root when a package has moved to another folder. */
+function hasBrokenLinks() {
+  const scope = join(modules, "@stratalog");
+  const names = existsSync(scope) ? readdirSync(scope) : [];
+  return names.some((name) => !existsSync(join(scope, name, "package.json")));
+}
+
 /** pnpm trusts what it finds in node_modules, so a doubtful installation has to go first. */
 function removeInstallation() {
   for (const folder of workspaceFolders()) remove(join(folder, "node_modules"));
@@ -226,7 +233,8 @@ async function setUp(isBuildForced) {
     writeStamp({ build: before.build, pid: process.pid });
     const isUpdate = before.install !== undefined && before.install !== wanted.install;
     // `npm install` in a clone, or of its git address, installs other versions and no .modules.yaml.
-    if (!isUpdate || !existsSync(join(modules, ".modules.yaml"))) removeInstallation();
+    const isOurs = existsSync(join(modules, ".modules.yaml"));
+    if (!isUpdate || !isOurs || hasBrokenLinks()) removeInstallation();
     await install();
   }
   writeStamp({ install: wanted.install, pid: process.pid });

@@ -1,6 +1,14 @@
 // scripts/setup.mjs in a tiny clone, whose package manager and compiler are small scripts.
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -88,6 +96,18 @@ it("installs again after a package's dependencies were deleted", () => {
   setUp();
   rmSync(join(folder, "scripts/node_modules"), { recursive: true });
   expect(setUp()).toBe("install compile bundle ok");
+});
+
+it.for([
+  ["is kept", "package.json", true],
+  ["is removed if a package has moved", "README.md", false],
+])("when a manifest changes, the installation %s", ([, linkedFile, isKept]) => {
+  const { setUp, folder, write } = freshClone();
+  setUp();
+  write(`node_modules/@stratalog/cli/${linkedFile}`, "{}");
+  write("packages/cli/package.json", '{ "private": true }');
+  expect(setUp()).toBe("install compile bundle ok");
+  expect(existsSync(join(folder, "node_modules/@stratalog"))).toBe(isKept);
 });
 
 it("keeps the installation and the build when an edit does not compile", () => {
