@@ -20,6 +20,7 @@ export function kafkaRows(subject: Subject): KafkaRows {
     ...topicRows(subject),
     ...memberRows(subject),
     ...groupRows(subject),
+    ...transactionRows(subject),
     ...shareRows(subject),
     ...clusterRows(subject),
     ...accessRows(subject),
@@ -121,6 +122,34 @@ function groupRows({ name }: Subject) {
     ],
     // The name is that of a consumer group and of a queue.
     deleteGroupsApi: [["manageGroup", { groupsNames: [name] }, { meets: "INVALID_REQUEST" }]],
+  } satisfies Partial<KafkaRows>;
+}
+
+/** The coordinator knows no such producer, so no transaction is opened. */
+function transactionRows({ name }: Subject) {
+  const producer = { transactionalId: name, producerId: 2 ** 52, producerEpoch: 0 };
+  const added = {
+    v3AndBelowTransactionalId: name,
+    v3AndBelowProducerId: producer.producerId,
+    v3AndBelowProducerEpoch: producer.producerEpoch,
+    v3AndBelowTopics: [{ name, partitions: [0] }],
+  };
+  const partitions = [{ partitionIndex: 0, committedOffset: 0, committedMetadata: "" }];
+  const offsets = { ...producer, groupId: name, topics: [{ name, partitions }] };
+  const unknown = { meets: "INVALID_PRODUCER_ID_MAPPING" };
+  return {
+    addPartitionsToTxnApi: [["transactTopic", added, unknown]],
+    addOffsetsToTxnApi: [["transactGroup", { ...producer, groupId: name }, unknown]],
+    // Only the last version asks the transaction's coordinator to add the group.
+    txnOffsetCommitApi: [
+      ["transactOffsets", offsets, { ...unknown, firstVersionMeets: "INVALID_TXN_STATE" }],
+    ],
+    endTxnApi: [["transact", { ...producer, committed: false }, unknown]],
+    describeProducersApi: [["read", { topics: [{ name, partitionIndexes: [0] }] }]],
+    describeTransactionsApi: [["seeTransaction", { transactionalIds: [name] }]],
+    listTransactionsApi: [
+      ["seeTransaction", { stateFilters: [], producerIdFilters: [] }, { lists: true }],
+    ],
   } satisfies Partial<KafkaRows>;
 }
 

@@ -44,6 +44,7 @@ function* kafkaQuestions(subject: Subject): Iterable<Question> {
       yield {
         rule,
         ...traits,
+        ...(version === first && traits?.firstVersionMeets && { meets: traits.firstVersionMeets }),
         isSilent: key === "describeLogDirsApi" && version < 3,
         title: `Kafka ${api.name} ${version}`,
         ask: (visitor) => visitor[send](api, version, request),

@@ -47,6 +47,8 @@ export interface Subject {
 export interface Traits {
   /** The error that it meets after the check. Callers without the right must not get that far. */
   readonly meets?: string;
+  /** Replaces `meets` in the first version of a Kafka API. */
+  readonly firstVersionMeets?: string;
   /** It is refused by leaving the subject out. */
   readonly lists?: true;
   /** Its answer has no place for an error, and is empty without the right. */

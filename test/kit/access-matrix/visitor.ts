@@ -167,7 +167,7 @@ async function exchange(
 ): Promise<Answer> {
   try {
     const json = JSON.stringify(await wire.call(api, version, request as RequestTo<Api>));
-    const codes = [...json.matchAll(/"(?:e|acknowledgeE)rrorCode":(-?[1-9]\d*)/g)];
+    const codes = [...json.matchAll(/"(?:e|acknowledgeE|partitionE)rrorCode":(-?[1-9]\d*)/g)];
     const errors = codes.map(([, code = ""]) => KAFKA_NAMES.get(Number(code)) ?? code);
     return { errors, wire: Buffer.from(wire.lastAnswer).toString("latin1") };
   } catch (error) {
