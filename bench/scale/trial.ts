@@ -1,6 +1,7 @@
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import process from "node:process";
+import { silentLogger } from "@stratalog/base";
 import { connect } from "@stratalog/client";
 import kafkajs, { type Kafka } from "kafkajs";
 import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
@@ -46,7 +47,7 @@ export class Trial implements AsyncDisposable {
   connect(brokers: readonly string[] = this.cluster.addresses): Client {
     // Hundreds of clients would each warn of a killed broker. They also share one event loop, which
     // can be busy for longer than the first contact waits by default.
-    const client = connect({ brokers, logger: { warn: () => {} }, requestTimeoutMs: 30_000 });
+    const client = connect({ brokers, logger: silentLogger, requestTimeoutMs: 30_000 });
     this.#clients.push(client);
     return client;
   }

@@ -85,7 +85,11 @@ export async function openStage(cluster: ProcessCluster) {
     failures,
     /** Waits for the group, so that its backlog is not measured. */
     caughtUp: () =>
-      admin.waitForGroup("billing", { topic: "orders", to: "end", timeoutMs: PATIENCE_MS }),
+      admin.waitForGroup("billing", {
+        topic: "orders",
+        to: "end",
+        signal: AbortSignal.timeout(PATIENCE_MS),
+      }),
     async [Symbol.asyncDispose]() {
       await Promise.all([kafkaProducer.disconnect(), kafkaConsumer.disconnect()]);
       await Promise.all([log.close(), relayed.close()]);

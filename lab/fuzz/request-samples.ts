@@ -170,7 +170,7 @@ export function sampledMethods(): readonly SampledMethod[] {
   );
 }
 
-function append(correlation: number): object {
+function append(correlation: number) {
   const builder = new BatchBuilder();
   builder.append({ key: null, value: encodeUtf8("sample"), timestampMs: 1 });
   return { correlation, topic: "noise", partition: 0, batch: builder.build(), timeoutMs: 500 };

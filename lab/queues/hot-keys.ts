@@ -12,14 +12,16 @@ async function replaceConstantly(stage: Stage, keyCount: number, compression: "n
   const settings = { partitions: 1, unique: "key", orderBy: "key", lockMs: 2_000 } as const;
   await client.admin().createQueue({ name, ...settings });
   const queue = client.queue({ name, producer: { compression } });
-  const [lastAdded, lastRun] = [new Map<string, number>(), new Map<string, number>()];
+  const lastAdded = new Map<string, number>();
+  const lastRun = new Map<string, number>();
   let [addedCount, runCount, outdatedCount] = [0, 0, 0];
   const stop = new AbortController();
   const working = queue.work({
     concurrency: 4,
     signal: stop.signal,
     handler(job) {
-      const [key, offset] = [job.text().trim(), Number(job.offset)];
+      const key = job.text()!.trim();
+      const offset = Number(job.offset);
       if (offset < (lastRun.get(key) ?? 0)) outdatedCount++;
       lastRun.set(key, offset);
       runCount++;

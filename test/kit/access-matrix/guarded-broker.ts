@@ -37,7 +37,11 @@ export async function startGuardedBroker(relayed?: {
   };
   if (relayed?.startProxy) ports.client = await relayed.startProxy(ports.client);
   const tls = relayed && { ca: pemOf(relayed.certificates, "ca.crt") };
-  const options = { brokers: cluster.addresses.slice(0, 1), tls, logger: silentLogger };
+  const options = {
+    brokers: cluster.addresses.slice(0, 1),
+    ...(tls && { tls }),
+    logger: silentLogger,
+  };
   const visitor = (token?: string) =>
     new Visitor(ports, token, tls && { ...tls, targets: [2, 3, 1] });
   const password = "correct horse";

@@ -24,10 +24,11 @@ export async function plainCall(
 ): Promise<PlainAnswer> {
   const [service, method = ""] = path.split("/");
   const client = createServiceClient(service as ServiceName, { address });
+  const stub: UnaryInvoke<object, object> = Reflect.get(client, method);
   let ended: Promise<{ metadata: { get(name: string): unknown[] } }[]> | undefined;
   const invoke: UnaryInvoke<object, object> = (sent, metadata, options, callback) => {
     for (const [name, value] of Object.entries(headers)) metadata.set(name, value);
-    const call = client[method](sent, metadata, options, callback);
+    const call = stub.call(client, sent, metadata, options, callback);
     ended = once(call, "status");
     return call;
   };

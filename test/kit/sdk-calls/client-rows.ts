@@ -29,7 +29,8 @@ const stream = ({ log }: Scene) => log.stream({ topic: "accounts" });
 const folded = ({ log }: Scene) =>
   log.stream({ topic: "accounts", initial: () => 0, fold: () => 0 });
 const member = ({ log, fresh }: Scene) => log.consumer({ group: fresh(), topics: [topic] });
-const reader = ({ log, fresh }: Scene) => log.consumer({ group: fresh(), assign: [place] });
+const reader = ({ log, fresh }: Scene) =>
+  log.consumer({ group: fresh(), assign: [{ ...place, offset: "earliest" }] });
 
 /** Runs `use` with a job that this client holds. */
 async function withJob({ log }: Scene, use: (job: Job) => unknown): Promise<void> {

@@ -8,6 +8,7 @@ export { FakeRepairs } from "./fake-repairs.ts";
 export { FakeUpgrade } from "./fake-upgrade.ts";
 export { noServiceMetrics } from "./no-service-metrics.ts";
 export { noTransactionCoordinator } from "./no-transaction-coordinator.ts";
+export type { BatchRequest } from "../produce/produce-service.ts";
 export type { PartitionJobs } from "../queues/work-request.ts";
 export type { ServicesOptions } from "../services.ts";
 export { fakeAccessControl, fakeAccessHost } from "./fake-access.ts";

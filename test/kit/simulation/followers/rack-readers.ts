@@ -111,7 +111,7 @@ export class RackReaders {
       if (code === "NOT_LEADER") step("sent to the leader", [broker]);
       if (code !== "OFFSET_OUT_OF_RANGE") return;
       // Readers ask only for committed offsets, so only a deletion puts one out of range.
-      const isDeleted = Number(details.offset) < Number(details.logStartOffset);
+      const isDeleted = Number(details["offset"]) < Number(details["logStartOffset"]);
       must(isDeleted && this.#trims, `broker ${broker} resets ${client}: ${message}`);
       return this.#world.coverage.add("overtaken by retention");
     }

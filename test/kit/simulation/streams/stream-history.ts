@@ -10,7 +10,7 @@ export const KEYS = Array.from({ length: 10 }, (_, at) => `entity-${at}`);
 export interface Fact {
   readonly name: string;
   /** The entity's newest fact when this one was decided: null for none, absent without a condition. */
-  readonly after?: string | null;
+  readonly after?: string | null | undefined;
   readonly id?: string;
 }
 

@@ -1,8 +1,13 @@
+import type { MemberId } from "@stratalog/base";
 import { must } from "@stratalog/simulator";
-import type { BatchRequest, GroupOffset, WriterEnd, WriterRequest } from "@stratalog/services";
+import type { GroupOffset, WriterEnd, WriterRequest } from "@stratalog/services";
+import type { BatchRequest } from "@stratalog/services/testing";
 import { CALL } from "../changing-cluster.ts";
 import type { ClientProcess } from "../runner/client-process.ts";
 import { TIMEOUT_MS } from "./transaction-plan.ts";
+
+/** Kafka's id of a committer outside the group. A branded id can only be made by a cast. */
+const NO_MEMBER = "" as MemberId;
 
 type Instance = Pick<WriterRequest, "producerId" | "epoch">;
 
@@ -34,7 +39,7 @@ export class SecondProtocol {
   async commitOffset(instance: Instance, offset: Omit<GroupOffset, "metadata">): Promise<void> {
     const commit = {
       groupId: this.#process.name,
-      committer: { memberId: "", generation: -1 },
+      committer: { memberId: NO_MEMBER, generation: -1 },
       offsets: [{ ...offset, metadata: "" }],
       transaction: { ...this.#writerOf(instance), joins: true },
     };

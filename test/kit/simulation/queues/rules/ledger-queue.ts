@@ -1,5 +1,5 @@
-import type { JobStart, QueueDefinition, Settlement } from "@stratalog/queues";
-import type { RunState } from "@stratalog/queues/testing";
+import type { JobStart, Settlement } from "@stratalog/queues";
+import type { QueueDefinition, RunState } from "@stratalog/queues/testing";
 import { hashGroupOf } from "../colliding-keys.ts";
 import type { SimJob } from "../sim-job.ts";
 

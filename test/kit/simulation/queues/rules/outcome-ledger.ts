@@ -1,5 +1,6 @@
 import type { Clock } from "@stratalog/base";
-import type { JobOutcome, QueueDefinition } from "@stratalog/queues";
+import type { JobOutcome } from "@stratalog/queues";
+import type { QueueDefinition } from "@stratalog/queues/testing";
 import { must } from "@stratalog/simulator";
 import type { QueueCoverage } from "../coverage.ts";
 import type { LedgerLock } from "./ledger-queue.ts";

@@ -1,6 +1,6 @@
 import { present } from "@stratalog/base";
 import type { TopicImage } from "@stratalog/metadata";
-import type { QueueDefinition } from "@stratalog/queues";
+import type { QueueDefinition } from "@stratalog/queues/testing";
 
 /** The queues that the topic has had, by the metadata that any replica has received. */
 export class TopicHistory {

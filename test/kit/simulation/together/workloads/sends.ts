@@ -26,7 +26,14 @@ export const sendsWith = (style: SendStyle): Workload<SharedTopic> => ({
       });
       const send = async (record: Written, isRepeat = false): Promise<void> => {
         const { topic, key, value, headers, id, timestamp } = record;
-        const sent = producer.send({ topic: topic.name, key, value, headers, id, timestamp });
+        const sent = producer.send({
+          topic: topic.name,
+          key,
+          value,
+          headers,
+          id,
+          ...(timestamp !== undefined && { timestamp }),
+        });
         const { offset, duplicate } = await ledger.writing([record], sent);
         if (duplicate === true && isRepeat) return void topic.acted.add("message ids");
         ledger.onStored(record, offset, instance);
