@@ -4,8 +4,9 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { FORMAT, LINT, runProgram, SETUP } from "./run-program.mjs";
+import { FORMAT, LINT, runProgram, SETUP, TEST_TOOL_TYPES } from "./run-program.mjs";
 import {
+  affectsTestToolTypes,
   FEATURE_TEST_FOLDERS,
   selectChangedTests,
   selectChecks,
@@ -82,6 +83,7 @@ const rows = [
       ? []
       : [{ ...FORMAT, args: [...FORMAT.args, "--no-errors-on-unmatched", ...present] }]),
     ...(code.length === 0 ? [] : [{ ...LINT, args: [...LINT.args, ...code] }]),
+    ...(affectsTestToolTypes(changed) ? [TEST_TOOL_TYPES] : []),
   ],
   testRow("tidy rules, and checks of the changed files", checks),
   testRow("changed tests", changedTests),

@@ -19,6 +19,10 @@ export const FORMAT = {
   name: "format",
   args: [toolPath("@biomejs/biome/bin/biome"), "format"],
 };
+export const TEST_TOOL_TYPES = {
+  name: "types of the test kit, the lab and the benchmarks",
+  args: [toolPath("typescript/bin/tsc"), "-p", "tsconfig.test-tools.json"],
+};
 export const VITEST = toolPath("vitest/vitest.mjs");
 
 const INTERRUPTIONS = ["SIGINT", "SIGTERM", "SIGHUP"];
@@ -40,6 +44,9 @@ async function interrupt(signal) {
  * Runs a Node program; resolves to its exit code, whether its time was over and, when captured, what
  * it wrote. `stop` is an AbortSignal that kills the program. A caller that passes one handles Ctrl-C
  * itself; otherwise Ctrl-C ends both the program and this process.
+ * @param {string[]} args
+ * @param {{ capture: boolean, timeoutMs: number, env?: NodeJS.ProcessEnv, stop?: AbortSignal }} options
+ * @returns {Promise<{ code: number, isOverdue: boolean, output: string }>}
  */
 export function runProgram(args, { capture, timeoutMs, env = {}, stop }) {
   return new Promise((resolve) => {

@@ -2,7 +2,7 @@
 import { appendFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { FORMAT, LINT, runProgram, SETUP } from "./run-program.mjs";
+import { FORMAT, LINT, runProgram, SETUP, TEST_TOOL_TYPES } from "./run-program.mjs";
 import { requiredNeeds, unknownNeedError } from "./tests/needs.mjs";
 import {
   durationText,
@@ -150,8 +150,8 @@ async function main() {
   }
   // Nothing else can be right without a build.
   if (!(await check(SETUP))) return 1;
-  const checks =
-    tier === "quick" && hasStatic ? await Promise.all([LINT, FORMAT, EXAMPLES].map(check)) : [];
+  const steps = tier === "quick" && hasStatic ? [LINT, FORMAT, EXAMPLES, TEST_TOOL_TYPES] : [];
+  const checks = await Promise.all(steps.map(check));
   const releases = await buildReleases();
   const run = await runTests(releases.built);
   const failed = run.failed + releases.failed + checks.filter((isFine) => !isFine).length;

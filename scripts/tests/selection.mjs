@@ -84,6 +84,16 @@ export function selectChecks(changed) {
 }
 
 /**
+ * Whether a change can cause a type error in the test kit, the lab or the benchmarks.
+ * @param {string[]} changed
+ */
+export function affectsTestToolTypes(changed) {
+  const sources = changed.filter((path) => /(?<!\.test)\.(?:ts|mjs|json)$/.test(path));
+  const starts = ["packages/", "test/kit/", "lab/", "bench/", "scripts/", "tsconfig"];
+  return sources.some((path) => starts.some((start) => path.startsWith(start)));
+}
+
+/**
  * The changed test files of either tier, without those that `selected` has already.
  * @param {string[]} changed
  * @param {string[]} selected files and folders

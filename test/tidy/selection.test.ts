@@ -4,6 +4,7 @@ import { expect, it } from "vitest";
 import { packageFolders } from "../../scripts/packages.mjs";
 import { COMPILED_PATH } from "../../scripts/tests/modules.ts";
 import {
+  affectsTestToolTypes,
   FEATURE_TEST_FOLDERS,
   FEATURES,
   OTHER_CHECKS,
@@ -73,6 +74,19 @@ it("a change to any package selects its tests", () => {
 it("the tests load every package in one form", () => {
   const compiled = packageFolders().map((folder) => join(root, folder, "dist/index.js"));
   expect(compiled.filter((path) => !COMPILED_PATH.test(path.replaceAll("\\", "/")))).toEqual([]);
+});
+
+it.each([
+  ["packages/partition/src/index.ts", true],
+  ["test/kit/skips.ts", true],
+  ["lab/soak/main.ts", true],
+  ["bench/canonical.ts", true],
+  ["scripts/tool-options.ts", true],
+  ["tsconfig.base.json", true],
+  ["test/kit/skips.test.ts", false],
+  ["bench/README.md", false],
+])("a change to %s needs a check of the test tools' types: %s", (path, isNeeded) => {
+  expect(affectsTestToolTypes([path])).toBe(isNeeded);
 });
 
 it("each listed check exists", () => {
