@@ -135,7 +135,11 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     replace: `const { machine, settle } = this.#options;
       const { transactionalId, producerId } = request;
       const { participants = [], number = -1 } = machine.state.producers.get(transactionalId) ?? {};
-      await Promise.allSettled([...participants].map((group) => settle(group, producerId)));
+      const phase = request.outcome === "committed" ? "committing" : "aborting";
+      await Promise.allSettled([...participants].map((group) => {
+        const status = transactionStatusOf(machine.state, producerId, group);
+        return status && settle(group, producerId, { ...status, phase });
+      }));
       const decided = this.#carryOut({ ...request, type: "end" });
       machine.submit({ type: "finish", transactionalId, producerId, number }).catch(() => {});
       const { writer } = await decided;`,
@@ -146,7 +150,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: "packages/transactions/src/core/commands/add.ts",
     find: "return done([], { mustWait: true });",
     replace: `return done([
-      { type: "finished", transactionalId },
+      { type: "finished", transactionalId, atMs: nowMs },
       { type: "added", transactionalId, participants: [...request.participants], atMs: nowMs },
     ]);`,
     test: CORE_TEST,
