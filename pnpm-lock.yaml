@@ -307,16 +307,16 @@ importers:
         version: 1.34.0
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../packages/base
+        version: link:../packages/formats/base
       '@stratalog/client':
         specifier: workspace:*
         version: link:../packages/client
       '@stratalog/log-store':
         specifier: workspace:*
-        version: link:../packages/log-store
+        version: link:../packages/log/log-store
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../packages/record-batch
+        version: link:../packages/formats/record-batch
       '@types/pg':
         specifier: 'catalog:'
         version: 8.23.1
@@ -397,13 +397,13 @@ importers:
     dependencies:
       '@stratalog/access':
         specifier: workspace:*
-        version: link:../packages/access
+        version: link:../packages/cores/access
       '@stratalog/archive':
         specifier: workspace:*
-        version: link:../packages/archive
+        version: link:../packages/features/archive
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../packages/base
+        version: link:../packages/formats/base
       '@stratalog/broker':
         specifier: workspace:*
         version: link:../packages/broker
@@ -415,49 +415,49 @@ importers:
         version: link:../packages/client
       '@stratalog/gateways':
         specifier: workspace:*
-        version: link:../packages/gateways
+        version: link:../packages/server/gateways
       '@stratalog/groups':
         specifier: workspace:*
-        version: link:../packages/groups
+        version: link:../packages/cores/groups
       '@stratalog/kafka-protocol':
         specifier: workspace:*
-        version: link:../packages/kafka-protocol
+        version: link:../packages/formats/kafka-protocol
       '@stratalog/key-index':
         specifier: workspace:*
-        version: link:../packages/key-index
+        version: link:../packages/features/key-index
       '@stratalog/log-store':
         specifier: workspace:*
-        version: link:../packages/log-store
+        version: link:../packages/log/log-store
       '@stratalog/metadata':
         specifier: workspace:*
-        version: link:../packages/metadata
+        version: link:../packages/cores/metadata
       '@stratalog/object-store':
         specifier: workspace:*
-        version: link:../packages/object-store
+        version: link:../packages/log/object-store
       '@stratalog/partition':
         specifier: workspace:*
-        version: link:../packages/partition
+        version: link:../packages/log/partition
       '@stratalog/protocol':
         specifier: workspace:*
-        version: link:../packages/protocol
+        version: link:../packages/formats/protocol
       '@stratalog/queues':
         specifier: workspace:*
-        version: link:../packages/queues
+        version: link:../packages/features/queues
       '@stratalog/raft-host':
         specifier: workspace:*
-        version: link:../packages/raft-host
+        version: link:../packages/log/raft-host
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../packages/record-batch
+        version: link:../packages/formats/record-batch
       '@stratalog/services':
         specifier: workspace:*
-        version: link:../packages/services
+        version: link:../packages/server/services
       '@stratalog/simulator':
         specifier: workspace:*
-        version: link:../packages/simulator
+        version: link:../packages/tools/simulator
       '@stratalog/state-machine':
         specifier: workspace:*
-        version: link:../packages/state-machine
+        version: link:../packages/log/state-machine
       '@stratalog/testing':
         specifier: workspace:*
         version: link:../packages/testing
@@ -471,100 +471,100 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
 
-  packages/access:
+  packages/cores/access:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
 
-  packages/archive:
+  packages/features/archive:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/log-store':
         specifier: workspace:*
-        version: link:../log-store
+        version: link:../../log/log-store
       '@stratalog/object-store':
         specifier: workspace:*
-        version: link:../object-store
+        version: link:../../log/object-store
       '@stratalog/partition':
         specifier: workspace:*
-        version: link:../partition
+        version: link:../../log/partition
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../record-batch
+        version: link:../../formats/record-batch
 
-  packages/base: {}
+  packages/formats/base: {}
 
   packages/broker:
     dependencies:
       '@stratalog/access':
         specifier: workspace:*
-        version: link:../access
+        version: link:../cores/access
       '@stratalog/archive':
         specifier: workspace:*
-        version: link:../archive
+        version: link:../features/archive
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../formats/base
       '@stratalog/controller':
         specifier: workspace:*
-        version: link:../controller
+        version: link:../server/controller
       '@stratalog/coordinators':
         specifier: workspace:*
-        version: link:../coordinators
+        version: link:../server/coordinators
       '@stratalog/data-directory':
         specifier: workspace:*
-        version: link:../data-directory
+        version: link:../server/data-directory
       '@stratalog/gateways':
         specifier: workspace:*
-        version: link:../gateways
+        version: link:../server/gateways
       '@stratalog/groups':
         specifier: workspace:*
-        version: link:../groups
+        version: link:../cores/groups
       '@stratalog/key-index':
         specifier: workspace:*
-        version: link:../key-index
+        version: link:../features/key-index
       '@stratalog/level-store':
         specifier: workspace:*
-        version: link:../level-store
+        version: link:../log/level-store
       '@stratalog/log-store':
         specifier: workspace:*
-        version: link:../log-store
+        version: link:../log/log-store
       '@stratalog/metadata':
         specifier: workspace:*
-        version: link:../metadata
+        version: link:../cores/metadata
       '@stratalog/object-store':
         specifier: workspace:*
-        version: link:../object-store
+        version: link:../log/object-store
       '@stratalog/partition':
         specifier: workspace:*
-        version: link:../partition
+        version: link:../log/partition
       '@stratalog/protocol':
         specifier: workspace:*
-        version: link:../protocol
+        version: link:../formats/protocol
       '@stratalog/queues':
         specifier: workspace:*
-        version: link:../queues
+        version: link:../features/queues
       '@stratalog/raft-host':
         specifier: workspace:*
-        version: link:../raft-host
+        version: link:../log/raft-host
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../record-batch
+        version: link:../formats/record-batch
       '@stratalog/replicas':
         specifier: workspace:*
-        version: link:../replicas
+        version: link:../server/replicas
       '@stratalog/schemas':
         specifier: workspace:*
-        version: link:../schemas
+        version: link:../formats/schemas
       '@stratalog/services':
         specifier: workspace:*
-        version: link:../services
+        version: link:../server/services
       '@stratalog/state-machine':
         specifier: workspace:*
-        version: link:../state-machine
+        version: link:../log/state-machine
       jose:
         specifier: 'catalog:'
         version: 5.10.0
@@ -680,29 +680,29 @@ importers:
         specifier: 1.10.8
         version: 1.10.8
 
-  packages/console:
+  packages/tools/console:
     dependencies:
       '@stratalog/access':
         specifier: workspace:*
-        version: link:../access
+        version: link:../../cores/access
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/client':
         specifier: workspace:*
-        version: link:../client
+        version: link:../../client
       '@stratalog/metadata':
         specifier: workspace:*
-        version: link:../metadata
+        version: link:../../cores/metadata
       '@stratalog/protocol':
         specifier: workspace:*
-        version: link:../protocol
+        version: link:../../formats/protocol
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../record-batch
+        version: link:../../formats/record-batch
       '@stratalog/schemas':
         specifier: workspace:*
-        version: link:../schemas
+        version: link:../../formats/schemas
       fzstd:
         specifier: 'catalog:'
         version: 0.1.1
@@ -710,62 +710,62 @@ importers:
         specifier: 'catalog:'
         version: 11.3.0
 
-  packages/controller:
+  packages/server/controller:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/log-store':
         specifier: workspace:*
-        version: link:../log-store
+        version: link:../../log/log-store
       '@stratalog/metadata':
         specifier: workspace:*
-        version: link:../metadata
+        version: link:../../cores/metadata
       '@stratalog/raft-host':
         specifier: workspace:*
-        version: link:../raft-host
+        version: link:../../log/raft-host
       '@stratalog/services':
         specifier: workspace:*
         version: link:../services
       '@stratalog/state-machine':
         specifier: workspace:*
-        version: link:../state-machine
+        version: link:../../log/state-machine
 
-  packages/coordinators:
+  packages/server/coordinators:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/groups':
         specifier: workspace:*
-        version: link:../groups
+        version: link:../../cores/groups
       '@stratalog/metadata':
         specifier: workspace:*
-        version: link:../metadata
+        version: link:../../cores/metadata
       '@stratalog/raft-host':
         specifier: workspace:*
-        version: link:../raft-host
+        version: link:../../log/raft-host
       '@stratalog/services':
         specifier: workspace:*
         version: link:../services
       '@stratalog/state-machine':
         specifier: workspace:*
-        version: link:../state-machine
+        version: link:../../log/state-machine
       '@stratalog/transactions':
         specifier: workspace:*
-        version: link:../transactions
+        version: link:../../cores/transactions
       re2js:
         specifier: 'catalog:'
         version: 2.10.0
 
-  packages/data-directory:
+  packages/server/data-directory:
     dependencies:
       '@stratalog/archive':
         specifier: workspace:*
-        version: link:../archive
+        version: link:../../features/archive
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/controller':
         specifier: workspace:*
         version: link:../controller
@@ -774,33 +774,33 @@ importers:
         version: link:../coordinators
       '@stratalog/groups':
         specifier: workspace:*
-        version: link:../groups
+        version: link:../../cores/groups
       '@stratalog/level-store':
         specifier: workspace:*
-        version: link:../level-store
+        version: link:../../log/level-store
       '@stratalog/log-store':
         specifier: workspace:*
-        version: link:../log-store
+        version: link:../../log/log-store
       '@stratalog/metadata':
         specifier: workspace:*
-        version: link:../metadata
+        version: link:../../cores/metadata
       '@stratalog/object-store':
         specifier: workspace:*
-        version: link:../object-store
+        version: link:../../log/object-store
       '@stratalog/raft-host':
         specifier: workspace:*
-        version: link:../raft-host
+        version: link:../../log/raft-host
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../record-batch
+        version: link:../../formats/record-batch
       '@stratalog/replicas':
         specifier: workspace:*
         version: link:../replicas
       '@stratalog/state-machine':
         specifier: workspace:*
-        version: link:../state-machine
+        version: link:../../log/state-machine
 
-  packages/gateways:
+  packages/server/gateways:
     dependencies:
       '@grpc/grpc-js':
         specifier: 'catalog:'
@@ -810,75 +810,75 @@ importers:
         version: 1.0.4(@grpc/grpc-js@1.14.7)
       '@stratalog/access':
         specifier: workspace:*
-        version: link:../access
+        version: link:../../cores/access
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/kafka-protocol':
         specifier: workspace:*
-        version: link:../kafka-protocol
+        version: link:../../formats/kafka-protocol
       '@stratalog/key-index':
         specifier: workspace:*
-        version: link:../key-index
+        version: link:../../features/key-index
       '@stratalog/metadata':
         specifier: workspace:*
-        version: link:../metadata
+        version: link:../../cores/metadata
       '@stratalog/partition':
         specifier: workspace:*
-        version: link:../partition
+        version: link:../../log/partition
       '@stratalog/protocol':
         specifier: workspace:*
-        version: link:../protocol
+        version: link:../../formats/protocol
       '@stratalog/queues':
         specifier: workspace:*
-        version: link:../queues
+        version: link:../../features/queues
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../record-batch
+        version: link:../../formats/record-batch
       '@stratalog/schemas':
         specifier: workspace:*
-        version: link:../schemas
+        version: link:../../formats/schemas
       '@stratalog/services':
         specifier: workspace:*
         version: link:../services
       '@stratalog/transactions':
         specifier: workspace:*
-        version: link:../transactions
+        version: link:../../cores/transactions
       grpc-health-check:
         specifier: 'catalog:'
         version: 2.1.0
 
-  packages/groups:
+  packages/cores/groups:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
 
-  packages/kafka-import:
+  packages/tools/kafka-import:
     dependencies:
       '@stratalog/access':
         specifier: workspace:*
-        version: link:../access
+        version: link:../../cores/access
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/client':
         specifier: workspace:*
-        version: link:../client
+        version: link:../../client
       '@stratalog/gateways':
         specifier: workspace:*
-        version: link:../gateways
+        version: link:../../server/gateways
       '@stratalog/kafka-protocol':
         specifier: workspace:*
-        version: link:../kafka-protocol
+        version: link:../../formats/kafka-protocol
       '@stratalog/metadata':
         specifier: workspace:*
-        version: link:../metadata
+        version: link:../../cores/metadata
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../record-batch
+        version: link:../../formats/record-batch
 
-  packages/kafka-protocol:
+  packages/formats/kafka-protocol:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
@@ -888,65 +888,65 @@ importers:
         specifier: 'catalog:'
         version: 2.2.4
 
-  packages/key-index:
+  packages/features/key-index:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/log-store':
         specifier: workspace:*
-        version: link:../log-store
+        version: link:../../log/log-store
       '@stratalog/partition':
         specifier: workspace:*
-        version: link:../partition
+        version: link:../../log/partition
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../record-batch
+        version: link:../../formats/record-batch
 
-  packages/level-store:
+  packages/log/level-store:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../record-batch
+        version: link:../../formats/record-batch
       level:
         specifier: 'catalog:'
         version: 10.0.0
 
-  packages/log-store:
+  packages/log/log-store:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../record-batch
+        version: link:../../formats/record-batch
 
-  packages/metadata:
+  packages/cores/metadata:
     dependencies:
       '@stratalog/access':
         specifier: workspace:*
         version: link:../access
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
 
-  packages/object-store:
+  packages/log/object-store:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       aws4fetch:
         specifier: 'catalog:'
         version: 1.0.20
 
-  packages/partition:
+  packages/log/partition:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/log-store':
         specifier: workspace:*
         version: link:../log-store
@@ -955,12 +955,12 @@ importers:
         version: link:../raft-host
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../record-batch
+        version: link:../../formats/record-batch
       '@stratalog/transactions':
         specifier: workspace:*
-        version: link:../transactions
+        version: link:../../cores/transactions
 
-  packages/protocol:
+  packages/formats/protocol:
     dependencies:
       '@grpc/grpc-js':
         specifier: 'catalog:'
@@ -976,36 +976,36 @@ importers:
         specifier: 'catalog:'
         version: 7.6.6
 
-  packages/queues:
+  packages/features/queues:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/partition':
         specifier: workspace:*
-        version: link:../partition
+        version: link:../../log/partition
       '@stratalog/raft-host':
         specifier: workspace:*
-        version: link:../raft-host
+        version: link:../../log/raft-host
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../record-batch
+        version: link:../../formats/record-batch
       croner:
         specifier: 'catalog:'
         version: 11.2.0
 
-  packages/raft-host:
+  packages/log/raft-host:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       raft-ts:
         specifier: workspace:*
-        version: link:../raft-ts
+        version: link:../../raft-ts
 
   packages/raft-ts: {}
 
-  packages/record-batch:
+  packages/formats/record-batch:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
@@ -1028,46 +1028,46 @@ importers:
         specifier: 'catalog:'
         version: 1.10.8
 
-  packages/replicas:
+  packages/server/replicas:
     dependencies:
       '@stratalog/archive':
         specifier: workspace:*
-        version: link:../archive
+        version: link:../../features/archive
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/key-index':
         specifier: workspace:*
-        version: link:../key-index
+        version: link:../../features/key-index
       '@stratalog/log-store':
         specifier: workspace:*
-        version: link:../log-store
+        version: link:../../log/log-store
       '@stratalog/metadata':
         specifier: workspace:*
-        version: link:../metadata
+        version: link:../../cores/metadata
       '@stratalog/object-store':
         specifier: workspace:*
-        version: link:../object-store
+        version: link:../../log/object-store
       '@stratalog/partition':
         specifier: workspace:*
-        version: link:../partition
+        version: link:../../log/partition
       '@stratalog/queues':
         specifier: workspace:*
-        version: link:../queues
+        version: link:../../features/queues
       '@stratalog/raft-host':
         specifier: workspace:*
-        version: link:../raft-host
+        version: link:../../log/raft-host
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../record-batch
+        version: link:../../formats/record-batch
       '@stratalog/services':
         specifier: workspace:*
         version: link:../services
       '@stratalog/transactions':
         specifier: workspace:*
-        version: link:../transactions
+        version: link:../../cores/transactions
 
-  packages/schemas:
+  packages/formats/schemas:
     dependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
@@ -1089,74 +1089,74 @@ importers:
         specifier: 'catalog:'
         version: 7.6.6
 
-  packages/services:
+  packages/server/services:
     dependencies:
       '@stratalog/access':
         specifier: workspace:*
-        version: link:../access
+        version: link:../../cores/access
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/groups':
         specifier: workspace:*
-        version: link:../groups
+        version: link:../../cores/groups
       '@stratalog/key-index':
         specifier: workspace:*
-        version: link:../key-index
+        version: link:../../features/key-index
       '@stratalog/metadata':
         specifier: workspace:*
-        version: link:../metadata
+        version: link:../../cores/metadata
       '@stratalog/partition':
         specifier: workspace:*
-        version: link:../partition
+        version: link:../../log/partition
       '@stratalog/queues':
         specifier: workspace:*
-        version: link:../queues
+        version: link:../../features/queues
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../record-batch
+        version: link:../../formats/record-batch
       '@stratalog/transactions':
         specifier: workspace:*
-        version: link:../transactions
+        version: link:../../cores/transactions
 
-  packages/simulator:
+  packages/tools/simulator:
     dependencies:
       '@stratalog/archive':
         specifier: workspace:*
-        version: link:../archive
+        version: link:../../features/archive
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/client':
         specifier: workspace:*
-        version: link:../client
+        version: link:../../client
       '@stratalog/log-store':
         specifier: workspace:*
-        version: link:../log-store
+        version: link:../../log/log-store
       '@stratalog/object-store':
         specifier: workspace:*
-        version: link:../object-store
+        version: link:../../log/object-store
       '@stratalog/partition':
         specifier: workspace:*
-        version: link:../partition
+        version: link:../../log/partition
       '@stratalog/raft-host':
         specifier: workspace:*
-        version: link:../raft-host
+        version: link:../../log/raft-host
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../record-batch
+        version: link:../../formats/record-batch
       '@stratalog/transactions':
         specifier: workspace:*
-        version: link:../transactions
+        version: link:../../cores/transactions
       raft-ts:
         specifier: workspace:*
-        version: link:../raft-ts
+        version: link:../../raft-ts
 
-  packages/state-machine:
+  packages/log/state-machine:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
       '@stratalog/raft-host':
         specifier: workspace:*
         version: link:../raft-host
@@ -1210,11 +1210,11 @@ importers:
         specifier: 1.10.8
         version: 1.10.8
 
-  packages/transactions:
+  packages/cores/transactions:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../base
+        version: link:../../formats/base
 
   scripts:
     devDependencies:
@@ -1292,13 +1292,13 @@ importers:
         version: 1.34.0
       '@stratalog/access':
         specifier: workspace:*
-        version: link:../packages/access
+        version: link:../packages/cores/access
       '@stratalog/archive':
         specifier: workspace:*
-        version: link:../packages/archive
+        version: link:../packages/features/archive
       '@stratalog/base':
         specifier: workspace:*
-        version: link:../packages/base
+        version: link:../packages/formats/base
       '@stratalog/broker':
         specifier: workspace:*
         version: link:../packages/broker
@@ -1310,55 +1310,55 @@ importers:
         version: link:../packages/client
       '@stratalog/gateways':
         specifier: workspace:*
-        version: link:../packages/gateways
+        version: link:../packages/server/gateways
       '@stratalog/groups':
         specifier: workspace:*
-        version: link:../packages/groups
+        version: link:../packages/cores/groups
       '@stratalog/kafka-import':
         specifier: workspace:*
-        version: link:../packages/kafka-import
+        version: link:../packages/tools/kafka-import
       '@stratalog/kafka-protocol':
         specifier: workspace:*
-        version: link:../packages/kafka-protocol
+        version: link:../packages/formats/kafka-protocol
       '@stratalog/key-index':
         specifier: workspace:*
-        version: link:../packages/key-index
+        version: link:../packages/features/key-index
       '@stratalog/log-store':
         specifier: workspace:*
-        version: link:../packages/log-store
+        version: link:../packages/log/log-store
       '@stratalog/metadata':
         specifier: workspace:*
-        version: link:../packages/metadata
+        version: link:../packages/cores/metadata
       '@stratalog/object-store':
         specifier: workspace:*
-        version: link:../packages/object-store
+        version: link:../packages/log/object-store
       '@stratalog/partition':
         specifier: workspace:*
-        version: link:../packages/partition
+        version: link:../packages/log/partition
       '@stratalog/protocol':
         specifier: workspace:*
-        version: link:../packages/protocol
+        version: link:../packages/formats/protocol
       '@stratalog/queues':
         specifier: workspace:*
-        version: link:../packages/queues
+        version: link:../packages/features/queues
       '@stratalog/raft-host':
         specifier: workspace:*
-        version: link:../packages/raft-host
+        version: link:../packages/log/raft-host
       '@stratalog/record-batch':
         specifier: workspace:*
-        version: link:../packages/record-batch
+        version: link:../packages/formats/record-batch
       '@stratalog/replicas':
         specifier: workspace:*
-        version: link:../packages/replicas
+        version: link:../packages/server/replicas
       '@stratalog/services':
         specifier: workspace:*
-        version: link:../packages/services
+        version: link:../packages/server/services
       '@stratalog/simulator':
         specifier: workspace:*
-        version: link:../packages/simulator
+        version: link:../packages/tools/simulator
       '@stratalog/state-machine':
         specifier: workspace:*
-        version: link:../packages/state-machine
+        version: link:../packages/log/state-machine
       '@stratalog/testing':
         specifier: workspace:*
         version: link:../packages/testing

@@ -1,5 +1,6 @@
 packages:
   - packages/*
+  - packages/{formats,cores,log,features,server,tools}/*
   - test
   - lab
   - bench

@@ -3,7 +3,7 @@
 import { cpSync, readFileSync, rmSync } from "node:fs";
 import { dts } from "rolldown-plugin-dts";
 import { quickStrataBuild } from "./packages/cli/build.mjs";
-import { consoleBuilds } from "./packages/console/build.mjs";
+import { consoleBuilds } from "./packages/tools/console/build.mjs";
 
 /** Packages that users never see by name. */
 const OURS = [/^@stratalog\//, "raft-ts"];

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-import { testSeed } from "./packages/base/src/testing/test-seed.ts";
+import { testSeed } from "./packages/formats/base/src/testing/test-seed.ts";
 import { COMPILED_MODULES, COMPILED_PATH, SOURCE_MODULES } from "./scripts/tests/modules.ts";
 import {
   isSimulation,

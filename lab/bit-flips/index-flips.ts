@@ -1,6 +1,6 @@
 import { SeededRandom } from "@stratalog/base";
 import type { FlipEnding, FlipOutcome } from "@stratalog/log-store/testing";
-import { IndexWorkload } from "../../packages/key-index/src/testing/index-workload.ts";
+import { IndexWorkload } from "../../packages/features/key-index/src/testing/index-workload.ts";
 
 /** Enough for a merged run and a plain one. */
 const STEPS = 18;

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { decodeHandshake } from "../../packages/raft-host/src/core/handshake.ts";
+import { decodeHandshake } from "../../packages/log/raft-host/src/core/handshake.ts";
 import type { Carrier } from "../../test/kit/faults/tcp-balancer.ts";
 
 interface Link {

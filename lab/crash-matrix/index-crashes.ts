@@ -1,6 +1,6 @@
 import { SeededRandom } from "@stratalog/base";
 import type { CrashOutcome, MemoryFileSystem } from "@stratalog/log-store/testing";
-import { IndexWorkload } from "../../packages/key-index/src/testing/index-workload.ts";
+import { IndexWorkload } from "../../packages/features/key-index/src/testing/index-workload.ts";
 
 /** As for a log store, with fewer kinds of crashes. */
 export type IndexCrashes = Omit<CrashOutcome, "tally"> & {

@@ -13,7 +13,7 @@ test.for(FOUND_SEEDS)("seed $seed passes in $path", async (found, { signal }) =>
 test("a found seed reaches the test that it names, and no other test runs", async ({ signal }) => {
   const outcome = await runSeeded({
     seed: 77,
-    files: ["packages/services/src/groups/expression-reach.test.ts"],
+    files: ["packages/server/services/src/groups/expression-reach.test.ts"],
     testName: "beyond its reach (seed 77)",
     workerCount: 1,
     signal,

@@ -6,7 +6,7 @@
  * the same tests in rounds, each with a new seed. It takes every test file that uses fast-check,
  * `testSeed` or `testSeeds`, directly or through test support.
  *
- *   PATH...       only the files whose path contains one of these, such as packages/queues
+ *   PATH...       only the files whose path contains one of these, such as packages/features/queues
  *   --minutes 10  how long to run; Ctrl-C ends the run earlier, and still prints the report
  *   --workers N   how many files run at once; the default is the number of cores
  *   --list        print the files, and run nothing

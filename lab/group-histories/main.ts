@@ -71,7 +71,7 @@ function main(): void {
     console.log(JSON.stringify(runSeed(only)));
     return;
   }
-  const commit = sourcesState(["packages/base", "packages/groups"]);
+  const commit = sourcesState(["packages/formats/base", "packages/cores/groups"]);
   const ledger = new RunLedger<Entry>(join(repositoryRoot, "test-results/group-histories.jsonl"));
   const passed = ledger.read().filter((one) => one.commit === commit && one.result === "passed");
   const done = new Map(passed.map((one) => [`${one.from}-${one.to}`, one]));

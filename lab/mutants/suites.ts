@@ -76,9 +76,9 @@ export const SUITES: readonly MutantSuite[] = [
     ],
     checks: [
       check("packages/raft-ts"),
-      check("packages/simulator/src/raft-core"),
-      check("packages/raft-host", "packages/base/src/slab-memory"),
-      check("packages/simulator/src/raft/"),
+      check("packages/tools/simulator/src/raft-core"),
+      check("packages/log/raft-host", "packages/formats/base/src/slab-memory"),
+      check("packages/tools/simulator/src/raft/"),
     ],
   },
   {
@@ -89,10 +89,10 @@ export const SUITES: readonly MutantSuite[] = [
       "lab/mutants",
     ],
     checks: [
-      check("packages/raft-host/src/io/membership"),
-      check("packages/log-store/src/io/membership"),
+      check("packages/log/raft-host/src/io/membership"),
+      check("packages/log/log-store/src/io/membership"),
       check("packages/raft-ts/src/core"),
-      check("packages/simulator/src/members"),
+      check("packages/tools/simulator/src/members"),
     ],
   },
   {
@@ -100,9 +100,9 @@ export const SUITES: readonly MutantSuite[] = [
     planted: PLANTED_IN_REPAIR,
     dependsOn: [...packages("base", "metadata", "raft-host", "replicas", "broker"), "lab/mutants"],
     checks: [
-      check("packages/metadata/src/core/replica-changes"),
-      check("packages/replicas/src/copy/copy-budget"),
-      check("packages/replicas/src/hosting"),
+      check("packages/cores/metadata/src/core/replica-changes"),
+      check("packages/server/replicas/src/copy/copy-budget"),
+      check("packages/server/replicas/src/hosting"),
       check("packages/broker/src/lifecycle/hosting"),
     ],
   },
@@ -159,7 +159,7 @@ export const SUITES: readonly MutantSuite[] = [
     name: "streams",
     planted: PLANTED_IN_STREAMS,
     dependsOn: ["packages", "test/simulated", "lab/mutants"],
-    checks: [check("packages/key-index/src/io"), check("test/simulated/key-index")],
+    checks: [check("packages/features/key-index/src/io"), check("test/simulated/key-index")],
   },
   {
     name: "transfers",
@@ -243,8 +243,8 @@ export const SUITES: readonly MutantSuite[] = [
       "lab/mutants",
     ],
     checks: [
-      check("packages/access"),
-      check("packages/services/src/access"),
+      check("packages/cores/access"),
+      check("packages/server/services/src/access"),
       // One file at a time: threads of one process would choose the same ports.
       check("test/access/matrix/matrix"),
       check("test/access/matrix/hidden"),
@@ -258,12 +258,12 @@ export const SUITES: readonly MutantSuite[] = [
       "lab/mutants",
     ],
     checks: [
-      check("packages/log-store/src/io/wal-bypass"),
-      check("packages/record-batch"),
-      check("packages/partition"),
-      check("packages/log-store/src/core"),
-      check("packages/log-store/src/io/crash"),
-      check("packages/log-store"),
+      check("packages/log/log-store/src/io/wal-bypass"),
+      check("packages/formats/record-batch"),
+      check("packages/log/partition"),
+      check("packages/log/log-store/src/core"),
+      check("packages/log/log-store/src/io/crash"),
+      check("packages/log/log-store"),
     ],
   },
 ];

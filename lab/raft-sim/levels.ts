@@ -29,18 +29,21 @@ export interface SimulationLevel {
   readonly missed?: () => readonly string[];
 }
 
-const KERNEL = ["packages/simulator/src/kernel", "packages/simulator/src/raft/violation.ts"];
-const CORE = ["packages/raft-ts/src/core", "packages/base/src/seeded-random.ts"];
+const KERNEL = [
+  "packages/tools/simulator/src/kernel",
+  "packages/tools/simulator/src/raft/violation.ts",
+];
+const CORE = ["packages/raft-ts/src/core", "packages/formats/base/src/seeded-random.ts"];
 const HOSTS = [
   ...["base", "log-store", "raft-ts", "raft-host"].map((name) => `${packageFolder(name)}/src`),
-  ...["raft", "network", "members"].map((name) => `packages/simulator/src/${name}`),
+  ...["raft", "network", "members"].map((name) => `packages/tools/simulator/src/${name}`),
 ];
 
 const core: SimulationLevel = {
   name: "core",
   flags: "",
   chunkSeeds: 1000,
-  dependsOn: [...KERNEL, ...CORE, "packages/simulator/src/raft-core"],
+  dependsOn: [...KERNEL, ...CORE, "packages/tools/simulator/src/raft-core"],
   run: (seed) => describeCore(runCoreSimulation({ seed })),
 };
 
@@ -64,11 +67,11 @@ function partitionLevel(changesMembers: boolean): SimulationLevel {
     dependsOn: [
       ...KERNEL,
       ...HOSTS,
-      "packages/record-batch/src",
-      "packages/partition/src",
+      "packages/formats/record-batch/src",
+      "packages/log/partition/src",
       "packages/client/src/core",
       "packages/client/src/produce/core",
-      "packages/simulator/src/partition",
+      "packages/tools/simulator/src/partition",
     ],
     run: async (seed) => describePartition(await runPartitionSimulation({ seed, changesMembers })),
   };
@@ -112,9 +115,9 @@ function archiveLevel(): SimulationLevel {
   const sums = new CoverageSums();
   const { dependsOn, chunkSeeds } = partitionLevel(false);
   const own = [
-    "packages/archive/src",
-    "packages/object-store/src",
-    "packages/simulator/src/archive",
+    "packages/features/archive/src",
+    "packages/log/object-store/src",
+    "packages/tools/simulator/src/archive",
   ];
   return {
     name: "archive",

@@ -1,5 +1,5 @@
 // docs/reference/commands.md, from the tree of commands that also prints `strata --help`.
-import { groupBy } from "../../packages/base/src/index.ts";
+import { groupBy } from "../../packages/formats/base/src/index.ts";
 import { createProgram } from "../../packages/cli/src/program.ts";
 
 type Command = ReturnType<typeof createProgram>;

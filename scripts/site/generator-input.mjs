@@ -20,7 +20,7 @@ export const MENU_FILE = join(INPUT_FOLDER, "menu.json");
 
 /** The files that are served as they are, by their name on the site. */
 const PUBLIC_FILES = {
-  "icon.svg": "packages/console/src/static/icon.svg",
+  "icon.svg": "packages/tools/console/src/static/icon.svg",
   "mermaid.js": "scripts/site/node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js",
 };
 const NOT_SOURCE = /^(?:\..*|node_modules|dist|__pycache__)$/;

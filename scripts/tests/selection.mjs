@@ -7,21 +7,21 @@ const SDK = "packages/client/src/";
 /** A feature's tests are those that make its calls, regardless of their names. */
 export const FEATURES = {
   groups: {
-    sources: [`${SDK}groups/`, `${SDK}handlers/`, "packages/groups/"],
+    sources: [`${SDK}groups/`, `${SDK}handlers/`, "packages/cores/groups/"],
     calls: /\.consumer[(<]/,
   },
   replays: { sources: [`${SDK}replay/`], calls: /\.replay[(<]/ },
   queues: {
-    sources: [`${SDK}queues/`, `${SDK}handlers/`, "packages/queues/"],
+    sources: [`${SDK}queues/`, `${SDK}handlers/`, "packages/features/queues/"],
     calls: /\.queue[(<]/,
   },
   streams: {
-    sources: [`${SDK}streams/`, `${SDK}states/`, "packages/key-index/"],
+    sources: [`${SDK}streams/`, `${SDK}states/`, "packages/features/key-index/"],
     calls: /\.(?:stream|updateStreams|follow)[(<]/,
   },
   views: { sources: [`${SDK}views/`, `${SDK}states/`, `${SDK}level/`], calls: /\.materialize[(<]/ },
   transactions: {
-    sources: [`${SDK}transactions/`, "packages/transactions/"],
+    sources: [`${SDK}transactions/`, "packages/cores/transactions/"],
     calls: /\.(?:transaction|transform)[(<]/,
   },
   projections: { sources: [`${SDK}projections/`, `${SDK}postgres/`], calls: /\.project[(<]/ },

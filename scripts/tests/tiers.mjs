@@ -17,7 +17,7 @@ export const STATIC_CHECKS = {
   "test/docs/generated-pages.test.ts": [
     "docs/reference/",
     "scripts/docs/",
-    "packages/base/",
+    "packages/formats/base/",
     "packages/broker/",
     "packages/cli/",
     "packages/client/",
@@ -39,12 +39,12 @@ const SIMULATIONS = [
 ];
 /** The slow tests in these folders are simulations too, and so are all slow property tests. */
 const SIMULATING_FOLDERS = [
-  "packages/simulator/",
-  "packages/log-store/",
-  "packages/groups/src/testing/",
-  "packages/coordinators/",
-  "packages/partition/",
-  "packages/replicas/",
+  "packages/tools/simulator/",
+  "packages/log/log-store/",
+  "packages/cores/groups/src/testing/",
+  "packages/server/coordinators/",
+  "packages/log/partition/",
+  "packages/server/replicas/",
 ];
 
 /** How the paths of tests end that take half a minute or more, without ".test.ts". */

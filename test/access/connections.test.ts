@@ -5,7 +5,7 @@ import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
-import { CallSession } from "../../packages/gateways/src/grpc/call-stream/call-session.ts";
+import { CallSession } from "../../packages/server/gateways/src/grpc/call-stream/call-session.ts";
 import {
   canMakeCertificates,
   makeCertificates,

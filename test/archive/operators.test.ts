@@ -10,7 +10,7 @@ import type { Stratalog } from "@stratalog/client";
 import { describeConfigsApi, listOffsetsApi } from "@stratalog/kafka-protocol";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { WireClient } from "../../packages/gateways/src/testing/wire-client.ts";
+import { WireClient } from "../../packages/server/gateways/src/testing/wire-client.ts";
 import { runStrata } from "../kit/strata/in-process-strata.ts";
 
 const SOON = { timeout: 30_000, interval: 100 };

@@ -40,8 +40,8 @@ describe("the tiers", () => {
   });
 
   it.each([
-    ["packages/base/src/clock.test.ts", "quick"],
-    ["packages/base/src/clock.slow.test.ts", "system"],
+    ["packages/formats/base/src/clock.test.ts", "quick"],
+    ["packages/formats/base/src/clock.slow.test.ts", "system"],
     ["test/smoke/cluster.test.ts", "quick"],
     ["test/docs/generated-pages.test.ts", "quick"],
     ["lab/mutants/planted.test.ts", "quick"],

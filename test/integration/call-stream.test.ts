@@ -6,9 +6,9 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { BulkChannel } from "../../packages/client/src/grpc/bulk-channel.ts";
 import { CALLS } from "../../packages/client/src/grpc/bulk-methods.ts";
 import { grpcTransport } from "../../packages/client/src/grpc/grpc-connection.ts";
-import { StreamWriter } from "../../packages/gateways/src/grpc/stream-writer.ts";
-import type { ListenerLimits } from "../../packages/gateways/src/grpc/grpc-listener.ts";
-import { startPort } from "../../packages/gateways/src/testing/running-port.ts";
+import { StreamWriter } from "../../packages/server/gateways/src/grpc/stream-writer.ts";
+import type { ListenerLimits } from "../../packages/server/gateways/src/grpc/grpc-listener.ts";
+import { startPort } from "../../packages/server/gateways/src/testing/running-port.ts";
 
 const PATH = "/stratalog.v1.TransactionService/InitTransactions";
 const IN_DOUBT = { code: "REQUEST_TIMED_OUT", outcomeUnknown: true };

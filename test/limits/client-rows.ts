@@ -44,7 +44,7 @@ export const CLIENT_ROWS: readonly OtherLimit[] = [
     bound: "10,000",
     beyond: "the least recently used is forgotten, and its retry of a batch could be stored twice",
     proof: {
-      file: "packages/partition/src/core/producer-table.test.ts",
+      file: "packages/log/partition/src/core/producer-table.test.ts",
       claim: "forgets the least recently used producer above its limit",
     },
   },
@@ -54,7 +54,7 @@ export const CLIENT_ROWS: readonly OtherLimit[] = [
     beyond:
       "replicas with more than an equal share forget producers after an hour of silence instead of a day",
     proof: {
-      file: "packages/partition/src/io/maintenance.test.ts",
+      file: "packages/log/partition/src/io/maintenance.test.ts",
       claim: "is forgotten after an hour when its broker and its partition have too many",
     },
   },

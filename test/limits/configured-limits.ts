@@ -27,7 +27,7 @@ const ROWS: readonly Row[] = [
   [
     "connection.max.bytes",
     "responses wait, and incomplete requests are refused with THROTTLED",
-    "packages/gateways/src/grpc/limits.test.ts",
+    "packages/server/gateways/src/grpc/limits.test.ts",
     "refuses requests in part above the bound of a connection, and lets go of them",
   ],
   ["connections.max.bytes", "the same, and stalled calls are ended after a second"],
@@ -36,7 +36,7 @@ const ROWS: readonly Row[] = [
   [
     "produce.inflight.max.bytes",
     "produce streams are not read until responses have been sent (backpressure)",
-    "packages/services/src/sessions.test.ts",
+    "packages/server/services/src/sessions.test.ts",
     "stops reading at its own bounds and at the broker's",
   ],
   ["request.timeout.ms", "the request returns what is available, or fails with REQUEST_TIMED_OUT"],
@@ -50,7 +50,7 @@ const ROWS: readonly Row[] = [
   [
     "group.max.session.timeout.ms",
     "INVALID_SESSION_TIMEOUT",
-    "packages/groups/src/core/classic/classic-group.test.ts",
+    "packages/cores/groups/src/core/classic/classic-group.test.ts",
     "session timeouts that Kafka would not take",
   ],
   ["peer.max.handshakes", "new connections are closed at once"],
@@ -58,7 +58,7 @@ const ROWS: readonly Row[] = [
   [
     "peer.message.max.bytes",
     "the connection is closed before the message is read",
-    "packages/raft-host/src/core/message-framing.test.ts",
+    "packages/log/raft-host/src/core/message-framing.test.ts",
     "refuse a length of zero or beyond the limit before anything is stored",
   ],
   ["http.max.connections", "an idle connection is closed, or else the new one"],
@@ -72,13 +72,13 @@ const ROWS: readonly Row[] = [
   [
     "log.cleaner.io.max.bytes.per.second",
     "compaction pauses",
-    "packages/replicas/src/cleaner/cleaner-pace.test.ts",
+    "packages/server/replicas/src/cleaner/cleaner-pace.test.ts",
     "bytes/s, 10 ms of work cost",
   ],
   [
     "scrub.io.max.bytes.per.second",
     "the scrub pauses",
-    "packages/replicas/src/scrub/scrubber.test.ts",
+    "packages/server/replicas/src/scrub/scrubber.test.ts",
     "a MiB that takes 10 ms is read every",
   ],
 ];

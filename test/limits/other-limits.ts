@@ -6,8 +6,8 @@ import type { OtherLimit } from "./limit.ts";
 
 const COUNTS = "test/limits/cluster-counts.test.ts";
 const LARGEST = "test/limits/largest-requests.test.ts";
-const CLASSIC = "packages/groups/src/core/classic/classic-group.test.ts";
-const PAGES = "packages/gateways/src/http/http-listener.test.ts";
+const CLASSIC = "packages/cores/groups/src/core/classic/classic-group.test.ts";
+const PAGES = "packages/server/gateways/src/http/http-listener.test.ts";
 
 /** Limits without a setting that one request cannot try. Each names the test that proves it. */
 export const OTHER_LIMITS: readonly OtherLimit[] = [
@@ -51,7 +51,7 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     bound: "256",
     beyond: "new connections are closed at once",
     proof: {
-      file: "packages/gateways/src/sockets/socket-acceptor.test.ts",
+      file: "packages/server/gateways/src/sockets/socket-acceptor.test.ts",
       claim: "turns one more away while HANDSHAKES_MAX have not ended",
     },
   },
@@ -60,7 +60,7 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     bound: "300,000 ms",
     beyond: "the deadline is shortened to the limit",
     proof: {
-      file: "packages/gateways/src/grpc/unary.test.ts",
+      file: "packages/server/gateways/src/grpc/unary.test.ts",
       claim: "gives a call the time that its client names, up to CALL_TIMEOUT_MS_MAX",
     },
   },
@@ -69,7 +69,7 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     bound: "67,108,864 bytes",
     beyond: "the replica stays behind, and the leader logs it: delete unused topics or groups",
     proof: {
-      file: "packages/raft-host/src/io/raft-host-snapshots.test.ts",
+      file: "packages/log/raft-host/src/io/raft-host-snapshots.test.ts",
       claim: "tries once a minute to send a state above snapshotBytesMax, and says that it cannot",
     },
   },
@@ -78,7 +78,7 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     bound: "67,108,864 bytes",
     beyond: "further credit is ignored",
     proof: {
-      file: "packages/services/src/sessions.test.ts",
+      file: "packages/server/services/src/sessions.test.ts",
       claim: "has bounds on subscriptions and credit",
     },
   },
@@ -87,7 +87,7 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     bound: "1,000",
     beyond: "THROTTLED",
     proof: {
-      file: "packages/services/src/fetch/recoded-reads.test.ts",
+      file: "packages/server/services/src/fetch/recoded-reads.test.ts",
       claim: "are refused when too many wait",
     },
   },
@@ -96,7 +96,7 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     bound: "64",
     beyond: "the session is not read until one is answered",
     proof: {
-      file: "packages/gateways/src/grpc/group-calls.test.ts",
+      file: "packages/server/gateways/src/grpc/group-calls.test.ts",
       claim: "reads no further while too many commits wait",
     },
   },
@@ -126,7 +126,7 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     bound: "10,000",
     beyond: "the client fetches without a session",
     proof: {
-      file: "packages/gateways/src/kafka/records/fetch-handler.test.ts",
+      file: "packages/server/gateways/src/kafka/records/fetch-handler.test.ts",
       claim: "has no session of more than 10,000 partitions",
     },
   },
@@ -135,7 +135,7 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     bound: "10,000",
     beyond: "INVALID_REQUEST",
     proof: {
-      file: "packages/gateways/src/kafka/share/share-record-handlers.test.ts",
+      file: "packages/server/gateways/src/kafka/share/share-record-handlers.test.ts",
       claim: "has no session of more than 10,000 partitions",
     },
   },
@@ -144,7 +144,7 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     bound: "1,000 and 64",
     beyond: "INVALID_REQUEST",
     proof: {
-      file: "packages/gateways/src/kafka/share/share-group-handlers.test.ts",
+      file: "packages/server/gateways/src/kafka/share/share-group-handlers.test.ts",
       claim: "is refused for a malformed heartbeat",
     },
   },
@@ -153,7 +153,7 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     bound: "100,000",
     beyond: "GROUP_MAX_SIZE_REACHED",
     proof: {
-      file: "packages/services/src/share/share-members.test.ts",
+      file: "packages/server/services/src/share/share-members.test.ts",
       claim: "keeps SHARE_SUBSCRIPTIONS_MAX subscriptions",
     },
   },
@@ -162,7 +162,7 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     bound: "1,000 characters",
     beyond: "INVALID_REGULAR_EXPRESSION",
     proof: {
-      file: "packages/coordinators/src/groups/topic-pattern.test.ts",
+      file: "packages/server/coordinators/src/groups/topic-pattern.test.ts",
       claim: "only what ends in time is a pattern",
     },
   },

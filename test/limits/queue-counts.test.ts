@@ -1,7 +1,7 @@
 // The bounds of one partition's queues that its leader keeps, at their real size.
 import { CODES_MAX, FAILURES_MAX, QUEUE_LIMITS } from "@stratalog/queues";
 import { expect, it } from "vitest";
-import { QueueHarness } from "../../packages/queues/src/testing/queue-harness.ts";
+import { QueueHarness } from "../../packages/features/queues/src/testing/queue-harness.ts";
 
 async function withJobs(count: number): Promise<QueueHarness> {
   const harness = await QueueHarness.open();

@@ -22,16 +22,16 @@ import { SCHEDULE_ROWS } from "./schedule-rows.ts";
 const proofsIn =
   (file: string) =>
   (claim: string): Proof => ({ file, claim });
-const inMetadata = proofsIn("packages/metadata/src/core/commands/create-queue.test.ts");
-const inWork = proofsIn("packages/services/src/queues/work-service.test.ts");
-const inPart = proofsIn("packages/queues/src/io/queue-part.test.ts");
-const inLookup = proofsIn("packages/queues/src/io/job-lookup.test.ts");
+const inMetadata = proofsIn("packages/cores/metadata/src/core/commands/create-queue.test.ts");
+const inWork = proofsIn("packages/server/services/src/queues/work-service.test.ts");
+const inPart = proofsIn("packages/features/queues/src/io/queue-part.test.ts");
+const inLookup = proofsIn("packages/features/queues/src/io/job-lookup.test.ts");
 const inCounts = proofsIn("test/limits/queue-counts.test.ts");
 
 const NAMES = inMetadata("has a name of up to 249 characters, and up to 15 others beside it");
 const RANGES = inMetadata("takes each setting up to the ends of its range");
 const LIMITS = inMetadata("take each limit up to the ends of its range");
-const WAITS = proofsIn("packages/queues/src/io/job-waits.test.ts")(
+const WAITS = proofsIn("packages/features/queues/src/io/job-waits.test.ts")(
   "is refused beyond the limits (%i calls)",
 );
 const REQUEST = inWork("has a name of up to 128 bytes, and a delay of up to 366 days");
@@ -63,7 +63,7 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
   row("delay of a retry or a release", "366 days", "INVALID_REQUEST", REQUEST),
   row("name of a worker", `${WORKER_BYTES_MAX} bytes`, "INVALID_REQUEST", REQUEST),
   row("unanswered asks and reports on a worker's stream", "16 and 10,000", "INVALID_REQUEST", {
-    file: "packages/services/src/queues/work-session.test.ts",
+    file: "packages/server/services/src/queues/work-session.test.ts",
     claim: "has up to 16 asks and 10,000 reports unanswered",
   }),
   row(
@@ -73,7 +73,7 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
     inWork("get at most 10,000 jobs at a time"),
   ),
   row("jobs in one page of a peek", 1_000, "the rest is on the next page", {
-    file: "packages/services/src/queues/queue-service.test.ts",
+    file: "packages/server/services/src/queues/queue-service.test.ts",
     claim: "is listed in pages of up to 1,000 jobs, each job once",
   }),
   row(
@@ -93,7 +93,7 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
     `${QUEUE_LIMITS.keyCacheBytesMax / 2 ** 20} MiB, of which a quarter is spare`,
     "the cache is emptied, and keys are read from the log as needed",
     {
-      file: "packages/queues/src/io/unique/unique-keys.test.ts",
+      file: "packages/features/queues/src/io/unique/unique-keys.test.ts",
       claim: "keys that do not fit into the cache are read from the log",
     },
   ),
@@ -149,7 +149,7 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
     OUTCOME_RANGES_MAX,
     "the outcomes of older jobs become `unknown`",
     {
-      file: "packages/queues/src/core/outcomes/outcome-table.test.ts",
+      file: "packages/features/queues/src/core/outcomes/outcome-table.test.ts",
       claim: "beyond OUTCOME_RANGES_MAX the oldest outcomes become unknown",
     },
   ),

@@ -2,11 +2,11 @@ import { SCHEDULE_LIMITS } from "@stratalog/metadata";
 import type { OtherLimit, Proof } from "./limit.ts";
 
 const COUNTS: Proof = {
-  file: "packages/metadata/src/core/commands/change-schedule.test.ts",
+  file: "packages/cores/metadata/src/core/commands/change-schedule.test.ts",
   claim: "can be replaced but not added at a limit",
 };
 const REQUEST: Proof = {
-  file: "packages/services/src/schedules/schedule-service.test.ts",
+  file: "packages/server/services/src/schedules/schedule-service.test.ts",
   claim: "is refused with the reason",
 };
 

@@ -1,11 +1,11 @@
 import type { OtherLimit, Proof } from "./limit.ts";
 
 const inCore = (claim: string): Proof => ({
-  file: "packages/transactions/src/core/handle-command.test.ts",
+  file: "packages/cores/transactions/src/core/handle-command.test.ts",
   claim,
 });
 const IN_PARTITION: Proof = {
-  file: "packages/partition/src/io/parts/transactions.test.ts",
+  file: "packages/log/partition/src/io/parts/transactions.test.ts",
   claim: "opens no transaction beyond the limits",
 };
 
@@ -54,7 +54,7 @@ export const TRANSACTION_ROWS: readonly OtherLimit[] = [
     bound: "10,000",
     beyond: "TRANSACTION_LIMIT",
     proof: {
-      file: "packages/groups/src/core/pending-offsets.test.ts",
+      file: "packages/cores/groups/src/core/pending-offsets.test.ts",
       claim: "a coordinator that is full of open transactions serves those, and refuses another",
     },
   },

@@ -3,7 +3,7 @@ import { machineTime, silentLogger } from "@stratalog/base";
 import { serviceDefinition } from "@stratalog/protocol";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { grpcTransport } from "../../packages/client/src/grpc/grpc-connection.ts";
-import { METHOD_OPERATIONS } from "../../packages/gateways/src/grpc/methods/method-operations.ts";
+import { METHOD_OPERATIONS } from "../../packages/server/gateways/src/grpc/methods/method-operations.ts";
 import { type EnforcedCluster, startEnforced } from "../kit/clusters/enforced-cluster.ts";
 
 const limits = { timeoutMs: 30_000 };

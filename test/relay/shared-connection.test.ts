@@ -1,7 +1,7 @@
 // Several users on one connection, as behind an HTTP/2 proxy. Broker 1 is the entry.
 import { once } from "node:events";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { LogIns } from "../../packages/services/src/access/log-ins.ts";
+import { LogIns } from "../../packages/server/services/src/access/log-ins.ts";
 import { type EnforcedCluster, grants, startEnforced } from "../kit/clusters/enforced-cluster.ts";
 import { createAt } from "../kit/clusters/hidden-cluster.ts";
 import { endOf, RawConnection } from "../kit/clusters/raw-connection.ts";

@@ -8,7 +8,7 @@ import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { confluentSerde, kafkajsSerde, sendAndRead } from "../../examples/schema-registry.ts";
-import { MockRegistry } from "../../packages/schemas/src/testing/index.ts";
+import { MockRegistry } from "../../packages/formats/schemas/src/testing/index.ts";
 import { launchChromium } from "../kit/browser/chromium.ts";
 import { ConsoleTab, canUseBrowser } from "../kit/browser/console-tab.ts";
 import { freePorts } from "../kit/clusters/free-ports.ts";

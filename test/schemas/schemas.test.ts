@@ -5,7 +5,7 @@ import { connect, perRecord, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { confluentSerde, sendAndRead } from "../../examples/schema-registry.ts";
-import { MockRegistry } from "../../packages/schemas/src/testing/index.ts";
+import { MockRegistry } from "../../packages/formats/schemas/src/testing/index.ts";
 import { runStrata } from "../kit/strata/in-process-strata.ts";
 import { launchChromium } from "../kit/browser/chromium.ts";
 import { ConsoleTab, canUseBrowser } from "../kit/browser/console-tab.ts";

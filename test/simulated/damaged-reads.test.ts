@@ -3,7 +3,7 @@ import { present, silentLogger } from "@stratalog/base";
 import { type Connection, type ReplayOptions, Stratalog } from "@stratalog/client";
 import { MemoryObjectStore } from "@stratalog/object-store";
 import { expect, test } from "vitest";
-import { LocalPort } from "../../packages/gateways/src/local/local-port.ts";
+import { LocalPort } from "../../packages/server/gateways/src/local/local-port.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
 
 const VALUES = Array.from({ length: 20 }, (_, number) => `value number ${number}.`);

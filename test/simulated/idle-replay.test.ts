@@ -1,7 +1,7 @@
 import { silentLogger } from "@stratalog/base";
 import { Stratalog } from "@stratalog/client";
 import { expect, test } from "vitest";
-import { LocalPort } from "../../packages/gateways/src/local/local-port.ts";
+import { LocalPort } from "../../packages/server/gateways/src/local/local-port.ts";
 import { ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 
 /** A replay that has followed a silent topic for a minute, and another client's admin. */

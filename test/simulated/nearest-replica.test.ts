@@ -8,7 +8,7 @@ import { BatchBuilder } from "@stratalog/record-batch";
 import { ANONYMOUS } from "@stratalog/services";
 import { SimNode } from "@stratalog/simulator";
 import { expect, test } from "vitest";
-import { LocalPort } from "../../packages/gateways/src/local/local-port.ts";
+import { LocalPort } from "../../packages/server/gateways/src/local/local-port.ts";
 import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 import { enforce } from "./administrator.ts";
 

@@ -2,7 +2,7 @@
 import { silentLogger } from "@stratalog/base";
 import { type Connection, Stratalog } from "@stratalog/client";
 import { expect, test } from "vitest";
-import { LocalPort } from "../../packages/gateways/src/local/local-port.ts";
+import { LocalPort } from "../../packages/server/gateways/src/local/local-port.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
 
 const topic = "orders";

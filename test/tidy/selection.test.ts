@@ -54,7 +54,7 @@ it.each([
   ["packages/cli/src/main.ts", "test/docs/generated-pages.test.ts"],
   ["docs/guides/producing.md", "test/docs/examples.test.ts"],
   ["proto/stratalog/v1/admin.proto", "test/upgrade/released-contract.test.ts"],
-  ["packages/partition/src/index.ts", "lab/mutants/planted.test.ts"],
+  ["packages/log/partition/src/index.ts", "lab/mutants/planted.test.ts"],
 ])("a change to %s selects the check %s", (path, check) => {
   expect(selectChecks([path])).toContain(check);
 });
@@ -77,7 +77,7 @@ it("the tests load every package in one form", () => {
 });
 
 it.each([
-  ["packages/partition/src/index.ts", true],
+  ["packages/log/partition/src/index.ts", true],
   ["test/kit/skips.ts", true],
   ["lab/soak/main.ts", true],
   ["bench/canonical.ts", true],

@@ -43,7 +43,7 @@ describe("the repository", () => {
   it("shows the rules the source of every package that ships", () => {
     const seen = new Set(productionFiles(tree).map(({ path }) => packageOf(path)));
     const unseen = packageFolders().filter((folder) => !seen.has(folder));
-    expect(unseen.toSorted()).toEqual(["packages/simulator", "packages/testing"].toSorted());
+    expect(unseen.toSorted()).toEqual(["packages/tools/simulator", "packages/testing"].toSorted());
   });
 
   it("names no path that matches nothing", () => {

@@ -1,6 +1,6 @@
 import type { Mutant } from "../mutant.ts";
 
-const IO = "packages/archive/src/io";
+const IO = "packages/features/archive/src/io";
 
 /** Bugs for the simulator's level. */
 export const PLANTED_IN_ARCHIVE: readonly Mutant[] = [
@@ -36,7 +36,7 @@ export const PLANTED_IN_ARCHIVE: readonly Mutant[] = [
   },
   {
     id: "a download is not verified",
-    path: "packages/archive/src/core/object-format.ts",
+    path: "packages/features/archive/src/core/object-format.ts",
     find: "bytes.length === row.sizeBytes && crc32c(bytes) === row.crc",
     replace: "bytes.length === row.sizeBytes",
   },
@@ -61,7 +61,7 @@ export const PLANTED_IN_ARCHIVE: readonly Mutant[] = [
   },
   {
     id: "a copy lacks the archive's state",
-    path: "packages/partition/src/io/parts/part-set.ts",
+    path: "packages/log/partition/src/io/parts/part-set.ts",
     find: "if (chunks !== undefined) parts.set(",
     replace: 'if (chunks !== undefined && !(end && part.name === "archive")) parts.set(',
   },

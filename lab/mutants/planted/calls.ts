@@ -1,7 +1,7 @@
 import type { Mutant } from "../mutant.ts";
 
 const CLIENT = "packages/client/src/grpc/client-call-stream.ts";
-const BROKER = "packages/gateways/src/grpc/call-stream";
+const BROKER = "packages/server/gateways/src/grpc/call-stream";
 
 /** Bugs in call streams. */
 export const PLANTED_IN_CALLS: readonly Mutant[] = [
@@ -37,7 +37,7 @@ export const PLANTED_IN_CALLS: readonly Mutant[] = [
   },
   {
     id: "the parts of a small message overwrite each other",
-    path: "packages/protocol/src/message-parts.ts",
+    path: "packages/formats/protocol/src/message-parts.ts",
     find: "position += part.length;",
     replace: "",
   },

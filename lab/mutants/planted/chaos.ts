@@ -8,7 +8,7 @@ const CHAOS = "tsx -C @stratalog/source lab/chaos/main.ts --source --from 1 --pa
 export const PLANTED_FOR_CHAOS: readonly Mutant[] = [
   {
     id: "a write is lost, because the leader alone acknowledges it",
-    path: "packages/partition/src/io/appender.ts",
+    path: "packages/log/partition/src/io/appender.ts",
     find: 'acks: request.acks === "leader" ? "leader" : "all",',
     replace: 'acks: "leader",',
     checks: [

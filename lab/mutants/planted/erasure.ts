@@ -1,14 +1,14 @@
 import type { Mutant } from "../mutant.ts";
 
-const SIEVE = "packages/log-store/src/io/compaction/frame-sieve.ts";
-const CLEANER = "packages/log-store/src/io/compaction/log-cleaner.ts";
-const LOG_ERASER = "packages/log-store/src/io/erasure/log-eraser.ts";
-const LEFTOVERS = "packages/log-store/src/io/erasure/leftovers.ts";
-const WAL_FILES = "packages/log-store/src/io/wal-files.ts";
-const MENDER = "packages/log-store/src/io/mending/log-mender.ts";
-const ERASER = "packages/partition/src/io/eraser.ts";
-const CHECK = "packages/replicas/src/erasure/erasure-check.ts";
-const WAITS = "packages/replicas/src/erasure/erasure-waits.ts";
+const SIEVE = "packages/log/log-store/src/io/compaction/frame-sieve.ts";
+const CLEANER = "packages/log/log-store/src/io/compaction/log-cleaner.ts";
+const LOG_ERASER = "packages/log/log-store/src/io/erasure/log-eraser.ts";
+const LEFTOVERS = "packages/log/log-store/src/io/erasure/leftovers.ts";
+const WAL_FILES = "packages/log/log-store/src/io/wal-files.ts";
+const MENDER = "packages/log/log-store/src/io/mending/log-mender.ts";
+const ERASER = "packages/log/partition/src/io/eraser.ts";
+const CHECK = "packages/server/replicas/src/erasure/erasure-check.ts";
+const WAITS = "packages/server/replicas/src/erasure/erasure-waits.ts";
 
 /** Bugs in erasure that the simulation must find. */
 export const PLANTED_IN_ERASURE: readonly Mutant[] = [

@@ -1,8 +1,8 @@
 import type { Mutant } from "../mutant.ts";
 
-const READER = "packages/partition/src/io/reader.ts";
-const LEASE = "packages/partition/src/io/read-lease.ts";
-const LEASES = "packages/replicas/src/hosting/read-leases.ts";
+const READER = "packages/log/partition/src/io/reader.ts";
+const LEASE = "packages/log/partition/src/io/read-lease.ts";
+const LEASES = "packages/server/replicas/src/hosting/read-leases.ts";
 const ROUTES = "packages/client/src/fetch/follower-routes.ts";
 const FOLLOWER_END = "readEnd(request, this.#state);\n    if (offset >= endOffset)";
 

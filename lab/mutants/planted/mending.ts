@@ -1,8 +1,8 @@
 import type { Mutant } from "../mutant.ts";
 
-const PATCH = "packages/log-store/src/core/mending/patch.ts";
-const MENDER = "packages/log-store/src/io/mending/log-mender.ts";
-const SURVEY = "packages/log-store/src/io/mending/segment-survey.ts";
+const PATCH = "packages/log/log-store/src/core/mending/patch.ts";
+const MENDER = "packages/log/log-store/src/io/mending/log-mender.ts";
+const SURVEY = "packages/log/log-store/src/io/mending/segment-survey.ts";
 
 /** Bugs in the repair of damaged ranges, which the simulation alone must find. */
 export const PLANTED_IN_MENDING: readonly Mutant[] = [
@@ -26,7 +26,7 @@ export const PLANTED_IN_MENDING: readonly Mutant[] = [
   },
   {
     id: "the repaired file is not synced",
-    path: "packages/log-store/src/io/mending/mended-segment.ts",
+    path: "packages/log/log-store/src/io/mending/mended-segment.ts",
     find: "await file.truncate(position);\n    await file.dataSync();",
     replace: "await file.truncate(position);",
   },

@@ -203,7 +203,7 @@ const HOST: readonly Row[] = [
 /** The planted bugs of raft-host, a part of the suite `raft`. */
 export const PLANTED_IN_RAFT_HOST: readonly Mutant[] = HOST.map(([id, file, find, replace]) => ({
   id: `host: ${id}`,
-  path: posix.join("packages/raft-host/src", file),
+  path: posix.join("packages/log/raft-host/src", file),
   find,
   replace,
 }));

@@ -1,7 +1,7 @@
 import type { Mutant } from "../mutant.ts";
 
-const WITNESS = "packages/controller/src/formation/witness.ts";
-const AUDIT = "packages/replicas/src/audit/log-audit.ts";
+const WITNESS = "packages/server/controller/src/formation/witness.ts";
+const AUDIT = "packages/server/replicas/src/audit/log-audit.ts";
 
 /** Each takes away one cure for disks that go back in time: the suite `rollback`. */
 export const PLANTED_IN_ROLLBACK: readonly Mutant[] = [
@@ -19,13 +19,13 @@ export const PLANTED_IN_ROLLBACK: readonly Mutant[] = [
   },
   {
     id: "marks are not passed on",
-    path: "packages/controller/src/formation/confirmation-gossip.ts",
+    path: "packages/server/controller/src/formation/confirmation-gossip.ts",
     find: "...this.#passedMarks(),",
     replace: "",
   },
   {
     id: "committed entries match by definition",
-    path: "packages/raft-host/src/io/create-node.ts",
+    path: "packages/log/raft-host/src/io/create-node.ts",
     find: "verifyCommitted: true",
     replace: "verifyCommitted: false",
   },
@@ -43,13 +43,13 @@ export const PLANTED_IN_ROLLBACK: readonly Mutant[] = [
   },
   {
     id: "repair deletes the files of a contradicting replica",
-    path: "packages/log-store/src/io/group-table.ts",
+    path: "packages/log/log-store/src/io/group-table.ts",
     find: "options.keep === true || isContradiction(damage)",
     replace: "false",
   },
   {
     id: "the metadata of a forked controller stays in use",
-    path: "packages/controller/src/controller-group.ts",
+    path: "packages/server/controller/src/controller-group.ts",
     find: "if (isContradiction(reason))",
     replace: "if (false)",
   },

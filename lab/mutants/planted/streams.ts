@@ -1,6 +1,6 @@
 import type { Mutant } from "../mutant.ts";
 
-const SOURCES = "packages/key-index/src/io";
+const SOURCES = "packages/features/key-index/src/io";
 const SDK_STREAMS = "packages/client/src/streams";
 const SDK_CORE = "packages/client/src/produce/core";
 
@@ -14,7 +14,7 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   },
   {
     id: "a revision is refused without a quorum",
-    path: "packages/partition/src/io/appender.ts",
+    path: "packages/log/partition/src/io/appender.ts",
     find: '  "WRONG_EXPECTED_REVISION",\n',
     replace: "",
   },
@@ -32,7 +32,7 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   },
   {
     id: "the filter is made before the last key",
-    path: "packages/key-index/src/core/run-builder.ts",
+    path: "packages/features/key-index/src/core/run-builder.ts",
     find: " addToFilter(this.#filter, cursor.hash);\n",
     replace:
       " {\n      if (this.last) addToFilter(this.#filter, this.last);\n      this.last = cursor.hash.slice();\n    }\n",
@@ -69,19 +69,19 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   },
   {
     id: "a backward read takes the frames of one read of the disk in ascending order",
-    path: "packages/log-store/src/io/record-reader.ts",
+    path: "packages/log/log-store/src/io/record-reader.ts",
     find: "(isDescending(offsets) ? items.toReversed() : items)",
     replace: "items",
   },
   {
     id: "a record is returned in memory that the log reuses",
-    path: "packages/log-store/src/io/record-reader.ts",
+    path: "packages/log/log-store/src/io/record-reader.ts",
     find: "(bytes) => Buffer.from(bytes)",
     replace: "(bytes) => bytes",
   },
   {
     id: "a round of compaction goes beyond the index",
-    path: "packages/partition/src/io/round-request.ts",
+    path: "packages/log/partition/src/io/round-request.ts",
     find: "Math.min(replica.stableOffset, replica.compactableOffset)",
     replace: "replica.stableOffset",
   },

@@ -4,7 +4,7 @@ import type { Mutant } from "../mutant.ts";
 export const PLANTED_TOGETHER: readonly Mutant[] = [
   {
     id: "a queue holds every record on followers",
-    path: "packages/queues/src/io/queue-part.ts",
+    path: "packages/features/queues/src/io/queue-part.ts",
     find: "isLeader && !replication.isLeaderReady",
     replace: "!replication.isLeaderReady",
   },
@@ -16,25 +16,25 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
   },
   {
     id: "the objects of deleted records are not kept for their time",
-    path: "packages/archive/src/io/sweeper.ts",
+    path: "packages/features/archive/src/io/sweeper.ts",
     find: "obsoleteEndOf({ ...state, startOffset })",
     replace: "obsoleteEndOf(state)",
   },
   {
     id: "kept objects stay until the next deletion",
-    path: "packages/archive/src/io/sweeper.ts",
+    path: "packages/features/archive/src/io/sweeper.ts",
     find: "if (this.#kept.isDue) this.repeat();",
     replace: "",
   },
   {
     id: "a leader deletes the records of a protected topic",
-    path: "packages/services/src/topics/check-unprotected.ts",
+    path: "packages/server/services/src/topics/check-unprotected.ts",
     find: "isProtected(topic?.config ?? {})",
     replace: "false",
   },
   {
     id: "a scrub saves no snapshot",
-    path: "packages/replicas/src/scrub/scrub-run.ts",
+    path: "packages/server/replicas/src/scrub/scrub-run.ts",
     find: "await replica.saveSnapshot();",
     replace: "",
   },
@@ -46,7 +46,7 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
   },
   {
     id: "the newest segment stays when its records are deleted",
-    path: "packages/log-store/src/io/group-log.ts",
+    path: "packages/log/log-store/src/io/group-log.ts",
     find: "this.#writer.sealSoon();",
     replace: "",
   },

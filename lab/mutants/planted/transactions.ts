@@ -8,22 +8,23 @@ export interface TransactionMutant extends Mutant {
   readonly test: string;
 }
 
-const PARTICIPANT = "packages/transactions/src/io/participant.ts";
-const DRIVER = "packages/transactions/src/io/transaction-driver.ts";
-const SETTLEMENT = "packages/transactions/src/io/transaction-settlement.ts";
-const APPENDER = "packages/partition/src/io/appender.ts";
-const PART = "packages/partition/src/io/parts/transactions.ts";
-const PART_SET = "packages/partition/src/io/parts/part-set.ts";
-const TABLE = "packages/partition/src/core/transaction-table.ts";
+const PARTICIPANT = "packages/cores/transactions/src/io/participant.ts";
+const DRIVER = "packages/cores/transactions/src/io/transaction-driver.ts";
+const SETTLEMENT = "packages/cores/transactions/src/io/transaction-settlement.ts";
+const APPENDER = "packages/log/partition/src/io/appender.ts";
+const PART = "packages/log/partition/src/io/parts/transactions.ts";
+const PART_SET = "packages/log/partition/src/io/parts/part-set.ts";
+const TABLE = "packages/log/partition/src/core/transaction-table.ts";
 
-const PART_TEST = "packages/partition/src/io/parts/transactions.test.ts";
-const CORE_TEST = "packages/transactions/src/core/handle-command.test.ts";
-const COORDINATOR_TEST = "packages/coordinators/src/transactions/transaction-coordinators.test.ts";
-const QUEUE_TEST = "packages/queues/src/io/transactions.test.ts";
+const PART_TEST = "packages/log/partition/src/io/parts/transactions.test.ts";
+const CORE_TEST = "packages/cores/transactions/src/core/handle-command.test.ts";
+const COORDINATOR_TEST =
+  "packages/server/coordinators/src/transactions/transaction-coordinators.test.ts";
+const QUEUE_TEST = "packages/features/queues/src/io/transactions.test.ts";
 
 function ofCompaction(id: string): TransactionMutant {
   const mutant = PLANTED_IN_COMPACTION.find((one) => one.id === id);
-  const test = "packages/log-store/src/io/compaction/transactions.test.ts";
+  const test = "packages/log/log-store/src/io/compaction/transactions.test.ts";
   return { ...present(mutant, id), test };
 }
 
@@ -147,7 +148,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
   },
   {
     id: "add opens the next transaction before finish",
-    path: "packages/transactions/src/core/commands/add.ts",
+    path: "packages/cores/transactions/src/core/commands/add.ts",
     find: "return done([], { mustWait: true });",
     replace: `return done([
       { type: "finished", transactionalId, atMs: nowMs },
@@ -157,14 +158,14 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
   },
   {
     id: "finish ignores its number",
-    path: "packages/transactions/src/core/commands/end.ts",
+    path: "packages/cores/transactions/src/core/commands/end.ts",
     find: "const producer = producerIn(state, name);",
     replace: "const producer = state.producers.get(name.transactionalId);",
     test: CORE_TEST,
   },
   {
     id: "a missing topic is taken for deleted",
-    path: "packages/coordinators/src/transactions/partition-of-group.ts",
+    path: "packages/server/coordinators/src/transactions/partition-of-group.ts",
     find: "group < image.nextGroup && ",
     replace: "",
     test: COORDINATOR_TEST,
@@ -202,7 +203,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
   },
   {
     id: "a timeout does not raise the epoch",
-    path: "packages/transactions/src/core/replay.ts",
+    path: "packages/cores/transactions/src/core/replay.ts",
     find: "epoch: epoch + 1, previous, endings",
     replace: 'epoch: step.reason === "timeout" ? epoch : epoch + 1, previous, endings',
     test: CORE_TEST,
@@ -217,7 +218,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
   },
   {
     id: "a late end of the second protocol ends the next transaction",
-    path: "packages/transactions/src/core/commands/end.ts",
+    path: "packages/cores/transactions/src/core/commands/end.ts",
     find: "const outdated = refuseInstance(producer, request);",
     replace: `const isLate = raisesEpoch && isSameInstance(producer.previous, request);
       const outdated = isLate && producer.phase === "open" ? undefined : refuseInstance(producer, request);`,
@@ -225,14 +226,14 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
   },
   {
     id: "a commit is reported with the epoch that it has raised",
-    path: "packages/transactions/src/core/transactions-state.ts",
+    path: "packages/cores/transactions/src/core/transactions-state.ts",
     find: "(committed ?? producer).epoch",
     replace: "producer.epoch",
     test: CORE_TEST,
   },
   {
     id: "a repeated end tells a fenced instance the current epoch",
-    path: "packages/transactions/src/core/commands/end.ts",
+    path: "packages/cores/transactions/src/core/commands/end.ts",
     find: "raisesEpoch && isSameInstance(producer.previous, request)",
     replace: "raisesEpoch",
     test: CORE_TEST,
@@ -288,17 +289,17 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
   ofCompaction("the end of a transaction goes before the agreement"),
   {
     id: "a read of aborted batches alone gets no filler",
-    path: "packages/gateways/src/kafka/records/fetch-handler.ts",
+    path: "packages/server/gateways/src/kafka/records/fetch-handler.ts",
     find: "records: isOnlyHole ?",
     replace: "records: false ?",
-    test: "packages/gateways/src/kafka/records/isolation-level.test.ts",
+    test: "packages/server/gateways/src/kafka/records/isolation-level.test.ts",
   },
   {
     id: "a new owner does not wait for pending offsets",
-    path: "packages/coordinators/src/groups/group-coordinators.ts",
+    path: "packages/server/coordinators/src/groups/group-coordinators.ts",
     find: 'onPending === "ignore" ||',
     replace: 'onPending !== "mark" ||',
-    test: "packages/coordinators/src/groups/offset-transactions.test.ts",
+    test: "packages/server/coordinators/src/groups/offset-transactions.test.ts",
   },
   {
     id: "transform does not rewind after an abort",
@@ -309,15 +310,15 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
   },
   {
     id: "the rule about late requests of Kafka's clients is off",
-    path: "packages/gateways/src/kafka/transactions/producer-connections.ts",
+    path: "packages/server/gateways/src/kafka/transactions/producer-connections.ts",
     find: "return this.#late.admits(",
     replace: "return true || this.#late.admits(",
-    test: "packages/gateways/src/kafka/transactions/transaction-handlers.test.ts",
+    test: "packages/server/gateways/src/kafka/transactions/transaction-handlers.test.ts",
   },
   {
     id: "a queue takes a job above the stable offset",
     // The scanner and its reads each stop there, so both get the high watermark.
-    path: "packages/queues/src/io/queue-part.ts",
+    path: "packages/features/queues/src/io/queue-part.ts",
     find: "this.#context = context;",
     replace: `const get = (state, name) => {
         const value = state[name === "stableOffset" ? "highWatermark" : name];
@@ -328,7 +329,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
   },
   {
     id: "a queue hands an aborted record out",
-    path: "packages/queues/src/io/scanner.ts",
+    path: "packages/features/queues/src/io/scanner.ts",
     find: "state.transactions.isAborted(stored)",
     replace: "false",
     test: QUEUE_TEST,

@@ -1,7 +1,7 @@
 import * as kafka from "@stratalog/kafka-protocol";
 import type { ServiceName } from "@stratalog/protocol";
-import { consoleMethod } from "../../../packages/gateways/src/console/console-methods.ts";
-import type { HttpPath } from "../../../packages/gateways/src/http/path-operations.ts";
+import { consoleMethod } from "../../../packages/server/gateways/src/console/console-methods.ts";
+import type { HttpPath } from "../../../packages/server/gateways/src/http/path-operations.ts";
 import { grpcRows } from "./grpc-rows.ts";
 import { kafkaRows } from "./kafka-rows.ts";
 import type { Question, Row, Rows, Subject } from "./row.ts";

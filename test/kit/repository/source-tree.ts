@@ -106,7 +106,7 @@ export function productionFiles(tree: SourceTree): readonly TextFile[] {
       !path.endsWith(".test.ts") &&
       !path.includes("/testing/") &&
       !path.startsWith("packages/testing/") &&
-      !path.startsWith("packages/simulator/"),
+      !path.startsWith("packages/tools/simulator/"),
   );
 }
 

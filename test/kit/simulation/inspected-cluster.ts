@@ -3,9 +3,9 @@ import { type Frame, FileSystemError, type SegmentFacts } from "@stratalog/log-s
 import { decodeFrame, GroupLog, type MemoryFileSystem } from "@stratalog/log-store/testing";
 import type { PartitionReplicaOptions } from "@stratalog/partition";
 import { must } from "@stratalog/simulator";
-import { segmentFileName } from "../../../packages/log-store/src/core/file-names.ts";
-import { lastIndexOf } from "../../../packages/log-store/src/core/gap-frame.ts";
-import { SEGMENT_HEADER_BYTES } from "../../../packages/log-store/src/core/segment-format.ts";
+import { segmentFileName } from "../../../packages/log/log-store/src/core/file-names.ts";
+import { lastIndexOf } from "../../../packages/log/log-store/src/core/gap-frame.ts";
+import { SEGMENT_HEADER_BYTES } from "../../../packages/log/log-store/src/core/segment-format.ts";
 import { ChangingCluster } from "./changing-cluster.ts";
 import { DATA_DIRECTORY, type SimulatedMachine } from "./simulated-machine.ts";
 

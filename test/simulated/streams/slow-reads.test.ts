@@ -2,7 +2,7 @@ import { silentLogger } from "@stratalog/base";
 import { Stratalog } from "@stratalog/client";
 import { decodeBatch } from "@stratalog/record-batch";
 import { expect, test } from "vitest";
-import { LocalPort } from "../../../packages/gateways/src/local/local-port.ts";
+import { LocalPort } from "../../../packages/server/gateways/src/local/local-port.ts";
 import { ChangingCluster } from "../../kit/simulation/changing-cluster.ts";
 
 const topic = "accounts";

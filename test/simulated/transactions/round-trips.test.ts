@@ -1,5 +1,5 @@
 // Brokers are far from each other and the client is near all of them, so simulated time counts the
-// round trips between brokers. The README of packages/transactions says what each one is for.
+// round trips between brokers. The README of packages/cores/transactions says what each one is for.
 import { BatchBuilder } from "@stratalog/record-batch";
 import { expect, onTestFinished, test } from "vitest";
 import { CALL } from "../../kit/simulation/changing-cluster.ts";

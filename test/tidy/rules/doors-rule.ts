@@ -16,21 +16,21 @@ interface Door {
   readonly instead: string;
 }
 
-const BROWSER_TIME = "packages/console/src/browser/browser-time.ts";
+const BROWSER_TIME = "packages/tools/console/src/browser/browser-time.ts";
 
 const DOORS: readonly Door[] = [
   {
     what: "the machine's timers",
     pattern: /\b(?:setTimeout|setInterval|setImmediate)\s*\(/,
     in: "code",
-    allowed: ["packages/base/src/node/machine-timers.ts", BROWSER_TIME],
+    allowed: ["packages/formats/base/src/node/machine-timers.ts", BROWSER_TIME],
     instead: "take the Timers port",
   },
   {
     what: "the machine's clock",
     pattern: /\bDate\.now\s*\(|\bnew Date\(\)|\bperformance\.now\s*\(|\bprocess\.hrtime/,
     in: "code",
-    allowed: ["packages/base/src/node/machine-clock.ts", BROWSER_TIME],
+    allowed: ["packages/formats/base/src/node/machine-clock.ts", BROWSER_TIME],
     instead: "take the Clock port",
   },
   {
@@ -45,13 +45,13 @@ const DOORS: readonly Door[] = [
     pattern: /^(?:node:)?fs(?:\/promises)?$/,
     in: "import",
     allowed: [
-      "packages/log-store/src/io/node-file-system",
-      "packages/level-store/",
-      "packages/object-store/src/directory/",
-      "packages/object-store/src/s3/",
+      "packages/log/log-store/src/io/node-file-system",
+      "packages/log/level-store/",
+      "packages/log/object-store/src/directory/",
+      "packages/log/object-store/src/s3/",
       "packages/broker/src/config/",
       "packages/broker/src/node/",
-      "packages/protocol/src/",
+      "packages/formats/protocol/src/",
       "packages/cli/",
     ],
     instead: "take the FileSystem port",
@@ -61,16 +61,16 @@ const DOORS: readonly Door[] = [
     pattern: /^node:(?:net|tls|http|http2|https|dgram)$/,
     in: "import",
     allowed: [
-      "packages/raft-host/src/node/",
-      "packages/object-store/src/s3/",
+      "packages/log/raft-host/src/node/",
+      "packages/log/object-store/src/s3/",
       "packages/broker/src/node/",
-      "packages/schemas/src/node/",
-      "packages/schemas/src/testing/",
-      "packages/gateways/",
+      "packages/formats/schemas/src/node/",
+      "packages/formats/schemas/src/testing/",
+      "packages/server/gateways/",
       "packages/client/src/grpc/",
-      "packages/protocol/src/reused-reads.ts",
-      "packages/protocol/src/read-trial.ts",
-      "packages/kafka-import/src/kafka/",
+      "packages/formats/protocol/src/reused-reads.ts",
+      "packages/formats/protocol/src/read-trial.ts",
+      "packages/tools/kafka-import/src/kafka/",
       "packages/cli/",
     ],
     instead: "take the PeerLink port or a client",
@@ -79,7 +79,11 @@ const DOORS: readonly Door[] = [
     what: "gRPC",
     pattern: /^@grpc\/|^grpc-health-check$/,
     in: "import",
-    allowed: ["packages/protocol/src/", "packages/client/src/grpc/", "packages/gateways/src/grpc/"],
+    allowed: [
+      "packages/formats/protocol/src/",
+      "packages/client/src/grpc/",
+      "packages/server/gateways/src/grpc/",
+    ],
     instead: "take a service port",
   },
   {

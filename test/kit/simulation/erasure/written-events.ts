@@ -1,9 +1,9 @@
 import { decodeUtf8, encodeUtf8, present } from "@stratalog/base";
 import { type BatchBuilder, decodeBatch, ERASE_HEADER } from "@stratalog/record-batch";
 import { type Dice, must } from "@stratalog/simulator";
-import { replaceRecords } from "../../../../packages/record-batch/src/core/codec.ts";
-import { BATCH_HEADER_BYTES } from "../../../../packages/record-batch/src/core/header.ts";
-import { encoderOf } from "../../../../packages/record-batch/src/node/codecs.ts";
+import { replaceRecords } from "../../../../packages/formats/record-batch/src/core/codec.ts";
+import { BATCH_HEADER_BYTES } from "../../../../packages/formats/record-batch/src/core/header.ts";
+import { encoderOf } from "../../../../packages/formats/record-batch/src/node/codecs.ts";
 import { secretOf } from "./secret-search.ts";
 
 /** Some entities are erased and created again all the time, and others live long. */

@@ -1,6 +1,6 @@
 import { present } from "@stratalog/base";
 import type { Dice } from "@stratalog/simulator";
-import { FRAME_HEADER_BYTES } from "../../../../packages/log-store/src/core/frame.ts";
+import { FRAME_HEADER_BYTES } from "../../../../packages/log/log-store/src/core/frame.ts";
 import type { InspectedCluster, StoredFrame } from "../inspected-cluster.ts";
 
 export const ROT_KINDS = [

@@ -1,5 +1,5 @@
 import { FileSystemError } from "@stratalog/log-store";
-import type { FileCall } from "../../../../packages/log-store/src/testing/memory-file-system.ts";
+import type { FileCall } from "../../../../packages/log/log-store/src/testing/memory-file-system.ts";
 import type { World } from "../runner/world.ts";
 import { DATA_DIRECTORY, type SimulatedMachine } from "../simulated-machine.ts";
 import type { Outages } from "./outages.ts";

@@ -3,11 +3,11 @@ import type { Connection, OutgoingStream, StreamListener } from "@stratalog/clie
 import type { ConsumePush, ConsumeResponse, ServiceName } from "@stratalog/protocol";
 import type { Services } from "@stratalog/services";
 import type { SimNode } from "@stratalog/simulator";
-import type { LocalConnection } from "../../../../packages/gateways/src/local/local-connection.ts";
+import type { LocalConnection } from "../../../../packages/server/gateways/src/local/local-connection.ts";
 import {
   LocalPort,
   type LocalPortOptions,
-} from "../../../../packages/gateways/src/local/local-port.ts";
+} from "../../../../packages/server/gateways/src/local/local-port.ts";
 import { type Caller, ClientRoutes } from "./client-routes.ts";
 import { LateDeliveries } from "./late-deliveries.ts";
 import type { World } from "./world.ts";

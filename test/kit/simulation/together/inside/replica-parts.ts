@@ -1,6 +1,6 @@
 import { must, Violation } from "@stratalog/simulator";
-import type { BatchIdentity } from "../../../../../packages/partition/src/core/producer-history.ts";
-import { PartSet } from "../../../../../packages/partition/src/io/parts/part-set.ts";
+import type { BatchIdentity } from "../../../../../packages/log/partition/src/core/producer-history.ts";
+import { PartSet } from "../../../../../packages/log/partition/src/io/parts/part-set.ts";
 import type { OpenReplica } from "../../inspected-cluster.ts";
 import type { Workload } from "../../runner/simulation.ts";
 import { nameOf, type World } from "../../runner/world.ts";
