@@ -10,7 +10,7 @@ packages:
 
 # Linked in the root's node_modules: our own packages, so that those that users install need not name the ones inside of
 # them; and the tools, which the root's manifest leaves out because npm installs what it names with every `npm install` of
-# this repository's git address. Of two versions pnpm hoists either, so test/tidy allows only names with one version here.
+# this repository's git address. Of two versions pnpm hoists either, so test/repository/tidy allows only names with one version here.
 # TypeScript has two, and is found through scripts/tools.mjs.
 publicHoistPattern:
   - "@stratalog/*"

@@ -53,7 +53,7 @@ const tests = testFiles(FEATURE_TEST_FOLDERS).map((path) => {
 });
 const { folders, features, files: ofFeatures } = selectTests(changed, tests);
 const tested = folders.filter((folder) => existsSync(join(root, folder)));
-const checks = [...new Set(["test/tidy/", ...selectChecks(changed)])];
+const checks = [...new Set(["test/repository/tidy/", ...selectChecks(changed)])];
 const changedTests = selectChangedTests(present, [...checks, ...tested]);
 const files = ofFeatures.filter((path) => !changedTests.includes(path));
 const featureTests = `tests of ${features.join(", ")} in other folders`;

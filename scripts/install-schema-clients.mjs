@@ -12,7 +12,7 @@ const NPM_CLIENTS = [
   "@kafkajs/confluent-schema-registry@4.1.0",
 ];
 const folder = join(root, "test-results", "schema-clients");
-const requirements = join(root, "test", "schemas", "clients", "requirements.txt");
+const requirements = join(root, "test/features/schemas/clients/requirements.txt");
 
 function run(program, ...args) {
   const options = { cwd: folder, encoding: "utf8", timeout: STEP_MS_MAX };

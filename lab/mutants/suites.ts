@@ -212,8 +212,8 @@ export const SUITES: readonly MutantSuite[] = [
     dependsOn: [...packages("protocol", "client", "gateways"), "test", "lab/mutants"],
     checks: [
       check("protocol/src/message-parts"),
-      check("test/access/call-stream"),
-      check("test/integration/call-stream"),
+      check("test/security/access/call-stream"),
+      check("test/network/grpc/call-stream"),
     ],
   },
   {
@@ -239,15 +239,15 @@ export const SUITES: readonly MutantSuite[] = [
     planted: PLANTED_IN_ACCESS,
     dependsOn: [
       ...packages("access", "services", "gateways", "broker"),
-      "test/access",
+      "test/security/access",
       "lab/mutants",
     ],
     checks: [
       check("packages/cores/access"),
       check("packages/server/services/src/access"),
       // One file at a time: threads of one process would choose the same ports.
-      check("test/access/matrix/matrix"),
-      check("test/access/matrix/hidden"),
+      check("test/security/access/matrix/matrix"),
+      check("test/security/access/matrix/hidden"),
     ],
   },
   {

@@ -8,7 +8,7 @@ import { API_FOLDER, GENERATORS, ROOT } from "./generators.ts";
 const SNAPSHOT_TESTS = {
   errors: "packages/client/src/error-codes.test.ts",
   limits: "test/limits/page.test.ts",
-  metrics: "test/metrics/metrics.test.ts",
+  metrics: "test/operations/metrics/metrics.test.ts",
 };
 
 const known = [...Object.keys(GENERATORS), ...Object.keys(SNAPSHOT_TESTS)];

@@ -35,13 +35,24 @@ export const SHARED_SDK_FOLDERS =
     .map((name) => `${SDK}${name}/`);
 
 /** The folders whose tests use whole clusters through the SDK. */
-export const FEATURE_TEST_FOLDERS = ["packages/testing/src", "test/integration"];
+export const FEATURE_TEST_FOLDERS = [
+  "test/features/admin/",
+  "test/features/erasure/",
+  "test/features/groups/",
+  "test/features/lifecycle/",
+  "test/features/produce/",
+  "test/features/projections/",
+  "test/features/queues/",
+  "test/features/replay/",
+  "test/features/streams/",
+  "test/features/tracing/",
+  "test/features/transactions/",
+];
 /** Tests with broker processes, or with a part that is opt-in, are too slow for the quick loop. */
 const SLOW = /\b(?:ProcessCluster|isRequired|canRun)\b/;
 
 /**
- * The changed packages' folders, the changed features, and those tests of these features that are
- * outside the folders.
+ * The changed packages' folders, the changed features, and the tests of these features.
  * @param {string[]} changed paths, relative to the repository
  * @param {{ path: string, text: string }[]} tests
  */
@@ -54,19 +65,18 @@ export function selectTests(changed, tests) {
   const files = tests
     .filter(({ path, text }) => isIn(path, FEATURE_TEST_FOLDERS) && !SLOW.test(text))
     .filter(({ text }) => features.some((name) => FEATURES[name].calls.test(text)))
-    .map(({ path }) => path)
-    .filter((path) => !isIn(path, folders));
+    .map(({ path }) => path);
   return { folders, features, files };
 }
 
 /** Like `STATIC_CHECKS`, but these need git, a shell or a broker, or belong to a package. */
 export const OTHER_CHECKS = {
   "test/upgrade/released-contract.test.ts": ["proto/"],
-  "test/site/pages.test.ts": [/\.md$/, "scripts/site/"],
-  "test/metrics/metrics.test.ts": [/metrics/i],
+  "test/repository/site/pages.test.ts": [/\.md$/, "scripts/site/"],
+  "test/operations/metrics/metrics.test.ts": [/metrics/i],
   "packages/client/src/error-codes.test.ts": [/error-codes|errors\.md$/i],
-  "test/commands/ci-run.test.ts": [".ci/"],
-  "test/commands/workflows.test.ts": [".github/", "scripts/tests/stages"],
+  "test/repository/scripts/ci-run.test.ts": [".ci/"],
+  "test/repository/scripts/workflows.test.ts": [".github/", "scripts/tests/stages"],
 };
 
 /**

@@ -11,10 +11,15 @@ const NOT_SOURCE = new Set(["node_modules", "dist", "lib", "target"]);
  * beginnings of paths, or a pattern.
  */
 export const STATIC_CHECKS = {
-  "test/tidy/": [/^/],
-  "test/docs/commands.test.ts": [/\.md$/, "package.json"],
-  "test/docs/examples.test.ts": [/\.md$/, "examples/", "test/docs/given/", "packages/client/"],
-  "test/docs/generated-pages.test.ts": [
+  "test/repository/tidy/": [/^/],
+  "test/repository/docs/commands.test.ts": [/\.md$/, "package.json"],
+  "test/repository/docs/examples.test.ts": [
+    /\.md$/,
+    "examples/",
+    "test/repository/docs/given/",
+    "packages/client/",
+  ],
+  "test/repository/docs/generated-pages.test.ts": [
     "docs/reference/",
     "scripts/docs/",
     "packages/formats/base/",
@@ -27,7 +32,18 @@ export const STATIC_CHECKS = {
   "lab/mutants/planted.test.ts": ["packages/", "lab/mutants/"],
   "lab/subjects.test.ts": ["lab/"],
 };
-const QUICK = ["packages/", "bench/", "test/smoke/", "test/metrics/metrics.test.ts"];
+const QUICK = [
+  "packages/",
+  "bench/",
+  "test/smoke/",
+  "test/operations/metrics/metrics.test.ts",
+  "test/features/archive/tiered-option.test.ts",
+  "test/features/produce/class-records.test.ts",
+  "test/features/produce/message-ids.test.ts",
+  "test/features/produce/misplaced-words.test.ts",
+  "test/features/replay/destroyed-node-streams.test.ts",
+  "test/features/streams/readable-streams.test.ts",
+];
 
 /** Long tests that only compute: they neither open ports nor wait for real time. */
 const SIMULATIONS = [

@@ -1,6 +1,6 @@
 import type { OtherLimit } from "./limit.ts";
 
-const STREAMS = "packages/testing/src/stream-limits.slow.test.ts";
+const STREAMS = "test/features/lifecycle/stream-limits.test.ts";
 const PER_BROKER = "4,096, which is 32 times `connection.max.streams`";
 const REFUSED = "INVALID_REQUEST at once, with the subcode `too-many-streams`";
 

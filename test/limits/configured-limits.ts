@@ -66,7 +66,7 @@ const ROWS: readonly Row[] = [
   [
     "disk.reserve.bytes",
     "producers get STORAGE_FULL until there is room",
-    "test/full-disk/full-disk.test.ts",
+    "test/operations/full-disk/full-disk.test.ts",
     "refuses producers",
   ],
   [

@@ -131,11 +131,11 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
     },
   ),
   row("bytes of a job's progress, as JSON", PROGRESS_BYTES_MAX, "the SDK drops it and warns", {
-    file: "packages/testing/src/job-status.slow.test.ts",
+    file: "test/features/queues/job-status.test.ts",
     claim: "is a number, or JSON of up to 1,024 bytes",
   }),
   row("bytes of a job's result", RESULT_BYTES_MAX, "the job is done; RESULT_NOT_AVAILABLE", {
-    file: "packages/testing/src/job-results.slow.test.ts",
+    file: "test/features/queues/job-results.test.ts",
     claim: "finishes a job once although its value is too large or cannot be serialized",
   }),
   row(
@@ -154,7 +154,7 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
     },
   ),
   row("jobs in one call of `WaitJobs`", WAIT_JOBS_MAX, "INVALID_REQUEST; the SDK makes several", {
-    file: "packages/testing/src/job-outcomes.slow.test.ts",
+    file: "test/features/queues/job-outcomes.test.ts",
     claim: "works as a unary call on every broker, for up to 10,000 jobs",
   }),
   row("calls that wait for the jobs of a partition", WAIT_CALLS_MAX, "THROTTLED", WAITS),

@@ -306,7 +306,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     path: "packages/client/src/transactions/transform.ts",
     find: "this.#rewind(handlers);\n    this.#releaseFlushes();",
     replace: "this.#releaseFlushes();",
-    test: "packages/testing/src/transform.slow.test.ts",
+    test: "test/features/transactions/transform.test.ts",
   },
   {
     id: "the rule about late requests of Kafka's clients is off",

@@ -75,8 +75,7 @@ describe("the catalogue of errors", () => {
     const product = filesIn(packages, isOwn);
     const tests = [
       ...filesIn(packages, /\.test\.ts$|-contract\.ts$/),
-      ...filesIn(join(repositoryRoot, "test", "integration"), /\.ts$/),
-      ...filesIn(join(repositoryRoot, "test", "access"), /\.ts$/),
+      ...filesIn(join(repositoryRoot, "test"), /\.test\.ts$/),
     ];
     expect(CODES.filter((code) => !product.some((text) => names(text, code)))).toEqual([]);
     expect(CODES.filter((code) => !tests.some((text) => names(text, code)))).toEqual([]);

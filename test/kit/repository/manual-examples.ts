@@ -1,6 +1,6 @@
 // The TypeScript examples of the manual, as modules that can be compiled.
 //
-// A `ts` block may use the names that test/docs/given/every-page.ts exports, and those of its page's
+// A `ts` block may use the names that test/repository/docs/given/every-page.ts exports, and those of its page's
 // file: given/guides/queues.ts for docs/guides/queues.md, and given/packages/client.ts for
 // packages/client/README.md. A page's name hides a common one, and a block may redeclare any of them.
 

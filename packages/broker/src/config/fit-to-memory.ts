@@ -5,7 +5,7 @@ import type { SettingName, SettingValues } from "./settings.ts";
 const MIB = 1024 * 1024;
 /** From this limit on, every cache and buffer has its full default. */
 const AMPLE_BYTES = 2048 * MIB;
-/** The smallest limit with which three brokers take and replay a load. test/compose checks it. */
+/** The smallest limit with which three brokers take and replay a load. test/operations/compose checks it. */
 const LIMIT_BYTES_MIN = 256 * MIB;
 /** Uploads and downloads take buffers of their own, in a thread with its own heap. */
 const ARCHIVING_LIMIT_BYTES_MIN = 512 * MIB;

@@ -1,4 +1,4 @@
-// Outages of real brokers are in test/integration/readiness.test.ts.
+// Outages of real brokers are in test/features/groups/readiness.test.ts.
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Consumer } from "../api/consumer.ts";
 import { FakeOrders, take, until } from "../testing/index.ts";

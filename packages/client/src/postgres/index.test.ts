@@ -1,4 +1,4 @@
-// test/postgres has the tests with a server.
+// test/features/projections has the tests with a server.
 import { EventEmitter } from "node:events";
 import { expect, it } from "vitest";
 import { postgresOffsets } from "./index.ts";

@@ -1,4 +1,4 @@
-// test/integration and test/postgres have the tests with real brokers and databases.
+// test/features/projections has the tests with real brokers and databases.
 import { expect, it, onTestFinished, vi } from "vitest";
 import { FakeOrders } from "../testing/index.ts";
 

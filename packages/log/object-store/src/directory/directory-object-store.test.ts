@@ -1,4 +1,4 @@
-// What only a directory has. test/object-store has the contract.
+// What only a directory has. test/features/archive/object-store has the contract.
 import { existsSync } from "node:fs";
 import { mkdtemp, readdir, rm, stat, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// What a real server does not do on request. test/object-store has the contract.
+// What a real server does not do on request. test/features/archive/object-store has the contract.
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";

@@ -1,0 +1,191 @@
+import { watch } from "node:fs";
+import { dirname } from "node:path";
+import { listAll } from "@stratalog/object-store";
+import { expect, test } from "vitest";
+import { flipStoredBit } from "../../kit/faults/flip-stored-bit.ts";
+import { needsS3Server, S3Server } from "../../kit/outside/s3-server.ts";
+import { canRun } from "../../kit/skips.ts";
+import { strata } from "../../kit/strata/strata-process.ts";
+import { eventually } from "../../kit/waits/eventually.ts";
+import { Bank } from "./bank.ts";
+import { ErasingCluster, LATE, QUICK } from "./erasing-cluster.ts";
+import { findInFiles } from "./find-text.ts";
+
+/** One broker and the archive. */
+const EVERYWHERE = 2;
+const HOUR_MS = 3_600_000;
+
+async function namesIn({ store }: ErasingCluster): Promise<readonly string[]> {
+  const names = [];
+  for await (const { name } of listAll(store, "")) names.push(name);
+  return names;
+}
+
+async function expectIntactArchive({ processes }: ErasingCluster): Promise<void> {
+  const verified = await strata([
+    "archive",
+    "verify",
+    "--deep",
+    "--brokers",
+    processes.addresses[0],
+  ]);
+  expect(verified).toMatchObject({ code: 0 });
+}
+
+function storeFlags({ storeSettings }: ErasingCluster): readonly string[] {
+  const flags = { url: "--from", endpoint: "--endpoint", "keys.file": "--keys-file" };
+  return Object.entries(flags).flatMap(([name, flag]) => [
+    flag,
+    storeSettings[`remote.storage.${name}`],
+  ]);
+}
+
+/** Starts a cluster from the archive of one that has stopped, and takes that archive over. */
+function restore({ storeSettings }: ErasingCluster): Promise<ErasingCluster> {
+  return ErasingCluster.start(1, storeSettings, async ({ brokers: [{ plan }] }) => {
+    const from = ["--from", storeSettings["remote.storage.url"], `${plan.directory}/data`];
+    const restored = await strata(["cluster", "restore", ...from, "--take-over", "--execute"]);
+    expect(restored).toMatchObject({ code: 0 });
+  });
+}
+
+test("a restore brings no erased event back, and carries out the marks that were pending", async () => {
+  await using lost = await ErasingCluster.start(1);
+  await Promise.all([
+    lost.createTopic("done"),
+    lost.createTopic("unmarked"),
+    lost.createTopic("pending", LATE),
+  ]);
+  const banks = await Promise.all(
+    ["done", "unmarked", "pending"].map((topic) => Bank.fill(lost, topic, EVERYWHERE)),
+  );
+  const [done, unmarked, pending] = banks;
+  const [ofDone, ofUnmarked, ofPending] = await Promise.all(
+    banks.map((bank) => bank.erase(lost.log)),
+  );
+  const erasedTexts = [...done.texts, ...unmarked.texts];
+  await lost.expectErased([ofDone, ofUnmarked], erasedTexts);
+  await lost.archived("pending");
+  const { topicId } = await lost.log.admin().describeTopic("unmarked");
+  await lost.processes.broker(1).kill();
+  // Without its restore point, a partition is restored by the names of its objects.
+  for (const name of await namesIn(lost)) {
+    if (name.includes(`${topicId}/0/mark-`)) await lost.store.delete(name);
+  }
+
+  await using restored = await restore(lost);
+  expect(await findInFiles(restored.processes.directory, erasedTexts)).toEqual([]);
+  await restored.spread(pending.secrets.shared, EVERYWHERE);
+  await restored.log.admin().alterConfig("pending", { set: QUICK });
+  const { topic, partition, offset } = ofPending;
+  await restored.waitFor(
+    { topic, partition, offset },
+    "the erasure",
+    (waits) => waits.length === 0,
+  );
+  // The objects under the earlier id go too, but no confirmation waits for them.
+  await restored.spread(pending.secrets.shared, 0);
+  await restored.expectErased({ topic, partition, offset }, [...erasedTexts, ...pending.texts]);
+  for (const bank of banks) await bank.expectNeighboursOnly(restored.log);
+  await expectIntactArchive(restored);
+});
+
+test("paused uploads hold it back, and the new base repairs the only replica", async () => {
+  await using cluster = await ErasingCluster.start(1);
+  const admin = cluster.log.admin();
+  await cluster.createTopic("bank", LATE);
+  const bank = await Bank.fill(cluster, "bank", EVERYWHERE);
+  const written = await bank.erase(cluster.log);
+  await cluster.archived("bank");
+  await admin.alterConfig("bank", { set: { ...QUICK, "remote.log.copy.disable": "true" } });
+  await cluster.waitFor(written, "the disk", ([wait]) => /^archive.*paused/.test(wait ?? ""));
+  expect(await cluster.placesOf(bank.secrets.shared)).toEqual(["archive"]);
+  await admin.alterConfig("bank", { set: { "remote.log.copy.disable": "false" } });
+  await cluster.expectErased(written, bank.texts);
+
+  await flipStoredBit(cluster.dataDirectory(1), "bob's none event");
+  await admin.startScrub();
+  const repaired = async () => (await admin.describeScrub()).brokers[0].repaired;
+  await eventually("the repair", async () => (await repaired()).length > 0);
+  expect(await repaired()).toMatchObject([{ source: "the archive" }]);
+  await cluster.expectErased(written, bank.texts);
+  await bank.expectNeighboursOnly(cluster.log);
+});
+
+test("a thousand erasures rewrite each segment once, and upload one base", async () => {
+  await using cluster = await ErasingCluster.start(1);
+  const { log } = cluster;
+  await cluster.createTopic("bank", { ...LATE, "segment.bytes": "1048576" });
+  const keys = Array.from({ length: 2_000 }, (_, at) => `customer-${at}`);
+  const erased = keys.filter((_, at) => at % 2 === 0);
+  await using accounts = log.stream({ topic: "bank" });
+  const eventOf = (at: number) => (at % 2 === 0 ? "to be erased" : "to be kept").padEnd(2_000);
+  await Promise.all(keys.map((key, at) => accounts.append(key, [eventOf(at)])));
+  const marking = { erase: true, timestamp: Date.now() - HOUR_MS };
+  const written = await Promise.all(erased.map((key) => accounts.delete(key, marking)));
+  await cluster.archived("bank");
+  const affected = async () =>
+    (await findInFiles(cluster.dataDirectory(1), ["to be erased"]))
+      .map(({ place }) => place)
+      .filter((place) => place.endsWith(".seg"));
+  await eventually("several segments", async () => (await affected()).length >= 3);
+
+  // Each rewrite makes a file whose name has its first entry and a new generation.
+  const rewritten = new Set<string>();
+  const watcher = watch(dirname((await affected())[0]), (_event, name) => {
+    if (/^\d+-\d+\.seg$/.test(name ?? "")) rewritten.add(name);
+  }).unref();
+  await log.admin().alterConfig("bank", { set: { "erasure.ms": String(HOUR_MS) } });
+  await cluster.expectErased(written, ["to be erased"]);
+  watcher.close();
+  const firstEntries = [...rewritten].map((name) => name.split("-")[0]);
+  expect(firstEntries.length).toBeGreaterThan(0);
+  expect(firstEntries).toEqual([...new Set(firstEntries)]);
+  const attempts = (await namesIn(cluster)).flatMap(
+    (name) => /whole\/\w+-(\w+)/.exec(name)?.[1] ?? [],
+  );
+  expect(new Set(attempts)).toEqual(new Set(["00000000"]));
+  let keptCount = 0;
+  for await (const { value } of log.replay({ topic: "bank" })) if (value !== null) keptCount++;
+  expect(keptCount).toBe(1_000);
+});
+
+test.skipIf(!canRun(needsS3Server("an erasure in an S3 bucket")))(
+  "no object on an S3 server has an erased entity's events",
+  async () => {
+    await using server = await S3Server.start();
+    await using cluster = await ErasingCluster.start(1, server.settings());
+    await cluster.createTopic("bank");
+    const bank = await Bank.fill(cluster, "bank", EVERYWHERE);
+    await cluster.expectErased(await bank.erase(cluster.log), bank.texts);
+    await bank.expectNeighboursOnly(cluster.log);
+    await expectIntactArchive(cluster);
+  },
+);
+
+test.skipIf(!canRun(needsS3Server("an erasure of kept records in an S3 bucket")))(
+  "deleted events that the backup retention has kept are gone once their erasure is confirmed",
+  async () => {
+    await using server = await S3Server.start();
+    const settings = { ...server.settings(), "remote.backup.retention.ms": "7d" };
+    await using cluster = await ErasingCluster.start(1, settings);
+    const admin = cluster.log.admin();
+    await cluster.createTopic("bank", { "remote.upload.interval.ms": "1000" });
+    const bank = await Bank.fill(cluster, "bank", EVERYWHERE);
+    await cluster.archived("bank");
+    const then = ["--metadata-at", new Date().toISOString()];
+    const directory = `${cluster.processes.directory}/restored`;
+    const planOf = (...flags: string[]) =>
+      strata(["cluster", "restore", ...storeFlags(cluster), directory, ...flags]);
+    await admin.deleteRecords("bank", { before: "latest" });
+    await eventually("the sweep", async () => /bank\/0 +none/.test((await planOf()).stdout));
+    expect(await planOf(...then)).toMatchObject({
+      stdout: expect.stringMatching(/bank\/0 +0 to 11/),
+      stderr: expect.stringContaining("the records below offset 12 were deleted after that time"),
+    });
+
+    await admin.alterConfig("bank", { set: QUICK });
+    await cluster.expectErased(await bank.erase(cluster.log), bank.texts);
+    expect((await planOf(...then)).stdout).toMatch(/bank\/0 +12 to 12/);
+  },
+);

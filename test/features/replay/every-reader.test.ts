@@ -1,0 +1,358 @@
+// What every kind of reader must survive: a handler that transfers its value, and a backlog that is
+// well compressed. The broker is a process of its own, so that this one's memory is the client's.
+import { setTimeout as delay } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { silentLogger } from "@stratalog/base";
+import { bytes, connect } from "@stratalog/client";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+import { MemoryDatabase } from "../../kit/loads/memory-database.ts";
+import { eventually } from "../../kit/waits/eventually.ts";
+
+const MIB = 1024 * 1024;
+const bufferBytes = MIB;
+const KEY = "the key";
+
+let cluster: ProcessCluster;
+let log;
+let warnings: string[];
+let group: string;
+let groupCount = 0;
+
+beforeAll(async () => {
+  cluster = await ProcessCluster.start({ brokers: 1 });
+});
+afterAll(() => cluster[Symbol.asyncDispose]());
+beforeEach(() => {
+  warnings = [];
+  group = `reader-${++groupCount}`;
+  // The client also logs any wait of two seconds, which depends on the machine's load.
+  const warn = (_fields, text) => void (text.startsWith("waiting: ") || warnings.push(text));
+  log = connect({ brokers: cluster.addresses, logger: { ...silentLogger, warn, error: warn } });
+});
+afterEach(() => log.close({ timeoutMs: 1_000 }).catch(() => {}));
+
+const consumer = (topic, more = {}) =>
+  log.consumer({ group, topics: [topic], from: "earliest", bufferBytes, ...more });
+const replay = (topic, more = {}) => log.replay({ topic, bufferBytes, ...more });
+const run = (topic, handler, more = {}) => consumer(topic).run({ handler, ...more });
+
+async function each(records, handle) {
+  for await (const record of records) await handle(record);
+}
+
+/** Checks that each batch describes what it has delivered. */
+async function eachOfBatches(batches, handle) {
+  for await (const batch of batches) {
+    const offsets: bigint[] = [];
+    for (const record of batch) {
+      offsets.push(record.offset);
+      await handle(record);
+    }
+    expect(batch.count).toBe(offsets.length);
+    expect(batch.endOffset).toBe((offsets.at(-1) ?? batch.firstOffset - 1n) + 1n);
+  }
+}
+
+async function project(topic, handle, more = {}) {
+  const apply = (records) => each(records, handle);
+  const store = new MemoryDatabase();
+  const options = { group, topics: [topic], store, apply, max: 10, bufferBytes, ...more };
+  await (await log.project(options)).finished;
+}
+
+async function queueOn(topic) {
+  await log.admin().createQueue({ name: group, topic, from: "earliest" });
+  return log.queue({ name: group, topic });
+}
+
+/** Each reader calls `handle` with every record. `commits` says that it reads for the group. */
+const READERS = [
+  { name: "a consumer's loop", commits: true, read: (t, handle) => each(consumer(t), handle) },
+  {
+    name: "a consumer that commits first",
+    commits: true,
+    read: (t, handle) => each(consumer(t, { commit: "before" }), handle),
+  },
+  ...[{}, { max: 7 }, { max: 7, whole: true }].flatMap((size) => [
+    {
+      name: `a consumer's batches of ${JSON.stringify(size)}`,
+      commits: true,
+      read: (t, handle) => eachOfBatches(consumer(t).batches(size), handle),
+    },
+    {
+      name: `a replay's batches of ${JSON.stringify(size)}`,
+      read: (t, handle) => eachOfBatches(replay(t).batches(size), handle),
+    },
+  ]),
+  {
+    name: "batches that are copied into arrays",
+    commits: true,
+    read: (t, handle) => each(consumer(t).batches({ max: 7 }), (batch) => each([...batch], handle)),
+  },
+  { name: "run", commits: true, read: run },
+  {
+    name: "run with dead letters",
+    commits: true,
+    read: (t, handle) => run(t, handle, { deadLetter: true }),
+  },
+  {
+    name: "run with handlers that overlap",
+    commits: true,
+    read: (t, handle) => {
+      const handler = async (record) => {
+        const { partition, position, value } = record;
+        await delay(1);
+        await handle({ partition, position, value });
+      };
+      return run(t, handler, { concurrency: 4, orderBy: "none" });
+    },
+  },
+  {
+    name: "transform",
+    commits: true,
+    read: (t, handle) => consumer(t).transform({ handler: (record) => handle(record) }),
+  },
+  { name: "a replay", read: (t, handle) => each(replay(t), handle) },
+  {
+    name: "a replay with a serde",
+    read: (t, handle) => each(replay(t, { value: bytes }), handle),
+  },
+  { name: "a replay that follows", read: (t, handle) => each(replay(t, { follow: true }), handle) },
+  {
+    name: "a replay in time order",
+    read: (t, handle) => each(replay(t, { orderBy: "time" }), handle),
+  },
+  {
+    name: "a replay by the key index",
+    isByKey: true,
+    read: (t, handle) => each(replay(t, { keys: [KEY] }), handle),
+  },
+  {
+    name: "a view",
+    read: (topic, handle) =>
+      log.materialize({
+        topic,
+        bufferBytes,
+        follow: true,
+        fold: async (_state, record) => await handle(record),
+      }),
+  },
+  { name: "a projection", commits: true, read: project },
+  {
+    name: "a projection in time order",
+    commits: true,
+    read: (t, handle) => project(t, handle, { orderBy: "time" }),
+  },
+  {
+    name: "an entity's events",
+    isByKey: true,
+    read: async (topic, handle) => {
+      const stream = log.stream({ topic, value: bytes });
+      for (let from = 0n; from !== undefined; ) {
+        const page = await stream.read(KEY, { from, max: 50 });
+        await each(page.records, handle);
+        from = page.next;
+      }
+    },
+  },
+  {
+    name: "a stream that is followed",
+    isByKey: true,
+    read: (topic, handle) =>
+      each(log.stream({ topic, value: bytes }).follow(), ({ record }) => record && handle(record)),
+  },
+  {
+    name: "a worker",
+    read: async (t, handler) => (await queueOn(t)).work({ handler, concurrency: 4 }),
+  },
+  {
+    name: "a loop over jobs",
+    read: async (t, handle) =>
+      each((await queueOn(t)).jobs(), (job) => handle(job).then(() => job.done())),
+  },
+];
+
+/** Starts a reader, and resolves once `isDone` holds. Rejects if the reader fails before that. */
+async function readUntil(reading: Promise<unknown>, isDone: () => boolean) {
+  const done = eventually("the reader has had its records", isDone, { waitMs: 25_000, pollMs: 10 });
+  await Promise.race([done, reading.then(() => done)]);
+}
+
+describe("a handler that transfers its value", () => {
+  const COUNT = 60;
+  const VALUE_BYTES = 10_000;
+  const LOGS = [
+    { shape: "single", batchSize: 1, compression: "none" },
+    { shape: "batched", batchSize: 15, compression: "none" },
+    { shape: "compressed", batchSize: 15, compression: "gzip" },
+  ];
+
+  beforeAll(async () => {
+    await using writer = connect({ brokers: cluster.addresses });
+    for (const { shape, batchSize, compression } of LOGS) {
+      const producer = writer.producer({ compression });
+      for (const keyIndex of [false, true]) {
+        const topic = keyIndex ? `${shape}-by-key` : shape;
+        await writer.admin().createTopic({ name: topic, partitions: 2, keyIndex });
+        for (let first = 0; first < COUNT; first += batchSize) {
+          const partition = keyIndex ? undefined : (first / batchSize) % 2;
+          const records = Array.from({ length: batchSize }, (_none, at) => {
+            return { key: KEY, partition, value: new Uint8Array(VALUE_BYTES).fill(first + at) };
+          });
+          await producer.sendBatch({ topic, records });
+        }
+      }
+    }
+  });
+
+  describe.for(LOGS)("in a log of $shape records", ({ shape }) => {
+    it.for(READERS)("costs $name no record", async ({ read, isByKey, commits }) => {
+      const topic = isByKey ? `${shape}-by-key` : shape;
+      const seen: number[] = [];
+      const handle = async ({ value, attempt = 1 }) => {
+        const moved = structuredClone(value, { transfer: [value.buffer] });
+        const isIntact = moved.length === VALUE_BYTES && moved.every((byte) => byte === moved[0]);
+        seen.push(isIntact && attempt === 1 ? moved[0] : -1);
+      };
+      await readUntil(read(topic, handle), () => seen.length >= COUNT);
+      if (commits) await log.admin().waitForGroup(group, { topic, to: "end" });
+      expect(seen.toSorted((a, b) => a - b)).toEqual([...Array(COUNT).keys()]);
+      expect(warnings.length).toBeLessThanOrEqual(1);
+      for (const text of warnings) expect(text).toContain("new Uint8Array(record.value)");
+    });
+  });
+
+  it("keeps a partition's order and a replay's cursor, and warns once", async () => {
+    const reading = replay("batched");
+    const positions: number[][] = [[], []];
+    let cursor;
+    for await (const { partition, position, value } of reading) {
+      positions[partition].push(position);
+      structuredClone(value, { transfer: [value.buffer] });
+      cursor ??= reading.cursor;
+    }
+    const all = [...Array(COUNT / 2).keys()];
+    expect(positions).toEqual([all, all]);
+    expect(warnings).toEqual([expect.stringContaining("was transferred")]);
+    let restCount = 0;
+    for await (const _ of replay("batched", { from: { cursor } })) restCount++;
+    expect(restCount).toBe(COUNT - 1);
+  });
+
+  it.for([
+    { topic: "single", follow: false },
+    { topic: "single", follow: true },
+    { topic: "batched", follow: false },
+    { topic: "batched", follow: true },
+  ])("keeps the time order of %j", async (options) => {
+    const orders: string[][] = [[], []];
+    for (const order of orders) {
+      for await (const record of log.replay({ ...options, orderBy: "time" })) {
+        const { partition, position, value } = record;
+        if (order.push(`${partition}/${position}`) === COUNT) break;
+        if (order === orders[1]) structuredClone(value, { transfer: [value.buffer] });
+      }
+    }
+    expect(orders[1]).toEqual(orders[0]);
+    expect(warnings).toEqual([expect.stringContaining("was transferred")]);
+  });
+
+  it.for([{}, { deadLetter: true }])("gets that value again in a retry, with %j", async (more) => {
+    const lengths: number[] = [];
+    const handler = ({ value }) => {
+      lengths.push(structuredClone(value, { transfer: [value.buffer] }).length);
+      if (lengths.length === 1) throw new Error("the worker thread has crashed");
+    };
+    const running = run("single", handler, { retry: { backoffMs: 1 }, ...more });
+    await readUntil(running, () => lengths.length > COUNT);
+    expect(lengths).toEqual(Array(COUNT + 1).fill(VALUE_BYTES));
+  });
+
+  it("makes an earlier record that shared the buffer throw, and not read as empty", async () => {
+    const records = replay("batched")[Symbol.asyncIterator]();
+    const { value: earlier } = await records.next();
+    const { value } = (await records.next()).value;
+    structuredClone(value, { transfer: [value.buffer] });
+    for (const use of [() => earlier.value, () => earlier.text(), () => earlier.keyText()]) {
+      expect(use).toThrow(/was transferred/);
+    }
+    expect([earlier.headers, earlier.header("none")]).toEqual([[], undefined]);
+  });
+});
+
+describe("a backlog that is well compressed", () => {
+  const PARTITION_COUNT = 32;
+  const BATCH = Array(100).fill({ key: KEY, value: "a".repeat(9_000) });
+
+  setFlagsFromString("--expose-gc");
+  const collect = runInNewContext("gc");
+
+  /** Buffers are freed some time after the collection that has found them. */
+  async function usedBytes(): Promise<number> {
+    for (let round = 0; round < 3; round++) {
+      collect();
+      await delay(20);
+    }
+    const { heapUsed, arrayBuffers } = process.memoryUsage();
+    return heapUsed + arrayBuffers;
+  }
+
+  beforeAll(async () => {
+    await using writer = connect({ brokers: cluster.addresses });
+    const producer = writer.producer({ compression: "gzip", maxBatchBytes: 1_000_000 });
+    await writer.admin().createTopic({ name: "backlog", partitions: PARTITION_COUNT });
+    await writer.admin().createTopic({ name: "backlog-by-key", partitions: 1, keyIndex: true });
+    for (let count = 0; count < 3 * PARTITION_COUNT; count++) {
+      const records = BATCH.map((record) => ({ ...record, partition: count % PARTITION_COUNT }));
+      await producer.sendBatch({ topic: "backlog", records });
+      await producer.sendBatch({ topic: "backlog-by-key", records: BATCH });
+    }
+  });
+
+  it.for(READERS)("does not fill the memory of $name", async ({ read, isByKey }) => {
+    const beforeBytes = await usedBytes();
+    const measured = new AbortController();
+    let count = 0;
+    // By then a reader of small batches has been to every partition.
+    const isHalted = () => count >= 10 * PARTITION_COUNT;
+    const handle = async () => {
+      count++;
+      if (isHalted()) await delay(60_000, undefined, measured).catch(() => {});
+    };
+    await readUntil(read(isByKey ? "backlog-by-key" : "backlog", handle), isHalted);
+    // A reader that fetches and unpacks in the background gets time for that.
+    await delay(300);
+    const heldBytes = (await usedBytes()) - beforeBytes;
+    measured.abort();
+    // The backlog has 82 MiB, and one batch of each partition has 27 MiB.
+    expect(heldBytes).toBeLessThan(12 * MIB);
+  });
+
+  it("is read to its end beside a record that never finishes, without keeping what is done", async () => {
+    const beforeBytes = await usedBytes();
+    const measured = new AbortController();
+    let count = 0;
+    const handler = ({ position }) =>
+      position === 0 ? delay(60_000, undefined, measured).catch(() => {}) : void count++;
+    const options = { concurrency: 2, orderBy: "none", readAhead: 100_000 };
+    const total = 3 * PARTITION_COUNT * BATCH.length;
+    await readUntil(run("backlog-by-key", handler, options), () => count === total - 1);
+    const heldBytes = (await usedBytes()) - beforeBytes;
+    measured.abort();
+    expect(heldBytes).toBeLessThan(12 * MIB);
+  });
+
+  it("is read in all other partitions while some are stuck", async () => {
+    let count = 0;
+    const handler = ({ partition }) => {
+      if (partition < 4) throw new Error("this partition is stuck");
+      count++;
+    };
+    const retry = { attempts: 1_000, backoffMs: 50, maxBackoffMs: 50 };
+    const total = 3 * (PARTITION_COUNT - 4) * BATCH.length;
+    await readUntil(run("backlog", handler, { retry }), () => count === total);
+    expect(count).toBe(total);
+  });
+});

@@ -1,0 +1,67 @@
+import { silentLogger } from "@stratalog/base";
+import { type ConnectOptions, connect } from "@stratalog/client";
+import { onTestFinished } from "vitest";
+import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+import { TcpBalancer } from "../../kit/faults/tcp-balancer.ts";
+import { STRATA } from "../../kit/strata/strata-program.ts";
+
+export type Doors = Awaited<ReturnType<typeof startBehindDoors>>;
+
+interface DoorOptions {
+  readonly brokers: 1 | 3;
+  readonly program?: string;
+  readonly settings?: Readonly<Record<string, string | number>>;
+}
+
+/**
+ * Starts brokers that each advertise a proxy, their door. `entry` is one more proxy, which leads to
+ * broker 1. The topic `orders` has a partition for each broker.
+ */
+export async function startBehindDoors({ brokers, program = STRATA, settings }: DoorOptions) {
+  const cluster = await ProcessCluster.create({ brokers, settings });
+  const doors = await Promise.all(cluster.brokers.map(() => TcpBalancer.start()));
+  const entry = await TcpBalancer.start();
+  const stop = () => Promise.all([cluster, entry, ...doors].map((it) => it[Symbol.asyncDispose]()));
+  /** Lets each door lead to a port, or hang up, and ends its connections. */
+  const leadTo = async (portOf: (id: number) => number | undefined): Promise<void> => {
+    for (const [at, door] of doors.entries()) {
+      const port = portOf(at + 1);
+      door.ports = port === undefined ? [] : [port];
+    }
+    await Promise.all(doors.map((door) => door.hangUp()));
+  };
+  const portOf = (id: number): number => cluster.broker(id).plan.clientPort;
+  try {
+    for (const [at, broker] of cluster.brokers.entries()) {
+      broker.program = program;
+      Object.assign(broker.plan.settings, { "listeners.client.advertised.port": doors[at].port });
+    }
+    entry.ports = [portOf(1)];
+    await leadTo(portOf);
+    await cluster.startAll();
+    await using log = connect({ brokers: cluster.addresses, logger: silentLogger });
+    await log.admin().createTopic({ name: "orders", partitions: brokers });
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+  const [open, shut] = [() => leadTo(portOf), () => leadTo(() => undefined)];
+  return { cluster, doors, entry, portOf, leadTo, open, shut, stop };
+}
+
+/** A client that is closed after the running test, with the warnings that it has logged. */
+export function clientOf(entries: { address: string }[], options: Partial<ConnectOptions> = {}) {
+  const warnings: string[] = [];
+  const logger = { ...silentLogger, warn: (_: object, text: string) => void warnings.push(text) };
+  const log = connect({ brokers: entries.map(({ address }) => address), logger, ...options });
+  onTestFinished(() => log.close({ timeoutMs: 0 }).catch(() => {}));
+  /** Sends a record to each partition of `orders`. */
+  const sendToAll = async (deliveryTimeoutMs = 60_000): Promise<void> => {
+    const producer = log.producer({ deliveryTimeoutMs });
+    const { partitions } = await log.admin().describeTopic("orders");
+    const record = { topic: "orders", value: 1 };
+    await Promise.all(partitions.map(({ partition }) => producer.send({ ...record, partition })));
+  };
+  const detours = (): string[] => warnings.filter((text) => text.includes("advertised address"));
+  return { log, warnings, detours, sendToAll };
+}

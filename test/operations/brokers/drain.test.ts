@@ -1,0 +1,53 @@
+import { connect } from "@stratalog/client";
+import { expect, it } from "vitest";
+import { strata } from "../../kit/strata/strata-process.ts";
+import {
+  AcknowledgedLoad,
+  doubled,
+  missing,
+  replayAll,
+} from "../../kit/loads/acknowledged-load.ts";
+import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+
+const TOPIC = "orders";
+const PARTITIONS = 6;
+const DRAINED = 2;
+
+it("a broker is drained under load and leads again when the time is over", async () => {
+  await using cluster = await ProcessCluster.start({
+    brokers: 3,
+    settings: { "leader.rebalance.delay.ms": 500 },
+  });
+  await using client = connect({ brokers: cluster.addresses });
+  const admin = client.admin();
+  await admin.createTopic({ name: TOPIC, partitions: PARTITIONS, replicationFactor: 3 });
+  /** Partitions that the broker leads, and those for which it is preferred. */
+  const shares = async () => {
+    const { partitions } = await admin.describeTopic(TOPIC);
+    return {
+      led: partitions.filter(({ leader }) => leader === DRAINED).length,
+      preferred: partitions.filter(({ replicas }) => replicas[0] === DRAINED).length,
+    };
+  };
+  const { preferred } = await shares();
+  expect(preferred).toBeGreaterThan(0);
+  await expect.poll(shares, { timeout: 60_000 }).toEqual({ led: preferred, preferred });
+
+  const load = new AcknowledgedLoad(client, TOPIC);
+  await load.more(500);
+  const env = { STRATALOG_BROKERS: cluster.addresses.join(",") };
+  const drained = await strata(["cluster", "drain", `${DRAINED}`], { env });
+  expect(drained).toMatchObject({ code: 0, stdout: expect.stringContaining("it leads nothing") });
+  await load.more(2_000);
+  expect(await admin.describeDrain(DRAINED)).toMatchObject({ leaderCount: 0 });
+  const status = await strata(["cluster", "status"], { env });
+  expect(status.stdout).toContain("drained until");
+
+  await admin.startDrain(DRAINED, 1);
+  await expect.poll(shares, { timeout: 60_000 }).toEqual({ led: preferred, preferred });
+  await load.more(500);
+  await load.stop();
+  const records = await replayAll(client, TOPIC);
+  expect(missing(load.acknowledged, records)).toEqual([]);
+  expect(doubled(records)).toEqual([]);
+});

@@ -1,0 +1,145 @@
+// The life of a development cluster, as its user sees it: start, second start, Ctrl-C, resume.
+import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { canRun, isRequired, outsideFolder } from "../../../kit/skips.ts";
+import { type RunningProgram, startStrata, strata } from "../../../kit/strata/strata-process.ts";
+
+let folder = "";
+let running: RunningProgram | undefined;
+
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), "stratalog-dev-"));
+  running = undefined;
+});
+
+afterEach(async () => {
+  running?.child.kill("SIGINT");
+  await running?.finished;
+  await rm(folder, { recursive: true });
+});
+
+async function startDev(...flags: readonly string[]): Promise<RunningProgram> {
+  running = startStrata(["dev", "--data", folder, ...flags]);
+  await running.says("Ctrl-C stops the cluster");
+  return running;
+}
+
+/** Process ids of brokers that `strata dev` printed. */
+function brokerPids({ stderr }: { readonly stderr: string }): number[] {
+  return [...stderr.matchAll(/^ *\d+ +(\d+) +127\.0\.0\.1:\d+/gm)].map(([, pid]) => Number(pid));
+}
+
+function clientAddresses({ stderr }: { readonly stderr: string }): string {
+  return [...stderr.matchAll(/^ *\d+ +\d+ +(127\.0\.0\.1:\d+)/gm)].map(([, to]) => to).join(",");
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    return true;
+  } catch {
+    // ESRCH: there is no such process.
+    return false;
+  }
+}
+
+describe("strata dev", () => {
+  it("says at a second start what runs where, stops everything at Ctrl-C, and resumes", async () => {
+    const first = await startDev();
+    const pids = brokerPids(first);
+    expect(pids).toHaveLength(3);
+    const second = await strata(["dev", "--data", folder]);
+    expect(second.code).toBe(0);
+    expect(second.stderr).toContain("A cluster is running in");
+    expect(brokerPids(second)).toEqual(pids);
+    const tour = await strata(["dev", "--data", folder, "--tour", "--exit"]);
+    expect(tour.code).toBe(1);
+
+    const brokers = ["--brokers", clientAddresses(first)];
+    const created = await strata(["topic", "create", "kept", "--partitions", "3", ...brokers]);
+    expect(created).toMatchObject({ code: 0 });
+    const produced = await strata(["produce", "kept", ...brokers], { input: "one\ntwo\nthree\n" });
+    expect(produced).toMatchObject({ code: 0 });
+
+    first.child.kill("SIGINT");
+    expect((await first.finished).code).toBe(0);
+    expect(pids.some(isAlive)).toBe(false);
+
+    const resumed = await startDev();
+    const replayed = await strata(["replay", "kept", "--brokers", clientAddresses(resumed)]);
+    expect(replayed.stdout.trim().split("\n").toSorted()).toEqual(["one", "three", "two"]);
+  });
+
+  it("leaves no broker behind when it is killed", async () => {
+    const killed = await startDev("--brokers", "1");
+    const pids = brokerPids(killed);
+    expect(pids).toHaveLength(1);
+    killed.child.kill("SIGKILL");
+    await killed.finished;
+    await expect.poll(() => pids.filter(isAlive)).toEqual([]);
+  });
+});
+
+const data = outsideFolder("TEST_HISTORIES");
+const TOUR = "the tour on another project's history";
+const runs =
+  canRun({
+    need: "slow",
+    isMet: isRequired("slow"),
+    name: TOUR,
+    reason: "`npm start` is tested with ours; STRATALOG_REQUIRE=slow runs it",
+  }) &&
+  canRun({
+    need: "data",
+    isMet: data !== undefined,
+    name: TOUR,
+    reason: "the test data is not there",
+  });
+
+describe.skipIf(!runs)("the tour with --events", () => {
+  it("rebuilds git's tree at every mark, and leaves its own trees to compare", async () => {
+    const events = join(data!, "kafkajs.jsonl");
+    const flags = ["--data", folder, "--tour", "--exit", "--events", events];
+    const { code, stdout, stderr } = await strata(["dev", ...flags]);
+    expect(stdout, stderr).toMatch(/All \d+ checks passed/);
+    expect(code).toBe(0);
+    const trees = (await readdir(folder)).filter((name) => name.startsWith("tree-at-"));
+    expect(trees).toHaveLength(4);
+    for (const name of trees) {
+      const ours = await readFile(join(folder, name), "utf8");
+      const gits = await readFile(join(data!, `kafkajs.${name}`), "utf8");
+      expect(ours === gits).toBe(true);
+    }
+  });
+});
+
+describe("strata dev --apply", () => {
+  it("checks the file first, applies it without the secrets, and reaches a running cluster", async () => {
+    const data = join(folder, "data");
+    const file = join(folder, "stratalog.yaml");
+    const dev = ["dev", "--data", data, "--brokers", "1", "--apply", file];
+    await writeFile(file, "topics: [{ name: orders, partitons: 2 }]");
+    expect(await strata(dev)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("yaml:1: "),
+    });
+    expect(await readdir(folder)).toEqual(["stratalog.yaml"]);
+
+    await writeFile(
+      file,
+      "topics: [{ name: orders }]\nusers: [{ name: shop, passwordFile: absent }]",
+    );
+    running = startStrata(dev);
+    await running.says("Ctrl-C stops the cluster");
+    expect(running.stderr).toContain("user shop is skipped");
+
+    await writeFile(file, "topics: [{ name: orders, partitions: 2 }]");
+    expect(await strata(dev)).toMatchObject({ code: 2 });
+    expect(await strata([...dev, "--yes"])).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining("partitions: 1 -> 2"),
+    });
+  });
+});

@@ -1,0 +1,16 @@
+import { describe, expect, it } from "vitest";
+import { commandsOf, OPERATIONS_PAGES } from "../../../../kit/repository/told-commands.ts";
+import type { ManualReader } from "../../../../kit/strata/manual-reader.ts";
+
+/** The pages about operating a cluster. */
+export function describeOperations(reader: ManualReader): void {
+  describe("the guide to operations", () => {
+    it("shows commands that work one after the other", async () => {
+      const guide = OPERATIONS_PAGES.flatMap((page) => commandsOf(page));
+      expect(guide.length).toBeGreaterThan(10);
+      for (const command of guide) await reader.runCommand(command, reader.folder);
+      const restored = await reader.runCommand("strata replay invoices-restored --json");
+      expect(restored.trim().split("\n")).toHaveLength(2);
+    });
+  });
+}

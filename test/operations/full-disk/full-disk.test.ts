@@ -1,0 +1,354 @@
+// Brokers on disks of a few MiB: at the reserve producers are refused with an error that they may retry, and nothing
+// else stops; what frees space brings producers back, without a restart.
+import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+import { CodedError, connect, type Stratalog } from "@stratalog/client";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+import { eventuallyWithin } from "../../kit/waits/eventually.ts";
+import { settled } from "../../kit/waits/settled.ts";
+import { storedRecords } from "../../kit/observers/stored-records.ts";
+import { canRun } from "../../kit/skips.ts";
+import { SmallDisk, whyNoSmallDisk } from "../../kit/faults/small-disk.ts";
+
+const MIB = 1024 * 1024;
+const DISK_MIB = 64;
+const RESERVE_BYTES = 24 * MIB;
+const BALLAST_BYTES = RESERVE_BYTES / 8;
+const SETTINGS = {
+  "wal.file.bytes": MIB,
+  "segment.bytes": MIB,
+  "tail.cache.bytes": 8 * MIB,
+  "disk.reserve.bytes": RESERVE_BYTES,
+} as const;
+const FILLER_BYTES = 100 * 1024;
+const WINDOW = 8;
+const WAIT_MS_MAX = 60_000;
+
+const reason = whyNoSmallDisk();
+const runs = canRun({
+  need: "root",
+  isMet: reason === undefined,
+  name: "full disks",
+  reason: reason ?? "",
+});
+
+/** A cluster whose brokers each have a small disk of their own. */
+class SmallCluster implements AsyncDisposable {
+  readonly processes: ProcessCluster;
+  readonly disks: readonly SmallDisk[];
+  readonly client: Stratalog;
+  readonly kept = new Map<string, string>();
+  #sequence = 0;
+
+  private constructor(processes: ProcessCluster, disks: readonly SmallDisk[]) {
+    this.processes = processes;
+    this.disks = disks;
+    this.client = connect({ brokers: processes.addresses });
+  }
+
+  static async start(
+    brokers: 1 | 3,
+    { partitions = 3, diskMib = DISK_MIB, settings = {} } = {},
+  ): Promise<SmallCluster> {
+    const processes = await ProcessCluster.create({
+      brokers,
+      settings: { ...SETTINGS, ...settings },
+    });
+    const disks = processes.brokers.map(
+      ({ plan }) => new SmallDisk(join(plan.directory, "data"), diskMib),
+    );
+    const cluster = new SmallCluster(processes, disks);
+    try {
+      await processes.startAll();
+      const admin = cluster.client.admin();
+      await admin.createTopic({ name: "kept", partitions: 1, replicationFactor: brokers });
+      await admin.createTopic({ name: "filler", partitions, replicationFactor: brokers });
+    } catch (error) {
+      await cluster[Symbol.asyncDispose]();
+      throw error;
+    }
+    return cluster;
+  }
+
+  /** Sends records that must never be lost. */
+  async keep(count: number): Promise<void> {
+    await using producer = this.client.producer();
+    for (let sent = 0; sent < count; sent++) {
+      const value = `kept-${this.#sequence++}`;
+      const { offset } = await producer.send({ topic: "kept", value });
+      this.kept.set(String(offset), value);
+    }
+  }
+
+  /** What a reader finds of them. */
+  async readKept(): Promise<ReadonlyMap<string, string>> {
+    const found = new Map<string, string>();
+    for await (const record of this.client.replay({ topic: "kept" })) {
+      found.set(String(record.offset), record.text() ?? "");
+    }
+    return found;
+  }
+
+  /** Sends filler until it is refused or so much is stored; gives the refusal. */
+  async fill(
+    bytes = Number.POSITIVE_INFINITY,
+    place: { readonly partition?: number } = {},
+    deliveryTimeoutMs = 2_000,
+  ): Promise<CodedError | undefined> {
+    await using producer = this.client.producer({ deliveryTimeoutMs });
+    let refusal: CodedError | undefined;
+    let sentBytes = 0;
+    const work = async (): Promise<void> => {
+      while (refusal === undefined && sentBytes < bytes) {
+        sentBytes += FILLER_BYTES;
+        const value = new Uint8Array(FILLER_BYTES);
+        try {
+          await producer.send({ topic: "filler", ...place, key: String(sentBytes), value });
+        } catch (error) {
+          refusal ??= CodedError.from(error);
+        }
+      }
+    };
+    await Promise.all(Array.from({ length: WINDOW }, work));
+    return refusal;
+  }
+
+  /** Sends filler for which there is room, and outlasts elections. */
+  async store(bytes: number, place: { readonly partition?: number } = {}): Promise<void> {
+    expect(await this.fill(bytes, place, WAIT_MS_MAX)).toBeUndefined();
+  }
+
+  leaderOfKept(): Promise<number | undefined> {
+    return this.leaderOf("kept");
+  }
+
+  async leaderOf(topic: string): Promise<number | undefined> {
+    const { partitions } = await this.client.admin().describeTopic(topic);
+    return partitions[0]?.leader;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.client.close();
+    await Promise.all(this.processes.brokers.map((broker) => broker.kill()));
+    for (const disk of this.disks) disk[Symbol.dispose]();
+    await this.processes[Symbol.asyncDispose]();
+  }
+}
+
+const until = eventuallyWithin(WAIT_MS_MAX, 50);
+
+/** A kill while the ballast is being made leaves less of it. */
+function isBallastWhole({ path }: SmallDisk): boolean {
+  const stats = statSync(join(path, "ballast"), { throwIfNoEntry: false });
+  return stats?.size === BALLAST_BYTES;
+}
+
+/** A slow filler may still be writing when the broker deletes the ballast, and would take its room. */
+function fillUpToBallast(disk: SmallDisk): void {
+  disk.fill("other", () => !isBallastWhole(disk));
+}
+
+/** What is left of a disk once nothing has changed it for a second. */
+async function quietFreeBytes(disk: SmallDisk): Promise<number> {
+  let freeBytes = Number.NaN;
+  await until("a quiet disk", async () => {
+    const before = disk.freeBytes;
+    await delay(1_000);
+    freeBytes = disk.freeBytes;
+    return freeBytes === before;
+  });
+  return freeBytes;
+}
+
+describe.skipIf(!runs)("a disk at its reserve", () => {
+  test("refuses producers, serves readers, votes, and takes writes again once retention freed space", async () => {
+    await using cluster = await SmallCluster.start(3);
+    const { client, processes, disks } = cluster;
+    await cluster.keep(50);
+    const refusal = await cluster.fill();
+    expect(refusal).toMatchObject({ code: "STORAGE_FULL", retriable: true });
+    for (const { freeBytes } of disks) expect(freeBytes).toBeGreaterThan(RESERVE_BYTES / 2);
+    expect(await cluster.readKept()).toEqual(cluster.kept);
+
+    const leader = processes.broker((await cluster.leaderOfKept()) ?? 0);
+    await leader.kill();
+    await until("another leader", async () => {
+      const now = await cluster.leaderOfKept();
+      return now !== undefined && now !== leader.plan.id;
+    });
+    expect(await cluster.readKept()).toEqual(cluster.kept);
+    await leader.start();
+    const pids = processes.brokers.map(({ pid }) => pid);
+
+    const set = { "retention.bytes": String(MIB) };
+    await client.admin().alterConfig("filler", { set });
+    await until("room on every disk", () =>
+      disks.every(({ freeBytes }) => freeBytes > RESERVE_BYTES * 1.5),
+    );
+    await cluster.keep(50);
+    await cluster.store(2 * MIB);
+    expect(await cluster.readKept()).toEqual(cluster.kept);
+    expect(processes.brokers.map(({ pid }) => pid)).toEqual(pids);
+  });
+});
+
+describe.skipIf(!runs)("partitions that have only one segment", () => {
+  test.for(["at its reserve", "without a free byte"])(
+    "free a disk %s when their records are deleted",
+    async (state) => {
+      await using cluster = await SmallCluster.start(3, {
+        settings: { "segment.bytes": 1024 * MIB },
+      });
+      await cluster.keep(20);
+      expect(await cluster.fill()).toMatchObject({ code: "STORAGE_FULL" });
+      if (state === "without a free byte") fillUpToBallast(cluster.disks[2]!);
+      const freeBytes = cluster.disks.map((disk) => disk.freeBytes);
+      await cluster.client.admin().deleteRecords("filler", { before: "latest" });
+      await until("room on every disk", () =>
+        cluster.disks.every((disk, at) => disk.freeBytes > freeBytes[at]! + RESERVE_BYTES / 2),
+      );
+      await cluster.keep(20);
+      await cluster.store(2 * MIB);
+      expect(await cluster.readKept()).toEqual(cluster.kept);
+    },
+  );
+});
+
+describe.skipIf(!runs)("a follower's disk that is fuller than the others", () => {
+  test("keeps half of its reserve while the others take writes, and has everything in the end", async () => {
+    await using cluster = await SmallCluster.start(3);
+    const { client, processes, disks } = cluster;
+    await cluster.keep(20);
+    await cluster.store(MIB, { partition: 0 });
+    const leaders = [await cluster.leaderOfKept(), await cluster.leaderOf("filler")];
+    const follower = [1, 2, 3].find((id) => !leaders.includes(id)) ?? 0;
+    const small = disks[follower - 1]!;
+    small.take("other", small.freeBytes - RESERVE_BYTES - 4 * MIB);
+    await cluster.store(20 * MIB, { partition: 0 });
+    await until("half of its reserve gone", () => small.freeBytes < RESERVE_BYTES / 2);
+    await until("others leading what it led", async () => {
+      const { partitions } = await client.admin().describeTopic("filler");
+      return partitions.every(({ leader }) => leader !== undefined && leader !== follower);
+    });
+    // What it had taken goes to its segments still; of what is sent now it stores nothing.
+    const freeBytes = await quietFreeBytes(small);
+    await cluster.store(5 * MIB);
+    await cluster.keep(20);
+    expect(await quietFreeBytes(small)).toBeGreaterThan(freeBytes - 2 * MIB);
+
+    await client.admin().alterConfig("filler", { set: { "retention.bytes": String(MIB) } });
+    // The other file stays: what retention frees must be room enough for all that was left out.
+    await until("room for records", () => small.freeBytes > RESERVE_BYTES / 2);
+    await cluster.keep(20);
+    await settled(processes);
+    small.remove("other");
+    await cluster.keep(20);
+    await settled(processes);
+    await Promise.all(processes.brokers.map((broker) => broker.kill()));
+    for (const { plan } of processes.brokers) {
+      const stored = await storedRecords(plan, "kept");
+      expect([...stored.values()]).toEqual([...cluster.kept.values()]);
+    }
+  });
+});
+
+describe.skipIf(!runs)("a follower that has missed more than its disk takes", () => {
+  test("catches up on many partitions at once without using up its reserve", async () => {
+    await using cluster = await SmallCluster.start(3, { partitions: 12, diskMib: 2 * DISK_MIB });
+    const [follower, small] = [cluster.processes.broker(3), cluster.disks[2]!];
+    await cluster.keep(20);
+    await follower.kill();
+    small.take("other", small.freeBytes - RESERVE_BYTES - 4 * MIB);
+    await cluster.store(2 * RESERVE_BYTES);
+
+    await follower.start();
+    await until("its reserve", () => small.freeBytes < RESERVE_BYTES);
+    expect(await quietFreeBytes(small)).toBeGreaterThan(RESERVE_BYTES / 3);
+
+    small.remove("other");
+    await cluster.keep(20);
+    await settled(cluster.processes);
+    expect(await cluster.readKept()).toEqual(cluster.kept);
+  });
+});
+
+describe.skipIf(!runs)("a disk that somebody else fills to the last byte", () => {
+  test("keeps its broker alive; the ballast's room lets retention free space; nothing is lost", async () => {
+    await using cluster = await SmallCluster.start(1);
+    const { client, processes } = cluster;
+    const disk = cluster.disks[0]!;
+    const broker = processes.broker(1);
+    await cluster.keep(50);
+    await cluster.fill(12 * MIB);
+    await until("the ballast", () => isBallastWhole(disk));
+    const { pid } = broker;
+
+    fillUpToBallast(disk);
+    await until("the ballast overboard", () => disk.freeBytes > BALLAST_BYTES / 2);
+    // A batch that was taken before the broker looked at its disk may wait there until it times out.
+    await until("producers refused", async () => (await cluster.fill())?.code === "STORAGE_FULL");
+    expect(await cluster.readKept()).toEqual(cluster.kept);
+    const set = { "retention.bytes": String(MIB) };
+    await client.admin().alterConfig("filler", { set });
+    await until("room by retention", () => disk.freeBytes > BALLAST_BYTES + 3 * MIB);
+
+    // Now without ballast: everything waits, and no broker ends.
+    disk.fill("more");
+    expect(disk.freeBytes).toBe(0);
+    await delay(3_000);
+    expect(await cluster.readKept()).toEqual(cluster.kept);
+    disk.remove("other");
+    disk.remove("more");
+    await until("producers welcome", async () => (await cluster.fill(MIB)) === undefined);
+    await cluster.keep(50);
+    expect(broker.pid).toBe(pid);
+    await broker.kill();
+    await broker.start();
+    expect(await cluster.readKept()).toEqual(cluster.kept);
+  });
+
+  test("drops archived segments by itself, long before a checkpoint is due", async () => {
+    const archive = mkdtempSync(join(tmpdir(), "stratalog-archive-"));
+    onTestFinished(() => rmSync(archive, { recursive: true }));
+    const settings = {
+      "remote.storage.url": pathToFileURL(archive).href,
+      "wal.checkpoint.interval.ms": 3_600_000,
+    };
+    await using cluster = await SmallCluster.start(1, { diskMib: 3 * DISK_MIB, settings });
+    const disk = cluster.disks[0]!;
+    const set = { "remote.storage.enable": "true", "segment.bytes": String(MIB) };
+    await cluster.client.admin().alterConfig("filler", { set });
+    await cluster.keep(20);
+    await until("the ballast", () => isBallastWhole(disk));
+    await cluster.store(3 * RESERVE_BYTES);
+
+    // These are in no segment yet, so the checkpoint that frees space has to write them first.
+    await cluster.keep(20);
+    fillUpToBallast(disk);
+    await until("room for producers", () => disk.freeBytes > RESERVE_BYTES);
+    await until("producers welcome", async () => (await cluster.fill(MIB)) === undefined);
+    await cluster.keep(20);
+    expect(await cluster.readKept()).toEqual(cluster.kept);
+  });
+
+  test("lets a killed broker start again, by its ballast", async () => {
+    await using cluster = await SmallCluster.start(1);
+    const disk = cluster.disks[0]!;
+    const broker = cluster.processes.broker(1);
+    await cluster.keep(50);
+    await until("the ballast", () => isBallastWhole(disk));
+    await broker.kill();
+    disk.fill("other");
+    expect(disk.freeBytes).toBe(0);
+    await broker.start();
+    expect(await cluster.readKept()).toEqual(cluster.kept);
+    disk.remove("other");
+    await until("producers welcome", async () => (await cluster.fill(MIB)) === undefined);
+    await cluster.keep(10);
+    expect(await cluster.readKept()).toEqual(cluster.kept);
+  });
+});

@@ -1,0 +1,14 @@
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { parse } from "yaml";
+
+const read = (name) => parse(readFileSync(new URL(`../../../${name}`, import.meta.url), "utf8"));
+
+test("the lockfile has one version of each hoisted package, so pnpm has no choice", () => {
+  const locked = Object.keys(read("pnpm-lock.yaml").packages);
+  const versions = read("pnpm-workspace.yaml").publicHoistPattern.map((name) =>
+    locked.filter((id) => id.startsWith(`${name}@`)),
+  );
+  expect(versions.flat()).toContainEqual(expect.stringContaining("@types/node@"));
+  expect(versions.filter((ids) => ids.length > 1)).toEqual([]);
+});
