@@ -90,7 +90,7 @@ export const SUITES: readonly MutantSuite[] = [
     ],
     checks: [
       check("packages/log/raft-host/src/io/membership"),
-      check("packages/log/log-store/src/io/membership"),
+      check("packages/log/log-store/src/io/groups/membership"),
       check("packages/raft-ts/src/core"),
       check("packages/tools/simulator/src/members"),
     ],
@@ -258,11 +258,11 @@ export const SUITES: readonly MutantSuite[] = [
       "lab/mutants",
     ],
     checks: [
-      check("packages/log/log-store/src/io/wal-bypass"),
+      check("packages/log/log-store/src/io/wal/wal-bypass"),
       check("packages/formats/record-batch"),
       check("packages/log/partition"),
       check("packages/log/log-store/src/core"),
-      check("packages/log/log-store/src/io/crash"),
+      check("packages/log/log-store/src/io/recovery/crash"),
       check("packages/log/log-store"),
     ],
   },

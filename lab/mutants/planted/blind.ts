@@ -25,7 +25,7 @@ export const PLANTED_BLIND: readonly Mutant[] = [
   },
   {
     id: "a checkpoint counts as covering the writes that arrived during it",
-    path: "packages/log/log-store/src/io/group-writer.ts",
+    path: "packages/log/log-store/src/io/groups/group-writer.ts",
     find: "this.#dirtyFrom = this.#dirtyAfter;",
     replace: "this.#dirtyFrom = undefined;",
   },
@@ -61,7 +61,7 @@ export const PLANTED_BLIND: readonly Mutant[] = [
   },
   {
     id: "expired segments go before a snapshot covers them",
-    path: "packages/log/log-store/src/io/group-log.ts",
+    path: "packages/log/log-store/src/io/groups/group-log.ts",
     find: "(isBelowStart && lastIndex < keptFromIndex)",
     replace: "isBelowStart",
   },

@@ -123,13 +123,13 @@ export const PLANTED_IN_REWRITES: readonly Mutant[] = [
   },
   {
     id: "the name of a cleaned segment is not synced",
-    path: "packages/log/log-store/src/io/segment-set.ts",
+    path: "packages/log/log-store/src/io/segments/segment-set.ts",
     find: "this.#changed.add(segment);\n    this.#isDirectoryDirty = true;",
     replace: "this.#changed.add(segment);",
   },
   {
     id: "replaced files go before the checkpoint",
-    path: "packages/log/log-store/src/io/group-writer.ts",
+    path: "packages/log/log-store/src/io/groups/group-writer.ts",
     find: "this.#detached.push(...replaced);",
     replace: "for (const segment of replaced) void segment.remove();",
   },

@@ -101,7 +101,7 @@ export const PLANTED_IN_MEMBERS: readonly Mutant[] = [
   },
   {
     id: "a configuration frame goes before its membership is stored",
-    path: "packages/log/log-store/src/io/group-log.ts",
+    path: "packages/log/log-store/src/io/groups/group-log.ts",
     find: "lastIndex >= this.#writer.unappliedConfigIndex",
     replace: "false",
   },

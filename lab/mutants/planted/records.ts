@@ -18,20 +18,20 @@ export const PLANTED_IN_RECORDS: readonly Mutant[] = [
   },
   {
     id: "the write-ahead log reports a batch before its fsync",
-    path: "packages/log/log-store/src/io/wal-writer.ts",
+    path: "packages/log/log-store/src/io/wal/wal-writer.ts",
     find: 'await this.#write(batch, "commit");',
     replace:
       'const written = this.#write(batch, "commit");\nfor (const complete of batch.completions.splice(0)) complete();\nawait written;',
   },
   {
     id: "a large append is not synced in its segment",
-    path: "packages/log/log-store/src/io/group-writer.ts",
+    path: "packages/log/log-store/src/io/groups/group-writer.ts",
     find: "for (const each of unrecorded) await each.sync();",
     replace: "",
   },
   {
     id: "a checkpoint does not sync the segments",
-    path: "packages/log/log-store/src/io/group-writer.ts",
+    path: "packages/log/log-store/src/io/groups/group-writer.ts",
     find: "await this.#segments.sync();",
     replace: "",
   },
@@ -43,7 +43,7 @@ export const PLANTED_IN_RECORDS: readonly Mutant[] = [
   },
   {
     id: "a write returns its buffer before it ends",
-    path: "packages/log/log-store/src/io/segment.ts",
+    path: "packages/log/log-store/src/io/segments/segment.ts",
     find: "handle[method](encodeFrames(group, frames, memory), start),",
     replace:
       "[handle[method](encodeFrames(group, frames, memory), start), buffers.giveBack(memory)][0],",
@@ -56,13 +56,13 @@ export const PLANTED_IN_RECORDS: readonly Mutant[] = [
   },
   {
     id: "a lookup by time keeps a view of a pooled buffer",
-    path: "packages/log/log-store/src/io/time-finder.ts",
+    path: "packages/log/log-store/src/io/groups/time-finder.ts",
     find: "new Uint8Array(frame.payload)",
     replace: "frame.payload",
   },
   {
     id: "a lookup by time passes a segment that ends at that time",
-    path: "packages/log/log-store/src/io/time-finder.ts",
+    path: "packages/log/log-store/src/io/groups/time-finder.ts",
     find: "times.maxTimestampMs < timestampMs",
     replace: "times.maxTimestampMs <= timestampMs",
   },

@@ -43,7 +43,7 @@ export const PLANTED_IN_ROLLBACK: readonly Mutant[] = [
   },
   {
     id: "repair deletes the files of a contradicting replica",
-    path: "packages/log/log-store/src/io/group-table.ts",
+    path: "packages/log/log-store/src/io/groups/group-table.ts",
     find: "options.keep === true || isContradiction(damage)",
     replace: "false",
   },

@@ -315,13 +315,13 @@ const ROWS: readonly Row[] = [
   ],
   [
     "segments go whose commands no snapshot covers",
-    "log-store/src/io/group-log.ts",
+    "log-store/src/io/groups/group-log.ts",
     "(isBelowStart && lastIndex < keptFromIndex)",
     "isBelowStart",
   ],
   [
     "segments go whose commands are still to be applied",
-    "log-store/src/io/group-log.ts",
+    "log-store/src/io/groups/group-log.ts",
     "Math.min(flushedIndex, hardState.commit, appliedIndex)",
     "Math.min(flushedIndex, hardState.commit)",
   ],

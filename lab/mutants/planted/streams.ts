@@ -69,13 +69,13 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   },
   {
     id: "a backward read takes the frames of one read of the disk in ascending order",
-    path: "packages/log/log-store/src/io/record-reader.ts",
+    path: "packages/log/log-store/src/io/groups/record-reader.ts",
     find: "(isDescending(offsets) ? items.toReversed() : items)",
     replace: "items",
   },
   {
     id: "a record is returned in memory that the log reuses",
-    path: "packages/log/log-store/src/io/record-reader.ts",
+    path: "packages/log/log-store/src/io/groups/record-reader.ts",
     find: "(bytes) => Buffer.from(bytes)",
     replace: "(bytes) => bytes",
   },

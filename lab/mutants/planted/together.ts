@@ -46,7 +46,7 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
   },
   {
     id: "the newest segment stays when its records are deleted",
-    path: "packages/log/log-store/src/io/group-log.ts",
+    path: "packages/log/log-store/src/io/groups/group-log.ts",
     find: "this.#writer.sealSoon();",
     replace: "",
   },

@@ -1,7 +1,7 @@
 // Overwrites each buffer that returns to its pool, as the next user would. Code that still reads it
 // then fails in any test, and not only under load. Vitest runs this file before each test file.
 import { BatchBuffers } from "../../../packages/client/src/produce/core/batch-buffers.ts";
-import { BufferPool } from "../../../packages/log/log-store/src/io/buffer-pool.ts";
+import { BufferPool } from "../../../packages/log/log-store/src/io/files/buffer-pool.ts";
 import { BlockPool } from "../../../packages/log/raft-host/src/node/block-pool.ts";
 
 interface Pool {

@@ -4,20 +4,20 @@ export type { Extent, SegmentRange } from "./core/copy-offer.ts";
 export { type Frame } from "./core/frame.ts";
 export { frameCodec } from "./core/frame-codec.ts";
 export { applyTransactionOutcome } from "./core/compaction/settlement.ts";
-export { createLookupSemaphore } from "./io/lookup-semaphore.ts";
-export { newestRecordMs } from "./io/record-times.ts";
-export { recordOfTime, type TimedOffset } from "./io/time-finder.ts";
+export { createLookupSemaphore } from "./io/segments/lookup-semaphore.ts";
+export { newestRecordMs } from "./io/segments/record-times.ts";
+export { recordOfTime, type TimedOffset } from "./io/groups/time-finder.ts";
 export type { GroupDescriptor } from "./core/group-descriptor.ts";
 export { parseMembership, type StoredMembership } from "./core/membership.ts";
-export { makeDurableDirectory } from "./io/durable-directory.ts";
-export type { BatchRange, BatchRead } from "./io/batch-collector.ts";
-export type { RecordRead, RecordRequest } from "./io/record-reader.ts";
-export { type BatchRun, fillWithBatches } from "./io/fill-with-batches.ts";
-export type { RecoveredGroup } from "./io/group-table.ts";
-export type { LogCopy } from "./io/log-copy.ts";
+export { makeDurableDirectory } from "./io/files/durable-directory.ts";
+export type { BatchRange, BatchRead } from "./io/segments/batch-collector.ts";
+export type { RecordRead, RecordRequest } from "./io/groups/record-reader.ts";
+export { type BatchRun, fillWithBatches } from "./io/copies/fill-with-batches.ts";
+export type { RecoveredGroup } from "./io/groups/group-table.ts";
+export type { LogCopy } from "./io/copies/log-copy.ts";
 export { LogStore } from "./io/log-store.ts";
-export { inspectLogs } from "./io/log-inspector.ts";
-export type { LogReport } from "./io/log-report.ts";
+export { inspectLogs } from "./io/recovery/log-inspector.ts";
+export type { LogReport } from "./io/recovery/log-report.ts";
 export {
   type KeptLog,
   listKept,
@@ -25,8 +25,8 @@ export {
   readSetAside,
   restoreSetAside,
   type SetAsideLog,
-} from "./io/set-aside-logs.ts";
-export { NodeFileSystem } from "./io/node-file-system.ts";
+} from "./io/recovery/set-aside-logs.ts";
+export { NodeFileSystem } from "./io/files/node-file-system.ts";
 export {
   type FileHandle,
   type FileSystem,
@@ -35,7 +35,7 @@ export {
   isUnreadable,
 } from "./ports/file-system.ts";
 export type { CompactionPolicy, RoundOutcome } from "./core/compaction/round-plan.ts";
-export { BlockingReader } from "./io/node-file-system/blocking-reader.ts";
+export { BlockingReader } from "./io/files/node-file-system/blocking-reader.ts";
 export { sieveOn } from "./io/compaction/file-system-sieve.ts";
 export { FrameSieve, type SieveOptions } from "./io/compaction/frame-sieve.ts";
 export type { CleaningRequest, CompactionStatus, LogCleaner } from "./io/compaction/log-cleaner.ts";

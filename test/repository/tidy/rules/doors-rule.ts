@@ -45,7 +45,7 @@ const DOORS: readonly Door[] = [
     pattern: /^(?:node:)?fs(?:\/promises)?$/,
     in: "import",
     allowed: [
-      "packages/log/log-store/src/io/node-file-system",
+      "packages/log/log-store/src/io/files/node-file-system",
       "packages/log/level-store/",
       "packages/log/object-store/src/directory/",
       "packages/log/object-store/src/s3/",

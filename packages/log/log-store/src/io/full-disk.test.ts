@@ -11,7 +11,7 @@ import { describe, expect, test } from "vitest";
 import { dataFrame, nextPlace } from "../testing/frames.ts";
 import { StoreFixture } from "../testing/store-fixture.ts";
 import { LogStore } from "./log-store.ts";
-import { NodeFileSystem } from "./node-file-system.ts";
+import { NodeFileSystem } from "./files/node-file-system.ts";
 
 const RESERVE_BYTES = 96 * 1024;
 

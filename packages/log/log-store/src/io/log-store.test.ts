@@ -15,9 +15,9 @@ import { FileSystemError } from "../ports/file-system.ts";
 import { dataFrame, nextPlace, plainFrame } from "../testing/frames.ts";
 import { MemoryFileSystem } from "../testing/memory-file-system.ts";
 import { StoreFixture } from "../testing/store-fixture.ts";
-import type { GroupLog } from "./group-log.ts";
+import type { GroupLog } from "./groups/group-log.ts";
 import { LogStore } from "./log-store.ts";
-import { NodeFileSystem } from "./node-file-system.ts";
+import { NodeFileSystem } from "./files/node-file-system.ts";
 
 const G = groupNumber(7);
 

@@ -2,15 +2,15 @@ import { isError, Semaphore } from "@stratalog/base";
 import { TailBudget } from "../core/tail-budget.ts";
 import { indexInterval } from "../core/index-file.ts";
 import { INITIAL_HARD_STATE, type StoredHardState } from "../core/hard-state.ts";
-import { isRefusedAtStop } from "./checkpoint-store.ts";
-import type { StoreParts } from "./group-entry.ts";
-import type { DurablePoint } from "./group-writer.ts";
-import { HandleCache } from "./handle-cache.ts";
-import { IndexCache } from "./index-cache.ts";
-import { createLookupSemaphore } from "./lookup-semaphore.ts";
-import { BufferPool } from "./buffer-pool.ts";
+import { isRefusedAtStop } from "./wal/checkpoint-store.ts";
+import type { StoreParts } from "./groups/group-entry.ts";
+import type { DurablePoint } from "./groups/group-writer.ts";
+import { HandleCache } from "./files/handle-cache.ts";
+import { IndexCache } from "./segments/index-cache.ts";
+import { createLookupSemaphore } from "./segments/lookup-semaphore.ts";
+import { BufferPool } from "./files/buffer-pool.ts";
 import { PieceBuilder } from "./pieces/piece-builder.ts";
-import type { RecoveryPoint } from "./recovery.ts";
+import type { RecoveryPoint } from "./recovery/recovery.ts";
 import { type LogStoreOptions, logStoreSettings } from "./store-options.ts";
 
 /**

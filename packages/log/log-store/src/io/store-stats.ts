@@ -1,5 +1,5 @@
-import type { StoreParts } from "./group-entry.ts";
-import type { WalWriter } from "./wal-writer.ts";
+import type { StoreParts } from "./groups/group-entry.ts";
+import type { WalWriter } from "./wal/wal-writer.ts";
 
 /** Figures for metrics. */
 export interface LogStoreStats {

@@ -1,7 +1,7 @@
 import { assert, CodedError, groupNumber, present, SeededRandom } from "@stratalog/base";
 import { ManualTime, MemoryKeyValueStore } from "@stratalog/base/testing";
 import type { LogCleaner } from "../io/compaction/log-cleaner.ts";
-import type { GroupLog } from "../io/group-log.ts";
+import type { GroupLog } from "../io/groups/group-log.ts";
 import type { GroupWrite, LogStore } from "../io/log-store.ts";
 import { FileSystemError } from "../ports/file-system.ts";
 import {

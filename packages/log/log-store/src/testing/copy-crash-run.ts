@@ -1,8 +1,8 @@
 import { assert, groupNumber, type KeyValueStore, present, SeededRandom } from "@stratalog/base";
 import { ManualTime, MemoryKeyValueStore } from "@stratalog/base/testing";
 import { crc32c } from "@stratalog/record-batch";
-import type { GroupLog } from "../io/group-log.ts";
-import type { LogCopy } from "../io/log-copy.ts";
+import type { GroupLog } from "../io/groups/group-log.ts";
+import type { LogCopy } from "../io/copies/log-copy.ts";
 import type { LogStore } from "../io/log-store.ts";
 import {
   CRASH_DIRECTORY,

@@ -2,7 +2,7 @@ import { groupNumber, type Random } from "@stratalog/base";
 import { BatchBuilder, patchBaseOffset, patchLeaderEpoch } from "@stratalog/record-batch";
 import type { Frame, FrameKind } from "../core/frame.ts";
 import { createFrame } from "../core/frame-codec.ts";
-import type { GroupLog } from "../io/group-log.ts";
+import type { GroupLog } from "../io/groups/group-log.ts";
 import type { GroupWrite, LogStore } from "../io/log-store.ts";
 import { membershipAt } from "./frames.ts";
 import type { LogModel } from "./log-model.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SeededRandom } from "@stratalog/base";
 import { afterEach, describe, expect, test } from "vitest";
-import { NodeFileSystem } from "../io/node-file-system.ts";
+import { NodeFileSystem } from "../io/files/node-file-system.ts";
 import { type FileHandle, FileSystemError } from "../ports/file-system.ts";
 import { fileSystemContract } from "./file-system-contract.ts";
 import { MemoryFileSystem } from "./memory-file-system.ts";

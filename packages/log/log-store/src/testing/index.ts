@@ -10,7 +10,7 @@ export { StoreFixture } from "./store-fixture.ts";
 export { createFrame, decodeFrame, encodeFrame } from "../core/frame-codec.ts";
 export { LogFrame } from "../core/frame.ts";
 export type { DiskSpace, FileHandle, OpenMode, WriteMode } from "../ports/file-system.ts";
-export { GroupLog } from "../io/group-log.ts";
+export { GroupLog } from "../io/groups/group-log.ts";
 export { crashCopyEverywhere, describeFrames } from "./copy-crash-run.ts";
 export { COMPACTION_EVENTS, crashCompactionEverywhere } from "./compaction-crash-run.ts";
 export { EAGER_POLICY, type KeyedRecord, keyedRecords, readKeyed } from "./keyed-log.ts";

@@ -14,7 +14,7 @@ import { createFrame } from "../core/frame-codec.ts";
 import type { FileSystem } from "../ports/file-system.ts";
 import { sieveOn } from "../io/compaction/file-system-sieve.ts";
 import type { CleaningRequest } from "../io/compaction/log-cleaner.ts";
-import type { GroupLog } from "../io/group-log.ts";
+import type { GroupLog } from "../io/groups/group-log.ts";
 import type { FramePlace } from "./frames.ts";
 import { TestTransactions } from "./test-transactions.ts";
 

@@ -1,7 +1,7 @@
 import { crc32c } from "@stratalog/record-batch";
 import type { Frame } from "../core/frame.ts";
 import type { StoredHardState } from "../core/hard-state.ts";
-import type { GroupLog } from "../io/group-log.ts";
+import type { GroupLog } from "../io/groups/group-log.ts";
 import type { GroupWrite } from "../io/log-store.ts";
 
 /** One group after one write. */

@@ -5,8 +5,8 @@ import { encodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../../core/segment-fo
 import { SparseIndex } from "../../core/sparse-index.ts";
 import type { CleaningPace } from "../../ports/cleaning-pace.ts";
 import type { SiftedBlock } from "../../ports/sieve.ts";
-import { Segment } from "../segment.ts";
-import type { SegmentContext } from "../segment-context.ts";
+import { Segment } from "../segments/segment.ts";
+import type { SegmentContext } from "../segments/segment-context.ts";
 
 /**
  * Writes consecutive blocks as a sealed segment with its index, and syncs it. The segment is not

@@ -6,8 +6,8 @@ import { SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
 import type { CleaningPace } from "../../ports/cleaning-pace.ts";
 import { isDiskFull } from "../../ports/file-system.ts";
 import type { Block, Sieve, SiftedBlock } from "../../ports/sieve.ts";
-import type { GroupEntry } from "../group-entry.ts";
-import type { Segment } from "../segment.ts";
+import type { GroupEntry } from "../groups/group-entry.ts";
+import type { Segment } from "../segments/segment.ts";
 import { writeCleanedSegment } from "./cleaned-segment.ts";
 
 /** A cleaned segment is put together in memory, and a later round rewrites it as a whole. */

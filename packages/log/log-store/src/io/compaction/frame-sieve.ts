@@ -29,7 +29,7 @@ import type {
   SiftedBlock,
   Stretch,
 } from "../../ports/sieve.ts";
-import { frameTimestamp, lacksTime } from "../segment-scan.ts";
+import { frameTimestamp, lacksTime } from "../segments/segment-scan.ts";
 
 export interface SieveOptions {
   /** Memory for the keys of a round. */

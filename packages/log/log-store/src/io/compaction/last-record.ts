@@ -1,6 +1,6 @@
 import { endOffsetOf } from "@stratalog/record-batch";
 import type { Outcomes } from "../../core/compaction/settlement.ts";
-import type { GroupLog } from "../group-log.ts";
+import type { GroupLog } from "../groups/group-log.ts";
 
 const READ_BYTES_MAX = 1024 * 1024;
 

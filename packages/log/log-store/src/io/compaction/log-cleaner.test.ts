@@ -13,7 +13,7 @@ import {
   type Update,
 } from "../../testing/keyed-log.ts";
 import { FIXTURE_DIRECTORY, StoreFixture } from "../../testing/store-fixture.ts";
-import { inspectLogs } from "../log-inspector.ts";
+import { inspectLogs } from "../recovery/log-inspector.ts";
 import type { CleaningRequest } from "./log-cleaner.ts";
 
 const group = groupNumber(1);

@@ -23,7 +23,7 @@ import {
 import { type Outcomes, packRanges } from "../../core/compaction/settlement.ts";
 import type { CleaningPace } from "../../ports/cleaning-pace.ts";
 import type { Sieve } from "../../ports/sieve.ts";
-import type { GroupEntry } from "../group-entry.ts";
+import type { GroupEntry } from "../groups/group-entry.ts";
 import type { OpenStoreParts } from "../store-parts.ts";
 import { CleaningRound } from "./cleaning-round.ts";
 import { LastRecord } from "./last-record.ts";

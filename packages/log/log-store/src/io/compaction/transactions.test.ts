@@ -6,8 +6,8 @@ import { pullFrom } from "../../testing/copy-crash-run.ts";
 import { nextPlace, plainFrame } from "../../testing/frames.ts";
 import { EAGER_POLICY, eagerRequest, FullLog, keyedFrame } from "../../testing/keyed-log.ts";
 import { FIXTURE_DIRECTORY, StoreFixture } from "../../testing/store-fixture.ts";
-import type { GroupLog } from "../group-log.ts";
-import { inspectLogs } from "../log-inspector.ts";
+import type { GroupLog } from "../groups/group-log.ts";
+import { inspectLogs } from "../recovery/log-inspector.ts";
 import type { CleaningRequest } from "./log-cleaner.ts";
 
 const group = groupNumber(1);

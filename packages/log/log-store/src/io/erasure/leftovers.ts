@@ -2,8 +2,8 @@ import { Semaphore } from "@stratalog/base";
 import { groupDirectoryName, parseWalFileName } from "../../core/file-names.ts";
 import type { GroupDescriptor } from "../../core/group-descriptor.ts";
 import type { OpenStoreParts } from "../store-parts.ts";
-import { QUARANTINE_SUFFIX } from "../wal-files.ts";
-import type { WalWriter } from "../wal-writer.ts";
+import { QUARANTINE_SUFFIX } from "../wal/wal-files.ts";
+import type { WalWriter } from "../wal/wal-writer.ts";
 import { syncRemovals } from "./sync-removals.ts";
 
 /** The places besides the segments of a running replica where a store may keep a group's records. */

@@ -1,6 +1,6 @@
 import { parseSegmentFileName } from "../../core/file-names.ts";
 import type { LogCleaner, RoundRequest } from "../compaction/log-cleaner.ts";
-import type { GroupEntry } from "../group-entry.ts";
+import type { GroupEntry } from "../groups/group-entry.ts";
 import type { OpenStoreParts } from "../store-parts.ts";
 import { syncRemovals } from "./sync-removals.ts";
 

@@ -1,9 +1,9 @@
 import { CodedError, isRepairableDamage, sleep, type Timer } from "@stratalog/base";
 import type { GroupState } from "../../core/group-state.ts";
 import type { SegmentPart } from "../../core/mending/run-finder.ts";
-import type { GroupWriter } from "../group-writer.ts";
-import type { Segment } from "../segment.ts";
-import type { SegmentSet } from "../segment-set.ts";
+import type { GroupWriter } from "../groups/group-writer.ts";
+import type { Segment } from "../segments/segment.ts";
+import type { SegmentSet } from "../segments/segment-set.ts";
 import type { LogStoreSettings } from "../store-options.ts";
 import type { Admit } from "./salvage-reader.ts";
 import { describeRange, rangeDamage, SegmentSurvey } from "./segment-survey.ts";

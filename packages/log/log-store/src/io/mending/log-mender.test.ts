@@ -14,7 +14,7 @@ import {
   readKeyed,
 } from "../../testing/keyed-log.ts";
 import { FIXTURE_DIRECTORY, StoreFixture } from "../../testing/store-fixture.ts";
-import { inspectLogs } from "../log-inspector.ts";
+import { inspectLogs } from "../recovery/log-inspector.ts";
 
 const group = groupNumber(1);
 const OPTIONS = { segmentBytes: 2_000, indexIntervalBytes: 256, mayMend: () => true };

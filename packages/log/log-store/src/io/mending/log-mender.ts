@@ -12,8 +12,8 @@ import {
 } from "../../core/mending/patch.ts";
 import { isDiskFull } from "../../ports/file-system.ts";
 import type { RangeSource } from "../../ports/range-source.ts";
-import type { GroupEntry, StoreParts } from "../group-entry.ts";
-import type { Segment } from "../segment.ts";
+import type { GroupEntry, StoreParts } from "../groups/group-entry.ts";
+import type { Segment } from "../segments/segment.ts";
 import { writeMendedSegment } from "./mended-segment.ts";
 import type { SegmentSurvey } from "./segment-survey.ts";
 

@@ -1,5 +1,5 @@
 import type { GroupNumber } from "@stratalog/base";
-import type { GroupEntry, StoreParts } from "../group-entry.ts";
+import type { GroupEntry, StoreParts } from "../groups/group-entry.ts";
 import { LogMender } from "./log-mender.ts";
 
 /** The menders of a store's logs. */

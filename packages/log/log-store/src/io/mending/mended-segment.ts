@@ -10,8 +10,8 @@ import {
   frameMemoryBytes,
   SEGMENT_BYTES_MAX,
 } from "../../core/segment-format.ts";
-import { Segment } from "../segment.ts";
-import type { SegmentContext } from "../segment-context.ts";
+import { Segment } from "../segments/segment.ts";
+import type { SegmentContext } from "../segments/segment-context.ts";
 import { type Admit, SalvageReader } from "./salvage-reader.ts";
 import { SegmentSurvey } from "./segment-survey.ts";
 

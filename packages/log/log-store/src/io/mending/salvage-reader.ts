@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { FileSystemError, isUnreadable } from "../../ports/file-system.ts";
-import type { SegmentContext } from "../segment-context.ts";
+import type { SegmentContext } from "../segments/segment-context.ts";
 
 const PAGE_BYTES = 4096;
 /** A disk may take seconds for each bad sector, and one with so many is not worth the wait. */

@@ -7,14 +7,14 @@ import type { EntryRange } from "../../core/mending/entry-range.ts";
 import { isHole, partBytes, RunFinder, type SegmentPart } from "../../core/mending/run-finder.ts";
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
 import type { IndexEntry, SearchKey } from "../../core/sparse-index.ts";
-import type { SegmentContext } from "../segment-context.ts";
+import type { SegmentContext } from "../segments/segment-context.ts";
 import {
   frameTimestamp,
   type FrameVisitor,
   lacksTime,
   type ScanRange,
   SegmentScanner,
-} from "../segment-scan.ts";
+} from "../segments/segment-scan.ts";
 import { type Admit, SalvageReader } from "./salvage-reader.ts";
 
 /** Verifying a block occupies the event loop. */

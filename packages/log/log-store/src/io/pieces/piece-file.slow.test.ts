@@ -20,7 +20,7 @@ import {
   readKeyed,
 } from "../../testing/keyed-log.ts";
 import { FIXTURE_DIRECTORY, StoreFixture } from "../../testing/store-fixture.ts";
-import { inspectLogs } from "../log-inspector.ts";
+import { inspectLogs } from "../recovery/log-inspector.ts";
 
 const group = groupNumber(1);
 const OPTIONS = { walFileBytes: 2 ** 20, segmentBytes: 250_000, mayMend: () => true };

@@ -10,10 +10,10 @@ import {
 } from "../../core/piece-table.ts";
 import { isLarge } from "../../core/record-plan.ts";
 import { FileSystemError } from "../../ports/file-system.ts";
-import { removeIfThere } from "../remove-if-there.ts";
-import type { SegmentContext } from "../segment-context.ts";
-import type { FrameRange, SegmentIndex } from "../segment-index.ts";
-import { SegmentScanner } from "../segment-scan.ts";
+import { removeIfThere } from "../files/remove-if-there.ts";
+import type { SegmentContext } from "../segments/segment-context.ts";
+import type { FrameRange, SegmentIndex } from "../segments/segment-index.ts";
+import { SegmentScanner } from "../segments/segment-scan.ts";
 
 /** One step of a build ends with the stretch that reaches this size. */
 const STEP_BYTES = 2 * 1024 * 1024;

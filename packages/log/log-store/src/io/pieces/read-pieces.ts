@@ -1,8 +1,8 @@
 import { CodedError, present } from "@stratalog/base";
 import { crc32c, type PickedRecord, pickFromPiece } from "@stratalog/record-batch";
 import type { PieceTable, WantedPiece } from "../../core/piece-table.ts";
-import type { SegmentContext } from "../segment-context.ts";
-import { readBytes } from "../segment-scan.ts";
+import type { SegmentContext } from "../segments/segment-context.ts";
+import { readBytes } from "../segments/segment-scan.ts";
 
 /** With more separate reads in one batch, a single read of all of it is cheaper. */
 const READS_MAX = 16;

@@ -1,0 +1,179 @@
+import { CodedError, type KeyValueChange } from "@stratalog/base";
+import type { GroupCheckpoint, SegmentFacts } from "../../core/checkpoint-format.ts";
+import { payloadIsIntact } from "../../core/frame-codec.ts";
+import type { GroupPlan, ReplayRun } from "../../core/group-replay.ts";
+import { LogShape } from "../../core/log-shape.ts";
+import { placeSegments } from "../../core/placement.ts";
+import { deleteGroup } from "../wal/checkpoint-store.ts";
+import {
+  type GroupEntry,
+  groupDirectory,
+  openGroupEntry,
+  segmentContext,
+  type StoreParts,
+} from "../groups/group-entry.ts";
+import { SegmentSurvey } from "../mending/segment-survey.ts";
+import type { Segment } from "../segments/segment.ts";
+import { SegmentSet } from "../segments/segment-set.ts";
+import { setAsideIfMarked } from "./set-aside.ts";
+
+const VERIFY_BLOCK_BYTES = 1024 * 1024;
+
+/** A group during recovery: its segments are cut, the entries of the WAL are not yet appended. */
+export interface RecoveringGroup {
+  readonly entry: GroupEntry;
+  readonly runs: readonly ReplayRun[];
+}
+
+/**
+ * Verifies the segments that a plan keeps and cuts them where the plan says. Rejects with
+ * STORAGE_DAMAGED, before anything is changed, when a file is missing, too short or another
+ * segment's.
+ */
+export async function cutGroup(
+  parts: StoreParts,
+  plan: GroupPlan,
+  facts: readonly SegmentFacts[],
+): Promise<RecoveringGroup> {
+  const { synced: checkpoint } = plan;
+  const context = segmentContext(parts, checkpoint.descriptor);
+  const segments = new SegmentSet(context, placeSegments(facts, plan.placements));
+  segments.supersede(facts);
+  // After a reset (a snapshot replaced the log) no segment is kept.
+  const cutFrom = plan.reset === undefined ? plan.cutIndex + 1 : 0;
+  const kept = segments.list.filter((segment) => segment.facts.baseIndex < cutFrom);
+  if (kept.length === 0) await context.fileSystem.makeDirectory(context.directory);
+  const anyTerm = { termAt: () => undefined, admit: () => Promise.resolve() };
+  const surveyOf = parts.settings.mayMend()
+    ? (segment: Segment) => SegmentSurvey.take(context, segment, anyTerm)
+    : undefined;
+  const fileBytes = await verifyKept(plan, kept, surveyOf).catch((error: unknown) => {
+    // A later file of the same name must not get the handle of this one.
+    for (const segment of kept) segment.close();
+    throw error;
+  });
+  await segments.removeFrom(cutFrom);
+  await segments.removeUnknownFiles();
+  await cutKept({ plan, segments, kept, fileBytes });
+  if (plan.isCurrent && !segments.hasChanges) {
+    const entry = openGroupEntry(parts, checkpoint, segments, context);
+    entry.writer.durableCheckpoint = checkpoint;
+    return { entry, runs: [] };
+  }
+  const bounds = new LogShape(checkpoint.descriptor.group, checkpoint);
+  if (plan.reset !== undefined) bounds.reset(plan.reset);
+  else if (plan.cutIndex < bounds.lastIndex) bounds.truncateSuffix(cutFrom, plan.cutOffset);
+  bounds.membership = plan.membership;
+  const start: GroupCheckpoint = {
+    ...checkpoint,
+    ...bounds.bounds(),
+    logStartOffset: Math.max(checkpoint.logStartOffset, plan.reset?.nextOffset ?? 0),
+    hardState: plan.hardState,
+  };
+  const entry = openGroupEntry(parts, start, segments, context);
+  entry.writer.factsChanged();
+  return { entry, runs: plan.runs };
+}
+
+/**
+ * Removes the files of an unfinished copy of another broker's log, or of a group whose DROP record
+ * is durable; returns the changes that remove its keys.
+ */
+export async function finishDrop(
+  { settings }: StoreParts,
+  { descriptor }: Pick<GroupCheckpoint, "descriptor">,
+): Promise<readonly KeyValueChange[]> {
+  const path = groupDirectory(settings, descriptor);
+  await setAsideIfMarked(settings, path);
+  // An earlier attempt may have removed the directory and then failed to sync the removal. A second
+  // sync alone would write nothing, so the directory is created and removed again.
+  await settings.fileSystem.makeDirectory(path);
+  await settings.fileSystem.removeDirectory(path);
+  // Without this sync the directory could reappear after a power cut. The next start would refuse
+  // it, because it has no checkpoint.
+  await settings.fileSystem.syncDirectory(`${settings.directory}/groups`);
+  return deleteGroup(settings.keyValue, descriptor.group);
+}
+
+function damagedGroup(plan: GroupPlan, reason: string): CodedError {
+  const { group } = plan.checkpoint.descriptor;
+  return new CodedError("STORAGE_DAMAGED", `group ${group}: ${reason}`, { details: { group } });
+}
+
+/**
+ * Verifies that the kept segments are complete and without a gap; returns the size of each file.
+ */
+async function verifyKept(
+  plan: GroupPlan,
+  kept: readonly Segment[],
+  surveyOf: ((segment: Segment) => Promise<SegmentSurvey>) | undefined,
+): Promise<ReadonlyMap<Segment, number>> {
+  const { firstIndex } = plan.synced;
+  const lastIndex = plan.reset === undefined ? plan.cutIndex : firstIndex - 1;
+  const sizes = new Map<Segment, number>();
+  let nextIndex = firstIndex;
+  for (const segment of kept) {
+    const { baseIndex, sizeBytes, lastIndex: segmentLast } = segment.facts;
+    if (baseIndex !== nextIndex) {
+      throw damagedGroup(plan, `no segment holds index ${nextIndex}`);
+    }
+    const onDisk = await segment.verify();
+    const isCut = segmentLast > lastIndex;
+    if (onDisk < sizeBytes && !isCut) {
+      throw damagedGroup(plan, `${segment.path} ends at byte ${onDisk}, ${sizeBytes} were synced`);
+    }
+    await verifyPlaced(plan, segment, onDisk).catch(async (error: unknown) => {
+      if (surveyOf === undefined || CodedError.from(error).code !== "STORAGE_DAMAGED") throw error;
+      // The scan may have begun among older frames, whose damage can be repaired later.
+      await verifyPlaced(plan, await surveyOf(segment), onDisk);
+    });
+    sizes.set(segment, onDisk);
+    nextIndex = segmentLast + 1;
+  }
+  if (nextIndex <= lastIndex) throw damagedGroup(plan, `no segment holds index ${nextIndex}`);
+  return sizes;
+}
+
+/** Compares the frames above the checkpoint with their headers in the WAL, to find damage now. */
+async function verifyPlaced(
+  plan: GroupPlan,
+  segment: Pick<Segment, "facts" | "path" | "scanFrom">,
+  fileBytes: number,
+): Promise<void> {
+  const { baseIndex, lastIndex } = segment.facts;
+  const headers = plan.placed.filter(({ index }) => index >= baseIndex && index <= lastIndex);
+  if (headers[0] === undefined) return;
+  let matched = 0;
+  const reading = { blockBytes: VERIFY_BLOCK_BYTES, fileBytes };
+  await segment.scanFrom({ by: "index", index: headers[0].index }, reading, (frame) => {
+    const header = headers[matched];
+    const isNext = frame.index === header?.index && frame.term === header.term;
+    if (isNext && payloadIsIntact(header, frame.payload)) matched++;
+    return matched < headers.length;
+  });
+  const missing = headers[matched];
+  if (missing === undefined) return;
+  throw damagedGroup(plan, `${segment.path} lacks the frame ${missing.index} that the WAL names`);
+}
+
+/** Cuts the bytes above the plan's point: a segment's bytes count only up to the checkpoint. */
+async function cutKept(work: {
+  readonly plan: GroupPlan;
+  readonly segments: SegmentSet;
+  readonly kept: readonly Segment[];
+  readonly fileBytes: ReadonlyMap<Segment, number>;
+}): Promise<void> {
+  const { plan, segments, kept, fileBytes } = work;
+  if (plan.reset !== undefined) return;
+  for (const segment of kept) {
+    const onDisk = fileBytes.get(segment) ?? 0;
+    if (segment.facts.lastIndex > plan.cutIndex) {
+      const cutOffset = await segments.cut(segment, plan.cutIndex + 1, onDisk);
+      if (cutOffset !== plan.cutOffset) {
+        throw damagedGroup(plan, `cut at offset ${cutOffset}, the WAL has ${plan.cutOffset}`);
+      }
+    } else if (onDisk > segment.facts.sizeBytes) {
+      await segments.cutToCheckpoint(segment);
+    }
+  }
+}
