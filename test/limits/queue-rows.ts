@@ -126,7 +126,7 @@ export const QUEUE_ROWS: readonly OtherLimit[] = [
     "the first 10, then 50 with a new message, 50 with a message that is new apart from its numbers, and 50 from a new place in the code",
     "one line counts the rest",
     {
-      file: "packages/client/src/queues/worker-faults.test.ts",
+      file: "packages/client/src/queues/worker/worker-faults.test.ts",
       claim: "counts a flood with %s, and shows a different error in it",
     },
   ),

@@ -273,19 +273,19 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   },
   {
     id: "a worker that reconnects releases the jobs that it is running",
-    path: "packages/client/src/queues/job-supply.ts",
+    path: "packages/client/src/queues/worker/job-supply.ts",
     find: "[...this.locks.jobs(), ...this.#reports.unanswered()]",
     replace: "[...this.#reports.unanswered()]",
   },
   {
     id: "a closing worker gives back a running job that has only one attempt",
-    path: "packages/client/src/queues/interruptions.ts",
+    path: "packages/client/src/queues/worker/interruptions.ts",
     find: "this.#queue.attempts) !== 1",
     replace: "this.#queue.attempts) !== 0",
   },
   {
     id: "a paused worker goes on taking jobs",
-    path: "packages/client/src/queues/worker.ts",
+    path: "packages/client/src/queues/worker/worker.ts",
     find: "this.#slots.supply.setPaused(true);",
     replace: "",
   },

@@ -13,9 +13,9 @@ import { MATERIALIZE_OPTIONS } from "../src/views/materialize-options.ts";
 import { PRODUCER_OPTIONS } from "../src/produce/producer-options.ts";
 import { PROJECT_OPTIONS } from "../src/projections/project-options.ts";
 import { PEEK_OPTIONS, SELECTION_RULES } from "../src/queues/job-filter.ts";
-import { NEW_QUEUE_OPTIONS } from "../src/queues/new-queue-options.ts";
+import { NEW_QUEUE_OPTIONS } from "../src/queues/admin/new-queue-options.ts";
 import { QUEUE_OPTIONS } from "../src/queues/queue-options.ts";
-import { WORK_OPTIONS } from "../src/queues/work-options.ts";
+import { WORK_OPTIONS } from "../src/queues/worker/work-options.ts";
 import { REPLAY_OPTIONS } from "../src/replay/replay-options.ts";
 import {
   APPEND_OPTIONS,

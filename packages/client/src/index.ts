@@ -112,7 +112,7 @@ export type {
 export type { AddJobOptions } from "./queues/add-options.ts";
 export type { JobTiming } from "./queues/job-timing.ts";
 export type { CompletedJob, JobHistoryOptions } from "./queues/queue-results.ts";
-export { Job } from "./queues/job.ts";
+export { Job } from "./queues/worker/job.ts";
 export type { JobFilter, JobSelection, PeekOptions } from "./queues/job-filter.ts";
 export { jobHeaders, type NewJob } from "./queues/new-job.ts";
 export { Queue } from "./queues/queue.ts";
@@ -126,8 +126,8 @@ export type {
   JobHandler,
   JobsOptions,
   WorkOptions,
-} from "./queues/work-options.ts";
-export { Worker, type WorkerStatus } from "./queues/worker.ts";
+} from "./queues/worker/work-options.ts";
+export { Worker, type WorkerStatus } from "./queues/worker/worker.ts";
 export { Replay } from "./replay/replay.ts";
 export type { PartitionProgress, ReplayProgress } from "./replay/replay-progress.ts";
 export type { ReplayEnd, ReplayOptions, ReplayPoint } from "./replay/replay-options.ts";

@@ -7,7 +7,7 @@ import type { MethodRequest, MethodResponse, UnaryName } from "../ports/transpor
 import type { Cluster } from "../connection/cluster.ts";
 import type { OffsetCommit } from "../groups/consumer-options.ts";
 import { listOffsets, offsetSpecOf } from "../connection/list-offsets.ts";
-import { QueueAdmin } from "../queues/queue-admin.ts";
+import { QueueAdmin } from "../queues/admin/queue-admin.ts";
 import type {
   CreatedQueue,
   NewQueue,

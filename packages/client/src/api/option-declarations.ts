@@ -2,7 +2,7 @@ import { QUOTA_OPTIONS } from "../access/access-messages.ts";
 import { NEW_TOPIC_OPTIONS } from "../admin/new-topic-options.ts";
 import { newTopicSettings, normalForm, typedSettings } from "../admin/topic-settings.ts";
 import { judgeName } from "../core/options/mistakes.ts";
-import { NEW_QUEUE_OPTIONS, withRetrySettings } from "../queues/new-queue-options.ts";
+import { NEW_QUEUE_OPTIONS, withRetrySettings } from "../queues/admin/new-queue-options.ts";
 import { SCHEDULE_FIELDS } from "../queues/schedules/schedule-options.ts";
 
 /**

@@ -5,7 +5,7 @@ import { messageCodec } from "@stratalog/protocol";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Cluster } from "../connection/cluster.ts";
 import { ClientCallStream } from "../grpc/client-call-stream.ts";
-import { WorkLink } from "../queues/work-link.ts";
+import { WorkLink } from "../queues/worker/work-link.ts";
 import { Stratalog } from "./stratalog.ts";
 
 function decoded(name: string, message: object) {

@@ -3,7 +3,7 @@ import type { OptionSetOf } from "../core/options/option-check.ts";
 import { aText, objectWith } from "../core/options/option-kind.ts";
 import type { Serde } from "../core/serdes/serde.ts";
 import { outsideProducer, type ProducerOptions } from "../produce/producer-options.ts";
-import { SETTING_ADVICE } from "./new-queue-options.ts";
+import { SETTING_ADVICE } from "./admin/new-queue-options.ts";
 
 /** The options of {@link Stratalog.queue}. */
 export interface QueueOptions<Key = Uint8Array, Value = Uint8Array, Result = unknown> {

@@ -21,16 +21,16 @@ import {
   TRANSACTION_ADD_OPTIONS,
   waitOf,
 } from "./add-options.ts";
-import { HandlerSlots } from "./handler-slots.ts";
-import type { Job } from "./job.ts";
-import { JobLoop } from "./job-loop.ts";
+import { HandlerSlots } from "./worker/handler-slots.ts";
+import type { Job } from "./worker/job.ts";
+import { JobLoop } from "./worker/job-loop.ts";
 import { originOfJobs } from "./job-origin.ts";
 import { JobSender } from "./job-sender.ts";
 import type { AddedJob } from "./job-status.ts";
-import type { SupplyOptions } from "./job-supply.ts";
+import type { SupplyOptions } from "./worker/job-supply.ts";
 import type { JobTiming } from "./job-timing.ts";
 import { hasOwnRetry, type NewJob, recordOf } from "./new-job.ts";
-import { QueueAdmin, summaryOf } from "./queue-admin.ts";
+import { QueueAdmin, summaryOf } from "./admin/queue-admin.ts";
 import { awaitQueue, findQueue } from "./queue-calls.ts";
 import { QueueJobs } from "./queue-jobs.ts";
 import type { QueueOptions } from "./queue-options.ts";
@@ -45,8 +45,8 @@ import {
   type JobsOptions,
   WORK_OPTIONS,
   type WorkOptions,
-} from "./work-options.ts";
-import { CLOSE_TIMEOUT_MS, Worker } from "./worker.ts";
+} from "./worker/work-options.ts";
+import { CLOSE_TIMEOUT_MS, Worker } from "./worker/worker.ts";
 
 /** The type that you can add to a queue. Without a serde, it is anything. */
 type Written<Read> = [Read] extends [Uint8Array] ? unknown : Read;

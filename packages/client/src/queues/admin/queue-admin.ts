@@ -1,0 +1,306 @@
+import {
+  CodedError,
+  decodeUtf8,
+  isQueueSettingOn,
+  newestQueueSetting,
+  type QueueSetting,
+} from "@stratalog/base";
+import type {
+  BusyKey as WireBusyKey,
+  Input,
+  QueueChanges,
+  QueueDescription as WireQueue,
+  QueueThrottle as WireThrottle,
+} from "@stratalog/protocol";
+import { isUnknownMethod } from "../../connection/core/access-errors.ts";
+import type { DryRunOptions } from "../../core/options/dry-run.ts";
+import { toPublicOffset } from "../../core/public-offset.ts";
+import { publicResult } from "../../core/public-result.ts";
+import type { MethodRequest } from "../../ports/transport.ts";
+import {
+  explainDryRunFailure,
+  gatherSettings,
+  takeChange,
+  type TakenChange,
+  takeRead,
+} from "../../admin/admin-call.ts";
+import { ADMIN_OPTIONS } from "../../admin/admin-options.ts";
+import type {
+  AdminCallOptions,
+  AdminChangeOptions,
+  TopicDescription,
+} from "../../admin/admin-types.ts";
+import { warnOfDifferences, warnOfRisks } from "../../admin/setting-warnings.ts";
+import { askForTopic } from "../../admin/topic-changes.ts";
+import { hasProtection, windowMsOf } from "../../admin/topic-settings.ts";
+import type { Cluster } from "../../connection/cluster.ts";
+import { takeOptions } from "../../runtime/take-options.ts";
+import { NEW_QUEUE_OPTIONS, ALTER_QUEUE_OPTIONS, withRetrySettings } from "./new-queue-options.ts";
+import {
+  requiredPart,
+  callQueue,
+  countsOf,
+  errorOf,
+  findQueue,
+  nameFields,
+} from "../queue-calls.ts";
+import { needsLevel } from "../../core/needs-level.ts";
+import {
+  applyTopicOptions,
+  checkTopicOptions,
+  compareDeduplication,
+  requireProtectionLevel,
+} from "./queue-topic-options.ts";
+import { hasQueueLevel, requireQueueLevel } from "../queue-level.ts";
+import type {
+  BusyKey,
+  CreatedQueue,
+  NewQueue,
+  QueueBound,
+  QueueDescription,
+  QueueName,
+  QueueSettings,
+  QueueSummary,
+  QueueThrottle,
+} from "../queue-types.ts";
+import {
+  changesToWire,
+  compareQueueSettings,
+  fixedSettingsToWire,
+  settingsFromWire,
+} from "./setting-messages.ts";
+
+/** Implements the calls of `Admin` for queues. They need feature level 3. */
+export class QueueAdmin {
+  readonly #cluster: Cluster;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  async createQueue(queue: NewQueue, options: AdminChangeOptions): Promise<CreatedQueue> {
+    const cluster = this.#cluster;
+    const [settings, rest] = gatherSettings(NEW_QUEUE_OPTIONS, queue, options);
+    const taken = takeOptions(NEW_QUEUE_OPTIONS, settings, cluster.environment.logger);
+    const wanted = withRetrySettings(taken);
+    const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.createQueue, rest, taken);
+    const request = {
+      ...nameFields(wanted),
+      partitionCount: wanted.partitions,
+      replicationFactor: wanted.replicationFactor,
+      fromLatest: wanted.from === "latest",
+      messageIdWindowMs: windowMsOf(wanted.deduplication),
+      ...fixedSettingsToWire(wanted),
+      settings: changesToWire(settings, wanted),
+    };
+    const need = levelNeedOf(wanted);
+    if (need !== undefined) await this.#requireLevelToCreate(request, need, signal);
+    if (wanted.deletionProtection === true) await requireProtectionLevel(cluster, wanted, signal);
+    try {
+      const response = isDryRun
+        ? await this.#validate({ createQueue: request }, signal)
+        : await callQueue(cluster, "createQueue", request, signal);
+      const created = summaryOf(response.queue);
+      if (isDryRun) await checkTopicOptions(cluster, wanted, created.topic, signal);
+      else await applyTopicOptions(cluster, wanted, created.topic, signal);
+      await this.#warnOfRisks(created, signal);
+      return { ...created, isNew: true };
+    } catch (error) {
+      const isThere = CodedError.is(error) && error.code === "QUEUE_ALREADY_EXISTS";
+      if (!isThere || wanted.ifNotExists !== true) throw error;
+      const found = await findQueue(cluster, wanted, signal).catch((failure: unknown) => {
+        // The name is taken on another topic than the one that was asked for.
+        throw CodedError.is(failure) && failure.code === "QUEUE_NOT_FOUND" ? error : failure;
+      });
+      if (need !== undefined) await requireQueueLevel(cluster, found, { ...need, signal });
+      await this.#warnOfDifferences(wanted, summaryOf(found), signal);
+      return { ...summaryOf(found), isNew: false };
+    }
+  }
+
+  async alterQueue(
+    name: QueueName,
+    changes: QueueSettings & DryRunOptions,
+    options: AdminChangeOptions,
+  ): Promise<QueueSummary> {
+    const cluster = this.#cluster;
+    const [settings, rest] = gatherSettings(ALTER_QUEUE_OPTIONS, changes, options);
+    const wanted = takeOptions(ALTER_QUEUE_OPTIONS, settings, cluster.environment.logger);
+    const change = takeChange(cluster, ADMIN_OPTIONS.alterQueue, rest, name, wanted);
+    const fields = changesToWire(settings, withRetrySettings(wanted));
+    const need = levelNeedOf(wanted);
+    if (need !== undefined)
+      await requireQueueLevel(cluster, name, { ...need, signal: change.signal });
+    const altered = await this.#alter(name, fields, change);
+    if (wanted.removeDone === true || wanted.holdsRecords === true) {
+      await this.#warnOfRisks(altered, change.signal);
+    }
+    return altered;
+  }
+
+  async pauseQueue(name: QueueName, options: AdminChangeOptions): Promise<QueueSummary> {
+    const change = takeChange(this.#cluster, ADMIN_OPTIONS.pauseQueue, options, name);
+    return await this.#alter(name, { paused: true }, change);
+  }
+
+  async resumeQueue(name: QueueName, options: AdminChangeOptions): Promise<QueueSummary> {
+    const change = takeChange(this.#cluster, ADMIN_OPTIONS.resumeQueue, options, name);
+    return await this.#alter(name, { paused: false }, change);
+  }
+
+  async deleteQueue(name: QueueName, options: AdminChangeOptions): Promise<void> {
+    const cluster = this.#cluster;
+    const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.deleteQueue, options, name);
+    if (isDryRun) await this.#validate({ deleteQueue: nameFields(name) }, signal);
+    else await callQueue(cluster, "deleteQueue", nameFields(name), signal);
+  }
+
+  async listQueues(
+    options: AdminCallOptions & { readonly topic?: string | undefined },
+  ): Promise<readonly QueueSummary[]> {
+    const { topic, signal } = takeRead(this.#cluster, ADMIN_OPTIONS.listQueues, options);
+    const { queues } = await callQueue(this.#cluster, "listQueues", { topic }, signal);
+    return queues.map(summaryOf);
+  }
+
+  async describeQueue(name: QueueName, options: AdminCallOptions): Promise<QueueDescription> {
+    const { signal } = takeRead(this.#cluster, ADMIN_OPTIONS.describeQueue, options);
+    const answer = await callQueue(this.#cluster, "describeQueue", nameFields(name), signal);
+    const partitions = answer.partitions.map((state) =>
+      publicResult({
+        partition: state.partition,
+        leader: state.leader,
+        counts: countsOf(state.counts),
+        startOffset: toPublicOffset(state.startOffset),
+        doneOffset: toPublicOffset(state.doneOffset),
+        endOffset: toPublicOffset(state.endOffset),
+        lostCount: state.lostCount,
+        bounds: state.bounds as readonly QueueBound[],
+      }),
+    );
+    return {
+      ...summaryOf(answer.queue),
+      counts: countsOf(answer.counts),
+      bounds: [...new Set(partitions.flatMap(({ bounds }) => bounds))],
+      ...(answer.throttle && { throttle: throttleOf(answer.throttle) }),
+      ...(answer.queue?.fairByKey === true && { busiestKeys: answer.busiestKeys.map(busyKeyOf) }),
+      partitions,
+      failures: answer.failures.map((each) => ({
+        partition: each.partition,
+        error: errorOf(each),
+      })),
+    };
+  }
+
+  async #alter(
+    name: QueueName,
+    settings: Input<QueueChanges>,
+    { signal, isDryRun }: TakenChange<unknown>,
+  ): Promise<QueueSummary> {
+    const request = { ...nameFields(name), settings };
+    const { queue } = isDryRun
+      ? await this.#validate({ alterQueue: request }, signal)
+      : await callQueue(this.#cluster, "alterQueue", request, signal);
+    return summaryOf(queue);
+  }
+
+  /** There is no queue yet to ask for the feature level, but a dry run is refused below it. */
+  async #requireLevelToCreate(
+    createQueue: MethodRequest<"QueueService", "createQueue">,
+    { what, level, wire }: SettingNeed,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    if (hasQueueLevel(this.#cluster, level)) return;
+    try {
+      const plan = await callQueue(this.#cluster, "validateQueueChange", { createQueue }, signal);
+      if (isQueueSettingOn(plan.queue?.[wire])) return;
+    } catch (error) {
+      if (!CodedError.is(error)) throw error;
+      // Brokers check the level first. Whether the name is taken is for the controller to say.
+      if (error.code === "QUEUE_ALREADY_EXISTS") return;
+      throw isUnknownMethod(error) ? needsLevel(level, what, error) : error;
+    }
+    // A broker of an earlier release has dropped the field that it does not know.
+    throw needsLevel(level, what);
+  }
+
+  #validate(
+    change: MethodRequest<"QueueService", "validateQueueChange">,
+    signal: AbortSignal | undefined,
+  ): Promise<{ readonly queue: WireQueue | null }> {
+    const answer = callQueue(this.#cluster, "validateQueueChange", change, signal);
+    return answer.catch(explainDryRunFailure);
+  }
+
+  async #warnOfRisks(queue: QueueSummary, signal: AbortSignal | undefined): Promise<void> {
+    const topic = queue.removeDone ? await this.#topicIfKnown(queue, signal) : undefined;
+    if (topic === undefined) return;
+    warnOfRisks(this.#cluster.environment.logger, topic, [{ name: "remove.done", value: "true" }]);
+  }
+
+  async #warnOfDifferences(
+    wanted: NewQueue,
+    found: QueueSummary,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const needsTopic =
+      (wanted.replicationFactor ?? wanted.deduplication ?? wanted.deletionProtection) !== undefined;
+    const topic = needsTopic ? await this.#topicIfKnown(found, signal) : undefined;
+    warnOfDifferences(this.#cluster.environment.logger, { kind: "queue", name: found.name }, [
+      ["partitions", wanted.partitions, found.partitionCount],
+      ["replicationFactor", wanted.replicationFactor, topic?.replicationFactor],
+      // A queue that was created with its topic says "earliest", whatever was asked for.
+      ["from", wanted.from === "earliest" ? wanted.from : undefined, found.from],
+      compareDeduplication(wanted, topic),
+      ["deletionProtection", wanted.deletionProtection, topic && hasProtection(topic)],
+      ...compareQueueSettings(wanted, found),
+    ]);
+  }
+
+  /** Only warnings need the topic, so a failure to describe it must not fail the call. */
+  #topicIfKnown(
+    { topic }: QueueSummary,
+    signal: AbortSignal | undefined,
+  ): Promise<TopicDescription | undefined> {
+    return askForTopic(this.#cluster, topic, signal).catch(() => undefined);
+  }
+}
+
+interface SettingNeed {
+  readonly what: string;
+  readonly level: number;
+  readonly wire: QueueSetting["wire"];
+}
+
+/** The feature level that the settings need, unless every cluster with queues has them. */
+function levelNeedOf(wanted: Partial<NewQueue>): SettingNeed | undefined {
+  const newest = newestQueueSetting(({ option }) => {
+    const value = wanted[option];
+    return typeof value === "string" ? value === "key" : value;
+  });
+  if (newest === undefined) return undefined;
+  return { what: `the queue setting ${newest.option}`, level: newest.level, wire: newest.wire };
+}
+
+/** A queue of the wire as users see it. */
+export function summaryOf(wire: WireQueue | null): QueueSummary {
+  const queue = requiredPart(wire);
+  return {
+    name: queue.name,
+    topic: queue.topic,
+    partitionCount: queue.partitionCount,
+    origin: queue.joined ? "joined" : "created",
+    from: queue.fromLatest ? "latest" : "earliest",
+    isPaused: queue.paused,
+    ...settingsFromWire(queue),
+  };
+}
+
+function busyKeyOf({ key, partition, waiting, locked, atLimit }: WireBusyKey): BusyKey {
+  const text = key === undefined ? null : decodeUtf8(key);
+  return { key: text, keyBytes: key ?? null, partition, waiting, locked, isAtLimit: atLimit };
+}
+
+function throttleOf({ reason, untilMs }: WireThrottle): QueueThrottle {
+  return { reason: reason as QueueThrottle["reason"], ...(untilMs !== undefined && { untilMs }) };
+}

@@ -1,0 +1,64 @@
+// Translates a queue's settings between the SDK's options and the gRPC messages.
+import {
+  ALTERABLE_QUEUE_SETTINGS,
+  FIXED_QUEUE_SETTINGS,
+  mapQueueSettings,
+  pickQueueSettings,
+  QUEUE_SETTINGS,
+  type QueueSetting,
+} from "@stratalog/base";
+import type {
+  CreateQueueRequest,
+  Input,
+  QueueChanges,
+  QueueDescription as WireQueue,
+} from "@stratalog/protocol";
+import type { ComparedSetting } from "../../admin/setting-warnings.ts";
+import type { NewQueue, QueueSettings, QueueSummary } from "../queue-types.ts";
+
+type Option = QueueSetting["option"];
+
+export function fixedSettingsToWire(wanted: NewQueue): Input<CreateQueueRequest> {
+  return pickQueueSettings(FIXED_QUEUE_SETTINGS, "wire", ({ option }) => wanted[option] === "key");
+}
+
+/**
+ * On the wire, zero removes a setting. The check of options drops null, so a setting is removed if
+ * it was given and is not among the checked ones.
+ */
+export function changesToWire(given: QueueSettings, checked: QueueSettings): Input<QueueChanges> {
+  return pickQueueSettings(ALTERABLE_QUEUE_SETTINGS, "wire", ({ option, kind, stored }) => {
+    const isRemovable = stored === "if-set" && kind !== "flag";
+    if (!isRemovable || given[option] === undefined) return checked[option];
+    return checked[option] ?? (kind === "rate" ? { max: 0, perMs: 0 } : 0);
+  });
+}
+
+export function settingsFromWire(queue: WireQueue): Pick<QueueSummary, Option> {
+  const settings = mapQueueSettings(QUEUE_SETTINGS, "option", ({ wire, kind, stored }) => {
+    const value = queue[wire] ?? undefined;
+    if (typeof value === "object") return { max: value.max, perMs: value.perMs };
+    if (kind !== "key") return value;
+    if (value === true) return "key";
+    return stored === "always" ? "none" : undefined;
+  });
+  // Each value has the kind of its setting.
+  return settings as Pick<QueueSummary, Option>;
+}
+
+/** The settings that were asked for, beside those of the existing queue. */
+export function compareQueueSettings(
+  wanted: NewQueue,
+  found: QueueSummary,
+): readonly ComparedSetting[] {
+  const asked = QUEUE_SETTINGS.filter(({ option }) => wanted[option] !== undefined);
+  return asked.map(({ option, kind }) => {
+    const value = kind === "flag" ? found[option] === true : found[option];
+    return [option, textOf(wanted[option]), textOf(value)];
+  });
+}
+
+function textOf(value: NewQueue[Option]): string {
+  if (value === undefined || value === null) return "none";
+  return typeof value === "object" ? `${value.max} per ${value.perMs} ms` : String(value);
+}

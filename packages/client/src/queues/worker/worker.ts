@@ -1,0 +1,206 @@
+import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import { type CloseTimes, closeTimes, MORE_TIME_ADVICE } from "../../runtime/core/close-times.ts";
+import { publicResult } from "../../core/public-result.ts";
+import { onAbort } from "../../runtime/abort-watch.ts";
+import type { Cluster } from "../../connection/cluster.ts";
+import { abortedError } from "../../runtime/scope.ts";
+import { type Closing, closeChecked } from "../../connection/shutdown.ts";
+import { takeOptions } from "../../runtime/take-options.ts";
+import type { HandlerSlots } from "./handler-slots.ts";
+import { CONCURRENCY_CHANGE, WORKER_PAUSE_OPTIONS } from "./work-options.ts";
+
+/** Default timeout of `close`, beyond the time that handlers get. */
+export const CLOSE_TIMEOUT_MS = 10_000;
+const DEFAULT_TIMES: CloseTimes = { drainMs: 1_000, totalMs: 1_000 + CLOSE_TIMEOUT_MS };
+
+interface WorkerOptions {
+  readonly queue: string;
+  readonly drainTimeoutMs: number | undefined;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** The value of {@link Worker.status}. */
+export interface WorkerStatus {
+  /**
+   * The first of these that applies:
+   *
+   * - "closed": the worker is closing or has closed, or an error has ended it.
+   * - "connecting": it has not been able to get jobs yet.
+   * - "disconnected": it was running, but now cannot get jobs from any broker, and is retrying.
+   * - "paused": `pause` was called on this worker.
+   * - "running": it can get the jobs of at least one partition.
+   */
+  readonly state: "connecting" | "running" | "paused" | "disconnected" | "closed";
+  /**
+   * The last error that affected the connection or ended the worker. It is cleared when the worker
+   * runs again. A handler's errors do not appear here.
+   */
+  readonly error: Error | undefined;
+}
+
+/** Runs a handler for the jobs of a queue until it is closed. Created by {@link Queue.work}. */
+export class Worker implements AsyncDisposable {
+  /**
+   * Resolves when the worker has closed. Rejects, and logs the error, if the worker cannot continue
+   * because the queue was deleted or a permission was revoked.
+   */
+  readonly finished: Promise<void>;
+  readonly #cluster: Cluster;
+  readonly #slots: HandlerSlots;
+  readonly #options: WorkerOptions;
+  #closing: Closing | undefined;
+  /** Present while the worker is paused. It resolves for the callers of `pause`. */
+  #pause: Deferred<void> | undefined;
+  /** The error of the state "closed". */
+  #finalError: CodedError | undefined;
+
+  /** @internal */
+  constructor(cluster: Cluster, slots: HandlerSlots, options: WorkerOptions) {
+    this.#cluster = cluster;
+    this.#slots = slots;
+    this.#options = options;
+    const { signal } = options;
+    const forget =
+      signal && onAbort(signal, () => void this.#close(undefined, abortedError(signal)));
+    this.finished = slots.supply.ended.then(async (error) => {
+      forget?.();
+      const hasFailed = error !== undefined && this.#closing === undefined;
+      if (hasFailed) this.#finalError = error;
+      await slots.errors?.close();
+      if (hasFailed) throw error;
+    });
+    // The application need not await it.
+    this.finished.catch(() => {});
+  }
+
+  /**
+   * How many jobs are processed at a time. Assign an integer from 1 to 10,000 to change it;
+   * anything else throws INVALID_CONFIG. Lowering it interrupts no running job.
+   */
+  get concurrency(): number {
+    return this.#slots.concurrency;
+  }
+
+  set concurrency(concurrency: number) {
+    const { logger } = this.#cluster.environment;
+    this.#slots.concurrency = takeOptions(CONCURRENCY_CHANGE, { concurrency }, logger).concurrency;
+  }
+
+  /** True from a call of `pause` until `resume`. It does not show whether the queue is paused. */
+  get isPaused(): boolean {
+    return this.#pause !== undefined;
+  }
+
+  /** The worker's state at this moment, for a readiness probe. Reading it calls no broker. */
+  get status(): WorkerStatus {
+    const { isRunning, links } = this.#slots.supply;
+    if (!isRunning) return publicResult({ state: "closed", error: this.#finalError });
+    const whenServed = this.isPaused ? "paused" : "running";
+    const whenUnserved = links.wasServed ? "disconnected" : "connecting";
+    return publicResult({
+      state: links.isServed ? whenServed : whenUnserved,
+      error: links.problem,
+    });
+  }
+
+  /**
+   * Starts no more jobs until `resume`. Jobs that have not started return to the queue immediately,
+   * and running ones go on. Other workers are not affected.
+   *
+   * Resolves when the running handlers have ended and the brokers have confirmed their outcomes,
+   * for which they get 10 seconds. It also resolves when the worker is resumed or closed. Inside a
+   * handler, pass `wait: false`, or the handler would wait for itself.
+   */
+  async pause(options: { readonly wait?: boolean } = {}): Promise<void> {
+    const { logger } = this.#cluster.environment;
+    const { wait = true } = takeOptions(WORKER_PAUSE_OPTIONS, options, logger);
+    if (this.#pause === undefined) {
+      this.#pause = deferred<void>();
+      this.#slots.supply.setPaused(true);
+      void this.#resolveWhenIdle(this.#pause);
+    }
+    if (wait) await this.#pause.promise;
+  }
+
+  /** Lets a paused worker take jobs again. A closed worker stays closed. */
+  resume(): void {
+    this.#pause?.resolve();
+    this.#pause = undefined;
+    this.#slots.supply.setPaused(false);
+  }
+
+  /**
+   * Stops the worker. Jobs that have not started return to the queue immediately.
+   *
+   * Running handlers get `drainTimeoutMs` if that is set. Otherwise they get all but the last
+   * second of `timeoutMs`, or 1 second without a timeout. After that, their signals abort and their
+   * jobs return to the queue, with a warning. A returned job does not use up an attempt. A job
+   * with `attempts: 1` becomes dead instead, unless its handler reacts with `job.release()`.
+   * Every failure so far is passed to `onError`, and each of its calls gets up to 5 seconds.
+   *
+   * The call takes at most about `timeoutMs`. By default, that is 10 seconds more than the handlers
+   * get.
+   */
+  close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
+    const { logger } = this.#cluster.environment;
+    return closeChecked(options, logger, (timeoutMs) => this.#close(timeoutMs).closed);
+  }
+
+  /**
+   * @internal Begins to close, and resolves when no handler counts as running any more.
+   * @deprecated Use `close`, or `pause` to wait for the running jobs and keep the worker.
+   */
+  drain(timeoutMs: number | undefined): Promise<void> {
+    return this.#close(timeoutMs).drained;
+  }
+
+  /** Calls `close` at the end of an `await using` block. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #resolveWhenIdle(pause: Deferred<void>): Promise<void> {
+    await this.#slots.idle();
+    if (this.#pause !== pause) return;
+    const quiet = Promise.race([this.#slots.supply.quiet(), pause.promise]);
+    await this.#cluster.scope.waitFor(quiet, CLOSE_TIMEOUT_MS);
+    pause.resolve();
+  }
+
+  /** A further close with a `timeoutMs` runs beside the first, and the earlier deadline counts. */
+  #close(timeoutMs: number | undefined, aborted?: CodedError): Closing {
+    if (this.#closing !== undefined && timeoutMs === undefined) return this.#closing;
+    const { drainTimeoutMs } = this.#options;
+    const { drainMs, totalMs } = closeTimes({ timeoutMs, drainTimeoutMs }, DEFAULT_TIMES);
+    const leftMs = this.#cluster.timeLeft(totalMs);
+    const { supply, errors, interruptions } = this.#slots;
+    if (supply.isRunning) this.#finalError = supply.links.problem;
+    supply.stop();
+    const idle = Promise.all([
+      this.#cluster.scope.waitFor(this.#slots.idle(), drainMs),
+      interruptions.prepare(supply.locks.jobs(), totalMs),
+    ]).then(() => this.#interruptRunningJobs(drainMs, leftMs(), aborted));
+    // `onError` may use the client's producers, which close once the worker has drained.
+    const drained = idle.then(() => errors?.flush(leftMs() / 2));
+    const closed = idle.then(async () => {
+      await supply.close(Math.max(0, leftMs()));
+      await errors?.close(leftMs());
+    });
+    this.#closing = { drained, closed };
+    return this.#closing;
+  }
+
+  async #interruptRunningJobs(drainMs: number, leftMs: number, aborted?: CodedError) {
+    const jobs = this.#slots.supply.locks.jobs();
+    const count = jobs.length;
+    if (count === 0) return;
+    const reason = aborted ?? new CodedError("CLOSED", "the worker was closed");
+    const consequence = await this.#slots.interruptions.interrupt(jobs, reason, leftMs);
+    const { queue } = this.#options;
+    this.#cluster.environment.logger.warn(
+      { queue, count },
+      `a worker of queue ${queue} closes, and gives back its running jobs (${count}) after ` +
+        `${Math.round(drainMs)} ms, so ${consequence}. ${MORE_TIME_ADVICE}`,
+    );
+  }
+}
