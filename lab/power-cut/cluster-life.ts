@@ -112,18 +112,18 @@ export class ClusterLife {
   #problems: readonly string[] = [];
   readonly #startMs = performance.now();
 
-  private constructor(parts: {
+  private constructor(deps: {
     readonly random: SeededRandom;
     readonly variant: MountVariant;
     readonly images: string;
     readonly cluster: ProcessCluster;
     readonly disks: readonly CutDisk[];
   }) {
-    this.#random = parts.random;
-    this.#variant = parts.variant;
-    this.#images = parts.images;
-    this.#cluster = parts.cluster;
-    this.#disks = parts.disks;
+    this.#random = deps.random;
+    this.#variant = deps.variant;
+    this.#images = deps.images;
+    this.#cluster = deps.cluster;
+    this.#disks = deps.disks;
     this.#client = connect({ brokers: this.#cluster.addresses });
   }
 

@@ -60,13 +60,13 @@ function startOn(fileSystem: FileSystem, ...flags: readonly string[]): Promise<B
   return startIn({ fileSystem }, ...flags);
 }
 
-function startIn(parts: Partial<Environment>, ...flags: readonly string[]): Promise<Broker> {
+function startIn(overrides: Partial<Environment>, ...flags: readonly string[]): Promise<Broker> {
   const ports = ["client", "peer", "http"].map((port) => `listeners.${port}.port=0`);
   const own = ["node.id=1", `data.dir=${join(directory, "data")}`, "wal.file.bytes=1048576"];
   const config = loadBrokerConfig({ flags: [...own, ...ports, ...flags] });
   const onFatal = (reason: string): void => void fatal.push(reason);
   const environment = nodeEnvironment(config, { logger: silentLogger, onFatal });
-  return startBroker({ ...environment, ...parts }, config);
+  return startBroker({ ...environment, ...overrides }, config);
 }
 
 async function page(broker: Broker, path: string): Promise<{ status: number; body: string }> {

@@ -26,7 +26,7 @@ import type { BrokerConfig } from "./config/broker-config.ts";
 import { DirectoryGivenUp, giveUpForRejoin, rememberRejoinKey } from "./directory/rejoin.ts";
 import type { Environment } from "./environment.ts";
 import { BrokerConsole } from "./http/broker-console.ts";
-import type { BrokerParts } from "./lifecycle/broker-parts.ts";
+import type { BrokerDependencies } from "./lifecycle/broker-dependencies.ts";
 import { BrokerStatus } from "./lifecycle/broker-status.ts";
 import { ClientPorts, type OpenClientPorts } from "./lifecycle/client-port.ts";
 import { ClusterGate } from "./lifecycle/cluster-gate.ts";
@@ -204,8 +204,8 @@ class RunningBroker implements Broker {
     });
   }
 
-  #join(formation: Formation, parts: BrokerParts): void {
-    const entering = this.#enterCluster(formation, parts);
+  #join(formation: Formation, deps: BrokerDependencies): void {
+    const entering = this.#enterCluster(formation, deps);
     this.#entered = entering.catch(() => {});
     this.#joined = entering
       .then((register) => register())
@@ -224,18 +224,21 @@ class RunningBroker implements Broker {
    * Waits until the cluster has formed, then opens this broker's replicas. Resolves with the last
    * step, the registration.
    */
-  async #enterCluster(formation: Formation, parts: BrokerParts): Promise<() => Promise<void>> {
-    const { storage, peers, stops } = parts;
+  async #enterCluster(
+    formation: Formation,
+    deps: BrokerDependencies,
+  ): Promise<() => Promise<void>> {
+    const { storage, peers, stops } = deps;
     this.#status.enter("forming");
     const cluster = await formation.form();
     this.#refuseAfterStop();
     peers.introduce(storage.directory.identity);
-    const controller = createController(parts, cluster);
+    const controller = createController(deps, cluster);
     this.#controller = controller;
     await controller.start();
     const { node } = controller;
-    const upgrade = await openUpgrade(parts, node);
-    const hosted = await hostReplicas({ ...parts, controller });
+    const upgrade = await openUpgrade(deps, node);
+    const hosted = await hostReplicas({ ...deps, controller });
     const { replicas } = hosted;
     this.#replicas = replicas;
     await replicas.start();
@@ -244,14 +247,14 @@ class RunningBroker implements Broker {
     this.#status.watch(() => (replicas.isComplete ? [] : ["replicas are being opened"]));
     this.#status.watchCatchUp(() => hosted.health.catchUpReasons());
     node.start();
-    parts.access.awaitCatchUp(node);
+    deps.access.awaitCatchUp(node);
     stops.add("announcement", () => node.announceStop());
-    return () => this.#register({ ...parts, ...hosted }, node, cluster.clusterId);
+    return () => this.#register({ ...deps, ...hosted }, node, cluster.clusterId);
   }
 
   /** Registers with the controller, and waits as long as there is none. */
   async #register(
-    parts: BrokerParts & HostedReplicas,
+    deps: BrokerDependencies & HostedReplicas,
     node: ControllerNode,
     clusterId: ClusterId,
   ): Promise<void> {
@@ -259,25 +262,25 @@ class RunningBroker implements Broker {
     // Peers recognise an outdated copy of a data directory by its low count of starts. A refused
     // start must not raise the count, so wait until a peer admits this broker or it is the
     // controller itself.
-    while (!node.isController && parts.peers.hub.peersUp().size === 0) {
+    while (!node.isController && deps.peers.hub.peersUp().size === 0) {
       this.#refuseAfterStop();
       await sleep(this.#environment.steadyTime.timers, ADMISSION_POLL_MS);
     }
     this.#refuseAfterStop();
-    await countStart(parts.storage.directory.keyValue);
+    await countStart(deps.storage.directory.keyValue);
     this.#refuseAfterStop();
     try {
-      await node.register(registrationOf(parts, clusterId, this.#ports));
+      await node.register(registrationOf(deps, clusterId, this.#ports));
     } catch (error) {
       if (CodedError.from(error).code === "INVALID_CONFIG") await this.#awaitRemoval();
       throw error;
     }
     const { rejoinKey } = this.#config;
     if (rejoinKey !== undefined) {
-      await rememberRejoinKey(parts.storage.directory.keyValue, node.view.image, rejoinKey);
+      await rememberRejoinKey(deps.storage.directory.keyValue, node.view.image, rejoinKey);
     }
-    await parts.archive.announce();
-    await parts.access.admitClients(node);
+    await deps.archive.announce();
+    await deps.access.admitClients(node);
     await this.#clientPorts?.listening();
     this.#refuseAfterStop();
     this.#status.enter("running");

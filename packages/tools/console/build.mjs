@@ -3,7 +3,16 @@ import { cpSync, readdirSync, readFileSync } from "node:fs";
 
 const source = `${import.meta.dirname}/src`;
 /** In the order of the cascade. */
-const STYLES = ["tokens", "elements", "shell", "parts", "cluster", "records", "queues", "access"];
+const STYLES = [
+  "tokens",
+  "elements",
+  "shell",
+  "components",
+  "cluster",
+  "records",
+  "queues",
+  "access",
+];
 /** A script of its own, which the page loads at a login by password. */
 const SCRAM = "@stratalog/access/scram-client";
 /** Another, which the worker loads at the first record with a schema. */
@@ -25,7 +34,8 @@ const assets = {
 
 /** Buf's package has no file of its licenses: they head its modules. */
 function decoderLicenses() {
-  const read = (path) => readFileSync(`${source}/../../../formats/schemas/node_modules/${path}`, "utf8");
+  const read = (path) =>
+    readFileSync(`${source}/../../../formats/schemas/node_modules/${path}`, "utf8");
   const head = (path) => /^(?:\/\/.*\n)+/.exec(read(`@bufbuild/protobuf/dist/esm/${path}`))[0];
   return [`@bufbuild/protobuf\n\n${head("index.js")}\n${head("wire/varint.js")}`];
 }

@@ -48,15 +48,15 @@ export class InspectedCluster extends ChangingCluster {
   constructor(options: ConstructorParameters<typeof ChangingCluster>[0]) {
     super({ ...options, world: "closed" });
     for (const machine of this.machines) {
-      machine.wrapPartitions = (opener) => (parts) => {
+      machine.wrapPartitions = (opener) => (deps) => {
         const { segmentBytes } = this;
         const own = segmentBytes === undefined ? {} : { segmentBytes, segmentMs: segmentBytes / 3 };
         return this.#watched(
           machine.id,
           opener({
-            ...parts,
-            limits: { ...parts.limits, ...this.partitionLimits },
-            defaults: { ...parts.defaults, ...own },
+            ...deps,
+            limits: { ...deps.limits, ...this.partitionLimits },
+            defaults: { ...deps.defaults, ...own },
           }),
         );
       };

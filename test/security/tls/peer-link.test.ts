@@ -184,8 +184,8 @@ describe.skipIf(!canMakeCertificates("peer links over TLS"))("TcpPeerLink over T
     ["stratalog", "refusal"],
   ])("with the broker name %s answers a broker's certificate by a %s", async (name, type) => {
     const tls = { ...tlsOf(directory), brokerNames: ["other", name] };
-    const parts = { timers: machineTimers, random: testRandom, logger: silentLogger };
-    const link = new TcpPeerLink({ ...parts, listen: { host: RIG_HOST, port: 0 }, tls });
+    const deps = { timers: machineTimers, random: testRandom, logger: silentLogger };
+    const link = new TcpPeerLink({ ...deps, listen: { host: RIG_HOST, port: 0 }, tls });
     link.setHello(testHello(FIRST));
     const { port } = await link.start(new RecordingPeerHandler());
     const socket = connectTls({ host: RIG_HOST, port, ...tls.current });

@@ -50,8 +50,8 @@ function clientOf(brokers: readonly string[], tls: ClientTls, options = {}) {
 
 /** The errors of a call through the gRPC library, and of a stream without it. */
 function errorsOf(address: string, tls: ClientTls) {
-  const parts = { clock: machineClock, timers: machineTimers, logger: silentLogger };
-  const connection = grpcTransport({ ...parts, security: channelSecurity(tls, parts) }).connect(
+  const deps = { clock: machineClock, timers: machineTimers, logger: silentLogger };
+  const connection = grpcTransport({ ...deps, security: channelSecurity(tls, deps) }).connect(
     address,
   );
   onTestFinished(() => connection.close());

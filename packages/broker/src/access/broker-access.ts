@@ -21,7 +21,7 @@ const WARNING_REPEAT_MS = 60_000;
 /** Admits no client. */
 const LOCKED: AccessState = { ...OPEN_ACCESS, mode: "enforce" };
 
-interface Parts {
+interface Dependencies {
   readonly environment: Environment;
   readonly config: BrokerConfig;
   readonly adminFile: AdminFile | undefined;
@@ -40,7 +40,7 @@ export class BrokerAccess {
   readonly host: AccessHost;
   readonly adminFile: AdminFile | undefined;
   readonly #self: BrokerId;
-  readonly #parts: Parts;
+  readonly #deps: Dependencies;
   readonly #gate: ClusterGate;
   readonly #startMs: number;
   #node: ControllerNode | undefined;
@@ -52,20 +52,20 @@ export class BrokerAccess {
   #isStopped = false;
 
   /** Throws INVALID_CONFIG when a file of the settings `access.*` is unusable. */
-  constructor(parts: Parts, gate: ClusterGate) {
+  constructor(deps: Dependencies, gate: ClusterGate) {
     const {
       environment,
       config,
       storedMetadata,
       peers: { hub },
       stops,
-    } = parts;
+    } = deps;
     const time = environment.steadyTime;
     this.#self = brokerId(config.nodeId);
-    this.#parts = parts;
+    this.#deps = deps;
     this.#gate = gate;
     this.#startMs = time.clock.monotonicMs();
-    this.adminFile = parts.adminFile;
+    this.adminFile = deps.adminFile;
     this.host = {
       logger: environment.logger.child({ part: "access" }),
       time,
@@ -137,7 +137,7 @@ export class BrokerAccess {
     const {
       storedMetadata: { image },
       storage,
-    } = this.#parts;
+    } = this.#deps;
     const file = this.adminFile;
     // Metadata from before this data directory's first registration may be of any age.
     const isRecent =
@@ -153,7 +153,7 @@ export class BrokerAccess {
     const { logger, time } = this.host;
     this.#warningTimer = undefined;
     this.#isPeerPortWeak = false;
-    if (this.#isStopped || this.#parts.storedMetadata.image.access.mode !== "enforce") return;
+    if (this.#isStopped || this.#deps.storedMetadata.image.access.mode !== "enforce") return;
     this.#warningTimer = time.timers.after(WARNING_REPEAT_MS, () => this.#checkPeerPort());
     const weakness = this.host.peerPortWeakness();
     if (weakness === undefined) return;

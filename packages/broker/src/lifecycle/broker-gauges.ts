@@ -7,7 +7,7 @@ import type { ReplicaCensus } from "../telemetry/replica-census.ts";
 /** Adds metrics that components count themselves; they are read on each scrape. */
 export function addBrokerGauges(
   metrics: BrokerMetrics,
-  parts: {
+  deps: {
     readonly logs: LogStore;
     readonly raftHost: RaftHost;
     readonly replicas: ReplicaRegistry;
@@ -15,7 +15,7 @@ export function addBrokerGauges(
     readonly census: () => ReplicaCensus;
   },
 ): void {
-  const { logs, raftHost, replicas, leaders, census } = parts;
+  const { logs, raftHost, replicas, leaders, census } = deps;
   const raft = oncePerScrape(() => raftHost.stats());
   const gauge = (name: string, help: string, read: () => number): void =>
     metrics.addGauge({ name, help, read });

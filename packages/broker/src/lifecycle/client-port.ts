@@ -39,7 +39,7 @@ function topicConfigDefaults(config: BrokerConfig): TopicConfigOverrides {
 }
 
 /** Parts of the broker that the client ports use. */
-export interface ClientPortParts {
+export interface ClientPortDependencies {
   readonly environment: Environment;
   readonly config: BrokerConfig;
   readonly cluster: ClusterGate;
@@ -69,10 +69,10 @@ export class ClientPorts {
   readonly #ports = new Map<ClientListenerName, ClientPort>();
   readonly #recoder: ReturnType<Environment["openBatchRecoder"]>;
 
-  constructor(parts: ClientPortParts) {
-    const { environment, config, metrics, relayLanes } = parts;
+  constructor(deps: ClientPortDependencies) {
+    const { environment, config, metrics, relayLanes } = deps;
     this.#recoder = environment.openBatchRecoder();
-    const services = servicesOf(parts, this.#recoder);
+    const services = servicesOf(deps, this.#recoder);
     this.services = services;
     const callMemory = callMemoryOf(config.limits);
     metrics.watchCallMemory({
@@ -80,7 +80,7 @@ export class ClientPorts {
       stalled: () => callMemory.stalledCount,
     });
     metrics.watchClients(() => services.clients.all());
-    addAccessMetrics(metrics, services, parts.access);
+    addAccessMetrics(metrics, services, deps.access);
     const descriptors = { limit: fileShares(environment.openFileLimit).connections, usedCount: 0 };
     for (const name of CLIENT_LISTENERS) {
       const listener = config.listeners[name];
@@ -106,7 +106,7 @@ export class ClientPorts {
       this.#ports.set(
         name,
         isKafka
-          ? kafkaPortOf(parts, options)
+          ? kafkaPortOf(deps, options)
           : environment.openClientPort({ ...options, relayLanes, relays }),
       );
     }
@@ -153,7 +153,7 @@ export function advertisedListeners(
 }
 
 function kafkaPortOf(
-  { environment, cluster }: ClientPortParts,
+  { environment, cluster }: ClientPortDependencies,
   options: Parameters<Environment["openKafkaPort"]>[0],
 ): ClientPort {
   const port = environment.openKafkaPort(options);
@@ -165,8 +165,8 @@ function kafkaPortOf(
 }
 
 /** The services of this broker, shared by all client ports. */
-function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
-  const { environment, config, cluster, leaders, metrics } = parts;
+function servicesOf(deps: ClientPortDependencies, recoder: BatchRecoder): Services {
+  const { environment, config, cluster, leaders, metrics } = deps;
   const { clock, timers, random } = environment;
   const { replicas, metadata, controller, coordinator, upgrade, drains, repairs } = cluster;
   const self = brokerId(config.nodeId);
@@ -185,8 +185,8 @@ function servicesOf(parts: ClientPortParts, recoder: BatchRecoder): Services {
     controller,
     coordinator,
     transactionCoordinator: cluster.transactions,
-    accessHost: parts.access.host,
-    brokerFacts: brokerFacts(config, environment, parts.httpPort),
+    accessHost: deps.access.host,
+    brokerFacts: brokerFacts(config, environment, deps.httpPort),
     upgrade,
     drains,
     elections: cluster.elections,

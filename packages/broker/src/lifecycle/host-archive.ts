@@ -3,17 +3,17 @@ import type { GroupCoordinators } from "@stratalog/coordinators";
 import { GROUPS_TOPIC } from "@stratalog/groups";
 import { BrokerArchive, type ReplicaRegistry } from "@stratalog/replicas";
 import { WatchedClock } from "../clock/watched-clock.ts";
-import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
+import { type JoinedDependencies, localBrokerOf } from "./broker-dependencies.ts";
 
 /** Watches the broker's object store, if it has one. No request is made before the first second. */
 export function hostArchive(
-  parts: JoinedParts,
+  deps: JoinedDependencies,
   groups: GroupCoordinators,
   replicas: () => ReplicaRegistry,
 ): BrokerArchive {
-  const { environment, config, storage, stops, controller } = parts;
+  const { environment, config, storage, stops, controller } = deps;
   const { fileSystem, clock, steadyTime } = environment;
-  const archive = new BrokerArchive(localBrokerOf(parts), {
+  const archive = new BrokerArchive(localBrokerOf(deps), {
     clusterId: present(storage.directory.identity.clusterId, "the cluster's id"),
     configured: config.archive && storage.objects && { ...config.archive, store: storage.objects },
     controller: controller.node.client,

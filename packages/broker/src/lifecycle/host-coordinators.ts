@@ -2,15 +2,15 @@ import { type BrokerCoordinators, brokerCoordinators } from "@stratalog/coordina
 import type { ReplicaRegistry } from "@stratalog/replicas";
 import type { ReplicaCensus } from "../telemetry/replica-census.ts";
 import { addTransactionMetrics } from "../telemetry/transaction-metrics.ts";
-import type { JoinedParts } from "./broker-parts.ts";
+import type { JoinedDependencies } from "./broker-dependencies.ts";
 
 /** Creates a host for each kind of coordinator, from the broker's parts and settings. */
 export function hostCoordinators(
-  parts: JoinedParts,
+  deps: JoinedDependencies,
   replicas: () => ReplicaRegistry,
   census: () => ReplicaCensus,
 ): BrokerCoordinators {
-  const { brokerId, environment, config, storage, peers, leaders, controller } = parts;
+  const { brokerId, environment, config, storage, peers, leaders, controller } = deps;
   const { clock, timers, random, logger } = environment;
   const { view, client } = controller.node;
   const { replicationFactor } = config.topicDefaults;
@@ -42,7 +42,7 @@ export function hostCoordinators(
       replicaOf: (group) => replicas().runningReplica(group)?.replica,
     },
   );
-  addTransactionMetrics(parts.metrics, {
+  addTransactionMetrics(deps.metrics, {
     clock,
     active: () => coordinators.transactions.active(),
     decidedCounts: coordinators.decidedCounts,

@@ -1,11 +1,11 @@
 import type { IndexStatus } from "@stratalog/key-index";
 import { LEVEL } from "@stratalog/metadata";
 import { ReplicaIndexes } from "@stratalog/replicas";
-import type { JoinedParts } from "./broker-parts.ts";
+import type { JoinedDependencies } from "./broker-dependencies.ts";
 
 /** Creates the shared parts of key indexes. None of them runs until a topic has an index. */
-export function hostIndexes(parts: JoinedParts): ReplicaIndexes {
-  const { environment, config, stops, metrics, controller } = parts;
+export function hostIndexes(deps: JoinedDependencies): ReplicaIndexes {
+  const { environment, config, stops, metrics, controller } = deps;
   const { fileSystem } = environment;
   const runs = environment.openRunMaker(fileSystem);
   const recoder = environment.openBatchRecoder();

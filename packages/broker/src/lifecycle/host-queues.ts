@@ -5,7 +5,7 @@ import { QueueHistory } from "../telemetry/queue-history.ts";
 import { type LedQueueStatus, QueueMetrics } from "../telemetry/queue-metrics.ts";
 import type { ReplicaCensus } from "../telemetry/replica-census.ts";
 import { ScheduleMetrics } from "../telemetry/schedule-metrics.ts";
-import type { JoinedParts } from "./broker-parts.ts";
+import type { JoinedDependencies } from "./broker-dependencies.ts";
 
 /** What the queues of all partitions on a broker share. */
 export interface QueueHost {
@@ -17,8 +17,8 @@ export interface QueueHost {
 }
 
 /** Creates the shared parts of queues. None of them runs until a topic has a queue. */
-export function hostQueues(parts: JoinedParts, census: () => ReplicaCensus): QueueHost {
-  const { brokerId, environment, peers, stops, metrics, controller } = parts;
+export function hostQueues(deps: JoinedDependencies, census: () => ReplicaCensus): QueueHost {
+  const { brokerId, environment, peers, stops, metrics, controller } = deps;
   const { clock, timers } = environment.steadyTime;
   // Apart from the clients' recoder, so that no job waits behind a replay for an old client.
   const recoder = environment.openBatchRecoder();

@@ -43,7 +43,7 @@ import { oncePerScrape } from "../telemetry/broker-metrics.ts";
 import { certificateWarnings } from "../telemetry/certificate-expiry.ts";
 import { ReplicaCensus } from "../telemetry/replica-census.ts";
 import { addBrokerGauges } from "./broker-gauges.ts";
-import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
+import { type JoinedDependencies, localBrokerOf } from "./broker-dependencies.ts";
 import { hostArchive } from "./host-archive.ts";
 import { hostCoordinators } from "./host-coordinators.ts";
 import { hostIndexes } from "./host-indexes.ts";
@@ -78,19 +78,19 @@ export interface HostedReplicas {
  * Creates everything that hosts replicas, and starts to exchange leaders, log starts and full disks
  * with the other brokers. Replicas open in `replicas.start`.
  */
-export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> {
-  const { brokerId, environment, config, storage, peers, leaders, stops, controller } = parts;
+export async function hostReplicas(deps: JoinedDependencies): Promise<HostedReplicas> {
+  const { brokerId, environment, config, storage, peers, leaders, stops, controller } = deps;
   const { clock, timers, logger } = environment;
   const { view } = controller.node;
-  const deadlines = openDeadlines(parts);
+  const deadlines = openDeadlines(deps);
   const census = oncePerScrape(() => new ReplicaCensus(replicas.running()));
-  const coordinators = hostCoordinators(parts, () => replicas, census);
+  const coordinators = hostCoordinators(deps, () => replicas, census);
   const { hosts, groups: coordinator, transactions, link } = coordinators;
   // A broker with a full disk is sent the partitions' log starts, so that it can delete records.
-  const fullDisks = watchFullDisks(parts, (broker) => logStarts.sendTo(broker));
-  const { cleaner, eraser, erasures, stalls } = openCleaner(parts, () => ({ archive, replicas }));
-  const queues = hostQueues(parts, census);
-  const archive = hostArchive(parts, coordinator, (): ReplicaRegistry => replicas);
+  const fullDisks = watchFullDisks(deps, (broker) => logStarts.sendTo(broker));
+  const { cleaner, eraser, erasures, stalls } = openCleaner(deps, () => ({ archive, replicas }));
+  const queues = hostQueues(deps, census);
+  const archive = hostArchive(deps, coordinator, (): ReplicaRegistry => replicas);
   const clients = (environment.wrapPartitions?.(partitionOpener) ?? partitionOpener)({
     clock,
     deadlines,
@@ -102,9 +102,9 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     featureLevel: () => view.image.featureLevel,
     queues: queues.options,
     askCoordinator: (group) => (producerId, joiner) => link.ask(group, producerId, joiner),
-    indexes: hostIndexes(parts),
+    indexes: hostIndexes(deps),
     archives: archive,
-    racks: leaseReads(parts, () => replicas),
+    racks: leaseReads(deps, () => replicas),
     cleaning: (group) => replicaCleaning({ cleaner, eraser, logs: storage.logs, brokerId }, group),
   });
   const replicas: ReplicaRegistry = new ReplicaRegistry({
@@ -116,7 +116,7 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     logs: storage.logs,
     host: peers.raftHost,
     openers: { clients, coordinator: (place) => hosts.open(place) },
-    copier: openCopies(parts, (group) => replicas.runningReplica(group)),
+    copier: openCopies(deps, (group) => replicas.runningReplica(group)),
     forgetState: (replica) => forgetState(storage.directory, replica),
     leaders,
     isUp: (broker) => peers.isUp(broker),
@@ -124,21 +124,21 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
     timers,
     logger: logger.child({ part: "replicas" }),
   });
-  const logStarts = gossipLogStarts(parts, replicas);
-  const announceLeaders = await publishLeaders(parts, replicas);
-  addGauges(parts, { replicas, coordinator }, census);
-  addArchiveMetrics(parts.metrics, archive, () => census().archives);
+  const logStarts = gossipLogStarts(deps, replicas);
+  const announceLeaders = await publishLeaders(deps, replicas);
+  addGauges(deps, { replicas, coordinator }, census);
+  addArchiveMetrics(deps.metrics, archive, () => census().archives);
   stops.add("replicas", () => replicas.stop());
-  const { drains, elections, moves } = moveLeaderships(parts, { replicas, fullDisks });
-  const repairs = openRepairs(parts, replicas, (broker) => drains.maintenanceLeftMs(broker));
-  const stores = openStoreReplacements(parts, archive, replicas, moves);
-  const { scrub, warnings: ofDamage } = await healDamage(parts, replicas, moves);
-  logSharedAddresses(parts);
+  const { drains, elections, moves } = moveLeaderships(deps, { replicas, fullDisks });
+  const repairs = openRepairs(deps, replicas, (broker) => drains.maintenanceLeftMs(broker));
+  const stores = openStoreReplacements(deps, archive, replicas, moves);
+  const { scrub, warnings: ofDamage } = await healDamage(deps, replicas, moves);
+  logSharedAddresses(deps);
   const ofStorage = () => [...ofDamage(), ...storage.keptFiles.warnings, ...archive.warnings];
-  const ofErasures = watchErasures(parts, eraser, replicas);
+  const ofErasures = watchErasures(deps, eraser, replicas);
   const ofCleaner = () => [...stalls.warnings(view.image, brokerId), ...ofErasures()];
-  const ofSettings = () => [...configWarnings(parts), ...tlsWarnings(parts)];
-  const health = new ReplicaHealth(localBrokerOf(parts), replicas, cleaner, {
+  const ofSettings = () => [...configWarnings(deps), ...tlsWarnings(deps)];
+  const health = new ReplicaHealth(localBrokerOf(deps), replicas, cleaner, {
     ownStore: () => ownStoreOf(archive, config.archive),
     warnings: () => [...ofStorage(), ...ofCleaner(), ...ofSettings()],
   });
@@ -154,10 +154,10 @@ export async function hostReplicas(parts: JoinedParts): Promise<HostedReplicas> 
  * function to call when they change.
  */
 async function publishLeaders(
-  parts: JoinedParts,
+  deps: JoinedDependencies,
   replicas: ReplicaRegistry,
 ): Promise<(gained: LedGroup | undefined) => void> {
-  const { brokerId, environment, peers, leaders, stops, controller } = parts;
+  const { brokerId, environment, peers, leaders, stops, controller } = deps;
   const { timers } = environment.steadyTime;
   const leaderships = new LeadershipLog({
     leaders,
@@ -184,20 +184,20 @@ async function publishLeaders(
 
 /** Adds the metrics of replicas, groups and peers. */
 function addGauges(
-  parts: JoinedParts,
+  deps: JoinedDependencies,
   { replicas, coordinator }: Pick<HostedReplicas, "replicas" | "coordinator">,
   census: () => ReplicaCensus,
 ): void {
-  const { brokerId, config, storage, peers, leaders, metrics, controller } = parts;
+  const { brokerId, config, storage, peers, leaders, metrics, controller } = deps;
   const { raftHost } = peers;
   addBrokerGauges(metrics, { logs: storage.logs, raftHost, replicas, leaders, census });
   addPartitionGauges(metrics, {
     replicas,
     leaders,
     census,
-    timers: parts.environment.timers,
+    timers: deps.environment.timers,
     view: controller.node.view,
-    ends: new KnownEnds(localBrokerOf(parts), replicas),
+    ends: new KnownEnds(localBrokerOf(deps), replicas),
     groups: () => coordinator.ledGroups(),
   });
   metrics.addGauge({
@@ -233,12 +233,12 @@ function addGauges(
   });
 }
 
-function configWarnings({ config, controller }: JoinedParts): readonly string[] {
+function configWarnings({ config, controller }: JoinedDependencies): readonly string[] {
   const { image } = controller.node.view;
   return [...config.healthWarnings, ...sharedAddressWarnings(image), ...restoreWarnings(image)];
 }
 
-function tlsWarnings({ brokerId, environment }: JoinedParts): readonly string[] {
+function tlsWarnings({ brokerId, environment }: JoinedDependencies): readonly string[] {
   const wallMs = environment.steadyTime.clock.wallMs();
   return certificateWarnings(environment.certificateFiles(), brokerId, wallMs);
 }
@@ -247,7 +247,7 @@ function tlsWarnings({ brokerId, environment }: JoinedParts): readonly string[] 
  * Logs each address that brokers come to share. Such a broker is not refused, because the
  * listener may be one that no client uses.
  */
-function logSharedAddresses({ controller, environment, stops }: JoinedParts): void {
+function logSharedAddresses({ controller, environment, stops }: JoinedDependencies): void {
   const { view } = controller.node;
   let warnings: readonly string[] = [];
   const stop = view.onChange((image, previous) => {
@@ -261,37 +261,37 @@ function logSharedAddresses({ controller, environment, stops }: JoinedParts): vo
 
 /** Finds and repairs damaged ranges of this broker's logs, and lends intact ones to the others. */
 async function healDamage(
-  parts: JoinedParts,
+  deps: JoinedDependencies,
   replicas: ReplicaRegistry,
   moves: LeadershipMoves,
 ): Promise<Pick<HostedReplicas, "scrub"> & { warnings: () => readonly string[] }> {
-  const { clock, logger } = parts.environment;
-  const mender = new RangeMender(localBrokerOf(parts), {
+  const { clock, logger } = deps.environment;
+  const mender = new RangeMender(localBrokerOf(deps), {
     replicas,
     handTo: (group, brokers) => moves.handTo(group, brokers),
     wallMs: () => clock.wallMs(),
     logger: logger.child({ part: "repair" }),
   });
   mender.start();
-  parts.stops.add("mender", () => mender.stop());
-  const { scrub, warnings } = await openScrub(parts, replicas, mender);
+  deps.stops.add("mender", () => mender.stop());
+  const { scrub, warnings } = await openScrub(deps, replicas, mender);
   return { scrub, warnings: () => [...mender.warnings, ...warnings()] };
 }
 
 /** Lets followers serve the readers in their racks. Returns the routes of each partition. */
 function leaseReads(
-  parts: JoinedParts,
+  deps: JoinedDependencies,
   replicas: () => ReplicaRegistry,
 ): (group: GroupNumber) => RackRoutes {
-  const leases = new ReadLeases(localBrokerOf(parts), (group) => replicas().runningReplica(group));
+  const leases = new ReadLeases(localBrokerOf(deps), (group) => replicas().runningReplica(group));
   leases.start();
-  parts.stops.add("read leases", () => leases.stop());
+  deps.stops.add("read leases", () => leases.stop());
   return (group) => leases.routesOf(group);
 }
 
 /** Tracks which brokers have a full disk, and reports this broker's disk to the others. */
-function watchFullDisks(parts: JoinedParts, onFull: (broker: BrokerId) => void): FullDisks {
-  const { environment, storage, peers, stops } = parts;
+function watchFullDisks(deps: JoinedDependencies, onFull: (broker: BrokerId) => void): FullDisks {
+  const { environment, storage, peers, stops } = deps;
   const fullDisks = new FullDisks({
     channel: peers.hub.gossip,
     ...environment.steadyTime,
@@ -313,13 +313,13 @@ function ledControllerGroup({ group }: OpenController): readonly LedGroup[] {
   return [{ group: CONTROLLER_GROUP, term: group.term }];
 }
 
-function openDeadlines({ environment: { steadyTime }, stops }: JoinedParts): Deadlines {
+function openDeadlines({ environment: { steadyTime }, stops }: JoinedDependencies): Deadlines {
   const deadlines = new Deadlines(steadyTime.clock, steadyTime.timers);
   stops.add("deadlines", () => deadlines.close());
   return deadlines;
 }
 
-function gossipLogStarts({ peers }: JoinedParts, replicas: ReplicaRegistry): LogStartGossip {
+function gossipLogStarts({ peers }: JoinedDependencies, replicas: ReplicaRegistry): LogStartGossip {
   const logStarts = new LogStartGossip({ channel: peers.hub.gossip, replicas });
   logStarts.start();
   return logStarts;

@@ -1,13 +1,13 @@
 import { LEVEL } from "@stratalog/metadata";
 import { ClockKeeper } from "../clock/clock-keeper.ts";
 import { WatchedClock } from "../clock/watched-clock.ts";
-import type { BrokerParts } from "./broker-parts.ts";
+import type { BrokerDependencies } from "./broker-dependencies.ts";
 
 /** Restores the history of the broker's clock, and keeps it up to date. */
 export async function keepClock(
-  parts: Pick<BrokerParts, "environment" | "storage" | "storedMetadata" | "peers" | "stops">,
+  deps: Pick<BrokerDependencies, "environment" | "storage" | "storedMetadata" | "peers" | "stops">,
 ): Promise<void> {
-  const { environment, storage, storedMetadata, peers, stops } = parts;
+  const { environment, storage, storedMetadata, peers, stops } = deps;
   const { clock, steadyTime, logger } = environment;
   if (!(clock instanceof WatchedClock)) return;
   const { directory } = storage;

@@ -3,12 +3,12 @@ import {
   BrokerDrain,
   DiskWatch,
   LeadershipMoves,
-  type LeadershipParts,
+  type LeadershipDependencies,
   openElections,
   PreferredLeaders,
 } from "@stratalog/replicas";
 import type { PreferredElections } from "@stratalog/services";
-import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
+import { type JoinedDependencies, localBrokerOf } from "./broker-dependencies.ts";
 
 /** Share of the stop timeout for handing leaderships over. */
 const HAND_OVER_SHARE = 0.4;
@@ -18,17 +18,17 @@ const HAND_OVER_SHARE = 0.4;
  * disk. Also returns leaderships to their preferred leaders once those are up again.
  */
 export function moveLeaderships(
-  parts: JoinedParts,
-  { replicas, fullDisks }: Pick<LeadershipParts, "replicas" | "fullDisks">,
+  deps: JoinedDependencies,
+  { replicas, fullDisks }: Pick<LeadershipDependencies, "replicas" | "fullDisks">,
 ): {
   readonly drains: BrokerDrain;
   readonly elections: PreferredElections;
   readonly moves: LeadershipMoves;
 } {
-  const { brokerId, environment, config, peers, stops } = parts;
+  const { brokerId, environment, config, peers, stops } = deps;
   const { logger, steadyTime, clock: wallClock } = environment;
   const { electionMs } = config.raft;
-  const moves = new LeadershipMoves(localBrokerOf(parts), {
+  const moves = new LeadershipMoves(localBrokerOf(deps), {
     replicas,
     fullDisks,
     electionMs,
@@ -37,7 +37,7 @@ export function moveLeaderships(
   const drain = new BrokerDrain({
     broker: brokerId,
     channel: peers.hub.gossip,
-    incarnationOf: (broker) => parts.controller.node.view.image.brokers.get(broker)?.incarnation,
+    incarnationOf: (broker) => deps.controller.node.view.image.brokers.get(broker)?.incarnation,
     leaderships: () => moves.describe(),
     handOver: () => moves.handOverReady(electionMs),
     wallClock,
@@ -53,8 +53,8 @@ export function moveLeaderships(
       "leadership was handed over for the partitions that another replica could take",
     );
   });
-  watchDisk(parts, moves);
-  if (config.leaderRebalance.isEnabled) returnLeaderships(parts, moves, drain);
+  watchDisk(deps, moves);
+  if (config.leaderRebalance.isEnabled) returnLeaderships(deps, moves, drain);
   const elections = openElections({
     self: brokerId,
     calls: peers.hub.calls,
@@ -64,8 +64,8 @@ export function moveLeaderships(
 }
 
 /** Hands leaderships over when the disk is full, or a write hangs for an election timeout. */
-function watchDisk(parts: JoinedParts, moves: LeadershipMoves): void {
-  const { environment, config, storage, stops } = parts;
+function watchDisk(deps: JoinedDependencies, moves: LeadershipMoves): void {
+  const { environment, config, storage, stops } = deps;
   const { electionMs } = config.raft;
   const watch = new DiskWatch({
     timers: environment.steadyTime.timers,
@@ -86,8 +86,12 @@ function watchDisk(parts: JoinedParts, moves: LeadershipMoves): void {
  * Gives leaderships back to the preferred leaders. Pauses while this broker is drained, because the
  * drain hands all of them over anyway.
  */
-function returnLeaderships(parts: JoinedParts, moves: LeadershipMoves, drain: BrokerDrain): void {
-  const { brokerId, environment, config, peers, stops } = parts;
+function returnLeaderships(
+  deps: JoinedDependencies,
+  moves: LeadershipMoves,
+  drain: BrokerDrain,
+): void {
+  const { brokerId, environment, config, peers, stops } = deps;
   const { delayMs } = config.leaderRebalance;
   // Wait longer after the first start: the brokers of a new cluster are still coming up, and its
   // first topics are still electing leaders.

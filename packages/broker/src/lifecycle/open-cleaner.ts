@@ -1,14 +1,17 @@
 import type { CompactionStatus } from "@stratalog/partition";
 import { type ErasedArchives, type RunningCleaner, startCleaner } from "@stratalog/replicas";
 import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
-import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
+import { type JoinedDependencies, localBrokerOf } from "./broker-dependencies.ts";
 
 /** Starts compaction, with its thread and its metrics. */
-export function openCleaner(parts: JoinedParts, archives: () => ErasedArchives): RunningCleaner {
-  const { environment, config, peers, metrics, stops } = parts;
-  const { view } = parts.controller.node;
+export function openCleaner(
+  deps: JoinedDependencies,
+  archives: () => ErasedArchives,
+): RunningCleaner {
+  const { environment, config, peers, metrics, stops } = deps;
+  const { view } = deps.controller.node;
   const sieve = environment.openSieve(environment.fileSystem, config.cleaner.keyBytes);
-  const running = startCleaner(localBrokerOf(parts), {
+  const running = startCleaner(localBrokerOf(deps), {
     sieve,
     archives,
     backoffMs: config.cleaner.backoffMs,
@@ -18,7 +21,7 @@ export function openCleaner(parts: JoinedParts, archives: () => ErasedArchives):
       backoffMs: environment.erasureBackoffMs ?? config.cleaner.backoffMs,
     },
     hasCurrentPolicies: () =>
-      view.image.brokers.get(parts.brokerId)?.incarnation === peers.incarnation,
+      view.image.brokers.get(deps.brokerId)?.incarnation === peers.incarnation,
     logger: environment.logger.child({ part: "cleaner" }),
   });
   stops.add("cleaner", async () => {

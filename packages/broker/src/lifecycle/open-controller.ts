@@ -7,14 +7,17 @@ import {
   startUpgrade,
 } from "@stratalog/controller";
 import type { ClusterUpgrade } from "@stratalog/services";
-import type { BrokerParts } from "./broker-parts.ts";
+import type { BrokerDependencies } from "./broker-dependencies.ts";
 
 /** Creates the controller on this broker. Its replica opens in `start`. */
-export function createController(parts: BrokerParts, cluster: FormedCluster): ControllerGroup {
-  const { brokerId, environment, storage, storedMetadata, peers, leaders, stops } = parts;
+export function createController(
+  deps: BrokerDependencies,
+  cluster: FormedCluster,
+): ControllerGroup {
+  const { brokerId, environment, storage, storedMetadata, peers, leaders, stops } = deps;
   const controller = new ControllerGroup({
     brokerId,
-    node: createNode(parts, cluster),
+    node: createNode(deps, cluster),
     cluster,
     storedMetadata,
     logs: storage.logs,
@@ -31,10 +34,10 @@ export function createController(parts: BrokerParts, cluster: FormedCluster): Co
 
 /** Starts this broker's share in raising the cluster's feature level. */
 export async function openUpgrade(
-  parts: BrokerParts,
+  deps: BrokerDependencies,
   node: ControllerNode,
 ): Promise<ClusterUpgrade> {
-  const { environment, storage, peers, stops } = parts;
+  const { environment, storage, peers, stops } = deps;
   const { upgrade, stop } = await startUpgrade({
     node,
     store: storage.directory.keyValue,
@@ -48,10 +51,10 @@ export async function openUpgrade(
   return upgrade;
 }
 
-function createNode(parts: BrokerParts, cluster: FormedCluster): ControllerNode {
-  const { brokerId, environment, config, storage, storedMetadata, peers } = parts;
+function createNode(deps: BrokerDependencies, cluster: FormedCluster): ControllerNode {
+  const { brokerId, environment, config, storage, storedMetadata, peers } = deps;
   const { clusterId, founders, featureLevel } = cluster;
-  const file = parts.access.adminFile;
+  const file = deps.access.adminFile;
   const administrator = file && { name: file.name, verifiers: file.verifiers, mode: file.mode };
   return new ControllerNode({
     brokerId,

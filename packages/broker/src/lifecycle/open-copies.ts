@@ -1,17 +1,17 @@
 import type { GroupNumber } from "@stratalog/base";
 import { placedReplicas } from "@stratalog/metadata";
 import { type LogCopier, logCopier, ReplicaCopies, type RunningReplica } from "@stratalog/replicas";
-import type { JoinedParts } from "./broker-parts.ts";
+import type { JoinedDependencies } from "./broker-dependencies.ts";
 
 /**
  * Sets up the copying of logs for new replicas, with its metrics. The result fetches logs from
  * other brokers; their requests for this broker's logs are served from now on too.
  */
 export function openCopies(
-  parts: JoinedParts,
+  deps: JoinedDependencies,
   runningReplica: (group: GroupNumber) => RunningReplica | undefined,
 ): LogCopier {
-  const { environment, config, storage, peers, controller, metrics, stops } = parts;
+  const { environment, config, storage, peers, controller, metrics, stops } = deps;
   const copies = new ReplicaCopies({
     calls: peers.hub.calls,
     memory: peers.hub.link.copyMemory,

@@ -1,16 +1,16 @@
 import type { HttpDoor } from "@stratalog/gateways";
 import type { BrokerConsole } from "../http/broker-console.ts";
 import { type BrokerHealth, brokerPages } from "../http/broker-pages.ts";
-import type { BrokerParts } from "./broker-parts.ts";
+import type { BrokerDependencies } from "./broker-dependencies.ts";
 
 /** Opens the port for operators, and resolves with its number. */
 export async function openHttpPort(
-  parts: Pick<BrokerParts, "environment" | "config" | "metrics" | "stops">,
+  deps: Pick<BrokerDependencies, "environment" | "config" | "metrics" | "stops">,
   health: BrokerHealth,
   webConsole: BrokerConsole,
   door: HttpDoor,
 ): Promise<number> {
-  const { environment, config, metrics, stops } = parts;
+  const { environment, config, metrics, stops } = deps;
   const { host, port, tls } = config.listeners.http;
   stops.add("metrics", environment.measureProcess(metrics));
   const listener = environment.openHttpPort({

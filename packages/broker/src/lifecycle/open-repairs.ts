@@ -2,16 +2,16 @@ import type { BrokerId } from "@stratalog/base";
 import { type ReplicaRegistry, type RunningRepairs, startRepairs } from "@stratalog/replicas";
 import type { Repairs } from "@stratalog/services";
 import { oncePerScrape } from "../telemetry/broker-metrics.ts";
-import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
+import { type JoinedDependencies, localBrokerOf } from "./broker-dependencies.ts";
 
 /** Starts this broker's share in repairing and moving replicas, with its metrics. */
 export function openRepairs(
-  parts: JoinedParts,
+  deps: JoinedDependencies,
   replicas: ReplicaRegistry,
   maintenanceLeftMs: (broker: BrokerId) => number,
 ): Repairs {
-  const { environment, config, storage, storedMetadata, stops, controller } = parts;
-  const repairs = startRepairs(localBrokerOf(parts), {
+  const { environment, config, storage, storedMetadata, stops, controller } = deps;
+  const repairs = startRepairs(localBrokerOf(deps), {
     replicas,
     client: controller.node.client,
     config: config.repair,
@@ -27,11 +27,11 @@ export function openRepairs(
   });
   stops.add("repairs", () => repairs.stopChanges());
   stops.add("old files", () => repairs.stopDeleting());
-  addRepairGauges(parts, repairs);
+  addRepairGauges(deps, repairs);
   return repairs.requests;
 }
 
-function addRepairGauges({ metrics }: JoinedParts, repairs: RunningRepairs): void {
+function addRepairGauges({ metrics }: JoinedDependencies, repairs: RunningRepairs): void {
   const view = oncePerScrape(() => repairs.describe());
   metrics.addGauge({
     name: "replicas_missing",

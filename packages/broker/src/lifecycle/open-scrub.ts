@@ -1,18 +1,18 @@
 import { type RangeRepairs, type ReplicaRegistry, startScrub } from "@stratalog/replicas";
 import type { Scrub } from "@stratalog/services";
 import { oncePerScrape } from "../telemetry/broker-metrics.ts";
-import { type JoinedParts, localBrokerOf } from "./broker-parts.ts";
+import { type JoinedDependencies, localBrokerOf } from "./broker-dependencies.ts";
 
 const DAY_MS = 86_400_000;
 
 /** Starts the scrub, with its metrics and its warning for the cluster's health. */
 export async function openScrub(
-  parts: JoinedParts,
+  deps: JoinedDependencies,
   replicas: ReplicaRegistry,
   repairs: RangeRepairs,
 ): Promise<{ readonly scrub: Scrub; readonly warnings: () => readonly string[] }> {
-  const { brokerId, environment, config, storage, metrics, stops } = parts;
-  const scrub = await startScrub(localBrokerOf(parts), {
+  const { brokerId, environment, config, storage, metrics, stops } = deps;
+  const scrub = await startScrub(localBrokerOf(deps), {
     config: config.scrub,
     replicas,
     repairs,

@@ -1,7 +1,7 @@
 import { PersistentMap } from "@stratalog/base";
 import type { Group, PartitionKey } from "@stratalog/groups";
 import { describe, expect, it, vi } from "vitest";
-import { groupLags, type GroupLagParts } from "./partition-gauges.ts";
+import { groupLags, type GroupLagDependencies } from "./partition-gauges.ts";
 
 const TOPIC = "0c1f5f0c-53f0-4b59-8d6b-7b0f3a9e0001";
 
@@ -26,7 +26,7 @@ async function lagsOf(groups: readonly Group[], pause?: () => Promise<void>) {
       view: { image: { topics: new Map([[TOPIC, { partitions }]]) } },
       ends: { refresh: async () => {}, endOf: (number: number) => (number < 2 ? 100 : undefined) },
       groups: () => groups,
-    } as unknown as GroupLagParts,
+    } as unknown as GroupLagDependencies,
     pause,
   );
   return lags.map(({ labels, value }) => `${labels.group} ${labels.topic} ${value}`);

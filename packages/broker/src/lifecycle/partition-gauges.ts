@@ -25,7 +25,7 @@ interface TopicCommits {
 const parsedCommits = new WeakMap<Group["offsets"], readonly TopicCommits[]>();
 
 /** Sources of the lags. */
-export interface GroupLagParts {
+export interface GroupLagDependencies {
   readonly view: Pick<ClusterView, "image">;
   readonly ends: Pick<KnownEnds, "refresh" | "endOf">;
   /** Consumer groups that this broker coordinates. */
@@ -33,7 +33,7 @@ export interface GroupLagParts {
 }
 
 /** Sources of the metrics. */
-export interface PartitionGaugeParts extends GroupLagParts {
+export interface PartitionGaugeDependencies extends GroupLagDependencies {
   readonly replicas: ReplicaRegistry;
   readonly leaders: LeaderTable;
   readonly census: () => ReplicaCensus;
@@ -41,8 +41,8 @@ export interface PartitionGaugeParts extends GroupLagParts {
 }
 
 /** Adds metrics of partitions and groups; they are read on each scrape. */
-export function addPartitionGauges(metrics: BrokerMetrics, parts: PartitionGaugeParts): void {
-  const { census } = parts;
+export function addPartitionGauges(metrics: BrokerMetrics, deps: PartitionGaugeDependencies): void {
+  const { census } = deps;
   metrics.addGauge({
     name: "partitions",
     help: "Partitions that have a replica on this broker.",
@@ -66,7 +66,7 @@ export function addPartitionGauges(metrics: BrokerMetrics, parts: PartitionGauge
   metrics.addGauge({
     name: "cluster_partitions_leaderless",
     help: "Partitions of the cluster for which this broker knows no leader.",
-    read: () => census().leaderlessCount + leaderlessElsewhere(parts),
+    read: () => census().leaderlessCount + leaderlessElsewhere(deps),
   });
   metrics.addLabelledGauge({
     name: "group_lag_records",
@@ -74,7 +74,7 @@ export function addPartitionGauges(metrics: BrokerMetrics, parts: PartitionGauge
       "Consumer lag in records, by group and topic, of the groups that this broker coordinates. " +
       `Beyond ${LAGS_MAX} series, groups with members come first, and then the largest lags.`,
     labels: ["group", "topic"],
-    read: () => groupLags(parts, () => new Promise((resolve) => parts.timers.endOfTurn(resolve))),
+    read: () => groupLags(deps, () => new Promise((resolve) => deps.timers.endOfTurn(resolve))),
   });
 }
 
@@ -83,7 +83,7 @@ export function addPartitionGauges(metrics: BrokerMetrics, parts: PartitionGauge
  * Partitions whose end is unknown are left out. `pause` lets other work run.
  */
 export async function groupLags(
-  { groups, view, ends }: GroupLagParts,
+  { groups, view, ends }: GroupLagDependencies,
   pause?: () => Promise<void>,
 ): Promise<readonly Series<"group" | "topic">[]> {
   const all = [...groups()];
@@ -133,7 +133,7 @@ function commitsOf(group: Group): readonly TopicCommits[] {
 /** The ends of the partitions that have commits and still exist, by topic and partition. */
 async function endsOf(
   all: readonly TopicCommits[],
-  { view, ends }: Pick<GroupLagParts, "view" | "ends">,
+  { view, ends }: Pick<GroupLagDependencies, "view" | "ends">,
 ): Promise<ReadonlyMap<TopicId, readonly (number | undefined)[]>> {
   const byTopic = new Map<TopicId, (GroupNumber | undefined)[]>();
   for (const { topicId, partitions } of all) {
@@ -164,7 +164,7 @@ function lagOf(
 }
 
 /** A partition whose brokers are all down has no replica left that could report it. */
-function leaderlessElsewhere({ view, replicas, leaders }: PartitionGaugeParts): number {
+function leaderlessElsewhere({ view, replicas, leaders }: PartitionGaugeDependencies): number {
   let count = 0;
   for (const { kind, partitions } of view.image.topics.values()) {
     if (kind !== "clients") continue;

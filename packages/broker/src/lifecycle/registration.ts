@@ -1,12 +1,12 @@
 import { brokerId, type ClusterId, type DirectoryId } from "@stratalog/base";
 import type { RegistrationFields } from "@stratalog/controller";
 import { advertised } from "../config/listener-config.ts";
-import type { BrokerParts } from "./broker-parts.ts";
+import type { BrokerDependencies } from "./broker-dependencies.ts";
 import { advertisedListeners, type OpenClientPorts } from "./client-port.ts";
 
 /** The registration of this broker, complete once its ports are bound. */
 export function registrationOf(
-  { config, environment, storage, peers }: BrokerParts,
+  { config, environment, storage, peers }: BrokerDependencies,
   clusterId: ClusterId,
   ports: OpenClientPorts & { readonly peer: number },
 ): RegistrationFields {

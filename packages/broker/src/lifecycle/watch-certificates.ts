@@ -5,19 +5,19 @@ import {
   expiryWarnings,
   watchedCertificates,
 } from "../telemetry/certificate-expiry.ts";
-import type { BrokerParts } from "./broker-parts.ts";
+import type { BrokerDependencies } from "./broker-dependencies.ts";
 
 const CHECK_MS = 60_000;
 const REPEAT_MS = 86_400_000;
 
-type Parts = Pick<BrokerParts, "environment" | "config" | "metrics" | "stops">;
+type Dependencies = Pick<BrokerDependencies, "environment" | "config" | "metrics" | "stops">;
 
 /** Exports the expiry of a broker's certificates, and logs each warning about it once a day. */
-export function watchCertificates(parts: Parts): void {
-  const { environment, config, stops } = parts;
+export function watchCertificates(deps: Dependencies): void {
+  const { environment, config, stops } = deps;
   const { clock, timers } = environment.steadyTime;
   const logger = environment.logger.child({ part: "tls" });
-  addGauges(parts);
+  addGauges(deps);
   let loggedMs = new Map<string, number>();
   let timer: Timer | undefined;
   const check = (): void => {
@@ -40,7 +40,7 @@ export function watchCertificates(parts: Parts): void {
   stops.add("certificate watch", () => timer?.cancel());
 }
 
-function addGauges({ environment, config, metrics }: Parts): void {
+function addGauges({ environment, config, metrics }: Dependencies): void {
   const { clock } = environment.steadyTime;
   // Two parts of a broker may have read one file at different times.
   const byPath = oncePerScrape(() => {

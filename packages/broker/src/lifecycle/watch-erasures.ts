@@ -1,11 +1,11 @@
 import { groupNumber } from "@stratalog/base";
 import type { Eraser } from "@stratalog/partition";
 import { OverdueErasures, type ReplicaRegistry } from "@stratalog/replicas";
-import type { JoinedParts } from "./broker-parts.ts";
+import type { JoinedDependencies } from "./broker-dependencies.ts";
 
 /** Adds the metrics of erasure. Returns a function that gives its warnings for the cluster's health. */
 export function watchErasures(
-  { metrics, controller, brokerId }: JoinedParts,
+  { metrics, controller, brokerId }: JoinedDependencies,
   eraser: Eraser,
   replicas: Pick<ReplicaRegistry, "runningReplica">,
 ): () => readonly string[] {

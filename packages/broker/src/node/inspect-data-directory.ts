@@ -36,10 +36,10 @@ export function inspectDataDirectory(
   path: string,
   onFrame?: (frame: Frame, group: GroupDescriptor) => void,
 ): Promise<LogReport> {
-  return withDirectory(path, (parts) => inspectLogs({ ...parts, ...(onFrame && { onFrame }) }));
+  return withDirectory(path, (deps) => inspectLogs({ ...deps, ...(onFrame && { onFrame }) }));
 }
 
-interface DirectoryParts {
+interface DirectoryDependencies {
   readonly fileSystem: NodeFileSystem;
   readonly keyValue: KeyValueStore;
   readonly directory: string;
@@ -47,7 +47,7 @@ interface DirectoryParts {
 
 async function withDirectory<T>(
   path: string,
-  use: (parts: DirectoryParts) => Promise<T>,
+  use: (deps: DirectoryDependencies) => Promise<T>,
 ): Promise<T> {
   const directory = resolve(path);
   await refuseOpenDirectory(directory);
@@ -126,7 +126,7 @@ export async function exportDataDirectory(
   };
   if (options.isKeptOnly === true)
     return exportBy((take) => readKept(resolve(path), options, take));
-  return withDirectory(path, (parts) => exportBy((take) => readPartitions(parts, options, take)));
+  return withDirectory(path, (deps) => exportBy((take) => readPartitions(deps, options, take)));
 }
 
 /** Passes the frames of the kept logs. No broker changes those, so no lock is needed. */
@@ -157,7 +157,7 @@ async function readKept(
 
 /** Passes the frames of the partitions that an export wants. */
 async function readPartitions(
-  parts: DirectoryParts,
+  deps: DirectoryDependencies,
   { topics, isSetAsideOnly = false }: ExportOptions,
   take: FrameTaker,
 ): Promise<ReadReport> {
@@ -170,13 +170,13 @@ async function readPartitions(
     take(frame, { group, replicaEpoch, topic, partition });
   };
   const report = await inspectLogs({
-    ...parts,
+    ...deps,
     onFrame: (frame, log) => {
       if (!isSetAsideOnly && isWanted(log.topic ?? "")) onFrame(frame, log);
     },
   });
   const shouldRead = (group: number): boolean => isSetAsideOnly || !exported.has(group);
-  const oldFiles = await exportSetAside({ ...parts, isWanted, shouldRead, onFrame });
+  const oldFiles = await exportSetAside({ ...deps, isWanted, shouldRead, onFrame });
   const problems = [...report.problems, ...oldFiles.flatMap((files) => files.problems)];
   return { ...report, problems, oldFiles };
 }

@@ -25,7 +25,7 @@ export interface WaitEnd {
 }
 
 /** What a wait uses. */
-export interface WaitParts {
+export interface WaitDependencies {
   readonly admin: Pick<Admin, "describeRepairs">;
   readonly output: Output;
   readonly signal: AbortSignal;
@@ -60,13 +60,13 @@ type Poll =
  * Shows the progress towards a goal until it is reached, blocked or superseded. Rejects when the
  * controller stays unreachable.
  */
-export async function awaitGoal(goal: Goal, parts: WaitParts): Promise<WaitEnd> {
-  const { output, signal, clock, timers } = parts;
+export async function awaitGoal(goal: Goal, deps: WaitDependencies): Promise<WaitEnd> {
+  const { output, signal, clock, timers } = deps;
   const progress = new ChangeProgress();
   let repairs: readonly Repair[] = [];
   let last = { key: "", sinceMs: 0, isExplained: false };
   while (!signal.aborted) {
-    const poll = await pollGoal(goal, parts);
+    const poll = await pollGoal(goal, deps);
     if (signal.aborted) break;
     const nowMs = clock.monotonicMs();
     const key = progressKey(poll);
@@ -90,7 +90,7 @@ export async function awaitGoal(goal: Goal, parts: WaitParts): Promise<WaitEnd> 
   return { state: "interrupted", repairs };
 }
 
-async function pollGoal(goal: Goal, { admin, signal }: WaitParts): Promise<Poll> {
+async function pollGoal(goal: Goal, { admin, signal }: WaitDependencies): Promise<Poll> {
   try {
     // A user who manages only a topic sees no repairs, but the goal can still be checked.
     const all = await unlessDenied(admin.describeRepairs({ signal }));

@@ -12,7 +12,7 @@ const STALE_MS = 3_000;
 const UNREACHABLE_MS = 60_000;
 
 /** What the wait for a key index uses. */
-export interface IndexWaitParts {
+export interface IndexWaitDependencies {
   readonly describe: () => Promise<KeyIndexDescription>;
   readonly output: Output;
   readonly signal: AbortSignal;
@@ -27,10 +27,10 @@ export interface IndexWaitParts {
 export async function awaitKeyIndex(
   topic: string,
   before: KeyIndexDescription,
-  parts: IndexWaitParts,
+  deps: IndexWaitDependencies,
 ): Promise<number> {
-  const { output } = parts;
-  const index = await endOfBuild(before, parts);
+  const { output } = deps;
+  const index = await endOfBuild(before, deps);
   if (index === undefined) {
     output.note("the build continues; run the same command to wait again");
     return EXIT.interrupted;
@@ -50,8 +50,8 @@ export async function awaitKeyIndex(
 }
 
 /** Undefined after Ctrl-C. */
-async function endOfBuild(before: KeyIndexDescription, parts: IndexWaitParts) {
-  const { describe, output, signal, clock, timers } = parts;
+async function endOfBuild(before: KeyIndexDescription, deps: IndexWaitDependencies) {
+  const { describe, output, signal, clock, timers } = deps;
   let answeredMs = clock.monotonicMs();
   let buildingMs = answeredMs;
   while (!signal.aborted) {

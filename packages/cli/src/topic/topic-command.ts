@@ -324,8 +324,8 @@ async function alterSettings(
   const changed = await alter();
   if (options.wait) {
     output.note("building the key index; Ctrl-C stops waiting, but the build continues");
-    const parts = { describe, output, signal, clock: machineClock, timers: machineTimers };
-    const code = await awaitKeyIndex(name, before, parts);
+    const deps = { describe, output, signal, clock: machineClock, timers: machineTimers };
+    const code = await awaitKeyIndex(name, before, deps);
     if (code !== EXIT.ok) return context.setExitCode(code);
   }
   await printConfig(context, options, changed);

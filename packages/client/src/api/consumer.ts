@@ -16,7 +16,7 @@ import { abortedError, Scope } from "../runtime/scope.ts";
 import { type Closing, closeChecked } from "../connection/shutdown.ts";
 import { takeOptions } from "../runtime/take-options.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
-import { newTransform, type RunParts } from "../transactions/new-transform.ts";
+import { newTransform, type RunDependencies } from "../transactions/new-transform.ts";
 import type { OffsetClaim, OffsetsToCommit } from "../groups/transactional-offsets.ts";
 import { TRANSFORM_OPTIONS, type TransformOptions } from "../transactions/transform-options.ts";
 import { abortGrace, type ClosedAsked } from "../groups/abort-grace.ts";
@@ -32,7 +32,7 @@ import {
   consumerSettings,
   type SeekTime,
 } from "../groups/consumer-options.ts";
-import { consumerParts } from "../groups/consumer-parts.ts";
+import { consumerDependencies } from "../groups/consumer-dependencies.ts";
 import { type ConsumerStatus, consumerStatus } from "../groups/consumer-status.ts";
 import { DeadLetterSink } from "../groups/dead-letter-sink.ts";
 import { CurrentDelivery } from "../groups/current-delivery.ts";
@@ -95,7 +95,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     void scope.closed.then(onClosed);
     const fetching = new Scope("consumer", cluster.environment.timers, scope);
     this.#delivery = new CurrentDelivery(cluster.environment.clock);
-    const { queue, table, controls, owner } = consumerParts<Key, Value>(cluster, {
+    const { queue, table, controls, owner } = consumerDependencies<Key, Value>(cluster, {
       settings,
       scope,
       fetching,
@@ -211,13 +211,13 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     const taken = takeOptions(RUN_OPTIONS, options, this.#cluster.environment.logger);
     this.#checkNoRun();
     const { handler } = taken as RunOptions<Key, Value>;
-    const parts = this.#runParts(taken);
-    const reader = new HandlerRun<Key, Value>({ ...parts, handler });
+    const deps = this.#runDependencies(taken);
+    const reader = new HandlerRun<Key, Value>({ ...deps, handler });
     return this.#start(reader, undefined, async () => {
       try {
         await reader.run();
       } finally {
-        await parts.deadLetters?.close();
+        await deps.deadLetters?.close();
       }
     });
   }
@@ -243,7 +243,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     const taken = takeOptions(TRANSFORM_OPTIONS, options, this.#cluster.environment.logger);
     this.#checkNoRun();
     const { reader, transform } = newTransform(taken as TransformOptions<Key, Value>, {
-      run: this.#runParts(taken),
+      run: this.#runDependencies(taken),
       consumer: this.#settings,
       owner: this.#owner,
       onDoubt: (error) => this.#queue.fail(error),
@@ -399,7 +399,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     });
   }
 
-  #runParts(options: Omit<RunOptions<Key, Value>, "handler">): RunParts<Key, Value> {
+  #runDependencies(options: Omit<RunOptions<Key, Value>, "handler">): RunDependencies<Key, Value> {
     const cluster = this.#cluster;
     const { commit, group } = this.#settings;
     const settings = runSettings(options, commit);
@@ -462,9 +462,9 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   async #release(fetching: Scope): Promise<void> {
     fetching.close();
     await Promise.allSettled([this.#run?.over]);
-    const parts = { table: this.#table, delivery: this.#delivery, owner: this.#owner };
+    const deps = { table: this.#table, delivery: this.#delivery, owner: this.#owner };
     const closedAsked = (): ClosedAsked => this.#closedAsked;
-    await abortGrace({ ...parts, closedAsked, scope: this.#scope, settings: this.#settings }).catch(
+    await abortGrace({ ...deps, closedAsked, scope: this.#scope, settings: this.#settings }).catch(
       () => {
         // The application has closed the consumer meanwhile.
       },

@@ -10,7 +10,7 @@ import { OffsetClaims } from "./offset-claims.ts";
 import { goneError, type PartitionTable } from "./partition-table.ts";
 
 /** The parts of a consumer that commits use. */
-interface CommitParts {
+interface CommitDependencies {
   readonly scope: Scope;
   readonly settings: ConsumerSettings;
   readonly table: PartitionTable;
@@ -22,16 +22,16 @@ interface CommitParts {
 
 /** The commits that the application asks for: at once, or with a transaction. */
 export class AskedCommits {
-  readonly #parts: CommitParts;
+  readonly #deps: CommitDependencies;
   #claims: OffsetClaims | undefined;
   #outsider: Committer | undefined;
 
-  constructor(parts: CommitParts) {
-    this.#parts = parts;
+  constructor(deps: CommitDependencies) {
+    this.#deps = deps;
   }
 
   async commit(what: OffsetsToCommit | undefined, given: AbortSignal | undefined): Promise<void> {
-    const { scope, table, delivery } = this.#parts;
+    const { scope, table, delivery } = this.#deps;
     const signal = given ?? scope.signal;
     const committer = this.#committer();
     if (what === undefined) {
@@ -49,7 +49,7 @@ export class AskedCommits {
     const offsets = this.#offsetsOf(what);
     const isRecord = what instanceof ConsumedRecord;
     if (isRecord && offsets.some((each) => this.#isCommittedAhead(each))) return;
-    this.#parts.checkDone(offsets);
+    this.#deps.checkDone(offsets);
     // A periodic commit may be queued behind this one. It commits `passed`, the offset before which
     // all records are done, so an old value would undo this commit.
     for (const each of offsets) this.#pass(each);
@@ -66,7 +66,7 @@ export class AskedCommits {
     what: OffsetsToCommit | undefined,
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    const { table } = this.#parts;
+    const { table } = this.#deps;
     const { cluster, groupId } = this.#committer();
     const isList = Array.isArray(what);
     const asked = what === undefined ? this.#readOffsets() : this.#offsetsOf(what);
@@ -91,7 +91,7 @@ export class AskedCommits {
 
   /** Whether an offset is only where reading began, or the end of a hole after the last commit. */
   #passesNoRecord(next: CommitOffset): boolean {
-    const position = this.#parts.table.get(next);
+    const position = this.#deps.table.get(next);
     if (next.offset !== position?.passed || next.metadata !== undefined) return false;
     return (
       position.isBehindHole || (position.committed < 0 && position.recordsEnd === position.start)
@@ -100,7 +100,7 @@ export class AskedCommits {
 
   /** The offsets that `commit` would commit now. Their records are done once they are committed. */
   claim(what: OffsetsToCommit | undefined): OffsetClaim {
-    const { table, delivery, settings } = this.#parts;
+    const { table, delivery, settings } = this.#deps;
     const committer = this.#committer();
     if (settings.commit !== "manual") {
       throw new CodedError(
@@ -120,7 +120,7 @@ export class AskedCommits {
 
   /** The offsets after all that was read, where they are not committed. */
   #readOffsets(): readonly CommitOffset[] {
-    const { table, delivery } = this.#parts;
+    const { table, delivery } = this.#deps;
     this.#checkDelivery();
     return table.positions().flatMap((position) => {
       const { topic, partition, passed, committed } = position;
@@ -138,15 +138,15 @@ export class AskedCommits {
       return offsets;
     }
     this.#checkDelivery();
-    const isMember = this.#parts.settings.assign === undefined;
-    if (isMember && this.#parts.table.get(what) === undefined) {
+    const isMember = this.#deps.settings.assign === undefined;
+    if (isMember && this.#deps.table.get(what) === undefined) {
       throw goneError(what, "FENCED_MEMBER_EPOCH");
     }
     return [offsetAfter(what)];
   }
 
   #warnOfSkip(next: CommitOffset): void {
-    const { table, delivery } = this.#parts;
+    const { table, delivery } = this.#deps;
     const position = table.get(next);
     if (position === undefined || !delivery.skipsRecords(position, next.offset)) return;
     const { cluster, groupId } = this.#committer();
@@ -160,27 +160,27 @@ export class AskedCommits {
   }
 
   #pass(next: CommitOffset): void {
-    const position = this.#parts.table.get(next);
+    const position = this.#deps.table.get(next);
     if (position !== undefined && next.offset <= position.delivered) {
       position.passAtLeast(next.offset);
     }
   }
 
   #committer(): Committer {
-    const { committer } = this.#parts;
+    const { committer } = this.#deps;
     if (committer !== undefined) return committer;
     throw new CodedError("INVALID_REQUEST", "a consumer without a group cannot commit offsets");
   }
 
   /** Whether `next` would undo a commit of the mode "before", which commits whole batches ahead. */
   #isCommittedAhead(next: CommitOffset): boolean {
-    const committed = this.#parts.table.get(next)?.committed ?? -1;
-    return this.#parts.settings.commit === "before" && next.offset < committed;
+    const committed = this.#deps.table.get(next)?.committed ?? -1;
+    return this.#deps.settings.commit === "before" && next.offset < committed;
   }
 
   /** Throws when the current record's partition was revoked meanwhile. */
   #checkDelivery(): void {
-    const { table, delivery } = this.#parts;
+    const { table, delivery } = this.#deps;
     const { position } = delivery;
     if (position !== undefined) table.checkOwned([position]);
   }

@@ -10,7 +10,7 @@ import type { PartitionTable } from "./partition-table.ts";
 import { fetchStored } from "./start-offsets.ts";
 
 /** The parts of a consumer that claims use. */
-interface ClaimParts {
+interface ClaimDependencies {
   readonly table: PartitionTable;
   readonly delivery: CurrentDelivery;
   readonly committer: Committer;
@@ -27,19 +27,19 @@ interface OwnedOffset {
  * records or store their results twice.
  */
 export class OffsetClaims {
-  readonly #parts: ClaimParts;
+  readonly #deps: ClaimDependencies;
   /** The offsets of transactions whose outcome is unknown. */
   readonly #doubts = new WeakMap<PartitionPosition, number>();
   /** The partitions that the consumer had during an earlier transaction. */
   readonly #seen = new WeakSet<PartitionPosition>();
 
-  constructor(parts: ClaimParts) {
-    this.#parts = parts;
+  constructor(deps: ClaimDependencies) {
+    this.#deps = deps;
   }
 
   /** `areNamed`: the application chose the offsets, rather than asking for all that it has read. */
   claim(offsets: readonly CommitOffset[], areNamed: boolean): OffsetClaim {
-    const { table, delivery, committer } = this.#parts;
+    const { table, delivery, committer } = this.#deps;
     this.#checkMoves(offsets, areNamed);
     const owned = offsets.flatMap((each): OwnedOffset[] => {
       const position = table.get(each);
@@ -73,7 +73,7 @@ export class OffsetClaims {
   }
 
   #checkMoves(offsets: readonly CommitOffset[], areNamed: boolean): void {
-    const { table, delivery, committer } = this.#parts;
+    const { table, delivery, committer } = this.#deps;
     if (areNamed) {
       for (const each of offsets) table.moves.check(each, table.get(each));
       return;
@@ -98,7 +98,7 @@ export class OffsetClaims {
    * restarts, the group would otherwise begin at a later end and skip the transaction's records.
    */
   async #commitStarts(signal: AbortSignal): Promise<void> {
-    const { table, committer } = this.#parts;
+    const { table, committer } = this.#deps;
     const unseen = table.positions().filter((position) => !this.#seen.has(position));
     for (const position of unseen) this.#seen.add(position);
     const fresh = unseen.filter(({ committed }) => committed < 0);
@@ -117,7 +117,7 @@ export class OffsetClaims {
   async #checkDoubts(owned: readonly OwnedOffset[], signal: AbortSignal): Promise<void> {
     const doubted = owned.filter(({ position, offset }) => this.#doubts.get(position) === offset);
     if (doubted.length === 0) return;
-    const { cluster, groupId } = this.#parts.committer;
+    const { cluster, groupId } = this.#deps.committer;
     const partitions = doubted.map(({ position }) => position);
     const { committed } = await fetchStored(cluster, groupId, { partitions, signal });
     const stored = doubted.filter(
@@ -138,7 +138,7 @@ export class OffsetClaims {
   }
 
   #onCommitted({ position, offset }: OwnedOffset): void {
-    const isOurs = this.#parts.table.get(position) === position;
+    const isOurs = this.#deps.table.get(position) === position;
     if (isOurs && offset <= position.delivered) position.passAtLeast(offset);
     position.markCommitted(offset);
   }

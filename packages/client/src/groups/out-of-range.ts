@@ -9,7 +9,7 @@ import type { PartitionTable } from "./partition-table.ts";
 import { isOfNewTopic, resetAfter, resetOffset } from "./start-offsets.ts";
 
 /** The parts of a consumer that a reset uses. */
-interface ResetParts {
+interface ResetDependencies {
   readonly cluster: Cluster;
   readonly scope: Scope;
   readonly settings: ConsumerSettings;
@@ -22,8 +22,12 @@ interface ResetParts {
 const REASSIGNMENT_MS = 2_000;
 
 /** Moves a partition whose offset is out of range to where the `reset` setting says. */
-export async function resetFeed(feed: Feed, error: CodedError, parts: ResetParts): Promise<void> {
-  const { cluster, scope, settings, table, queue } = parts;
+export async function resetFeed(
+  feed: Feed,
+  error: CodedError,
+  deps: ResetDependencies,
+): Promise<void> {
+  const { cluster, scope, settings, table, queue } = deps;
   const { topic, partition, position: gone } = feed;
   const reset = resetAfter(error, gone, settings.reset);
   const isRecreated = isOfNewTopic(error);
@@ -45,7 +49,7 @@ export async function resetFeed(feed: Feed, error: CodedError, parts: ResetParts
     // `skip` keeps fetched records that are not done yet: the broker may have deleted them.
     const isBehind = (table.positionOf(feed)?.passed ?? gone) < gone;
     if (isBehind && offset >= gone && !isRecreated) queue.fetcher.skip(feed, offset);
-    else parts.moveTo(feed, offset);
+    else deps.moveTo(feed, offset);
   } catch (failure) {
     if (scope.isClosed) return;
     queue.failAt(feed, reset === "none" ? error : CodedError.from(failure));

@@ -11,7 +11,7 @@ import type { PartitionTable } from "./partition-table.ts";
 import type { StartOffset } from "./start-offsets.ts";
 
 /** The parts of a consumer that the controls use. */
-interface ControlParts {
+interface ControlDependencies {
   readonly settings: ConsumerSettings;
   readonly scope: Scope;
   readonly table: PartitionTable;
@@ -27,7 +27,7 @@ interface ControlParts {
  */
 export class ReadingControls {
   readonly #cluster: Cluster;
-  readonly #parts: ControlParts;
+  readonly #deps: ControlDependencies;
   readonly #earlySeeks: EarlySeeks;
   /** By partition, whether the last early call that named it has paused it. */
   readonly #earlyPauses = new Map<string, boolean>();
@@ -38,23 +38,23 @@ export class ReadingControls {
    */
   #knownPauses: Set<string> | undefined;
 
-  constructor(cluster: Cluster, parts: ControlParts) {
+  constructor(cluster: Cluster, deps: ControlDependencies) {
     this.#cluster = cluster;
-    this.#parts = parts;
-    this.#earlySeeks = new EarlySeeks(cluster, parts.settings, parts.scope.signal);
-    parts.scope.onClose(() => this.warnOfUnstoredSeeks());
+    this.#deps = deps;
+    this.#earlySeeks = new EarlySeeks(cluster, deps.settings, deps.scope.signal);
+    deps.scope.onClose(() => this.warnOfUnstoredSeeks());
   }
 
   /** Whether the application has paused everything that the consumer could deliver. */
   get isPaused(): boolean {
-    const { table } = this.#parts;
+    const { table } = this.#deps;
     const positions = table.positions();
     if (positions.length === 0) return this.#knownPauses !== undefined;
     return positions.every((each) => table.isPausedByUser(each));
   }
 
   pause(partitions: readonly TopicPartition[] | undefined): void {
-    const { table, reader } = this.#parts;
+    const { table, reader } = this.#deps;
     if (partitions === undefined) {
       this.#knownPauses = new Set();
       this.#earlyPauses.clear();
@@ -71,7 +71,7 @@ export class ReadingControls {
   }
 
   resume(partitions: readonly TopicPartition[] | undefined): void {
-    const { table, reader } = this.#parts;
+    const { table, reader } = this.#deps;
     if (partitions === undefined) {
       this.#knownPauses = undefined;
       this.#earlyPauses.clear();
@@ -95,7 +95,7 @@ export class ReadingControls {
   }
 
   async seekTo(at: OffsetSpec, given: readonly TopicPartition[] | undefined): Promise<void> {
-    const { table, scope } = this.#parts;
+    const { table, scope } = this.#deps;
     if (this.#isEarly) {
       if (typeof at === "object") checkTime(at.timestampMs);
       if (given !== undefined) this.#checkEarly("seekTo", given);
@@ -112,7 +112,7 @@ export class ReadingControls {
 
   #seekNow(partition: TopicPartition, offset: number): void {
     this.moveTo(partition, offset);
-    const position = this.#parts.table.get(partition);
+    const position = this.#deps.table.get(partition);
     if (position === undefined) return;
     position.lastSeek.next = { offset };
     position.lastSeek = position.lastSeek.next;
@@ -120,8 +120,8 @@ export class ReadingControls {
 
   /** Continues an assigned partition at another offset. */
   moveTo(partition: TopicPartition, offset: number): void {
-    this.#parts.reader().drop?.(partitionName(partition));
-    this.#parts.table.seek(partition, offset);
+    this.#deps.reader().drop?.(partitionName(partition));
+    this.#deps.table.seek(partition, offset);
   }
 
   /**
@@ -133,7 +133,7 @@ export class ReadingControls {
     findStarts: (sought: SoughtOffsets) => Promise<readonly StartOffset[]>,
     isWanted = (): boolean => true,
   ): Promise<readonly PartitionPosition[]> {
-    const { table } = this.#parts;
+    const { table } = this.#deps;
     while (isWanted()) {
       const { version } = this.#earlySeeks;
       const starts = await findStarts(await this.#earlySeeks.offsetsOf(partitions));
@@ -155,7 +155,7 @@ export class ReadingControls {
   onAssigned(): void {
     if (this.#wasAssigned) return;
     this.#wasAssigned = true;
-    const assigned = new Set(this.#parts.table.partitions().map(partitionName));
+    const assigned = new Set(this.#deps.table.partitions().map(partitionName));
     const paused = [...this.#earlyPauses].flatMap(([name, isPaused]) => (isPaused ? [name] : []));
     for (const [call, names] of Object.entries({ pause: paused, seek: this.#earlySeeks.names })) {
       const others = names.filter((name) => !assigned.has(name));
@@ -172,7 +172,7 @@ export class ReadingControls {
 
   /** Warns that a commit or a close does not store the seeks that still wait for partitions. */
   warnOfUnstoredSeeks(): void {
-    if (this.#earlySeeks.isEmpty || this.#parts.table.positions().length > 0) return;
+    if (this.#earlySeeks.isEmpty || this.#deps.table.positions().length > 0) return;
     this.#warn(
       "a seek is neither applied nor committed until the consumer is read and gets partitions: " +
         "to move a group without reading, use admin.resetOffsets",
@@ -181,11 +181,11 @@ export class ReadingControls {
 
   /** A member on standby is not early: its seek was not meant for a takeover hours later. */
   get #isEarly(): boolean {
-    return this.#awaitsPartitions && !this.#parts.hasStarted();
+    return this.#awaitsPartitions && !this.#deps.hasStarted();
   }
 
   get #awaitsPartitions(): boolean {
-    const { table, scope } = this.#parts;
+    const { table, scope } = this.#deps;
     return !this.#wasAssigned && !scope.isClosed && table.positions().length === 0;
   }
 
@@ -196,7 +196,7 @@ export class ReadingControls {
   #endPauseFor(listed: readonly TopicPartition[]): readonly TopicPartition[] {
     const known = this.#knownPauses;
     if (known === undefined) return listed;
-    const assigned = this.#parts.table.partitions();
+    const assigned = this.#deps.table.partitions();
     const isNew = (each: TopicPartition): boolean => !known.has(partitionName(each));
     // An empty list resumes nothing, unless it may be the whole assignment of some earlier time.
     if (listed.length === 0 && !assigned.every(isNew)) return listed;
@@ -213,13 +213,13 @@ export class ReadingControls {
       );
     }
     for (const each of partitions) {
-      if (mayRead(this.#parts.settings, each)) continue;
+      if (mayRead(this.#deps.settings, each)) continue;
       throw new RangeError(`${partitionName(each)} is not assigned to this consumer`);
     }
   }
 
   #warn(text: string): void {
-    const { group = "" } = this.#parts.settings;
+    const { group = "" } = this.#deps.settings;
     warnOnce(this.#cluster.environment.logger, { group }, text);
   }
 }

@@ -4,7 +4,10 @@ import type { TopicPartition } from "../core/topic-partition.ts";
 import type { Feed } from "../fetch/feed.ts";
 import { ConsumerEvents } from "../groups/consumer-events.ts";
 import { consumerSettings } from "../groups/consumer-options.ts";
-import { type ConsumerParts, consumerParts } from "../groups/consumer-parts.ts";
+import {
+  type ConsumerDependencies,
+  consumerDependencies,
+} from "../groups/consumer-dependencies.ts";
 import { type ConsumerStatus, consumerStatus } from "../groups/consumer-status.ts";
 import type { Scope } from "../runtime/scope.ts";
 import type { ProjectOptions } from "./project-options.ts";
@@ -24,7 +27,7 @@ const HANDOVER_MS = 10_000;
 
 /** A projection's membership in its group: it gets partitions, fetches them, and commits offsets. */
 export class ProjectionMember<Key, Value> {
-  readonly consumer: ConsumerParts<Key, Value>;
+  readonly consumer: ConsumerDependencies<Key, Value>;
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   #committing: Promise<void> | undefined;
@@ -49,7 +52,7 @@ export class ProjectionMember<Key, Value> {
     events.on("assigned", (partitions) => listener.onAssigned(partitions));
     const idle = (): Promise<void> =>
       scope.waitFor(Promise.allSettled([listener.lastTransaction()]), HANDOVER_MS);
-    this.consumer = consumerParts(cluster, {
+    this.consumer = consumerDependencies(cluster, {
       settings: consumerSettings({ ...member, from: "earliest" }, cluster.environment.logger),
       scope,
       fetching: scope,

@@ -38,7 +38,7 @@ import {
   READ_OPTIONS,
   UPDATE_OPTIONS,
 } from "./stream-options.ts";
-import { type StreamParts, statesOf } from "./stream-parts.ts";
+import { type StreamDependencies, statesOf } from "./stream-dependencies.ts";
 import { revisionAt, StreamStates } from "./stream-states.ts";
 import type * as Stream from "./stream-types.ts";
 import { keyName, KeyTurns } from "./key-turns.ts";
@@ -75,7 +75,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
    * @internal
    * @deprecated Use the stream's methods, or pass the stream to `log.updateStreams`.
    */
-  readonly parts: StreamParts<Event, Input, State>;
+  readonly parts: StreamDependencies<Event, Input, State>;
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #serdes: { readonly key: Deserializer<string>; readonly value: Deserializer<Event> };

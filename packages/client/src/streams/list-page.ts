@@ -10,7 +10,7 @@ import * as kind from "../core/options/option-kind.ts";
 import { publicResult } from "../core/public-result.ts";
 import { streamKey } from "../fetch/read-key.ts";
 import type { ListedEntity, ListOptions, ListResult } from "./list-types.ts";
-import type { StreamParts } from "./stream-parts.ts";
+import type { StreamDependencies } from "./stream-dependencies.ts";
 
 const LISTING_LEVEL = 6;
 const DEFAULT_ENTITIES = 1_000;
@@ -41,7 +41,7 @@ export const LIST_OPTIONS: OptionSetOf<ListOptions> = {
 
 /** Asks the leaders one after the other until the page is full, for about one request timeout. */
 export async function listPage(
-  { cluster, scope, topic }: Pick<StreamParts, "cluster" | "scope" | "topic">,
+  { cluster, scope, topic }: Pick<StreamDependencies, "cluster" | "scope" | "topic">,
   { prefix = "", max = DEFAULT_ENTITIES, from, signal }: ListOptions,
 ): Promise<ListResult> {
   scope.check(signal);

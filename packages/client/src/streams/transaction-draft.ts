@@ -14,7 +14,7 @@ import {
   TX_DELETE_OPTIONS,
   TX_UPDATE_OPTIONS,
 } from "./stream-options.ts";
-import { type StreamParts, statesOf } from "./stream-parts.ts";
+import { type StreamDependencies, statesOf } from "./stream-dependencies.ts";
 import type { Folded, Step, StreamStates, TopicIdentity } from "./stream-states.ts";
 import type { DeletingStreamTransaction } from "./stream-transaction-types.ts";
 import type { AppendOptions, CommandOptions, DeleteOptions, StreamKey } from "./stream-types.ts";
@@ -33,7 +33,7 @@ export interface DraftEntity {
   readonly givenKey: StreamKey;
   readonly key: Uint8Array;
   /** The streams through which it was used. */
-  readonly streams: Set<StreamParts>;
+  readonly streams: Set<StreamDependencies>;
   /** All are about the revision before the transaction. */
   readonly conditions: Set<Expected>;
   /** The stored states that commands have started from. */
@@ -49,7 +49,7 @@ export interface DraftEntity {
 
 /** One call of `tx`. */
 interface DraftCall {
-  readonly stream: StreamParts;
+  readonly stream: StreamDependencies;
   readonly entity: DraftEntity;
   ids: readonly string[];
   records: Records;
@@ -210,7 +210,7 @@ export class TransactionDraft {
 
   /** Notes a call at once, so that the events are stored in the order of the calls. */
   #begin(given: unknown, givenKey: StreamKey): DraftCall {
-    const stream = (given as { readonly parts?: StreamParts } | undefined)?.parts;
+    const stream = (given as { readonly parts?: StreamDependencies } | undefined)?.parts;
     if (stream?.cluster !== this.#cluster) {
       throw refusal("the first argument of each call of tx must be a stream of the same client");
     }

@@ -8,7 +8,7 @@ import { findErasureMark } from "./erasure-mark.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import { conflictError, isConflict, meets } from "./expected-revision.ts";
 import { readKey } from "../fetch/read-key.ts";
-import type { StreamParts } from "./stream-parts.ts";
+import type { StreamDependencies } from "./stream-dependencies.ts";
 import { type Folded, revisionAt } from "./stream-states.ts";
 import type { WrittenEntity } from "./stream-transaction-types.ts";
 import { conditionOf, type DraftEntity, type TransactionDraft } from "./transaction-draft.ts";
@@ -43,7 +43,7 @@ export async function endTransaction(
 
 class TransactionEnding {
   readonly #draft: TransactionDraft;
-  readonly #stream: StreamParts;
+  readonly #stream: StreamDependencies;
   readonly #signal: AbortSignal | undefined;
   readonly #entities: readonly DraftEntity[];
   /** The offset of the newest record that the checks have read. */
@@ -51,7 +51,11 @@ class TransactionEnding {
   /** For a duplicate: the offset of the first record that has one of its ids. */
   #idOffset = Infinity;
 
-  constructor(draft: TransactionDraft, stream: StreamParts, signal: AbortSignal | undefined) {
+  constructor(
+    draft: TransactionDraft,
+    stream: StreamDependencies,
+    signal: AbortSignal | undefined,
+  ) {
     this.#draft = draft;
     this.#stream = stream;
     this.#signal = signal;

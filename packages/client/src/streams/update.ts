@@ -12,7 +12,7 @@ import {
 } from "./expected-revision.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import type { Precedence } from "./precedence.ts";
-import type { StreamParts } from "./stream-parts.ts";
+import type { StreamDependencies } from "./stream-dependencies.ts";
 import type { TopicIdentity } from "./stream-states.ts";
 import type * as Stream from "./stream-types.ts";
 
@@ -65,13 +65,13 @@ export function eventsOf<Input>(decision: readonly Input[] | undefined | void): 
 
 /** One command on one entity: read, decide, append, and again after a conflict. */
 export class Update<Event, Input, State> {
-  readonly #stream: StreamParts<Event, Input, State>;
+  readonly #stream: StreamDependencies<Event, Input, State>;
   readonly #command: Command<Input, State>;
   readonly #entity: UpdatedEntity<Event, State>;
   #isDuplicate = false;
 
   constructor(
-    stream: StreamParts<Event, Input, State>,
+    stream: StreamDependencies<Event, Input, State>,
     command: Command<Input, State>,
     entity: UpdatedEntity<Event, State>,
   ) {

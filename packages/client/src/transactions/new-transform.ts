@@ -12,21 +12,22 @@ import { TransformHandler } from "./transform-handler.ts";
 import { checkTransform, type TransformOptions } from "./transform-options.ts";
 
 /** What a run has, with any handler. */
-export interface RunParts<Key, Value> extends Omit<HandlerRunOptions<Key, Value>, "handler"> {
+export interface RunDependencies<Key, Value>
+  extends Omit<HandlerRunOptions<Key, Value>, "handler"> {
   readonly deadLetters: DeadLetterSink | undefined;
 }
 
 /** A run of handlers, and the transform that sends their results. Throws INVALID_CONFIG. */
 export function newTransform<Key, Value>(
   options: TransformOptions<Key, Value>,
-  parts: {
-    readonly run: RunParts<Key, Value>;
+  deps: {
+    readonly run: RunDependencies<Key, Value>;
     readonly consumer: ConsumerSettings;
     readonly owner: PartitionOwner;
     readonly onDoubt: (error: CodedError) => void;
   },
 ): { readonly reader: HandlerRun<Key, Value>; readonly transform: Transform } {
-  const { run, consumer, owner, onDoubt } = parts;
+  const { run, consumer, owner, onDoubt } = deps;
   const { logger } = run.cluster.environment;
   const producer = takeOptions(PRODUCER_OPTIONS, options.producer ?? {}, logger);
   const commitIntervalMs = checkTransform({ ...options, producer }, consumer);

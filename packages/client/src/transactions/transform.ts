@@ -28,7 +28,7 @@ interface Handlers {
 }
 
 /** The parts that a transform uses. */
-export interface TransformParts {
+export interface TransformDependencies {
   readonly scope: Scope;
   /** Closes when the consumer begins to close. */
   readonly reading: Scope;
@@ -83,7 +83,7 @@ const FULL_QUEUE_BACKOFF = { ...RETRY_BACKOFF, maxMs: 5_000 };
  */
 export class Transform implements ResultSink {
   readonly #cluster: Cluster;
-  readonly #parts: TransformParts;
+  readonly #deps: TransformDependencies;
   readonly #runner: TransactionRunner;
   readonly #buffer = new OutputBuffer();
   readonly blocks: BlockWatch;
@@ -107,12 +107,12 @@ export class Transform implements ResultSink {
   #isEnding = false;
   #hasEnded = false;
 
-  constructor(cluster: Cluster, parts: TransformParts) {
+  constructor(cluster: Cluster, deps: TransformDependencies) {
     this.#cluster = cluster;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#runner = new TransactionRunner(cluster, {
-      options: parts.producer,
-      scope: parts.scope,
+      options: deps.producer,
+      scope: deps.scope,
       newWriter: (...settings) => new RecordProducer(cluster, ...settings),
     });
     this.blocks = new BlockWatch(cluster.environment, {
@@ -144,7 +144,7 @@ export class Transform implements ResultSink {
 
   /** Runs the handlers to their end, and commits what they have finished. */
   async run(handlers: Handlers): Promise<void> {
-    const { reading, signal, committer } = this.#parts;
+    const { reading, signal, committer } = this.#deps;
     this.#handlers = handlers;
     try {
       await this.#cluster.contact(signal);
@@ -171,7 +171,7 @@ export class Transform implements ResultSink {
   }
 
   async #commitAll(handlers: Handlers): Promise<void> {
-    const { table } = this.#parts;
+    const { table } = this.#deps;
     try {
       for (let failureCount = 0; ; ) {
         if (this.#buffer.sizeBytes === 0 && table.uncommitted().length === 0) {
@@ -200,10 +200,10 @@ export class Transform implements ResultSink {
 
   /** Writes results as they come, until the input is idle, the time is over or a limit is met. */
   async #fill(open: RunningTransaction, handlers: Handlers): Promise<void> {
-    const { table, committer, commitIntervalMs } = this.#parts;
+    const { table, committer, commitIntervalMs } = this.#deps;
     const { timers } = this.#cluster.environment;
     const leftMs = this.#cluster.timeLeft(commitIntervalMs);
-    const outputs = new OutputWriter(open, this.#parts.blame);
+    const outputs = new OutputWriter(open, this.#deps.blame);
     this.#outputs = outputs;
     for (let sizeBytes = 0, isLast = false; !isLast; ) {
       await new Promise<void>((resolve) => timers.endOfTurn(resolve));
@@ -239,12 +239,12 @@ export class Transform implements ResultSink {
   /** Waits for the running handlers, and starts no others until the next transaction has ended. */
   async #stopHandlers(): Promise<void> {
     this.#holdHandlers(this.flush());
-    while (this.#isBusy() && !this.#isEnding) await this.#parts.scope.sleep(BUSY_LOOK_MS);
+    while (this.#isBusy() && !this.#isEnding) await this.#deps.scope.sleep(BUSY_LOOK_MS);
   }
 
   /** Must run in the same step as the last `take`, so that offsets and outputs match. */
   #claimOffsets(open: RunningTransaction): void {
-    const { table, committer } = this.#parts;
+    const { table, committer } = this.#deps;
     const firstOffsets = this.#buffer.cut();
     const positions = [...new Set([...firstOffsets.keys(), ...table.uncommitted()])];
     this.#cut = { firstOffsets, offsets: new Map(positions.map((each) => [each, each.passed])) };
@@ -270,7 +270,7 @@ export class Transform implements ResultSink {
   /** Goes back to what is committed. Throws a failure that the next transaction would repeat. */
   async #recover(error: CodedError, handlers: Handlers, failureCount: number): Promise<void> {
     const { logger, random } = this.#cluster.environment;
-    const { scope, onDoubt } = this.#parts;
+    const { scope, onDoubt } = this.#deps;
     scope.check();
     if (error.code === "OUTCOME_UNKNOWN") {
       await this.#persist(() => this.#learnOutcome()).catch(() => {
@@ -303,7 +303,7 @@ export class Transform implements ResultSink {
 
   /** Once the transaction has ended, the group's offsets tell whether it committed. */
   async #learnOutcome(): Promise<void> {
-    const { committer, reading } = this.#parts;
+    const { committer, reading } = this.#deps;
     const { signal } = reading;
     await this.#runner.ready(signal);
     const offsets = [...(this.#cut?.offsets ?? [])];
@@ -319,7 +319,7 @@ export class Transform implements ResultSink {
 
   /** Drops every output that is not committed, and reads its record again. */
   #rewind(handlers: Handlers): void {
-    const { table } = this.#parts;
+    const { table } = this.#deps;
     this.#buffer.take();
     const firstOffsets = new Map([...this.#buffer.cut(), ...(this.#cut?.firstOffsets ?? [])]);
     this.#cut = undefined;
@@ -332,7 +332,7 @@ export class Transform implements ResultSink {
 
   /** Repeats a step through an outage, until the transform ends. */
   async #persist(step: () => Promise<void>): Promise<void> {
-    const { reading, signal } = this.#parts;
+    const { reading, signal } = this.#deps;
     for (;;) {
       try {
         return await step();

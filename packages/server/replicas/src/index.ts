@@ -27,7 +27,7 @@ export { ReplicaRegistry } from "./hosting/replica-registry.ts";
 export { forgetIndex, ReplicaIndexes } from "./indexes/replica-indexes.ts";
 export { BrokerDrain } from "./leaders/broker-drain.ts";
 export { DiskWatch } from "./leaders/disk-watch.ts";
-export { LeadershipMoves, type LeadershipParts } from "./leaders/leadership-moves.ts";
+export { LeadershipMoves, type LeadershipDependencies } from "./leaders/leadership-moves.ts";
 export { PreferredLeaders } from "./leaders/preferred-leaders.ts";
 export { openElections } from "./leaders/requested-elections.ts";
 export type { LocalBroker } from "./local-broker.ts";

@@ -87,8 +87,8 @@ function consume(partitions: HeldPartition[], limits = {}, more = {}) {
     },
   };
   const finder = finderOf(...partitions);
-  const parts = { finder, stream, timers: time, metrics: noServiceMetrics, limits };
-  const options = { ...parts, access, quotas, principal: ANONYMOUS };
+  const deps = { finder, stream, timers: time, metrics: noServiceMetrics, limits };
+  const options = { ...deps, access, quotas, principal: ANONYMOUS };
   const session = new ConsumeSession({ ...options, ...more });
   const offsets = (id: number): number[] =>
     messages.flat().flatMap((push) => ("error" in push || push.id !== id ? [] : [push.nextOffset]));

@@ -20,7 +20,7 @@ import { type Recovered, Recovery } from "./recovery/recovery.ts";
 import { purgeSetAside, keepSetAside } from "./recovery/set-aside.ts";
 import type { LogStoreOptions } from "./store-options.ts";
 import { type LogStoreStats, statsOf } from "./store-stats.ts";
-import { createStoreParts, type OpenStoreParts } from "./store-parts.ts";
+import { createStoreDependencies, type OpenStoreDependencies } from "./store-dependencies.ts";
 import { isDiskFull } from "../ports/file-system.ts";
 import { WalBypass } from "./wal/wal-bypass.ts";
 import { WalFiles } from "./wal/wal-files.ts";
@@ -55,7 +55,7 @@ export class LogStore {
   readonly menders: LogMenders;
   /** What an erasure has to remove or wait for, besides segments. */
   readonly leftovers: Leftovers;
-  readonly #parts: OpenStoreParts;
+  readonly #deps: OpenStoreDependencies;
   readonly #wal: WalWriter;
   readonly #scheduler: FlushScheduler;
   readonly #sweeper: CacheSweeper;
@@ -69,31 +69,31 @@ export class LogStore {
   #checkpointTimer: Timer | undefined;
 
   private constructor(
-    parts: OpenStoreParts,
+    deps: OpenStoreDependencies,
     { wal, reserve }: { readonly wal: WalWriter; readonly reserve: DiskReserve },
     recovered: Recovered,
     groups: Map<number, GroupEntry>,
   ) {
-    this.#parts = parts;
+    this.#deps = deps;
     this.#wal = wal;
     this.#groups = groups;
-    const { settings, budget } = parts;
+    const { settings, budget } = deps;
     this.#scheduler = new FlushScheduler({
       ...settings,
       budget,
       durableBatch: () => wal.durableBatch,
-      onFatal: parts.fail,
+      onFatal: deps.fail,
     });
-    this.#sweeper = new CacheSweeper(parts, groups);
+    this.#sweeper = new CacheSweeper(deps, groups);
     this.#reserve = reserve;
     const checkpointer = new Checkpointer({ ...settings, wal, groups });
     this.#checkpointer = checkpointer;
     const { damaged } = recovered;
-    this.#table = new GroupTable({ parts, wal, checkpointer, groups, damaged });
+    this.#table = new GroupTable({ deps, wal, checkpointer, groups, damaged });
     const partial = recovered.copies.map(({ descriptor }) => descriptor);
-    this.copies = new LogCopies({ store: parts, table: this.#table, wal, partial });
-    this.menders = new LogMenders(parts, groups);
-    this.leftovers = new Leftovers(parts, wal);
+    this.copies = new LogCopies({ store: deps, table: this.#table, wal, partial });
+    this.menders = new LogMenders(deps, groups);
+    this.leftovers = new Leftovers(deps, wal);
   }
 
   /**
@@ -102,14 +102,14 @@ export class LogStore {
    * groups.
    */
   static async open(options: LogStoreOptions): Promise<LogStore> {
-    const parts = createStoreParts(options);
-    const { settings } = parts;
-    const recovered = await new Recovery(parts, parts.point).run();
+    const deps = createStoreDependencies(options);
+    const { settings } = deps;
+    const recovered = await new Recovery(deps, deps.point).run();
     const { fileSystem, clock, timers, logger } = settings;
     const reserve: DiskReserve = new DiskReserve({
       ...settings,
-      unwrittenBytes: () => wal.queuedBytes + parts.budget.pinnedBytes,
-      onLow: () => parts.onLowDisk(),
+      unwrittenBytes: () => wal.queuedBytes + deps.budget.pinnedBytes,
+      onLow: () => deps.onLowDisk(),
     });
     const files = new WalFiles({
       fileSystem,
@@ -126,11 +126,11 @@ export class LogStore {
       ...recovered,
       files,
       bypass: new WalBypass(settings, groups),
-      buffers: parts.resources.buffers,
+      buffers: deps.resources.buffers,
       clock,
-      checkStore: () => assert(!parts.isBroken, "the log store has failed"),
-      onDurable: (batch) => parts.onDurable(batch),
-      onFatal: parts.fail,
+      checkStore: () => assert(!deps.isBroken, "the log store has failed"),
+      onDurable: (batch) => deps.onDurable(batch),
+      onFatal: deps.fail,
     });
     // The old WAL files may go only once the new WAL's first batch and its checkpoint are durable.
     await wal.writeNow("head");
@@ -142,14 +142,14 @@ export class LogStore {
       if (recovered.mustKeepOldFiles) await files.quarantine(path);
       else await files.retireUnknown(path);
     }
-    parts.point.follow(wal);
-    const store = new LogStore(parts, { wal, reserve }, recovered, groups);
-    parts.onDurable = () => store.#onDurable();
-    parts.onDamaged = () => store.#checkpointSoon();
-    parts.onLowDisk = () => store.#freeSpace();
-    parts.checkpoint = () => store.#checkpointNext();
-    parts.resources.pieceBuilder.isDiskFull = () => store.#isDiskFull;
-    parts.budget.trim();
+    deps.point.follow(wal);
+    const store = new LogStore(deps, { wal, reserve }, recovered, groups);
+    deps.onDurable = () => store.#onDurable();
+    deps.onDamaged = () => store.#checkpointSoon();
+    deps.onLowDisk = () => store.#freeSpace();
+    deps.checkpoint = () => store.#checkpointNext();
+    deps.resources.pieceBuilder.isDiskFull = () => store.#isDiskFull;
+    deps.budget.trim();
     store.#setCheckpointTimer();
     await reserve.start();
     return store;
@@ -183,12 +183,12 @@ export class LogStore {
 
   /** Creates what compacts the log of a group that must exist. A log may have one at a time. */
   openCleaner(group: GroupNumber): LogCleaner {
-    return new LogCleaner(this.#entryOf(group), this.#parts, () => this.#isDiskFull);
+    return new LogCleaner(this.#entryOf(group), this.#deps, () => this.#isDiskFull);
   }
 
   /** Creates what carries out the erasure marks in the log of a group that must exist. */
   openEraser(group: GroupNumber): LogEraser {
-    return new LogEraser(this.#entryOf(group), this.#parts, this.openCleaner(group));
+    return new LogEraser(this.#entryOf(group), this.#deps, this.openCleaner(group));
   }
 
   #entryOf(group: GroupNumber): GroupEntry {
@@ -200,7 +200,7 @@ export class LogStore {
    * `onDurable` is called once all of them are synced, after the callbacks of earlier calls.
    */
   write(writes: readonly GroupWrite[], onDurable: () => void): void {
-    assert(!this.#parts.isClosed, "write to a closed log store");
+    assert(!this.#deps.isClosed, "write to a closed log store");
     const batch = this.#wal.currentBatch;
     const bytesBefore = batch.sizeBytes;
     for (const change of writes) {
@@ -228,7 +228,7 @@ export class LogStore {
    * votes continue.
    */
   get isOverloaded(): boolean {
-    const { budget, settings } = this.#parts;
+    const { budget, settings } = this.#deps;
     return (
       budget.isOverloaded ||
       this.#isDiskFull ||
@@ -282,12 +282,12 @@ export class LogStore {
   purgeSetAside(
     shouldGo: (replica: SetAsideReplica) => boolean,
   ): Promise<readonly SetAsideReplica[]> {
-    return this.#purges.run(() => purgeSetAside(this.#parts.settings, shouldGo));
+    return this.#purges.run(() => purgeSetAside(this.#deps.settings, shouldGo));
   }
 
   /** Keeps the chosen replicas that were set aside until an operator deletes them. */
   keepSetAside(isChosen: (replica: SetAsideReplica) => boolean): Promise<void> {
-    return this.#purges.run(() => keepSetAside(this.#parts.settings, isChosen));
+    return this.#purges.run(() => keepSetAside(this.#deps.settings, isChosen));
   }
 
   /** Makes a checkpoint now, so that a restart has little to replay. */
@@ -297,7 +297,7 @@ export class LogStore {
 
   stats(): LogStoreStats {
     return {
-      ...statsOf(this.#parts, this.#wal),
+      ...statsOf(this.#deps, this.#wal),
       recordWrites: this.#recordWrites,
       isOverloaded: this.isOverloaded,
       isDiskFull: this.#isDiskFull,
@@ -309,7 +309,7 @@ export class LogStore {
    * is durable or has failed on a full disk. The `onDurable` of a failed write is never called.
    */
   async drain(): Promise<void> {
-    if (!this.#parts.hasFailed) await this.#wal.drain();
+    if (!this.#deps.hasFailed) await this.#wal.drain();
   }
 
   /**
@@ -318,13 +318,13 @@ export class LogStore {
    * kill.
    */
   async close(): Promise<void> {
-    if (this.#parts.isClosed) return;
-    this.#parts.isClosed = true;
+    if (this.#deps.isClosed) return;
+    this.#deps.isClosed = true;
     this.#checkpointTimer?.cancel();
     this.#sweeper.stop();
     this.#reserve.stop();
-    const building = this.#parts.resources.pieceBuilder.stop();
-    if (this.#parts.hasFailed) {
+    const building = this.#deps.resources.pieceBuilder.stop();
+    if (this.#deps.hasFailed) {
       // Nothing can be made durable any more. Everything acknowledged is in the WAL.
       this.#scheduler.stop();
       return;
@@ -339,7 +339,7 @@ export class LogStore {
       for (const { writer } of this.#groups.values()) await writer.drained();
       await building;
       await this.#wal.close();
-      await this.#parts.resources.handles.closeAll();
+      await this.#deps.resources.handles.closeAll();
     }
   }
 
@@ -361,7 +361,7 @@ export class LogStore {
   #onDurable(): void {
     this.#scheduler.pump();
     const { bypassedBytes } = this.#wal.stats;
-    const { walFilesMax, walFileBytes } = this.#parts.settings;
+    const { walFilesMax, walFileBytes } = this.#deps.settings;
     // Recovery reads the bypassed bytes too, so they have the same limit as those in the WAL.
     const hasBypassedMuch = bypassedBytes - this.#bypassedAtCheckpoint > walFilesMax * walFileBytes;
     if (hasBypassedMuch || this.#wal.liveFileCount > walFilesMax) this.#checkpointSoon();
@@ -369,28 +369,28 @@ export class LogStore {
 
   /** The files of dropped segments go with the next checkpoint, which producers may be waiting for. */
   #freeSpace(): void {
-    if (this.#parts.isClosed || this.#parts.hasFailed) return;
+    if (this.#deps.isClosed || this.#deps.hasFailed) return;
     if (this.#checkpointer.findRemovable()) this.#checkpointSoon();
   }
 
   async #checkpointNext(): Promise<void> {
     // After a failed sync a checkpoint would vouch for bytes that may be lost.
-    if (this.#parts.hasFailed) return;
+    if (this.#deps.hasFailed) return;
     await this.#checkpointer.runNext().catch((error: unknown) => {
-      this.#parts.fail(error);
+      this.#deps.fail(error);
       throw error;
     });
   }
 
   #checkpointSoon(): void {
     this.#bypassedAtCheckpoint = this.#wal.stats.bypassedBytes;
-    if (!this.#parts.isClosed) this.#checkpointer.run().catch(this.#parts.fail);
+    if (!this.#deps.isClosed) this.#checkpointer.run().catch(this.#deps.fail);
   }
 
   #setCheckpointTimer(): void {
-    const { timers, checkpointIntervalMs } = this.#parts.settings;
+    const { timers, checkpointIntervalMs } = this.#deps.settings;
     this.#checkpointTimer = timers.after(checkpointIntervalMs, () => {
-      if (this.#parts.isClosed || this.#parts.hasFailed) return;
+      if (this.#deps.isClosed || this.#deps.hasFailed) return;
       const needsOne = [...this.#groups.values()].some((entry) => entry.writer.needsCheckpoint);
       if (needsOne || this.#checkpointer.findRemovable()) this.#checkpointSoon();
       this.#setCheckpointTimer();

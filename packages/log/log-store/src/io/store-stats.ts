@@ -1,4 +1,4 @@
-import type { StoreParts } from "./groups/group-entry.ts";
+import type { StoreDependencies } from "./groups/group-entry.ts";
 import type { WalWriter } from "./wal/wal-writer.ts";
 
 /** Figures for metrics. */
@@ -29,7 +29,7 @@ export interface LogStoreStats {
 
 /** The figures of the WAL and of the caches. */
 export function statsOf(
-  { budget, resources }: StoreParts,
+  { budget, resources }: StoreDependencies,
   wal: WalWriter,
 ): Omit<LogStoreStats, "recordWrites" | "isOverloaded" | "isDiskFull"> {
   const { syncs, bytes, bypassedBytes, lastSyncMs, maxSyncMs, sumSyncMs } = wal.stats;

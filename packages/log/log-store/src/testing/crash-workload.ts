@@ -58,7 +58,7 @@ export class CrashWorkload {
   #isPassingThere = false;
   readonly #counts: Record<string, number> = {};
 
-  constructor(parts: {
+  constructor(deps: {
     readonly store: LogStore;
     readonly model: LogModel;
     readonly random: Random;
@@ -66,11 +66,11 @@ export class CrashWorkload {
     /** Limits the free space of the disk from now on. */
     readonly leaveFree: (bytes: number) => void;
   }) {
-    this.#store = parts.store;
-    this.#model = parts.model;
-    this.#random = parts.random;
-    this.#advance = parts.advance;
-    this.#leaveFree = parts.leaveFree;
+    this.#store = deps.store;
+    this.#model = deps.model;
+    this.#random = deps.random;
+    this.#advance = deps.advance;
+    this.#leaveFree = deps.leaveFree;
   }
 
   /** Number of operations by type. */

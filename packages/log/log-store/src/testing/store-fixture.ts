@@ -17,18 +17,18 @@ export class StoreFixture {
   readonly store: LogStore;
   readonly fatal: Error[];
 
-  private constructor(parts: {
+  private constructor(deps: {
     readonly fileSystem: MemoryFileSystem;
     readonly keyValue: MemoryKeyValueStore;
     readonly store: LogStore;
     readonly fatal: Error[];
     readonly time: ManualTime;
   }) {
-    this.fileSystem = parts.fileSystem;
-    this.keyValue = parts.keyValue;
-    this.store = parts.store;
-    this.fatal = parts.fatal;
-    this.time = parts.time;
+    this.fileSystem = deps.fileSystem;
+    this.keyValue = deps.keyValue;
+    this.store = deps.store;
+    this.fatal = deps.fatal;
+    this.time = deps.time;
   }
 
   /** Opens a store on an empty disk, or on that of another fixture. */

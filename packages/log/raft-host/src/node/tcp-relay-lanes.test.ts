@@ -15,9 +15,9 @@ const PATIENCE = { timeout: 30_000, interval: 5 };
 async function startPair(isMember = true) {
   const [first, second] = await Promise.all(
     [FIRST, SECOND].map(async (id) => {
-      const parts = { timers: machineTimers, random: testRandom, logger: silentLogger };
+      const deps = { timers: machineTimers, random: testRandom, logger: silentLogger };
       const limits = { greetingCountMax: 8, handshakeTimeoutMs: 30_000 };
-      const link = new TcpPeerLink({ ...parts, limits, listen: { host: RIG_HOST, port: 0 } });
+      const link = new TcpPeerLink({ ...deps, limits, listen: { host: RIG_HOST, port: 0 } });
       onTestFinished(() => link.stop());
       link.setHello(testHello(id));
       const address = { host: RIG_HOST, ...(await link.start(new RecordingPeerHandler())) };

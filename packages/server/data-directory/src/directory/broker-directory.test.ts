@@ -106,9 +106,9 @@ describe("BrokerDirectory", () => {
       const fileSystem = new NodeFileSystem();
       const openKeyValueStore = () => Promise.resolve(new MemoryKeyValueStore());
       const machine = { fileSystem, random: testRandom, openKeyValueStore };
-      const parts = { path, brokerId: 1, featureLevelMax: 1, ...machine };
+      const deps = { path, brokerId: 1, featureLevelMax: 1, ...machine };
       try {
-        const again = await BrokerDirectory.open(parts);
+        const again = await BrokerDirectory.open(deps);
         expect(again.identity).toEqual(identity);
         taken.push(flipped.toString("latin1"));
       } catch (error) {

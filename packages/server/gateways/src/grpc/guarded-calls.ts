@@ -31,17 +31,17 @@ class GuardedCall extends ServerInterceptingCall {
 
   constructor(
     call: Call,
-    parts: {
+    deps: {
       readonly guard: CallGuard;
       readonly stream: CallStream | undefined;
       readonly responder: Responder;
       readonly path: string;
     },
   ) {
-    super(call, parts.responder);
-    this.#guard = parts.guard;
-    this.#stream = parts.stream;
-    this.#mayWriteUncopied = parts.path === CONSUME_PATH;
+    super(call, deps.responder);
+    this.#guard = deps.guard;
+    this.#stream = deps.stream;
+    this.#mayWriteUncopied = deps.path === CONSUME_PATH;
   }
 
   override startRead(): void {

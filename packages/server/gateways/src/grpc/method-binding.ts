@@ -22,7 +22,7 @@ export type ServiceImplementations = Readonly<
   Record<WireServiceName, UntypedServiceImplementation>
 >;
 
-interface BindingParts {
+interface BindingDependencies {
   readonly relay: Relay;
   readonly principals: ConnectionPrincipals;
   readonly limits: CallStreamLimits;
@@ -32,7 +32,7 @@ interface BindingParts {
 export function bindMethods(
   environment: CallEnvironment,
   methods: ContractMethods,
-  { relay, principals, limits }: BindingParts,
+  { relay, principals, limits }: BindingDependencies,
 ): ServiceImplementations {
   const requestMemory = new ByteBudget(REQUEST_BYTES_MAX);
   const heap = new ByteBudget(Math.floor(getHeapStatistics().heap_size_limit * DECODED_HEAP_SHARE));

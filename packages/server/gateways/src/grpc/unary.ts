@@ -13,7 +13,7 @@ export const CALL_TIMEOUT_MS_MAX = 300_000;
 /** About what one decoded element of a request takes of the heap. */
 const ELEMENT_BYTES = 100;
 
-interface UnaryParts {
+interface UnaryDependencies {
   readonly identify: Identify;
   readonly requestMemory: ByteBudget;
   readonly heap: ByteBudget;
@@ -24,7 +24,7 @@ interface UnaryParts {
 export function unary(
   environment: CallEnvironment,
   method: UnaryAnswer<unknown, unknown>,
-  { identify, requestMemory, heap, relay }: UnaryParts,
+  { identify, requestMemory, heap, relay }: UnaryDependencies,
 ): handleUnaryCall<Buffer, unknown> {
   return (call, callback) => {
     const controller = new AbortController();

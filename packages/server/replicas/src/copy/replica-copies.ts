@@ -130,7 +130,7 @@ export class ReplicaCopies {
     const { group, topic, partition, replicaEpoch } = descriptor;
     // An earlier copy has finished: the replica has its log.
     if (logs.group(group)?.descriptor.replicaEpoch === replicaEpoch) return;
-    const parts = {
+    const deps = {
       ...request,
       group,
       replicaEpoch,
@@ -145,7 +145,7 @@ export class ReplicaCopies {
       },
     };
     try {
-      await logs.copies.fill(descriptor, (copy) => new CopyAttempt({ ...parts, copy }).run());
+      await logs.copies.fill(descriptor, (copy) => new CopyAttempt({ ...deps, copy }).run());
     } catch (error) {
       // On a full disk the copy cannot finish, and producers need the space that it takes.
       if (logs.stats().isDiskFull) await logs.copies.discard(descriptor);

@@ -21,9 +21,9 @@ import {
   type WantedReplica,
   wantedReplicas,
 } from "./replica-plan.ts";
-import { type ReplicaParts, startReplica } from "./start-replica.ts";
+import { type ReplicaDependencies, startReplica } from "./start-replica.ts";
 
-export interface ReconcilerOptions extends ReplicaParts {
+export interface ReconcilerOptions extends ReplicaDependencies {
   readonly broker: BrokerId;
   /** Without a copier, Raft replicates the whole log to a new replica. */
   readonly copier?: LogCopier;

@@ -7,7 +7,7 @@ import type { LedGroup } from "./led-groups.ts";
 import { descriptorOf, type WantedReplica } from "./replica-plan.ts";
 
 /** What a replica runs on. */
-export interface ReplicaParts {
+export interface ReplicaDependencies {
   readonly logs: LogHost;
   readonly host: Pick<RaftHost, "addGroup" | "removeGroup" | "failGroup" | "refuseGroup">;
   readonly openers: {
@@ -21,10 +21,10 @@ export interface ReplicaParts {
 
 /** Opens or creates a replica's log, and adds its Raft group. */
 export async function startReplica(
-  parts: ReplicaParts,
+  deps: ReplicaDependencies,
   wanted: WantedReplica,
 ): Promise<RunningReplica> {
-  const { logs, host, openers, leaders } = parts;
+  const { logs, host, openers, leaders } = deps;
   const { topic, partition, self } = wanted;
   const log = await logs.createGroup(descriptorOf(wanted));
   const replica = await openers[topic.kind]({ topic, partition, log });
@@ -40,7 +40,7 @@ export async function startReplica(
       const leader = leaderOfRole(role);
       if (leader !== undefined) leaders.learn(partition.group, leader);
       const leads = role.role === "leader";
-      parts.onLedGroupsChange(leads ? { group: partition.group, term: role.term } : undefined);
+      deps.onLedGroupsChange(leads ? { group: partition.group, term: role.term } : undefined);
     }),
     priority: isPreferred ? "preferred" : "normal",
     // Only for a new group: later the preferred replica may be behind the others.

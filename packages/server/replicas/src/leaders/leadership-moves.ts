@@ -17,7 +17,7 @@ import type { AwayGroup } from "./leader-returns.ts";
 import type { BrokerReadiness } from "./stable-brokers.ts";
 
 /** What decides where leaderships go. */
-export interface LeadershipParts {
+export interface LeadershipDependencies {
   readonly replicas: ReplicaRegistry;
   readonly fullDisks: FullDisks;
   /** The election timeout, which bounds the return of one leadership. */
@@ -38,9 +38,9 @@ interface Leadership {
 /** The leaderships of this broker, and who can take them. */
 export class LeadershipMoves {
   readonly #local: LocalBroker;
-  readonly #leaderships: LeadershipParts;
+  readonly #leaderships: LeadershipDependencies;
 
-  constructor(local: LocalBroker, leaderships: LeadershipParts) {
+  constructor(local: LocalBroker, leaderships: LeadershipDependencies) {
     this.#local = local;
     this.#leaderships = leaderships;
   }

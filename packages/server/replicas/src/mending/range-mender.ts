@@ -32,7 +32,7 @@ export interface MenderStatus {
   readonly damaged: readonly DamagedRangeView[];
 }
 
-export interface RangeMenderParts {
+export interface RangeMenderDependencies {
   readonly replicas: Pick<ReplicaRegistry, "runningReplica">;
   /** Hands a leadership to one of these brokers. */
   handTo(group: GroupNumber, brokers: readonly BrokerId[]): Promise<unknown>;
@@ -53,7 +53,7 @@ interface Patient {
 /** Repairs the damaged ranges of this broker's partitions, one log at a time, until none is left. */
 export class RangeMender {
   readonly #local: LocalBroker;
-  readonly #parts: RangeMenderParts;
+  readonly #deps: RangeMenderDependencies;
   readonly #patients = new Map<GroupNumber, Patient>();
   /** By the log's descriptor, so that a new replica begins without a record. */
   readonly #disks = new WeakMap<object, FailingDisk>();
@@ -63,13 +63,13 @@ export class RangeMender {
   #repairedBytes = 0;
   #isStopped = false;
 
-  constructor(local: LocalBroker, parts: RangeMenderParts) {
+  constructor(local: LocalBroker, deps: RangeMenderDependencies) {
     this.#local = local;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   start(): void {
-    serveRanges(this.#local, this.#parts.replicas);
+    serveRanges(this.#local, this.#deps.replicas);
     this.#local.logs.menders.watch((group) => {
       const known = this.#patients.get(group);
       if (known === undefined || known.timer !== undefined) {
@@ -91,7 +91,7 @@ export class RangeMender {
 
   status(): MenderStatus {
     const damaged = [...this.#patients].flatMap(([group, { problem }]) => {
-      const running = this.#parts.replicas.runningReplica(group);
+      const running = this.#deps.replicas.runningReplica(group);
       const holes = this.#reportedHoles(group);
       return running ? holes.map((hole) => ({ ...recordRange(running, hole), problem })) : [];
     });
@@ -130,7 +130,7 @@ export class RangeMender {
     const { logs } = this.#local;
     const { logStartOffset: start = 0, nextOffset } = logs.group(group) ?? {};
     const holes = start > 0 && start === nextOffset ? [] : (logs.menders.of(group)?.holes ?? []);
-    const running = this.#parts.replicas.runningReplica(group);
+    const running = this.#deps.replicas.runningReplica(group);
     if (running !== undefined && rewritingOf(running) !== undefined) return holes;
     return holes.filter(({ fromOffset, toOffset }) => fromOffset >= start || toOffset > start);
   }
@@ -155,7 +155,7 @@ export class RangeMender {
   }
 
   async #attempt(group: GroupNumber, patient: Patient): Promise<void> {
-    const running = this.#parts.replicas.runningReplica(group);
+    const running = this.#deps.replicas.runningReplica(group);
     const mender = this.#local.logs.menders.of(group);
     if (this.#isStopped || running === undefined || mender?.isNeeded !== true) return;
     const { replica, wanted } = running;
@@ -187,7 +187,7 @@ export class RangeMender {
       this.#report(running, patient, result);
     }
     const isStuck = result.rewrittenCount === 0 && running.group.role === "leader";
-    if (isStuck && intact.length > 0) await this.#parts.handTo(group, intact);
+    if (isStuck && intact.length > 0) await this.#deps.handTo(group, intact);
   }
 
   /** The archive cannot fill a hole that has an internal entry, but it can serve the readers. */
@@ -206,7 +206,7 @@ export class RangeMender {
       return false;
     }
     const range = recordRange(running, { fromOffset, toOffset: log.logStartOffset });
-    this.#parts.logger.warn(
+    this.#deps.logger.warn(
       { ...range },
       "the log is damaged, so the archive now serves these records",
     );
@@ -216,8 +216,8 @@ export class RangeMender {
   #note(running: RunningReplica, { patches }: MendResult): void {
     for (const patch of patches) {
       const { source } = patch;
-      const range = { ...recordRange(running, patch), source, atMs: this.#parts.wallMs() };
-      this.#parts.logger.warn(range, "damaged entries were replaced by an intact copy");
+      const range = { ...recordRange(running, patch), source, atMs: this.#deps.wallMs() };
+      this.#deps.logger.warn(range, "damaged entries were replaced by an intact copy");
       this.#repairedCount++;
       this.#repairedBytes += patch.sizeBytes;
       for (const listener of this.#listeners) listener(range);
@@ -231,7 +231,7 @@ export class RangeMender {
     if (hole !== undefined && (problem !== patient.problem || failureCount === FAILURES_MAX)) {
       const fields = { ...recordRange(running, hole), problem };
       const level = failureCount < FAILURES_MAX ? "warn" : "error";
-      this.#parts.logger[level](fields, "damaged entries cannot be repaired yet");
+      this.#deps.logger[level](fields, "damaged entries cannot be repaired yet");
     }
     patient.problem = problem;
   }

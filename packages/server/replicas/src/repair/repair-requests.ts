@@ -73,14 +73,14 @@ const ATTEMPT_MS = 5_000;
  * Forwards operators' repair requests to the current controller, and retries until the timeout.
  * Every request can be repeated without harm.
  */
-export function repairsAtController(parts: {
+export function repairsAtController(deps: {
   readonly view: ClusterView;
   readonly leaders: Pick<Leaders, "leaderOf">;
   readonly calls: Calls;
   readonly clock: Clock;
   readonly timers: Timers;
 }): Repairs {
-  const { view, leaders, calls, clock, timers } = parts;
+  const { view, leaders, calls, clock, timers } = deps;
   return {
     async request(request, { timeoutMs }) {
       const tooEarly = refuseBeforeUpgrade(view.image);

@@ -27,13 +27,13 @@ export function createAccessControl(options: {
 }): AccessControl {
   const { metadata, controller, random, accessHost: host } = options;
   const audit = new AuditLog(host);
-  const parts = { metadata, controller, random, host, audit, time: host.time };
-  const access = new Access(parts);
-  const quotas = new Quotas(parts);
+  const deps = { metadata, controller, random, host, audit, time: host.time };
+  const access = new Access(deps);
+  const quotas = new Quotas(deps);
   access.onChange(() => quotas.prune());
-  const logIns = new LogIns(parts);
-  const sessions = new SessionService(parts, logIns);
-  const users = new UserService({ ...parts, access, quotas });
+  const logIns = new LogIns(deps);
+  const sessions = new SessionService(deps, logIns);
+  const users = new UserService({ ...deps, access, quotas });
   access.onChange(() => users.prune());
   return { access, audit, logIns, sessions, quotas, users };
 }

@@ -31,11 +31,11 @@ export interface EntityPage {
 
 /** Lists a page on the leader of the cursor's partition. Rejects with a CodedError. */
 export async function listEntities(
-  parts: { readonly finder: PartitionFinder; readonly access: Access; readonly quotas: Quotas },
+  deps: { readonly finder: PartitionFinder; readonly access: Access; readonly quotas: Quotas },
   { topic: name, cursor, ...request }: EntityListing,
   principal: Principal,
 ): Promise<EntityPage> {
-  const { finder, access, quotas } = parts;
+  const { finder, access, quotas } = deps;
   const topic = finder.topic(name, "fetch", principal);
   const refusal = refuseListing(topic, finder.featureLevel);
   if (refusal !== undefined) throw refusal;

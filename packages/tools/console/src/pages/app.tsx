@@ -3,7 +3,7 @@ import { useLoaded } from "../browser/loading.ts";
 import { useObserved } from "../browser/observable.ts";
 import { preferences } from "../browser/preferences.ts";
 import { refreshSession, session } from "../data/session.ts";
-import { LoadNote } from "../parts/notes.tsx";
+import { LoadNote } from "../components/notes.tsx";
 import { LogInPage } from "./access/log-in-page.tsx";
 import { Shell } from "./shell.tsx";
 

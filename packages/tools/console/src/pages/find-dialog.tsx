@@ -4,9 +4,9 @@ import { linkTo, navigate } from "../browser/route.ts";
 import { listAllTopics } from "../data/cluster.ts";
 import { listAllGroups } from "../data/groups.ts";
 import { listVisibleQueues } from "../data/queues.ts";
-import { SearchBox } from "../parts/controls.tsx";
-import { closeDialog, Dialog } from "../parts/dialog.tsx";
-import { ClientText } from "../parts/texts.tsx";
+import { SearchBox } from "../components/controls.tsx";
+import { closeDialog, Dialog } from "../components/dialog.tsx";
+import { ClientText } from "../components/texts.tsx";
 import { queueLink } from "./queues/queue-facts.tsx";
 import { allowedSections } from "./sections.ts";
 

@@ -5,9 +5,9 @@ import { linkTo } from "../browser/route.ts";
 import { countText, plural } from "../core/count-text.ts";
 import { type CheckScope, type Concerns, loadConcerns } from "../data/concerns.ts";
 import { may } from "../data/session.ts";
-import { Button } from "../parts/controls.tsx";
-import { LoadNote, type Tone } from "../parts/notes.tsx";
-import { ClientText } from "../parts/texts.tsx";
+import { Button } from "../components/controls.tsx";
+import { LoadNote, type Tone } from "../components/notes.tsx";
+import { ClientText } from "../components/texts.tsx";
 import { queueLink } from "./queues/queue-facts.tsx";
 
 const POLL_MS: Readonly<Record<CheckScope, number>> = { first: 15_000, all: 300_000 };

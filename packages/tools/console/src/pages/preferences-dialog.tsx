@@ -5,8 +5,8 @@ import {
   prefer,
   preferences,
 } from "../browser/preferences.ts";
-import { Segments } from "../parts/controls.tsx";
-import { Dialog } from "../parts/dialog.tsx";
+import { Segments } from "../components/controls.tsx";
+import { Dialog } from "../components/dialog.tsx";
 
 const KEYS = {
   "Ctrl K": "Go to a topic, queue, group or page",

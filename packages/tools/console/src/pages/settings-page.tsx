@@ -5,11 +5,11 @@ import { visibleJson } from "../core/byte-text.ts";
 import { plural } from "../core/count-text.ts";
 import { callApi } from "../data/api.ts";
 import { describeBrokers } from "../data/cluster.ts";
-import { CopyButton, isSearched, NameSearch, Segments } from "../parts/controls.tsx";
-import { DataTable, paged, type TableColumn } from "../parts/data-table.tsx";
-import { PageHead } from "../parts/layout.tsx";
-import { Badge, Callout, LoadNote } from "../parts/notes.tsx";
-import { ClientText } from "../parts/texts.tsx";
+import { CopyButton, isSearched, NameSearch, Segments } from "../components/controls.tsx";
+import { DataTable, paged, type TableColumn } from "../components/data-table.tsx";
+import { PageHead } from "../components/layout.tsx";
+import { Badge, Callout, LoadNote } from "../components/notes.tsx";
+import { ClientText } from "../components/texts.tsx";
 
 interface Setting extends BrokerConfigEntry {
   /** Its value on each broker, where they differ. */

@@ -21,7 +21,7 @@ const REPLACED_BYTES_MAX = 1024 * 1024 * 1024;
  */
 const RESERVE_SHARES = { reaching: 1 / 4, sparing: 5 / 4 };
 
-export interface RoundParts {
+export interface RoundDependencies {
   readonly entry: GroupEntry;
   /** Consecutive sealed segments, oldest first. */
   readonly sources: readonly Segment[];
@@ -56,7 +56,7 @@ interface Replacement {
  * replacement, so a round may end anywhere.
  */
 export class CleaningRound {
-  readonly #parts: RoundParts;
+  readonly #deps: RoundDependencies;
   readonly #totalBytes: number;
   readonly #targetBytes: number;
   readonly #generation: number;
@@ -66,10 +66,10 @@ export class CleaningRound {
   #replacedBytes = 0;
   #hasSkipped = false;
 
-  constructor(parts: RoundParts) {
-    const { context, nextGeneration } = parts.entry.segments;
-    this.#parts = parts;
-    this.#totalBytes = bytesOf(parts.sources.map(({ facts }) => facts));
+  constructor(deps: RoundDependencies) {
+    const { context, nextGeneration } = deps.entry.segments;
+    this.#deps = deps;
+    this.#totalBytes = bytesOf(deps.sources.map(({ facts }) => facts));
     this.#targetBytes = Math.min(CLEANED_BYTES_MAX, context.limits.segmentBytes);
     this.#generation = nextGeneration;
   }
@@ -97,7 +97,7 @@ export class CleaningRound {
   async #replaceAll(): Promise<boolean> {
     const arenas = [new Arena(ArrayBuffer), new Arena(ArrayBuffer)] as const;
     let newer: Replacement | undefined;
-    for (const source of this.#parts.sources.toReversed()) {
+    for (const source of this.#deps.sources.toReversed()) {
       const older = await this.#sift(source, arenas[newer?.arena === arenas[0] ? 1 : 0]);
       if (older === undefined) break;
       if (newer !== undefined && this.#canMerge(newer, older)) {
@@ -110,13 +110,13 @@ export class CleaningRound {
     }
     if (newer !== undefined && !(await this.#replace(newer))) return false;
     // A reset takes all segments, and a crash may still undo it.
-    return !this.#parts.sources.slice(-1).some((source) => this.#isGone(source));
+    return !this.#deps.sources.slice(-1).some((source) => this.#isGone(source));
   }
 
   /** Undefined when the segment has left the log, and all older ones with it. */
   async #sift(source: Segment, arena: Arena): Promise<Replacement | undefined> {
     arena.clear();
-    const { segments } = this.#parts.entry;
+    const { segments } = this.#deps.entry;
     const next = segments.list[segments.list.indexOf(source) + 1];
     const replacement: Replacement = {
       sources: [source],
@@ -147,7 +147,7 @@ export class CleaningRound {
 
   /** What stays of a segment, its last block first. Rejects with STORAGE_DAMAGED. */
   async *#siftBlocks(segment: Segment): AsyncGenerator<SiftedBlock, void, void> {
-    const { sieve, pace } = this.#parts;
+    const { sieve, pace } = this.#deps;
     const index = await segment.index();
     const { path } = segment;
     let endIndex = segment.facts.lastIndex + 1;
@@ -174,19 +174,19 @@ export class CleaningRound {
   }
 
   #isGone({ facts }: Segment): boolean {
-    return facts.baseIndex < this.#parts.entry.state.shape.firstIndex;
+    return facts.baseIndex < this.#deps.entry.state.shape.firstIndex;
   }
 
   #canMerge(newer: Replacement, older: Replacement): boolean {
     const first = present(older.sources[0], "source").facts;
     const last = present(newer.sources[0], "source").facts;
     // Retention never removes the last segment of a log.
-    const endsLog = newer.sources[0] === this.#parts.entry.segments.list.at(-1);
-    if (endsLog && Number.isFinite(this.#parts.mergeSpanMs)) return false;
+    const endsLog = newer.sources[0] === this.#deps.entry.segments.list.at(-1);
+    if (endsLog && Number.isFinite(this.#deps.mergeSpanMs)) return false;
     return (
       [newer, older].every(({ written, hasNoRoom }) => written.length === 0 && !hasNoRoom) &&
       newer.blockBytes + older.blockBytes <= this.#targetBytes &&
-      newer.closedMs - first.createdMs <= this.#parts.mergeSpanMs &&
+      newer.closedMs - first.createdMs <= this.#deps.mergeSpanMs &&
       Math.max(last.lastIndex - first.baseIndex, last.nextOffset - first.baseOffset) <= RELATIVE_MAX
     );
   }
@@ -201,10 +201,10 @@ export class CleaningRound {
       this.#hasSkipped ||= isChanged;
       return true;
     }
-    const { writer, state, segments } = this.#parts.entry;
+    const { writer, state, segments } = this.#deps.entry;
     const cleaned = written.toReversed();
     const isReplaced = await writer.rewrite(() => {
-      if (this.#parts.entry.isDropped || sources.some((each) => this.#isGone(each))) return [];
+      if (this.#deps.entry.isDropped || sources.some((each) => this.#isGone(each))) return [];
       segments.replace(sources, cleaned);
       for (const segment of cleaned) this.#strays.delete(segment);
       state.rewritten(present(sources.at(-1), "source").facts.lastIndex);
@@ -217,27 +217,27 @@ export class CleaningRound {
   }
 
   #count(gainBytes: number, oldest: SiftedBlock | undefined): void {
-    const { state } = this.#parts.entry;
+    const { state } = this.#deps.entry;
     const { removedBytes, tombstonesRemovedBelow } = state.cleaning;
     state.cleaning = {
       ...state.cleaning,
       removedBytes: removedBytes + gainBytes,
       tombstonesRemovedBelow: Math.max(tombstonesRemovedBelow, oldest?.tombstonesRemovedBelow ?? 0),
     };
-    this.#parts.onRemoved(gainBytes);
+    this.#deps.onRemoved(gainBytes);
   }
 
   /** Writes the blocks of a replacement as one segment, or gives the replacement up. */
   async #write(replacement: Replacement, createdMs: number): Promise<void> {
-    const { entry, pace } = this.#parts;
+    const { entry, pace } = this.#deps;
     const { blocks, blockBytes, written } = replacement;
     replacement.blocks = [];
     replacement.blockBytes = 0;
     if (replacement.hasNoRoom) return;
-    const mayReach = written.length === 0 || this.#parts.isDiskFull();
+    const mayReach = written.length === 0 || this.#deps.isDiskFull();
     const share = RESERVE_SHARES[mayReach ? "reaching" : "sparing"];
     try {
-      if (await this.#makeRoom(blockBytes + share * this.#parts.diskReserveBytes)) {
+      if (await this.#makeRoom(blockBytes + share * this.#deps.diskReserveBytes)) {
         const { context } = entry.segments;
         const options = { generation: this.#generation, createdMs, pace };
         const segment = await writeCleanedSegment(context, blocks.toReversed(), options);
@@ -253,7 +253,7 @@ export class CleaningRound {
   }
 
   async #makeRoom(sizeBytes: number): Promise<boolean> {
-    const { fileSystem, directory } = this.#parts.entry.segments.context;
+    const { fileSystem, directory } = this.#deps.entry.segments.context;
     const { freeBytes } = await fileSystem.space(directory);
     if (freeBytes >= sizeBytes) return true;
     if (this.#replacedBytes === 0) return false;
@@ -263,7 +263,7 @@ export class CleaningRound {
 
   #removeReplaced(): Promise<void> {
     this.#replacedBytes = 0;
-    return this.#parts.checkpoint();
+    return this.#deps.checkpoint();
   }
 }
 

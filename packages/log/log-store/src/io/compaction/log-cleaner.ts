@@ -24,7 +24,7 @@ import { type Outcomes, packRanges } from "../../core/compaction/settlement.ts";
 import type { CleaningPace } from "../../ports/cleaning-pace.ts";
 import type { Sieve } from "../../ports/sieve.ts";
 import type { GroupEntry } from "../groups/group-entry.ts";
-import type { OpenStoreParts } from "../store-parts.ts";
+import type { OpenStoreDependencies } from "../store-dependencies.ts";
 import { CleaningRound } from "./cleaning-round.ts";
 import { LastRecord } from "./last-record.ts";
 
@@ -74,14 +74,14 @@ export type RoundRequest = CleaningRequest<Pick<CompactionPolicy, "mergeSpanMs">
  */
 export class LogCleaner {
   readonly #entry: GroupEntry;
-  readonly #store: OpenStoreParts;
+  readonly #store: OpenStoreDependencies;
   readonly #isDiskFull: () => boolean;
   readonly #lastRecord: LastRecord;
   #round: CleaningRound | undefined;
   /** Whether the last round has ended in damage. */
   #hasMetDamage = false;
 
-  constructor(entry: GroupEntry, store: OpenStoreParts, isDiskFull: () => boolean) {
+  constructor(entry: GroupEntry, store: OpenStoreDependencies, isDiskFull: () => boolean) {
     this.#entry = entry;
     this.#store = store;
     this.#isDiskFull = isDiskFull;

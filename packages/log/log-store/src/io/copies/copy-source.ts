@@ -13,7 +13,7 @@ import type { SegmentSet } from "../segments/segment-set.ts";
 const EXTENTS_MAX = 128;
 const SEARCH_BLOCK_BYTES = 16 * 1024;
 
-interface CopySourceParts {
+interface CopySourceDependencies {
   readonly state: GroupState;
   readonly segments: SegmentSet;
   readonly context: SegmentContext;
@@ -25,10 +25,10 @@ interface CopySourceParts {
  * pinned, so retention can free the disk during a slow copy.
  */
 export class CopySource {
-  readonly #parts: CopySourceParts;
+  readonly #deps: CopySourceDependencies;
 
-  constructor(parts: CopySourceParts) {
-    this.#parts = parts;
+  constructor(deps: CopySourceDependencies) {
+    this.#deps = deps;
   }
 
   /**
@@ -38,7 +38,7 @@ export class CopySource {
    * STORAGE_DAMAGED. Segments that end at or below `fromOffset` are left out, but never the last.
    */
   offer(fromIndex: number, fromOffset = 0): Promise<CopyOffer> {
-    return this.#parts.reader.untilSteady(() => this.#offer(fromIndex, fromOffset));
+    return this.#deps.reader.untilSteady(() => this.#offer(fromIndex, fromOffset));
   }
 
   /**
@@ -49,7 +49,7 @@ export class CopySource {
     { baseIndex, generation, position, endPosition }: SegmentRange,
     memory?: { take(sizeBytes: number): Uint8Array },
   ): Promise<Uint8Array> {
-    const { segments, context, reader } = this.#parts;
+    const { segments, context, reader } = this.#deps;
     const read = (): Promise<Uint8Array> => {
       const segment = segments.segmentOfIndex(baseIndex);
       const isOffered =
@@ -68,7 +68,7 @@ export class CopySource {
   }
 
   async #offer(fromIndex: number, fromOffset: number): Promise<CopyOffer> {
-    const { state, segments, context } = this.#parts;
+    const { state, segments, context } = this.#deps;
     if (state.damage !== undefined) throw new CodedError("STORAGE_DAMAGED", state.damage);
     // `commit` is needed beside `appliedIndex`. A leader's snapshot raises `appliedIndex` while the
     // old log, whose end may be uncommitted, is still in place.
@@ -98,7 +98,7 @@ export class CopySource {
 
   /** The beginning of the last segment that starts at or below an offset, unless it is the first. */
   #originAt(offset: number, lastIndex: number): LogOrigin | undefined {
-    const { state, segments } = this.#parts;
+    const { state, segments } = this.#deps;
     const { baseIndex = 0, baseOffset = 0 } =
       segments.list.findLast(
         ({ facts }) => facts.baseOffset <= offset && facts.baseIndex <= lastIndex,

@@ -1,8 +1,8 @@
 import { assert, CodedError, formatBytes, type GroupNumber } from "@stratalog/base";
 import type { GroupDescriptor } from "../../core/group-descriptor.ts";
 import type { GroupTable } from "../groups/group-table.ts";
-import { type CopyParts, LogCopy } from "./log-copy.ts";
-import type { OpenStoreParts } from "../store-parts.ts";
+import { type CopyDependencies, LogCopy } from "./log-copy.ts";
+import type { OpenStoreDependencies } from "../store-dependencies.ts";
 import type { WalWriter } from "../wal/wal-writer.ts";
 
 /** Room for indexes, and for the records that come during a copy. */
@@ -20,20 +20,20 @@ const GIVE_WAY_MS_MAX = 100;
  * `fill` and `discard` for one group run one at a time.
  */
 export class LogCopies {
-  readonly #parts: CopyParts;
+  readonly #deps: CopyDependencies;
   readonly #wal: WalWriter;
   readonly #open = new Set<LogCopy>();
   /** By group: resolves when the last queued `fill` or `discard` has ended. */
   readonly #uses = new Map<number, Promise<unknown>>();
 
   constructor(options: {
-    readonly store: OpenStoreParts;
+    readonly store: OpenStoreDependencies;
     readonly table: GroupTable;
     readonly wal: WalWriter;
     readonly partial: readonly GroupDescriptor[];
   }) {
     this.#wal = options.wal;
-    this.#parts = {
+    this.#deps = {
       store: options.store,
       table: options.table,
       partial: new Map(options.partial.map((descriptor) => [descriptor.group, descriptor])),
@@ -44,12 +44,12 @@ export class LogCopies {
 
   /** The replicas with a partial copy. */
   list(): readonly GroupDescriptor[] {
-    return [...this.#parts.partial.values()];
+    return [...this.#deps.partial.values()];
   }
 
   /** Whether a group has a partial copy, or one is about to begin. */
   has(group: GroupNumber): boolean {
-    return this.#parts.partial.has(group) || this.#uses.has(group);
+    return this.#deps.partial.has(group) || this.#uses.has(group);
   }
 
   /**
@@ -60,7 +60,7 @@ export class LogCopies {
   fill(descriptor: GroupDescriptor, work: (copy: LogCopy) => Promise<void>): Promise<void> {
     const { group } = descriptor;
     return this.#use(descriptor, async (copy) => {
-      assert(!this.#parts.table.has(group), () => `copy into the log of group ${group}`);
+      assert(!this.#deps.table.has(group), () => `copy into the log of group ${group}`);
       await copy.resume();
       await work(copy);
     });
@@ -73,7 +73,7 @@ export class LogCopies {
 
   async #use(descriptor: GroupDescriptor, work: (copy: LogCopy) => Promise<void>): Promise<void> {
     const { group } = descriptor;
-    const copy = new LogCopy(this.#parts, descriptor);
+    const copy = new LogCopy(this.#deps, descriptor);
     const using = (this.#uses.get(group) ?? Promise.resolve()).then(async () => {
       try {
         await work(copy);
@@ -98,7 +98,7 @@ export class LogCopies {
    * refused.
    */
   async #checkRoom(descriptor: GroupDescriptor): Promise<void> {
-    const { fileSystem, directory, diskReserveBytes } = this.#parts.store.settings;
+    const { fileSystem, directory, diskReserveBytes } = this.#deps.store.settings;
     const { group } = descriptor;
     let leftBytes = 0;
     for (const copy of this.#open) {
@@ -117,7 +117,7 @@ export class LogCopies {
   /** Waits for the running sync of the WAL, so that a copy's sync does not delay commits. */
   #giveWay(): Promise<void> {
     return new Promise((resolve) => {
-      const timer = this.#parts.store.settings.timers.after(GIVE_WAY_MS_MAX, resolve);
+      const timer = this.#deps.store.settings.timers.after(GIVE_WAY_MS_MAX, resolve);
       this.#wal.afterBatchUnderWay(() => {
         timer.cancel();
         resolve();

@@ -18,11 +18,11 @@ import { cutGroup, finishDrop } from "../recovery/group-recovery.ts";
 import type { GroupTable } from "../groups/group-table.ts";
 import type { SegmentSet } from "../segments/segment-set.ts";
 import type { LogStoreSettings } from "../store-options.ts";
-import type { OpenStoreParts } from "../store-parts.ts";
+import type { OpenStoreDependencies } from "../store-dependencies.ts";
 
 /** What the copies of a store share. */
-export interface CopyParts {
-  readonly store: OpenStoreParts;
+export interface CopyDependencies {
+  readonly store: OpenStoreDependencies;
   readonly table: GroupTable;
   /** The replicas with a partial copy on disk, by group. */
   readonly partial: Map<number, GroupDescriptor>;
@@ -65,7 +65,7 @@ interface OpenFiles {
  * object.
  */
 export class LogCopy {
-  readonly #parts: CopyParts;
+  readonly #deps: CopyDependencies;
   readonly #descriptor: GroupDescriptor;
   #files: OpenFiles | undefined;
   #sizeBytes = 0;
@@ -74,8 +74,8 @@ export class LogCopy {
   #checkedBytes = 0;
   #hasFailed = false;
 
-  constructor(parts: CopyParts, descriptor: GroupDescriptor) {
-    this.#parts = parts;
+  constructor(deps: CopyDependencies, descriptor: GroupDescriptor) {
+    this.#deps = deps;
     this.#descriptor = descriptor;
   }
 
@@ -111,7 +111,7 @@ export class LogCopy {
   /** Opens what an earlier attempt has recorded, and discards what cannot be continued. */
   async resume(): Promise<void> {
     const { group, replicaEpoch } = this.#descriptor;
-    if (this.#parts.partial.get(group)?.replicaEpoch === replicaEpoch) {
+    if (this.#deps.partial.get(group)?.replicaEpoch === replicaEpoch) {
       await this.#changeDisk(() => this.#open().catch(ignoreDamage));
     }
     // The directory of an empty copy may not be durable.
@@ -121,13 +121,13 @@ export class LogCopy {
   /** Discards what was copied, and begins an empty log where the source's log begins. */
   async begin(origin: LogOrigin): Promise<void> {
     await this.discard();
-    const { settings } = this.#parts.store;
+    const { settings } = this.#deps.store;
     const end = { lastIndex: origin.firstIndex - 1, nextOffset: origin.firstOffset };
     const checkpoint = { ...firstCheckpoint(this.#descriptor, 0), ...origin, ...end };
     await this.#changeDisk(async () => {
       // The key comes first: a start refuses segments that no key accounts for.
       await settings.keyValue.write([putCopy(checkpoint)], { sync: true });
-      this.#parts.partial.set(this.#descriptor.group, this.#descriptor);
+      this.#deps.partial.set(this.#descriptor.group, this.#descriptor);
       await makeGroupDirectory(settings, this.#descriptor);
       await settings.fileSystem.syncDirectory(`${settings.directory}/groups`);
       await this.#open();
@@ -138,7 +138,7 @@ export class LogCopy {
   expect(leftBytes: number): Promise<void> {
     this.#expectedBytes = this.#sizeBytes + leftBytes;
     this.#checkedBytes = this.#sizeBytes;
-    return this.#parts.checkRoom(this.#descriptor);
+    return this.#deps.checkRoom(this.#descriptor);
   }
 
   /**
@@ -164,7 +164,7 @@ export class LogCopy {
         this.#sizeBytes += frameBytes;
         if (error !== undefined) throw error;
         const uncheckedBytes = this.#sizeBytes - this.#checkedBytes;
-        if (uncheckedBytes >= uncheckedBytesMax(this.#parts.store.settings)) {
+        if (uncheckedBytes >= uncheckedBytesMax(this.#deps.store.settings)) {
           await this.expect(this.leftBytes);
         }
       };
@@ -189,14 +189,14 @@ export class LogCopy {
       await this.#closeFiles();
       const facts = segments.list.map((segment) => segment.facts);
       const noCopy = { type: "delete", key: copyKey(shape.group) } as const;
-      await this.#parts.table.adopt(checkpoint, facts, [...alongWith, noCopy]);
-      this.#parts.partial.delete(shape.group);
+      await this.#deps.table.adopt(checkpoint, facts, [...alongWith, noCopy]);
+      this.#deps.partial.delete(shape.group);
     });
   }
 
   /** Removes the group's partial copy, of whichever replica epoch. */
   discard(): Promise<void> {
-    const { store, partial } = this.#parts;
+    const { store, partial } = this.#deps;
     return this.#changeDisk(async () => {
       await this.#closeFiles();
       this.#sizeBytes = 0;
@@ -223,7 +223,7 @@ export class LogCopy {
   }
 
   async #open(): Promise<void> {
-    const { store } = this.#parts;
+    const { store } = this.#deps;
     const { keyValue } = store.settings;
     const { group } = this.#descriptor;
     const { checkpoint, facts } = await readCopy(keyValue, group);
@@ -238,7 +238,7 @@ export class LogCopy {
       segments,
       shape,
       commitBytes: store.settings.copyCommitBytes,
-      giveWay: () => this.#parts.giveWay(),
+      giveWay: () => this.#deps.giveWay(),
       record: (place) => {
         const changes = place.segments.map((each) => putSegment(group, each));
         changes.push(putCopy({ ...checkpoint, ...place.bounds }));
@@ -269,7 +269,7 @@ export class LogCopy {
         const message = `the disk filled up during the copy of group ${this.#descriptor.group}`;
         throw new CodedError("STORAGE_FULL", `${message}; free some space`, { cause: error });
       }
-      this.#parts.store.fail(error);
+      this.#deps.store.fail(error);
       throw error;
     }
   }

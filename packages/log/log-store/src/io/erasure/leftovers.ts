@@ -1,14 +1,14 @@
 import { Semaphore } from "@stratalog/base";
 import { groupDirectoryName, parseWalFileName } from "../../core/file-names.ts";
 import type { GroupDescriptor } from "../../core/group-descriptor.ts";
-import type { OpenStoreParts } from "../store-parts.ts";
+import type { OpenStoreDependencies } from "../store-dependencies.ts";
 import { QUARANTINE_SUFFIX } from "../wal/wal-files.ts";
 import type { WalWriter } from "../wal/wal-writer.ts";
 import { syncRemovals } from "./sync-removals.ts";
 
 /** The places besides the segments of a running replica where a store may keep a group's records. */
 export class Leftovers {
-  readonly #store: OpenStoreParts;
+  readonly #store: OpenStoreDependencies;
   readonly #wal: WalWriter;
   readonly #purges = new Semaphore(1);
   /** The groups that were dropped since the last purge began. */
@@ -17,7 +17,7 @@ export class Leftovers {
   /** Until the first purge, the files of an earlier run may have records of any group. */
   #wasPurged = false;
 
-  constructor(store: OpenStoreParts, wal: WalWriter) {
+  constructor(store: OpenStoreDependencies, wal: WalWriter) {
     this.#store = store;
     this.#wal = wal;
   }

@@ -1,7 +1,7 @@
 import { parseSegmentFileName } from "../../core/file-names.ts";
 import type { LogCleaner, RoundRequest } from "../compaction/log-cleaner.ts";
 import type { GroupEntry } from "../groups/group-entry.ts";
-import type { OpenStoreParts } from "../store-parts.ts";
+import type { OpenStoreDependencies } from "../store-dependencies.ts";
 import { syncRemovals } from "./sync-removals.ts";
 
 /**
@@ -10,10 +10,10 @@ import { syncRemovals } from "./sync-removals.ts";
  */
 export class LogEraser {
   readonly #entry: GroupEntry;
-  readonly #store: OpenStoreParts;
+  readonly #store: OpenStoreDependencies;
   readonly #cleaner: LogCleaner;
 
-  constructor(entry: GroupEntry, store: OpenStoreParts, cleaner: LogCleaner) {
+  constructor(entry: GroupEntry, store: OpenStoreDependencies, cleaner: LogCleaner) {
     this.#entry = entry;
     this.#store = store;
     this.#cleaner = cleaner;

@@ -1,11 +1,11 @@
 import { FileSystemError, isDiskFull } from "../../ports/file-system.ts";
-import type { OpenStoreParts } from "../store-parts.ts";
+import type { OpenStoreDependencies } from "../store-dependencies.ts";
 
 /**
  * Syncs a directory, so that no power cut brings back the files that were removed from it. A failed
  * sync ends the store, because a second one would not report that names were lost.
  */
-export async function syncRemovals(store: OpenStoreParts, directory: string): Promise<void> {
+export async function syncRemovals(store: OpenStoreDependencies, directory: string): Promise<void> {
   try {
     await store.settings.fileSystem.syncDirectory(directory);
   } catch (error) {

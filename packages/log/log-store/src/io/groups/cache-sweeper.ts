@@ -1,5 +1,5 @@
 import type { Timer } from "@stratalog/base";
-import type { GroupEntry, StoreParts } from "./group-entry.ts";
+import type { GroupEntry, StoreDependencies } from "./group-entry.ts";
 
 /** A tail cache that fills less than this share of its budget is not worth a read from disk. */
 const KEPT_SHARE = 1 / 64;
@@ -9,12 +9,12 @@ const KEPT_SHARE = 1 / 64;
  * frames of a load for ever.
  */
 export class CacheSweeper {
-  readonly #parts: StoreParts;
+  readonly #deps: StoreDependencies;
   readonly #groups: ReadonlyMap<number, GroupEntry>;
   #timer: Timer;
 
-  constructor(parts: StoreParts, groups: ReadonlyMap<number, GroupEntry>) {
-    this.#parts = parts;
+  constructor(deps: StoreDependencies, groups: ReadonlyMap<number, GroupEntry>) {
+    this.#deps = deps;
     this.#groups = groups;
     this.#timer = this.#schedule();
   }
@@ -24,7 +24,7 @@ export class CacheSweeper {
   }
 
   #schedule(): Timer {
-    const { timers, cacheSweepMs } = this.#parts.settings;
+    const { timers, cacheSweepMs } = this.#deps.settings;
     return timers.after(cacheSweepMs, () => {
       this.#sweep();
       this.#timer = this.#schedule();
@@ -32,7 +32,7 @@ export class CacheSweeper {
   }
 
   #sweep(): void {
-    const { budget, resources, settings } = this.#parts;
+    const { budget, resources, settings } = this.#deps;
     resources.indexes.evictUnused(settings.cacheSweepMs);
     resources.buffers.evictUnused();
     if (budget.usedBytes < budget.limitBytes * KEPT_SHARE) return;

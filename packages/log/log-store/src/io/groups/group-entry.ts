@@ -35,7 +35,7 @@ export interface GroupEntry {
 }
 
 /** What all groups of a store share. */
-export interface StoreParts extends MendingStore {
+export interface StoreDependencies extends MendingStore {
   readonly resources: SegmentResources;
   readonly budget: TailBudget;
   readonly durable: DurablePoint;
@@ -51,25 +51,25 @@ export function groupDirectory(settings: LogStoreSettings, descriptor: GroupDesc
 
 /** Creates the parts of a group; does no I/O. */
 export function openGroupEntry(
-  parts: StoreParts,
+  deps: StoreDependencies,
   checkpoint: GroupCheckpoint,
   segments: SegmentSet,
   context: SegmentContext,
 ): GroupEntry {
   const { descriptor } = checkpoint;
-  const state = new GroupState(checkpoint, parts.budget);
+  const state = new GroupState(checkpoint, deps.budget);
   const onDamage = (reason: string): void => {
     if (state.damage !== undefined) return;
     state.damage = reason;
     // The next checkpoint must store the damage, so that it survives a restart.
     writer.factsChanged();
-    parts.handleDamage(descriptor.group, reason);
+    deps.handleDamage(descriptor.group, reason);
   };
-  const writer = new GroupWriter({ descriptor, state, segments, durable: parts.durable, onDamage });
+  const writer = new GroupWriter({ descriptor, state, segments, durable: deps.durable, onDamage });
   const shared = { descriptor, state, segments, writer };
   const damage = new DamageWatch({
     ...shared,
-    store: parts,
+    store: deps,
     isPartition: descriptor.kind === "partition",
     onDamage,
     isDropped: () => entry.isDropped,
@@ -86,25 +86,28 @@ export function openGroupEntry(
 }
 
 /** What the segments of a group share. */
-export function segmentContext(parts: StoreParts, descriptor: GroupDescriptor): SegmentContext {
-  const { segmentMs, segmentBytes: partitionBytes } = parts.settings;
+export function segmentContext(
+  deps: StoreDependencies,
+  descriptor: GroupDescriptor,
+): SegmentContext {
+  const { segmentMs, segmentBytes: partitionBytes } = deps.settings;
   const isPartition = descriptor.kind === "partition";
   const segmentBytes = isPartition ? partitionBytes : STATE_MACHINE_SEGMENT_BYTES;
   return {
     group: descriptor.group,
     replicaEpoch: descriptor.replicaEpoch,
-    directory: groupDirectory(parts.settings, descriptor),
+    directory: groupDirectory(deps.settings, descriptor),
     limits: { segmentBytes, segmentMs, indexRowsMax: INDEX_ROWS_MAX },
-    ...parts.resources,
+    ...deps.resources,
   };
 }
 
 /** Creates an entry for a new group, which is empty or has segments copied from another broker. */
 export function newGroupEntry(
-  parts: StoreParts,
+  deps: StoreDependencies,
   checkpoint: GroupCheckpoint,
   facts: readonly SegmentFacts[] = [],
 ): GroupEntry {
-  const context = segmentContext(parts, checkpoint.descriptor);
-  return openGroupEntry(parts, checkpoint, new SegmentSet(context, facts), context);
+  const context = segmentContext(deps, checkpoint.descriptor);
+  return openGroupEntry(deps, checkpoint, new SegmentSet(context, facts), context);
 }

@@ -45,7 +45,7 @@ export class GroupLog {
   deletedThroughIndex = 0;
   #isStartSet = false;
 
-  constructor(parts: {
+  constructor(deps: {
     readonly descriptor: GroupDescriptor;
     readonly state: GroupState;
     readonly segments: SegmentSet;
@@ -54,17 +54,17 @@ export class GroupLog {
     readonly damage: DamageWatch;
     readonly onDamage: (reason: string) => void;
   }) {
-    this.descriptor = parts.descriptor;
-    this.#state = parts.state;
-    this.#segments = parts.segments;
-    this.#writer = parts.writer;
-    this.#context = parts.context;
-    this.#damage = parts.damage;
-    this.#onDamage = parts.onDamage;
-    this.#reader = new GroupReader({ flushed: () => parts.writer.drained(), ...parts });
-    this.#times = new TimeFinder(parts, this.#reader);
-    this.#records = new RecordReader(parts, this.#reader);
-    this.copySource = new CopySource({ reader: this.#reader, ...parts });
+    this.descriptor = deps.descriptor;
+    this.#state = deps.state;
+    this.#segments = deps.segments;
+    this.#writer = deps.writer;
+    this.#context = deps.context;
+    this.#damage = deps.damage;
+    this.#onDamage = deps.onDamage;
+    this.#reader = new GroupReader({ flushed: () => deps.writer.drained(), ...deps });
+    this.#times = new TimeFinder(deps, this.#reader);
+    this.#records = new RecordReader(deps, this.#reader);
+    this.copySource = new CopySource({ reader: this.#reader, ...deps });
   }
 
   /** Marks this replica as damaged, also after a restart. */

@@ -46,7 +46,7 @@ export class GroupReader {
   readonly #flushed: () => Promise<void>;
   readonly #damage: Pick<DamageWatch, "recover">;
 
-  constructor(parts: {
+  constructor(deps: {
     readonly state: GroupState;
     readonly segments: SegmentSet;
     readonly context: { readonly buffers: BufferPool };
@@ -54,11 +54,11 @@ export class GroupReader {
     readonly flushed: () => Promise<void>;
     readonly damage: Pick<DamageWatch, "recover">;
   }) {
-    this.#state = parts.state;
-    this.#segments = parts.segments;
-    this.#buffers = parts.context.buffers;
-    this.#flushed = parts.flushed;
-    this.#damage = parts.damage;
+    this.#state = deps.state;
+    this.#segments = deps.segments;
+    this.#buffers = deps.context.buffers;
+    this.#flushed = deps.flushed;
+    this.#damage = deps.damage;
   }
 
   /**

@@ -11,7 +11,7 @@ import { type GroupEntry, groupDirectory, newGroupEntry } from "./group-entry.ts
 import type { GroupLog } from "./group-log.ts";
 import { DELETED_SUFFIX, type DamagedGroup } from "../recovery/recovery.ts";
 import { markToSetAside, setAsideIfMarked } from "../recovery/set-aside.ts";
-import type { OpenStoreParts } from "../store-parts.ts";
+import type { OpenStoreDependencies } from "../store-dependencies.ts";
 import type { WalWriter } from "../wal/wal-writer.ts";
 
 /** A group that was found in the data directory. */
@@ -39,7 +39,7 @@ export interface DropOptions {
 
 /** Creates, lists and removes the groups of a log store, one change per group at a time. */
 export class GroupTable {
-  readonly #parts: OpenStoreParts;
+  readonly #deps: OpenStoreDependencies;
   readonly #wal: WalWriter;
   readonly #checkpointer: Checkpointer;
   readonly #creator: GroupCreator;
@@ -51,16 +51,16 @@ export class GroupTable {
   readonly #creating = new Map<number, Promise<unknown>>();
 
   constructor(options: {
-    readonly parts: OpenStoreParts;
+    readonly deps: OpenStoreDependencies;
     readonly wal: WalWriter;
     readonly checkpointer: Checkpointer;
     readonly groups: Map<number, GroupEntry>;
     readonly damaged: readonly DamagedGroup[];
   }) {
-    this.#parts = options.parts;
+    this.#deps = options.deps;
     this.#wal = options.wal;
     this.#checkpointer = options.checkpointer;
-    this.#creator = new GroupCreator(options.parts.settings, options.wal);
+    this.#creator = new GroupCreator(options.deps.settings, options.wal);
     this.#groups = options.groups;
     this.#damaged = new Map(
       options.damaged.map((each) => [each.checkpoint.descriptor.group, each]),
@@ -101,8 +101,8 @@ export class GroupTable {
     // Recovery must skip earlier WAL batches: they may hold records of a removed replica of the
     // same group.
     const checkpoint = { ...copied, batch: this.#wal.currentBatch.batch - 1 };
-    await this.#parts.settings.keyValue.write([...alongWith, putGroup(checkpoint)], { sync: true });
-    this.#groups.set(group, newGroupEntry(this.#parts, checkpoint, facts));
+    await this.#deps.settings.keyValue.write([...alongWith, putGroup(checkpoint)], { sync: true });
+    this.#groups.set(group, newGroupEntry(this.#deps, checkpoint, facts));
     this.#wal.addGroup(group, checkpoint.hardState);
   }
 
@@ -128,7 +128,7 @@ export class GroupTable {
     const existing = this.#existing(descriptor);
     if (existing !== undefined) return existing;
     const checkpoint = await this.#orFail(this.#creator.create(descriptor));
-    const entry = newGroupEntry(this.#parts, checkpoint);
+    const entry = newGroupEntry(this.#deps, checkpoint);
     this.#groups.set(group, entry);
     this.#wal.addGroup(group, INITIAL_HARD_STATE);
     return entry.log;
@@ -167,7 +167,7 @@ export class GroupTable {
     const entry = this.#groups.get(group);
     const descriptor = entry?.descriptor ?? this.#damaged.get(group)?.checkpoint.descriptor;
     if (descriptor === undefined) return;
-    const { settings } = this.#parts;
+    const { settings } = this.#deps;
     const { fileSystem } = settings;
     const directory = groupDirectory(settings, descriptor);
     if (entry !== undefined) entry.isDropped = true;
@@ -213,7 +213,7 @@ export class GroupTable {
     entry: GroupEntry | undefined,
     isForGood: boolean,
   ): Promise<void> {
-    const { settings } = this.#parts;
+    const { settings } = this.#deps;
     const directory = groupDirectory(settings, descriptor);
     if (!(await settings.fileSystem.exists(directory))) return;
     await this.#wal.synced();
@@ -231,7 +231,7 @@ export class GroupTable {
     try {
       return await work;
     } catch (error) {
-      if (!isDiskFull(error)) this.#parts.fail(error);
+      if (!isDiskFull(error)) this.#deps.fail(error);
       throw error;
     }
   }

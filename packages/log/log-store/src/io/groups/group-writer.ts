@@ -75,7 +75,7 @@ export class GroupWriter {
   /** The last checkpoint that recovery kept, or that this writer made durable. */
   durableCheckpoint: GroupCheckpoint | undefined;
 
-  constructor(parts: {
+  constructor(deps: {
     readonly descriptor: GroupDescriptor;
     readonly state: GroupState;
     readonly segments: SegmentSet;
@@ -83,12 +83,12 @@ export class GroupWriter {
     /** Called when a segment is damaged. */
     readonly onDamage: (reason: string) => void;
   }) {
-    this.#descriptor = parts.descriptor;
-    this.#state = parts.state;
-    this.#segments = parts.segments;
-    this.#durable = parts.durable;
-    this.#onDamage = parts.onDamage;
-    this.#flushedShape = new LogShape(parts.state.group, parts.state.shape.bounds());
+    this.#descriptor = deps.descriptor;
+    this.#state = deps.state;
+    this.#segments = deps.segments;
+    this.#durable = deps.durable;
+    this.#onDamage = deps.onDamage;
+    this.#flushedShape = new LogShape(deps.state.group, deps.state.shape.bounds());
     this.#recordedIndex = this.#flushedShape.lastIndex;
   }
 

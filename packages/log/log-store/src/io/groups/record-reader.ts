@@ -64,16 +64,16 @@ export class RecordReader {
   readonly #reader: GroupReader;
 
   constructor(
-    parts: {
+    deps: {
       readonly state: GroupState;
       readonly segments: SegmentSet;
       readonly context: SegmentContext;
     },
     reader: GroupReader,
   ) {
-    this.#state = parts.state;
-    this.#segments = parts.segments;
-    this.#context = parts.context;
+    this.#state = deps.state;
+    this.#segments = deps.segments;
+    this.#context = deps.context;
     this.#reader = reader;
   }
 

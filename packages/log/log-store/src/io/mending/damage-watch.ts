@@ -29,7 +29,7 @@ export interface MendingStore {
   isClosed: boolean;
 }
 
-interface DamageWatchParts {
+interface DamageWatchDependencies {
   readonly store: MendingStore;
   readonly isPartition: boolean;
   readonly state: GroupState;
@@ -48,20 +48,20 @@ interface DamageWatchParts {
 export class DamageWatch {
   /** See `GroupLog.attachState`. */
   saveState: (() => Promise<number>) | undefined;
-  readonly #parts: DamageWatchParts;
+  readonly #deps: DamageWatchDependencies;
   readonly #surveys = new Map<Segment, Promise<SegmentVerdict>>();
   readonly #waiting = new Set<() => void>();
   #surveyedMs = -Infinity;
   /** The last repair achieved nothing, so reads do not wait for the next. */
   #isStuck = false;
 
-  constructor(parts: DamageWatchParts) {
-    this.#parts = parts;
+  constructor(deps: DamageWatchDependencies) {
+    this.#deps = deps;
   }
 
   /** The segments that have to be rewritten, oldest first. After a start they have no survey. */
   get damagedSegments(): readonly Segment[] {
-    const { state, segments } = this.#parts;
+    const { state, segments } = this.#deps;
     if (state.damagedSegments.size === 0) return [];
     return segments.list.filter(({ facts }) => state.damagedSegments.has(facts.baseIndex));
   }
@@ -70,11 +70,11 @@ export class DamageWatch {
     return this.damagedSegments.flatMap(({ survey }) => survey?.holes ?? []);
   }
 
-  readonly termAt = (index: number): unknown => this.#parts.state.shape.runs.term(index);
+  readonly termAt = (index: number): unknown => this.#deps.state.shape.runs.term(index);
 
   /** Admits work at full speed, until the log is closed. */
   readonly whileOpen: Admit = () => {
-    const { store, isDropped } = this.#parts;
+    const { store, isDropped } = this.#deps;
     if (!isDropped() && !store.isClosed && !store.hasFailed) return Promise.resolve();
     return Promise.reject(new CodedError("BROKER_NOT_AVAILABLE", "the log has been closed"));
   };
@@ -87,7 +87,7 @@ export class DamageWatch {
     error: CodedError,
     { mayWait, isRepeated }: { readonly mayWait: boolean; readonly isRepeated: boolean },
   ): Promise<void> {
-    const { state, segments, onDamage, isPartition } = this.#parts;
+    const { state, segments, onDamage, isPartition } = this.#deps;
     const segment = segments.list.find(({ path }) => path === error.details["file"]);
     if (segment === undefined || !this.#mayMend) {
       onDamage(error.message);
@@ -112,7 +112,7 @@ export class DamageWatch {
 
   /** Reads a segment at the pace of `admit`, and reports damage as a read does. */
   async verify(baseIndex: number, admit: Admit): Promise<SegmentVerdict> {
-    const { segments, state } = this.#parts;
+    const { segments, state } = this.#deps;
     const segment = segments.segmentOfIndex(baseIndex);
     if (segment?.facts.baseIndex !== baseIndex) return "gone";
     if (state.damage !== undefined) return "damaged";
@@ -150,7 +150,7 @@ export class DamageWatch {
   }
 
   async #examine(segment: Segment): Promise<SegmentVerdict> {
-    const { state, writer, onDamage } = this.#parts;
+    const { state, writer, onDamage } = this.#deps;
     while (!this.#isGone(segment)) {
       const { generation } = state;
       const [result] = await Promise.allSettled([this.#survey(segment, this.whileOpen)]);
@@ -181,7 +181,7 @@ export class DamageWatch {
 
   /** Only a file that no longer grows can be replaced. */
   async #seal(segment: Segment): Promise<void> {
-    const { writer, store } = this.#parts;
+    const { writer, store } = this.#deps;
     while (!segment.facts.isSealed && !this.#isGone(segment)) {
       await this.whileOpen(0);
       await writer.sealNewest();
@@ -195,7 +195,7 @@ export class DamageWatch {
     const last = holes.at(-1);
     const lastIndex = (last?.toIndex ?? 1) - 1;
     const isEmpty = facts.lastIndex < facts.baseIndex;
-    const appliedIndex = (await this.saveState?.()) ?? this.#parts.state.appliedIndex;
+    const appliedIndex = (await this.saveState?.()) ?? this.#deps.state.appliedIndex;
     // The replica never needs an applied entry again, nor does recovery need a checkpointed one.
     const isApplied = this.#mayMend && !isEmpty && lastIndex <= appliedIndex;
     if (isApplied && (await this.checkpointThrough(lastIndex))) return undefined;
@@ -205,7 +205,7 @@ export class DamageWatch {
 
   /** Whether a durable checkpoint has an index as committed. Makes one if that is all it takes. */
   async checkpointThrough(index: number): Promise<boolean> {
-    const { writer, state, store } = this.#parts;
+    const { writer, state, store } = this.#deps;
     const isCovered = (): boolean => index <= (writer.durableCheckpoint?.hardState.commit ?? 0);
     if (!isCovered() && index <= state.hardState.commit) {
       await this.whileOpen(0);
@@ -216,7 +216,7 @@ export class DamageWatch {
   }
 
   #note(segment: Segment, survey: SegmentSurvey | undefined): SegmentVerdict {
-    const { store, state, writer, segments, isPartition } = this.#parts;
+    const { store, state, writer, segments, isPartition } = this.#deps;
     const isNew = survey?.holes.length !== segment.survey?.holes.length;
     segment.survey = survey;
     if (survey === undefined) {
@@ -235,7 +235,7 @@ export class DamageWatch {
   }
 
   #survey(segment: Segment, admit: Admit): Promise<SegmentSurvey> {
-    const { context } = this.#parts.segments;
+    const { context } = this.#deps.segments;
     return SegmentSurvey.take(context, segment, { termAt: this.termAt, admit });
   }
 
@@ -246,13 +246,13 @@ export class DamageWatch {
         this.#waiting.delete(wake);
         resolve();
       };
-      const timer: Timer = this.#parts.store.settings.timers.after(REPAIR_WAIT_MS, wake);
+      const timer: Timer = this.#deps.store.settings.timers.after(REPAIR_WAIT_MS, wake);
       this.#waiting.add(wake);
     });
   }
 
   get #mayMend(): boolean {
-    const { store, isPartition, state } = this.#parts;
+    const { store, isPartition, state } = this.#deps;
     // Until its replica is open, the store does not know how much of a log is applied.
     const isRunning = isPartition
       ? Number.isFinite(state.appliedIndex)
@@ -261,12 +261,12 @@ export class DamageWatch {
   }
 
   get #hasJustSurveyed(): boolean {
-    const { clock } = this.#parts.segments.context;
+    const { clock } = this.#deps.segments.context;
     return clock.monotonicMs() - this.#surveyedMs < SURVEY_INTERVAL_MS;
   }
 
   #isGone(segment: Segment): boolean {
-    const { segments, state, isDropped } = this.#parts;
+    const { segments, state, isDropped } = this.#deps;
     // Segments from before a reset stay in the list until it is flushed.
     const isReset = segment.facts.baseIndex < state.shape.firstIndex;
     return isDropped() || isReset || !segments.list.includes(segment);

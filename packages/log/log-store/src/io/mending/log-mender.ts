@@ -12,7 +12,7 @@ import {
 } from "../../core/mending/patch.ts";
 import { isDiskFull } from "../../ports/file-system.ts";
 import type { RangeSource } from "../../ports/range-source.ts";
-import type { GroupEntry, StoreParts } from "../groups/group-entry.ts";
+import type { GroupEntry, StoreDependencies } from "../groups/group-entry.ts";
 import type { Segment } from "../segments/segment.ts";
 import { writeMendedSegment } from "./mended-segment.ts";
 import type { SegmentSurvey } from "./segment-survey.ts";
@@ -43,9 +43,9 @@ export interface MendResult {
 /** Fills the holes of one log from elsewhere, and lends its intact entries to other replicas. */
 export class LogMender {
   readonly #entry: GroupEntry;
-  readonly #store: StoreParts;
+  readonly #store: StoreDependencies;
 
-  constructor(entry: GroupEntry, store: StoreParts) {
+  constructor(entry: GroupEntry, store: StoreDependencies) {
     this.#entry = entry;
     this.#store = store;
   }

@@ -1,13 +1,13 @@
 import type { GroupNumber } from "@stratalog/base";
-import type { GroupEntry, StoreParts } from "../groups/group-entry.ts";
+import type { GroupEntry, StoreDependencies } from "../groups/group-entry.ts";
 import { LogMender } from "./log-mender.ts";
 
 /** The menders of a store's logs. */
 export class LogMenders {
-  readonly #store: StoreParts;
+  readonly #store: StoreDependencies;
   readonly #groups: ReadonlyMap<number, GroupEntry>;
 
-  constructor(store: StoreParts, groups: ReadonlyMap<number, GroupEntry>) {
+  constructor(store: StoreDependencies, groups: ReadonlyMap<number, GroupEntry>) {
     this.#store = store;
     this.#groups = groups;
   }

@@ -10,7 +10,7 @@ import {
   groupDirectory,
   openGroupEntry,
   segmentContext,
-  type StoreParts,
+  type StoreDependencies,
 } from "../groups/group-entry.ts";
 import { SegmentSurvey } from "../mending/segment-survey.ts";
 import type { Segment } from "../segments/segment.ts";
@@ -31,12 +31,12 @@ export interface RecoveringGroup {
  * segment's.
  */
 export async function cutGroup(
-  parts: StoreParts,
+  deps: StoreDependencies,
   plan: GroupPlan,
   facts: readonly SegmentFacts[],
 ): Promise<RecoveringGroup> {
   const { synced: checkpoint } = plan;
-  const context = segmentContext(parts, checkpoint.descriptor);
+  const context = segmentContext(deps, checkpoint.descriptor);
   const segments = new SegmentSet(context, placeSegments(facts, plan.placements));
   segments.supersede(facts);
   // After a reset (a snapshot replaced the log) no segment is kept.
@@ -44,7 +44,7 @@ export async function cutGroup(
   const kept = segments.list.filter((segment) => segment.facts.baseIndex < cutFrom);
   if (kept.length === 0) await context.fileSystem.makeDirectory(context.directory);
   const anyTerm = { termAt: () => undefined, admit: () => Promise.resolve() };
-  const surveyOf = parts.settings.mayMend()
+  const surveyOf = deps.settings.mayMend()
     ? (segment: Segment) => SegmentSurvey.take(context, segment, anyTerm)
     : undefined;
   const fileBytes = await verifyKept(plan, kept, surveyOf).catch((error: unknown) => {
@@ -56,7 +56,7 @@ export async function cutGroup(
   await segments.removeUnknownFiles();
   await cutKept({ plan, segments, kept, fileBytes });
   if (plan.isCurrent && !segments.hasChanges) {
-    const entry = openGroupEntry(parts, checkpoint, segments, context);
+    const entry = openGroupEntry(deps, checkpoint, segments, context);
     entry.writer.durableCheckpoint = checkpoint;
     return { entry, runs: [] };
   }
@@ -70,7 +70,7 @@ export async function cutGroup(
     logStartOffset: Math.max(checkpoint.logStartOffset, plan.reset?.nextOffset ?? 0),
     hardState: plan.hardState,
   };
-  const entry = openGroupEntry(parts, start, segments, context);
+  const entry = openGroupEntry(deps, start, segments, context);
   entry.writer.factsChanged();
   return { entry, runs: plan.runs };
 }
@@ -80,7 +80,7 @@ export async function cutGroup(
  * is durable; returns the changes that remove its keys.
  */
 export async function finishDrop(
-  { settings }: StoreParts,
+  { settings }: StoreDependencies,
   { descriptor }: Pick<GroupCheckpoint, "descriptor">,
 ): Promise<readonly KeyValueChange[]> {
   const path = groupDirectory(settings, descriptor);

@@ -21,7 +21,7 @@ import {
   type StoredCheckpoints,
 } from "../wal/checkpoint-store.ts";
 import { makeDurableDirectory, syncNewDirectories } from "../files/durable-directory.ts";
-import { type GroupEntry, type StoreParts } from "../groups/group-entry.ts";
+import { type GroupEntry, type StoreDependencies } from "../groups/group-entry.ts";
 import { cutGroup, finishDrop, type RecoveringGroup } from "./group-recovery.ts";
 import { batchesToReplay, planGroups } from "./replay-plans.ts";
 import { WalMark } from "../wal/wal-mark.ts";
@@ -71,34 +71,34 @@ const FRESH: WalCheckpoint = { replayFrom: 1, syncedThrough: 0 };
  * sealed segments are checked.
  */
 export class Recovery {
-  readonly #parts: StoreParts;
+  readonly #deps: StoreDependencies;
   readonly #point: RecoveryPoint;
   readonly #logger: Logger;
   readonly #walDirectory: string;
 
-  constructor(parts: StoreParts, point: RecoveryPoint) {
-    this.#parts = parts;
+  constructor(deps: StoreDependencies, point: RecoveryPoint) {
+    this.#deps = deps;
     this.#point = point;
-    this.#logger = parts.settings.logger;
-    this.#walDirectory = `${parts.settings.directory}/wal`;
+    this.#logger = deps.settings.logger;
+    this.#walDirectory = `${deps.settings.directory}/wal`;
   }
 
   run(): Promise<Recovered> {
     const recover = (): Promise<Recovered> => this.#recover();
-    return this.#parts.settings.fileSystem.allowBlocking?.(recover) ?? recover();
+    return this.#deps.settings.fileSystem.allowBlocking?.(recover) ?? recover();
   }
 
   async #recover(): Promise<Recovered> {
-    const { fileSystem, directory } = this.#parts.settings;
+    const { fileSystem, directory } = this.#deps.settings;
     await makeDurableDirectory(fileSystem, directory);
     await fileSystem.makeDirectory(this.#walDirectory);
     await fileSystem.makeDirectory(`${directory}/groups`);
     await syncNewDirectories(fileSystem, [this.#walDirectory, `${directory}/groups`]);
-    const stored = await readCheckpoints(this.#parts.settings.keyValue);
+    const stored = await readCheckpoints(this.#deps.settings.keyValue);
     const place = { fileSystem, directory: this.#walDirectory, logger: this.#logger };
     const { replayFrom } = stored.wal ?? FRESH;
     const { fileNumbers, batches: found } = await searchWal(place, replayFrom);
-    const mark = await WalMark.open(fileSystem, this.#walDirectory, this.#parts.settings);
+    const mark = await WalMark.open(fileSystem, this.#walDirectory, this.#deps.settings);
     const verdict = await this.#judge(stored, found, mark);
     await this.#refuseOrphans(stored);
     const lastFileNumber = fileNumbers.at(-1) ?? 0;
@@ -113,7 +113,7 @@ export class Recovery {
       verdict.nextBatch,
     );
     // The caller renames or removes these files.
-    for (const { path } of found) this.#parts.resources.handles.forget(path);
+    for (const { path } of found) this.#deps.resources.handles.forget(path);
     return {
       ...outcome,
       copies: [...stored.copies.values()],
@@ -137,7 +137,7 @@ export class Recovery {
     const replay = batchesToReplay(verdict, found);
     const tail = replay.filter(({ header }) => header.batch > verdict.durableThrough);
     if (tail.length === 0) return [];
-    const { fileSystem, handles } = this.#parts.resources;
+    const { fileSystem, handles } = this.#deps.resources;
     const directory = this.#walDirectory;
     const path = `${directory}/${walFileName(fileNumber)}`;
     await copyTail({ fileSystem, handles, directory, path, fileNumber }, tail);
@@ -159,7 +159,7 @@ export class Recovery {
     }
     const checkpoint = stored.wal ?? FRESH;
     if (isFresh) {
-      await this.#parts.settings.keyValue.write([putWal(checkpoint)], { sync: true });
+      await this.#deps.settings.keyValue.write([putWal(checkpoint)], { sync: true });
     }
     let checkpointedThrough = 0;
     for (const group of stored.groups.values()) {
@@ -172,7 +172,7 @@ export class Recovery {
 
   /** A directory with segments but without a checkpoint means that checkpoints were lost. */
   async #refuseOrphans(stored: StoredCheckpoints): Promise<void> {
-    const { fileSystem, directory } = this.#parts.settings;
+    const { fileSystem, directory } = this.#deps.settings;
     for (const name of await fileSystem.list(`${directory}/groups`)) {
       const path = `${directory}/groups/${name}`;
       if (name.endsWith(DELETED_SUFFIX)) {
@@ -200,7 +200,7 @@ export class Recovery {
     verdict: WalVerdict,
     found: readonly StoredBatch[],
   ): Promise<readonly GroupPlan[]> {
-    const { handles } = this.#parts.resources;
+    const { handles } = this.#deps.resources;
     const { plans, unknown } = await planGroups(stored, verdict, found, (batch) =>
       BatchContent.read(handles, batch, "records"),
     );
@@ -230,7 +230,7 @@ export class Recovery {
       const { group } = checkpoint.descriptor;
       const outcome = outcomes[at];
       if (outcome === undefined) {
-        changes.push(...(await finishDrop(this.#parts, checkpoint)));
+        changes.push(...(await finishDrop(this.#deps, checkpoint)));
         continue;
       }
       if (typeof outcome !== "string") {
@@ -254,7 +254,7 @@ export class Recovery {
     const entries = [...recovering.values()].map((each) => each.entry);
     const changed = entries.filter(({ writer }) => writer.needsCheckpoint);
     for (const change of await prepareAll(changed)) changes.push(change);
-    await this.#parts.settings.keyValue.write(changes, { sync: true });
+    await this.#deps.settings.keyValue.write(changes, { sync: true });
     for (const { writer } of changed) await writer.completeCheckpoint();
     return { entries, damaged, mustKeepOldFiles };
   }
@@ -280,7 +280,7 @@ export class Recovery {
     if (plan.damage !== undefined) return plan.damage;
     try {
       const facts = stored.segments.get(plan.checkpoint.descriptor.group) ?? [];
-      return await cutGroup(this.#parts, plan, facts);
+      return await cutGroup(this.#deps, plan, facts);
     } catch (error) {
       if (CodedError.is(error) && error.code === "STORAGE_DAMAGED") return error.message;
       throw error;
@@ -295,7 +295,7 @@ export class Recovery {
     recovering: ReadonlyMap<number, RecoveringGroup>,
     batches: readonly StoredBatch[],
   ): Promise<void> {
-    const { budget, resources } = this.#parts;
+    const { budget, resources } = this.#deps;
     const runsByBatch = indexRuns(recovering);
     for (const batch of batches) {
       const runs = runsByBatch.get(batch.header.batch);

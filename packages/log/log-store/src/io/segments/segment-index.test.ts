@@ -9,7 +9,7 @@ import { dataFrame } from "../../testing/frames.ts";
 import { MemoryFileSystem } from "../../testing/memory-file-system.ts";
 import { StoreFixture } from "../../testing/store-fixture.ts";
 import { Segment } from "./segment.ts";
-import { createStoreParts } from "../store-parts.ts";
+import { createStoreDependencies } from "../store-dependencies.ts";
 
 const FRAME_COUNT = 3000;
 /** Frame n has the index n + 1, the offsets 2n and 2n + 1, and the time n. */
@@ -37,7 +37,7 @@ function start(fileSystem: MemoryFileSystem, options = {}) {
   };
   const ports = { fileSystem, clock: time, logger: silentLogger };
   const sizes = { indexIntervalBytes: FRAME_BYTES + 1, indexLagBytes: 1000, ...options };
-  const { resources } = createStoreParts({ ...ports, ...sizes });
+  const { resources } = createStoreDependencies({ ...ports, ...sizes });
   const context = { ...resources, group: 1, replicaEpoch: 1, directory: "/log" };
   const measure = async (work: () => Promise<unknown>) => {
     Object.assign(read, { idx: 0, seg: 0, calls: 0 });

@@ -89,16 +89,16 @@ export class SegmentScanner {
   readonly #lookupSemaphore: Semaphore;
   readonly #buffers: BufferPool;
 
-  constructor(parts: {
+  constructor(deps: {
     readonly handles: HandleCache;
     readonly readSemaphore: Semaphore;
     readonly lookupSemaphore: Semaphore;
     readonly buffers: BufferPool;
   }) {
-    this.#handles = parts.handles;
-    this.#readSemaphore = parts.readSemaphore;
-    this.#lookupSemaphore = parts.lookupSemaphore;
-    this.#buffers = parts.buffers;
+    this.#handles = deps.handles;
+    this.#readSemaphore = deps.readSemaphore;
+    this.#lookupSemaphore = deps.lookupSemaphore;
+    this.#buffers = deps.buffers;
   }
 
   /**

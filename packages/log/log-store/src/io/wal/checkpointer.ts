@@ -30,16 +30,16 @@ export class Checkpointer {
   #concurrencyMin = 1;
   #running: Promise<void> | undefined;
 
-  constructor(parts: {
+  constructor(deps: {
     readonly keyValue: KeyValueStore;
     readonly wal: WalWriter;
     readonly walFilesMax: number;
     readonly groups: ReadonlyMap<number, GroupEntry>;
   }) {
-    this.#keyValue = parts.keyValue;
-    this.#wal = parts.wal;
-    this.#walFilesMax = parts.walFilesMax;
-    this.#groups = parts.groups;
+    this.#keyValue = deps.keyValue;
+    this.#wal = deps.wal;
+    this.#walFilesMax = deps.walFilesMax;
+    this.#groups = deps.groups;
   }
 
   /** Makes a checkpoint, or joins the one in progress. */

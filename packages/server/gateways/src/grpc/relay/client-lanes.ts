@@ -13,7 +13,7 @@ export const LANE_WINDOW_BYTES = 1024 * 1024;
 const LANE_CONNECTION_WINDOW_BYTES = 8 * 1024 * 1024;
 
 /** What the lanes of all connections of a listener share. */
-export interface LaneParts {
+export interface LaneDependencies {
   readonly listener: string;
   readonly lanes: RelayLanes;
   readonly counter: ConnectionCounter;
@@ -35,20 +35,20 @@ export function notRelayed(target: number | string, reason: string): CodedError 
  */
 export class ClientLanes {
   readonly #connection: Http2Session;
-  readonly #parts: LaneParts;
+  readonly #deps: LaneDependencies;
   readonly #client: RelayedClient;
   readonly #byTarget = new Map<BrokerId, Promise<ClientHttp2Session>>();
   readonly #open = new Set<ClientHttp2Session>();
   /** A client that names its broker expects that broker's GOAWAY, but other users do not. */
   passesGoaway = (): boolean => false;
 
-  constructor(connection: Http2Session, parts: LaneParts) {
+  constructor(connection: Http2Session, deps: LaneDependencies) {
     this.#connection = connection;
-    this.#parts = parts;
-    this.#client = describeClient(connection.socket, parts.listener);
+    this.#deps = deps;
+    this.#client = describeClient(connection.socket, deps.listener);
     // A target ends the streams of a lane that is closing, after it has answered their started work.
     const end = (): void => this.#open.forEach((lane) => lane.close());
-    const forget = parts.calls.add({ connection, end });
+    const forget = deps.calls.add({ connection, end });
     connection.once("close", () => {
       forget();
       for (const lane of this.#open) lane.destroy();
@@ -77,7 +77,7 @@ export class ClientLanes {
   }
 
   async #dial(target: BrokerId): Promise<ClientHttp2Session> {
-    const { lanes, counter, calls } = this.#parts;
+    const { lanes, counter, calls } = this.#deps;
     const release = counter.takeDescriptor();
     const socket = await lanes.open(target, this.#client).catch((error: unknown) => {
       release();
@@ -90,7 +90,7 @@ export class ClientLanes {
   }
 
   #start(socket: Socket): ClientHttp2Session {
-    const { timers, limits } = this.#parts;
+    const { timers, limits } = this.#deps;
     const lane = connect("http://broker", {
       createConnection: () => socket,
       // Large frames reach the entry's code in fewer pieces.

@@ -31,8 +31,8 @@ it("does not reset a stream that the target has ended first", async () => {
   });
   const entry = await connectTo((stream) => {
     stream.on("error", () => {});
-    const parts = { guard: guards.forStream(stream), onRelayed: () => {} };
-    pipeCall(stream, lane.request({ ":method": "POST" }), parts);
+    const deps = { guard: guards.forStream(stream), onRelayed: () => {} };
+    pipeCall(stream, lane.request({ ":method": "POST" }), deps);
   });
   const call = entry.request({ ":method": "POST" }).resume();
   await once(call, "end");

@@ -25,7 +25,7 @@ const PASSED_RESETS: ReadonlySet<number> = new Set([
   constants.NGHTTP2_ENHANCE_YOUR_CALM,
 ]);
 
-interface PipeParts {
+interface PipeDependencies {
   /** Counts the memory of the response, and ends the call if the client stops reading. */
   readonly guard: CallGuard;
   readonly onRelayed: (sizeBytes: number) => void;
@@ -35,22 +35,26 @@ interface PipeParts {
 export function pipeCall(
   client: ServerHttp2Stream,
   target: ClientHttp2Stream,
-  parts: PipeParts,
+  deps: PipeDependencies,
 ): void {
   target.on("error", () => {});
   // Unlike `close`, this does not end the request first, which would make it look complete.
   client.once("close", () => target.destroy(new Error("the client has ended the call")));
-  pipeRequest(client, target, parts);
-  pipeResponse(client, target, parts);
+  pipeRequest(client, target, deps);
+  pipeResponse(client, target, deps);
 }
 
-function pipeRequest(client: ServerHttp2Stream, target: ClientHttp2Stream, parts: PipeParts): void {
+function pipeRequest(
+  client: ServerHttp2Stream,
+  target: ClientHttp2Stream,
+  deps: PipeDependencies,
+): void {
   const onWritten = (): void => {
     if (!isCongested(target)) client.resume();
   };
   client.on("data", (chunk: Buffer) => {
     if (!target.writable) return;
-    parts.onRelayed(chunk.length);
+    deps.onRelayed(chunk.length);
     target.write(chunk, onWritten);
     if (isCongested(target)) client.pause();
   });
@@ -63,7 +67,7 @@ function pipeRequest(client: ServerHttp2Stream, target: ClientHttp2Stream, parts
 function pipeResponse(
   client: ServerHttp2Stream,
   target: ClientHttp2Stream,
-  { guard, onRelayed }: PipeParts,
+  { guard, onRelayed }: PipeDependencies,
 ): void {
   let received: OutgoingHttpHeaders | undefined;
   /** The target's status counts only once all messages before it were passed on. */

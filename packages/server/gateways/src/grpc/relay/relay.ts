@@ -122,9 +122,9 @@ export class Relay {
     let lanes = this.#byConnection.get(connection);
     if (lanes === undefined) {
       const { counter, limits } = this.#options;
-      const parts = { listener, counter, calls, timers, limits };
+      const deps = { listener, counter, calls, timers, limits };
       lanes = new ClientLanes(connection, {
-        ...parts,
+        ...deps,
         lanes: present(this.#options.lanes, "lanes"),
       });
       this.#byConnection.set(connection, lanes);

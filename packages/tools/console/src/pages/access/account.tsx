@@ -2,11 +2,11 @@ import { grantText } from "@stratalog/access";
 import { hasCommandKey, storedToken } from "../../browser/stored-token.ts";
 import { logOut } from "../../data/log-in.ts";
 import { session, showLogIn, type Viewer } from "../../data/session.ts";
-import { Button } from "../../parts/controls.tsx";
-import { Dialog, openDialog } from "../../parts/dialog.tsx";
-import { Icon } from "../../parts/icon.tsx";
-import { FactList } from "../../parts/layout.tsx";
-import { ClientText } from "../../parts/texts.tsx";
+import { Button } from "../../components/controls.tsx";
+import { Dialog, openDialog } from "../../components/dialog.tsx";
+import { Icon } from "../../components/icon.tsx";
+import { FactList } from "../../components/layout.tsx";
+import { ClientText } from "../../components/texts.tsx";
 
 const CREDENTIAL_NAMES: Readonly<Record<string, string>> = {
   none: "None",

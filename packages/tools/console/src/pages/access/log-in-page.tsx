@@ -4,9 +4,9 @@ import { useAction } from "../../browser/loading.ts";
 import { apiSession } from "../../data/api.ts";
 import { logInByPassword, logInByToken } from "../../data/log-in.ts";
 import { session } from "../../data/session.ts";
-import { useTabTitle } from "../../parts/cluster-name.ts";
-import { Button, Segments, TextField } from "../../parts/controls.tsx";
-import { Callout } from "../../parts/notes.tsx";
+import { useTabTitle } from "../../components/cluster-name.ts";
+import { Button, Segments, TextField } from "../../components/controls.tsx";
+import { Callout } from "../../components/notes.tsx";
 
 const WAYS = ["Password", "Token"] as const;
 type Way = (typeof WAYS)[number];

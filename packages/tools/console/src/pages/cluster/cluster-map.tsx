@@ -11,10 +11,10 @@ import {
 } from "../../core/cluster-picture.ts";
 import { countText, plural } from "../../core/count-text.ts";
 import { roster } from "../../data/cluster.ts";
-import { isSearched, NameSearch } from "../../parts/controls.tsx";
-import { paged } from "../../parts/data-table.tsx";
-import { Meter } from "../../parts/layout.tsx";
-import { Badge } from "../../parts/notes.tsx";
+import { isSearched, NameSearch } from "../../components/controls.tsx";
+import { paged } from "../../components/data-table.tsx";
+import { Meter } from "../../components/layout.tsx";
+import { Badge } from "../../components/notes.tsx";
 import { FirstTopic } from "../topics/first-topic.tsx";
 
 const PAGE_TOPICS = 12;

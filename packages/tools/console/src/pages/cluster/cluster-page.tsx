@@ -12,8 +12,8 @@ import {
 import { countText, plural, totalOf } from "../../core/count-text.ts";
 import { type ClusterWatch, untilPictureDue, watchCluster } from "../../data/cluster.ts";
 import { may } from "../../data/session.ts";
-import { PageHead, Stat, TrendLine } from "../../parts/layout.tsx";
-import { Badge, Callout, LoadNote } from "../../parts/notes.tsx";
+import { PageHead, Stat, TrendLine } from "../../components/layout.tsx";
+import { Badge, Callout, LoadNote } from "../../components/notes.tsx";
 import { NeedsAttention } from "../needs-attention.tsx";
 import { ClusterMap } from "./cluster-map.tsx";
 import { PartitionPanel } from "./partition-panel.tsx";

@@ -2,9 +2,9 @@ import { formatBytes } from "@stratalog/base";
 import { linkTo, setParameters } from "../../browser/route.ts";
 import type { PartitionPicture } from "../../core/cluster-picture.ts";
 import { countText } from "../../core/count-text.ts";
-import { DataTable } from "../../parts/data-table.tsx";
-import { FactList, SidePanel } from "../../parts/layout.tsx";
-import { Callout } from "../../parts/notes.tsx";
+import { DataTable } from "../../components/data-table.tsx";
+import { FactList, SidePanel } from "../../components/layout.tsx";
+import { Callout } from "../../components/notes.tsx";
 import { ROLE_NAMES } from "./cluster-map.tsx";
 
 /** The Raft state of a partition, as its leader reports it. */

@@ -5,10 +5,10 @@ import { partitionLabel } from "../../core/cluster-picture.ts";
 import { countText } from "../../core/count-text.ts";
 import { durationText } from "../../core/time-text.ts";
 import { describeScrubs } from "../../data/cluster.ts";
-import { DataTable, type TableColumn } from "../../parts/data-table.tsx";
-import { Meter } from "../../parts/layout.tsx";
-import { Badge } from "../../parts/notes.tsx";
-import { ClientText, Moment } from "../../parts/texts.tsx";
+import { DataTable, type TableColumn } from "../../components/data-table.tsx";
+import { Meter } from "../../components/layout.tsx";
+import { Badge } from "../../components/notes.tsx";
+import { ClientText, Moment } from "../../components/texts.tsx";
 
 const WATCH_MS = 10_000;
 const RANGES_MAX = 20;

@@ -1,6 +1,6 @@
 import { countText } from "../../core/count-text.ts";
 import type { GroupProgress } from "../../data/groups.ts";
-import { Badge } from "../../parts/notes.tsx";
+import { Badge } from "../../components/notes.tsx";
 
 export const LAG_POLL_MS = 3_000;
 

@@ -14,10 +14,10 @@ import {
   planGroupReset,
 } from "../../data/groups.ts";
 import { may, rightText } from "../../data/session.ts";
-import { Segments, Select, TextField } from "../../parts/controls.tsx";
-import { DataTable, type TableColumn } from "../../parts/data-table.tsx";
-import { FormDialog } from "../../parts/dialog.tsx";
-import { Callout, ErrorNote, LoadNote, showToast } from "../../parts/notes.tsx";
+import { Segments, Select, TextField } from "../../components/controls.tsx";
+import { DataTable, type TableColumn } from "../../components/data-table.tsx";
+import { FormDialog } from "../../components/dialog.tsx";
+import { Callout, ErrorNote, LoadNote, showToast } from "../../components/notes.tsx";
 
 const KINDS = ["Start", "End", "Time", "Offset", "Shift"] as const;
 type Kind = (typeof KINDS)[number];

@@ -6,11 +6,11 @@ import { firstGroupSnippet } from "../../core/snippets.ts";
 import { listAllTopics } from "../../data/cluster.ts";
 import { loadMailbox, type Mailbox } from "../../data/dead-letters.ts";
 import { may } from "../../data/session.ts";
-import { CodeSample } from "../../parts/code-sample.tsx";
-import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
-import { PageHead } from "../../parts/layout.tsx";
-import { Badge, EmptyState, LoadNote } from "../../parts/notes.tsx";
-import { NoneVisible } from "../../parts/rights.tsx";
+import { CodeSample } from "../../components/code-sample.tsx";
+import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
+import { PageHead } from "../../components/layout.tsx";
+import { Badge, EmptyState, LoadNote } from "../../components/notes.tsx";
+import { NoneVisible } from "../../components/rights.tsx";
 
 export const MAILBOX_POLL_MS = 5_000;
 

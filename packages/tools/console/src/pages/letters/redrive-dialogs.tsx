@@ -3,10 +3,10 @@ import { useLayoutEffect, useState } from "preact/hooks";
 import { countText, plural } from "../../core/count-text.ts";
 import type { PlacedRecord } from "../../core/record-row.ts";
 import { type Mailbox, nextLetter, sendAllBack, sendOneBack } from "../../data/dead-letters.ts";
-import { FormDialog } from "../../parts/dialog.tsx";
-import { Meter } from "../../parts/layout.tsx";
-import { Callout, showToast } from "../../parts/notes.tsx";
-import { ClientText } from "../../parts/texts.tsx";
+import { FormDialog } from "../../components/dialog.tsx";
+import { Meter } from "../../components/layout.tsx";
+import { Callout, showToast } from "../../components/notes.tsx";
+import { ClientText } from "../../components/texts.tsx";
 import { CopyWarnings } from "../records/copy-warnings.tsx";
 
 const REPLACES_NEWER =

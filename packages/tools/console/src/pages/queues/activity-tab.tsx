@@ -5,9 +5,9 @@ import { parameter, setParameters } from "../../browser/route.ts";
 import { countText } from "../../core/count-text.ts";
 import { type ActivitySeries, jobRateText } from "../../core/queue-activity.ts";
 import { type ActivityPicture, loadActivities } from "../../data/activity.ts";
-import { Segments } from "../../parts/controls.tsx";
-import { TrendLine } from "../../parts/layout.tsx";
-import { Callout, LoadNote, type Tone } from "../../parts/notes.tsx";
+import { Segments } from "../../components/controls.tsx";
+import { TrendLine } from "../../components/layout.tsx";
+import { Callout, LoadNote, type Tone } from "../../components/notes.tsx";
 import { QUEUE_POLL_MS } from "./queue-facts.tsx";
 
 const STEP_COUNT = 120;

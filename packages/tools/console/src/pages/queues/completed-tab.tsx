@@ -13,10 +13,10 @@ import {
   loadResults,
 } from "../../data/completed-jobs.ts";
 import type { LiveQueue, QueuePicture } from "../../data/queues.ts";
-import { Button, Segments, Select } from "../../parts/controls.tsx";
-import { DataTable, type TableColumn } from "../../parts/data-table.tsx";
-import { EmptyState, LoadNote } from "../../parts/notes.tsx";
-import { ClientText, Moment, PreviewText } from "../../parts/texts.tsx";
+import { Button, Segments, Select } from "../../components/controls.tsx";
+import { DataTable, type TableColumn } from "../../components/data-table.tsx";
+import { EmptyState, LoadNote } from "../../components/notes.tsx";
+import { ClientText, Moment, PreviewText } from "../../components/texts.tsx";
 import { useJobColumns } from "./job-columns.tsx";
 import { attemptText, OutcomeBadge } from "./job-outcome.tsx";
 import { JobPanel } from "./job-panel.tsx";

@@ -4,8 +4,8 @@ import { useState } from "preact/hooks";
 import { linkWith, navigate } from "../../browser/route.ts";
 import { parsePlace, placeText, type PlaceInTopic } from "../../core/record-row.ts";
 import { findJobByKey } from "../../data/queues.ts";
-import { Segments, TextField } from "../../parts/controls.tsx";
-import { FormDialog } from "../../parts/dialog.tsx";
+import { Segments, TextField } from "../../components/controls.tsx";
+import { FormDialog } from "../../components/dialog.tsx";
 
 /** Opens a job by its address, or by its key where keys are unique. */
 export function FindJobDialog({ queue }: { queue: QueueDescription }) {

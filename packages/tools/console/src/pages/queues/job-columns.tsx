@@ -4,8 +4,8 @@ import { linkWith, parameter, setParameters } from "../../browser/route.ts";
 import { useShortcuts } from "../../browser/shortcuts.ts";
 import { inWorker } from "../../browser/worker-client.ts";
 import { placeText, type PlaceInTopic, type RecordRow } from "../../core/record-row.ts";
-import type { TableColumn } from "../../parts/data-table.tsx";
-import { PreviewText } from "../../parts/texts.tsx";
+import type { TableColumn } from "../../components/data-table.tsx";
+import { PreviewText } from "../../components/texts.tsx";
 import { QUEUE_LIST_MS } from "./queue-facts.tsx";
 
 /** The two columns that every list of jobs has. It also lets the keys j and k step through the list. */

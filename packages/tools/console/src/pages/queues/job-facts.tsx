@@ -4,7 +4,7 @@ import { linkWith } from "../../browser/route.ts";
 import { jobWait } from "../../core/job-wait.ts";
 import { placeText } from "../../core/record-row.ts";
 import type { LiveQueue } from "../../data/queues.ts";
-import { ClientText } from "../../parts/texts.tsx";
+import { ClientText } from "../../components/texts.tsx";
 
 /** What a job waits for, and for how long. */
 export function WaitsFor({ job, queue }: { job: QueuedJob; queue: LiveQueue }) {

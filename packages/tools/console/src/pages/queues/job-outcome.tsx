@@ -3,10 +3,10 @@ import { placeText, type PlaceInTopic } from "../../core/record-row.ts";
 import { durationText } from "../../core/time-text.ts";
 import { type JobWithResult, loadResult } from "../../data/completed-jobs.ts";
 import type { LiveQueue } from "../../data/queues.ts";
-import { FactList } from "../../parts/layout.tsx";
-import { Badge, Callout, LoadNote, type Tone } from "../../parts/notes.tsx";
-import { ClientText, Moment } from "../../parts/texts.tsx";
-import { ValueView } from "../../parts/value-view.tsx";
+import { FactList } from "../../components/layout.tsx";
+import { Badge, Callout, LoadNote, type Tone } from "../../components/notes.tsx";
+import { ClientText, Moment } from "../../components/texts.tsx";
+import { ValueView } from "../../components/value-view.tsx";
 
 type Look = readonly [label: string, tone: Tone, meaning: string];
 

@@ -10,12 +10,12 @@ import {
 import { parsePlace, placeText } from "../../core/record-row.ts";
 import { addJobSnippet } from "../../core/snippets.ts";
 import { type JobFilter, type LiveQueue, loadJobs } from "../../data/queues.ts";
-import { CodeSample } from "../../parts/code-sample.tsx";
-import { Button, SearchBox, Segments, Select } from "../../parts/controls.tsx";
-import { DataTable, type TableColumn } from "../../parts/data-table.tsx";
-import { openDialog } from "../../parts/dialog.tsx";
-import { EmptyState, LoadNote } from "../../parts/notes.tsx";
-import { ClientText } from "../../parts/texts.tsx";
+import { CodeSample } from "../../components/code-sample.tsx";
+import { Button, SearchBox, Segments, Select } from "../../components/controls.tsx";
+import { DataTable, type TableColumn } from "../../components/data-table.tsx";
+import { openDialog } from "../../components/dialog.tsx";
+import { EmptyState, LoadNote } from "../../components/notes.tsx";
+import { ClientText } from "../../components/texts.tsx";
 import { useTyped } from "../records/query-controls.tsx";
 import { FindJobDialog } from "./find-job-dialog.tsx";
 import { useJobColumns } from "./job-columns.tsx";

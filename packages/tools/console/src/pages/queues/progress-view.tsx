@@ -1,6 +1,6 @@
 import { indentJson, isJson } from "../../core/json-text.ts";
-import { Meter } from "../../parts/layout.tsx";
-import { ClientText, ColouredJson } from "../../parts/texts.tsx";
+import { Meter } from "../../components/layout.tsx";
+import { ClientText, ColouredJson } from "../../components/texts.tsx";
 
 const PREVIEW_LENGTH = 60;
 

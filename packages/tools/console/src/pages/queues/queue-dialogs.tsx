@@ -7,9 +7,9 @@ import { visible } from "../../core/byte-text.ts";
 import { plural } from "../../core/count-text.ts";
 import { callApi } from "../../data/api.ts";
 import { filterOfPlace, type JobFilter } from "../../data/queues.ts";
-import { TextField } from "../../parts/controls.tsx";
-import { FormDialog } from "../../parts/dialog.tsx";
-import { Callout, LoadNote, showToast } from "../../parts/notes.tsx";
+import { TextField } from "../../components/controls.tsx";
+import { FormDialog } from "../../components/dialog.tsx";
+import { Callout, LoadNote, showToast } from "../../components/notes.tsx";
 import { MissingPartitions, partitionsText } from "./queue-problems.tsx";
 
 interface JobProps {

@@ -4,8 +4,8 @@ import { linkTo, type RouteParameters } from "../../browser/route.ts";
 import { countText, plural } from "../../core/count-text.ts";
 import { durationText, exactDurationText } from "../../core/time-text.ts";
 import type { QueuePicture } from "../../data/queues.ts";
-import { Badge, EmptyState, type Tone } from "../../parts/notes.tsx";
-import { ClientText } from "../../parts/texts.tsx";
+import { Badge, EmptyState, type Tone } from "../../components/notes.tsx";
+import { ClientText } from "../../components/texts.tsx";
 
 export const QUEUE_POLL_MS = 3_000;
 export const QUEUE_LIST_MS = 10_000;

@@ -9,11 +9,11 @@ import {
   queueWishes,
 } from "../../data/queues.ts";
 import { may } from "../../data/session.ts";
-import { Button } from "../../parts/controls.tsx";
-import { openDialog } from "../../parts/dialog.tsx";
-import { PageHead, Stat } from "../../parts/layout.tsx";
-import { EmptyState, LoadNote } from "../../parts/notes.tsx";
-import { IfAllowed } from "../../parts/rights.tsx";
+import { Button } from "../../components/controls.tsx";
+import { openDialog } from "../../components/dialog.tsx";
+import { PageHead, Stat } from "../../components/layout.tsx";
+import { EmptyState, LoadNote } from "../../components/notes.tsx";
+import { IfAllowed } from "../../components/rights.tsx";
 import { HeldReaders } from "../transactions/held-readers.tsx";
 import { ActivityTab } from "./activity-tab.tsx";
 import { CompletedTab } from "./completed-tab.tsx";

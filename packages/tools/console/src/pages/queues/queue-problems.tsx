@@ -6,7 +6,7 @@ import { plural, totalOf } from "../../core/count-text.ts";
 import { placeText } from "../../core/record-row.ts";
 import { durationText } from "../../core/time-text.ts";
 import type { LiveQueue, QueuePicture } from "../../data/queues.ts";
-import { Callout } from "../../parts/notes.tsx";
+import { Callout } from "../../components/notes.tsx";
 import { queueLink, rateLimitText } from "./queue-facts.tsx";
 
 const PARTITIONS_NAMED = 8;

@@ -5,10 +5,10 @@ import { previewOf } from "../../core/byte-text.ts";
 import { countText, plural } from "../../core/count-text.ts";
 import { exactDurationText } from "../../core/time-text.ts";
 import type { QueuePicture } from "../../data/queues.ts";
-import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
-import { FactList } from "../../parts/layout.tsx";
-import { Badge, EmptyState } from "../../parts/notes.tsx";
-import { PreviewText } from "../../parts/texts.tsx";
+import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
+import { FactList } from "../../components/layout.tsx";
+import { Badge, EmptyState } from "../../components/notes.tsx";
+import { PreviewText } from "../../components/texts.tsx";
 import { STATE_LOOKS, oldestText, queueLink, rateLimitText } from "./queue-facts.tsx";
 import { isLeaderless } from "./queue-problems.tsx";
 

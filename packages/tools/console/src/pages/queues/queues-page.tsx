@@ -8,12 +8,12 @@ import { type ActivityPicture, loadActivities } from "../../data/activity.ts";
 import { answered } from "../../data/api.ts";
 import { listVisibleQueues, loadQueue, type QueuePicture } from "../../data/queues.ts";
 import { may } from "../../data/session.ts";
-import { CodeSample } from "../../parts/code-sample.tsx";
-import { isSearched, NameSearch } from "../../parts/controls.tsx";
-import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
-import { PageHead } from "../../parts/layout.tsx";
-import { Badge, EmptyState, ErrorNote, LoadNote } from "../../parts/notes.tsx";
-import { NoneVisible } from "../../parts/rights.tsx";
+import { CodeSample } from "../../components/code-sample.tsx";
+import { isSearched, NameSearch } from "../../components/controls.tsx";
+import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
+import { PageHead } from "../../components/layout.tsx";
+import { Badge, EmptyState, ErrorNote, LoadNote } from "../../components/notes.tsx";
+import { NoneVisible } from "../../components/rights.tsx";
 import {
   figureText,
   isTooOld,

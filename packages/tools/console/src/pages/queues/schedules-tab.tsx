@@ -9,12 +9,12 @@ import { scheduleSnippet } from "../../core/snippets.ts";
 import { durationText, exactDurationText } from "../../core/time-text.ts";
 import { apiSession, callApi } from "../../data/api.ts";
 import { may } from "../../data/session.ts";
-import { CodeSample } from "../../parts/code-sample.tsx";
-import { Button, isSearched, NameSearch } from "../../parts/controls.tsx";
-import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
-import { FormDialog, openDialog } from "../../parts/dialog.tsx";
-import { Badge, EmptyState, LoadNote, showToast } from "../../parts/notes.tsx";
-import { ClientText } from "../../parts/texts.tsx";
+import { CodeSample } from "../../components/code-sample.tsx";
+import { Button, isSearched, NameSearch } from "../../components/controls.tsx";
+import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
+import { FormDialog, openDialog } from "../../components/dialog.tsx";
+import { Badge, EmptyState, LoadNote, showToast } from "../../components/notes.tsx";
+import { ClientText } from "../../components/texts.tsx";
 import { isTooOld, QUEUE_POLL_MS, queueLink } from "./queue-facts.tsx";
 import { MissingPartitions } from "./queue-problems.tsx";
 

@@ -3,7 +3,7 @@ import { useLoaded } from "../../browser/loading.ts";
 import type { RecordParts } from "../../core/record-export.ts";
 import { hasIdWindow, hasKeyIndex } from "../../core/topic-settings.ts";
 import { callApi } from "../../data/api.ts";
-import { Callout } from "../../parts/notes.tsx";
+import { Callout } from "../../components/notes.tsx";
 
 /** Warns before a topic gets a record again that it is meant to have once. */
 export function CopyWarnings(props: { topic: string; record: RecordParts; repeatsKey?: boolean }) {

@@ -1,9 +1,9 @@
 import { formatBytes } from "@stratalog/base";
 import { countText, plural } from "../../core/count-text.ts";
 import type { FeedState, RecordFeed } from "../../data/record-feed.ts";
-import { Button } from "../../parts/controls.tsx";
-import { Badge, Callout, LoadNote } from "../../parts/notes.tsx";
-import { ClientText } from "../../parts/texts.tsx";
+import { Button } from "../../components/controls.tsx";
+import { Badge, Callout, LoadNote } from "../../components/notes.tsx";
+import { ClientText } from "../../components/texts.tsx";
 
 const PROBLEMS_SHOWN = 3;
 

@@ -12,12 +12,12 @@ import { type PlacedRecord, placeText, valueSchemaId } from "../../core/record-r
 import { stateSnippet } from "../../core/snippets.ts";
 import { keyOfHex, NOTHING_READ, readKeyOn } from "../../data/key-index.ts";
 import { useRecordFeed } from "../../data/record-feed.ts";
-import { CodeButton } from "../../parts/code-sample.tsx";
-import { Button, SearchBox, Segments } from "../../parts/controls.tsx";
-import { Pager } from "../../parts/data-table.tsx";
-import { Badge, EmptyState, LoadNote } from "../../parts/notes.tsx";
-import { ClientText, Moment, RecordLink } from "../../parts/texts.tsx";
-import { ValueView } from "../../parts/value-view.tsx";
+import { CodeButton } from "../../components/code-sample.tsx";
+import { Button, SearchBox, Segments } from "../../components/controls.tsx";
+import { Pager } from "../../components/data-table.tsx";
+import { Badge, EmptyState, LoadNote } from "../../components/notes.tsx";
+import { ClientText, Moment, RecordLink } from "../../components/texts.tsx";
+import { ValueView } from "../../components/value-view.tsx";
 import type { RecordQuery } from "../../worker/record-scan.ts";
 import { FeedProblems, FeedStatus } from "./feed-status.tsx";
 import { useTyped } from "./query-controls.tsx";

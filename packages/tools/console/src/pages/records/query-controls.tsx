@@ -5,9 +5,9 @@ import { readMoment } from "../../browser/calendar.ts";
 import { parameter, setParameters } from "../../browser/route.ts";
 import { parseFilter } from "../../core/filter-syntax.ts";
 import { TIME_EXAMPLES } from "../../core/time-text.ts";
-import { Button, SearchBox, Select } from "../../parts/controls.tsx";
-import { DataTable } from "../../parts/data-table.tsx";
-import { Dialog, openDialog } from "../../parts/dialog.tsx";
+import { Button, SearchBox, Select } from "../../components/controls.tsx";
+import { DataTable } from "../../components/data-table.tsx";
+import { Dialog, openDialog } from "../../components/dialog.tsx";
 import type { RecordQuery } from "../../worker/record-scan.ts";
 
 const TYPING_MS = 250;

@@ -4,7 +4,7 @@ import { linkWith, parameter, setParameters } from "../../browser/route.ts";
 import { useShortcuts } from "../../browser/shortcuts.ts";
 import { placeText, type RecordRow } from "../../core/record-row.ts";
 import type { FeedState, RecordFeed } from "../../data/record-feed.ts";
-import { Moment } from "../../parts/texts.tsx";
+import { Moment } from "../../components/texts.tsx";
 
 const ROW_PIXELS = 36;
 const SPARE_ROWS = 8;

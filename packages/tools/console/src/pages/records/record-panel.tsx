@@ -13,11 +13,11 @@ import {
   type PlaceInTopic,
   valueSchemaId,
 } from "../../core/record-row.ts";
-import { CopyButton } from "../../parts/controls.tsx";
-import { FactList, SidePanel } from "../../parts/layout.tsx";
-import { LoadNote } from "../../parts/notes.tsx";
-import { ClientText, Moment, PreviewText, RecordLink } from "../../parts/texts.tsx";
-import { ValueView } from "../../parts/value-view.tsx";
+import { CopyButton } from "../../components/controls.tsx";
+import { FactList, SidePanel } from "../../components/layout.tsx";
+import { LoadNote } from "../../components/notes.tsx";
+import { ClientText, Moment, PreviewText, RecordLink } from "../../components/texts.tsx";
+import { ValueView } from "../../components/value-view.tsx";
 
 const FIELD_BYTES = 2_000;
 const HEADERS_SHOWN = 200;

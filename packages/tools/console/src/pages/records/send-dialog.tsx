@@ -8,10 +8,10 @@ import { lineEndingOf } from "../../core/line-ending.ts";
 import type { RecordParts } from "../../core/record-export.ts";
 import type { PlacedRecord } from "../../core/record-row.ts";
 import { sendOneRecord } from "../../data/sending.ts";
-import { Button, TextField } from "../../parts/controls.tsx";
-import { FormDialog } from "../../parts/dialog.tsx";
-import { showToast } from "../../parts/notes.tsx";
-import { RecordLink } from "../../parts/texts.tsx";
+import { Button, TextField } from "../../components/controls.tsx";
+import { FormDialog } from "../../components/dialog.tsx";
+import { showToast } from "../../components/notes.tsx";
+import { RecordLink } from "../../components/texts.tsx";
 import { CopyWarnings } from "./copy-warnings.tsx";
 
 /** A text field with more would freeze the page. */

@@ -4,8 +4,8 @@ import { useLoaded } from "../../browser/loading.ts";
 import { visible } from "../../core/byte-text.ts";
 import { durationText } from "../../core/time-text.ts";
 import { offsetAnswers, placesOf } from "../../data/offsets.ts";
-import { DataTable, paged } from "../../parts/data-table.tsx";
-import { Badge, Callout, LoadNote } from "../../parts/notes.tsx";
+import { DataTable, paged } from "../../components/data-table.tsx";
+import { Badge, Callout, LoadNote } from "../../components/notes.tsx";
 
 const POLL_MS = 3_000;
 const TROUBLES_MAX = 3;

@@ -2,9 +2,9 @@ import { formatBytes } from "@stratalog/base";
 import type { Compaction } from "@stratalog/protocol";
 import { useLoaded } from "../../browser/loading.ts";
 import { offsetAnswers, placesOf } from "../../data/offsets.ts";
-import { DataTable, paged } from "../../parts/data-table.tsx";
-import { Badge, LoadNote } from "../../parts/notes.tsx";
-import { Moment } from "../../parts/texts.tsx";
+import { DataTable, paged } from "../../components/data-table.tsx";
+import { Badge, LoadNote } from "../../components/notes.tsx";
+import { Moment } from "../../components/texts.tsx";
 
 const POLL_MS = 3_000;
 

@@ -3,10 +3,10 @@ import { linkTo, linkWith, navigate, parameter, setParameters } from "../../brow
 import { plainText } from "../../core/byte-content.ts";
 import { hexText, previewOf } from "../../core/byte-text.ts";
 import { type EntityRow, loadEntities } from "../../data/key-index.ts";
-import { Button, SearchBox } from "../../parts/controls.tsx";
-import { DataTable } from "../../parts/data-table.tsx";
-import { EmptyState, LoadNote } from "../../parts/notes.tsx";
-import { Moment, PreviewText } from "../../parts/texts.tsx";
+import { Button, SearchBox } from "../../components/controls.tsx";
+import { DataTable } from "../../components/data-table.tsx";
+import { EmptyState, LoadNote } from "../../components/notes.tsx";
+import { Moment, PreviewText } from "../../components/texts.tsx";
 import { useTyped } from "../records/query-controls.tsx";
 
 const KEY_PREVIEW_BYTES = 80;

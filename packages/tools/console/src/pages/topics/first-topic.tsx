@@ -1,10 +1,10 @@
 import { firstTopicSnippet } from "../../core/snippets.ts";
 import { may } from "../../data/session.ts";
-import { CodeSample } from "../../parts/code-sample.tsx";
-import { Button } from "../../parts/controls.tsx";
-import { openDialog } from "../../parts/dialog.tsx";
-import { EmptyState } from "../../parts/notes.tsx";
-import { NoneVisible } from "../../parts/rights.tsx";
+import { CodeSample } from "../../components/code-sample.tsx";
+import { Button } from "../../components/controls.tsx";
+import { openDialog } from "../../components/dialog.tsx";
+import { EmptyState } from "../../components/notes.tsx";
+import { NoneVisible } from "../../components/rights.tsx";
 import { CreateTopicDialog } from "./topic-dialogs.tsx";
 
 export function FirstTopic() {

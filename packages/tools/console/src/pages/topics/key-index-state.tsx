@@ -1,8 +1,8 @@
 import type { TopicDescription } from "@stratalog/protocol";
 import { useLoaded } from "../../browser/loading.ts";
 import { hasReadyIndex, indexedShare } from "../../data/key-index.ts";
-import { Badge, Callout } from "../../parts/notes.tsx";
-import { ClientText, RecordLink } from "../../parts/texts.tsx";
+import { Badge, Callout } from "../../components/notes.tsx";
+import { ClientText, RecordLink } from "../../components/texts.tsx";
 
 const POLL_MS = 1_000;
 

@@ -13,10 +13,10 @@ import { useState } from "preact/hooks";
 import { settingsByName } from "../../core/topic-settings.ts";
 import { callApi } from "../../data/api.ts";
 import { loadTopic } from "../../data/cluster.ts";
-import { clusterName } from "../../parts/cluster-name.ts";
-import { TextField } from "../../parts/controls.tsx";
-import { FormDialog } from "../../parts/dialog.tsx";
-import { Callout } from "../../parts/notes.tsx";
+import { clusterName } from "../../components/cluster-name.ts";
+import { TextField } from "../../components/controls.tsx";
+import { FormDialog } from "../../components/dialog.tsx";
+import { Callout } from "../../components/notes.tsx";
 
 const UNIT_HINTS: Readonly<Record<Measure, string>> = {
   duration: "In milliseconds, or with a unit as in 12h or 30d.",

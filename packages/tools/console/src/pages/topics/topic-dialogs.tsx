@@ -2,9 +2,9 @@ import type { TopicDescription } from "@stratalog/protocol";
 import { useState } from "preact/hooks";
 import { linkTo, navigate } from "../../browser/route.ts";
 import { callApi } from "../../data/api.ts";
-import { TextField } from "../../parts/controls.tsx";
-import { DeleteDialog, FormDialog } from "../../parts/dialog.tsx";
-import { Callout } from "../../parts/notes.tsx";
+import { TextField } from "../../components/controls.tsx";
+import { DeleteDialog, FormDialog } from "../../components/dialog.tsx";
+import { Callout } from "../../components/notes.tsx";
 import { hasArchive } from "./archive-tab.tsx";
 
 export function CreateTopicDialog() {

@@ -9,11 +9,11 @@ import { type ClusterWatch, listAllTopics, loadTopic, watchCluster } from "../..
 import { type GroupProgress, listAllGroups, progressOfListed } from "../../data/groups.ts";
 import { lookUpBounds, placesOf } from "../../data/offsets.ts";
 import { may } from "../../data/session.ts";
-import { Button, isSearched, NameSearch } from "../../parts/controls.tsx";
-import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
-import { openDialog } from "../../parts/dialog.tsx";
-import { PageHead } from "../../parts/layout.tsx";
-import { Badge, LoadNote } from "../../parts/notes.tsx";
+import { Button, isSearched, NameSearch } from "../../components/controls.tsx";
+import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
+import { openDialog } from "../../components/dialog.tsx";
+import { PageHead } from "../../components/layout.tsx";
+import { Badge, LoadNote } from "../../components/notes.tsx";
 import { NeedsAttention } from "../needs-attention.tsx";
 import { FirstTopic } from "./first-topic.tsx";
 import { ProtectedBadge } from "./protected-badge.tsx";

@@ -4,8 +4,8 @@ import { partitionLabel } from "../../core/cluster-picture.ts";
 import { plural } from "../../core/count-text.ts";
 import { durationText } from "../../core/time-text.ts";
 import { type HeldPartition, heldPartitions } from "../../data/transactions.ts";
-import { Callout } from "../../parts/notes.tsx";
-import { Moment } from "../../parts/texts.tsx";
+import { Callout } from "../../components/notes.tsx";
+import { Moment } from "../../components/texts.tsx";
 import { ageMsOf, TRANSACTION_POLL_MS, TransactionIdLink } from "./transaction-facts.tsx";
 
 const PARTITIONS_SHOWN = 3;

@@ -5,10 +5,10 @@ import { visible } from "../../core/byte-text.ts";
 import { durationText } from "../../core/time-text.ts";
 import { callApi } from "../../data/api.ts";
 import { transactionWishes } from "../../data/transactions.ts";
-import { Button } from "../../parts/controls.tsx";
-import { FormDialog, openDialog } from "../../parts/dialog.tsx";
-import { Badge, showToast, type Tone } from "../../parts/notes.tsx";
-import { ClientText } from "../../parts/texts.tsx";
+import { Button } from "../../components/controls.tsx";
+import { FormDialog, openDialog } from "../../components/dialog.tsx";
+import { Badge, showToast, type Tone } from "../../components/notes.tsx";
+import { ClientText } from "../../components/texts.tsx";
 
 export const TRANSACTION_POLL_MS = 3_000;
 

@@ -4,10 +4,10 @@ import { linkTo } from "../../browser/route.ts";
 import { exactDurationText } from "../../core/time-text.ts";
 import { callApi } from "../../data/api.ts";
 import { transactionWishes } from "../../data/transactions.ts";
-import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
-import { PageHead, Stat } from "../../parts/layout.tsx";
-import { Callout, EmptyState, LoadNote } from "../../parts/notes.tsx";
-import { IfAllowed } from "../../parts/rights.tsx";
+import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
+import { PageHead, Stat } from "../../components/layout.tsx";
+import { Callout, EmptyState, LoadNote } from "../../components/notes.tsx";
+import { IfAllowed } from "../../components/rights.tsx";
 import {
   AbortButton,
   ageText,

@@ -6,11 +6,11 @@ import { exactDurationText } from "../../core/time-text.ts";
 import { apiSession } from "../../data/api.ts";
 import { may } from "../../data/session.ts";
 import { listTransactions } from "../../data/transactions.ts";
-import { Button, SearchBox } from "../../parts/controls.tsx";
-import { DataTable, paged, type TableColumn } from "../../parts/data-table.tsx";
-import { PageHead } from "../../parts/layout.tsx";
-import { Badge, Callout, EmptyState, LoadNote } from "../../parts/notes.tsx";
-import { NoneVisible } from "../../parts/rights.tsx";
+import { Button, SearchBox } from "../../components/controls.tsx";
+import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
+import { PageHead } from "../../components/layout.tsx";
+import { Badge, Callout, EmptyState, LoadNote } from "../../components/notes.tsx";
+import { NoneVisible } from "../../components/rights.tsx";
 import {
   AbortButton,
   ageText,

@@ -5,7 +5,7 @@ import type { EventAppender } from "./event-appender.ts";
 import type { StreamStates } from "./stream-states.ts";
 
 /** What a command needs of its stream. */
-export interface StreamParts<Event = unknown, Input = unknown, State = unknown> {
+export interface StreamDependencies<Event = unknown, Input = unknown, State = unknown> {
   readonly cluster: Cluster;
   readonly scope: Scope;
   readonly topic: string;
@@ -16,7 +16,7 @@ export interface StreamParts<Event = unknown, Input = unknown, State = unknown> 
 
 /** Throws INVALID_REQUEST, in the name of a call, for a stream without a fold. */
 export function statesOf<Event, Input, State>(
-  { states }: StreamParts<Event, Input, State>,
+  { states }: StreamDependencies<Event, Input, State>,
   call: string,
 ): StreamStates<Event, State> {
   if (states !== undefined) return states;

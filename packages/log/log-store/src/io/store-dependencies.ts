@@ -3,7 +3,7 @@ import { TailBudget } from "../core/tail-budget.ts";
 import { indexInterval } from "../core/index-file.ts";
 import { INITIAL_HARD_STATE, type StoredHardState } from "../core/hard-state.ts";
 import { isRefusedAtStop } from "./wal/checkpoint-store.ts";
-import type { StoreParts } from "./groups/group-entry.ts";
+import type { StoreDependencies } from "./groups/group-entry.ts";
 import type { DurablePoint } from "./groups/group-writer.ts";
 import { HandleCache } from "./files/handle-cache.ts";
 import { IndexCache } from "./segments/index-cache.ts";
@@ -54,7 +54,7 @@ export class DurableProgress implements DurablePoint, RecoveryPoint {
 }
 
 /** The shared parts while a store is open. */
-export interface OpenStoreParts extends StoreParts {
+export interface OpenStoreDependencies extends StoreDependencies {
   readonly point: DurableProgress;
   /** Called when the WAL has synced another batch. */
   onDurable: (batch: number) => void;
@@ -69,22 +69,22 @@ export interface OpenStoreParts extends StoreParts {
 }
 
 /** Creates what all groups share. */
-export function createStoreParts(options: LogStoreOptions): OpenStoreParts {
+export function createStoreDependencies(options: LogStoreOptions): OpenStoreDependencies {
   const settings = logStoreSettings(options);
   const { fileSystem, clock, logger } = settings;
   const point = new DurableProgress();
   let identityCounter = 0;
   const fail = (error: unknown): void => {
-    if (parts.hasFailed) return;
-    parts.hasFailed = true;
+    if (deps.hasFailed) return;
+    deps.hasFailed = true;
     // A stop interrupted a checkpoint that waited for disk space. That is not fatal: the WAL still
     // has every change.
     if (isRefusedAtStop(error)) return;
-    parts.isBroken = true;
+    deps.isBroken = true;
     logger.error({ error }, "storage failed; the process must exit");
     settings.onFatal(isError(error) ? error : new Error(String(error)));
   };
-  const parts: OpenStoreParts = {
+  const deps: OpenStoreDependencies = {
     settings,
     budget: new TailBudget(settings.tailCacheBytes),
     durable: point,
@@ -96,7 +96,7 @@ export function createStoreParts(options: LogStoreOptions): OpenStoreParts {
     checkpoint: () => Promise.resolve(),
     handleDamage: (group, reason) => {
       logger.error({ group, reason }, "damaged replica: it no longer votes, leads or acknowledges");
-      parts.onDamaged();
+      deps.onDamaged();
       settings.onDamaged(group, reason);
     },
     fail,
@@ -122,5 +122,5 @@ export function createStoreParts(options: LogStoreOptions): OpenStoreParts {
       },
     },
   };
-  return parts;
+  return deps;
 }

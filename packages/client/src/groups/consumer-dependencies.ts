@@ -12,14 +12,14 @@ import { PartitionTable } from "./partition-table.ts";
 import { ReadingControls } from "./reading-controls.ts";
 
 /** What gets a consumer its partitions and fetches them, however the records are then read. */
-export interface ConsumerParts<Key, Value> {
+export interface ConsumerDependencies<Key, Value> {
   readonly queue: BatchQueue<Key, Value>;
   readonly table: PartitionTable;
   readonly controls: ReadingControls;
   readonly owner: PartitionOwner;
 }
 
-interface PartsOptions<Key, Value> {
+interface DependencyOptions<Key, Value> {
   readonly settings: ConsumerSettings;
   readonly scope: Scope;
   /** Ends the streams to the brokers when it closes. */
@@ -31,10 +31,10 @@ interface PartsOptions<Key, Value> {
 }
 
 /** Connects the parts. They call no broker until `owner.begin`. */
-export function consumerParts<Key, Value>(
+export function consumerDependencies<Key, Value>(
   cluster: Cluster,
-  options: PartsOptions<Key, Value>,
-): ConsumerParts<Key, Value> {
+  options: DependencyOptions<Key, Value>,
+): ConsumerDependencies<Key, Value> {
   const { settings, scope, events, reader, ...fetch } = options;
   const queue = new BatchQueue<Key, Value>({
     ...fetch,

@@ -13,7 +13,7 @@ import type { StopSequence } from "./stop-sequence.ts";
 /**
  * Parts of a broker that is open but not yet in its cluster. The later steps are built from them.
  */
-export interface BrokerParts {
+export interface BrokerDependencies {
   readonly brokerId: BrokerId;
   readonly environment: Environment;
   readonly config: BrokerConfig;
@@ -27,13 +27,13 @@ export interface BrokerParts {
 }
 
 /** Parts of a broker that has entered its cluster. */
-export interface JoinedParts extends BrokerParts {
+export interface JoinedDependencies extends BrokerDependencies {
   readonly controller: OpenController;
 }
 
 /** The parts that the package of the replicas takes. */
-export function localBrokerOf(parts: JoinedParts): LocalBroker {
-  const { brokerId, environment, storage, peers, leaders, controller } = parts;
+export function localBrokerOf(deps: JoinedDependencies): LocalBroker {
+  const { brokerId, environment, storage, peers, leaders, controller } = deps;
   return {
     brokerId,
     view: controller.node.view,
