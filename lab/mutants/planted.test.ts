@@ -22,7 +22,7 @@ const PROPERTIES_OF_OTHER_FILES: Readonly<Record<string, readonly string[]>> = {
   ReplicaProgress: [".highWatermark", ".replication"],
   ReplicaSet: [".wanted"],
   Replication: [".confirmLeadership"],
-  SegmentFacts: [".generation"],
+  SegmentInfo: [".generation"],
   SettlementOptions: [".settle"],
   TransactionalProducer: [".epoch", ".number"],
   TransactionsState: [".producers"],

@@ -17,8 +17,8 @@ export class Journal {
   /** Returns a function that adds to what is known of the run. */
   begin(queue: string, run: Run): (more: Partial<Run>) => void {
     const number = this.#runCount++;
-    const note = (facts: object): void => {
-      writeSync(this.#file, `${JSON.stringify([number, facts])}\n`);
+    const note = (fields: object): void => {
+      writeSync(this.#file, `${JSON.stringify([number, fields])}\n`);
     };
     note({ queue, ...run });
     return note;
@@ -29,8 +29,8 @@ export class Journal {
 export function readRuns(path: string, queue: string): Run[] {
   const runs: (Run & { queue: string })[] = [];
   for (const line of readFileSync(path, "utf8").split("\n").slice(0, -1)) {
-    const [number, facts] = JSON.parse(line) as [number, Run & { queue: string }];
-    runs[number] = { ...runs[number], ...facts };
+    const [number, fields] = JSON.parse(line) as [number, Run & { queue: string }];
+    runs[number] = { ...runs[number], ...fields };
   }
   return runs.filter((run) => run.queue === queue);
 }

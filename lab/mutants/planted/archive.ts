@@ -7,8 +7,8 @@ export const PLANTED_IN_ARCHIVE: readonly Mutant[] = [
   {
     id: "an object counts before the store has answered",
     path: `${IO}/uploader.ts`,
-    find: "await bucket.put(objectName(folder, facts), parts, signal);",
-    replace: "bucket.put(objectName(folder, facts), parts, signal).catch(() => {});",
+    find: "await bucket.put(objectName(folder, fields), parts, signal);",
+    replace: "bucket.put(objectName(folder, fields), parts, signal).catch(() => {});",
   },
   {
     id: "objects are proposed out of order",

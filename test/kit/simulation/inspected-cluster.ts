@@ -1,5 +1,5 @@
 import { present } from "@stratalog/base";
-import { type Frame, FileSystemError, type SegmentFacts } from "@stratalog/log-store";
+import { type Frame, FileSystemError, type SegmentInfo } from "@stratalog/log-store";
 import { decodeFrame, GroupLog, type MemoryFileSystem } from "@stratalog/log-store/testing";
 import type { PartitionReplicaOptions } from "@stratalog/partition";
 import { must } from "@stratalog/simulator";
@@ -28,7 +28,7 @@ export interface OpenReplica {
 export interface StoredFrame {
   readonly frame: Frame;
   readonly lastIndex: number;
-  readonly segment: SegmentFacts;
+  readonly segment: SegmentInfo;
   readonly path: string;
   readonly position: number;
   readonly endPosition: number;
@@ -138,10 +138,10 @@ export class InspectedCluster extends ChangingCluster {
   /** Whether a replica's disk has and can read each entry of its segments from an offset on. */
   isIntact(id: number, name = ORDERS, fromOffset = 0): boolean {
     const frames = this.frames(id, name).filter(({ segment }) => segment.baseOffset >= fromOffset);
-    const isWhole = (facts: SegmentFacts): boolean =>
-      facts.baseOffset < fromOffset ||
-      facts.lastIndex < facts.baseIndex ||
-      frames.some((each) => each.segment === facts && each.endPosition === facts.sizeBytes);
+    const isWhole = (info: SegmentInfo): boolean =>
+      info.baseOffset < fromOffset ||
+      info.lastIndex < info.baseIndex ||
+      frames.some((each) => each.segment === info && each.endPosition === info.sizeBytes);
     const isReadable = frames.every(({ path }) => !this.#badSectors.has(`${id}${path}`));
     return isReadable && this.replica(id, name).log.segments().every(isWhole);
   }

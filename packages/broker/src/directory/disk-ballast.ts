@@ -118,8 +118,8 @@ export class DiskBallast {
         throw new CodedError("CLOSED", "the broker stops while its disk is full");
       }
       if (isFirst && this.#wakes.size === 0) {
-        const facts = { freeBytes, bytes };
-        this.#logger.error(facts, "the disk is full: checkpoints wait for space");
+        const fields = { freeBytes, bytes };
+        this.#logger.error(fields, "the disk is full: checkpoints wait for space");
       }
       await this.#wait();
     }

@@ -20,7 +20,7 @@ import type { BrokerConfig, LimitsConfig } from "../config/broker-config.ts";
 import { advertised } from "../config/listener-config.ts";
 import type { Environment } from "../environment.ts";
 import type { BrokerMetrics } from "../telemetry/broker-metrics.ts";
-import { brokerFacts } from "./broker-facts.ts";
+import { brokerInfo } from "./broker-info.ts";
 import type { ClusterGate } from "./cluster-gate.ts";
 import { fileShares } from "./file-shares.ts";
 import { WaitingPort } from "./waiting-port.ts";
@@ -186,7 +186,7 @@ function servicesOf(deps: ClientPortDependencies, recoder: BatchRecoder): Servic
     coordinator,
     transactionCoordinator: cluster.transactions,
     accessHost: deps.access.host,
-    brokerFacts: brokerFacts(config, environment, deps.httpPort),
+    brokerInfo: brokerInfo(config, environment, deps.httpPort),
     upgrade,
     drains,
     elections: cluster.elections,

@@ -5,7 +5,7 @@ import { ANONYMOUS, createServices } from "@stratalog/services";
 import { noServiceMetrics } from "@stratalog/services/testing";
 import {
   fakeAccessHost,
-  fakeBrokerFacts,
+  fakeBrokerInfo,
   FakeCluster,
   FakeCoordinator,
   FakeDrains,
@@ -53,7 +53,7 @@ it("denies no topic before this broker has caught up with the others", async () 
     leaders: fake,
     health: late.health,
     accessHost: fakeAccessHost,
-    brokerFacts: fakeBrokerFacts,
+    brokerInfo: fakeBrokerInfo,
     repairs: late.repairs,
     topicDefaults: { partitionCount: 1, config: {} },
     produceInflightBytes: 1,

@@ -1,7 +1,7 @@
 import { formatBytes } from "@stratalog/base";
 import type { UserQuota, UsageOnBroker } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
-import { type DryRunFlag, type FormatOptions, printFacts } from "../shared/client-command.ts";
+import { type DryRunFlag, type FormatOptions, printOutput } from "../shared/client-command.ts";
 import { formatCount } from "../output/figures.ts";
 import { findUser, noteSilent, printChange, useAccess } from "./access-run.ts";
 
@@ -54,7 +54,7 @@ export async function listQuotas(
       usage: activity.usage.filter((each) => each.user === user),
     }))
     .filter(hasLimits);
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: entries,
     headings: ["user", ...LIMITS, "slowed"],
     rows: entries.map(({ user, quota, usage }) => [

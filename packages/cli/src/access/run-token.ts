@@ -1,6 +1,6 @@
 import { CodedError, machineClock } from "@stratalog/base";
 import type { CliContext } from "../shared/cli-context.ts";
-import { type DryRunFlag, type FormatOptions, printFacts } from "../shared/client-command.ts";
+import { type DryRunFlag, type FormatOptions, printOutput } from "../shared/client-command.ts";
 import { printChange, printResult, timeText, useAccess } from "./access-run.ts";
 import { unlessDenied } from "./unless-denied.ts";
 
@@ -57,7 +57,7 @@ export async function listTokens(
   const tokens = users.flatMap((user) =>
     user.tokens.map((token) => ({ user: user.name, ...token })),
   );
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: tokens,
     headings: ["id", "user", "created", "expires", "label"],
     rows: tokens.map(({ id, user, createdMs, expiresMs, label }) => [

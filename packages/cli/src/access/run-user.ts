@@ -10,7 +10,7 @@ import { verifiersOf } from "@stratalog/access/scram-client";
 import { CodedError } from "@stratalog/base";
 import type { UserDescription } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
-import { type DryRunFlag, type FormatOptions, printFacts } from "../shared/client-command.ts";
+import { type DryRunFlag, type FormatOptions, printOutput } from "../shared/client-command.ts";
 import { formatCounted } from "../output/figures.ts";
 import { findUser, printChange, printResult, useAccess } from "./access-run.ts";
 import { newPassword, type NewPasswordOptions, storePassword } from "./new-password.ts";
@@ -90,7 +90,7 @@ export async function changeUser(
 /** Runs `strata user list`. */
 export async function listUsers(options: FormatOptions, context: CliContext): Promise<void> {
   const users = await useAccess(options, (access) => access.listUsers({ signal: context.signal }));
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: users,
     headings: ["user", "state", "password", "tokens", "rights"],
     rows: users.map((user) => [

@@ -1,18 +1,18 @@
 import { expect, it } from "vitest";
 import { archiveFindings } from "./archive-findings.ts";
 
-const store = (brokerId, facts = {}) => {
-  return { brokerId, url: "s3://b", isUsable: true, answerMs: 5, ...facts };
+const store = (brokerId, json = {}) => {
+  return { brokerId, url: "s3://b", isUsable: true, answerMs: 5, ...json };
 };
 const NONE = { url: undefined, isUsable: false };
 const findings = (brokers, ...partitions) =>
   archiveFindings({
     brokers,
     silentBrokers: [],
-    topics: partitions.map((facts, at) => ({
+    topics: partitions.map((json, at) => ({
       name: `t${at}`,
       partitionCount: 1,
-      partitions: [{ partition: 0, localBytes: 0, pendingBytes: 100, pendingMs: 6e5, ...facts }],
+      partitions: [{ partition: 0, localBytes: 0, pendingBytes: 100, pendingMs: 6e5, ...json }],
     })),
   });
 

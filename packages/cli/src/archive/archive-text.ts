@@ -1,6 +1,6 @@
 import { formatBytes } from "@stratalog/base";
 import type { ArchiveFault, PartitionArchive } from "@stratalog/client";
-import type { Facts } from "../shared/client-command.ts";
+import type { CommandOutput } from "../shared/client-command.ts";
 import { formatSpan } from "../output/figures.ts";
 import { totalsOf } from "./archive-findings.ts";
 
@@ -25,7 +25,7 @@ function stateOf(partitions: readonly PartitionArchive[]): string {
 }
 
 /** The table of a topic's partitions. */
-export function partitionFacts(partitions: readonly PartitionArchive[]): Facts {
+export function partitionJson(partitions: readonly PartitionArchive[]): CommandOutput {
   return {
     json: partitions,
     headings: ["partition", "archived to", "local from", ...FIGURE_HEADINGS],

@@ -1,6 +1,6 @@
 import type { ArchiveReplacement } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
-import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
+import { type FormatOptions, printOutput, useClient } from "../shared/client-command.ts";
 import { formatCounted } from "../output/figures.ts";
 
 /** Options of `strata archive replace`. */
@@ -29,7 +29,7 @@ export async function runArchiveReplace(
     ],
   );
   if (options.output === "json" || rows.length > 0) {
-    await printFacts(context, options, {
+    await printOutput(context, options, {
       json: result,
       headings: ["partition", "gone", "kept"],
       rows,

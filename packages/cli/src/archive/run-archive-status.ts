@@ -1,11 +1,16 @@
 import { CodedError } from "@stratalog/base";
 import type { ArchiveDescription, BrokerStore, TopicArchive } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
-import { type Facts, type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
+import {
+  type CommandOutput,
+  type FormatOptions,
+  printOutput,
+  useClient,
+} from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted, formatDuration } from "../output/figures.ts";
 import { archiveFindings } from "./archive-findings.ts";
-import { FIGURE_HEADINGS, figureCells, partitionFacts } from "./archive-text.ts";
+import { FIGURE_HEADINGS, figureCells, partitionJson } from "./archive-text.ts";
 
 export const NO_TOPICS =
   "no topic is archived; set remote.storage.enable=true on a topic to archive it";
@@ -30,7 +35,7 @@ export async function runArchiveStatus(
   const json = { ...described, problems, warnings: found.warnings };
   const hasStore = described.brokers.some(({ url }) => url !== undefined);
   if (options.output === "json" || hasStore || first !== undefined) {
-    await printFacts(context, options, { json, ...brokerTable(described) });
+    await printOutput(context, options, { json, ...brokerTable(described) });
   } else
     output.line(
       "the cluster has no archive; set remote.storage.url on every broker to enable tiered storage",
@@ -38,9 +43,9 @@ export async function runArchiveStatus(
   if (options.output === "table") {
     if (first !== undefined) {
       output.line("");
-      const facts =
-        topic === undefined ? topicFacts(described.topics) : partitionFacts(first.partitions);
-      await printFacts(context, options, facts);
+      const result =
+        topic === undefined ? topicJson(described.topics) : partitionJson(first.partitions);
+      await printOutput(context, options, result);
     } else if (hasStore) output.line(`\n${NO_TOPICS}`);
     if (problems.length > 0) output.line(`\n${problems.join("\n")}`);
     for (const warning of found.warnings) output.note(`warning: ${warning}`);
@@ -59,7 +64,7 @@ function gapsOf({ silentBrokers, topics }: ArchiveDescription): readonly string[
   ];
 }
 
-function brokerTable({ brokers }: ArchiveDescription): Omit<Facts, "json"> {
+function brokerTable({ brokers }: ArchiveDescription): Omit<CommandOutput, "json"> {
   return {
     headings: ["broker", "store", "state"],
     rows: brokers.map((each) => [each.brokerId, each.url ?? "none", storeState(each)]),
@@ -72,7 +77,7 @@ function storeState({ url, isUsable, trouble, answerMs }: BrokerStore): string {
   return isUsable ? `ok, ${formatDuration(answerMs)}` : "starting";
 }
 
-function topicFacts(topics: readonly TopicArchive[]): Facts {
+function topicJson(topics: readonly TopicArchive[]): CommandOutput {
   return {
     json: topics,
     headings: ["topic", "partitions", ...FIGURE_HEADINGS],

@@ -1,7 +1,7 @@
 import { formatBytes } from "@stratalog/base";
 import type { Admin, ArchiveVerification, VerifiedAmount } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
-import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
+import { type FormatOptions, printOutput, useClient } from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted, shareBar } from "../output/figures.ts";
 import { remedyLines } from "./archive-text.ts";
@@ -44,7 +44,7 @@ export function runArchiveVerify(
     const isIntact = topics.every((topic) => topic.isIntact);
     if (options.output === "json") {
       const json = { isIntact, isDeep: deep, topics };
-      await printFacts(context, options, { json, headings: [], rows: [] });
+      await printOutput(context, options, { json, headings: [], rows: [] });
     } else if (names.length === 0) output.line(NO_TOPICS);
     if (isIntact) return EXIT.ok;
     return topics.some(({ faults }) => faults.length > 0) ? EXIT.unhealthy : EXIT.unreachable;

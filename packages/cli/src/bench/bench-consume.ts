@@ -1,5 +1,5 @@
 import { machineClock } from "@stratalog/base";
-import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
+import { type FormatOptions, printOutput, useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCount } from "../output/figures.ts";
@@ -31,7 +31,7 @@ export async function benchConsume(
     }
     const elapsedSeconds = (machineClock.monotonicMs() - startMs) / 1000;
     const recordsPerSecond = count / elapsedSeconds;
-    await printFacts(context, options, {
+    await printOutput(context, options, {
       json: {
         records: count,
         sizeBytes,

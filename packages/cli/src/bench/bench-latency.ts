@@ -1,6 +1,6 @@
 import { machineClock, machineTimers, sleep } from "@stratalog/base";
 import type { Consumer, Producer, Stratalog } from "@stratalog/client";
-import { printFacts, useClient } from "../shared/client-command.ts";
+import { printOutput, useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { progressBar } from "../output/figures.ts";
@@ -114,7 +114,7 @@ async function report(
   { acknowledged, delivered }: { acknowledged: LatencyRecorder; delivered: LatencyRecorder },
 ): Promise<void> {
   const { rate, size } = options;
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: {
       records: acknowledged.count,
       recordsPerSecond: rate,

@@ -1,6 +1,6 @@
 import { machineClock } from "@stratalog/base";
 import type { Producer } from "@stratalog/client";
-import { printFacts, useClient } from "../shared/client-command.ts";
+import { printOutput, useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCount, progressBar } from "../output/figures.ts";
@@ -69,7 +69,7 @@ async function measure(
   const elapsedSeconds = (machineClock.monotonicMs() - startMs) / 1000;
   const recordsPerSecond = sent / elapsedSeconds;
   const acknowledgement = latencies.figures();
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: {
       records: sent,
       sizeBytes: size,

@@ -14,7 +14,7 @@ export async function decommission(
 ): Promise<AcceptedChange> {
   if (cancel === true) {
     await admin.cancelDecommission(ids, call);
-    return { text: `${brokerNames(ids)} will stay in the cluster`, facts: { staying: ids } };
+    return { text: `${brokerNames(ids)} will stay in the cluster`, json: { staying: ids } };
   }
   const { brokers } = await admin.describeCluster({ signal: call.signal });
   const health = (await admin.describeRepairs({ signal: call.signal })).brokers;
@@ -30,11 +30,11 @@ export async function decommission(
   // The warnings need answers from the leaving brokers, which may be gone soon after the change.
   const warnings = await decommissionWarnings(admin, staying, call.signal);
   await admin.decommissionBrokers(ids, call);
-  const facts = { leaving, staying };
+  const json = { leaving, staying };
   const goal = removal(admin, ids, call);
-  if (leaving.length === 0) return { text: goal.text, facts };
+  if (leaving.length === 0) return { text: goal.text, json };
   const lines = [...leaving.map(loadText), `all of it moves to ${brokerNames(staying)}`];
-  return { text: lines.join("\n"), facts, warnings, goal };
+  return { text: lines.join("\n"), json, warnings, goal };
 }
 
 function loadText(

@@ -33,8 +33,8 @@ export async function checkHealth(
       const isHealthy = problems.length === 0;
       if (isHealthy || isLast()) {
         if (options.output === "json") {
-          const facts = { isHealthy, problems, ...(warnings.length > 0 && { warnings }), scrub };
-          output.line(JSON.stringify(facts, undefined, 2));
+          const json = { isHealthy, problems, ...(warnings.length > 0 && { warnings }), scrub };
+          output.line(JSON.stringify(json, undefined, 2));
         } else {
           output.line(isHealthy ? "healthy" : problems.join("\n"));
           for (const warning of warnings) output.note(`warning: ${warning}`);

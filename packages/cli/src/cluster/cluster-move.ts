@@ -23,12 +23,12 @@ export async function move(
   const after = brokersAfter(before, request);
   const { brokers } = await admin.describeCluster({ signal: call.signal });
   await admin.movePartition({ topic, partition, brokers: after }, call);
-  const facts = { topic, partition, before, after };
-  const goal = placementGoal(admin, facts, call);
-  if (before.join() === after.join()) return { text: goal.text, facts };
+  const json = { topic, partition, before, after };
+  const goal = placementGoal(admin, json, call);
+  if (before.join() === after.join()) return { text: goal.text, json };
   return {
     text: `${topic}/${partition} moves from ${brokerNames(before)} to ${after.join(", ")}`,
-    facts,
+    json,
     warnings: [sharingWarning(brokers, after)],
     goal,
   };
@@ -41,13 +41,13 @@ export async function cancelMove(
   call: ChangeCall,
 ): Promise<AcceptedChange> {
   const wasMoving = await admin.cancelMove(place, call);
-  const facts = { ...place, after: brokersBefore(await describe(admin, place, call)) };
+  const json = { ...place, after: brokersBefore(await describe(admin, place, call)) };
   const name = `${place.topic}/${place.partition}`;
-  if (!wasMoving) return { text: `${name} is not moving`, facts };
+  if (!wasMoving) return { text: `${name} is not moving`, json };
   return {
-    text: `${name} returns to ${brokerNames(facts.after)}`,
-    facts,
-    goal: placementGoal(admin, facts, call),
+    text: `${name} returns to ${brokerNames(json.after)}`,
+    json,
+    goal: placementGoal(admin, json, call),
   };
 }
 

@@ -26,7 +26,7 @@ export async function beginRebalance(admin: Admin, call: ChangeCall): Promise<Ac
   };
   const { repairs, brokers } = await plan();
   const moves = repairs.filter(isBalancing);
-  const facts = { moves, brokers };
+  const json = { moves, brokers };
   if (!call.validateOnly) await admin.rebalance(call);
   const sizes = call.validateOnly ? `\n\n${sizesTable(brokers, moves)}\n` : "";
   if (moves.length === 0) {
@@ -35,11 +35,11 @@ export async function beginRebalance(admin: Admin, call: ChangeCall): Promise<Ac
       warning === undefined
         ? "the brokers are already balanced; no move is needed"
         : "no move is planned";
-    return { text: text + sizes, facts, warnings: [warning] };
+    return { text: text + sizes, json, warnings: [warning] };
   }
   const summary = `${formatCounted(moves.length, "move")}, ${formatBytes(bytesLeftOf(moves))} to copy`;
   const text = call.validateOnly ? `${summary}\n${repairsTable(moves)}${sizes}` : summary;
-  return { text, facts, goal };
+  return { text, json, goal };
 }
 
 /** What each broker holds, and how the moves change that. */

@@ -27,7 +27,7 @@ export async function runRepairs(options: RepairsOptions, context: CliContext): 
   if (options.watch === true) {
     return runChange({ ...options, wait: true }, context, async (admin) => {
       const view = await ask(admin);
-      return { text: textOf(view), facts: {}, ...(view.repairs.length > 0 && { goal: AT_REST }) };
+      return { text: textOf(view), json: {}, ...(view.repairs.length > 0 && { goal: AT_REST }) };
     });
   }
   const view = await useClient(options, (client) => ask(client.admin()));

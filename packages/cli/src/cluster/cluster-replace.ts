@@ -17,5 +17,5 @@ export async function replace(
       ? []
       : [`${formatCounted(replicaCount, "replica")} to restore from the other brokers`]),
   ];
-  return { text: lines.join("\n"), facts: { brokerId, replicaCount } };
+  return { text: lines.join("\n"), json: { brokerId, replicaCount } };
 }

@@ -42,5 +42,5 @@ export async function resize(
       : `no broker has to leave; start ${brokerNames(missing)}`,
   );
   const staying = kept.map(({ brokerId }) => brokerId);
-  return { text: lines.join("\n"), facts: { leaving: [], staying } };
+  return { text: lines.join("\n"), json: { leaving: [], staying } };
 }

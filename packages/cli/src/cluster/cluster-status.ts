@@ -4,7 +4,7 @@ import type {
   BrokerRepairState,
   ReplicationDescription,
 } from "@stratalog/client";
-import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
+import { type FormatOptions, printOutput, useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { formatCount, formatCounted, formatSpan } from "../output/figures.ts";
 import { hasFullDisk } from "./full-disk.ts";
@@ -47,7 +47,7 @@ export async function showStatus(options: FormatOptions, context: CliContext): P
     );
   }
   const showsMachines = sharesMachines(status.brokers);
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: { ...status, replication, repairs, upgrade },
     headings: showsMachines ? [...HEADINGS, "machine"] : HEADINGS,
     rows: status.brokers.map((broker) => {

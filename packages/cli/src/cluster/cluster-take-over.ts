@@ -24,5 +24,5 @@ export async function takeOver(
     clusterIds.length === 0
       ? "nothing to take over: this cluster is not a test restore"
       : `this cluster may delete the objects of ${clusterIds.join(", ")}, which must never run again`;
-  return { text, facts: { clusterIds } };
+  return { text, json: { clusterIds } };
 }

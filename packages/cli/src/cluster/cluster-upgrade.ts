@@ -1,6 +1,6 @@
 import { machineClock } from "@stratalog/base";
 import type { BrokerFeatureLevels, UpgradeAction, UpgradeDescription } from "@stratalog/client";
-import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
+import { type FormatOptions, printOutput, useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 
 /** Runs `strata cluster upgrade`, with or without an action. */
@@ -18,7 +18,7 @@ export async function runUpgrade(
   if (options.output === "table") {
     for (const line of upgradeText(upgrade, machineClock.wallMs())) output.line(line);
   }
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: upgrade,
     headings: ["broker", "supports"],
     rows: upgrade.brokers.map(({ brokerId, featureLevels }) => [brokerId, rangeOf(featureLevels)]),

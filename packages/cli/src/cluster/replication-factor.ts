@@ -42,5 +42,5 @@ export async function alterReplicationFactor(
     lines.push(
       "with fewer than 3 replicas, a partition is unavailable while one of its brokers is down",
     );
-  return { text: lines.join("\n"), facts: { topic, before, after }, goal };
+  return { text: lines.join("\n"), json: { topic, before, after }, goal };
 }

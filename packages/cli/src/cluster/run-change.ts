@@ -18,7 +18,7 @@ export interface AcceptedChange {
   /** What happens, for people. */
   readonly text: string;
   /** The same for `--json`. */
-  readonly facts: object;
+  readonly json: object;
   /** Why the change may be unwise. A check that found nothing leaves undefined. */
   readonly warnings?: readonly (string | undefined)[];
   /** Absent when there is nothing to wait for. */
@@ -56,7 +56,7 @@ export async function runChange(
   const validateOnly = options.dryRun === true;
   await useClient(options, async (client) => {
     const admin = client.admin();
-    const { text, facts, warnings = [], goal } = await begin(admin, { signal, validateOnly });
+    const { text, json, warnings = [], goal } = await begin(admin, { signal, validateOnly });
     options.notice?.show();
     if (options.output === "table") output.line(text);
     for (const warning of warnings.filter(Boolean)) output.note(`warning: ${warning}`);
@@ -71,7 +71,7 @@ export async function runChange(
     context.setExitCode(ENDS[state].exitCode);
     if (options.output === "json") {
       const left = state === "done" ? [] : repairs;
-      return output.line(JSON.stringify({ state, ...facts, left }, undefined, 2));
+      return output.line(JSON.stringify({ state, ...json, left }, undefined, 2));
     }
     const lastLine = ENDS[state].text ?? goal?.text;
     if (lastLine !== undefined) output.line(lastLine);

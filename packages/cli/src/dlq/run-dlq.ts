@@ -2,7 +2,7 @@ import { readDeadLetter } from "@stratalog/client";
 import {
   type ConnectionOptions,
   type FormatOptions,
-  printFacts,
+  printOutput,
   useClient,
 } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
@@ -47,7 +47,7 @@ export async function runDlqList(
     return [states, await describeQueues(client, wanted, context)] as const;
   });
   for (const state of found) noteHeldLetters(context, state);
-  const facts = found.map((state) => ({
+  const json = found.map((state) => ({
     topic: state.topic,
     records: state.partitions.reduce((sum, { recordCount }) => sum + recordCount, 0n),
     waiting: waitingCount(state),
@@ -58,13 +58,13 @@ export async function runDlqList(
   if (options.output === "table" && dead.length > 0) {
     const rows = dead.map((each) => [each.queue, each.topic, each.dead]);
     context.output.line(formatTable(["queue", "topic", "dead jobs"], rows));
-    if (facts.length === 0) return;
+    if (json.length === 0) return;
     context.output.line("");
   }
-  await printFacts(context, options, {
-    json: [...facts, ...dead],
+  await printOutput(context, options, {
+    json: [...json, ...dead],
     headings: ["topic", "records", "not redriven"],
-    rows: facts.map(({ topic, records, waiting }) => [topic, Number(records), Number(waiting)]),
+    rows: json.map(({ topic, records, waiting }) => [topic, Number(records), Number(waiting)]),
   });
 }
 
@@ -145,7 +145,7 @@ export async function runDlqRedrive(
   );
   const rows = [...counts].toSorted(([a], [b]) => (a < b ? -1 : 1));
   const total = rows.reduce((sum, [, count]) => sum + count, 0);
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: {
       dryRun: isDryRun,
       total,

@@ -6,7 +6,7 @@ import {
   type DryRunFlag,
   dryRunOption,
   type FormatOptions,
-  printFacts,
+  printOutput,
   useClient,
   withFormatOptions,
 } from "../shared/client-command.ts";
@@ -45,7 +45,7 @@ export function addDeleteOffsets(group: Command, context: CliContext): void {
       const deleted = await useClient(options, (client) =>
         client.admin().deleteOffsets(name, wanted),
       );
-      await printFacts(context, options, {
+      await printOutput(context, options, {
         json: deleted,
         headings: ["topic", "partition", "offset"],
         rows: deleted.map(({ partition, offset }) => [topic, partition, String(offset)]),

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import {
   addDeletion,
   type FormatOptions,
-  printFacts,
+  printOutput,
   useClient,
   withFormatOptions,
 } from "../shared/client-command.ts";
@@ -57,7 +57,7 @@ Examples:
         if (listed.length === 0) await noteLimitedList(client, { things: "groups" }, context);
         return listed;
       });
-      await printFacts(context, options, {
+      await printOutput(context, options, {
         json: groups,
         headings: ["group", "state", "members", "coordinator"],
         rows: groups.map(({ groupId, state, memberCount, coordinator }) => [
@@ -96,7 +96,7 @@ Examples:
             `${groupId}: ${state}, ${formatCounted(members.length, "member")}, coordinated by broker ${coordinator}, lag ${lag}`,
           );
         }
-        await printFacts(context, options, {
+        await printOutput(context, options, {
           json: { ...described, partitions },
           headings: ["topic", "partition", "member", "committed", "end", "lag"],
           rows: partitions.map((each) => [

@@ -7,7 +7,7 @@ import {
   destructive,
   dryRunOption,
   type FormatOptions,
-  printFacts,
+  printOutput,
   useClient,
   withFormatOptions,
 } from "../shared/client-command.ts";
@@ -86,7 +86,7 @@ async function printResets(
   options: ResetOptions,
   resets: readonly PartitionReset[],
 ): Promise<void> {
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: { executed: options.execute === true, partitions: resets },
     headings: ["topic", "partition", "from", "to", "lag"],
     rows: resets.map(({ topic, partition, from, to, lag }) => [

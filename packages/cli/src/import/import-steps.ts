@@ -9,7 +9,7 @@ import {
   runKafkaImport,
 } from "@stratalog/kafka-import";
 import type { CliContext } from "../shared/cli-context.ts";
-import { printFacts, useClient } from "../shared/client-command.ts";
+import { printOutput, useClient } from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCount, formatCounted, formatDuration, shareBar } from "../output/figures.ts";
 import { loggedProgress } from "../output/logged-progress.ts";
@@ -51,7 +51,7 @@ async function finish(context: CliContext, flags: ImportFlags): Promise<void> {
   ).finally(() => done.abort());
   const { topics, groups, openBefore } = finished;
   if (flags.output === "json" || topics.length > 0) {
-    await printFacts(context, flags, {
+    await printOutput(context, flags, {
       json: finished,
       headings: ["topic", "partitions", "records proven"],
       rows: topics.map(({ name, partitionCount, recordCount }) => [

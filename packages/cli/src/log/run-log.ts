@@ -1,6 +1,6 @@
 import { CodedError, SUBCODE } from "@stratalog/base";
 import { exportDataDirectory, inspectDataDirectory } from "@stratalog/broker";
-import { printFacts } from "../shared/client-command.ts";
+import { printOutput } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { recordAsJson } from "../records/record-text.ts";
@@ -21,7 +21,7 @@ export async function runInspect(
   const report = await inspectDataDirectory(directory, () => context.signal.throwIfAborted());
   const { groups, wal } = report;
   const headings = ["group", "what", "segment", "indexes", "offsets", "frames", "index rows"];
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: report,
     headings: [...headings, "bytes"],
     rows: groups.flatMap(({ descriptor, segments }) =>
@@ -39,7 +39,7 @@ export async function runInspect(
   });
   if (options.output === "json") return EXIT.ok;
   context.output.line("");
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: wal,
     headings: ["wal file", "batches", "first", "last", "sealed"],
     rows: wal.map(({ path, batches, firstBatch, lastBatch, isSealed }) => [

@@ -5,7 +5,7 @@ import {
   DRY_RUN_NOTE,
   type DryRunFlag,
   type FormatOptions,
-  printFacts,
+  printOutput,
 } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import type { RegistryOptions } from "../shared/schema-options.ts";
@@ -33,7 +33,7 @@ export async function listProfiles(options: FormatOptions, context: CliContext):
   const rows = [...profiles].toSorted(([a], [b]) => (a < b ? -1 : 1));
   // Scripts that read the table see a new column only if they use its feature.
   const hasConfirm = rows.some(([, profile]) => profile.confirm === true);
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: rows.map(([name, profile]) => ({ name, isCurrent: name === current, ...profile })),
     headings: ["profile", "used", "brokers", "tls", "login", ...(hasConfirm ? ["confirm"] : [])],
     rows: rows.map(([name, profile]) => [

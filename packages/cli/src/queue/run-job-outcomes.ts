@@ -1,7 +1,7 @@
 import { encodeUtf8, machineClock, machineTimers } from "@stratalog/base";
 import { bytes, type EndedJob, type Queue } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
-import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
+import { type FormatOptions, printOutput, useClient } from "../shared/client-command.ts";
 import type { NamedJob, QueueNameOptions } from "./queue-options.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatDuration, formatSpan } from "../output/figures.ts";
@@ -40,7 +40,7 @@ export async function runJobWait(
       Promise.all(places.map((place) => awaitJob(queue, place, inTime))),
     );
   });
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: jobs,
     headings: ["job", "outcome", "details"],
     rows: jobs.map((job) => [job.address, job.outcome ?? "-", detailsOf(job)]),
@@ -76,7 +76,7 @@ export async function runJobResult(
   const { result } = read;
   if (options.output === "json") {
     const json = { ...job, result: result && jsonOf(result) };
-    await printFacts(context, options, { json, headings: [], rows: [] });
+    await printOutput(context, options, { json, headings: [], rows: [] });
   } else if (job.outcome !== "done") {
     output.note(`strata: job ${job.address} has no result: ${detailsOf(job)}`);
   } else if (result !== undefined) output.fields([printable(result)]);
@@ -104,7 +104,7 @@ export async function runJobHistory(
   });
   const jobs = found.slice(0, max);
   const nowMs = machineClock.wallMs();
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: jobs.map((job) => ({ ...job, result: job.result && jsonOf(job.result) })),
     headings: ["job", "done", "took", "attempt", "worker", "result"],
     rows: jobs.map(({ address, startedMs, finishedMs, attempt, worker, result, problem }) => [

@@ -5,7 +5,7 @@ import {
   DRY_RUN_NOTE,
   type DryRunFlag,
   type FormatOptions,
-  printFacts,
+  printOutput,
   useClient,
 } from "../shared/client-command.ts";
 import type { NamedJob, JobFilterOptions, QueueNameOptions } from "./queue-options.ts";
@@ -40,7 +40,7 @@ export async function runPeek(
   });
   const jobs = found.slice(0, max);
   const nowMs = machineClock.wallMs();
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: jobs.map(jobAsJson),
     headings: ["job", "state", "priority", "key", "value", "waits for"],
     rows: jobs.map((job) => [
@@ -73,7 +73,7 @@ export async function runGet(
     output.note(`strata: ${nameOf(job)} ${why} in queue ${name}`);
     return EXIT.notFound;
   }
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: jobAsJson(status),
     headings: ["job", status.address],
     rows: statusRows(status, machineClock.wallMs()),
@@ -102,7 +102,7 @@ export async function runSelection(
     client.queue({ name, topic })[action](selection),
   );
   if (options.output === "json") {
-    return await printFacts(context, options, { json: { dryRun, count }, headings: [], rows: [] });
+    return await printOutput(context, options, { json: { dryRun, count }, headings: [], rows: [] });
   }
   const jobs = `${formatCounted(count, "job")} of ${name}`;
   context.output.line(dryRun ? `would ${action} ${jobs}` : `${action}d ${jobs}`);

@@ -9,7 +9,7 @@ import type {
 } from "@stratalog/client";
 import { optionalAnswer } from "../shared/optional-answer.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
+import { type FormatOptions, printOutput, useClient } from "../shared/client-command.ts";
 import type { QueueNameOptions } from "./queue-options.ts";
 import { formatCount, formatCounted, formatSpan } from "../output/figures.ts";
 import { durationAsFlag } from "../shared/duration-text.ts";
@@ -46,7 +46,7 @@ export async function runQueueDescribe(
   });
   if (options.output === "json") {
     const json = { ...queueAsJson(queue), workers, schedules: schedules.map(scheduleAsJson) };
-    return await printFacts(context, options, { json, headings: [], rows: [] });
+    return await printOutput(context, options, { json, headings: [], rows: [] });
   }
   const counts = STATES.map((state) => [state, queue.counts[state], stateWaitText(state, queue)]);
   const { busiestKeys = [] } = queue;
@@ -69,7 +69,7 @@ export async function printSettings(
   options: FormatOptions,
   context: CliContext,
 ): Promise<void> {
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: queue,
     headings: ["setting", "value"],
     rows: QUEUE_SETTINGS.map((setting) => [setting.flag, settingText(setting, queue)]),

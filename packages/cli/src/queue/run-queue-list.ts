@@ -1,6 +1,6 @@
 import { noteLimitedList } from "../access/list-note.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import { type FormatOptions, printFacts, useClient } from "../shared/client-command.ts";
+import { type FormatOptions, printOutput, useClient } from "../shared/client-command.ts";
 import type { QueueNameOptions } from "./queue-options.ts";
 import { formatSpan } from "../output/figures.ts";
 import { describeQueues, queueAsJson } from "../shared/find-queues.ts";
@@ -18,7 +18,7 @@ export async function runQueueList(
     if (listed.length === 0) await noteLimitedList(client, { things: "queues" }, context);
     return await describeQueues(client, listed, context);
   });
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: queues.map(queueAsJson),
     headings: ["queue", "topic", ...STATES, "oldest", "note"],
     rows: queues.map(({ name, topic, counts, isPaused, bounds, throttle }) => [

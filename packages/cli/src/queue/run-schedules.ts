@@ -3,7 +3,7 @@ import {
   DRY_RUN_NOTE,
   type DryRunFlag,
   type FormatOptions,
-  printFacts,
+  printOutput,
   useClient,
 } from "../shared/client-command.ts";
 import type { QueueNameOptions } from "./queue-options.ts";
@@ -39,7 +39,7 @@ export async function runSchedule(
     client.queue({ name: queue, topic }).schedule(wanted, { signal, dryRun }),
   );
   if (options.output === "json") {
-    await printFacts(context, options, { json: schedule, headings: [], rows: [] });
+    await printOutput(context, options, { json: schedule, headings: [], rows: [] });
   } else {
     const verb = dryRun ? "would schedule" : "scheduled";
     output.line(`${verb} ${name} on ${queue}: ${summaryText(schedule)}`);
@@ -59,7 +59,7 @@ export async function runSchedules(
   );
   if (options.output !== "json") return output.line(schedulesText(schedules));
   const json = schedules.map(scheduleAsJson);
-  await printFacts(context, options, { json, headings: [], rows: [] });
+  await printOutput(context, options, { json, headings: [], rows: [] });
 }
 
 /** Options of `strata queue unschedule`. */

@@ -69,8 +69,8 @@ export class TopicRestore {
     this.#atMs = atMs;
     this.#featureLevel = featureLevel;
     const { clusterId, topic, version } = archived;
-    const facts = [clusterId, topic.topicId, version, plan.config, plan.replicationFactor];
-    const digest = createHash("sha256").update(JSON.stringify(facts)).digest("hex");
+    const identity = [clusterId, topic.topicId, version, plan.config, plan.replicationFactor];
+    const digest = createHash("sha256").update(JSON.stringify(identity)).digest("hex");
     this.#identity = RESTORE_SOURCE + digest.slice(0, 16);
   }
 

@@ -202,7 +202,7 @@ export function addDeletion<Options extends ConnectionOptions>(
 }
 
 /** A result as JSON and as a table. */
-export interface Facts {
+export interface CommandOutput {
   /** For `-o json`. */
   readonly json: unknown;
   readonly headings: readonly string[];
@@ -213,17 +213,17 @@ export interface Facts {
  * Prints a result in the chosen format. Large integers are strings in JSON, so that no parser
  * rounds them.
  */
-export async function printFacts(
+export async function printOutput(
   context: CliContext,
   options: FormatOptions,
-  facts: Facts,
+  result: CommandOutput,
 ): Promise<void> {
   if (options.output === "json") {
     const exact = (_key: string, value: unknown): unknown =>
       typeof value === "bigint" ? value.toString() : value;
-    context.output.line(JSON.stringify(facts.json, exact, 2));
+    context.output.line(JSON.stringify(result.json, exact, 2));
     return;
   }
   const { formatTable } = await import("../output/table.ts");
-  context.output.line(formatTable(facts.headings, facts.rows));
+  context.output.line(formatTable(result.headings, result.rows));
 }

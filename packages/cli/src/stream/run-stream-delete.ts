@@ -13,7 +13,7 @@ import {
   DRY_RUN_NOTE,
   type DryRunFlag,
   type FormatOptions,
-  printFacts,
+  printOutput,
   useClient,
 } from "../shared/client-command.ts";
 import type { expectedRevision } from "../shared/option-parsers.ts";
@@ -129,7 +129,7 @@ export async function runStreamErasure(
   if (erasure.isErased && options.output !== "json") output.line("erased");
   else {
     const rows = erasure.waitsFor.map(({ kind, message }) => [kind, message]);
-    await printFacts(context, options, { json: erasure, headings: ["waits for", "reason"], rows });
+    await printOutput(context, options, { json: erasure, headings: ["waits for", "reason"], rows });
   }
   return erasure.isErased ? EXIT.ok : EXIT.jobUnfinished;
 }

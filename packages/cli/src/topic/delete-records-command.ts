@@ -11,7 +11,7 @@ import {
   type DryRunFlag,
   dryRunOption,
   type FormatOptions,
-  printFacts,
+  printOutput,
   useClient,
   withFormatOptions,
 } from "../shared/client-command.ts";
@@ -73,7 +73,7 @@ Examples:
         if (warning !== undefined) output.note(warning);
         return await client.admin().deleteRecords(name, deletion);
       });
-      await printFacts(context, options, {
+      await printOutput(context, options, {
         json: left,
         headings: ["partition", "start"],
         rows: left.map(({ partition, offset }) => [partition, String(offset)]),

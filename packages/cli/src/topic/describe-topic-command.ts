@@ -9,13 +9,13 @@ import type {
   TopicDescription,
 } from "@stratalog/client";
 import type { Command } from "commander";
-import { partitionFacts } from "../archive/archive-text.ts";
+import { partitionJson } from "../archive/archive-text.ts";
 import { indexText } from "../stream/key-index-text.ts";
 import { printHolds } from "../transaction/hold-text.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import {
   type FormatOptions,
-  printFacts,
+  printOutput,
   useClient,
   withFormatOptions,
 } from "../shared/client-command.ts";
@@ -73,7 +73,7 @@ async function printTopic(
   const clients = await client.admin().listTopicClients(name, { signal });
   const queues = await queuesOf(client, name, signal);
   const keyIndex = await client.admin().describeKeyIndex(name, { signal });
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: { ...described, partitions, compaction, archive, clients, queues, keyIndex },
     headings: [
       "partition",
@@ -136,7 +136,7 @@ async function printCompaction(
     formatBytes(each.removedBytes),
     lastCompactionText(each),
   ]);
-  await printFacts(context, { output: "table" }, { json: partitions, headings, rows });
+  await printOutput(context, { output: "table" }, { json: partitions, headings, rows });
 }
 
 function lastCompactionText({ progressPercent, lastCleanedMs }: PartitionCompaction): string {
@@ -150,7 +150,7 @@ async function printArchive(
 ): Promise<void> {
   if (partitions.length === 0) return;
   context.output.line("");
-  await printFacts(context, { output: "table" }, partitionFacts(partitions));
+  await printOutput(context, { output: "table" }, partitionJson(partitions));
   const troubles = new Set(partitions.flatMap(({ trouble }) => trouble ?? []));
   for (const trouble of troubles) context.output.line(trouble);
 }
@@ -158,7 +158,7 @@ async function printArchive(
 async function printClients(context: CliContext, clients: readonly TopicClient[]): Promise<void> {
   if (clients.length === 0) return;
   context.output.line("");
-  await printFacts(
+  await printOutput(
     context,
     { output: "table" },
     {
@@ -190,7 +190,7 @@ export async function printConfig(
   options: FormatOptions,
   topic: TopicDescription,
 ): Promise<void> {
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: topic.config,
     headings: ["configuration", "value", "set by"],
     rows: topic.config.map(({ name, value, source }) => [name, value, source]),

@@ -12,7 +12,7 @@ import {
   dryRunOption,
   type FormatOptions,
   type LossOptions,
-  printFacts,
+  printOutput,
   useClient,
   withClusterOption,
   withFormatOptions,
@@ -181,7 +181,7 @@ Examples:
             await noteLimitedList(client, { things: "topics", prefix }, context);
           return listed;
         });
-        await printFacts(context, options, {
+        await printOutput(context, options, {
           json: topics,
           headings: ["topic", "partitions", "replicas"],
           rows: topics.map(({ name, partitionCount, replicationFactor }) => [

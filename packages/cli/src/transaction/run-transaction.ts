@@ -6,7 +6,7 @@ import type { CliContext } from "../shared/cli-context.ts";
 import {
   type DryRunFlag,
   type FormatOptions,
-  printFacts,
+  printOutput,
   useClient,
 } from "../shared/client-command.ts";
 import { formatDuration, formatSpan } from "../output/figures.ts";
@@ -32,7 +32,7 @@ export async function runTransactionList(
     isLimited: await noteLimitedList(client, { things: "transactions", prefix }, context),
   }));
   const transactions = listed.toSorted((a, b) => openedOrLast(a) - openedOrLast(b));
-  await printFacts(context, options, {
+  await printOutput(context, options, {
     json: transactions,
     headings: ["id", "state", "open for", "timeout", "partitions", "producer", "coordinator"],
     rows: transactions.map((each) => [

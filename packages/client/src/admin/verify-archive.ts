@@ -93,6 +93,6 @@ function faultOf(
   }: VerifyArchiveResponse["faults"][number],
 ): ArchiveFault {
   const range = { fromOffset: toPublicOffset(fromOffset), endOffset: toPublicOffset(endOffset) };
-  const facts = { object, isMissing: missing, isMark: mark };
-  return publicResult({ topic, partition, ...facts, ...range, message });
+  const json = { object, isMissing: missing, isMark: mark };
+  return publicResult({ topic, partition, ...json, ...range, message });
 }

@@ -7,7 +7,7 @@ import {
   type Route,
   type RouteEffect,
   type RouteEvent,
-  type RouteFacts,
+  type RouteInputs,
   searchError,
   sparesEntries,
   stepRoute,
@@ -58,7 +58,7 @@ export class BrokerRoute implements Connection {
 
   /** Whether a call would go through an entry at once. */
   get isRelayed(): boolean {
-    return this.#route.state === "relayed" && this.#facts().entryLeadsThere;
+    return this.#route.state === "relayed" && this.#json().entryLeadsThere;
   }
 
   /** Whether the advertised address is known to lead to this broker alone. */
@@ -107,7 +107,7 @@ export class BrokerRoute implements Connection {
   }
 
   handle(event: RouteEvent): void {
-    const [next, ...effects] = stepRoute(this.#route, event, this.#facts());
+    const [next, ...effects] = stepRoute(this.#route, event, this.#json());
     this.#route = next;
     for (const effect of effects) this.#apply(effect);
   }
@@ -117,7 +117,7 @@ export class BrokerRoute implements Connection {
     this.#entries.closeAt(this.address);
   }
 
-  #facts(): RouteFacts {
+  #json(): RouteInputs {
     const { relays, isOnlyWay, time } = this.#entries;
     const { isConfirmed, identity } = this.#entries.at(this.entry ?? this.address).check;
     const other = this.direct.check.isConfirmed ? "some broker" : "unknown";
@@ -156,7 +156,7 @@ export class BrokerRoute implements Connection {
 
   #ready(): Connection | undefined {
     if (this.#route.state === "direct" && this.isDirect) return this.direct;
-    const way = wayOf(this.#route, this.#facts());
+    const way = wayOf(this.#route, this.#json());
     this.handle({ type: "called" });
     return way === "none" ? undefined : way === "entry" ? this.#detour : this.direct;
   }
@@ -196,7 +196,7 @@ export class BrokerRoute implements Connection {
     const { check } = this.direct;
     if (listing !== undefined && this.mayBeDirect && !check.isConfirmed) void check.probeBriefly();
     await listing;
-    if (sparesEntries(this.#route, this.#facts())) {
+    if (sparesEntries(this.#route, this.#json())) {
       await this.direct.confirm(entries.scope.signal);
       if (this.isDirect) return this.direct;
     }
@@ -220,7 +220,7 @@ export class BrokerRoute implements Connection {
     }
     this.handle({ type: result.way === "direct" ? "foundDirect" : "foundNothing" });
     if (result.way === "direct") return this.direct;
-    const error = searchError(this.#route, result, this.#facts());
+    const error = searchError(this.#route, result, this.#json());
     if (error !== undefined) throw error;
     const { brokerId } = await this.direct.confirm(entries.scope.signal);
     if (brokerId !== this.brokerId) entries.noteMisdirection(this, brokerId);

@@ -22,7 +22,7 @@ export interface ConsumerStatus {
 }
 
 /** What the status follows from. */
-interface StatusFacts {
+interface StatusInputs {
   readonly cluster: Cluster;
   readonly owner: PartitionOwner;
   readonly feeds: readonly Feed[];
@@ -34,21 +34,21 @@ interface StatusFacts {
 }
 
 /** Derives the status on demand, so that reading records pays nothing for it. */
-export function consumerStatus(facts: StatusFacts): ConsumerStatus {
-  const { cluster, owner, feeds, failure } = facts;
+export function consumerStatus(json: StatusInputs): ConsumerStatus {
+  const { cluster, owner, feeds, failure } = json;
   const status = (state: ConsumerStatus["state"], error?: Error): ConsumerStatus =>
     publicResult({ state, error });
-  if (facts.isClosing || failure !== undefined) return status("closed", failure);
+  if (json.isClosing || failure !== undefined) return status("closed", failure);
   // A paused partition has no subscription, so it tells nothing about its leader.
   const fetching = feeds.filter(({ state }) => state === "unrouted" || state === "subscribed");
   const errors = fetching.map((feed) => feedError(cluster, feed));
   const leaderError = errors.includes(undefined) ? undefined : errors[0];
   const error = owner.groupError ?? leaderError;
   const awaitsLeader =
-    facts.hasFixedPartitions && fetching.length > 0 && !feeds.some((feed) => feed.isConfirmed);
+    json.hasFixedPartitions && fetching.length > 0 && !feeds.some((feed) => feed.isConfirmed);
   if (!owner.hasStarted || awaitsLeader) return status("connecting", error);
   if (error !== undefined) return status("disconnected", error);
-  return status(facts.isPaused ? "paused" : "running");
+  return status(json.isPaused ? "paused" : "running");
 }
 
 /** Why a feed is not read. One without a known leader makes no attempt, and has no error itself. */

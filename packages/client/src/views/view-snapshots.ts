@@ -9,7 +9,7 @@ import { firstDifference } from "../core/serdes/value-shape.ts";
 import {
   foldedPartitions,
   type Mismatch,
-  type SnapshotFacts,
+  type SnapshotInputs,
   type SnapshotFate,
   snapshotFate,
 } from "./core/snapshot-fate.ts";
@@ -207,7 +207,7 @@ export class ViewSnapshots<State> {
     const hasRival = this.#claim?.rival === "other-code";
     const view = { topic, foldVersion: this.#foldVersion, partitions, hasRival, isAccepted };
     let bounds: readonly ReplayPartition[] = [];
-    const decide = async (states: SnapshotFacts["states"]): Promise<SnapshotFate> => {
+    const decide = async (states: SnapshotInputs["states"]): Promise<SnapshotFate> => {
       const fateIf = (canRebuild: boolean) => snapshotFate({ ...view, header, states, canRebuild });
       // The brokers are asked only if their answer matters.
       const matters = fateIf(true).action !== fateIf(false).action;

@@ -134,8 +134,8 @@ describe("status mapping", () => {
       maxKeys: 40,
     });
     fc.assert(
-      fc.property(text, details, (message, facts) => {
-        const error = new CodedError("INVALID_REQUEST", `${message}\ud800`, { details: facts });
+      fc.property(text, details, (message, info) => {
+        const error = new CodedError("INVALID_REQUEST", `${message}\ud800`, { details: info });
         const status = toCallStatus(error);
         expect(() => encodeURI(status.details)).not.toThrow();
         const [bytes] = status.metadata.get(ERROR_METADATA_KEY);

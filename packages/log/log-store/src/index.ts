@@ -1,4 +1,4 @@
-export type { SegmentFacts } from "./core/checkpoint-format.ts";
+export type { SegmentInfo } from "./core/checkpoint-format.ts";
 export { contradictionReason, isContradiction } from "./core/contradiction.ts";
 export type { Extent, SegmentRange } from "./core/copy-offer.ts";
 export { type Frame } from "./core/frame.ts";

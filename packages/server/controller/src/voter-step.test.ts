@@ -1,7 +1,7 @@
 import { brokerId, type ReplicaEpoch } from "@stratalog/base";
 import { brokerStateOf, emptyImage, type ReplicaSet } from "@stratalog/metadata";
 import { describe, expect, it } from "vitest";
-import { nextVoterStep, type VoterFacts } from "./voter-step.ts";
+import { nextVoterStep, type VoterInputs } from "./voter-step.ts";
 
 const self = brokerId(1);
 const here = (epoch: number) => ({ brokerId: self, replicaEpoch: epoch as ReplicaEpoch });
@@ -12,7 +12,7 @@ function changing(replicas: ReplicaSet["replicas"], wanted: ReplicaSet["replicas
   return { replicas, wanted: { replicas: wanted, reason: "lost", superseded: [] } };
 }
 
-function stepOf(controller: ReplicaSet, facts: Partial<VoterFacts> = {}, firstEpoch = 0): string {
+function stepOf(controller: ReplicaSet, inputs: Partial<VoterInputs> = {}, firstEpoch = 0): string {
   const brokerStates = new Map([[self, { ...brokerStateOf(emptyImage(), self), firstEpoch }]]);
   const image = { ...emptyImage(), controller, brokerStates };
   return nextVoterStep({
@@ -21,7 +21,7 @@ function stepOf(controller: ReplicaSet, facts: Partial<VoterFacts> = {}, firstEp
     isCurrent: true,
     isFounder: false,
     logEpoch: undefined,
-    ...facts,
+    ...inputs,
   }).type;
 }
 

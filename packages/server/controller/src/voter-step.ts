@@ -5,7 +5,7 @@ import { hasReplica, isRetiredReplica, type MetadataImage, replicaOn } from "@st
 export const FOUNDING_EPOCH = 0 as ReplicaEpoch;
 
 /** What a broker knows of its replica of the controller. */
-export interface VoterFacts {
+export interface VoterInputs {
   readonly self: BrokerId;
   /**
    * The newest metadata that the data directory has seen. If the directory has a log of the
@@ -37,8 +37,8 @@ export type VoterStep =
   | { readonly type: "run" | "join" | "delete" | "missing"; readonly replica: ReplicaIdentity };
 
 /** Compares the controller's log in a directory with the metadata. */
-export function nextVoterStep(facts: VoterFacts): VoterStep {
-  const { self, image, isCurrent, isFounder, logEpoch } = facts;
+export function nextVoterStep(inputs: VoterInputs): VoterStep {
+  const { self, image, isCurrent, isFounder, logEpoch } = inputs;
   const stored = { brokerId: self, replicaEpoch: logEpoch ?? FOUNDING_EPOCH };
   // The metadata names no voters yet, so the directory alone decides.
   if (image.controller.replicas.length === 0) {

@@ -23,7 +23,7 @@ import { GroupService } from "./groups/group-service.ts";
 import { KafkaGroupService } from "./groups/kafka-group-service.ts";
 import type { AccessHost } from "./ports/access-host.ts";
 import type { BatchRecoder } from "./ports/batch-recoder.ts";
-import type { BrokerFacts } from "./ports/broker-facts.ts";
+import type { LocalBrokerInfo } from "./ports/broker-info.ts";
 import type { ClusterUpgrade } from "./ports/cluster-upgrade.ts";
 import type { ClusterMetadata, Controller, Leaders } from "./ports/cluster.ts";
 import type { DeletionBackups } from "./ports/deletion-backups.ts";
@@ -74,7 +74,7 @@ export interface ServicesOptions {
   readonly controller: Controller;
   readonly coordinator: GroupCoordinator;
   readonly transactionCoordinator: TransactionCoordinator;
-  readonly brokerFacts: BrokerFacts;
+  readonly brokerInfo: LocalBrokerInfo;
   readonly upgrade: ClusterUpgrade;
   readonly drains: Drains;
   readonly elections: PreferredElections;
@@ -183,7 +183,7 @@ export function createServices(options: ServicesOptions): Services {
     topics,
     topicConfig,
     topicRefusals: refusals,
-    broker: new BrokerService({ ...options, access, facts: options.brokerFacts }),
+    broker: new BrokerService({ ...options, access, info: options.brokerInfo }),
     cluster: new ClusterService({
       ...options,
       clients,
@@ -193,7 +193,7 @@ export function createServices(options: ServicesOptions): Services {
     archive: new ArchiveService({ ...options, access, finder }),
     drains: new DrainService({ brokerId, access, drains: options.drains }),
     elections: new ElectionService({ ...options, access }),
-    settings: new SettingsService({ ...options, access, facts: options.brokerFacts }),
+    settings: new SettingsService({ ...options, access, info: options.brokerInfo }),
     repairs: new RepairService({ ...options, access, refusals }),
     scrub: new ScrubService({ access, metadata, scrub: options.scrub }),
     clients,

@@ -3,7 +3,7 @@ export { parseEmptyEnd } from "./core/empty-end.ts";
 export { importError } from "./core/import-error.ts";
 export type { ImportPlan, TopicPlan } from "./core/import-plan.ts";
 export { SOURCE_SETTING } from "./core/kept-settings.ts";
-export type { SourceQueue } from "./core/source-facts.ts";
+export type { SourceQueue } from "./core/source-info.ts";
 export { settingIn } from "./core/topic-state.ts";
 export { type FinishedImport, finishKafkaImport } from "./io/finish-import.ts";
 export type { ImportOptions, ImportProgress } from "./io/import-session.ts";

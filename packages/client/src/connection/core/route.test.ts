@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { type Route, type RouteEvent, stepRoute } from "./route.ts";
 import { NEVER_GREETED } from "./unreachable-error.ts";
 
-const FACTS = {
+const INPUTS = {
   advertisedLeadsTo: "unknown",
   entryLeadsThere: true,
   entriesRelay: true,
@@ -18,7 +18,7 @@ const found = { type: "foundEntry", entry: "a" } as const;
 function after(...events: RouteEvent[]): string {
   let route: Route = { state: "unknown" };
   let effects: { type: string }[] = [];
-  for (const event of events) [route, ...effects] = stepRoute(route, event, FACTS);
+  for (const event of events) [route, ...effects] = stepRoute(route, event, INPUTS);
   return [route.state, ...effects.map(({ type }) => type)].join(" ");
 }
 

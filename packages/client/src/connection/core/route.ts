@@ -24,7 +24,7 @@ export type Route =
   | { readonly state: "abandoned"; readonly entry: string };
 
 /** What probes and metadata currently say about the addresses of a route. */
-export interface RouteFacts {
+export interface RouteInputs {
   readonly advertisedLeadsTo: "this broker" | "some broker" | "unknown";
   readonly entryLeadsThere: boolean;
   readonly entriesRelay: boolean;
@@ -55,13 +55,13 @@ type Step = readonly [next: Route, ...effects: RouteEffect[]];
 const DOWN_MS = 1_000;
 
 /** Makes every transition of a route. */
-export function stepRoute(route: Route, event: RouteEvent, facts: RouteFacts): Step {
+export function stepRoute(route: Route, event: RouteEvent, json: RouteInputs): Step {
   switch (event.type) {
     case "called": {
-      const way = wayOf(route, facts);
-      if (way === "direct") return stepRoute(route, { type: "foundDirect" }, facts);
+      const way = wayOf(route, json);
+      if (way === "direct") return stepRoute(route, { type: "foundDirect" }, json);
       if (way !== "entry" || route.state !== "redialling") return [route];
-      return stepRoute(route, { type: "foundEntry", entry: route.entry }, facts);
+      return stepRoute(route, { type: "foundEntry", entry: route.entry }, json);
     }
     case "foundDirect":
       return [{ state: "direct" }, { type: "retire" }, { type: "moveStreams" }];
@@ -76,12 +76,12 @@ export function stepRoute(route: Route, event: RouteEvent, facts: RouteFacts): S
       return [{ state: "relayed", entry }, { type: "retire" }, { type: "connect", entry }];
     }
     case "foundNothing":
-      return [wasDirect(route) ? { state: "down", untilMs: facts.nowMs + DOWN_MS } : route];
+      return [wasDirect(route) ? { state: "down", untilMs: json.nowMs + DOWN_MS } : route];
     case "directProbeFailed": {
       // The broker is probably down, and failover must not wait for the entries to say so.
       const { error } = event;
       const isDown =
-        isUnreachable(error) && !isForeign(error) && facts.advertisedLeadsTo === "unknown";
+        isUnreachable(error) && !isForeign(error) && json.advertisedLeadsTo === "unknown";
       return wasDirect(route) && isDown ? [route, { type: "failCalls", error }] : [route];
     }
     case "relayedCallFailed":
@@ -89,7 +89,7 @@ export function stepRoute(route: Route, event: RouteEvent, facts: RouteFacts): S
       if ("entry" in route && cannotRelay(event.error))
         return [{ ...route, state: "abandoned" }, { type: "retire" }];
       // With probes in between, round robin could give every replacement to the same broker.
-      if ("entry" in route && mayRedial(route, event.error, facts))
+      if ("entry" in route && mayRedial(route, event.error, json))
         return [{ state: "redialling", entry: route.entry }];
       return [isUnreachable(event.error) ? doubted(route) : route];
     case "brokerSilent":
@@ -103,16 +103,16 @@ export function stepRoute(route: Route, event: RouteEvent, facts: RouteFacts): S
 }
 
 /** The way that a call can take without a search. */
-export function wayOf({ state }: Route, facts: RouteFacts): "direct" | "shared" | "entry" | "none" {
-  if (state !== "unknown" && facts.advertisedLeadsTo === "this broker") return "direct";
-  if (state === "redialling" && (facts.entriesRelay || facts.entryLeadsThere)) return "entry";
-  if (state === "relayed" && facts.entryLeadsThere) return "entry";
-  const isShared = state === "shared" && facts.advertisedLeadsTo === "some broker";
-  return isShared && !facts.entriesRelay ? "shared" : "none";
+export function wayOf({ state }: Route, json: RouteInputs): "direct" | "shared" | "entry" | "none" {
+  if (state !== "unknown" && json.advertisedLeadsTo === "this broker") return "direct";
+  if (state === "redialling" && (json.entriesRelay || json.entryLeadsThere)) return "entry";
+  if (state === "relayed" && json.entryLeadsThere) return "entry";
+  const isShared = state === "shared" && json.advertisedLeadsTo === "some broker";
+  return isShared && !json.entriesRelay ? "shared" : "none";
 }
 
 /** Whether a search leaves the entries alone, because they have just failed to reach the broker. */
-export function sparesEntries(route: Route, { nowMs }: RouteFacts): boolean {
+export function sparesEntries(route: Route, { nowMs }: RouteInputs): boolean {
   return route.state === "down" && nowMs < route.untilMs;
 }
 
@@ -142,7 +142,7 @@ function cannotRelay({ code, details }: CodedError): boolean {
 }
 
 /** A refused dial gets only one more try, because the entry itself may be down. */
-function mayRedial(route: Route, error: CodedError, { entriesRelay }: RouteFacts): boolean {
+function mayRedial(route: Route, error: CodedError, { entriesRelay }: RouteInputs): boolean {
   if (wasNeverGreeted(error)) return route.state !== "abandoned";
   return entriesRelay && isFailedDial(error) && route.state === "relayed" && !route.isRedialled;
 }
@@ -155,13 +155,13 @@ function doubted(route: Route): Route {
 export function searchError(
   route: Route,
   { direct, ofEntries }: SearchFailures,
-  facts: RouteFacts,
+  json: RouteInputs,
 ): CodedError | undefined {
   // An entry that is down may relay when it is back, so its failure comes before an obstacle.
   const ofEntry = ofEntries.find(({ details }) => details["relayObstacle"] === undefined);
-  if (facts.usesOnlyEntries) return ofEntry ?? ofEntries[0];
-  const mayRelay = ofEntry !== undefined && (facts.entriesRelay || "entry" in route);
-  if (!mayRelay) return facts.advertisedLeadsTo === "unknown" ? direct : undefined;
+  if (json.usesOnlyEntries) return ofEntry ?? ofEntries[0];
+  const mayRelay = ofEntry !== undefined && (json.entriesRelay || "entry" in route);
+  if (!mayRelay) return json.advertisedLeadsTo === "unknown" ? direct : undefined;
   if ("entry" in route || direct === undefined || isAccessError(ofEntry)) return ofEntry;
   // Another cluster at the advertised address is no reason to give up while the entries may help.
   return isForeign(direct) && !direct.retriable ? asOutage(direct) : direct;

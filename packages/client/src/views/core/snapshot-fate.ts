@@ -2,7 +2,7 @@ import type { KnownTopic } from "../../connection/core/metadata-cache.ts";
 import type { ViewHeader } from "./view-header.ts";
 
 /** What a starting view knows about itself and the snapshot that it has found. */
-export interface SnapshotFacts {
+export interface SnapshotInputs {
   readonly header: ViewHeader;
   readonly topic: Pick<KnownTopic, "topicId" | "origin" | "formerTopicIds">;
   readonly foldVersion: number;
@@ -30,17 +30,17 @@ export type SnapshotFate =
  * A snapshot of another topic or version is obsolete. Any other that is in doubt is rebuilt if the
  * topic allows it, and is never deleted if it does not.
  */
-export function snapshotFate(facts: SnapshotFacts): SnapshotFate {
-  const { header, topic, canRebuild } = facts;
+export function snapshotFate(json: SnapshotInputs): SnapshotFate {
+  const { header, topic, canRebuild } = json;
   const isOfTopic = [topic.topicId, ...topic.formerTopicIds].includes(header.topicId);
-  if (!isOfTopic || header.foldVersion !== facts.foldVersion) return { action: "rebuild" };
-  const mismatch = mismatchOf(facts);
+  if (!isOfTopic || header.foldVersion !== json.foldVersion) return { action: "rebuild" };
+  const mismatch = mismatchOf(json);
   if (mismatch === undefined) {
-    const isInDoubt = facts.states !== "exact" || header.isInherited;
+    const isInDoubt = json.states !== "exact" || header.isInherited;
     return { action: isInDoubt && canRebuild ? "rebuild" : "resume" };
   }
   if (canRebuild) return { action: "rebuild", mismatch };
-  return { action: facts.isAccepted ? "resume" : "refuse", mismatch };
+  return { action: json.isAccepted ? "resume" : "refuse", mismatch };
 }
 
 /** The partitions of which a snapshot has records. */
@@ -48,7 +48,7 @@ export function foldedPartitions({ positions }: ViewHeader): readonly number[] {
   return [...positions.keys()].filter((partition) => positions.get(partition) !== 0);
 }
 
-function mismatchOf({ header, topic, partitions, hasRival }: SnapshotFacts): Mismatch | undefined {
+function mismatchOf({ header, topic, partitions, hasRival }: SnapshotInputs): Mismatch | undefined {
   if (hasRival) return "other-view";
   const isUnread = (partition: number): boolean => partitions?.includes(partition) === false;
   if (foldedPartitions(header).some(isUnread)) return "other-partitions";

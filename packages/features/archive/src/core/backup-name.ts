@@ -30,9 +30,13 @@ export function seriesPrefix(clusterId: string, series: BackupSeries): string {
   return `${backupsFolder(clusterId)}${series}-`;
 }
 
-export function namedBackup(prefix: string, facts: Omit<Backup, "name">): Backup {
-  const fields = [fixedHex(facts.number, 12), fixedHex(facts.term, 8), fixedHex(facts.takenMs, 12)];
-  return { ...facts, name: prefix + fields.join("-") };
+export function namedBackup(prefix: string, backup: Omit<Backup, "name">): Backup {
+  const fields = [
+    fixedHex(backup.number, 12),
+    fixedHex(backup.term, 8),
+    fixedHex(backup.takenMs, 12),
+  ];
+  return { ...backup, name: prefix + fields.join("-") };
 }
 
 /** Returns undefined if the name is not that of a backup. */

@@ -7,7 +7,7 @@ export interface ArchivePlace {
 }
 
 /** The fields that are encoded in an object's name. */
-export interface ObjectFacts {
+export interface ObjectNameFields {
   /**
    * The object has the committed records from here to `endOffset`. Its first batch may begin
    * earlier.
@@ -25,7 +25,7 @@ export interface ObjectFacts {
 }
 
 /** An object of records in the store. */
-export interface StoredObject extends ObjectFacts {
+export interface StoredObject extends ObjectNameFields {
   readonly name: string;
   readonly sizeBytes: number;
   /** The listing says that the object is in cold storage. */
@@ -64,8 +64,8 @@ export function generationPrefixes(
   return ["/", "."].map((separator) => topicFolder(clusterId, topicId) + partition + separator);
 }
 
-export function objectName(folder: string, facts: ObjectFacts): string {
-  return folder + FIELDS.map(([field, digits]) => fixedHex(facts[field], digits)).join("-");
+export function objectName(folder: string, fields: ObjectNameFields): string {
+  return folder + FIELDS.map(([field, digits]) => fixedHex(fields[field], digits)).join("-");
 }
 
 /**
@@ -82,7 +82,7 @@ export function nameAfter(folder: string, offset: number): string {
  */
 export function parseObjectName(
   folder: string,
-  listed: Omit<StoredObject, keyof ObjectFacts>,
+  listed: Omit<StoredObject, keyof ObjectNameFields>,
 ): StoredObject | undefined {
   const match = OBJECT_NAME.exec(listed.name.slice(folder.length));
   if (match === null) return undefined;

@@ -96,8 +96,8 @@ export class BackupWriter<State> {
     const content = source.contentOf(state);
     const text = JSON.stringify(content);
     if (text !== this.#savedText) {
-      const facts = { number: (this.#newest?.number ?? 0) + 1, term: this.term, takenMs };
-      const backup = namedBackup(seriesPrefix(clusterId, this.#series), facts);
+      const fields = { number: (this.#newest?.number ?? 0) + 1, term: this.term, takenMs };
+      const backup = namedBackup(seriesPrefix(clusterId, this.#series), fields);
       // An upload that fails may still reach the store, so the newest content is unknown for now.
       this.#savedText = undefined;
       await this.#bucket.put(backup.name, [sealJson(content)]);

@@ -33,13 +33,13 @@ it("gives up exactly the offsets that no object has, however the objects overlap
       const store = new MemoryObjectStore();
       const objects = all.map(([firstOffset, span]) => {
         const at = Math.floor(firstOffset / 10);
-        const facts = {
+        const fields = {
           firstOffset,
           endOffset: Math.min(firstOffset + span, 10 * at + 10),
           ...NO_TOTALS,
         };
-        store.objects.set(objectName(FOLDERS[at], facts), new Uint8Array(1));
-        return facts;
+        store.objects.set(objectName(FOLDERS[at], fields), new Uint8Array(1));
+        return fields;
       });
       const stored = new StoredPartition(store, PLACE);
       const state = withGaps(MARK, await findMissingObjects(stored, MARK));

@@ -3,13 +3,13 @@ import { crcOf, endOffsetOf } from "@stratalog/record-batch";
 import type { ArchiveTip } from "../core/archive-state.ts";
 import { writtenByMs } from "../core/backlog.ts";
 import { ObjectBuilder } from "../core/object-format.ts";
-import type { ObjectFacts } from "../core/object-name.ts";
+import type { ObjectNameFields } from "../core/object-name.ts";
 import { newestTimeIn } from "./archived-times.ts";
 import type { ArchiveContext } from "./archive-context.ts";
 
 /** An object that has been built in memory and is ready for upload. */
 export interface MadeObject {
-  readonly facts: ObjectFacts;
+  readonly fields: ObjectNameFields;
   readonly parts: readonly Uint8Array[];
   /** The archive's end and totals once this object is added. */
   readonly tip: ArchiveTip;
@@ -56,8 +56,8 @@ export async function makeObject(
   const closedMs = Math.floor(writtenByMs(log.segments(), endOffset, clock.wallMs()));
   const { totalBytes: bytesBefore } = before;
   const totalBytes = parts.reduce((sum, { length }) => sum + length, bytesBefore);
-  const facts = { firstOffset, endOffset, bytesBefore, maxTimestampMs, closedMs, lastCrc };
-  return { facts, parts, tip: { endOffset, totalBytes, maxTimestampMs } };
+  const fields = { firstOffset, endOffset, bytesBefore, maxTimestampMs, closedMs, lastCrc };
+  return { fields, parts, tip: { endOffset, totalBytes, maxTimestampMs } };
 }
 
 /** Returns the checksum of the last batch if that batch ends at `endOffset`, and otherwise 0. */

@@ -108,7 +108,7 @@ export class Rebaser {
       const made = await makeObject(this.#context, before, endOffset);
       // A repair may have brought erased records back into the log.
       if (log.erasureSetbacks !== setbacks) return undefined;
-      if (made !== undefined) await bucket.put(objectName(folder, made.facts), made.parts, signal);
+      if (made !== undefined) await bucket.put(objectName(folder, made.fields), made.parts, signal);
       return made?.tip;
     };
     let tip: ArchiveTip | undefined = { endOffset: startOffset, totalBytes: 0, maxTimestampMs: 0 };
@@ -122,9 +122,9 @@ export class Rebaser {
     // tombstone.
     if (tip === undefined || log.tombstonesRemovedBelow !== tombstonesRemovedBelow) return;
     const madeMs = Math.floor(bucket.options.clock.wallMs());
-    const facts = { endOffset, sizeBytes: tip.totalBytes, replacedBytes, cleanOffset, madeMs };
+    const fields = { endOffset, sizeBytes: tip.totalBytes, replacedBytes, cleanOffset, madeMs };
     // Releases without erasure refuse a state with a field that they do not know.
-    const base = { ...id, ...facts, ...(erasedOffset > 0 && { erasedOffset }) };
+    const base = { ...id, ...fields, ...(erasedOffset > 0 && { erasedOffset }) };
     proposeOrThrow(this.#context, { type: "rebased", base });
     this.#isProposed = true;
   }

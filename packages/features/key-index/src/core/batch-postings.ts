@@ -45,7 +45,7 @@ export interface ScanRules {
   readonly skipsPartitionCheck?: boolean;
 }
 
-interface BatchFacts {
+interface BatchInfo {
   readonly baseOffset: number;
   readonly span: number;
   readonly isInTransaction: boolean;
@@ -58,7 +58,7 @@ let bareKeys: BareKeys | undefined;
  * Collects the postings of an uncompressed batch. Returns undefined if its records are malformed.
  */
 export function scanPostings(
-  batch: BatchFacts,
+  batch: BatchInfo,
   cursor: RecordCursor,
   rules: ScanRules,
   reused?: BatchPostings,
@@ -74,12 +74,12 @@ export function scanPostings(
 
 class BatchScan {
   readonly found: BatchPostings;
-  readonly #batch: BatchFacts;
+  readonly #batch: BatchInfo;
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
   readonly #rules: ScanRules;
 
-  constructor(batch: BatchFacts, bytes: Uint8Array, rules: ScanRules, found: BatchPostings) {
+  constructor(batch: BatchInfo, bytes: Uint8Array, rules: ScanRules, found: BatchPostings) {
     this.#batch = batch;
     this.#bytes = bytes;
     this.#view = viewOf(bytes);

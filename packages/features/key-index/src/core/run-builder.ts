@@ -32,7 +32,7 @@ export class RunBuilder {
     this.packer.seal();
     const { hashCount } = this.packer;
     const footer = encodeRunFooter({
-      facts: { ...origin, hashCount, postingCount: this.#postingCount },
+      info: { ...origin, hashCount, postingCount: this.#postingCount },
       fences: Uint32Array.from(this.packer.fences),
       filter: shrunkFilter(this.#filter, hashCount),
     });

@@ -18,14 +18,14 @@ export interface RunOrigin extends IndexSpan, RunContent {
   readonly marks: readonly TimeMark[];
 }
 
-export interface RunFacts extends RunOrigin {
+export interface RunInfo extends RunOrigin {
   readonly hashCount: number;
   readonly postingCount: number;
 }
 
 /** The part of a run that stays in memory. */
 export interface RunFooter {
-  readonly facts: RunFacts;
+  readonly info: RunInfo;
   readonly fences: Uint32Array;
   readonly filter: Uint8Array;
 }
@@ -33,7 +33,7 @@ export interface RunFooter {
 export const RUN_TRAILER_BYTES = 16;
 
 const count = shape.integer(0);
-const factsShape = shape.object({
+const infoShape = shape.object({
   version: shape.version(1),
   fromOffset: count,
   endOffset: count,
@@ -46,8 +46,8 @@ const factsShape = shape.object({
   postingCount: count,
 });
 
-export function encodeRunFooter({ facts, fences, filter }: RunFooter): Uint8Array {
-  const json = encodeJson({ version: 1, ...facts });
+export function encodeRunFooter({ info, fences, filter }: RunFooter): Uint8Array {
+  const json = encodeJson({ version: 1, ...info });
   const trailerAt = fences.byteLength + filter.length + json.length;
   const bytes = new Uint8Array(trailerAt + RUN_TRAILER_BYTES);
   const view = new DataView(bytes.buffer);
@@ -63,9 +63,9 @@ export function encodeRunFooter({ facts, fences, filter }: RunFooter): Uint8Arra
 
 /** Where the footer begins in a file of this size that ends with this trailer. */
 export function runFooterPosition(trailer: Uint8Array, fileBytes: number): number {
-  const { blockCount, filterBytes, factsBytes } = readTrailer(trailer);
+  const { blockCount, filterBytes, infoBytes: infoBytes } = readTrailer(trailer);
   const position = blockCount * RUN_BLOCK_BYTES;
-  const expected = position + 4 * blockCount + filterBytes + factsBytes + RUN_TRAILER_BYTES;
+  const expected = position + 4 * blockCount + filterBytes + infoBytes + RUN_TRAILER_BYTES;
   if (expected !== fileBytes) throw new IndexDamage(`${fileBytes} bytes in place of ${expected}`);
   return position;
 }
@@ -77,15 +77,15 @@ export function decodeRunFooter(bytes: Uint8Array): RunFooter {
     throw new IndexDamage("the footer fails its checksum");
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  const factsAt = 4 * blockCount + filterBytes;
-  const decoding = decodeJson(bytes.subarray(factsAt, -RUN_TRAILER_BYTES), factsShape);
+  const infoAt = 4 * blockCount + filterBytes;
+  const decoding = decodeJson(bytes.subarray(infoAt, -RUN_TRAILER_BYTES), infoShape);
   if (!decoding.ok)
     throw new IndexDamage("the footer has a format that this release does not know");
-  const { version: _, seed, ...facts } = decoding.value;
+  const { version: _, seed, ...info } = decoding.value;
   return {
-    facts: { ...facts, seed: [seed[0] ?? 0, seed[1] ?? 0] },
+    info: { ...info, seed: [seed[0] ?? 0, seed[1] ?? 0] },
     fences: Uint32Array.from({ length: blockCount }, (_none, at) => view.getUint32(4 * at)),
-    filter: bytes.slice(4 * blockCount, factsAt),
+    filter: bytes.slice(4 * blockCount, infoAt),
   };
 }
 
@@ -94,7 +94,7 @@ function readTrailer(bytes: Uint8Array) {
   return {
     blockCount: view.getUint32(0),
     filterBytes: view.getUint32(4),
-    factsBytes: view.getUint32(8),
+    infoBytes: view.getUint32(8),
     checksum: view.getUint32(12),
   };
 }

@@ -35,7 +35,7 @@ export async function makeRun(fileSystem: FileSystem, job: RunJob): Promise<void
       await write(handle, job, [source], source.postings.length);
     } else {
       await withRunFiles(fileSystem, { directory, spans: source }, (runs) => {
-        const hashCountMax = runs.reduce((sum, { facts }) => sum + facts.hashCount, 0);
+        const hashCountMax = runs.reduce((sum, { info }) => sum + info.hashCount, 0);
         return write(handle, job, runs, hashCountMax);
       });
     }

@@ -79,7 +79,7 @@ export class PostingStore {
   private constructor(place: RunLocation, runs: readonly RunFile[], firstOffset: number) {
     this.#place = place;
     this.#runs = runs;
-    this.#endOffset = runs.at(-1)?.facts.endOffset ?? firstOffset;
+    this.#endOffset = runs.at(-1)?.info.endOffset ?? firstOffset;
     this.#newest = new PostingTable(this.#endOffset);
     this.#oldest = this.#newest;
   }
@@ -94,12 +94,12 @@ export class PostingStore {
         if (!(error instanceof IndexDamage)) throw error;
         wanted.onDamage(join(directory, runName(span)), error);
       });
-      if (run === undefined || !wanted.fits(run.facts)) break;
-      if (String(run.facts.seed) !== String((runs[0] ?? run).facts.seed)) break;
+      if (run === undefined || !wanted.fits(run.info)) break;
+      if (String(run.info.seed) !== String((runs[0] ?? run).info.seed)) break;
       runs.push(run);
     }
-    if ((runs.at(-1)?.facts.endOffset ?? 0) < wanted.leastEndOffset) runs.length = 0;
-    const kept = new Set(runs.map(({ facts }) => runName(facts)));
+    if ((runs.at(-1)?.info.endOffset ?? 0) < wanted.leastEndOffset) runs.length = 0;
+    const kept = new Set(runs.map(({ info }) => runName(info)));
     for (const name of names) if (!kept.has(name)) await fileSystem.remove(join(directory, name));
     // Otherwise a discarded run could reappear after a power cut, and be taken for part of this
     // log.
@@ -127,7 +127,7 @@ export class PostingStore {
   }
 
   get seed(): HashSeed | undefined {
-    return this.#runs[0]?.facts.seed;
+    return this.#runs[0]?.info.seed;
   }
 
   /** Adds a batch's postings, except those below `endOffset`. */
@@ -185,7 +185,7 @@ export class PostingStore {
   async findRevisions(query: RevisionQuery, isInUse: () => boolean): Promise<Float64Array> {
     const { directory, findRevisions } = this.#place;
     const spans = this.#runs
-      .map(({ facts: { fromOffset, endOffset } }) => ({ fromOffset, endOffset }))
+      .map(({ info: { fromOffset, endOffset } }) => ({ fromOffset, endOffset }))
       .filter(({ fromOffset }) => fromOffset < query.span.endOffset);
     const tables = [...new Set([this.#oldest, this.#newest])].map(({ rows }) => {
       return { hashes: rows.hashes.slice(), postings: rows.postings.slice() };
@@ -269,20 +269,20 @@ export class PostingStore {
     obsolete: Obsolete,
     content: RunContent,
   ): Promise<boolean> {
-    const empty = this.#runs.filter(({ facts }) => facts.endOffset <= firstOffset);
+    const empty = this.#runs.filter(({ info }) => info.endOffset <= firstOffset);
     if (empty.length > 0) return await this.#replace(empty, []);
-    const merged = nextMerge(this.#runs, ({ facts }) => facts.postingCount) ?? [];
+    const merged = nextMerge(this.#runs, ({ info }) => info.postingCount) ?? [];
     const [first, last] = [merged[0], merged.at(-1)];
     if (first === undefined || last === undefined) return false;
     const { fileSystem, directory, makeRun } = this.#place;
-    const { hashCount: _hashes, postingCount: _postings, ...newest } = last.facts;
-    const origin = { ...newest, ...content, fromOffset: first.facts.fromOffset };
+    const { hashCount: _hashes, postingCount: _postings, ...newest } = last.info;
+    const origin = { ...newest, ...content, fromOffset: first.info.fromOffset };
     const making = makeRun({
       directory,
       origin,
       // Keep tombstones unless the oldest run is merged too, since older runs may have their keys.
       obsolete: first === this.#runs[0] ? obsolete : { ...obsolete, tombstonesRemovedBelow: 0 },
-      source: merged.map(({ facts }) => facts),
+      source: merged.map(({ info }) => info),
     });
     await this.#noteDamage(first, making);
     return await this.#replace(merged, [await RunFile.open(fileSystem, directory, origin)]);

@@ -58,7 +58,7 @@ export class ReplicaIndex implements FollowerHost {
     this.tombstones = new TombstoneFinder(store);
     this.#seed = store.seed ?? [options.random.below(2 ** 32), options.random.below(2 ** 32)];
     this.rules = { settings, partition: state.partition, hasher: new KeyHasher(this.#seed) };
-    this.#marks = store.runs.at(-1)?.facts.marks ?? [];
+    this.#marks = store.runs.at(-1)?.info.marks ?? [];
     this.follower = new LogFollower(context, options, store, this);
   }
 

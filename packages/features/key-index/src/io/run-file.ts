@@ -14,7 +14,7 @@ import { BlockCursor, blocksOf, IndexDamage, RUN_BLOCK_BYTES } from "../core/run
 import {
   decodeRunFooter,
   RUN_TRAILER_BYTES,
-  type RunFacts,
+  type RunInfo,
   type RunFooter,
   runFooterPosition,
 } from "../core/run-footer.ts";
@@ -42,7 +42,7 @@ export interface HashSearch {
  */
 export class RunFile {
   readonly path: string;
-  readonly facts: RunFacts;
+  readonly info: RunInfo;
   readonly sizeBytes: number;
   readonly #fileSystem: FileSystem;
   readonly #footer: RunFooter;
@@ -55,7 +55,7 @@ export class RunFile {
     this.#fileSystem = fileSystem;
     this.path = path;
     this.#footer = footer;
-    this.facts = footer.facts;
+    this.info = footer.info;
     this.sizeBytes = sizeBytes;
   }
 
@@ -68,7 +68,7 @@ export class RunFile {
       const trailer = await readWhole(handle, sizeBytes - RUN_TRAILER_BYTES, RUN_TRAILER_BYTES);
       const position = runFooterPosition(trailer, sizeBytes);
       const footer = decodeRunFooter(await readWhole(handle, position, sizeBytes - position));
-      if (runName(footer.facts) !== runName(span)) throw new IndexDamage("the file is misnamed");
+      if (runName(footer.info) !== runName(span)) throw new IndexDamage("the file is misnamed");
       return new RunFile(fileSystem, path, footer, sizeBytes);
     } finally {
       await handle.close();
@@ -82,7 +82,7 @@ export class RunFile {
 
   /** Checks the Bloom filter, without reading the disk. There are no false negatives. */
   mayHave(hash: KeyHash, { fromOffset, endOffset }: IndexSpan): boolean {
-    const overlaps = fromOffset < this.facts.endOffset && endOffset > this.facts.fromOffset;
+    const overlaps = fromOffset < this.info.endOffset && endOffset > this.info.fromOffset;
     return overlaps && filterMayHave(this.#footer.filter, hash);
   }
 
@@ -183,7 +183,7 @@ export class RunFile {
    */
   async #seek(hash: KeyHash, blocks: { first: number; end: number }, offset: number) {
     let { first, end } = blocks;
-    const isInside = this.facts.fromOffset < offset && offset < this.facts.endOffset;
+    const isInside = this.info.fromOffset < offset && offset < this.info.endOffset;
     while (isInside && end - first > SEEK_BLOCKS) {
       const middle = (first + end) >>> 1;
       const cursor = await this.#read(middle, 1);

@@ -43,7 +43,7 @@ export class TombstoneFinder {
 
   /** Searches one run at a time to limit memory. */
   async #search(hash: KeyHash, span: IndexSpan): Promise<number | undefined> {
-    const ends = this.#store.runs.map(({ facts }) => facts.endOffset);
+    const ends = this.#store.runs.map(({ info }) => info.endOffset);
     const starts = [span.fromOffset, ...ends.filter((end) => end > span.fromOffset)];
     let { endOffset } = span;
     for (const fromOffset of starts.toReversed()) {

@@ -89,18 +89,18 @@ export function select(draft: QueueDraft, filter: JobFilter, maxJobs: number): S
 }
 
 /** What only the leader knows of a job. */
-export interface LeaderFacts {
+export interface LeaderJobInfo {
   lockLeftMs(token: number): number;
   firstOfKey(keyHash: number): number | undefined;
   progressOf(offset: number): string | undefined;
 }
 
 /** The jobs of a run, one by one. */
-export function viewsOf(state: QueueState, run: JobRun, facts: LeaderFacts): readonly JobView[] {
+export function viewsOf(state: QueueState, run: JobRun, info: LeaderJobInfo): readonly JobView[] {
   const { priority, failedCount } = run;
   const token = lockTokenOf(run);
   const lock = run.state === "locked" ? state.locks.get(token) : undefined;
-  const first = run.state === "waiting" ? facts.firstOfKey(run.keyHash) : undefined;
+  const first = run.state === "waiting" ? info.firstOfKey(run.keyHash) : undefined;
   return Array.from({ length: run.count }, (_, at) => {
     const offset = run.offset + at;
     return {
@@ -111,8 +111,8 @@ export function viewsOf(state: QueueState, run: JobRun, facts: LeaderFacts): rea
       ...run.retry,
       timeMs: timeOf(state, run),
       failure: state.failures.of(run, offset),
-      ...(lock && { lock: { worker: lock.worker, token, leftMs: facts.lockLeftMs(token) } }),
-      progress: facts.progressOf(offset),
+      ...(lock && { lock: { worker: lock.worker, token, leftMs: info.lockLeftMs(token) } }),
+      progress: info.progressOf(offset),
       ...(state.aborted.has(offset) && { isAborted: true }),
       behindOffset: first === offset ? undefined : first,
     };

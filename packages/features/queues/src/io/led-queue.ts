@@ -10,7 +10,7 @@ import type { PartContext } from "@stratalog/partition";
 import { Dispatcher, type NewLock } from "../core/dispatcher.ts";
 import { admitDue, reachedScanLimit, skipDeleted } from "../core/intake.ts";
 import type { JobRange, LockedRange, QueueStatus, RefusedRange, Settlement } from "../core/job.ts";
-import { type Backlog, type LeaderFacts, queueStatus } from "../core/inspection.ts";
+import { type Backlog, type LeaderJobInfo, queueStatus } from "../core/inspection.ts";
 import { ascending, countOf, endOf } from "../core/job-run.ts";
 import type { QueueDraft } from "../core/queue-draft.ts";
 import { TAKE_JOBS_MAX } from "../core/queue-limits.ts";
@@ -145,7 +145,7 @@ export class LedQueue {
     return { ...this.status, oldestMs: Math.max(0, this.#leader.context.clock.wallMs() - sinceMs) };
   }
 
-  get facts(): LeaderFacts {
+  get info(): LeaderJobInfo {
     const { keyOrder, progress } = this.dispatcher;
     return {
       lockLeftMs: (token) => Math.round(this.#locks.leftMs(token) ?? 0),

@@ -9,13 +9,13 @@ import type { QueueSet } from "../core/queue-set.ts";
 export function queueFull(
   { state, clock }: PartContext,
   hold: RecordHold,
-  facts: {
+  fields: {
     readonly topic: TopicQueues;
     readonly retention: RetentionPolicy;
     readonly set: QueueSet | undefined;
   },
 ): CodedError | undefined {
-  const { topic, retention, set } = facts;
+  const { topic, retention, set } = fields;
   const { log, highWatermark } = state;
   const offset = Math.max(hold.offset, log.logStartOffset);
   const queue = topic.queues.find(({ number }) => number === hold.queue)?.name;

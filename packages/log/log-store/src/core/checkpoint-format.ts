@@ -10,7 +10,7 @@ import type { TermRun } from "./term-runs.ts";
 // written only after the files that it names are synced.
 
 /** One segment according to its checkpoint: its first `sizeBytes` bytes are synced and trusted. */
-export interface SegmentFacts {
+export interface SegmentInfo {
   readonly baseIndex: number;
   readonly baseOffset: number;
   readonly lastIndex: number;
@@ -127,9 +127,7 @@ export function parseCheckpointKey(
 }
 
 /** The stored form of a checkpoint value. */
-export function encodeCheckpoint(
-  value: GroupCheckpoint | SegmentFacts | WalCheckpoint,
-): Uint8Array {
+export function encodeCheckpoint(value: GroupCheckpoint | SegmentInfo | WalCheckpoint): Uint8Array {
   const hasMembership = "membership" in value && value.membership !== undefined;
   const version = hasMembership || "generation" in value ? EXTENDED_VERSION : VERSION;
   return encodeUtf8(JSON.stringify({ version, ...value }));
@@ -152,7 +150,7 @@ export function decodeWalCheckpoint(bytes: Uint8Array): Stored<WalCheckpoint> {
   return isCount(replayFrom) && isCount(syncedThrough) ? { replayFrom, syncedThrough } : undefined;
 }
 
-export function decodeSegmentFacts(bytes: Uint8Array): Stored<SegmentFacts> {
+export function decodeSegmentInfo(bytes: Uint8Array): Stored<SegmentInfo> {
   const fields = parseFields(bytes, EXTENDED_VERSION);
   if (fields === undefined || fields === "later") return fields;
   const { baseIndex, baseOffset, lastIndex, nextOffset, sizeBytes } = fields;

@@ -1,4 +1,4 @@
-import { type GroupCheckpoint, groupKey, type SegmentFacts } from "./checkpoint-format.ts";
+import { type GroupCheckpoint, groupKey, type SegmentInfo } from "./checkpoint-format.ts";
 import type { FrameHeader } from "./frame-codec.ts";
 import type { StoredHardState } from "./hard-state.ts";
 import { LogShape } from "./log-shape.ts";
@@ -157,7 +157,7 @@ export class GroupReplay {
   }
 
   /** The whole log so far is in synced segments, so no earlier entry has to be appended. */
-  #applySegments(segments: readonly SegmentFacts[]): void {
+  #applySegments(segments: readonly SegmentInfo[]): void {
     const bounds = this.#shape.bounds();
     const keptIndex = this.#reset === undefined ? this.#cutIndex : -1;
     this.#placements.push({ segments, firstIndex: bounds.firstIndex, keptIndex });

@@ -1,4 +1,4 @@
-import type { SegmentFacts } from "./checkpoint-format.ts";
+import type { SegmentInfo } from "./checkpoint-format.ts";
 import { SEGMENT_BYTES_MAX } from "./segment-format.ts";
 
 /** Limits of one segment. Topic configuration may change them at any time. */
@@ -12,7 +12,7 @@ export interface SegmentLimits {
 }
 
 /** The segment that is being written. */
-export interface OpenSegmentFacts {
+export interface OpenSegmentInfo {
   readonly sizeBytes: number;
   readonly baseIndex: number;
   readonly baseOffset: number;
@@ -22,7 +22,7 @@ export interface OpenSegmentFacts {
 }
 
 /** The frame that is written next. */
-export interface NextFrameFacts {
+export interface NextFrameInfo {
   readonly index: number;
   readonly endOffset: number;
   readonly byteLength: number;
@@ -38,8 +38,8 @@ export const RELATIVE_MAX = 0xffff_ffff;
  * any frame.
  */
 export function rollReason(
-  segment: OpenSegmentFacts,
-  next: NextFrameFacts,
+  segment: OpenSegmentInfo,
+  next: NextFrameInfo,
   limits: SegmentLimits & { readonly nowMs: number },
 ): RollReason | undefined {
   if (segment.isEmpty) return undefined;
@@ -63,7 +63,7 @@ const WORTH_FREEING_SHARE = 1 / 1024;
  * can go with the last of them. Not all need to be: producers go on writing during a deletion.
  */
 export function isMostlyDeleted(
-  { baseOffset, nextOffset, sizeBytes }: SegmentFacts,
+  { baseOffset, nextOffset, sizeBytes }: SegmentInfo,
   logStartOffset: number,
   { segmentBytes }: SegmentLimits,
 ): boolean {

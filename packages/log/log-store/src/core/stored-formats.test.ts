@@ -3,13 +3,13 @@ import { groupNumber } from "@stratalog/base";
 import { describe, expect, test } from "vitest";
 import {
   decodeGroupCheckpoint,
-  decodeSegmentFacts,
+  decodeSegmentInfo,
   decodeWalCheckpoint,
   encodeCheckpoint,
   type GroupCheckpoint,
   groupKey,
   parseCheckpointKey,
-  type SegmentFacts,
+  type SegmentInfo,
   segmentKey,
   WAL_KEY,
 } from "./checkpoint-format.ts";
@@ -157,7 +157,7 @@ describe("names", () => {
   });
 });
 
-const FACTS: SegmentFacts = {
+const INFO: SegmentInfo = {
   baseIndex: 1,
   baseOffset: 0,
   lastIndex: 9,
@@ -210,7 +210,7 @@ describe("a checkpoint's value", () => {
     expect(decodeGroupCheckpoint(encodeCheckpoint(CHECKPOINT))).toEqual(CHECKPOINT);
     const { damage: _damage, ...healthy } = CHECKPOINT;
     expect(decodeGroupCheckpoint(encodeCheckpoint(healthy))).toEqual(healthy);
-    expect(decodeSegmentFacts(encodeCheckpoint(FACTS))).toEqual(FACTS);
+    expect(decodeSegmentInfo(encodeCheckpoint(INFO))).toEqual(INFO);
     const wal = { replayFrom: 3, syncedThrough: 9 };
     expect(decodeWalCheckpoint(encodeCheckpoint(wal))).toEqual(wal);
   });
@@ -220,9 +220,9 @@ describe("a checkpoint's value", () => {
       const bytes = Buffer.from(JSON.stringify({ version: 1, ...value }));
       expect(decodeGroupCheckpoint(bytes), JSON.stringify(value)).toBeUndefined();
     }
-    for (const value of spoiled(FACTS)) {
+    for (const value of spoiled(INFO)) {
       const bytes = Buffer.from(JSON.stringify({ version: 1, ...value }));
-      expect(decodeSegmentFacts(bytes), JSON.stringify(value)).toBeUndefined();
+      expect(decodeSegmentInfo(bytes), JSON.stringify(value)).toBeUndefined();
     }
     for (const value of spoiled({ replayFrom: 3, syncedThrough: 9 })) {
       const bytes = Buffer.from(JSON.stringify({ version: 1, ...value }));
@@ -246,11 +246,11 @@ describe("a checkpoint's value", () => {
 
   test("of a later release says so, and no JSON at all is none", () => {
     const later = Buffer.from(JSON.stringify({ version: 3, unheardOf: 1 }));
-    expect(decodeSegmentFacts(later)).toBe("later");
+    expect(decodeSegmentInfo(later)).toBe("later");
     expect(decodeGroupCheckpoint(later)).toBe("later");
     expect(decodeWalCheckpoint(later)).toBe("later");
     for (const text of ["", "{", "null", "3", '"x"']) {
-      expect(decodeSegmentFacts(Buffer.from(text))).toBeUndefined();
+      expect(decodeSegmentInfo(Buffer.from(text))).toBeUndefined();
     }
     expect(decodeWalCheckpoint(Uint8Array.of(0xff, 0xfe))).toBeUndefined();
   });

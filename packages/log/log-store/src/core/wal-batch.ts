@@ -1,6 +1,6 @@
 import { crc32c } from "@stratalog/record-batch";
 import { alignUp } from "./bytes.ts";
-import type { SegmentFacts } from "./checkpoint-format.ts";
+import type { SegmentInfo } from "./checkpoint-format.ts";
 import type { Frame } from "./frame.ts";
 import type { RecordSink } from "./group-state.ts";
 import type { StoredHardState } from "./hard-state.ts";
@@ -79,7 +79,7 @@ export class WalBatch implements RecordSink {
   }
 
   /** Replaces the payloads of some groups by the synced segments that hold them. */
-  leaveOutPayloads(placed: ReadonlyMap<number, readonly SegmentFacts[]>): void {
+  leaveOutPayloads(placed: ReadonlyMap<number, readonly SegmentInfo[]>): void {
     for (const { group, position, payload } of this.#entries) {
       if (!placed.has(group)) continue;
       this.#table.markPlaced(position);

@@ -3,10 +3,10 @@ import { assert } from "@stratalog/base";
 import { readUint64 } from "./bytes.ts";
 import {
   decodeMembership,
-  decodeSegmentFacts,
+  decodeSegmentInfo,
   encodeCheckpoint,
   encodeMembership,
-  type SegmentFacts,
+  type SegmentInfo,
 } from "./checkpoint-format.ts";
 import type { Frame } from "./frame.ts";
 import { FRAME_HEADER_BYTES } from "./frame.ts";
@@ -64,7 +64,7 @@ export type WalRecord =
   | {
       readonly type: "segments";
       readonly group: number;
-      readonly segments: readonly SegmentFacts[];
+      readonly segments: readonly SegmentInfo[];
     }
   | { readonly type: "hard-state"; readonly group: number; readonly hardState: StoredHardState }
   | {
@@ -111,7 +111,7 @@ export class WalRecordTable {
     writeInt32(this.#bytes, at, PLACED);
   }
 
-  addSegments(group: number, segments: readonly SegmentFacts[]): void {
+  addSegments(group: number, segments: readonly SegmentInfo[]): void {
     const values = segments.map(encodeCheckpoint);
     const valueBytes = values.reduce((sum, json) => sum + LENGTH_BYTES + json.length, 0);
     let at = this.#begin(SEGMENTS, group, SEGMENTS_PREFIX_BYTES + valueBytes);
@@ -257,16 +257,16 @@ function decodeEntryRecord(
 }
 
 function decodeSegmentsRecord(table: Uint8Array, at: number, group: number): DecodedRecord {
-  const segments: SegmentFacts[] = [];
+  const segments: SegmentInfo[] = [];
   let end = at + SEGMENTS_PREFIX_BYTES;
   for (let left = readUint32(table, at + 8); left > 0; left--) {
     const start = end + LENGTH_BYTES;
     if (start > table.length) return undefined;
     end = start + readUint32(table, end);
     if (end > table.length) return undefined;
-    const facts = decodeSegmentFacts(table.subarray(start, end));
-    if (facts === undefined || facts === "later") return facts;
-    segments.push(facts);
+    const info = decodeSegmentInfo(table.subarray(start, end));
+    if (info === undefined || info === "later") return info;
+    segments.push(info);
   }
   return { record: { type: "segments", group, segments }, end };
 }

@@ -28,12 +28,12 @@ class Watched {
 
   check(
     atMs: number,
-    facts: readonly RetentionSegment[] = ONE_OLD,
+    info: readonly RetentionSegment[] = ONE_OLD,
     policy: RetentionPolicy = POLICY,
   ): RetentionFinding {
     const wallMs = BEGIN_MS + atMs + this.clockMovedMs;
     const now = { wallMs, monotonicMs: 77 + atMs, highWatermark: 1_000 };
-    return this.#watch.check(facts, policy, now);
+    return this.#watch.check(info, policy, now);
   }
 
   startAt(...input: Parameters<Watched["check"]>): number | undefined {
@@ -51,17 +51,17 @@ describe("old records", () => {
   it("are deleted after five minutes, however long the retention time is", () => {
     const watched = new Watched();
     const long = { ...POLICY, retentionMs: 100 * HOUR_MS };
-    const facts = segments(-100 * HOUR_MS, 0, 0);
-    const looks = [0, 299_999, 300_000].map((atMs) => watched.startAt(atMs, facts, long));
+    const info = segments(-100 * HOUR_MS, 0, 0);
+    const looks = [0, 299_999, 300_000].map((atMs) => watched.startAt(atMs, info, long));
     expect(looks).toEqual([undefined, undefined, 100]);
   });
 
   it("need two checks of their own when they expired after the first one", () => {
     const watched = new Watched();
-    const facts = segments(0, 10, HOUR_MS);
-    expect(watched.startAt(0, facts)).toBeUndefined();
-    expect(watched.startAt(CONFIRM_MS, facts)).toBe(100);
-    const rest = facts.slice(1);
+    const info = segments(0, 10, HOUR_MS);
+    expect(watched.startAt(0, info)).toBeUndefined();
+    expect(watched.startAt(CONFIRM_MS, info)).toBe(100);
+    const rest = info.slice(1);
     expect(watched.startAt(CONFIRM_MS + 1, rest)).toBeUndefined();
     expect(watched.startAt(2 * CONFIRM_MS, rest)).toBeUndefined();
     expect(watched.startAt(2 * CONFIRM_MS + 1, rest)).toBe(200);
@@ -104,8 +104,8 @@ describe("records beyond the size that is kept", () => {
   const bySize = { ...POLICY, retentionBytes: 2_000 };
 
   it("are deleted at the first check, including expired ones", () => {
-    const facts = segments(0, HOUR_MS, HOUR_MS);
-    expect(new Watched().startAt(0, facts, bySize)).toBe(100);
+    const info = segments(0, HOUR_MS, HOUR_MS);
+    expect(new Watched().startAt(0, info, bySize)).toBe(100);
   });
 
   it("are deleted while expired ones behind them wait", () => {

@@ -1,9 +1,9 @@
 import { type Clock, slowestWallMs } from "@stratalog/base";
-import type { SegmentFacts } from "@stratalog/log-store";
+import type { SegmentInfo } from "@stratalog/log-store";
 
 /** The fields of a segment that retention depends on. */
 export type RetentionSegment = Pick<
-  SegmentFacts,
+  SegmentInfo,
   "baseOffset" | "nextOffset" | "sizeBytes" | "maxTimestampMs" | "createdMs"
 >;
 

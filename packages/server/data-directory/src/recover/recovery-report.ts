@@ -116,14 +116,14 @@ function logOf(
     left: best === undefined ? "none" : share,
     brokerId: best?.replica.brokerId,
     ...(best?.setAside !== undefined && { isSetAside: true }),
-    ...archiveFactsOf(planned, isArchiveUnseen),
+    ...archiveInfoOf(planned, isArchiveUnseen),
     endOffset,
     committedOffset: !isComplete && highest > endOffset ? highest : undefined,
     damagedCount,
   };
 }
 
-function archiveFactsOf(
+function archiveInfoOf(
   { topic, remains: { best, isComplete }, archived, backup }: PlannedGroup,
   isArchiveUnseen: boolean,
 ): Partial<RecoveredLog> {

@@ -55,8 +55,8 @@ function storeOf(firstOffsetsByFolder) {
     for (const firstOffset of firstOffsets) {
       const endOffset = firstOffset + 10;
       const times = { maxTimestampMs: endOffset, closedMs: 99 };
-      const facts = { firstOffset, endOffset, bytesBefore: 0, ...times, lastCrc: 0 };
-      store.objects.set(objectName(folder, facts), new Uint8Array(1));
+      const info = { firstOffset, endOffset, bytesBefore: 0, ...times, lastCrc: 0 };
+      store.objects.set(objectName(folder, info), new Uint8Array(1));
     }
   }
   return store;

@@ -7,7 +7,7 @@ import { createServices, type ServiceMetrics, type Services } from "@stratalog/s
 import { type ServicesOptions } from "@stratalog/services/testing";
 import {
   fakeAccessHost,
-  fakeBrokerFacts,
+  fakeBrokerInfo,
   FakeCluster,
   FakeCoordinator,
   FakeDrains,
@@ -87,7 +87,7 @@ export async function fakeServices(
     coordinator,
     accessHost: fakeAccessHost,
     transactionCoordinator: noTransactionCoordinator,
-    brokerFacts: fakeBrokerFacts,
+    brokerInfo: fakeBrokerInfo,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
     scrub: new FakeScrub(),

@@ -41,7 +41,7 @@ export async function answerAudit(
       removedBelow: Math.max(log.tombstonesRemovedBelow, log.endsRemovedBelow),
       agreedBelow: log.agreedCleanOffset,
     };
-    const facts = {
+    const info = {
       group,
       term: raft.term,
       lastIndex: log.lastIndex,
@@ -49,7 +49,7 @@ export async function answerAudit(
     };
     const indexes = new Set(question.indexes.map((index) => answeredIndex(log, index)));
     const samples = await Promise.all([...indexes].map((index) => sampleAt(log, index)));
-    answers.push({ ...facts, samples: samples.filter((each) => each !== undefined) });
+    answers.push({ ...info, samples: samples.filter((each) => each !== undefined) });
   }
   return answers;
 }

@@ -1,4 +1,4 @@
-import type { LogMender, SegmentFacts } from "@stratalog/log-store";
+import type { LogMender, SegmentInfo } from "@stratalog/log-store";
 import type { HostedReplica } from "../hosting/hosting.ts";
 
 /** One step downloads about this much, so that the repairs of other logs get their turn. */
@@ -11,7 +11,7 @@ const STEP_BYTES = 64 * 1024 * 1024;
  */
 export async function dropArchived(
   replica: HostedReplica,
-  log: { readonly logStartOffset: number; segments(): readonly SegmentFacts[] },
+  log: { readonly logStartOffset: number; segments(): readonly SegmentInfo[] },
   { holes: [hole] }: Pick<LogMender, "holes">,
 ): Promise<boolean> {
   const droppableOffset = replica.droppableOffset?.() ?? 0;

@@ -23,7 +23,7 @@ import type { Controller, RepairRequest, RepairsView } from "@stratalog/services
 import { type BrokerReport, REPAIR_REPORT } from "./broker-report.ts";
 import { type HealthRules, HealthWatch, knownBrokers } from "./health-watch.ts";
 import type { RepairConfig } from "./repair-config.ts";
-import { type RepairFacts, repairsView } from "./repairs-view.ts";
+import { type RepairInfo, repairsView } from "./repairs-view.ts";
 import { upkeepCommands } from "./upkeep.ts";
 
 /** What the controller repairs with. */
@@ -96,7 +96,7 @@ export class RepairTerm {
     return this.#options.clock.monotonicMs() - this.#plannedAtMs;
   }
 
-  get facts(): RepairFacts {
+  get info(): RepairInfo {
     const nowMs = this.#options.clock.monotonicMs();
     return {
       image: this.#options.view.image,
@@ -136,13 +136,13 @@ export class RepairTerm {
       this.#pending.length > 0 &&
       this.#plannedImage === this.#options.view.image &&
       this.#planAgeMs < this.pauseMs;
-    if (request.type === "describe" && isFresh) return repairsView(this.facts);
+    if (request.type === "describe" && isFresh) return repairsView(this.info);
     await this.#survey(true);
     const { image } = this.#options.view;
     if (request.type === "rebalance" && request.isDryRun) {
       const { changes, pending } = this.#planWith("now");
       const first = changes.map((change) => waitingChange(change, "would begin now"));
-      return repairsView({ ...this.facts, pending: [...first, ...pending] });
+      return repairsView({ ...this.info, pending: [...first, ...pending] });
     }
     if (request.type === "repair-now") this.#health.giveUp();
     if (request.type === "rebalance") this.#isRebalancing = true;
@@ -156,7 +156,7 @@ export class RepairTerm {
       }
     }
     await this.#submitAll(this.#plan().map((change) => this.#begin(change)));
-    return repairsView(this.facts);
+    return repairsView(this.info);
   }
 
   async #survey(withSizes: boolean): Promise<void> {

@@ -2,7 +2,7 @@ import { CodedError, type Timer, type Timers } from "@stratalog/base";
 import { LEVEL } from "@stratalog/metadata";
 import type { RepairRequest, RepairsView } from "@stratalog/services";
 import { RepairTerm, type RepairTermOptions } from "./repair-term.ts";
-import type { RepairFacts } from "./repairs-view.ts";
+import type { RepairInfo } from "./repairs-view.ts";
 
 interface RepairerOptions extends RepairTermOptions {
   /** The Raft term in which this broker is the controller; undefined while it is not. */
@@ -46,9 +46,9 @@ export class Repairer {
   }
 
   /** What the last round found; undefined when no group needs a change, or on a non-controller. */
-  get facts(): RepairFacts | undefined {
+  get info(): RepairInfo | undefined {
     const repairs = this.#repairs();
-    return repairs?.isBusy === true ? repairs.facts : undefined;
+    return repairs?.isBusy === true ? repairs.info : undefined;
   }
 
   /** Rejects with NOT_CONTROLLER, THROTTLED or the reason of a refusal. */

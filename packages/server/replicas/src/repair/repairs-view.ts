@@ -20,7 +20,7 @@ const LISTED_MAX = 1_000;
 const STATES = ["moving", "blocked", "waiting"] as const;
 
 /** What the controller knows after it has collected the brokers' reports and planned repairs. */
-export interface RepairFacts {
+export interface RepairInfo {
   readonly image: MetadataImage;
   readonly health: HealthWatch;
   readonly reports: ReadonlyMap<BrokerId, BrokerReport>;
@@ -31,20 +31,20 @@ export interface RepairFacts {
 }
 
 /** The repairs as operators see them, one line for each group. */
-export function repairsView(facts: RepairFacts): RepairsView {
-  const groups = allGroups(facts.image);
+export function repairsView(info: RepairInfo): RepairsView {
+  const groups = allGroups(info.image);
   const moving = new Map(
     groups.flatMap((placed) => {
-      const view = movingView(facts, placed);
+      const view = movingView(info, placed);
       return view === undefined ? [] : [[placed.group, view] as const];
     }),
   );
-  const pending = facts.pending
+  const pending = info.pending
     .filter(({ placed }) => !moving.has(placed.group))
     .map(({ placed: { name, group }, ...change }) => {
       // A repair without a receiving broker yet will still need one copy. A new preferred leader
       // ("balance") or a lower replication factor ("factor") needs none.
-      const totalBytes = facts.health.sizeBytesOf(group) * Math.max(1, change.to.length);
+      const totalBytes = info.health.sizeBytesOf(group) * Math.max(1, change.to.length);
       const copiesNothing =
         change.to.length === 0 && (change.reason === "balance" || change.reason === "factor");
       return {
@@ -52,7 +52,7 @@ export function repairsView(facts: RepairFacts): RepairsView {
         name,
         copiedBytes: 0,
         totalBytes: copiesNothing ? 0 : totalBytes,
-        ageMs: facts.ageMsOf(group),
+        ageMs: info.ageMsOf(group),
       };
     });
   const all: readonly RepairView[] = [...moving.values(), ...pending];
@@ -66,12 +66,12 @@ export function repairsView(facts: RepairFacts): RepairsView {
       waiting: inState("waiting").length,
     },
     bytesLeft: all.reduce((sum, { totalBytes, copiedBytes }) => sum + totalBytes - copiedBytes, 0),
-    brokers: brokerViews(facts, groups, [...moving.values()]),
+    brokers: brokerViews(info, groups, [...moving.values()]),
   };
 }
 
 /** How many healthy replicas the groups lack in total. One that is still joining is lacking. */
-export function missingReplicaCount({ image, health }: RepairFacts): number {
+export function missingReplicaCount({ image, health }: RepairInfo): number {
   let missing = 0;
   for (const { group, topic, set } of allGroups(image)) {
     const good = set.replicas.filter((replica) => health.troubleOf(group, replica) === undefined);
@@ -81,27 +81,27 @@ export function missingReplicaCount({ image, health }: RepairFacts): number {
 }
 
 /** The group's change that is under way; undefined when there is none. */
-function movingView(facts: RepairFacts, placed: PlacedGroup): RepairView | undefined {
+function movingView(info: RepairInfo, placed: PlacedGroup): RepairView | undefined {
   const { group, name, set } = placed;
   if (set.wanted === undefined) return undefined;
   const { reason, replicas } = set.wanted;
   const to = brokersOf(joiningReplicas(set));
-  const totalBytes = facts.health.sizeBytesOf(group) * to.length;
+  const totalBytes = info.health.sizeBytesOf(group) * to.length;
   return {
     name,
     reason,
     from: brokersOf(set.replicas.filter((replica) => !hasReplica(replicas, replica))),
     to,
-    copiedBytes: Math.min(totalBytes, facts.health.copiedBytesOf(group)),
+    copiedBytes: Math.min(totalBytes, info.health.copiedBytesOf(group)),
     totalBytes,
-    ageMs: facts.ageMsOf(group),
-    ...progressOf(facts, placed),
+    ageMs: info.ageMsOf(group),
+    ...progressOf(info, placed),
   };
 }
 
 /** The state of a change: from its new replicas while they copy or fail, else from its leader. */
 function progressOf(
-  { health, reports }: RepairFacts,
+  { health, reports }: RepairInfo,
   { group, set }: PlacedGroup,
 ): Pick<RepairView, "state" | "detail"> {
   for (const replica of joiningReplicas(set)) {
@@ -129,7 +129,7 @@ function progressOf(
 }
 
 function brokerViews(
-  { image, health }: RepairFacts,
+  { image, health }: RepairInfo,
   groups: readonly PlacedGroup[],
   moving: readonly RepairView[],
 ): readonly BrokerHealthView[] {

@@ -106,8 +106,8 @@ export function startRepairs(local: LocalBroker, options: RepairOptions): Runnin
   });
   return {
     requests: repairsAtController({ ...shared, leaders }),
-    missingCount: () => (repairer.facts === undefined ? 0 : missingReplicaCount(repairer.facts)),
-    describe: () => (repairer.facts === undefined ? undefined : repairsView(repairer.facts)),
+    missingCount: () => (repairer.info === undefined ? 0 : missingReplicaCount(repairer.info)),
+    describe: () => (repairer.info === undefined ? undefined : repairsView(repairer.info)),
     stopChanges: () => {
       members.stop();
       repairer.stop();

@@ -4,7 +4,7 @@ import { batchTasks } from "@stratalog/record-batch";
 import { describe, expect, it } from "vitest";
 import { noServiceMetrics } from "../testing/no-service-metrics.ts";
 import { createServices, type Services } from "../services.ts";
-import { fakeBrokerFacts } from "../testing/fake-broker-facts.ts";
+import { fakeBrokerInfo } from "../testing/fake-broker-info.ts";
 import { FakeCluster } from "../testing/fake-cluster.ts";
 import { FakeCoordinator } from "../testing/fake-coordinator.ts";
 import { FakeDrains } from "../testing/fake-drains.ts";
@@ -41,7 +41,7 @@ async function enforcing(...rights: string[]) {
     controller: cluster,
     backups: cluster,
     coordinator,
-    brokerFacts: fakeBrokerFacts,
+    brokerInfo: fakeBrokerInfo,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
     scrub: new FakeScrub(),

@@ -2,7 +2,7 @@ import { type BrokerId, CodedError } from "@stratalog/base";
 import { defaultReplicationFactor, topicsByName } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import type { Call } from "../call.ts";
-import type { BrokerFacts, BrokerSetting, ExplainedSetting } from "../ports/broker-facts.ts";
+import type { LocalBrokerInfo, BrokerSetting, ExplainedSetting } from "../ports/broker-info.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 import type { ReplicaLookup } from "../ports/replica-lookup.ts";
 import { checkFormed } from "./metadata-wait.ts";
@@ -40,7 +40,7 @@ export interface BrokerOverview {
 export interface BrokerServiceOptions {
   readonly brokerId: BrokerId;
   readonly access: Access;
-  readonly facts: BrokerFacts;
+  readonly info: LocalBrokerInfo;
   readonly metadata: ClusterMetadata;
   readonly replicas: Pick<ReplicaLookup, "lookup">;
 }
@@ -61,26 +61,26 @@ export class BrokerService {
     { includeSettings }: { readonly includeSettings: boolean },
     { principal }: Pick<Call, "principal">,
   ): Promise<BrokerOverview> {
-    const { access, brokerId, facts } = this.#options;
+    const { access, brokerId, info } = this.#options;
     access.demand(principal, "describeCluster");
-    const { totalBytes, freeBytes } = await facts.space();
+    const { totalBytes, freeBytes } = await info.space();
     return {
       brokerId,
       diskTotalBytes: totalBytes,
       diskFreeBytes: freeBytes,
-      consoleUrl: facts.consoleUrl,
-      settings: includeSettings ? facts.allSettings : [],
-      uptimeMs: facts.uptimeMs(),
+      consoleUrl: info.consoleUrl,
+      settings: includeSettings ? info.allSettings : [],
+      uptimeMs: info.uptimeMs(),
     };
   }
 
   /** The settings of this broker. Throws INVALID_REQUEST when `id` names another broker. */
   settings(id: number, { principal }: Pick<Call, "principal">): readonly BrokerSetting[] {
-    const { access, brokerId, facts, metadata } = this.#options;
+    const { access, brokerId, info, metadata } = this.#options;
     access.demand(principal, "describeCluster");
     if (id === brokerId) {
       const replicationFactor = String(defaultReplicationFactor(metadata.image));
-      return facts.settings.map((setting) => {
+      return info.settings.map((setting) => {
         // When not configured, the default replication factor depends on the number of brokers.
         const isUnset = setting.name === "default.replication.factor" && setting.value === null;
         return isUnset ? { ...setting, value: replicationFactor } : setting;
@@ -95,7 +95,7 @@ export class BrokerService {
     topics: readonly { readonly name: string; readonly partitions: readonly number[] }[] | "all",
     { principal }: Pick<Call, "principal">,
   ): Promise<StoredData> {
-    const { access, facts, metadata } = this.#options;
+    const { access, info, metadata } = this.#options;
     checkFormed(metadata);
     access.demand(principal, "describeCluster");
     const wanted =
@@ -110,8 +110,8 @@ export class BrokerService {
       replicas: partitions.flatMap((partition) => this.#replica(name, partition) ?? []),
     }));
     return {
-      ...(await facts.space()),
-      directory: facts.directory,
+      ...(await info.space()),
+      directory: info.directory,
       topics: stored.filter(({ replicas }) => replicas.length > 0),
     };
   }

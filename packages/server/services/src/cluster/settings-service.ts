@@ -13,7 +13,7 @@ import {
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import type { Call } from "../call.ts";
-import type { BrokerFacts } from "../ports/broker-facts.ts";
+import type { LocalBrokerInfo } from "../ports/broker-info.ts";
 import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
 import { type SettingEdit, showsChange } from "../topics/topic-config-service.ts";
 import { checkFormed, followChange } from "./metadata-wait.ts";
@@ -49,7 +49,7 @@ export interface SettingsChange extends SettingsOwner {
 
 export interface SettingsServiceOptions {
   readonly access: Access;
-  readonly facts: Pick<BrokerFacts, "settings">;
+  readonly info: Pick<LocalBrokerInfo, "settings">;
   readonly metadata: ClusterMetadata;
   readonly controller: Controller;
   readonly random: Random;
@@ -144,7 +144,7 @@ export class SettingsService {
 
   /** As in Kafka, the broker's `group.NAME` is the default of a group's NAME. */
   #groupDefault(setting: string): SourcedValue {
-    const own = this.#options.facts.settings.find(({ name }) => name === `group.${setting}`);
+    const own = this.#options.info.settings.find(({ name }) => name === `group.${setting}`);
     const value = own?.value ?? String(storedSettingRule("group", setting)?.default);
     return { value, source: own?.isChanged === true ? "configuration" : "default" };
   }

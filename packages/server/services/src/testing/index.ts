@@ -1,4 +1,4 @@
-export { fakeBrokerFacts } from "./fake-broker-facts.ts";
+export { fakeBrokerInfo } from "./fake-broker-info.ts";
 export { FakeCluster } from "./fake-cluster.ts";
 export { FakeCoordinator } from "./fake-coordinator.ts";
 export { fakeKafkaGroups, type KafkaGroupsCall } from "./fake-kafka-groups.ts";

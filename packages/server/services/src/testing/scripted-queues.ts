@@ -9,7 +9,7 @@ import type { Call } from "../call.ts";
 import type { OperatedQueues } from "../ports/queue-leaders.ts";
 import { createServices } from "../services.ts";
 import { fakeAccessHost } from "./fake-access.ts";
-import { fakeBrokerFacts } from "./fake-broker-facts.ts";
+import { fakeBrokerInfo } from "./fake-broker-info.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { FakeCoordinator } from "./fake-coordinator.ts";
 import { FakeDrains } from "./fake-drains.ts";
@@ -144,7 +144,7 @@ export async function scriptedQueue(partitionCount: number) {
     controller: cluster,
     coordinator: new FakeCoordinator(),
     transactionCoordinator: noTransactionCoordinator,
-    brokerFacts: fakeBrokerFacts,
+    brokerInfo: fakeBrokerInfo,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
     scrub: new FakeScrub(),

@@ -12,7 +12,7 @@ import { batchTasks } from "@stratalog/record-batch";
 import { describe, expect, it } from "vitest";
 import { ANONYMOUS } from "../access/principal.ts";
 import { createServices, type Services } from "../services.ts";
-import { fakeBrokerFacts } from "../testing/fake-broker-facts.ts";
+import { fakeBrokerInfo } from "../testing/fake-broker-info.ts";
 import { fakeAccessHost } from "../testing/fake-access.ts";
 import { FakeCluster } from "../testing/fake-cluster.ts";
 import { FakeDrains } from "../testing/fake-drains.ts";
@@ -49,7 +49,7 @@ async function ordersCluster(
     coordinator: new FakeCoordinator(),
     repairs: new FakeRepairs(cluster),
     accessHost,
-    brokerFacts: fakeBrokerFacts,
+    brokerInfo: fakeBrokerInfo,
     upgrade: new FakeUpgrade(),
     drains: new FakeDrains(),
     elections: cluster,

@@ -44,10 +44,10 @@ export function Stat({ label, children }: { label: string; children: ComponentCh
 }
 
 /** Names with their values. */
-export function FactList({ facts }: { facts: Readonly<Record<string, ComponentChildren>> }) {
+export function DetailList({ details }: { details: Readonly<Record<string, ComponentChildren>> }) {
   return (
-    <dl class="facts">
-      {Object.entries(facts).map(([label, value]) => (
+    <dl class="details">
+      {Object.entries(details).map(([label, value]) => (
         <Stat key={label} label={label}>
           {value}
         </Stat>

@@ -55,8 +55,8 @@ it("refuses a letter behind the progress", async () => {
 });
 
 it("sends no letter back to a topic with a key index", async () => {
-  const facts = { topic: "a", partition: 0, offset: 0, attempts: 1, "failed.at": 0 };
-  const headers = Object.entries(facts).map(([name, value]) => ({
+  const details = { topic: "a", partition: 0, offset: 0, attempts: 1, "failed.at": 0 };
+  const headers = Object.entries(details).map(([name, value]) => ({
     key: `dlq.${name}`,
     value: Buffer.from(String(value)),
   }));

@@ -7,7 +7,7 @@ import { listVisibleQueues } from "../data/queues.ts";
 import { SearchBox } from "../components/controls.tsx";
 import { closeDialog, Dialog } from "../components/dialog.tsx";
 import { ClientText } from "../components/texts.tsx";
-import { queueLink } from "./queues/queue-facts.tsx";
+import { queueLink } from "./queues/queue-details.tsx";
 import { allowedSections } from "./sections.ts";
 
 const SHOWN_MAX = 10;

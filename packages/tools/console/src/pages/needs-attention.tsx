@@ -8,7 +8,7 @@ import { may } from "../data/session.ts";
 import { Button } from "../components/controls.tsx";
 import { LoadNote, type Tone } from "../components/notes.tsx";
 import { ClientText } from "../components/texts.tsx";
-import { queueLink } from "./queues/queue-facts.tsx";
+import { queueLink } from "./queues/queue-details.tsx";
 
 const POLL_MS: Readonly<Record<CheckScope, number>> = { first: 15_000, all: 300_000 };
 const FOLDED_LINES = 6;

@@ -36,7 +36,7 @@ export function PreferencesDialog() {
       {row("theme", "Colours")}
       {row("times", "Times")}
       {row("singleKeys", "Single-key shortcuts")}
-      <dl class="facts">
+      <dl class="details">
         {Object.entries(KEYS).map(([key, action]) => (
           <div key={key}>
             <dt>

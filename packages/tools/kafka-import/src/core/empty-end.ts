@@ -2,7 +2,7 @@
 // like one whose records are slow to come, so only the operator can declare them empty.
 import type { CodedError } from "@stratalog/base";
 import { importError } from "./import-error.ts";
-import { labelOf } from "./source-facts.ts";
+import { labelOf } from "./source-info.ts";
 
 /** The offsets of a partition from some offset to its end. */
 export interface PartitionTail {

@@ -1,9 +1,9 @@
 import { keptSettings, type SettingDifference } from "./kept-settings.ts";
-import type { SourceGroup, SourceQueue, SourceRange, SourceSetting } from "./source-facts.ts";
+import type { SourceGroup, SourceQueue, SourceRange, SourceSetting } from "./source-info.ts";
 import { obstacleOf, type TargetState } from "./topic-state.ts";
 
 /** What both clusters say about one topic. */
-export interface TopicFacts {
+export interface TopicInputs {
   readonly name: string;
   readonly ranges: readonly SourceRange[];
   readonly settings: readonly SourceSetting[];
@@ -27,8 +27,8 @@ export interface UnequalAcl {
 }
 
 /** All that a plan is made from. */
-export interface PlanFacts {
-  readonly topics: readonly TopicFacts[];
+export interface PlanInputs {
+  readonly topics: readonly TopicInputs[];
   readonly groups: readonly SourceGroup[];
   readonly shareGroupIds: readonly string[];
   readonly queues: readonly SourceQueue[];
@@ -41,7 +41,7 @@ export interface PlanFacts {
 
 /** What an import would do with one topic. */
 export interface TopicPlan
-  extends Pick<TopicFacts, "name" | "state" | "sizeBytes" | "replicationFactor"> {
+  extends Pick<TopicInputs, "name" | "state" | "sizeBytes" | "replicationFactor"> {
   readonly partitionCount: number;
   /** The number of offsets in all partitions, including offset gaps. */
   readonly offsetCount: number;
@@ -55,7 +55,7 @@ export interface TopicPlan
 }
 
 /** What an import would do, and what it cannot keep. */
-export interface ImportPlan extends Omit<PlanFacts, "topics" | "groups" | "missingPermissions"> {
+export interface ImportPlan extends Omit<PlanInputs, "topics" | "groups" | "missingPermissions"> {
   readonly topics: readonly TopicPlan[];
   readonly groups: readonly Pick<SourceGroup, "groupId" | "hasMembers">[];
   /** What would make the import fail. */
@@ -79,30 +79,30 @@ export function groupObstacle({ groupId }: SourceGroup): string | undefined {
 }
 
 /** Makes the plan. */
-export function importPlanOf({ missingPermissions, ...facts }: PlanFacts): ImportPlan {
-  const ofTopics = facts.topics.flatMap(({ name, state, refusal }) => {
+export function importPlanOf({ missingPermissions, ...inputs }: PlanInputs): ImportPlan {
+  const ofTopics = inputs.topics.flatMap(({ name, state, refusal }) => {
     const obstacle = obstacleOf(state) ?? (refusal && `cannot be created: ${refusal}`);
     return obstacle === undefined ? [] : [`topic ${name} ${obstacle}`];
   });
-  const unreadable = facts.topics.filter(({ isReadDenied }) => isReadDenied);
+  const unreadable = inputs.topics.filter(({ isReadDenied }) => isReadDenied);
   return {
-    ...facts,
-    topics: facts.topics.map(topicPlanOf),
-    groups: facts.groups.map(({ groupId, hasMembers }) => ({ groupId, hasMembers })),
+    ...inputs,
+    topics: inputs.topics.map(topicPlanOf),
+    groups: inputs.groups.map(({ groupId, hasMembers }) => ({ groupId, hasMembers })),
     obstacles: [
       ...ofTopics,
-      ...facts.groups.flatMap((group) => groupObstacle(group) ?? []),
+      ...inputs.groups.flatMap((group) => groupObstacle(group) ?? []),
       ...unreadable.map(({ name }) => `the source's user needs Read on topic ${name}`),
       ...missingPermissions.map((permission) => `this cluster's user needs ${permission}`),
     ],
   };
 }
 
-function topicPlanOf(facts: TopicFacts): TopicPlan {
-  const { name, state, sizeBytes, ranges, replicationFactor } = facts;
-  const { config, differences } = keptSettings(facts.settings, replicationFactor ?? 1);
+function topicPlanOf(inputs: TopicInputs): TopicPlan {
+  const { name, state, sizeBytes, ranges, replicationFactor } = inputs;
+  const { config, differences } = keptSettings(inputs.settings, replicationFactor ?? 1);
   const isOpen = ranges.some(({ stableOffset, endOffset }) => stableOffset < endOffset);
-  const ended = facts.hasTransactionalProducers ? "recent" : "none";
+  const ended = inputs.hasTransactionalProducers ? "recent" : "none";
   const deletes = (config["cleanup.policy"] ?? "delete").includes("delete");
   return {
     name,
@@ -111,7 +111,7 @@ function topicPlanOf(facts: TopicFacts): TopicPlan {
     replicationFactor,
     partitionCount: ranges.length,
     offsetCount: ranges.reduce((sum, range) => sum + range.endOffset - range.startOffset, 0),
-    isTiered: facts.settings.some(enablesTiering),
+    isTiered: inputs.settings.some(enablesTiering),
     transactions: isOpen ? "open" : ended,
     config,
     differences,

@@ -6,7 +6,7 @@ import {
   TOPIC_CONFIG,
   topicSettingRule,
 } from "@stratalog/metadata";
-import type { SourceSetting } from "./source-facts.ts";
+import type { SourceSetting } from "./source-info.ts";
 
 /** The setting that marks a topic as being imported, and identifies its source. */
 export const SOURCE_SETTING = "import.source";

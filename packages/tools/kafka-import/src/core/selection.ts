@@ -1,5 +1,5 @@
 import { importError } from "./import-error.ts";
-import type { SourceTopic, SourceView } from "./source-facts.ts";
+import type { SourceTopic, SourceView } from "./source-info.ts";
 
 /** The topics and groups to import. In a pattern, `*` matches any characters. */
 export interface ImportSelection {

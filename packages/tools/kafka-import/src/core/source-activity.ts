@@ -1,6 +1,6 @@
 import { importError } from "./import-error.ts";
 import { groupObstacle } from "./import-plan.ts";
-import type { SourceGroup, SourceRange } from "./source-facts.ts";
+import type { SourceGroup, SourceRange } from "./source-info.ts";
 
 /**
  * The end offsets and group offsets of the source at one time, to detect whether clients are

@@ -1,5 +1,5 @@
 import { SOURCE_SETTING } from "./kept-settings.ts";
-import type { SourceTopic } from "./source-facts.ts";
+import type { SourceTopic } from "./source-info.ts";
 
 /** The topic in the target cluster that has the same name as a source topic. */
 export interface TargetTopic {

@@ -3,7 +3,7 @@ import { copySettings } from "../core/copy-settings.ts";
 import { importError } from "../core/import-error.ts";
 import { keptSettings, missingSettings } from "../core/kept-settings.ts";
 import { isChosen } from "../core/selection.ts";
-import { isStratalog, labelOf, type SourceQueue, type SourceTopic } from "../core/source-facts.ts";
+import { isStratalog, labelOf, type SourceQueue, type SourceTopic } from "../core/source-info.ts";
 import { checkIdle, activityBetween, type SourceSnapshot } from "../core/source-activity.ts";
 import {
   missingTopicNote,

@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import type { PartitionTail } from "../core/empty-end.ts";
 import { importError } from "../core/import-error.ts";
-import type { PlanFacts } from "../core/import-plan.ts";
+import type { PlanInputs } from "../core/import-plan.ts";
 import { checkSelection, chosenTopics, type ImportSelection } from "../core/selection.ts";
 import {
   labelOf,
@@ -10,7 +10,7 @@ import {
   type SourceSetting,
   type SourceTopic,
   type SourceView,
-} from "../core/source-facts.ts";
+} from "../core/source-info.ts";
 import { settingIn } from "../core/topic-state.ts";
 import { sourceAcls } from "../kafka/source-acls.ts";
 import { SourceCluster, type SourceOptions } from "../kafka/source-cluster.ts";
@@ -159,7 +159,7 @@ export class ImportSession extends ImportTarget {
   }
 
   /** Lists the source's ACLs. Resolves to undefined if the source's user may not do that. */
-  acls(): Promise<PlanFacts["acls"]> {
+  acls(): Promise<PlanInputs["acls"]> {
     const asking = this.askSource(({ brokerIds: [brokerId = -1] }) =>
       sourceAcls(this.source, brokerId),
     );

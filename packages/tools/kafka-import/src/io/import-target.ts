@@ -3,7 +3,7 @@ import { CodedError, machineTime, type Time } from "@stratalog/base";
 import type { Admin, Stratalog, TopicDescription } from "@stratalog/client";
 import { importError } from "../core/import-error.ts";
 import { SOURCE_SETTING } from "../core/kept-settings.ts";
-import type { SourceGroup } from "../core/source-facts.ts";
+import type { SourceGroup } from "../core/source-info.ts";
 import { Retrier } from "./retrier.ts";
 
 /** Options of `ImportTarget`. */

@@ -1,4 +1,4 @@
-import { labelOf, type SourceRange, type SourceTopic } from "../core/source-facts.ts";
+import { labelOf, type SourceRange, type SourceTopic } from "../core/source-info.ts";
 import type { ImportSession } from "./import-session.ts";
 import type { PartitionRead, SourceChunk } from "./partition-read.ts";
 import { PartitionWriter, type WriterStart } from "./partition-writer.ts";

@@ -1,4 +1,4 @@
-import type { SourcePartition, SourceTopic } from "../core/source-facts.ts";
+import type { SourcePartition, SourceTopic } from "../core/source-info.ts";
 
 /** The committed records of a range of a partition of the source. */
 export interface SourceChunk {

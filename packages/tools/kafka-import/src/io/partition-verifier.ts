@@ -2,7 +2,7 @@ import { CodedError, present } from "@stratalog/base";
 import { baseOffsetOf, endOffsetOf } from "@stratalog/record-batch";
 import { importError } from "../core/import-error.ts";
 import type { RecordComparison } from "../core/record-comparison.ts";
-import { labelOf, type SourceTopic } from "../core/source-facts.ts";
+import { labelOf, type SourceTopic } from "../core/source-info.ts";
 import type { ImportSession } from "./import-session.ts";
 import type { PartitionRead, SourceChunk } from "./partition-read.ts";
 

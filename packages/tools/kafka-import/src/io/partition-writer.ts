@@ -2,7 +2,7 @@ import { CodedError, present } from "@stratalog/base";
 import type { TopicDescription } from "@stratalog/client";
 import { baseOffsetOf, batchTasks, endOffsetOf, recordCountOf } from "@stratalog/record-batch";
 import { importError } from "../core/import-error.ts";
-import { labelOf } from "../core/source-facts.ts";
+import { labelOf } from "../core/source-info.ts";
 import type { ImportTarget } from "./import-target.ts";
 import type { SourceChunk } from "./partition-read.ts";
 

@@ -1,7 +1,7 @@
 import { GrantIndex, grantText } from "@stratalog/access";
 import { CodedError, present } from "@stratalog/base";
-import { type ImportPlan, importPlanOf, type TopicFacts } from "../core/import-plan.ts";
-import { isStratalog, labelOf, type SourceGroup, type SourceTopic } from "../core/source-facts.ts";
+import { type ImportPlan, importPlanOf, type TopicInputs } from "../core/import-plan.ts";
+import { isStratalog, labelOf, type SourceGroup, type SourceTopic } from "../core/source-info.ts";
 import { sourceIdentity, targetState } from "../core/topic-state.ts";
 import { sourceSizes, transactionalTopics } from "../kafka/source-topics.ts";
 import { type ImportOptions, ImportSession } from "./import-session.ts";
@@ -68,7 +68,7 @@ async function missingPermissions(
 async function previewTopic(
   session: ImportSession,
   topic: SourceTopic,
-): Promise<Pick<TopicFacts, "settings" | "state" | "refusal" | "replicationFactor">> {
+): Promise<Pick<TopicInputs, "settings" | "state" | "refusal" | "replicationFactor">> {
   const settings = await session.settingsOf(topic);
   const target = await session.describeTarget(topic.name);
   const state = targetState(target, sourceIdentity(session.view.clusterId, topic));

@@ -2,7 +2,7 @@ import { CodedError, groupBy, present, sleep } from "@stratalog/base";
 import { fetchApi, KAFKA_ERRORS, NO_UUID, type ResponseOf } from "@stratalog/kafka-protocol";
 import { committedBatches } from "../core/committed-batches.ts";
 import { importError } from "../core/import-error.ts";
-import { labelOf, type SourcePartition } from "../core/source-facts.ts";
+import { labelOf, type SourcePartition } from "../core/source-info.ts";
 import { checkErrorCode } from "../kafka/kafka-failure.ts";
 import { leaderless, READ_COMMITTED, sourceRanges } from "../kafka/source-topics.ts";
 import type { ImportSession } from "./import-session.ts";

@@ -3,7 +3,7 @@ import type { TopicDescription } from "@stratalog/client";
 import { LEVEL } from "@stratalog/metadata";
 import { importError } from "../core/import-error.ts";
 import { keptSettings, SOURCE_SETTING } from "../core/kept-settings.ts";
-import type { SourceSetting, SourceTopic } from "../core/source-facts.ts";
+import type { SourceSetting, SourceTopic } from "../core/source-info.ts";
 import { obstacleOf, sourceIdentity, targetState } from "../core/topic-state.ts";
 import type { ImportSession } from "./import-session.ts";
 

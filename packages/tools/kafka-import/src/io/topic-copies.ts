@@ -1,5 +1,5 @@
 import { present, sleep } from "@stratalog/base";
-import { labelOf, type SourceRange, type SourceTopic } from "../core/source-facts.ts";
+import { labelOf, type SourceRange, type SourceTopic } from "../core/source-info.ts";
 import { missingTopicNote } from "../core/topic-state.ts";
 import type { ImportSession } from "./import-session.ts";
 import { inParallel } from "./in-parallel.ts";

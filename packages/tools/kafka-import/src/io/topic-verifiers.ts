@@ -1,7 +1,7 @@
 import { groupBy } from "@stratalog/base";
 import { loadCodec } from "@stratalog/record-batch";
 import { type ComparisonOptions, RecordComparison } from "../core/record-comparison.ts";
-import { labelOf, type SourceTopic } from "../core/source-facts.ts";
+import { labelOf, type SourceTopic } from "../core/source-info.ts";
 import { settingIn } from "../core/topic-state.ts";
 import type { ImportSession } from "./import-session.ts";
 import { inParallel } from "./in-parallel.ts";

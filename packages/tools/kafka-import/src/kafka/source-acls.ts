@@ -1,6 +1,6 @@
 import { ACL_ANY, refusedAcls } from "@stratalog/gateways";
 import { describeAclsApi, KAFKA_ERRORS } from "@stratalog/kafka-protocol";
-import type { PlanFacts } from "../core/import-plan.ts";
+import type { PlanInputs } from "../core/import-plan.ts";
 import { checkErrorCode } from "./kafka-failure.ts";
 import type { SourceCluster } from "./source-cluster.ts";
 
@@ -18,7 +18,7 @@ const EVERY_ACL = {
 export async function sourceAcls(
   source: SourceCluster,
   brokerId: number,
-): Promise<PlanFacts["acls"]> {
+): Promise<PlanInputs["acls"]> {
   const { errorCode, resources } = await source.call(brokerId, describeAclsApi, EVERY_ACL);
   if (errorCode !== KAFKA_ERRORS.SECURITY_DISABLED) checkErrorCode(errorCode, "to list its ACLs");
   const all = resources.flatMap(({ acls, ...resource }) =>

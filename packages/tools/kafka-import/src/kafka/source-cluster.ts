@@ -2,7 +2,7 @@ import { createSecureContext } from "node:tls";
 import { CodedError } from "@stratalog/base";
 import { type Api, metadataApi, type RequestTo, type ResponseOf } from "@stratalog/kafka-protocol";
 import { importError } from "../core/import-error.ts";
-import type { SourceTopic, SourceView } from "../core/source-facts.ts";
+import type { SourceTopic, SourceView } from "../core/source-info.ts";
 import { FrameSocket, type KafkaAddress, type SocketTls } from "./frame-socket.ts";
 import { SourceConnection, type SourceLogIn, type VersionRange } from "./source-connection.ts";
 

@@ -1,6 +1,6 @@
 import { describeGroupsApi, listGroupsApi, offsetFetchApi } from "@stratalog/kafka-protocol";
 import { matchesAny } from "../core/selection.ts";
-import type { SourceGroup, SourceView } from "../core/source-facts.ts";
+import type { SourceGroup, SourceView } from "../core/source-info.ts";
 import { checkErrorCode } from "./kafka-failure.ts";
 import type { SourceCluster } from "./source-cluster.ts";
 import { leaderless } from "./source-topics.ts";

@@ -3,7 +3,7 @@ import {
   KAFKA_ERRORS,
   listGroupsApi,
 } from "@stratalog/kafka-protocol";
-import type { SourceQueue, SourceView } from "../core/source-facts.ts";
+import type { SourceQueue, SourceView } from "../core/source-info.ts";
 import { checkErrorCode } from "./kafka-failure.ts";
 import type { SourceCluster } from "./source-cluster.ts";
 import { ignoreRefusal } from "./source-topics.ts";

@@ -13,7 +13,7 @@ import {
   type SourceRange,
   type SourceSetting,
   type SourceTopic,
-} from "../core/source-facts.ts";
+} from "../core/source-info.ts";
 import { checkErrorCode } from "./kafka-failure.ts";
 import type { SourceCluster } from "./source-cluster.ts";
 

@@ -10,18 +10,18 @@ import type {
 } from "./history-event.ts";
 
 /** All that a history says about one value of a topic. */
-export interface ValueFacts {
+export interface ValueInfo {
   readonly topic: string;
   readonly value: string;
   send: Send | undefined;
-  transaction: TransactionFacts | undefined;
+  transaction: TransactionInfo | undefined;
   readonly sightings: (Ack | Read | Stored)[];
 }
 
 /** All that a history says about one transaction. */
-export interface TransactionFacts {
+export interface TransactionInfo {
   readonly name: string;
-  readonly values: ValueFacts[];
+  readonly values: ValueInfo[];
   readonly offsets: Offsets[];
   commitMs: number | undefined;
   end: End | undefined;
@@ -45,12 +45,12 @@ export function entryOf<Key, Value>(map: Map<Key, Value>, key: Key, create: () =
 }
 
 /** Whether a reader of committed records got the value. An acknowledgement does not say that. */
-export function isVisible({ sightings }: ValueFacts): boolean {
+export function isVisible({ sightings }: ValueInfo): boolean {
   return sightings.some(({ type }) => type !== "ack");
 }
 
 /** The outcome that the client got, or had to assume. */
-export function claimOf({ commitMs, end }: TransactionFacts): Fate {
+export function claimOf({ commitMs, end }: TransactionInfo): Fate {
   return commitMs === undefined ? "aborted" : (end?.outcome ?? "unknown");
 }
 
@@ -58,13 +58,13 @@ export function claimOf({ commitMs, end }: TransactionFacts): Fate {
 export class History {
   readonly events: readonly HistoryEvent[];
   /** Those that were sent come first, in the order of their sends. */
-  readonly values = new Map<string, ValueFacts>();
-  readonly transactions = new Map<string, TransactionFacts>();
+  readonly values = new Map<string, ValueInfo>();
+  readonly transactions = new Map<string, TransactionInfo>();
   /** The log start of each trimmed partition, by topic. */
   readonly #starts = new Map<string, Map<number, number>>();
   /** The last stored record of each key in a compacted topic. */
   readonly #lastOfKey = new Map<string, Stored>();
-  readonly #fates = new Map<TransactionFacts, Fate>();
+  readonly #fates = new Map<TransactionInfo, Fate>();
 
   /** Throws `RangeError` for events that no correct writer of histories makes. */
   constructor(events: readonly HistoryEvent[]) {
@@ -91,7 +91,7 @@ export class History {
   }
 
   /** The outcome that the client got; for an unknown one, what the records show. */
-  fateOf(transaction: TransactionFacts): Fate {
+  fateOf(transaction: TransactionInfo): Fate {
     return entryOf(this.#fates, transaction, () => {
       const claim = claimOf(transaction);
       if (claim !== "unknown") return claim;
@@ -101,18 +101,18 @@ export class History {
   }
 
   /** Whether every reader of committed records that passes the value's offset must get it. */
-  isCommitted(facts: ValueFacts): boolean {
-    if (facts.transaction === undefined) return facts.sightings.length > 0;
-    return this.fateOf(facts.transaction) === "committed";
+  isCommitted(info: ValueInfo): boolean {
+    if (info.transaction === undefined) return info.sightings.length > 0;
+    return this.fateOf(info.transaction) === "committed";
   }
 
   /** Whether a value is not stored in the end, and neither retention nor compaction explains it. */
-  isMissing(facts: ValueFacts): boolean {
-    return !facts.sightings.some(({ type }) => type === "stored") && !this.mayBeRemoved(facts);
+  isMissing(info: ValueInfo): boolean {
+    return !info.sightings.some(({ type }) => type === "stored") && !this.mayBeRemoved(info);
   }
 
   /** Whether retention or compaction may have taken a value. */
-  mayBeRemoved({ topic, send, sightings: [seen] }: ValueFacts): boolean {
+  mayBeRemoved({ topic, send, sightings: [seen] }: ValueInfo): boolean {
     const starts = this.#starts.get(topic);
     const last = send?.key === undefined ? undefined : this.#lastOfKey.get(`${topic} ${send.key}`);
     if (seen === undefined) return starts !== undefined || last !== undefined;
@@ -121,13 +121,13 @@ export class History {
   }
 
   #addSend(send: Send): void {
-    const facts = this.#value(send);
-    if (facts.send !== undefined) {
+    const info = this.#value(send);
+    if (info.send !== undefined) {
       throw new RangeError(`"${send.value}" is sent to ${send.topic} twice; values must be unique`);
     }
-    facts.send = send;
-    facts.transaction = send.txn === undefined ? undefined : this.#transaction(send.txn);
-    facts.transaction?.values.push(facts);
+    info.send = send;
+    info.transaction = send.txn === undefined ? undefined : this.#transaction(send.txn);
+    info.transaction?.values.push(info);
   }
 
   #add(event: HistoryEvent): void {
@@ -145,7 +145,7 @@ export class History {
     }
   }
 
-  #value({ topic, value }: Pick<Send, "topic" | "value">): ValueFacts {
+  #value({ topic, value }: Pick<Send, "topic" | "value">): ValueInfo {
     return entryOf(this.values, `${topic} ${value}`, () => ({
       topic,
       value,
@@ -155,7 +155,7 @@ export class History {
     }));
   }
 
-  #transaction(name: string): TransactionFacts {
+  #transaction(name: string): TransactionInfo {
     return entryOf(this.transactions, name, () => ({
       name,
       values: [],

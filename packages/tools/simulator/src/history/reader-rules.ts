@@ -22,9 +22,9 @@ export function* readerAnomalies(history: History): Iterable<Anomaly> {
 /** The sorted offsets of each partition that no reader may pass. */
 function dueOffsets(history: History): ReadonlyMap<string, readonly number[]> {
   const due = new Map<string, number[]>();
-  for (const facts of history.values.values()) {
-    const [seen] = facts.sightings;
-    if (seen === undefined || !history.isCommitted(facts) || history.mayBeRemoved(facts)) continue;
+  for (const info of history.values.values()) {
+    const [seen] = info.sightings;
+    if (seen === undefined || !history.isCommitted(info) || history.mayBeRemoved(info)) continue;
     entryOf(due, nameOf(seen), () => []).push(seen.offset);
   }
   for (const offsets of due.values()) offsets.sort((a, b) => a - b);

@@ -1,16 +1,16 @@
 import type { Anomaly } from "./anomaly.ts";
-import { claimOf, entryOf, type History, isVisible, nameOf, type ValueFacts } from "./history.ts";
+import { claimOf, entryOf, type History, isVisible, nameOf, type ValueInfo } from "./history.ts";
 import type { Place } from "./history-event.ts";
 
 /** Each committed value has one place, its own, in the order of its producer. */
 export function* recordAnomalies(history: History): Iterable<Anomaly> {
   const outputs = new Set(history.all("pipeline").map(({ to }) => to));
-  for (const facts of history.values.values()) {
-    if (facts.send === undefined && !outputs.has(facts.topic)) {
-      yield { kind: "never-sent", text: `${describe(facts)} was never sent` };
+  for (const info of history.values.values()) {
+    if (info.send === undefined && !outputs.has(info.topic)) {
+      yield { kind: "never-sent", text: `${describe(info)} was never sent` };
     }
-    yield* placeAnomalies(facts);
-    yield* visibilityAnomalies(history, facts);
+    yield* placeAnomalies(info);
+    yield* visibilityAnomalies(history, info);
   }
   yield* sharedOffsets(history);
   yield* disorders(history);
@@ -20,11 +20,11 @@ function at(sighting: Place & { readonly offset: number }): string {
   return `${nameOf(sighting)}@${sighting.offset}`;
 }
 
-function describe({ value, topic, sightings: [seen] }: ValueFacts): string {
+function describe({ value, topic, sightings: [seen] }: ValueInfo): string {
   return `"${value}" (${seen === undefined ? topic : at(seen)})`;
 }
 
-function* placeAnomalies({ value, sightings }: ValueFacts): Iterable<Anomaly> {
+function* placeAnomalies({ value, sightings }: ValueInfo): Iterable<Anomaly> {
   const places = new Set(sightings.map(at));
   if (places.size < 2) return;
   const stored = new Set(sightings.filter(({ type }) => type === "stored").map(at));
@@ -36,21 +36,21 @@ function* placeAnomalies({ value, sightings }: ValueFacts): Iterable<Anomaly> {
       };
 }
 
-function* visibilityAnomalies(history: History, facts: ValueFacts): Iterable<Anomaly> {
-  const { transaction, sightings } = facts;
+function* visibilityAnomalies(history: History, info: ValueInfo): Iterable<Anomaly> {
+  const { transaction, sightings } = info;
   const claim = transaction === undefined ? undefined : claimOf(transaction);
   const whose = transaction === undefined ? "" : ` of ${claim} transaction ${transaction.name}`;
   const report = (kind: Anomaly["kind"], what: string): Anomaly => ({
     kind,
-    text: `${describe(facts)}${whose} ${what}`,
+    text: `${describe(info)}${whose} ${what}`,
   });
-  if (claim === "aborted" && isVisible(facts)) yield report("aborted-read", "was read");
+  if (claim === "aborted" && isVisible(info)) yield report("aborted-read", "was read");
   const commitMs = transaction?.commitMs ?? -Infinity;
   if (sightings.some((seen) => seen.type === "read" && seen.atMs < commitMs)) {
     yield report("early-read", `was read before the commit was requested at ${commitMs}`);
   }
-  if (!history.isCommitted(facts) || !history.isMissing(facts)) return;
-  yield claim === "unknown" && !isVisible(facts)
+  if (!history.isCommitted(info) || !history.isMissing(info)) return;
+  yield claim === "unknown" && !isVisible(info)
     ? report("torn", "is missing, but others of it were read")
     : report("lost", "is missing");
 }
@@ -68,19 +68,19 @@ function* sharedOffsets(history: History): Iterable<Anomaly> {
 }
 
 function* disorders(history: History): Iterable<Anomaly> {
-  const lastOfLane = new Map<string, { readonly facts: ValueFacts; readonly offset: number }>();
-  for (const facts of history.values.values()) {
-    const { send, sightings } = facts;
+  const lastOfLane = new Map<string, { readonly info: ValueInfo; readonly offset: number }>();
+  for (const info of history.values.values()) {
+    const { send, sightings } = info;
     const [seen] = sightings;
-    if (send === undefined || seen === undefined || !history.isCommitted(facts)) continue;
+    if (send === undefined || seen === undefined || !history.isCommitted(info)) continue;
     // Plain sends have a producer id of their own, and one that was given up may land at any time.
     const isPlain = send.txn === undefined;
     if (isPlain && !sightings.some(({ type }) => type === "ack")) continue;
     const lane = `${nameOf(seen)} ${isPlain} ${send.instance}`;
     const last = lastOfLane.get(lane);
-    lastOfLane.set(lane, { facts, offset: seen.offset });
+    lastOfLane.set(lane, { info, offset: seen.offset });
     if (last === undefined || last.offset <= seen.offset) continue;
-    const text = `${send.instance} sent ${describe(last.facts)} before ${describe(facts)}`;
+    const text = `${send.instance} sent ${describe(last.info)} before ${describe(info)}`;
     yield { kind: "producer-order", text };
   }
 }

@@ -1,11 +1,11 @@
 import type { Anomaly } from "./anomaly.ts";
-import { entryOf, type History, nameOf, type TransactionFacts } from "./history.ts";
+import { entryOf, type History, nameOf, type TransactionInfo } from "./history.ts";
 import type { Position } from "./history-event.ts";
 
 /** An offset that a transaction tried to commit. */
 interface Attempt {
   readonly offset: number;
-  readonly transaction: TransactionFacts;
+  readonly transaction: TransactionInfo;
   /** From when on some client knew that it had committed. */
   readonly knownMs: number;
 }
@@ -25,7 +25,7 @@ export function* offsetAnomalies(history: History): Iterable<Anomaly> {
   }
 }
 
-function knownMsOf({ end, values }: TransactionFacts): number {
+function knownMsOf({ end, values }: TransactionInfo): number {
   let knownMs = end?.outcome === "committed" ? end.atMs : Infinity;
   for (const seen of values.flatMap(({ sightings }) => sightings)) {
     if (seen.type === "read") knownMs = Math.min(knownMs, seen.atMs);

@@ -16,7 +16,7 @@ import { SimNetwork } from "../network/sim-network.ts";
 import { CommitLedger } from "../raft/commit-ledger.ts";
 import { checkLogsMatch } from "../raft/log-rules.ts";
 import { LogStoreDisk } from "../raft/log-store-disk.ts";
-import type { LogFacts } from "../raft/sim-disk.ts";
+import type { LogInfo } from "../raft/sim-disk.ts";
 import { WireRules } from "../raft/wire-rules.ts";
 import { PARTITION_GROUP } from "./partition-names.ts";
 import {
@@ -216,7 +216,7 @@ export class PartitionCluster implements ChangingCluster<PartitionMember>, Parti
     return present(this.members[id - 1], `member ${id}`);
   }
 
-  #logOf({ disk }: PartitionMember): LogFacts {
+  #logOf({ disk }: PartitionMember): LogInfo {
     return present(disk.logs(PARTITION_GROUP), "log").visible;
   }
 

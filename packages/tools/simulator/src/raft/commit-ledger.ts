@@ -2,7 +2,7 @@ import { present } from "@stratalog/base";
 import type { Frame } from "@stratalog/raft-host";
 import { MemberRules } from "../members/member-rules.ts";
 import type { PlacementHistory } from "../members/placement-history.ts";
-import type { LogFacts } from "./sim-disk.ts";
+import type { LogInfo } from "./sim-disk.ts";
 import { digestFrame, type MachineState } from "./sim-machine.ts";
 import { must } from "./violation.ts";
 
@@ -78,7 +78,7 @@ export class CommitLedger {
    * Checks a new leader's log: it must have every entry that was committed up to its term. Late
    * votes can elect it after a later leader has committed old entries that it never had.
    */
-  checkLeader(replica: number, term: number, log: LogFacts): void {
+  checkLeader(replica: number, term: number, log: LogInfo): void {
     for (let index = log.firstIndex; index <= this.lastIndex; index++) {
       const entry = present(this.#entries[index - 1], "entry");
       if (entry.inTerm > term) continue;

@@ -1,8 +1,8 @@
-import type { LogFacts } from "./sim-disk.ts";
+import type { LogInfo } from "./sim-disk.ts";
 import { must } from "./violation.ts";
 
 /** Compares all logs of one group. */
-export function checkLogsMatch(group: number, logs: readonly LogFacts[]): void {
+export function checkLogsMatch(group: number, logs: readonly LogInfo[]): void {
   for (const [position, log] of logs.entries()) {
     for (const other of logs.slice(position + 1)) checkLogMatching(group, log, other);
   }
@@ -12,7 +12,7 @@ export function checkLogsMatch(group: number, logs: readonly LogFacts[]): void {
  * Log matching: two logs that have an entry with the same index and term are equal up to it. This
  * compares terms; the digests of the committed entries cover offsets and payloads.
  */
-function checkLogMatching(group: number, a: LogFacts, b: LogFacts): void {
+function checkLogMatching(group: number, a: LogInfo, b: LogInfo): void {
   const from = Math.max(a.firstIndex, b.firstIndex);
   let index = Math.min(a.lastIndex, b.lastIndex);
   // Finds the last index at which the terms agree. Above it the logs may differ.

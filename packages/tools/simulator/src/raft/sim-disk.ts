@@ -3,14 +3,14 @@ import type { FrameCodec, GroupLogStorage, LogView } from "@stratalog/raft-host"
 import type { SnapshotShelf } from "./snapshot-shelf.ts";
 
 /** The part of a log that the rules check. */
-export type LogFacts = Pick<LogView, "hardState" | "firstIndex" | "lastIndex" | "term">;
+export type LogInfo = Pick<LogView, "hardState" | "firstIndex" | "lastIndex" | "term">;
 
 /** The two states of a replica's storage. */
 export interface ReplicaLogs {
   /** The state that its process sees. */
-  readonly visible: LogFacts;
+  readonly visible: LogInfo;
   /** The state that a crash would leave now; undefined if this kind of disk cannot predict it. */
-  readonly durable: LogFacts | undefined;
+  readonly durable: LogInfo | undefined;
 }
 
 /** The Raft id of a machine's replica in each group; undefined where it has none. */

@@ -6,7 +6,7 @@ import {
   type RaftWireMessage,
   type SnapshotPart,
 } from "@stratalog/raft-host/testing";
-import type { LogFacts, ReplicaLogs } from "./sim-disk.ts";
+import type { LogInfo, ReplicaLogs } from "./sim-disk.ts";
 import { must } from "./violation.ts";
 
 /** A payload that one broker sends to another. */
@@ -74,7 +74,7 @@ export class WireRules {
   }
 
   /** A process starts on its disk: it must remember its earlier promises. */
-  checkRecovered(replica: number, group: number, recovered: LogFacts): void {
+  checkRecovered(replica: number, group: number, recovered: LogInfo): void {
     const { vote, acknowledged } = this.#saidBy(replica, group);
     const { term, vote: stored } = recovered.hardState;
     const who = `group ${group} at ${replica}`;

@@ -1,4 +1,4 @@
-import type { SegmentFacts } from "@stratalog/log-store";
+import type { SegmentInfo } from "@stratalog/log-store";
 import { must } from "@stratalog/simulator";
 import type { OpenReplica } from "../../inspected-cluster.ts";
 import type { Workload } from "../../runner/simulation.ts";
@@ -120,7 +120,7 @@ class LogStart {
       .map(({ id }) => `broker ${id} keeps records of ${name} below offset ${offset}`);
   }
 
-  #surplusEndOf(segments: readonly SegmentFacts[]): number {
+  #surplusEndOf(segments: readonly SegmentInfo[]): number {
     let bytes = 0;
     return (
       segments.findLast(({ sizeBytes }) => (bytes += sizeBytes) >= this.#retentionBytes)

@@ -1,4 +1,4 @@
-import type { SegmentFacts } from "../checkpoint-format.ts";
+import type { SegmentInfo } from "../checkpoint-format.ts";
 import { type CleaningState, expiredOffset } from "./cleaning-state.ts";
 
 /** When a log is compacted. */
@@ -17,7 +17,7 @@ export interface CompactionPolicy {
 
 /** A log as the planner sees it. */
 export interface PlannedLog {
-  readonly segments: readonly SegmentFacts[];
+  readonly segments: readonly SegmentInfo[];
   /** Entries up to here are committed, applied and in the segments. */
   readonly stableIndex: number;
   /** The transactions of all batches below this offset have ended. */
@@ -32,7 +32,7 @@ export interface RoundPlan {
   /** Whether only erasure marks remove earlier records, instead of every record with a key. */
   readonly isErasure: boolean;
   /** Consecutive, oldest first. */
-  readonly segments: readonly SegmentFacts[];
+  readonly segments: readonly SegmentInfo[];
   /** The records in [keysFrom, keysTo) remove earlier ones of their keys. */
   readonly keysFrom: number;
   readonly keysTo: number;
@@ -96,12 +96,12 @@ export function planRound(
     dirty.some((segment) => isOverdue(segment, policy, now.wallMs)) ||
     (dirty.length > 0 && bytesOf(dirty) >= policy.minDirtyRatio * bytesOf(cleanable));
   if (isDue) return { ...plan, segments: cleanable, keysTo: endOffset, passEndOffset: endOffset };
-  const hasTombstones = ({ baseOffset, nextOffset }: SegmentFacts): boolean =>
+  const hasTombstones = ({ baseOffset, nextOffset }: SegmentInfo): boolean =>
     tombstoneOffset < expired && nextOffset > tombstoneOffset && baseOffset < expired;
   // A command at a segment's edge may be on either side.
-  const hasEnds = ({ baseOffset, nextOffset }: SegmentFacts): boolean =>
+  const hasEnds = ({ baseOffset, nextOffset }: SegmentInfo): boolean =>
     endCommandOffset < endsExpired && nextOffset >= endCommandOffset && baseOffset < endsExpired;
-  const isWanted = (segment: SegmentFacts): boolean => hasTombstones(segment) || hasEnds(segment);
+  const isWanted = (segment: SegmentInfo): boolean => hasTombstones(segment) || hasEnds(segment);
   const first = cleanable.findIndex(isWanted);
   if (first === -1) return undefined;
   const segments = cleanable.slice(first, cleanable.findLastIndex(isWanted) + 1);
@@ -163,17 +163,17 @@ export function afterRound(
 }
 
 /** Whether a segment has records that no pass has covered. */
-export function isDirty(segment: SegmentFacts, { cleanOffset }: CleaningState): boolean {
+export function isDirty(segment: SegmentInfo, { cleanOffset }: CleaningState): boolean {
   return segment.nextOffset > Math.max(cleanOffset, segment.baseOffset);
 }
 
 /** Whether the first record of a segment has waited for the longest time that is allowed. */
-export function isOverdue(segment: SegmentFacts, policy: CompactionPolicy, nowMs: number): boolean {
+export function isOverdue(segment: SegmentInfo, policy: CompactionPolicy, nowMs: number): boolean {
   return nowMs - segment.createdMs >= policy.maxLagMs;
 }
 
 /** The size of segments together. */
-export function bytesOf(segments: readonly Pick<SegmentFacts, "sizeBytes">[]): number {
+export function bytesOf(segments: readonly Pick<SegmentInfo, "sizeBytes">[]): number {
   return segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }
 
@@ -181,7 +181,7 @@ function cleanableSegments(
   { segments, stableIndex, stableOffset, cleaning }: Omit<PlannedLog, "lastOffset">,
   { minLagMs, maxLagMs }: Pick<CompactionPolicy, "minLagMs" | "maxLagMs">,
   nowMs: number,
-): readonly SegmentFacts[] {
+): readonly SegmentInfo[] {
   const end = segments.findIndex((segment, at) => {
     if (!segment.isSealed || segment.lastIndex > stableIndex) return true;
     if (segment.nextOffset > stableOffset) return true;

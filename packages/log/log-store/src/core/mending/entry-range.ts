@@ -1,4 +1,4 @@
-import type { SegmentFacts } from "../checkpoint-format.ts";
+import type { SegmentInfo } from "../checkpoint-format.ts";
 import type { Frame } from "../frame.ts";
 import { lastIndexOf } from "../gap-frame.ts";
 
@@ -10,8 +10,8 @@ export interface EntryRange {
   readonly toOffset: number;
 }
 
-export function rangeOfSegment(facts: SegmentFacts): EntryRange {
-  const { baseIndex, lastIndex, baseOffset, nextOffset } = facts;
+export function rangeOfSegment(info: SegmentInfo): EntryRange {
+  const { baseIndex, lastIndex, baseOffset, nextOffset } = info;
   return {
     fromIndex: baseIndex,
     toIndex: lastIndex + 1,

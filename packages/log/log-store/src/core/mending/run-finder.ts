@@ -1,4 +1,4 @@
-import type { SegmentFacts } from "../checkpoint-format.ts";
+import type { SegmentInfo } from "../checkpoint-format.ts";
 import type { Frame } from "../frame.ts";
 import { lastIndexOf } from "../gap-frame.ts";
 import { SEGMENT_HEADER_BYTES } from "../segment-format.ts";
@@ -39,16 +39,16 @@ export function isHole(part: SegmentPart): boolean {
 export class RunFinder {
   /** The largest timestamp of all frames that were taken. */
   maxTimestampMs = -1;
-  readonly #facts: SegmentFacts;
+  readonly #info: SegmentInfo;
   readonly #termAt: (index: number) => unknown;
   readonly #runs: OpenRun[] = [];
   /** The end of the unbroken chain of frame headers from the beginning of the file. */
   #next: { readonly index: number; readonly position: number };
 
-  constructor(facts: SegmentFacts, termAt: (index: number) => unknown) {
-    this.#facts = facts;
+  constructor(info: SegmentInfo, termAt: (index: number) => unknown) {
+    this.#info = info;
     this.#termAt = termAt;
-    this.#next = { index: facts.baseIndex, position: SEGMENT_HEADER_BYTES };
+    this.#next = { index: info.baseIndex, position: SEGMENT_HEADER_BYTES };
   }
 
   /** Takes the frames in the order of the file. */
@@ -95,18 +95,18 @@ export class RunFinder {
 
   /** Whether a run is part of the chain of headers, or ends the file with the right entry. */
   #isAnchored(run: SegmentPart): boolean {
-    const { lastIndex, sizeBytes } = this.#facts;
+    const { lastIndex, sizeBytes } = this.#info;
     if (run.endPosition <= this.#next.position) return true;
     return run.endPosition === sizeBytes && run.toIndex === lastIndex + 1;
   }
 
   /** All entries of the segment in order: intact runs, and the holes between them. */
   parts(): readonly SegmentPart[] {
-    const whole = rangeOfSegment(this.#facts);
+    const whole = rangeOfSegment(this.#info);
     const runs: SegmentPart[] = [];
     // Of two runs that contradict each other, the anchored or else the larger one is in its place.
     const weight = (run: SegmentPart): number =>
-      partBytes(run) + (this.#isAnchored(run) ? this.#facts.sizeBytes : 0);
+      partBytes(run) + (this.#isAnchored(run) ? this.#info.sizeBytes : 0);
     for (const run of this.#runs.toSorted((a, b) => weight(b) - weight(a))) {
       const agrees = (other: SegmentPart): boolean =>
         other.position < run.position ? precedes(other, run) : precedes(run, other);
@@ -117,7 +117,7 @@ export class RunFinder {
       const before = runs.find(({ toIndex }) => toIndex === hole.fromIndex);
       const after = runs.find(({ fromIndex }) => fromIndex === hole.toIndex);
       const position = before?.endPosition ?? SEGMENT_HEADER_BYTES;
-      return { ...hole, position, endPosition: after?.position ?? this.#facts.sizeBytes, rows: [] };
+      return { ...hole, position, endPosition: after?.position ?? this.#info.sizeBytes, rows: [] };
     });
     return [...runs, ...holes].sort(byIndex);
   }

@@ -1,5 +1,5 @@
 import { present } from "@stratalog/base";
-import type { SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import { encodeIndexBlock } from "../../core/index-file.ts";
 import { encodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
 import { SparseIndex } from "../../core/sparse-index.ts";
@@ -21,7 +21,7 @@ export async function writeCleanedSegment(
   const { index, ...bounds } = layOut(blocks);
   const identity = context.nextIdentity();
   const hasAllTimes = blocks.every(({ stretches }) => stretches.every((one) => one.hasAllTimes));
-  const facts: SegmentFacts = {
+  const info: SegmentInfo = {
     ...bounds,
     createdMs,
     identity,
@@ -29,12 +29,12 @@ export async function writeCleanedSegment(
     generation,
     ...(hasAllTimes && context.mayMarkTimes() && { hasAllTimes }),
   };
-  const segment = new Segment(context, facts);
-  const header = encodeSegmentHeader({ ...context, ...facts });
-  const rows = encodeIndexBlock(facts, index, {
+  const segment = new Segment(context, info);
+  const header = encodeSegmentHeader({ ...context, ...info });
+  const rows = encodeIndexBlock(info, index, {
     fromRow: 0,
-    coveredBytes: facts.sizeBytes,
-    maxTimestamp: facts.maxTimestampMs,
+    coveredBytes: info.sizeBytes,
+    maxTimestamp: info.maxTimestampMs,
   });
   try {
     await writeSynced(context, segment.path, [header, ...blocks.map(({ bytes }) => bytes)], pace);

@@ -69,7 +69,7 @@ export class CleaningRound {
   constructor(deps: RoundDependencies) {
     const { context, nextGeneration } = deps.entry.segments;
     this.#deps = deps;
-    this.#totalBytes = bytesOf(deps.sources.map(({ facts }) => facts));
+    this.#totalBytes = bytesOf(deps.sources.map(({ info }) => info));
     this.#targetBytes = Math.min(CLEANED_BYTES_MAX, context.limits.segmentBytes);
     this.#generation = nextGeneration;
   }
@@ -120,7 +120,7 @@ export class CleaningRound {
     const next = segments.list[segments.list.indexOf(source) + 1];
     const replacement: Replacement = {
       sources: [source],
-      closedMs: next?.facts.createdMs ?? segments.context.clock.wallMs(),
+      closedMs: next?.info.createdMs ?? segments.context.clock.wallMs(),
       written: [],
       blocks: [],
       blockBytes: 0,
@@ -150,8 +150,8 @@ export class CleaningRound {
     const { sieve, pace } = this.#deps;
     const index = await segment.index();
     const { path } = segment;
-    let endIndex = segment.facts.lastIndex + 1;
-    for (let position = segment.facts.sizeBytes; position > SEGMENT_HEADER_BYTES; ) {
+    let endIndex = segment.info.lastIndex + 1;
+    for (let position = segment.info.sizeBytes; position > SEGMENT_HEADER_BYTES; ) {
       const { blockBytes, stepBytes } = pace.sizes();
       const blocks: Block[] = [];
       let sizeBytes = 0;
@@ -170,16 +170,16 @@ export class CleaningRound {
       }
       this.#readBytes += sizeBytes;
     }
-    if (endIndex !== segment.facts.baseIndex) throw misplaced(path, segment.facts.baseIndex);
+    if (endIndex !== segment.info.baseIndex) throw misplaced(path, segment.info.baseIndex);
   }
 
-  #isGone({ facts }: Segment): boolean {
-    return facts.baseIndex < this.#deps.entry.state.shape.firstIndex;
+  #isGone({ info }: Segment): boolean {
+    return info.baseIndex < this.#deps.entry.state.shape.firstIndex;
   }
 
   #canMerge(newer: Replacement, older: Replacement): boolean {
-    const first = present(older.sources[0], "source").facts;
-    const last = present(newer.sources[0], "source").facts;
+    const first = present(older.sources[0], "source").info;
+    const last = present(newer.sources[0], "source").info;
     // Retention never removes the last segment of a log.
     const endsLog = newer.sources[0] === this.#deps.entry.segments.list.at(-1);
     if (endsLog && Number.isFinite(this.#deps.mergeSpanMs)) return false;
@@ -196,7 +196,7 @@ export class CleaningRound {
     const sources = replacement.sources.toReversed();
     const isOneFile = sources.length === 1 && written.length === 0;
     if (isOneFile && !isChanged) return true;
-    await this.#write(replacement, present(sources[0], "source").facts.createdMs);
+    await this.#write(replacement, present(sources[0], "source").info.createdMs);
     if (replacement.hasNoRoom) {
       this.#hasSkipped ||= isChanged;
       return true;
@@ -207,7 +207,7 @@ export class CleaningRound {
       if (this.#deps.entry.isDropped || sources.some((each) => this.#isGone(each))) return [];
       segments.replace(sources, cleaned);
       for (const segment of cleaned) this.#strays.delete(segment);
-      state.rewritten(present(sources.at(-1), "source").facts.lastIndex);
+      state.rewritten(present(sources.at(-1), "source").info.lastIndex);
       this.#count(Math.max(0, sizeOf(sources) - sizeOf(cleaned)), blocks.at(-1));
       return sources;
     });
@@ -287,5 +287,5 @@ function addBlock(replacement: Replacement, block: SiftedBlock): void {
 }
 
 function sizeOf(segments: readonly Segment[]): number {
-  return bytesOf(segments.map(({ facts }) => facts));
+  return bytesOf(segments.map(({ info }) => info));
 }

@@ -1,6 +1,6 @@
 import { CodedError, slowestWallMs } from "@stratalog/base";
 import type { AbortedRange } from "@stratalog/record-batch";
-import type { SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import {
   type CleaningState,
   lastAgreedOffset,
@@ -144,9 +144,9 @@ export class LogCleaner {
     if (this.#overdueActive(policy) !== undefined) await this.#entry.writer.sealNewest();
   }
 
-  #overdueActive(policy: CompactionPolicy): SegmentFacts | undefined {
+  #overdueActive(policy: CompactionPolicy): SegmentInfo | undefined {
     const { segments, state, isDropped } = this.#entry;
-    const newest = segments.list.at(-1)?.facts;
+    const newest = segments.list.at(-1)?.info;
     if (isDropped || newest?.isSealed !== false || !isDirty(newest, state.cleaning))
       return undefined;
     if (newest.baseOffset < state.wantedCleanOffset) return newest;
@@ -258,7 +258,7 @@ export class LogCleaner {
     const { writer } = this.#entry;
     const checkpointedIndex = (): number => writer.durableCheckpoint?.hardState.commit ?? 0;
     if ((segments.at(-1)?.lastIndex ?? 0) > checkpointedIndex()) {
-      writer.factsChanged();
+      writer.infoChanged();
       await this.#store.checkpoint();
     }
     return checkpointedIndex();
@@ -305,7 +305,7 @@ export class LogCleaner {
     const planned = new Set(segments);
     const round = new CleaningRound({
       entry: this.#entry,
-      sources: list.filter(({ facts }) => planned.has(facts)),
+      sources: list.filter(({ info }) => planned.has(info)),
       sieve,
       pace,
       mergeSpanMs: policy.mergeSpanMs,
@@ -343,6 +343,6 @@ export class LogCleaner {
     const { state, writer } = this.#entry;
     if (cleaning === state.cleaning) return;
     state.cleaning = cleaning;
-    writer.factsChanged();
+    writer.infoChanged();
   }
 }

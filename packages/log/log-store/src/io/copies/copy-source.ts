@@ -53,8 +53,8 @@ export class CopySource {
     const read = (): Promise<Uint8Array> => {
       const segment = segments.segmentOfIndex(baseIndex);
       const isOffered =
-        segment?.facts.baseIndex === baseIndex && segment.facts.generation === generation;
-      if (!isOffered || endPosition > segment.facts.sizeBytes) {
+        segment?.info.baseIndex === baseIndex && segment.info.generation === generation;
+      if (!isOffered || endPosition > segment.info.sizeBytes) {
         const message = `group ${context.group} has no byte ${endPosition - 1} in a segment ${baseIndex}`;
         throw new CodedError("OFFSET_OUT_OF_RANGE", message);
       }
@@ -78,15 +78,15 @@ export class CopySource {
     const origin = { firstIndex, firstOffset, termBefore };
     const first = Math.max(fromIndex, firstIndex);
     if (first > last) return { origin, extents: [], leftBytes: 0 };
-    const list = segments.list.filter(({ facts }) => facts.lastIndex >= first);
+    const list = segments.list.filter(({ info }) => info.lastIndex >= first);
     const extents: Extent[] = [];
     let leftBytes = 0;
     for (const [at, segment] of list.entries()) {
-      const { baseIndex, lastIndex, sizeBytes, createdMs, generation } = segment.facts;
+      const { baseIndex, lastIndex, sizeBytes, createdMs, generation } = segment.info;
       if (baseIndex > last) break;
       const position = at === 0 ? await positionOf(segment, first) : SEGMENT_HEADER_BYTES;
       const endPosition = lastIndex > last ? await positionOf(segment, last + 1) : sizeBytes;
-      const closedMs = list[at + 1]?.facts.createdMs ?? context.clock.wallMs();
+      const closedMs = list[at + 1]?.info.createdMs ?? context.clock.wallMs();
       leftBytes += endPosition - position;
       // `leftBytes` also counts the segments that do not fit into this offer.
       if (extents.length === EXTENTS_MAX) continue;
@@ -100,9 +100,8 @@ export class CopySource {
   #originAt(offset: number, lastIndex: number): LogOrigin | undefined {
     const { state, segments } = this.#deps;
     const { baseIndex = 0, baseOffset = 0 } =
-      segments.list.findLast(
-        ({ facts }) => facts.baseOffset <= offset && facts.baseIndex <= lastIndex,
-      )?.facts ?? {};
+      segments.list.findLast(({ info }) => info.baseOffset <= offset && info.baseIndex <= lastIndex)
+        ?.info ?? {};
     if (baseIndex <= state.shape.firstIndex) return undefined;
     const termBefore = state.shape.runs.term(baseIndex - 1);
     if (typeof termBefore !== "number") return undefined;

@@ -57,7 +57,7 @@ test("a copy has the segments of its source with their age, takes no byte of the
   const copied = await copyAll(log, target);
   expect(target.store.stats().walBytes).toBe(walBytes);
   const identity = expect.any(Number);
-  expect(copied.segments()).toEqual(log.segments().map((facts) => ({ ...facts, identity })));
+  expect(copied.segments()).toEqual(log.segments().map((info) => ({ ...info, identity })));
   await target.appendData(group, 1);
   const after = await target.restart();
   expect(after.store.view(group)).toMatchObject({

@@ -155,7 +155,7 @@ export class LogCopy {
         // The copy may end inside a gap of this source.
         const frames = received.map((frame) => gapFrom(frame, shape.lastIndex + 1));
         const frameBytes = checkSequence(shape, frames);
-        beginsSegment ||= segments.list.at(-1)?.facts.isSealed ?? true;
+        beginsSegment ||= segments.list.at(-1)?.info.isSealed ?? true;
         const newSegment = beginsSegment ? extent : undefined;
         await this.#changeDisk(() => writer.append(frames, { syncBytes, newSegment }));
         release();
@@ -187,9 +187,9 @@ export class LogCopy {
     await this.#changeDisk(async () => {
       await writer.commit();
       await this.#closeFiles();
-      const facts = segments.list.map((segment) => segment.facts);
+      const info = segments.list.map((segment) => segment.info);
       const noCopy = { type: "delete", key: copyKey(shape.group) } as const;
-      await this.#deps.table.adopt(checkpoint, facts, [...alongWith, noCopy]);
+      await this.#deps.table.adopt(checkpoint, info, [...alongWith, noCopy]);
       this.#deps.partial.delete(shape.group);
     });
   }
@@ -226,9 +226,9 @@ export class LogCopy {
     const { store } = this.#deps;
     const { keyValue } = store.settings;
     const { group } = this.#descriptor;
-    const { checkpoint, facts } = await readCopy(keyValue, group);
+    const { checkpoint, info } = await readCopy(keyValue, group);
     // Recovery with no WAL records to replay: cuts off what was written after the checkpoint.
-    const { entry } = await cutGroup(store, new GroupReplay(checkpoint).finish(), facts);
+    const { entry } = await cutGroup(store, new GroupReplay(checkpoint).finish(), info);
     const { segments, log } = entry;
     // The source decides where segments end.
     log.segmentBytes = SEGMENT_BYTES_MAX;
@@ -246,7 +246,7 @@ export class LogCopy {
       },
     });
     this.#files = { segments, shape, writer };
-    this.#sizeBytes = log.sizeBytes - facts.length * SEGMENT_HEADER_BYTES;
+    this.#sizeBytes = log.sizeBytes - info.length * SEGMENT_HEADER_BYTES;
   }
 
   async #closeFiles(): Promise<void> {

@@ -42,7 +42,7 @@ export class LogEraser {
 
   /** The end of the newest segment with a damaged range. No pass runs while there is one. */
   get damagedEndOffset(): number | undefined {
-    return this.#entry.damage.damagedSegments.at(-1)?.facts.nextOffset;
+    return this.#entry.damage.damagedSegments.at(-1)?.info.nextOffset;
   }
 
   /** Seals the active segment if it begins at or below an offset. Resolves with whether it did. */
@@ -51,8 +51,8 @@ export class LogEraser {
     if (isDropped) return false;
     await writer.flush();
     const newest = segments.list.at(-1);
-    if (newest === undefined || newest.facts.isSealed || newest.isEmpty) return false;
-    if (newest.facts.baseOffset > offset) return false;
+    if (newest === undefined || newest.info.isSealed || newest.isEmpty) return false;
+    if (newest.info.baseOffset > offset) return false;
     await writer.sealNewest();
     return true;
   }
@@ -75,7 +75,7 @@ export class LogEraser {
       const erasedOffset = Math.min(siftedOffset, state.siftedOffset);
       const cleanedMs = Math.floor(this.#store.settings.clock.wallMs());
       state.cleaning = { ...state.cleaning, erasedOffset, cleanedMs };
-      writer.factsChanged();
+      writer.infoChanged();
     });
   }
 
@@ -84,7 +84,7 @@ export class LogEraser {
     const { segments, log } = this.#entry;
     const { fileSystem, directory } = segments.context;
     const names = await fileSystem.list(directory);
-    const current = segments.list.filter(({ facts }) => facts.baseIndex >= log.firstIndex);
+    const current = segments.list.filter(({ info }) => info.baseIndex >= log.firstIndex);
     const paths = new Set(current.map(({ path }) => path));
     return names.some(
       (name) => parseSegmentFileName(name)?.kind === "seg" && !paths.has(`${directory}/${name}`),

@@ -160,8 +160,8 @@ export class DiskReserve {
     const isReached = freeBytes < (this.#isReached ? resumeBytes : reserveBytes);
     if (isReached === this.#isReached) return;
     this.#isReached = isReached;
-    const facts = { freeBytes, reserveBytes };
-    if (isReached) this.#logger.warn(facts, "the disk is at its reserve: producers are refused");
-    else this.#logger.info(facts, "the disk has space again: producers are accepted");
+    const fields = { freeBytes, reserveBytes };
+    if (isReached) this.#logger.warn(fields, "the disk is at its reserve: producers are refused");
+    else this.#logger.info(fields, "the disk has space again: producers are accepted");
   }
 }

@@ -1,5 +1,5 @@
 import { type GroupNumber, Semaphore } from "@stratalog/base";
-import type { GroupCheckpoint, SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { GroupCheckpoint, SegmentInfo } from "../../core/checkpoint-format.ts";
 import { groupDirectoryName } from "../../core/file-names.ts";
 import type { GroupDescriptor } from "../../core/group-descriptor.ts";
 import { GroupState } from "../../core/group-state.ts";
@@ -62,7 +62,7 @@ export function openGroupEntry(
     if (state.damage !== undefined) return;
     state.damage = reason;
     // The next checkpoint must store the damage, so that it survives a restart.
-    writer.factsChanged();
+    writer.infoChanged();
     deps.handleDamage(descriptor.group, reason);
   };
   const writer = new GroupWriter({ descriptor, state, segments, durable: deps.durable, onDamage });
@@ -106,8 +106,8 @@ export function segmentContext(
 export function newGroupEntry(
   deps: StoreDependencies,
   checkpoint: GroupCheckpoint,
-  facts: readonly SegmentFacts[] = [],
+  info: readonly SegmentInfo[] = [],
 ): GroupEntry {
   const context = segmentContext(deps, checkpoint.descriptor);
-  return openGroupEntry(deps, checkpoint, new SegmentSet(context, facts), context);
+  return openGroupEntry(deps, checkpoint, new SegmentSet(context, info), context);
 }

@@ -1,5 +1,5 @@
 import { assert } from "@stratalog/base";
-import type { SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import type { Frame } from "../../core/frame.ts";
 import type { GroupDescriptor } from "../../core/group-descriptor.ts";
 import type { GroupState } from "../../core/group-state.ts";
@@ -277,7 +277,7 @@ export class GroupLog {
     this.#isStartSet = true;
     if (offset <= this.#state.logStartOffset) return;
     this.#state.logStartOffset = offset;
-    this.#writer.factsChanged();
+    this.#writer.infoChanged();
     this.removeDroppable();
   }
 
@@ -288,7 +288,7 @@ export class GroupLog {
   dropPrefix(index: number): void {
     if (index <= this.#state.droppableIndex) return;
     this.#state.droppableIndex = Math.min(index, this.lastIndex);
-    this.#writer.factsChanged();
+    this.#writer.infoChanged();
     this.removeDroppable();
   }
 
@@ -300,16 +300,16 @@ export class GroupLog {
     const { logStartOffset, droppableIndex, flushedIndex, hardState, appliedIndex } = this.#state;
     const hasOwner = this.#isStartSet || Number.isFinite(appliedIndex);
     const keptFromIndex = hasOwner ? this.keptFromIndex : 0;
-    let last: SegmentFacts | undefined;
-    const newest = this.#segments.list.at(-1)?.facts;
+    let last: SegmentInfo | undefined;
+    const newest = this.#segments.list.at(-1)?.info;
     if (
       newest?.isSealed === false &&
       isMostlyDeleted(newest, logStartOffset, this.#context.limits)
     ) {
       this.#writer.sealSoon();
     }
-    for (const { facts } of this.#segments.list) {
-      const { lastIndex, baseOffset, nextOffset, isSealed } = facts;
+    for (const { info } of this.#segments.list) {
+      const { lastIndex, baseOffset, nextOffset, isSealed } = info;
       // Only frames that are committed, applied and on disk may be removed, whatever the log start
       // is.
       const isSafe = lastIndex <= Math.min(flushedIndex, hardState.commit, appliedIndex);
@@ -317,12 +317,12 @@ export class GroupLog {
       // `dropPrefix` only.
       const isBelowStart = nextOffset <= logStartOffset && baseOffset < logStartOffset;
       const isUnwanted = (isBelowStart && lastIndex < keptFromIndex) || lastIndex <= droppableIndex;
-      if (!isSafe || (facts === newest && !(isSealed && isBelowStart))) break;
+      if (!isSafe || (info === newest && !(isSealed && isBelowStart))) break;
       if (isBelowStart) this.deletedThroughIndex = lastIndex;
       if (!isUnwanted) break;
       // A configuration frame is the only record of a change until its membership is stored.
       if (lastIndex >= this.#writer.unappliedConfigIndex) break;
-      last = facts;
+      last = info;
     }
     // Segments from before a reset may still be in the list. They end below the log and are removed
     // with the reset.
@@ -331,14 +331,14 @@ export class GroupLog {
   }
 
   /** Facts about each segment, oldest first, for retention by time and size. */
-  segments(): readonly SegmentFacts[] {
-    return this.#segments.list.map((segment) => segment.facts);
+  segments(): readonly SegmentInfo[] {
+    return this.#segments.list.map((segment) => segment.info);
   }
 
   /** Bytes of all segments and of the frames that are not yet in one. */
   get sizeBytes(): number {
     let bytes = this.#state.pendingBytes;
-    for (const segment of this.#segments.list) bytes += segment.facts.sizeBytes;
+    for (const segment of this.#segments.list) bytes += segment.info.sizeBytes;
     return bytes;
   }
 

@@ -1,5 +1,5 @@
 import { assert, CodedError, type GroupNumber, type KeyValueChange } from "@stratalog/base";
-import type { GroupCheckpoint, SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { GroupCheckpoint, SegmentInfo } from "../../core/checkpoint-format.ts";
 import { isContradiction } from "../../core/contradiction.ts";
 import { type GroupDescriptor, isSameReplica } from "../../core/group-descriptor.ts";
 import { INITIAL_HARD_STATE } from "../../core/hard-state.ts";
@@ -94,7 +94,7 @@ export class GroupTable {
    */
   async adopt(
     copied: GroupCheckpoint,
-    facts: readonly SegmentFacts[],
+    info: readonly SegmentInfo[],
     alongWith: readonly KeyValueChange[],
   ): Promise<void> {
     const { group } = copied.descriptor;
@@ -102,7 +102,7 @@ export class GroupTable {
     // same group.
     const checkpoint = { ...copied, batch: this.#wal.currentBatch.batch - 1 };
     await this.#deps.settings.keyValue.write([...alongWith, putGroup(checkpoint)], { sync: true });
-    this.#groups.set(group, newGroupEntry(this.#deps, checkpoint, facts));
+    this.#groups.set(group, newGroupEntry(this.#deps, checkpoint, info));
     this.#wal.addGroup(group, checkpoint.hardState);
   }
 

@@ -3,7 +3,7 @@ import {
   encodeCheckpoint,
   type GroupCheckpoint,
   groupKey,
-  type SegmentFacts,
+  type SegmentInfo,
   segmentKey,
 } from "../../core/checkpoint-format.ts";
 import { NEVER_CLEANED } from "../../core/compaction/cleaning-state.ts";
@@ -14,7 +14,7 @@ import { LogShape } from "../../core/log-shape.ts";
 import { netChange, type NetChange } from "../../core/pending-changes.ts";
 import { isDiskFull } from "../../ports/file-system.ts";
 import type { Caching, Segment } from "../segments/segment.ts";
-import { factsWith } from "../segments/segment-scan.ts";
+import { infoWith } from "../segments/segment-scan.ts";
 import type { SegmentSet } from "../segments/segment-set.ts";
 
 /** The durable end of the WAL and the hard states at that point. */
@@ -57,7 +57,7 @@ export class GroupWriter {
   /** Replaces `#dirtyFrom` once the checkpoint in progress is durable. */
   #dirtyAfter: number | undefined;
   /** State that only checkpoints store, such as the log start, changed since the last one. */
-  #hasNewFacts = false;
+  #hasNewInfo = false;
   #unsyncedBytes = 0;
   /** A flush failed on a full disk: the segments may hold frames above `#flushedShape`. */
   #hasLeftovers = false;
@@ -103,7 +103,7 @@ export class GroupWriter {
   }
 
   get needsCheckpoint(): boolean {
-    return this.#dirtyFrom !== undefined || this.#hasNewFacts;
+    return this.#dirtyFrom !== undefined || this.#hasNewInfo;
   }
 
   /** Whether the next checkpoint removes files, or seals one so that it can be removed. */
@@ -118,8 +118,8 @@ export class GroupWriter {
   }
 
   /** Facts that are not in the WAL changed: log start, damage. */
-  factsChanged(): void {
-    this.#hasNewFacts = true;
+  infoChanged(): void {
+    this.#hasNewInfo = true;
   }
 
   /** Writes all changes that are durable in the WAL to the segments, without a sync. */
@@ -132,7 +132,7 @@ export class GroupWriter {
    * They join the segment at the first flush after that batch is durable. Returns the segments that
    * the batch has to record; undefined when it has to carry the frames itself.
    */
-  async stage(batch: number): Promise<readonly SegmentFacts[] | undefined> {
+  async stage(batch: number): Promise<readonly SegmentInfo[] | undefined> {
     const frames = this.#state.appendedIn(batch);
     if (frames === undefined || this.#state.damage !== undefined) return undefined;
     // Cutting files or loading an index can take long, and other groups must not wait for that.
@@ -150,10 +150,10 @@ export class GroupWriter {
       }
       for (const each of unrecorded) await each.sync();
       await this.#segments.syncDirectory();
-      const extended = factsWith(segment.facts, frames);
+      const extended = infoWith(segment.info, frames);
       this.#staged = { batch, segment };
       this.#unsyncedBytes = 0;
-      return unrecorded.map((each) => (each === segment ? extended : each.facts));
+      return unrecorded.map((each) => (each === segment ? extended : each.info));
     });
   }
 
@@ -162,7 +162,7 @@ export class GroupWriter {
    * from the log: recovery would find a gap until the next checkpoint.
    */
   #unrecordedSegments(): readonly Segment[] | undefined {
-    const isRecorded = ({ facts }: Segment): boolean => facts.lastIndex < this.#recordedIndex;
+    const isRecorded = ({ info }: Segment): boolean => info.lastIndex < this.#recordedIndex;
     if (![...this.#detached, ...this.#awaitingRemoval].every(isRecorded)) return undefined;
     const { list } = this.#segments;
     return list.slice(list.findLastIndex(isRecorded) + 1);
@@ -269,7 +269,7 @@ export class GroupWriter {
       const outcome = await this.#flush(batch);
       if (outcome === "full") return "full";
       this.#dirtyAfter = this.#state.oldestPendingBatch ?? this.#dirtyAfter;
-      this.#hasNewFacts = false;
+      this.#hasNewInfo = false;
       this.#awaitingRemoval = this.#detached;
       this.#detached = [];
       const checkpoint = this.#checkpoint(batch, hardState);
@@ -280,9 +280,9 @@ export class GroupWriter {
       const { group } = this.#state;
       const changes: KeyValueChange[] = [];
       for (const base of removed) changes.push({ type: "delete", key: segmentKey(group, base) });
-      for (const facts of put) {
-        const key = segmentKey(group, facts.baseIndex);
-        changes.push({ type: "put", key, value: encodeCheckpoint(facts) });
+      for (const info of put) {
+        const key = segmentKey(group, info.baseIndex);
+        changes.push({ type: "put", key, value: encodeCheckpoint(info) });
       }
       changes.push({ type: "put", key: groupKey(group), value: encodeCheckpoint(checkpoint) });
       return changes;
@@ -322,7 +322,7 @@ export class GroupWriter {
     this.#detached.push(...this.#segments.detachPrefix(first));
     this.#flushedShape.truncatePrefix(first, firstOffset);
     this.#state.truncatePrefix(first, firstOffset);
-    this.#hasNewFacts = true;
+    this.#hasNewInfo = true;
   }
 
   /** Ends the newest file at its last frame, so that the next start goes on writing to it. */
@@ -339,14 +339,14 @@ export class GroupWriter {
 
   /** Seals the newest segment with the next flush or checkpoint, before it takes more frames. */
   sealSoon(): void {
-    this.#isSealDue = this.#hasNewFacts = true;
+    this.#isSealDue = this.#hasNewInfo = true;
   }
 
   async #seal(): Promise<void> {
     this.#isSealDue = this.#staged !== undefined;
     if (this.#isSealDue) return;
     if (this.#hasLeftovers || this.#segments.list.at(-1)?.isEmpty !== false) return;
-    this.#hasNewFacts = true;
+    this.#hasNewInfo = true;
     await this.#segments.sealNewest();
   }
 
@@ -358,7 +358,7 @@ export class GroupWriter {
     return this.#run(() => {
       const replaced = replace();
       this.#detached.push(...replaced);
-      this.#hasNewFacts = true;
+      this.#hasNewInfo = true;
       return Promise.resolve(replaced.length > 0);
     });
   }

@@ -139,10 +139,10 @@ export class RecordReader {
   /** Undefined for an offset that is deleted or in memory. Trying `likely` first saves a search. */
   #segmentOf(offset: number, likely: Segment | undefined): Segment | undefined {
     if (this.#isDeleted(offset) || this.#frameInMemory(offset) !== undefined) return undefined;
-    const { baseOffset = Infinity, nextOffset = 0 } = likely?.facts ?? {};
+    const { baseOffset = Infinity, nextOffset = 0 } = likely?.info ?? {};
     if (baseOffset <= offset && offset < nextOffset) return likely;
     const segment = this.#segments.segmentOfOffset(offset);
-    return (segment?.facts.baseOffset ?? Infinity) <= offset ? segment : undefined;
+    return (segment?.info.baseOffset ?? Infinity) <= offset ? segment : undefined;
   }
 
   /** Reads only the needed pieces of the batch that ends a large stretch, if it has a table. */

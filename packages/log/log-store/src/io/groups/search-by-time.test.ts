@@ -106,8 +106,8 @@ describe("batches whose headers have a wrong largest timestamp", () => {
   test("are found among right ones, by the checkpoints of an earlier release", async () => {
     const { fixture, group, log } = await logWith((ms) => (ms % 20 < 8 ? ms + 1 : -1));
     await fixture.store.close();
-    for (const { hasAllTimes: _, ...facts } of log.segments()) {
-      const [key, value] = [segmentKey(group, facts.baseIndex), encodeCheckpoint(facts)];
+    for (const { hasAllTimes: _, ...info } of log.segments()) {
+      const [key, value] = [segmentKey(group, info.baseIndex), encodeCheckpoint(info)];
       await fixture.keyValue.write([{ type: "put", key, value }], { sync: true });
     }
     const looked = (await fixture.restart(options)).store.view(group);

@@ -135,7 +135,7 @@ export class TimeFinder {
     };
     const segments = this.#segments.list.slice();
     for (const [at, segment] of segments.entries()) {
-      const { baseOffset, nextOffset } = segment.facts;
+      const { baseOffset, nextOffset } = segment.info;
       if (segment.isEmpty || nextOffset <= fromOffset) continue;
       const times = await timesOf(segment, segments[at + 1], timestampMs);
       if (times.maxTimestampMs < timestampMs) {

@@ -63,7 +63,7 @@ export class DamageWatch {
   get damagedSegments(): readonly Segment[] {
     const { state, segments } = this.#deps;
     if (state.damagedSegments.size === 0) return [];
-    return segments.list.filter(({ facts }) => state.damagedSegments.has(facts.baseIndex));
+    return segments.list.filter(({ info }) => state.damagedSegments.has(info.baseIndex));
   }
 
   get holes(): readonly SegmentPart[] {
@@ -114,7 +114,7 @@ export class DamageWatch {
   async verify(baseIndex: number, admit: Admit): Promise<SegmentVerdict> {
     const { segments, state } = this.#deps;
     const segment = segments.segmentOfIndex(baseIndex);
-    if (segment?.facts.baseIndex !== baseIndex) return "gone";
+    if (segment?.info.baseIndex !== baseIndex) return "gone";
     if (state.damage !== undefined) return "damaged";
     try {
       const survey = await this.#survey(segment, async (sizeBytes) => {
@@ -165,7 +165,7 @@ export class DamageWatch {
       }
       const survey = result.value;
       if (survey.isIntact) return this.#note(segment, undefined);
-      if (generation !== state.generation && survey.facts !== segment.facts) continue;
+      if (generation !== state.generation && survey.info !== segment.info) continue;
       const lost = await this.#lossOf(survey);
       if (this.#isGone(segment)) break;
       if (lost !== undefined) {
@@ -173,8 +173,8 @@ export class DamageWatch {
         return "damaged";
       }
       await this.#seal(segment);
-      const { isSealed, sizeBytes } = segment.facts;
-      if (isSealed && sizeBytes === survey.facts.sizeBytes) return this.#note(segment, survey);
+      const { isSealed, sizeBytes } = segment.info;
+      if (isSealed && sizeBytes === survey.info.sizeBytes) return this.#note(segment, survey);
     }
     return "gone";
   }
@@ -182,19 +182,19 @@ export class DamageWatch {
   /** Only a file that no longer grows can be replaced. */
   async #seal(segment: Segment): Promise<void> {
     const { writer, store } = this.#deps;
-    while (!segment.facts.isSealed && !this.#isGone(segment)) {
+    while (!segment.info.isSealed && !this.#isGone(segment)) {
       await this.whileOpen(0);
       await writer.sealNewest();
       // The writer puts the seal off while a write is under way or waits for room.
-      if (!segment.facts.isSealed) await sleep(store.settings.timers, SEAL_RETRY_MS);
+      if (!segment.info.isSealed) await sleep(store.settings.timers, SEAL_RETRY_MS);
     }
   }
 
   /** Why the replica cannot go on with this damage; undefined when it can. */
-  async #lossOf({ holes, path, facts }: SegmentSurvey): Promise<string | undefined> {
+  async #lossOf({ holes, path, info }: SegmentSurvey): Promise<string | undefined> {
     const last = holes.at(-1);
     const lastIndex = (last?.toIndex ?? 1) - 1;
-    const isEmpty = facts.lastIndex < facts.baseIndex;
+    const isEmpty = info.lastIndex < info.baseIndex;
     const appliedIndex = (await this.saveState?.()) ?? this.#deps.state.appliedIndex;
     // The replica never needs an applied entry again, nor does recovery need a checkpointed one.
     const isApplied = this.#mayMend && !isEmpty && lastIndex <= appliedIndex;
@@ -209,7 +209,7 @@ export class DamageWatch {
     const isCovered = (): boolean => index <= (writer.durableCheckpoint?.hardState.commit ?? 0);
     if (!isCovered() && index <= state.hardState.commit) {
       await this.whileOpen(0);
-      writer.factsChanged();
+      writer.infoChanged();
       await store.checkpoint();
     }
     return isCovered();
@@ -220,14 +220,14 @@ export class DamageWatch {
     const isNew = survey?.holes.length !== segment.survey?.holes.length;
     segment.survey = survey;
     if (survey === undefined) {
-      if (state.damagedSegments.delete(segment.facts.baseIndex)) writer.factsChanged();
+      if (state.damagedSegments.delete(segment.info.baseIndex)) writer.infoChanged();
       return "intact";
     }
     this.#surveyedMs = segments.context.clock.monotonicMs();
-    state.damagedSegments.add(segment.facts.baseIndex);
+    state.damagedSegments.add(segment.info.baseIndex);
     if (isNew) {
       this.#isStuck = false;
-      writer.factsChanged();
+      writer.infoChanged();
       if (isPartition) store.onHoles(state.group);
       else store.settings.logger.warn({ file: segment.path }, REPLACED_BY_SNAPSHOT);
     }
@@ -268,7 +268,7 @@ export class DamageWatch {
   #isGone(segment: Segment): boolean {
     const { segments, state, isDropped } = this.#deps;
     // Segments from before a reset stay in the list until it is flushed.
-    const isReset = segment.facts.baseIndex < state.shape.firstIndex;
+    const isReset = segment.info.baseIndex < state.shape.firstIndex;
     return isDropped() || isReset || !segments.list.includes(segment);
   }
 }

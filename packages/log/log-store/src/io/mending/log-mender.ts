@@ -201,14 +201,14 @@ export class LogMender {
   }
 
   /** Why a segment cannot be rewritten now. */
-  async #obstacleTo({ facts }: SegmentSurvey, patches: readonly Patch[]) {
+  async #obstacleTo({ info }: SegmentSurvey, patches: readonly Patch[]) {
     const { damage, segments } = this.#entry;
     // Recovery may take facts about newer segments from the WAL, which knows of no rewrite.
-    if (!(await damage.checkpointThrough(facts.lastIndex))) {
+    if (!(await damage.checkpointThrough(info.lastIndex))) {
       return "the segment's last entries are not committed yet";
     }
     const { fileSystem, directory } = segments.context;
-    const sizeBytes = patches.reduce((sum, patch) => sum + patch.sizeBytes, facts.sizeBytes);
+    const sizeBytes = patches.reduce((sum, patch) => sum + patch.sizeBytes, info.sizeBytes);
     const { freeBytes } = await fileSystem.space(directory);
     const keptBytes = RESERVE_SHARE * this.#store.settings.diskReserveBytes;
     return freeBytes < sizeBytes + keptBytes ? NO_ROOM : undefined;
@@ -226,7 +226,7 @@ export class LogMender {
       state.erasureSetbacks++;
     }
     if (state.cleaning.erasedOffset === undefined) return undefined;
-    writer.factsChanged();
+    writer.infoChanged();
     await this.#store.checkpoint();
     const stored = writer.durableCheckpoint?.cleaning?.erasedOffset ?? 0;
     return stored <= erasedOffset ? undefined : NO_ROOM;
@@ -235,9 +235,9 @@ export class LogMender {
   /** The new file and the state of compaction change in one step, and so in one checkpoint. */
   #install(old: Segment, mended: Segment, patches: readonly Patch[]): Promise<boolean> {
     const { writer, state, segments } = this.#entry;
-    const { baseIndex, lastIndex } = mended.facts;
+    const { baseIndex, lastIndex } = mended.info;
     return writer.rewrite(() => {
-      const isCurrent = segments.list.includes(old) && old.facts.lastIndex === lastIndex;
+      const isCurrent = segments.list.includes(old) && old.info.lastIndex === lastIndex;
       if (!this.isNeeded || !isCurrent || baseIndex < state.shape.firstIndex) return [];
       segments.replace([old], [mended]);
       state.rewritten(lastIndex);

@@ -1,5 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import type { SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import { FRAME_HEADER_BYTES } from "../../core/frame.ts";
 import { byIndex, isWithin, rangesBetween } from "../../core/mending/entry-range.ts";
 import type { Patch } from "../../core/mending/patch.ts";
@@ -37,11 +37,11 @@ export async function writeMendedSegment(
   mending: Mending,
 ): Promise<Segment | undefined> {
   const { survey: old, patches, generation } = mending;
-  const begun = { ...old.facts, identity: context.nextIdentity(), isSealed: true, generation };
+  const begun = { ...old.info, identity: context.nextIdentity(), isSealed: true, generation };
   let segment = new Segment(context, begun);
   try {
     const sizeBytes = await writeFile(context, segment.path, piecesOf(context, begun, mending));
-    const file = { path: segment.path, facts: { ...begun, sizeBytes } };
+    const file = { path: segment.path, info: { ...begun, sizeBytes } };
     const survey = await SegmentSurvey.take(context, file, mending);
     const left = old.holes.flatMap((hole) => rangesBetween(hole, patchesOf(hole, patches)));
     const isRight =
@@ -49,7 +49,7 @@ export async function writeMendedSegment(
         ? survey.isIntact
         : survey.holes.every((hole) => left.some((each) => isWithin(hole, each)));
     if (isRight) {
-      segment = new Segment(context, factsOf(survey));
+      segment = new Segment(context, infoOf(survey));
       if (survey.isIntact) await segment.checkIndexFile();
       else segment.survey = survey;
       return segment;
@@ -62,12 +62,12 @@ export async function writeMendedSegment(
   return undefined;
 }
 
-function factsOf({ facts, isIntact, maxTimestampMs, lacksTimes }: SegmentSurvey): SegmentFacts {
+function infoOf({ info, isIntact, maxTimestampMs, lacksTimes }: SegmentSurvey): SegmentInfo {
   return {
-    ...facts,
+    ...info,
     // The newest record may be in a hole.
-    maxTimestampMs: isIntact ? maxTimestampMs : Math.max(maxTimestampMs, facts.maxTimestampMs),
-    hasAllTimes: lacksTimes ? undefined : facts.hasAllTimes,
+    maxTimestampMs: isIntact ? maxTimestampMs : Math.max(maxTimestampMs, info.maxTimestampMs),
+    hasAllTimes: lacksTimes ? undefined : info.hasAllTimes,
   };
 }
 
@@ -77,14 +77,14 @@ function patchesOf(hole: SegmentPart, patches: readonly Patch[]): readonly Patch
 
 async function* piecesOf(
   context: SegmentContext,
-  facts: SegmentFacts,
+  info: SegmentInfo,
   { survey, patches, admit }: Mending,
 ): AsyncGenerator<readonly Uint8Array[], void, void> {
   const reader = new SalvageReader(context, survey.path, admit);
-  const block = new Uint8Array(Math.min(SYNC_BYTES, survey.facts.sizeBytes));
+  const block = new Uint8Array(Math.min(SYNC_BYTES, survey.info.sizeBytes));
   // Zeros are no frame, so a scan that knows nothing of a hole cannot pass it unnoticed.
   const marker = new Uint8Array(FRAME_HEADER_BYTES);
-  yield [encodeSegmentHeader({ ...context, ...facts })];
+  yield [encodeSegmentHeader({ ...context, ...info })];
   for (const part of survey.parts) {
     const own = patchesOf(part, patches);
     if (own.length > 0) {

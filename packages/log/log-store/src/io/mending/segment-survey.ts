@@ -1,5 +1,5 @@
 import { CodedError, laterRelease } from "@stratalog/base";
-import type { SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import { FRAME_HEADER_BYTES } from "../../core/frame.ts";
 import { decodeFrameHeader } from "../../core/frame-codec.ts";
 import { FrameCursor } from "../../core/frame-cursor.ts";
@@ -22,7 +22,7 @@ const BLOCK_BYTES = 256 * 1024;
 
 interface SurveyedFile {
   readonly path: string;
-  readonly facts: SegmentFacts;
+  readonly info: SegmentInfo;
 }
 
 /**
@@ -32,7 +32,7 @@ interface SurveyedFile {
 export class SegmentSurvey {
   readonly path: string;
   /** The segment as it was when the survey began. */
-  readonly facts: SegmentFacts;
+  readonly info: SegmentInfo;
   parts: readonly SegmentPart[] = [];
   maxTimestampMs = -1;
   lacksTimes = false;
@@ -40,10 +40,10 @@ export class SegmentSurvey {
   isIntact = false;
   readonly #context: SegmentContext;
 
-  private constructor(context: SegmentContext, { path, facts }: SurveyedFile) {
+  private constructor(context: SegmentContext, { path, info }: SurveyedFile) {
     this.#context = context;
     this.path = path;
-    this.facts = facts;
+    this.info = info;
   }
 
   /** Reads a whole file. Rejects with STORAGE_DAMAGED only when nothing of it can be saved. */
@@ -53,15 +53,15 @@ export class SegmentSurvey {
     { termAt, admit }: { readonly termAt: (index: number) => unknown; readonly admit: Admit },
   ): Promise<SegmentSurvey> {
     const survey = new SegmentSurvey(context, file);
-    const { path, facts } = survey;
+    const { path, info } = survey;
     const reader = new SalvageReader(context, path, admit);
-    const finder = new RunFinder(facts, termAt);
+    const finder = new RunFinder(info, termAt);
     const header = decodeSegmentHeader(await reader.read(new Uint8Array(SEGMENT_HEADER_BYTES), 0));
     if (header === "later") throw laterRelease(path);
     let next = { position: SEGMENT_HEADER_BYTES, frameBytes: 0 };
-    while (next.position + FRAME_HEADER_BYTES <= facts.sizeBytes) {
+    while (next.position + FRAME_HEADER_BYTES <= info.sizeBytes) {
       const { position, frameBytes } = next;
-      const sizeBytes = Math.min(Math.max(BLOCK_BYTES, frameBytes), facts.sizeBytes - position);
+      const sizeBytes = Math.min(Math.max(BLOCK_BYTES, frameBytes), info.sizeBytes - position);
       next = await context.buffers.lend(sizeBytes, async (block) =>
         survey.#visit(await reader.read(block, position), position, finder),
       );
@@ -70,8 +70,8 @@ export class SegmentSurvey {
     survey.maxTimestampMs = finder.maxTimestampMs;
     const runs = survey.parts.filter((part) => !isHole(part));
     const intactBytes = runs.reduce((sum, run) => sum + partBytes(run), SEGMENT_HEADER_BYTES);
-    const isOurs = header?.identity === facts.identity && header.baseIndex === facts.baseIndex;
-    const isWhole = runs.length === survey.parts.length && intactBytes === facts.sizeBytes;
+    const isOurs = header?.identity === info.identity && header.baseIndex === info.baseIndex;
+    const isWhole = runs.length === survey.parts.length && intactBytes === info.sizeBytes;
     survey.isIntact = isOurs && isWhole && !reader.hasLostBytes;
     return survey;
   }
@@ -94,7 +94,7 @@ export class SegmentSurvey {
       }
       const decoded = decodeFrameHeader(group, block, at);
       const frameBytes = decoded.ok ? FRAME_HEADER_BYTES + decoded.header.payloadBytes : 0;
-      if (refusal.reason === "truncated" && start + at + frameBytes <= this.facts.sizeBytes) {
+      if (refusal.reason === "truncated" && start + at + frameBytes <= this.info.sizeBytes) {
         return { position: start + at, frameBytes };
       }
       // Unless the header is intact and in its place, the next frame may begin at any byte.

@@ -1,5 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import type { SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import {
   type PositionRange,
   decodePieceHeader,
@@ -21,7 +21,7 @@ const STEP_BYTES = 2 * 1024 * 1024;
 interface PiecedSegment {
   readonly path: string;
   readonly piecesPath: string;
-  readonly facts: SegmentFacts;
+  readonly info: SegmentInfo;
 }
 
 /**
@@ -46,7 +46,7 @@ export class PieceFile {
 
   /** Whether `build` may have work. */
   get isBehind(): boolean {
-    const { sizeBytes } = this.#segment.facts;
+    const { sizeBytes } = this.#segment.info;
     const position = this.#hasReadHeader ? this.#coveredBytes : 0;
     return !this.#isClosed && isLarge({ position, endPosition: sizeBytes });
   }
@@ -76,7 +76,7 @@ export class PieceFile {
     } catch (error) {
       if (!CodedError.is(error)) throw error;
       // Reads and the scrub report damage. A repair then replaces the segment.
-      this.#coveredBytes = this.#segment.facts.sizeBytes;
+      this.#coveredBytes = this.#segment.info.sizeBytes;
       return true;
     } finally {
       // A build passes over all segments, and its handles would displace those that are in use.
@@ -98,7 +98,7 @@ export class PieceFile {
 
   async #readHeader(): Promise<void> {
     const bytes = await this.#read(0, PIECE_HEADER_BYTES);
-    const stored = bytes && decodePieceHeader(this.#segment.facts.identity, bytes);
+    const stored = bytes && decodePieceHeader(this.#segment.info.identity, bytes);
     this.#coveredBytes = Math.min(this.#coveredBytes, stored ?? 0);
     this.#hasReadHeader = true;
   }
@@ -114,7 +114,7 @@ export class PieceFile {
       }
       end = stretch.endPosition;
     }
-    const { isSealed, sizeBytes } = this.#segment.facts;
+    const { isSealed, sizeBytes } = this.#segment.info;
     // A finished segment gets a header even without tables, so that no later start reads its index.
     const isFinished = isSealed && !isLarge({ position: end, endPosition: sizeBytes });
     if ((tables.length > 0 || isFinished) && !this.#isClosed) {
@@ -128,14 +128,14 @@ export class PieceFile {
 
   /** The scan verifies the batch, so the checksums of its pieces never vouch for damaged bytes. */
   async #makeTable({ position, endPosition, firstIndex }: FrameRange): Promise<PieceTable[]> {
-    const { path, facts } = this.#segment;
+    const { path, info } = this.#segment;
     const { group } = this.#context;
     const blockBytes = endPosition - position;
     const range = { path, group, position, endPosition, firstIndex, blockBytes };
     const tables: PieceTable[] = [];
     await new SegmentScanner(this.#context).scan(range, (frame, at) => {
       if (at + frame.byteLength === endPosition) {
-        tables.push(PieceTable.of(facts.identity, frame, at));
+        tables.push(PieceTable.of(info.identity, frame, at));
       }
       return true;
     });
@@ -144,11 +144,11 @@ export class PieceFile {
 
   /** It bypasses the cache of handles, which would sync the file, and end the broker if that fails. */
   async #write(tables: readonly PieceTable[], coveredBytes: number): Promise<void> {
-    const { piecesPath, facts } = this.#segment;
+    const { piecesPath, info } = this.#segment;
     const file = await this.#context.fileSystem.open(piecesPath, "create");
     try {
       for (const table of tables) await file.write([table.bytes], table.filePosition);
-      await file.write([encodePieceHeader(facts.identity, coveredBytes)], 0);
+      await file.write([encodePieceHeader(info.identity, coveredBytes)], 0);
     } finally {
       await file.close();
     }
@@ -156,7 +156,7 @@ export class PieceFile {
 
   async #readTable({ position, endPosition }: PositionRange): Promise<PieceTable | undefined> {
     const bytes = await this.#read(scaledPosition(position), scaledPosition(endPosition));
-    return bytes && PieceTable.decode(this.#segment.facts.identity, endPosition, bytes);
+    return bytes && PieceTable.decode(this.#segment.info.identity, endPosition, bytes);
   }
 
   /** Returns undefined after a short read or any error of the file system. */

@@ -55,15 +55,15 @@ describe("an index file", () => {
     const { fileSystem, keyValue, expected } = await makeDirectory("closed");
     const store = await open(fileSystem.afterKill(), keyValue.image());
     for (const group of GROUPS) {
-      const [facts] = store.view(group).segments();
-      if (facts === undefined) throw new Error("no segment");
-      const { baseIndex, baseOffset } = facts;
+      const [info] = store.view(group).segments();
+      if (info === undefined) throw new Error("no segment");
+      const { baseIndex, baseOffset } = info;
       const index = new SparseIndex(baseIndex, baseOffset);
       index.add({ index: baseIndex, baseOffset, position: 100, maxTimestampBefore: -1 });
-      const covered = { fromRow: 0, coveredBytes: facts.sizeBytes, maxTimestamp: 0 };
+      const covered = { fromRow: 0, coveredBytes: info.sizeBytes, maxTimestamp: 0 };
       const name = String(baseIndex).padStart(20, "0");
       const path = `/data/groups/${group}-1/${name}.idx`;
-      fileSystem.damage(path, 0, encodeIndexBlock(facts, index, covered));
+      fileSystem.damage(path, 0, encodeIndexBlock(info, index, covered));
     }
     expect(await contents(await open(fileSystem.afterKill(), keyValue.image()))).toBe(expected);
     for (const path of fileSystem.files().keys()) {

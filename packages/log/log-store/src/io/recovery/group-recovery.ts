@@ -1,5 +1,5 @@
 import { CodedError, type KeyValueChange } from "@stratalog/base";
-import type { GroupCheckpoint, SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { GroupCheckpoint, SegmentInfo } from "../../core/checkpoint-format.ts";
 import { payloadIsIntact } from "../../core/frame-codec.ts";
 import type { GroupPlan, ReplayRun } from "../../core/group-replay.ts";
 import { LogShape } from "../../core/log-shape.ts";
@@ -33,15 +33,15 @@ export interface RecoveringGroup {
 export async function cutGroup(
   deps: StoreDependencies,
   plan: GroupPlan,
-  facts: readonly SegmentFacts[],
+  info: readonly SegmentInfo[],
 ): Promise<RecoveringGroup> {
   const { synced: checkpoint } = plan;
   const context = segmentContext(deps, checkpoint.descriptor);
-  const segments = new SegmentSet(context, placeSegments(facts, plan.placements));
-  segments.supersede(facts);
+  const segments = new SegmentSet(context, placeSegments(info, plan.placements));
+  segments.supersede(info);
   // After a reset (a snapshot replaced the log) no segment is kept.
   const cutFrom = plan.reset === undefined ? plan.cutIndex + 1 : 0;
-  const kept = segments.list.filter((segment) => segment.facts.baseIndex < cutFrom);
+  const kept = segments.list.filter((segment) => segment.info.baseIndex < cutFrom);
   if (kept.length === 0) await context.fileSystem.makeDirectory(context.directory);
   const anyTerm = { termAt: () => undefined, admit: () => Promise.resolve() };
   const surveyOf = deps.settings.mayMend()
@@ -71,7 +71,7 @@ export async function cutGroup(
     hardState: plan.hardState,
   };
   const entry = openGroupEntry(deps, start, segments, context);
-  entry.writer.factsChanged();
+  entry.writer.infoChanged();
   return { entry, runs: plan.runs };
 }
 
@@ -113,7 +113,7 @@ async function verifyKept(
   const sizes = new Map<Segment, number>();
   let nextIndex = firstIndex;
   for (const segment of kept) {
-    const { baseIndex, sizeBytes, lastIndex: segmentLast } = segment.facts;
+    const { baseIndex, sizeBytes, lastIndex: segmentLast } = segment.info;
     if (baseIndex !== nextIndex) {
       throw damagedGroup(plan, `no segment holds index ${nextIndex}`);
     }
@@ -137,10 +137,10 @@ async function verifyKept(
 /** Compares the frames above the checkpoint with their headers in the WAL, to find damage now. */
 async function verifyPlaced(
   plan: GroupPlan,
-  segment: Pick<Segment, "facts" | "path" | "scanFrom">,
+  segment: Pick<Segment, "info" | "path" | "scanFrom">,
   fileBytes: number,
 ): Promise<void> {
-  const { baseIndex, lastIndex } = segment.facts;
+  const { baseIndex, lastIndex } = segment.info;
   const headers = plan.placed.filter(({ index }) => index >= baseIndex && index <= lastIndex);
   if (headers[0] === undefined) return;
   let matched = 0;
@@ -167,12 +167,12 @@ async function cutKept(work: {
   if (plan.reset !== undefined) return;
   for (const segment of kept) {
     const onDisk = fileBytes.get(segment) ?? 0;
-    if (segment.facts.lastIndex > plan.cutIndex) {
+    if (segment.info.lastIndex > plan.cutIndex) {
       const cutOffset = await segments.cut(segment, plan.cutIndex + 1, onDisk);
       if (cutOffset !== plan.cutOffset) {
         throw damagedGroup(plan, `cut at offset ${cutOffset}, the WAL has ${plan.cutOffset}`);
       }
-    } else if (onDisk > segment.facts.sizeBytes) {
+    } else if (onDisk > segment.info.sizeBytes) {
       await segments.cutToCheckpoint(segment);
     }
   }

@@ -279,8 +279,8 @@ export class Recovery {
   ): Promise<RecoveringGroup | string> {
     if (plan.damage !== undefined) return plan.damage;
     try {
-      const facts = stored.segments.get(plan.checkpoint.descriptor.group) ?? [];
-      return await cutGroup(this.#deps, plan, facts);
+      const info = stored.segments.get(plan.checkpoint.descriptor.group) ?? [];
+      return await cutGroup(this.#deps, plan, info);
     } catch (error) {
       if (CodedError.is(error) && error.code === "STORAGE_DAMAGED") return error.message;
       throw error;

@@ -1,4 +1,4 @@
-import type { SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import { segmentFileName } from "../../core/file-names.ts";
 import type { Frame } from "../../core/frame.ts";
 import { decodeFrame } from "../../core/frame-codec.ts";
@@ -46,17 +46,17 @@ export class SegmentInspector {
   }
 
   /** Verifies one segment and its index, up to the frame `keptIndex`. */
-  async inspect(facts: SegmentFacts, keptIndex: number): Promise<SegmentReport> {
-    const path = `${this.#folder}/${segmentFileName(facts.baseIndex, "seg", facts.generation)}`;
-    const { baseIndex, lastIndex, baseOffset, nextOffset, sizeBytes, isSealed } = facts;
+  async inspect(info: SegmentInfo, keptIndex: number): Promise<SegmentReport> {
+    const path = `${this.#folder}/${segmentFileName(info.baseIndex, "seg", info.generation)}`;
+    const { baseIndex, lastIndex, baseOffset, nextOffset, sizeBytes, isSealed } = info;
     const report = { path, baseIndex, lastIndex, baseOffset, nextOffset, sizeBytes, isSealed };
     if (!(await this.#fileSystem.exists(path))) {
       this.#problem(path, 0, "the file is missing");
       return { ...report, frames: 0, indexRows: 0 };
     }
-    const positions = await this.#walk(path, facts, keptIndex);
+    const positions = await this.#walk(path, info, keptIndex);
     const indexRows = await this.#checkIndex(
-      { ...facts, lastIndex: Math.min(lastIndex, keptIndex) },
+      { ...info, lastIndex: Math.min(lastIndex, keptIndex) },
       positions,
     );
     return { ...report, frames: positions.size, indexRows };
@@ -65,11 +65,11 @@ export class SegmentInspector {
   /** Verifies all frames; returns the position of each. */
   async #walk(
     path: string,
-    facts: SegmentFacts,
+    info: SegmentInfo,
     keptIndex: number,
   ): Promise<ReadonlyMap<number, number>> {
     const positions = new Map<number, number>();
-    const checkPieces = await this.#pieceCheck(facts);
+    const checkPieces = await this.#pieceCheck(info);
     const handle = await this.#fileSystem.open(path, "read");
     try {
       const header = new Uint8Array(SEGMENT_HEADER_BYTES);
@@ -80,15 +80,15 @@ export class SegmentInspector {
         this.#problem(path, 0, "a later release wrote it: inspect it with that release");
         return positions;
       }
-      const isOurs = found?.identity === facts.identity && found.group === group;
+      const isOurs = found?.identity === info.identity && found.group === group;
       if (!isOurs || found.replicaEpoch !== replicaEpoch) {
         this.#problem(path, 0, "its header is invalid or belongs to another segment");
       }
-      let next = { index: facts.baseIndex, offset: facts.baseOffset };
+      let next = { index: info.baseIndex, offset: info.baseOffset };
       let windowBytes = WINDOW_BYTES;
       let position = SEGMENT_HEADER_BYTES;
-      while (position < facts.sizeBytes) {
-        const window = new Uint8Array(Math.min(windowBytes, facts.sizeBytes - position));
+      while (position < info.sizeBytes) {
+        const window = new Uint8Array(Math.min(windowBytes, info.sizeBytes - position));
         const bytes = window.subarray(0, await handle.read(window, position));
         let at = 0;
         let decoded = decodeFrame(group, bytes, at);
@@ -102,16 +102,16 @@ export class SegmentInspector {
           positions.set(frame.index, position + at);
           checkPieces?.(frame, position + at);
           this.#onFrame(frame, this.#descriptor);
-          if (frame.index === keptIndex && keptIndex < facts.lastIndex) return positions;
+          if (frame.index === keptIndex && keptIndex < info.lastIndex) return positions;
           at = decoded.endPosition;
           decoded = decodeFrame(group, bytes, at);
         }
         // Decoding normally stops with "truncated" at the end of a window. Only the last window
         // must end exactly with a frame.
-        const isEnd = position + window.length >= facts.sizeBytes;
+        const isEnd = position + window.length >= info.sizeBytes;
         const isWhole = at === bytes.length && bytes.length === window.length;
         if (decoded.reason !== "truncated" || (isEnd && !isWhole)) {
-          const lost = facts.lastIndex - next.index + 1;
+          const lost = info.lastIndex - next.index + 1;
           this.#problem(path, position + at, `${decoded.reason}; ${lost} frames cannot be read`);
           return positions;
         }
@@ -119,9 +119,9 @@ export class SegmentInspector {
         windowBytes = at === 0 ? windowBytes * 4 : WINDOW_BYTES;
         position += at;
       }
-      if (next.index !== facts.lastIndex + 1 || next.offset !== facts.nextOffset) {
+      if (next.index !== info.lastIndex + 1 || next.offset !== info.nextOffset) {
         const ends = `ends at ${next.index - 1} and offset ${next.offset}`;
-        const expected = `the checkpoint has ${facts.lastIndex} and ${facts.nextOffset}`;
+        const expected = `the checkpoint has ${info.lastIndex} and ${info.nextOffset}`;
         this.#problem(path, position, `${ends}, ${expected}`);
       }
       return positions;
@@ -131,7 +131,7 @@ export class SegmentInspector {
   }
 
   /** Reports a piece table that is intact but wrong. No read uses a missing or damaged one. */
-  async #pieceCheck({ baseIndex, generation, identity }: SegmentFacts) {
+  async #pieceCheck({ baseIndex, generation, identity }: SegmentInfo) {
     const path = `${this.#folder}/${segmentFileName(baseIndex, "pcs", generation)}`;
     if (!(await this.#fileSystem.exists(path))) return undefined;
     const file = await readWhole(this.#fileSystem, path);
@@ -148,13 +148,13 @@ export class SegmentInspector {
   }
 
   /** The index only speeds up searches, but a wrong one is still reported. */
-  async #checkIndex(facts: SegmentFacts, positions: ReadonlyMap<number, number>): Promise<number> {
-    const path = `${this.#folder}/${segmentFileName(facts.baseIndex, "idx", facts.generation)}`;
+  async #checkIndex(info: SegmentInfo, positions: ReadonlyMap<number, number>): Promise<number> {
+    const path = `${this.#folder}/${segmentFileName(info.baseIndex, "idx", info.generation)}`;
     if (!(await this.#fileSystem.exists(path))) return 0;
-    const { rows } = decodeIndexFile(facts, await readWhole(this.#fileSystem, path));
+    const { rows } = decodeIndexFile(info, await readWhole(this.#fileSystem, path));
     for (const [at, row] of rows.entries()) {
       const position = positions.get(row.index);
-      if (row.index > facts.lastIndex || position === row.position) continue;
+      if (row.index > info.lastIndex || position === row.position) continue;
       this.#problem(path, 0, `row ${at} puts frame ${row.index} at byte ${row.position}`);
     }
     return rows.length;

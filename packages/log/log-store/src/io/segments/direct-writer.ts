@@ -1,4 +1,4 @@
-import type { SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import type { Frame } from "../../core/frame.ts";
 import type { LogBounds, LogShape } from "../../core/log-shape.ts";
 import type { SegmentSet } from "./segment-set.ts";
@@ -6,7 +6,7 @@ import type { SegmentSet } from "./segment-set.ts";
 /** The progress of a copy, or "place": the log's synced bounds and the changed segments. */
 export interface SyncedPlace {
   readonly bounds: LogBounds;
-  readonly segments: readonly SegmentFacts[];
+  readonly segments: readonly SegmentInfo[];
 }
 
 export interface DirectWriterOptions {

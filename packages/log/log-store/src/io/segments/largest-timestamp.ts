@@ -37,13 +37,13 @@ export async function largestTimestamp(
   const segments = log.segments.list.slice();
   const partial: (readonly [Segment, maxTimestampMs: number])[] = [];
   for (const [at, segment] of [...segments.entries()].toReversed()) {
-    const { baseOffset } = segment.facts;
-    if (segment.isEmpty || segment.facts.nextOffset <= logStartOffset || baseOffset >= endOffset)
+    const { baseOffset } = segment.info;
+    if (segment.isEmpty || segment.info.nextOffset <= logStartOffset || baseOffset >= endOffset)
       continue;
     const { maxTimestampMs } = await timesOf(segment, segments[at + 1], largestMs);
     // A segment's own maximum is usable only if all its frames count. They must lie within both
     // bounds, and not above `flushedIndex`: a file's frames there are left over from a truncation.
-    const { nextOffset, lastIndex } = segment.facts;
+    const { nextOffset, lastIndex } = segment.info;
     const isWhole =
       baseOffset >= logStartOffset && nextOffset <= endOffset && lastIndex <= flushedIndex;
     if (isWhole) largestMs = Math.max(largestMs, maxTimestampMs);

@@ -36,9 +36,9 @@ class ScannedTimes implements SegmentTimes {
   readonly #rows: SparseIndex;
   #nextRowPosition = 0;
 
-  constructor({ facts }: Segment) {
-    this.lastIndex = facts.baseIndex - 1;
-    this.#rows = new SparseIndex(facts.baseIndex, facts.baseOffset);
+  constructor({ info }: Segment) {
+    this.lastIndex = info.baseIndex - 1;
+    this.#rows = new SparseIndex(info.baseIndex, info.baseOffset);
   }
 
   /** Ignores a frame that it has, so that concurrent searches share their progress. */
@@ -69,8 +69,8 @@ export async function timesOf(
   next: Segment | undefined,
   sinceMs: number,
 ): Promise<SegmentTimes> {
-  const { hasAllTimes, maxTimestampMs, createdMs, lastIndex } = segment.facts;
-  const endedMs = Math.max(createdMs, next?.facts.createdMs ?? Infinity);
+  const { hasAllTimes, maxTimestampMs, createdMs, lastIndex } = segment.info;
+  const endedMs = Math.max(createdMs, next?.info.createdMs ?? Infinity);
   if (hasAllTimes === true || Math.max(maxTimestampMs, endedMs + AHEAD_MS_MAX) < sinceMs) {
     return { maxTimestampMs, keyOf: (timestampMs) => ({ by: "timestamp", timestampMs }) };
   }

@@ -79,7 +79,7 @@ function withSegment(store: ReturnType<typeof start>, segment: Segment) {
     segment,
     file,
     firstFrame,
-    rows: () => decodeIndexFile(segment.facts, file()).rows,
+    rows: () => decodeIndexFile(segment.info, file()).rows,
     lookUp: (n: number, of = segment) =>
       store.measure(async () => {
         expect(await firstFrame({ by: "offset", offset: 2 * n }, of)).toBe(n - (n % 2));
@@ -87,7 +87,7 @@ function withSegment(store: ReturnType<typeof start>, segment: Segment) {
     flip: (at: number) => fileSystem.damage(segment.indexPath, at, Uint8Array.of(file()[at] ^ 4)),
     restart: (options = {}) => {
       const next = start(fileSystem.afterKill(), options);
-      return withSegment(next, new Segment(next.context, segment.facts));
+      return withSegment(next, new Segment(next.context, segment.info));
     },
   };
 }
@@ -136,10 +136,10 @@ describe("the cache", () => {
   test("stays below its limit, and keeps 300 directories while pages come and go", async () => {
     const indexCacheBytes = 400_000;
     const { segment, context, cache, lookUp } = SEALED.restart({ indexCacheBytes });
-    const segments = Array.from({ length: 300 }, () => new Segment(context, segment.facts));
+    const segments = Array.from({ length: 300 }, () => new Segment(context, segment.info));
     for (const each of segments) await lookUp(0, each);
     for (const each of segments) expect((await lookUp(0, each)).idx).toBeLessThan(PAGE_BYTES_MAX);
-    for (const _ of segments) await lookUp(0, new Segment(context, segment.facts));
+    for (const _ of segments) await lookUp(0, new Segment(context, segment.info));
     expect(cache.usedBytes).toBeLessThanOrEqual(indexCacheBytes);
     expect(cache.usedBytes).toBeGreaterThan(indexCacheBytes * 0.9);
   });
@@ -232,14 +232,14 @@ describe.each([
 
   test("with a valid checksum but a wrong row is replaced", async () => {
     const written = (isSealed ? SEALED : OPEN).restart();
-    const { facts, indexPath } = written.segment;
+    const { info, indexPath } = written.segment;
     const rows = written.rows();
     const wrong = new SparseIndex(1, 0);
     wrong.addFrame({ index: 1, baseOffset: 0 }, 64 + FRAME_BYTES, -1);
     await truncate(written, 0);
-    const covered = { fromRow: 0, coveredBytes: facts.sizeBytes, maxTimestamp: 0 };
+    const covered = { fromRow: 0, coveredBytes: info.sizeBytes, maxTimestamp: 0 };
     await written.context.handles.write(indexPath, (handle) =>
-      handle.write([encodeIndexBlock(facts, wrong, covered)], 0),
+      handle.write([encodeIndexBlock(info, wrong, covered)], 0),
     );
     const second = written.restart();
     await second.lookUp(100);
@@ -306,9 +306,9 @@ test("a segment that is removed while its index is rebuilt leaves no file", asyn
 test("a cut replaces the pages and the file", async () => {
   const { segment, lookUp, rows, restart } = SEALED.restart();
   await lookUp(1000);
-  await segment.cut(1002, segment.facts.sizeBytes);
+  await segment.cut(1002, segment.info.sizeBytes);
   const [range] = await segment.rangesOf([2000]);
-  expect(range).toMatchObject({ endPosition: segment.facts.sizeBytes, endOffset: 2002 });
+  expect(range).toMatchObject({ endPosition: segment.info.sizeBytes, endOffset: 2002 });
   // Before the file is written again, its blocks below the cut still count.
   expect((await restart().lookUp(0)).seg).toBe(3 * FRAME_BYTES);
   await segment.persistIndex();

@@ -1,5 +1,5 @@
 import { present, Semaphore } from "@stratalog/base";
-import type { SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import type { Frame } from "../../core/frame.ts";
 import {
   type IndexDirectory,
@@ -37,7 +37,7 @@ export interface FrameRange {
 interface IndexedSegment {
   readonly path: string;
   readonly indexPath: string;
-  readonly facts: SegmentFacts;
+  readonly info: SegmentInfo;
 }
 
 /**
@@ -78,7 +78,7 @@ export class SegmentIndex {
 
   /** Begins the index of a new segment. */
   beginEmpty(): void {
-    const { baseIndex, baseOffset } = this.#segment.facts;
+    const { baseIndex, baseOffset } = this.#segment.info;
     this.#writable = new SparseIndex(baseIndex, baseOffset);
   }
 
@@ -117,10 +117,10 @@ export class SegmentIndex {
   /** See `Segment.rangesOf`. */
   async rangesOf(offsets: readonly number[]): Promise<FrameRange[]> {
     const ranges: FrameRange[] = [];
-    let endOffset = this.#segment.facts.baseOffset;
+    let endOffset = this.#segment.info.baseOffset;
     for (const [at, offset] of offsets.entries()) {
       if (offset < endOffset) continue;
-      if (offset >= this.#segment.facts.nextOffset) break;
+      if (offset >= this.#segment.info.nextOffset) break;
       const key = { by: "offset", offset } as const;
       const found = this.#held() ?? (await this.#open(Infinity));
       let rows: SparseIndex;
@@ -131,7 +131,7 @@ export class SegmentIndex {
           this.#cachedPage(page) ??
           (await this.#readPages(found, page, endOfRun(found, offsets, at)));
       }
-      const range = rangeAt(rows, rows.countUpTo(key), this.#segment.facts);
+      const range = rangeAt(rows, rows.countUpTo(key), this.#segment.info);
       ranges.push(range);
       endOffset = range.endOffset;
     }
@@ -145,7 +145,7 @@ export class SegmentIndex {
     const first = rows.countUpTo(key);
     // A page does not tell where the range of its last row ends.
     const length = Math.max(1, Math.min(PAGE_ROWS, rows.count - first));
-    return Array.from({ length }, (_, at) => rangeAt(rows, first + at, this.#segment.facts));
+    return Array.from({ length }, (_, at) => rangeAt(rows, first + at, this.#segment.info));
   }
 
   /** Builds the index from the segment alone, unless that has happened since `rebuildCount`. */
@@ -163,7 +163,7 @@ export class SegmentIndex {
     await this.#turns.run(async () => {
       const rows = this.#writable;
       if (rows === undefined) return;
-      const { facts } = this.#segment;
+      const { info } = this.#segment;
       try {
         if (this.#isWriteDue(rows)) await this.#append(rows);
       } catch (error) {
@@ -172,16 +172,16 @@ export class SegmentIndex {
           error instanceof FileSystemError && ["ENOSPC", "EMFILE"].includes(error.code);
         if (!canWait) throw error;
       }
-      if (facts.isSealed) this.#moveToCache(rows);
+      if (info.isSealed) this.#moveToCache(rows);
     });
   }
 
   /** See `Segment.checkIndexFile`. */
   checkFile(): Promise<void> {
     return this.#turns.run(async () => {
-      if (this.#isTiny(this.#segment.facts.sizeBytes)) return;
+      if (this.#isTiny(this.#segment.info.sizeBytes)) return;
       const method = "readUncached";
-      const file = await this.#stored.verify(this.#segment.facts, () => {}, method);
+      const file = await this.#stored.verify(this.#segment.info, () => {}, method);
       if (this.#writable === undefined) {
         if (!this.#isComplete(file)) await this.#load({ fileBytes: Infinity, method });
       } else if (file.hasRest || this.#file.hasRest || file.sizeBytes !== this.#file.sizeBytes) {
@@ -219,10 +219,10 @@ export class SegmentIndex {
     return this.#turns.run(async () => {
       const held = this.#held();
       if (held !== undefined) return held;
-      const { facts } = this.#segment;
-      if (facts.isSealed && fileBytes >= facts.sizeBytes && !this.#isTiny(facts.sizeBytes)) {
-        const builder = new IndexDirectoryBuilder(facts);
-        const file = await this.#stored.verify(facts, (...rows) => builder.add(...rows));
+      const { info } = this.#segment;
+      if (info.isSealed && fileBytes >= info.sizeBytes && !this.#isTiny(info.sizeBytes)) {
+        const builder = new IndexDirectoryBuilder(info);
+        const file = await this.#stored.verify(info, (...rows) => builder.add(...rows));
         if (this.#isComplete(file)) {
           const directory = builder.build(file.sizeBytes);
           this.#evict();
@@ -251,26 +251,26 @@ export class SegmentIndex {
     readonly fileBytes: number;
     readonly method: ReadMethod | undefined;
   }): Promise<SparseIndex> {
-    const { facts } = this.#segment;
-    const sizeBytes = Math.min(facts.sizeBytes, from.fileBytes);
-    const rows = new SparseIndex(facts.baseIndex, facts.baseOffset);
+    const { info } = this.#segment;
+    const sizeBytes = Math.min(info.sizeBytes, from.fileBytes);
+    const rows = new SparseIndex(info.baseIndex, info.baseOffset);
     const { method } = from;
     let file = method === undefined ? UNUSABLE_FILE : EMPTY_FILE;
     if (method !== undefined && !this.#isTiny(sizeBytes)) {
-      const segment = { identity: facts.identity, sizeBytes };
+      const segment = { identity: info.identity, sizeBytes };
       file = await this.#stored.verify(segment, (read) => rows.addStored(read), method);
     }
     rows.keepFirst(file.rowCount);
     const nextRowPosition = await this.#addScanned(rows, file, sizeBytes);
     // A cut may have shortened the segment during the scan.
-    rows.truncateSuffix(this.#segment.facts.sizeBytes);
+    rows.truncateSuffix(this.#segment.info.sizeBytes);
     this.#evict();
     this.#writable = rows;
     this.#file = file;
     this.#nextRowPosition = nextRowPosition;
     // A segment whose file is too short is about to be cut.
-    if (sizeBytes < facts.sizeBytes) return rows;
-    const { isSealed } = this.#segment.facts;
+    if (sizeBytes < info.sizeBytes) return rows;
+    const { isSealed } = this.#segment.info;
     if (!this.#isTiny(sizeBytes)) await this.#repairFile(rows);
     if (isSealed) this.#moveToCache(rows);
     return rows;
@@ -283,8 +283,8 @@ export class SegmentIndex {
     const position = hasRows ? file.coveredBytes : SEGMENT_HEADER_BYTES;
     let maxTimestamp = hasRows ? file.maxTimestamp : -1;
     let nextRowPosition = hasRows ? rows.entry(rows.count - 1).position + indexIntervalBytes : 0;
-    const { path, facts } = this.#segment;
-    const firstIndex = hasRows ? undefined : facts.baseIndex;
+    const { path, info } = this.#segment;
+    const firstIndex = hasRows ? undefined : info.baseIndex;
     const range = { path, group, position, endPosition, firstIndex, blockBytes: SCAN_BLOCK_BYTES };
     await new SegmentScanner(this.#context).scan(range, (frame, at) => {
       if (at >= nextRowPosition) {
@@ -314,12 +314,12 @@ export class SegmentIndex {
     const before = this.#file;
     // A failed write may leave a part of its block.
     this.#file = { ...before, hasRest: true };
-    const file = await this.#stored.append(before, rows, { facts: this.#segment.facts, after });
+    const file = await this.#stored.append(before, rows, { info: this.#segment.info, after });
     if (key === this.#key) this.#file = file;
   }
 
   #isWriteDue(rows: SparseIndex): boolean {
-    const { sizeBytes, isSealed } = this.#segment.facts;
+    const { sizeBytes, isSealed } = this.#segment.info;
     const { rowCount, hasRest } = this.#file;
     if (rows.count === 0) return false;
     if (isSealed) return rows.count > rowCount || !this.#isComplete(this.#file);
@@ -329,7 +329,7 @@ export class SegmentIndex {
 
   /** Whether a file is intact, and lacks no more frames than lie between two rows. */
   #isComplete({ rowCount, coveredBytes, hasRest }: IndexFileState): boolean {
-    const { sizeBytes, isSealed } = this.#segment.facts;
+    const { sizeBytes, isSealed } = this.#segment.info;
     const { indexIntervalBytes, indexLagBytes } = this.#context;
     if (hasRest) return false;
     if (!isSealed) return sizeBytes - coveredBytes <= indexIntervalBytes + indexLagBytes;
@@ -371,15 +371,15 @@ function endOfRun(directory: IndexDirectory, offsets: readonly number[], at: num
 }
 
 /** The frames from the last of the first `count` rows to the row after it. */
-function rangeAt(rows: SparseIndex, count: number, facts: SegmentFacts): FrameRange {
+function rangeAt(rows: SparseIndex, count: number, info: SegmentInfo): FrameRange {
   const row = count > 0 ? rows.entry(count - 1) : undefined;
   const next = count < rows.count ? rows.entry(count) : undefined;
   return {
     position: row?.position ?? SEGMENT_HEADER_BYTES,
-    endPosition: next?.position ?? facts.sizeBytes,
-    firstIndex: row?.index ?? facts.baseIndex,
-    endIndex: next?.index ?? facts.lastIndex + 1,
-    baseOffset: row?.baseOffset ?? facts.baseOffset,
-    endOffset: next?.baseOffset ?? facts.nextOffset,
+    endPosition: next?.position ?? info.sizeBytes,
+    firstIndex: row?.index ?? info.baseIndex,
+    endIndex: next?.index ?? info.lastIndex + 1,
+    baseOffset: row?.baseOffset ?? info.baseOffset,
+    endOffset: next?.baseOffset ?? info.nextOffset,
   };
 }

@@ -1,6 +1,6 @@
 import { CodedError, laterRelease, type Semaphore } from "@stratalog/base";
 import { lacksMaxTimestamp, maxTimestampOf } from "@stratalog/record-batch";
-import type { SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import type { Frame } from "../../core/frame.ts";
 import { FRAME_HEADER_BYTES } from "../../core/frame.ts";
 import { decodeFrameHeader } from "../../core/frame-codec.ts";
@@ -65,12 +65,12 @@ export function lacksTime(frame: Frame): boolean {
 }
 
 /** The facts of a segment after an append. `visit` gets each frame with its byte position. */
-export function factsWith(
-  facts: SegmentFacts,
+export function infoWith(
+  info: SegmentInfo,
   frames: readonly Frame[],
   visit?: (frame: Frame, position: number, maxTimestampBefore: number) => void,
-): SegmentFacts {
-  let { lastIndex, nextOffset, sizeBytes, maxTimestampMs, hasAllTimes } = facts;
+): SegmentInfo {
+  let { lastIndex, nextOffset, sizeBytes, maxTimestampMs, hasAllTimes } = info;
   for (const frame of frames) {
     visit?.(frame, sizeBytes, maxTimestampMs);
     lastIndex = lastIndexOf(frame);
@@ -79,7 +79,7 @@ export function factsWith(
     maxTimestampMs = Math.max(maxTimestampMs, frameTimestamp(frame));
     if (lacksTime(frame)) hasAllTimes = undefined;
   }
-  return { ...facts, lastIndex, nextOffset, sizeBytes, maxTimestampMs, hasAllTimes };
+  return { ...info, lastIndex, nextOffset, sizeBytes, maxTimestampMs, hasAllTimes };
 }
 
 /** Reads the frames of a segment file in blocks. */

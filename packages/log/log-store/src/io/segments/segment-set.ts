@@ -1,5 +1,5 @@
 import { assert, CodedError } from "@stratalog/base";
-import type { SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import { parseSegmentFileName } from "../../core/file-names.ts";
 import type { Frame } from "../../core/frame.ts";
 import type { NetChange } from "../../core/pending-changes.ts";
@@ -25,9 +25,9 @@ export class SegmentSet {
   readonly #unsynced = new Set<Segment>();
   #isDirectoryDirty = false;
 
-  constructor(context: SegmentContext, facts: readonly SegmentFacts[]) {
+  constructor(context: SegmentContext, info: readonly SegmentInfo[]) {
     this.#context = context;
-    this.#segments = facts.map((each) => new Segment(context, each));
+    this.#segments = info.map((each) => new Segment(context, each));
   }
 
   get context(): SegmentContext {
@@ -47,22 +47,22 @@ export class SegmentSet {
 
   /** Highest index in any segment; undefined when there is none. */
   get lastIndex(): number | undefined {
-    return this.#segments.at(-1)?.facts.lastIndex;
+    return this.#segments.at(-1)?.info.lastIndex;
   }
 
   /** A generation above that of every file of the log, so that no name with it is taken. */
   get nextGeneration(): number {
-    return 1 + this.#segments.reduce((max, { facts }) => Math.max(max, facts.generation ?? 0), 0);
+    return 1 + this.#segments.reduce((max, { info }) => Math.max(max, info.generation ?? 0), 0);
   }
 
   /** The segment that holds an index. */
   segmentOfIndex(index: number): Segment | undefined {
-    return this.#segments.findLast((segment) => segment.facts.baseIndex <= index);
+    return this.#segments.findLast((segment) => segment.info.baseIndex <= index);
   }
 
   /** The first segment that holds records at or after an offset. */
   segmentOfOffset(offset: number): Segment | undefined {
-    return this.#segments.find((segment) => segment.facts.nextOffset > offset);
+    return this.#segments.find((segment) => segment.info.nextOffset > offset);
   }
 
   /** Writes changes of the log whose WAL records are durable. */
@@ -101,7 +101,7 @@ export class SegmentSet {
   /** The newest segment, if it can take all these frames without a read or a new segment. */
   segmentWithRoom(frames: readonly Frame[]): Segment | undefined {
     const newest = this.#segments.at(-1);
-    if (newest === undefined || newest.facts.isSealed || !newest.isIndexLoaded) return undefined;
+    if (newest === undefined || newest.info.isSealed || !newest.isIndexLoaded) return undefined;
     return this.#allFit(newest, frames, 0, Number.POSITIVE_INFINITY) ? newest : undefined;
   }
 
@@ -116,7 +116,7 @@ export class SegmentSet {
   /** The segment for a frame: the newest one, or a new one when that is sealed or full. */
   async #openSegmentFor(frame: Frame): Promise<Segment> {
     const newest = this.#segments.at(-1);
-    if (newest !== undefined && !newest.facts.isSealed) {
+    if (newest !== undefined && !newest.info.isSealed) {
       const isWhole = await hasIndex(newest);
       if (isWhole && this.#rollReason(newest, frame, 0) === undefined) return newest;
     }
@@ -137,14 +137,14 @@ export class SegmentSet {
   /** Closes the newest segment for appends. */
   async sealNewest(): Promise<void> {
     const newest = this.#segments.at(-1);
-    if (newest === undefined || newest.facts.isSealed) return;
+    if (newest === undefined || newest.info.isSealed) return;
     this.#changed.add(newest);
     await newest.seal();
   }
 
   /** Why a frame needs a new segment, with `queuedBytes` ahead of it; undefined when it fits. */
   #rollReason(segment: Segment, frame: Frame, queuedBytes: number) {
-    const { baseIndex, baseOffset, createdMs, sizeBytes } = segment.facts;
+    const { baseIndex, baseOffset, createdMs, sizeBytes } = segment.info;
     const open = {
       baseIndex,
       baseOffset,
@@ -193,8 +193,8 @@ export class SegmentSet {
   async truncateSuffix(from: number): Promise<number | undefined> {
     await this.removeFrom(from);
     const last = this.#segments.at(-1);
-    if (last === undefined || last.facts.lastIndex < from) return undefined;
-    return this.cut(last, from, last.facts.sizeBytes);
+    if (last === undefined || last.info.lastIndex < from) return undefined;
+    return this.cut(last, from, last.info.sizeBytes);
   }
 
   /**
@@ -204,8 +204,8 @@ export class SegmentSet {
     const last = this.#segments.pop();
     assert(last !== undefined, "a segment to end");
     this.#forget(last);
-    const facts = { ...last.facts, lastIndex: from - 1, nextOffset, isSealed: true };
-    const ended = new Segment(this.#context, facts);
+    const info = { ...last.info, lastIndex: from - 1, nextOffset, isSealed: true };
+    const ended = new Segment(this.#context, info);
     this.#segments.push(ended);
     this.#changed.add(ended);
     this.#unsynced.add(ended);
@@ -229,7 +229,7 @@ export class SegmentSet {
   /** Removes every segment that begins at `from` or above, newest first. */
   async removeFrom(from: number): Promise<void> {
     for (let last = this.#segments.at(-1); last !== undefined; last = this.#segments.at(-1)) {
-      if (last.facts.baseIndex < from) return;
+      if (last.info.baseIndex < from) return;
       this.#segments.pop();
       await this.#remove(last);
     }
@@ -241,11 +241,11 @@ export class SegmentSet {
    */
   detachPrefix(first: number): readonly Segment[] {
     // Compares base indexes, because a new segment has no frame yet.
-    const kept = this.#segments.findIndex((segment) => segment.facts.baseIndex >= first);
+    const kept = this.#segments.findIndex((segment) => segment.info.baseIndex >= first);
     const detached = this.#segments.splice(0, kept === -1 ? this.#segments.length : kept);
     for (const segment of detached) {
       this.#forget(segment);
-      this.#removed.add(segment.facts.baseIndex);
+      this.#removed.add(segment.info.baseIndex);
     }
     return detached;
   }
@@ -257,15 +257,15 @@ export class SegmentSet {
   replace(old: readonly Segment[], cleaned: readonly Segment[]): void {
     const at = this.#segments.findIndex((segment) => segment === old[0]);
     const isSame =
-      old[0]?.facts.baseIndex === cleaned[0]?.facts.baseIndex &&
-      old.at(-1)?.facts.lastIndex === cleaned.at(-1)?.facts.lastIndex;
+      old[0]?.info.baseIndex === cleaned[0]?.info.baseIndex &&
+      old.at(-1)?.info.lastIndex === cleaned.at(-1)?.info.lastIndex;
     assert(at !== -1 && isSame, () => `${cleaned[0]?.path} cannot replace ${old[0]?.path}`);
     this.#segments.splice(at, old.length, ...cleaned);
     for (const segment of old) {
       segment.close();
       segment.freeing = "gradually";
       this.#forget(segment);
-      this.#removed.add(segment.facts.baseIndex);
+      this.#removed.add(segment.info.baseIndex);
     }
     for (const segment of cleaned) this.#changed.add(segment);
     this.#isDirectoryDirty = true;
@@ -273,7 +273,7 @@ export class SegmentSet {
 
   async #remove(segment: Segment): Promise<void> {
     this.#forget(segment);
-    this.#removed.add(segment.facts.baseIndex);
+    this.#removed.add(segment.info.baseIndex);
     this.#isDirectoryDirty = true;
     await segment.remove();
   }
@@ -324,10 +324,10 @@ export class SegmentSet {
   }
 
   /** Has the next checkpoint replace `stored`, the facts of the last one, where they differ. */
-  supersede(stored: readonly SegmentFacts[]): void {
+  supersede(stored: readonly SegmentInfo[]): void {
     const outdated = new Set(stored);
     for (const segment of this.#segments) {
-      if (!outdated.delete(segment.facts)) this.#changed.add(segment);
+      if (!outdated.delete(segment.info)) this.#changed.add(segment);
     }
     for (const { baseIndex } of outdated) this.#removed.add(baseIndex);
   }
@@ -335,8 +335,8 @@ export class SegmentSet {
   /**
    * Changes since the last call, for the key-value store: facts to put and base indexes to delete.
    */
-  takeChanges(): { readonly put: readonly SegmentFacts[]; readonly removed: readonly number[] } {
-    const put = [...this.#changed].map((segment) => segment.facts);
+  takeChanges(): { readonly put: readonly SegmentInfo[]; readonly removed: readonly number[] } {
+    const put = [...this.#changed].map((segment) => segment.info);
     const removed = [...this.#removed];
     this.#changed.clear();
     this.#removed.clear();

@@ -1,5 +1,5 @@
 import { assert, CodedError, laterRelease } from "@stratalog/base";
-import type { SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import { segmentFileName } from "../../core/file-names.ts";
 import type { Frame } from "../../core/frame.ts";
 import { lastIndexOf } from "../../core/gap-frame.ts";
@@ -23,7 +23,7 @@ import { removeIfThere } from "../files/remove-if-there.ts";
 import type { SegmentContext } from "./segment-context.ts";
 import { type FrameRange, SegmentIndex } from "./segment-index.ts";
 import {
-  factsWith,
+  infoWith,
   frameTimestamp,
   type FrameVisitor,
   type ScanRange,
@@ -64,15 +64,15 @@ export class Segment {
   freeing: Freeing = "at-once";
   /** Set while the file is known to be damaged. Scans then read what is intact. */
   survey: SegmentSurvey | undefined;
-  #facts: SegmentFacts;
+  #info: SegmentInfo;
   readonly #index: SegmentIndex;
   #isPadded = false;
 
-  constructor(context: SegmentContext, facts: SegmentFacts) {
+  constructor(context: SegmentContext, info: SegmentInfo) {
     this.#context = context;
     this.#scanner = new SegmentScanner(context);
-    this.#facts = facts;
-    const { baseIndex, generation } = facts;
+    this.#info = info;
+    const { baseIndex, generation } = info;
     this.path = `${context.directory}/${segmentFileName(baseIndex, "seg", generation)}`;
     this.indexPath = `${context.directory}/${segmentFileName(baseIndex, "idx", generation)}`;
     this.piecesPath = `${context.directory}/${segmentFileName(baseIndex, "pcs", generation)}`;
@@ -85,7 +85,7 @@ export class Segment {
     context: SegmentContext,
     base: { readonly index: number; readonly offset: number; readonly createdMs: number },
   ): Promise<Segment> {
-    const facts: SegmentFacts = {
+    const info: SegmentInfo = {
       baseIndex: base.index,
       baseOffset: base.offset,
       lastIndex: base.index - 1,
@@ -97,10 +97,10 @@ export class Segment {
       identity: context.nextIdentity(),
       isSealed: false,
     };
-    const segment = new Segment(context, facts);
+    const segment = new Segment(context, info);
     segment.#index.beginEmpty();
     const { group, replicaEpoch } = context;
-    const header = encodeSegmentHeader({ group, replicaEpoch, ...facts });
+    const header = encodeSegmentHeader({ group, replicaEpoch, ...info });
     await context.handles.create(segment.path);
     try {
       await context.handles.write(segment.path, (handle) => handle.write([header], 0));
@@ -112,11 +112,11 @@ export class Segment {
     return segment;
   }
 
-  get facts(): SegmentFacts {
-    return this.#facts;
+  get info(): SegmentInfo {
+    return this.#info;
   }
   get isEmpty(): boolean {
-    return this.#facts.lastIndex < this.#facts.baseIndex;
+    return this.#info.lastIndex < this.#info.baseIndex;
   }
   get isIndexLoaded(): boolean {
     return this.#index.isWritable;
@@ -138,8 +138,8 @@ export class Segment {
         if (header === "later") throw laterRelease(this.path);
         const isOurs =
           header?.group === this.#context.group &&
-          header.baseIndex === this.#facts.baseIndex &&
-          header.identity === this.#facts.identity;
+          header.baseIndex === this.#info.baseIndex &&
+          header.identity === this.#info.identity;
         if (!isOurs) throw this.#damaged("its header is invalid or belongs to another segment");
         return sizeBytes;
       });
@@ -154,9 +154,9 @@ export class Segment {
 
   /** Writes frames behind the end. They are no part of the segment before `extend`. */
   async stage(frames: readonly Frame[], caching: Caching): Promise<void> {
-    assert(!this.#facts.isSealed, () => `append to the sealed segment ${this.path}`);
+    assert(!this.#info.isSealed, () => `append to the sealed segment ${this.path}`);
     const { group, buffers, handles } = this.#context;
-    const start = this.#facts.sizeBytes;
+    const start = this.#info.sizeBytes;
     this.#isPadded ||= caching === "uncached";
     const method = caching === "uncached" ? "appendUncached" : "write";
     await buffers.lend(frameMemoryBytes(frames), (memory) =>
@@ -168,7 +168,7 @@ export class Segment {
 
   /** Adds the staged frames to facts and index. */
   extend(frames: readonly Frame[]): void {
-    this.#facts = factsWith(this.#facts, frames, (frame, position, maxTimestampBefore) =>
+    this.#info = infoWith(this.#info, frames, (frame, position, maxTimestampBefore) =>
       this.#index.noteFrame(frame, position, maxTimestampBefore),
     );
   }
@@ -177,7 +177,7 @@ export class Segment {
   async trim(): Promise<void> {
     if (!this.#isPadded) return;
     try {
-      await this.#context.handles.write(this.path, (file) => file.truncate(this.#facts.sizeBytes));
+      await this.#context.handles.write(this.path, (file) => file.truncate(this.#info.sizeBytes));
     } catch (error) {
       // A copy-on-write file system needs space for this. Recovery cuts the zeros too.
       if (!isDiskFull(error)) throw error;
@@ -191,9 +191,9 @@ export class Segment {
    * `fileBytes` is the file's real size, which after a crash may differ from `facts.sizeBytes`.
    */
   async cut(from: number, fileBytes: number): Promise<number> {
-    const facts = this.#facts;
+    const info = this.#info;
     assert(
-      from > facts.baseIndex && from <= facts.lastIndex + 1,
+      from > info.baseIndex && from <= info.lastIndex + 1,
       () => `cut ${this.path} at ${from}`,
     );
     const index = await this.index(fileBytes);
@@ -203,7 +203,7 @@ export class Segment {
     let maxTimestampMs = floor.maxTimestampBefore;
     let sizeBytes = 0;
     let nextOffset = -1;
-    const endPosition = Math.min(facts.sizeBytes, fileBytes);
+    const endPosition = Math.min(info.sizeBytes, fileBytes);
     await this.#scanner.scan(this.#range(floor.position, endPosition), (frame, position) => {
       maxTimestampMs = Math.max(maxTimestampMs, frameTimestamp(frame));
       if (lastIndexOf(frame) !== from - 1) return true;
@@ -215,8 +215,8 @@ export class Segment {
     await this.#context.handles.write(this.path, (handle) => handle.truncate(sizeBytes));
     this.#index.cut(index, sizeBytes);
     this.survey = undefined;
-    this.#facts = {
-      ...facts,
+    this.#info = {
+      ...info,
       lastIndex: from - 1,
       nextOffset,
       sizeBytes,
@@ -228,15 +228,15 @@ export class Segment {
 
   /** Cuts off the bytes that no checkpoint contains, and seals the segment. */
   async cutToCheckpoint(): Promise<void> {
-    const { sizeBytes } = this.#facts;
+    const { sizeBytes } = this.#info;
     await this.#context.handles.write(this.path, (handle) => handle.truncate(sizeBytes));
-    this.#facts = { ...this.#facts, isSealed: true };
+    this.#info = { ...this.#info, isSealed: true };
   }
 
   /** Closes the segment for appends. */
   async seal(): Promise<void> {
     await this.trim();
-    this.#facts = { ...this.#facts, isSealed: true };
+    this.#info = { ...this.#info, isSealed: true };
     await this.persistIndex();
   }
 
@@ -260,7 +260,7 @@ export class Segment {
   }
 
   /** All rows of the index, which may take megabytes. A look-up needs only `rangesOf` or a scan. */
-  index(fileBytes = this.#facts.sizeBytes): Promise<SparseIndex> {
+  index(fileBytes = this.#info.sizeBytes): Promise<SparseIndex> {
     return this.#index.allRows(fileBytes);
   }
 
@@ -303,7 +303,7 @@ export class Segment {
     if (position + blockBytes >= this.#endOf(reading)) return { row, blockBytes };
     // Ends the read between two frames: a frame split by this read would be read again.
     if (reading.isLookup === true && row !== undefined) {
-      return { row, blockBytes: rows.lookupBytes(row, this.#facts, blockBytes) };
+      return { row, blockBytes: rows.lookupBytes(row, this.#info, blockBytes) };
     }
     const end = { by: "position", position: position + blockBytes } as const;
     const rowsAtEnd = await this.#index.rowsAround(end, fileBytes);
@@ -311,7 +311,7 @@ export class Segment {
   }
 
   #endOf({ fileBytes = Infinity }: Reading): number {
-    return Math.min(this.#facts.sizeBytes, fileBytes);
+    return Math.min(this.#info.sizeBytes, fileBytes);
   }
 
   async #scanFromRow(
@@ -320,7 +320,7 @@ export class Segment {
     visit: FrameVisitor,
   ): Promise<void> {
     const position = row?.position ?? SEGMENT_HEADER_BYTES;
-    const firstIndex = row?.index ?? this.#facts.baseIndex;
+    const firstIndex = row?.index ?? this.#info.baseIndex;
     const range = { ...this.#range(position, this.#endOf(reading)), ...reading };
     await this.#scanner.scan({ ...range, blockBytes, firstIndex }, visit);
   }

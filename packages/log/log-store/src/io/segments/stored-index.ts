@@ -1,4 +1,4 @@
-import type { SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import type { IndexDirectory } from "../../core/index-directory.ts";
 import {
   encodeIndexBlock,
@@ -41,7 +41,7 @@ export class StoredIndex {
 
   /** Reads and verifies the whole file. A missing one is empty. */
   async verify(
-    segment: Pick<SegmentFacts, "identity" | "sizeBytes">,
+    segment: Pick<SegmentInfo, "identity" | "sizeBytes">,
     visit: RowsVisitor,
     method: ReadMethod = "read",
   ): Promise<IndexFileState> {
@@ -85,10 +85,10 @@ export class StoredIndex {
   async append(
     file: IndexFileState,
     rows: SparseIndex,
-    { facts, after }: { readonly facts: SegmentFacts; readonly after?: Promise<void> | undefined },
+    { info, after }: { readonly info: SegmentInfo; readonly after?: Promise<void> | undefined },
   ): Promise<IndexFileState> {
-    const covered = { coveredBytes: facts.sizeBytes, maxTimestamp: facts.maxTimestampMs };
-    const block = encodeIndexBlock(facts, rows, { fromRow: file.rowCount, ...covered });
+    const covered = { coveredBytes: info.sizeBytes, maxTimestamp: info.maxTimestampMs };
+    const block = encodeIndexBlock(info, rows, { fromRow: file.rowCount, ...covered });
     const rowCount = rows.count;
     await after;
     if (this.#isClosed) return file;

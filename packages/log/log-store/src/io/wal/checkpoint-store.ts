@@ -9,13 +9,13 @@ import {
   CHECKPOINT_KEYS,
   copyKey,
   decodeGroupCheckpoint,
-  decodeSegmentFacts,
+  decodeSegmentInfo,
   decodeWalCheckpoint,
   encodeCheckpoint,
   type GroupCheckpoint,
   groupKey,
   parseCheckpointKey,
-  type SegmentFacts,
+  type SegmentInfo,
   segmentKey,
   type Stored,
   WAL_KEY,
@@ -32,7 +32,7 @@ export interface StoredCheckpoints {
    */
   readonly copies: ReadonlyMap<number, GroupCheckpoint>;
   /** The checkpoints ("facts") of each group's segments, ascending by base index. */
-  readonly segments: ReadonlyMap<number, readonly SegmentFacts[]>;
+  readonly segments: ReadonlyMap<number, readonly SegmentInfo[]>;
 }
 
 /**
@@ -43,7 +43,7 @@ export async function readCheckpoints(keyValue: KeyValueStore): Promise<StoredCh
   let wal: WalCheckpoint | undefined;
   const groups = new Map<number, GroupCheckpoint>();
   const copies = new Map<number, GroupCheckpoint>();
-  const segments = new Map<number, SegmentFacts[]>();
+  const segments = new Map<number, SegmentInfo[]>();
   for await (const [key, value] of keyValue.entries(CHECKPOINT_KEYS)) {
     const parsed = parseCheckpointKey(key);
     if (parsed === undefined) throw damagedValue(key);
@@ -54,9 +54,9 @@ export async function readCheckpoints(keyValue: KeyValueStore): Promise<StoredCh
     } else if (parsed.kind === "copy") {
       copies.set(parsed.group, checked(key, decodeGroupCheckpoint(value)));
     } else {
-      const facts = checked(key, decodeSegmentFacts(value));
+      const info = checked(key, decodeSegmentInfo(value));
       const list = segments.get(parsed.group) ?? [];
-      list.push(facts);
+      list.push(info);
       segments.set(parsed.group, list);
     }
   }
@@ -67,14 +67,14 @@ export async function readCheckpoints(keyValue: KeyValueStore): Promise<StoredCh
 export async function readCopy(
   keyValue: KeyValueStore,
   group: number,
-): Promise<{ readonly checkpoint: GroupCheckpoint; readonly facts: readonly SegmentFacts[] }> {
+): Promise<{ readonly checkpoint: GroupCheckpoint; readonly info: readonly SegmentInfo[] }> {
   const stored = await keyValue.get(copyKey(group));
   const checkpoint = checked(copyKey(group), stored && decodeGroupCheckpoint(stored));
-  const facts: SegmentFacts[] = [];
+  const info: SegmentInfo[] = [];
   for await (const [key, value] of keyValue.entries(segmentKeys(group))) {
-    facts.push(checked(key, decodeSegmentFacts(value)));
+    info.push(checked(key, decodeSegmentInfo(value)));
   }
-  return { checkpoint, facts };
+  return { checkpoint, info };
 }
 
 function segmentKeys(group: number): KeyRange {
@@ -113,8 +113,8 @@ export function putCopy(checkpoint: GroupCheckpoint): KeyValueChange {
 }
 
 /** The change that stores a segment's facts. */
-export function putSegment(group: number, facts: SegmentFacts): KeyValueChange {
-  return { type: "put", key: segmentKey(group, facts.baseIndex), value: encodeCheckpoint(facts) };
+export function putSegment(group: number, info: SegmentInfo): KeyValueChange {
+  return { type: "put", key: segmentKey(group, info.baseIndex), value: encodeCheckpoint(info) };
 }
 
 /** The changes that remove all keys of a group. */

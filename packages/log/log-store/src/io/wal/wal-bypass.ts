@@ -1,5 +1,5 @@
 import { Semaphore } from "@stratalog/base";
-import type { SegmentFacts } from "../../core/checkpoint-format.ts";
+import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import type { WalBatch } from "../../core/wal-batch.ts";
 import type { GroupEntry } from "../groups/group-entry.ts";
 import type { LogStoreSettings } from "../store-options.ts";
@@ -32,7 +32,7 @@ export class WalBypass {
   }
 
   async #divert(batch: WalBatch, groups: readonly number[]): Promise<void> {
-    const placed = new Map<number, readonly SegmentFacts[]>();
+    const placed = new Map<number, readonly SegmentInfo[]>();
     const stage = async (group: number): Promise<void> => {
       const entry = this.#groups.get(group);
       if (entry === undefined || entry.isDropped) return;

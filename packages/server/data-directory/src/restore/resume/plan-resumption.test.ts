@@ -59,8 +59,8 @@ async function plan(backups, { firstNumber = 1, startOffset = 0, coordinator, ..
   const reads = vi.spyOn(store, "get");
   for (const [at, content] of backups.entries()) {
     // The clock runs backwards, which must not matter.
-    const facts = { number: firstNumber + at, term: 1, takenMs: 1e6 - at };
-    const { name } = namedBackup(seriesPrefix("shop", "progress"), facts);
+    const info = { number: firstNumber + at, term: 1, takenMs: 1e6 - at };
+    const { name } = namedBackup(seriesPrefix("shop", "progress"), info);
     store.objects.set(name, content === "damaged" ? new Uint8Array(20) : sealJson(content));
   }
   store.objects.set("own", sealJson(backupOfProgress(coordinator ?? [])));

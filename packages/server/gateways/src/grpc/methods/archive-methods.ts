@@ -18,9 +18,9 @@ export function archiveMethods(
   return {
     describeArchive: unary(({ topic }, call) => {
       const { store, topics } = archive.describe(topic === "" ? undefined : topic, call);
-      const { isUsable: usable = false, ...facts } = store ?? {};
+      const { isUsable: usable = false, ...info } = store ?? {};
       return {
-        ...facts,
+        ...info,
         usable,
         topics: topics.map(({ led, ...named }) => ({
           ...named,

@@ -1,6 +1,6 @@
 import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
 import { expect, it } from "vitest";
-import { outranks, RESULT_FACTS, resultRecord, withResultValue } from "./result-record.ts";
+import { outranks, RESULT_INFO, resultRecord, withResultValue } from "./result-record.ts";
 
 it.each([
   ["a higher token of the same term", { term: 2, token: 6 }, true],
@@ -12,7 +12,7 @@ it.each([
   expect(outranks(entry, { term: 2, token: 5 })).toBe(replaces);
 });
 
-const FACTS = {
+const INFO = {
   partition: 1,
   offset: 2,
   term: 3,
@@ -24,15 +24,15 @@ const FACTS = {
 };
 
 it("an entry keeps every fact when it gets another value", () => {
-  const facts = { ...FACTS, isNull: true, problem: "too large" };
-  expect(Object.keys(facts)).toEqual(Object.keys(RESULT_FACTS));
-  expect(withResultValue(facts, "text")).toStrictEqual({ ...facts, value: "text" });
+  const info = { ...INFO, isNull: true, problem: "too large" };
+  expect(Object.keys(info)).toEqual(Object.keys(RESULT_INFO));
+  expect(withResultValue(info, "text")).toStrictEqual({ ...info, value: "text" });
 });
 
 it("an entry's record has the address as its key, and only the facts in its header", () => {
   const value = encodeUtf8("result");
-  const record = resultRecord({ ...FACTS, value });
+  const record = resultRecord({ ...INFO, value });
   expect(record).toMatchObject({ value, timestampMs: 7, headers: [{ key: "job" }] });
   expect(decodeUtf8(record.key!)).toBe("1/2");
-  expect(JSON.parse(decodeUtf8(record.headers![0]!.value!))).toStrictEqual(FACTS);
+  expect(JSON.parse(decodeUtf8(record.headers![0]!.value!))).toStrictEqual(INFO);
 });

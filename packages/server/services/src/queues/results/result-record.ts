@@ -7,7 +7,7 @@ import type { JobAddress } from "../job-query.ts";
 const count = shape.integer(0);
 
 /** The fields of an entry, without its value. */
-export const RESULT_FACTS = {
+export const RESULT_INFO = {
   partition: count,
   offset: count,
   term: count,
@@ -19,7 +19,7 @@ export const RESULT_FACTS = {
   isNull: shape.optional<boolean | undefined>(shape.flag),
   problem: shape.optional<string | undefined>(shape.text),
 };
-const factsShape = shape.object(RESULT_FACTS);
+const infoShape = shape.object(RESULT_INFO);
 
 /**
  * The facts of an entry with another value. The fields are listed, because object spread would cost
@@ -62,8 +62,8 @@ export function resultKey({ partition, offset }: JobAddress): Uint8Array {
 }
 
 export function resultRecord(entry: ResultEntry): RecordInput {
-  const facts = JSON.stringify(withResultValue(entry, undefined));
-  const headers = [{ key: "job", value: Buffer.from(facts) }];
+  const info = JSON.stringify(withResultValue(entry, undefined));
+  const headers = [{ key: "job", value: Buffer.from(info) }];
   return {
     key: resultKey(entry),
     value: entry.value ?? null,
@@ -74,8 +74,8 @@ export function resultRecord(entry: ResultEntry): RecordInput {
 
 export function resultEntryOf({ offset, value, headers }: RecordView): ResultEntry & ResultPlace {
   const json = decodeUtf8(present(headers[0]?.value ?? undefined, "the header of a result"));
-  const facts = factsShape.read(JSON.parse(json), "result");
-  return { ...facts, value: value ?? undefined, position: offset };
+  const info = infoShape.read(JSON.parse(json), "result");
+  return { ...info, value: value ?? undefined, position: offset };
 }
 
 /**

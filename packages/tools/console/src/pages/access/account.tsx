@@ -5,7 +5,7 @@ import { session, showLogIn, type Viewer } from "../../data/session.ts";
 import { Button } from "../../components/controls.tsx";
 import { Dialog, openDialog } from "../../components/dialog.tsx";
 import { Icon } from "../../components/icon.tsx";
-import { FactList } from "../../components/layout.tsx";
+import { DetailList } from "../../components/layout.tsx";
 import { ClientText } from "../../components/texts.tsx";
 
 const CREDENTIAL_NAMES: Readonly<Record<string, string>> = {
@@ -34,13 +34,13 @@ export function AccountTool() {
 }
 
 function AccountDialog({ viewer }: { viewer: Viewer }) {
-  const facts = {
+  const details = {
     Authentication: CREDENTIAL_NAMES[viewer.credential],
     Permissions: rightsOf(viewer),
   };
   return (
     <Dialog title={`Logged in as ${viewer.user}`}>
-      <FactList facts={facts} />
+      <DetailList details={details} />
       {hasCommandKey() ? (
         <p class="muted">
           This session uses the credentials of <code>strata console</code>. To end it, press Ctrl-C

@@ -3,7 +3,7 @@ import { linkTo, setParameters } from "../../browser/route.ts";
 import type { PartitionPicture } from "../../core/cluster-picture.ts";
 import { countText } from "../../core/count-text.ts";
 import { DataTable } from "../../components/data-table.tsx";
-import { FactList, SidePanel } from "../../components/layout.tsx";
+import { DetailList, SidePanel } from "../../components/layout.tsx";
 import { Callout } from "../../components/notes.tsx";
 import { ROLE_NAMES } from "./cluster-map.tsx";
 
@@ -21,8 +21,8 @@ export function PartitionPanel(props: { partition: PartitionPicture }) {
           {Math.floor(replicas.length / 2) + 1} of its {replicas.length} replicas.
         </Callout>
       ) : (
-        <FactList
-          facts={{
+        <DetailList
+          details={{
             Leader: <b>Broker {led.brokerId}</b>,
             "Raft term": led.leaderEpoch,
             "Commit index": countText(led.commitIndex),

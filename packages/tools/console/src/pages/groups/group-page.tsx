@@ -16,7 +16,7 @@ import { Meter, PageHead, Stat, TrendLine } from "../../components/layout.tsx";
 import { Callout, LoadNote } from "../../components/notes.tsx";
 import { ClientText } from "../../components/texts.tsx";
 import { HeldReaders } from "../transactions/held-readers.tsx";
-import { GroupStateBadge, LAG_POLL_MS, lagText } from "./group-facts.tsx";
+import { GroupStateBadge, LAG_POLL_MS, lagText } from "./group-details.tsx";
 import { ResetDialog } from "./reset-dialog.tsx";
 
 const shareText = (share: readonly TopicPartitions[]): string | undefined =>

@@ -12,7 +12,7 @@ import { PageHead, TrendLine } from "../../components/layout.tsx";
 import { Badge, Callout, EmptyState, LoadNote } from "../../components/notes.tsx";
 import { NoneVisible } from "../../components/rights.tsx";
 import { ClientText } from "../../components/texts.tsx";
-import { GroupStateBadge, LAG_POLL_MS, lagText } from "./group-facts.tsx";
+import { GroupStateBadge, LAG_POLL_MS, lagText } from "./group-details.tsx";
 
 const LIST_MS = 10_000;
 

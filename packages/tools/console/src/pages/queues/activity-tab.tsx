@@ -8,7 +8,7 @@ import { type ActivityPicture, loadActivities } from "../../data/activity.ts";
 import { Segments } from "../../components/controls.tsx";
 import { TrendLine } from "../../components/layout.tsx";
 import { Callout, LoadNote, type Tone } from "../../components/notes.tsx";
-import { QUEUE_POLL_MS } from "./queue-facts.tsx";
+import { QUEUE_POLL_MS } from "./queue-details.tsx";
 
 const STEP_COUNT = 120;
 const RANGES = [

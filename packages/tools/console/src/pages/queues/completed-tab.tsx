@@ -20,7 +20,7 @@ import { ClientText, Moment, PreviewText } from "../../components/texts.tsx";
 import { useJobColumns } from "./job-columns.tsx";
 import { attemptText, OutcomeBadge } from "./job-outcome.tsx";
 import { JobPanel } from "./job-panel.tsx";
-import { partitionChoices, QUEUE_LIST_MS, QUEUE_POLL_MS } from "./queue-facts.tsx";
+import { partitionChoices, QUEUE_LIST_MS, QUEUE_POLL_MS } from "./queue-details.tsx";
 
 const PREVIEW_BYTES = 200;
 

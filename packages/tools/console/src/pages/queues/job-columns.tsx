@@ -6,7 +6,7 @@ import { inWorker } from "../../browser/worker-client.ts";
 import { placeText, type PlaceInTopic, type RecordRow } from "../../core/record-row.ts";
 import type { TableColumn } from "../../components/data-table.tsx";
 import { PreviewText } from "../../components/texts.tsx";
-import { QUEUE_LIST_MS } from "./queue-facts.tsx";
+import { QUEUE_LIST_MS } from "./queue-details.tsx";
 
 /** The two columns that every list of jobs has. It also lets the keys j and k step through the list. */
 export function useJobColumns(

@@ -3,7 +3,7 @@ import { placeText, type PlaceInTopic } from "../../core/record-row.ts";
 import { durationText } from "../../core/time-text.ts";
 import { type JobWithResult, loadResult } from "../../data/completed-jobs.ts";
 import type { LiveQueue } from "../../data/queues.ts";
-import { FactList } from "../../components/layout.tsx";
+import { DetailList } from "../../components/layout.tsx";
 import { Badge, Callout, LoadNote, type Tone } from "../../components/notes.tsx";
 import { ClientText, Moment } from "../../components/texts.tsx";
 import { ValueView } from "../../components/value-view.tsx";
@@ -58,8 +58,8 @@ function ResultDetails({ queue, place }: { queue: LiveQueue; place: PlaceInTopic
   }
   return (
     <>
-      <FactList
-        facts={{
+      <DetailList
+        details={{
           Finished: <Moment timeMs={job.finishedMs} />,
           Took: attemptText(job),
           Worker: <ClientText text={job.worker} />,

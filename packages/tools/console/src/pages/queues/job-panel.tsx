@@ -7,15 +7,15 @@ import { durationText, exactDurationText } from "../../core/time-text.ts";
 import { type LiveQueue, loadJob, queueWishes } from "../../data/queues.ts";
 import { Button, CopyButton } from "../../components/controls.tsx";
 import { openDialog } from "../../components/dialog.tsx";
-import { FactList, SidePanel } from "../../components/layout.tsx";
+import { DetailList, SidePanel } from "../../components/layout.tsx";
 import { Callout, LoadNote } from "../../components/notes.tsx";
 import { ClientText, Moment, RecordLink } from "../../components/texts.tsx";
 import { RecordDetails } from "../records/record-panel.tsx";
-import { WaitsFor } from "./job-facts.tsx";
+import { WaitsFor } from "./job-details.tsx";
 import { FinishedJobDetails } from "./job-outcome.tsx";
 import { ProgressView } from "./progress-view.tsx";
 import { AbortJobDialog, CancelJobDialog, ReviveJobDialog } from "./queue-dialogs.tsx";
-import { JobStateBadge, QUEUE_POLL_MS } from "./queue-facts.tsx";
+import { JobStateBadge, QUEUE_POLL_MS } from "./queue-details.tsx";
 import { MissingPartitions } from "./queue-problems.tsx";
 
 /** One job with its record. Both are read by their place, so a link to a job needs no list. */
@@ -98,8 +98,8 @@ function JobDetails({ queue, job }: { queue: LiveQueue; job: QueuedJob }) {
           </p>
         </div>
       )}
-      <FactList
-        facts={{
+      <DetailList
+        details={{
           "Waits for": <WaitsFor job={job} queue={queue} />,
           ...(progress !== "" && { Progress: <ProgressView json={progress} /> }),
           [isDue ? "Due at" : "Since"]: <Moment timeMs={job.timeMs} />,

@@ -19,10 +19,10 @@ import { ClientText } from "../../components/texts.tsx";
 import { useTyped } from "../records/query-controls.tsx";
 import { FindJobDialog } from "./find-job-dialog.tsx";
 import { useJobColumns } from "./job-columns.tsx";
-import { WaitsFor } from "./job-facts.tsx";
+import { WaitsFor } from "./job-details.tsx";
 import { JobPanel } from "./job-panel.tsx";
 import { ProgressView } from "./progress-view.tsx";
-import { STATE_LOOKS, JobStateBadge, partitionChoices, QUEUE_POLL_MS } from "./queue-facts.tsx";
+import { STATE_LOOKS, JobStateBadge, partitionChoices, QUEUE_POLL_MS } from "./queue-details.tsx";
 import { MissingPartitions } from "./queue-problems.tsx";
 
 const ALL = "All";

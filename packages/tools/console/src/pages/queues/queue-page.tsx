@@ -28,7 +28,7 @@ import {
   QueueBadges,
   queueLink,
   TooOldForQueues,
-} from "./queue-facts.tsx";
+} from "./queue-details.tsx";
 import { QueueProblems } from "./queue-problems.tsx";
 import { BusiestKeysTab, PartitionsTab, SettingsTab } from "./queue-tabs.tsx";
 import { SchedulesTab } from "./schedules-tab.tsx";

@@ -7,7 +7,7 @@ import { placeText } from "../../core/record-row.ts";
 import { durationText } from "../../core/time-text.ts";
 import type { LiveQueue, QueuePicture } from "../../data/queues.ts";
 import { Callout } from "../../components/notes.tsx";
-import { queueLink, rateLimitText } from "./queue-facts.tsx";
+import { queueLink, rateLimitText } from "./queue-details.tsx";
 
 const PARTITIONS_NAMED = 8;
 

@@ -6,10 +6,10 @@ import { countText, plural } from "../../core/count-text.ts";
 import { exactDurationText } from "../../core/time-text.ts";
 import type { QueuePicture } from "../../data/queues.ts";
 import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
-import { FactList } from "../../components/layout.tsx";
+import { DetailList } from "../../components/layout.tsx";
 import { Badge, EmptyState } from "../../components/notes.tsx";
 import { PreviewText } from "../../components/texts.tsx";
-import { STATE_LOOKS, oldestText, queueLink, rateLimitText } from "./queue-facts.tsx";
+import { STATE_LOOKS, oldestText, queueLink, rateLimitText } from "./queue-details.tsx";
 import { isLeaderless } from "./queue-problems.tsx";
 
 const KEY_BYTES = 100;
@@ -97,7 +97,7 @@ export function BusiestKeysTab({ state: { queue, busiestKeys } }: { state: Queue
 export function SettingsTab({ queue }: { queue: QueueDescription }) {
   const { topic, backoffMs, maxBackoffMs, rate, maxRunning, keepDeadMs } = queue;
   const { fairByKey, maxRunningPerKey, keepResultsMs } = queue;
-  const facts = {
+  const details = {
     Topic: (
       <p>
         <a href={linkTo(["topics", topic])}>{topic}</a>, {plural(queue.partitionCount, "partition")}
@@ -142,7 +142,7 @@ export function SettingsTab({ queue }: { queue: QueueDescription }) {
   };
   return (
     <div class="card padded">
-      <FactList facts={facts} />
+      <DetailList details={details} />
     </div>
   );
 }

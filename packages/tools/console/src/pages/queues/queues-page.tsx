@@ -24,7 +24,7 @@ import {
   QueueLink,
   queueLink,
   TooOldForQueues,
-} from "./queue-facts.tsx";
+} from "./queue-details.tsx";
 
 /** The rates are averages over about half a minute. */
 const RATE_SPAN = { stepMs: 5_000, stepCount: 6 };

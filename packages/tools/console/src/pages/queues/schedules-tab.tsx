@@ -15,7 +15,7 @@ import { DataTable, paged, type TableColumn } from "../../components/data-table.
 import { FormDialog, openDialog } from "../../components/dialog.tsx";
 import { Badge, EmptyState, LoadNote, showToast } from "../../components/notes.tsx";
 import { ClientText } from "../../components/texts.tsx";
-import { isTooOld, QUEUE_POLL_MS, queueLink } from "./queue-facts.tsx";
+import { isTooOld, QUEUE_POLL_MS, queueLink } from "./queue-details.tsx";
 import { MissingPartitions } from "./queue-problems.tsx";
 
 export function SchedulesTab({ queue }: { queue: QueueDescription }) {

@@ -14,7 +14,7 @@ import {
   valueSchemaId,
 } from "../../core/record-row.ts";
 import { CopyButton } from "../../components/controls.tsx";
-import { FactList, SidePanel } from "../../components/layout.tsx";
+import { DetailList, SidePanel } from "../../components/layout.tsx";
 import { LoadNote } from "../../components/notes.tsx";
 import { ClientText, Moment, PreviewText, RecordLink } from "../../components/texts.tsx";
 import { ValueView } from "../../components/value-view.tsx";
@@ -59,8 +59,8 @@ export function RecordDetails({ topic, record }: { topic: string; record: Placed
   return (
     <>
       {letter && <LetterFailure letter={letter} />}
-      <FactList
-        facts={{
+      <DetailList
+        details={{
           Key: (
             <div class="bar apart">
               <PreviewText preview={previewOf(key, FIELD_BYTES, decoded?.key)} whenNull="no key" />
@@ -85,7 +85,7 @@ export function RecordDetails({ topic, record }: { topic: string; record: Placed
       {headers.length > 0 && (
         <div class="stack tight">
           <h3>Headers{headers.length > HEADERS_SHOWN && `, the first ${HEADERS_SHOWN}`}</h3>
-          <dl class="facts">
+          <dl class="details">
             {headers.slice(0, HEADERS_SHOWN).map((header, index) => (
               <div key={index}>
                 <dt class="mono">
@@ -140,8 +140,8 @@ function LetterFailure({ letter }: { letter: DeadLetter }) {
           <ClientText text={letter.stack} lengthMax={STACK_LENGTH_SHOWN} />
         </pre>
       )}
-      <FactList
-        facts={{
+      <DetailList
+        details={{
           Origin: <RecordLink topic={letter.topic} place={letter} />,
           Group:
             letter.group === "" ? (

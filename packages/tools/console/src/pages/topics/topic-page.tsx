@@ -17,7 +17,7 @@ import { openDialog } from "../../components/dialog.tsx";
 import { PageHead } from "../../components/layout.tsx";
 import { Badge, LoadNote } from "../../components/notes.tsx";
 import { IfAllowed } from "../../components/rights.tsx";
-import { QUEUE_LIST_MS, QueueLink } from "../queues/queue-facts.tsx";
+import { QUEUE_LIST_MS, QueueLink } from "../queues/queue-details.tsx";
 import { HistoryTab } from "../records/history-tab.tsx";
 import { RecordsTab } from "../records/records-tab.tsx";
 import { SendDialog } from "../records/send-dialog.tsx";

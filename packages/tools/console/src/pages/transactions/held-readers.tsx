@@ -6,7 +6,7 @@ import { durationText } from "../../core/time-text.ts";
 import { type HeldPartition, heldPartitions } from "../../data/transactions.ts";
 import { Callout } from "../../components/notes.tsx";
 import { Moment } from "../../components/texts.tsx";
-import { ageMsOf, TRANSACTION_POLL_MS, TransactionIdLink } from "./transaction-facts.tsx";
+import { ageMsOf, TRANSACTION_POLL_MS, TransactionIdLink } from "./transaction-details.tsx";
 
 const PARTITIONS_SHOWN = 3;
 /** A busy topic nearly always has a younger transaction open, which needs no warning. */

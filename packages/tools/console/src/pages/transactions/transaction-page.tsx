@@ -13,7 +13,7 @@ import {
   ageText,
   TRANSACTION_POLL_MS,
   TransactionStateBadge,
-} from "./transaction-facts.tsx";
+} from "./transaction-details.tsx";
 
 const PARENT = { label: "Transactions", link: linkTo(["transactions"]) };
 const OUTCOMES: Partial<Record<TransactionSummary["lastOutcome"], string>> = {

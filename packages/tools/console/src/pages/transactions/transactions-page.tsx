@@ -17,7 +17,7 @@ import {
   TRANSACTION_POLL_MS,
   TransactionIdLink,
   TransactionStateBadge,
-} from "./transaction-facts.tsx";
+} from "./transaction-details.tsx";
 
 const COLUMNS: readonly TableColumn<TransactionSummary>[] = [
   {

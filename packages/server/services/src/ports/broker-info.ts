@@ -19,7 +19,7 @@ export interface ExplainedSetting {
 }
 
 /** What only the answering broker knows: its configuration and its disk. */
-export interface BrokerFacts {
+export interface LocalBrokerInfo {
   /** The settings that concern clients. */
   readonly settings: readonly BrokerSetting[];
   readonly allSettings: readonly ExplainedSetting[];

@@ -1,4 +1,4 @@
-import type { BrokerFacts, BrokerSetting } from "@stratalog/services";
+import type { LocalBrokerInfo, BrokerSetting } from "@stratalog/services";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import { consoleUrlOf } from "../config/console-config.ts";
 import { settingRule } from "../config/setting-rules.ts";
@@ -6,11 +6,11 @@ import type { SettingName } from "../config/settings.ts";
 import type { Environment } from "../environment.ts";
 
 /** What this broker tells clients about its configuration and disk. */
-export function brokerFacts(
+export function brokerInfo(
   config: BrokerConfig,
   { fileSystem, clock }: Pick<Environment, "fileSystem" | "clock">,
   httpPort: number,
-): BrokerFacts {
+): LocalBrokerInfo {
   const { dataDir, topicDefaults } = config;
   const setting = (
     name: SettingName,

@@ -1,7 +1,7 @@
-import type { BrokerFacts } from "../ports/broker-facts.ts";
+import type { LocalBrokerInfo } from "../ports/broker-info.ts";
 
 /** A broker with two settings and an empty disk. */
-export const fakeBrokerFacts: BrokerFacts = {
+export const fakeBrokerInfo: LocalBrokerInfo = {
   settings: [
     { name: "num.partitions", value: "4", isChanged: true },
     { name: "default.replication.factor", value: null, isChanged: false },
