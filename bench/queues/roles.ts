@@ -26,14 +26,14 @@ export function adder(client: QueueClient) {
     /** As fast as the servers acknowledge. */
     async addInBulk(count: number): Promise<void> {
       let leftCount = count;
-      const lane = async (): Promise<void> => {
+      const caller = async (): Promise<void> => {
         while (leftCount > 0) {
           const length = Math.min(BULK_JOBS, leftCount);
           leftCount -= length;
           await client.addBulk(Array.from({ length }, () => UNTIMED));
         }
       };
-      await Promise.all(Array.from({ length: client.openBulksMax }, lane));
+      await Promise.all(Array.from({ length: client.openBulksMax }, caller));
     },
     addPaced(load: { readonly count: number; readonly perSecond: number }): Promise<void> {
       return openLoop(load, () => client.add({ ...UNTIMED, addedMs: machineMs() }));

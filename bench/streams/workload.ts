@@ -57,7 +57,7 @@ export class Workload {
     const startMs = performance.now();
     for (let version = 0; version < EVENTS_PER_KEY; version++) {
       let next = first;
-      await inLanes(LOAD_CALLS_OPEN, async () => {
+      await concurrently(LOAD_CALLS_OPEN, async () => {
         while (next < keyCount) {
           const from = next;
           next = Math.min(keyCount, from + LOAD_CALL_EVENTS);
@@ -80,7 +80,7 @@ export class Workload {
     const revisions = Array.from({ length: entityCount }, () => -1);
     for (let version = 0; version < EVENTS_PER_KEY; version++) {
       const entities = revisions.entries();
-      await inLanes(writerCount, async () => {
+      await concurrently(writerCount, async () => {
         for (const [at, expected] of entities) {
           revisions[at] = await this.#store.append(eventOf(FIRST_APPENDED + at, version), expected);
         }
@@ -141,7 +141,7 @@ export class Workload {
   /** Makes entities recently used, with one command on each. */
   async use(entityCount: number): Promise<void> {
     let next = 0;
-    await inLanes(FIRST_COMMANDS_OPEN, async () => {
+    await concurrently(FIRST_COMMANDS_OPEN, async () => {
       while (next < entityCount) {
         const entity = next++;
         await this.#command(entity);
@@ -184,7 +184,7 @@ export class Workload {
     };
     const used = await metered(this.#store.pids, async () => {
       const startMs = performance.now();
-      await inLanes(writerCount, () => write(startMs));
+      await concurrently(writerCount, () => write(startMs));
       return (performance.now() - startMs) / 1_000;
     });
     const { p50, p99, count } = percentilesOf(timesMs);
@@ -227,6 +227,6 @@ export class Workload {
   }
 }
 
-async function inLanes(count: number, lane: () => Promise<void>): Promise<void> {
-  await Promise.all(Array.from({ length: count }, lane));
+async function concurrently(count: number, caller: () => Promise<void>): Promise<void> {
+  await Promise.all(Array.from({ length: count }, caller));
 }

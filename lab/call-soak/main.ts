@@ -70,7 +70,7 @@ let turn = 0;
 
 /** Repeats one kind of work until its calls have reached its share of a total. */
 async function repeat(name: string, work: Work, totalCount: number): Promise<void> {
-  const lane = async (): Promise<void> => {
+  const caller = async (): Promise<void> => {
     while ((callCounts[name] ?? 0) < (totalCount * work.share) / shareSum) {
       callCounts[name] = (callCounts[name] ?? 0) + work.callCount;
       await work.run(stage, turn++).catch((error: unknown) => {
@@ -78,7 +78,7 @@ async function repeat(name: string, work: Work, totalCount: number): Promise<voi
       });
     }
   };
-  await Promise.all(Array.from({ length: work.concurrency }, lane));
+  await Promise.all(Array.from({ length: work.concurrency }, caller));
 }
 
 async function measure(round: number): Promise<void> {

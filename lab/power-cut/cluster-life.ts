@@ -10,7 +10,7 @@ import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { storedRecords } from "../../test/kit/observers/stored-records.ts";
 import { type Contents, problemsOf, readAll } from "./compared.ts";
 import { CutDisk, type CutKind, MOUNT_VARIANTS, type MountVariant } from "./cut-disk.ts";
-import { type Acknowledged, Lane } from "./lane.ts";
+import { type Acknowledged, SendLoop } from "./send-loop.ts";
 import { removeLeftOvers } from "./left-over.ts";
 
 /** Whose power goes. */
@@ -102,7 +102,7 @@ export class ClusterLife {
   readonly #images: string;
   readonly #cluster: ProcessCluster;
   readonly #disks: readonly CutDisk[];
-  readonly #lanes: Lane[] = [];
+  readonly #sendLoops: SendLoop[] = [];
   readonly #client: Stratalog;
   readonly #cuts = { one: 0, all: 0 };
   readonly #exits = new Map<string, number>();
@@ -165,7 +165,7 @@ export class ClusterLife {
   }
 
   get acknowledgedCount(): number {
-    return this.#lanes.reduce((sum, { acknowledged }) => sum + acknowledged.length, 0);
+    return this.#sendLoops.reduce((sum, { acknowledged }) => sum + acknowledged.length, 0);
   }
 
   outcome(): LifeOutcome {
@@ -205,7 +205,7 @@ export class ClusterLife {
     const brokers = this.#cluster.brokers.filter((_, index) => isHit(index));
     const before = this.acknowledgedCount;
     try {
-      for (const lane of this.#lanes) lane.resume();
+      for (const sendLoop of this.#sendLoops) sendLoop.resume();
       await delay(cut.loadMs);
       await this.#cutPower(cut, disks, brokers);
       await Promise.all(brokers.map((broker) => broker.ready(READY_MS_MAX)));
@@ -224,7 +224,7 @@ export class ClusterLife {
   /** Stops the load and looks at every replica's disk without a broker. */
   async finish(): Promise<boolean> {
     try {
-      await Promise.all(this.#lanes.map((lane) => lane.stop()));
+      await Promise.all(this.#sendLoops.map((sendLoop) => sendLoop.stop()));
       const contents = await this.#read();
       await this.#replicasHave(contents);
       this.#problems = problemsOf(this.#acknowledged(), contents);
@@ -241,7 +241,7 @@ export class ClusterLife {
     await Promise.all(this.#cluster.brokers.map((broker) => broker.kill()));
     await this.#client.close();
     // What is still on its way can only fail now.
-    await Promise.allSettled(this.#lanes.map((lane) => lane.stop()));
+    await Promise.allSettled(this.#sendLoops.map((sendLoop) => sendLoop.stop()));
     for (const disk of this.#disks) await disk.destroy();
     await this.#cluster[Symbol.asyncDispose]();
     await rm(this.#images, { recursive: true, force: true });
@@ -252,9 +252,9 @@ export class ClusterLife {
     const partitions = this.brokers.length;
     await admin.createTopic({ name: REPLICATED, partitions: 3, replicationFactor: partitions });
     await admin.createTopic({ name: SINGLE, partitions, replicationFactor: 1 });
-    this.#lanes.push(new Lane(this.#client, { topic: REPLICATED, window: 16 }));
+    this.#sendLoops.push(new SendLoop(this.#client, { topic: REPLICATED, window: 16 }));
     for (let partition = 0; partition < partitions; partition++) {
-      this.#lanes.push(new Lane(this.#client, { topic: SINGLE, partition, window: 4 }));
+      this.#sendLoops.push(new SendLoop(this.#client, { topic: SINGLE, partition, window: 4 }));
     }
   }
 
@@ -266,7 +266,7 @@ export class ClusterLife {
     await Promise.all(disks.map((disk) => disk.writeProbe()));
     await CutDisk.cut(disks, cut.kind);
     await delay(cut.lingerMs);
-    if (cut.isQuiet) for (const lane of this.#lanes) lane.pause();
+    if (cut.isQuiet) for (const sendLoop of this.#sendLoops) sendLoop.pause();
     await Promise.all(brokers.map((broker) => broker.kill()));
     for (const broker of brokers) {
       const end = String(await broker.ended());
@@ -301,7 +301,7 @@ export class ClusterLife {
   }
 
   #acknowledged(): readonly Acknowledged[] {
-    return this.#lanes.flatMap(({ acknowledged }) => acknowledged);
+    return this.#sendLoops.flatMap(({ acknowledged }) => acknowledged);
   }
 
   #read(): Promise<Contents> {

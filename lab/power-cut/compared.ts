@@ -1,5 +1,5 @@
 import type { Stratalog } from "@stratalog/client";
-import { type Acknowledged, isWhole } from "./lane.ts";
+import { type Acknowledged, isWhole } from "./send-loop.ts";
 
 /** Values of the cluster by topic, partition and offset. */
 export type Contents = ReadonlyMap<string, string>;

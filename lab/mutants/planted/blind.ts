@@ -7,7 +7,7 @@ import type { Mutant } from "../mutant.ts";
 export const PLANTED_BLIND: readonly Mutant[] = [
   {
     id: "a producer takes every refused batch for not stored",
-    path: "packages/client/src/produce/core/produce-lane.ts",
+    path: "packages/client/src/produce/core/batch-sequencer.ts",
     find: "}\n    if (error.outcomeUnknown) batch.mayBeStored = true;",
     replace: "}",
   },

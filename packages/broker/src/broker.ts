@@ -410,7 +410,7 @@ class RunningBroker implements Broker {
       leaders: this.#leaders,
       metrics: this.#metrics,
       httpPort,
-      relayLanes: peers.relayLanes,
+      relayTunnels: peers.relayTunnels,
     });
     this.#clientPorts = listener;
     this.#webConsole.open(listener.services, peers);

@@ -20,7 +20,7 @@ import {
   type HttpListenerOptions,
   KafkaPort,
   type KafkaPortOptions,
-  type RelayLanes,
+  type RelayTunnels,
 } from "@stratalog/gateways";
 import { findRevisions, makeRun, type RunMaker } from "@stratalog/key-index";
 import { LevelKeyValueStore } from "@stratalog/level-store";
@@ -87,7 +87,7 @@ export interface Environment {
    * Creates the link to the other brokers, which also listens at an address. Throws INVALID_CONFIG
    * when the TLS files are not usable.
    */
-  openPeerLink(listen: PeerListen): PeerLink & { readonly relayLanes?: RelayLanes };
+  openPeerLink(listen: PeerListen): PeerLink & { readonly relayTunnels?: RelayTunnels };
   /**
    * Creates a port for clients, not listening yet: gRPC in production, direct calls of the
    * services' methods in simulation. Throws INVALID_CONFIG when the TLS files are not usable.

@@ -35,7 +35,7 @@ export interface LoadOptions {
 }
 
 /** The sends to one partition, or to the whole topic if the producer chooses partitions. */
-interface Lane {
+interface SendLoop {
   readonly partition: number | undefined;
   readonly inFlight: Set<Promise<void>>;
   /** Records that may still be sent in this tick. */
@@ -59,7 +59,7 @@ export class AcknowledgedLoad implements Disposable {
   readonly #producer: Producer;
   readonly #topic: string;
   readonly #options: LoadOptions;
-  readonly #lanes: readonly Lane[];
+  readonly #sendLoops: readonly SendLoop[];
   readonly #timer: NodeJS.Timeout;
   readonly #startMs = performance.now();
   /** Records that have fallen due in each lane since the start. */
@@ -71,7 +71,7 @@ export class AcknowledgedLoad implements Disposable {
     this.#producer = client.producer();
     this.#topic = topic;
     this.#options = options;
-    this.#lanes = Array.from({ length: partitionCount ?? 1 }, (_, index) => ({
+    this.#sendLoops = Array.from({ length: partitionCount ?? 1 }, (_, index) => ({
       partition: partitionCount === undefined ? undefined : index,
       inFlight: new Set(),
       dueCount: 0,
@@ -85,16 +85,16 @@ export class AcknowledgedLoad implements Disposable {
 
   /** The longest time without an acknowledgement since the last call, in each lane. */
   takeLongestGapsMs(): readonly number[] {
-    return this.#lanes.map((lane) => {
-      const gapMs = Math.max(lane.longestGapMs, performance.now() - lane.lastAckMs);
-      lane.longestGapMs = 0;
+    return this.#sendLoops.map((sendLoop) => {
+      const gapMs = Math.max(sendLoop.longestGapMs, performance.now() - sendLoop.lastAckMs);
+      sendLoop.longestGapMs = 0;
       return gapMs;
     });
   }
 
   /** Whether each lane has an acknowledged record that was sent after `sinceMs`. */
   goesOnSince(sinceMs: number): boolean {
-    return this.#lanes.every(({ sentMs }) => sentMs > sinceMs);
+    return this.#sendLoops.every(({ sentMs }) => sentMs > sinceMs);
   }
 
   /** Throws the first error of a send or of `onAcknowledged`, if there was one. */
@@ -114,21 +114,21 @@ export class AcknowledgedLoad implements Disposable {
   /** Sends nothing more and waits for what is on its way. */
   async stop(): Promise<void> {
     this[Symbol.dispose]();
-    await Promise.all(this.#lanes.flatMap(({ inFlight }) => [...inFlight]));
+    await Promise.all(this.#sendLoops.flatMap(({ inFlight }) => [...inFlight]));
     await this.#producer.close();
   }
 
   /** Sends nothing more, and leaves what is on its way to the closing of the client. */
   [Symbol.dispose](): void {
     clearInterval(this.#timer);
-    for (const lane of this.#lanes) lane.dueCount = 0;
+    for (const sendLoop of this.#sendLoops) sendLoop.dueCount = 0;
   }
 
   #tick(): void {
     const dueCount = this.#takeDueCount();
-    for (const lane of this.#lanes) {
-      lane.dueCount = dueCount;
-      this.#fill(lane);
+    for (const sendLoop of this.#sendLoops) {
+      sendLoop.dueCount = dueCount;
+      this.#fill(sendLoop);
     }
   }
 
@@ -137,44 +137,44 @@ export class AcknowledgedLoad implements Disposable {
     if (recordsPerSecond === undefined) return Number.POSITIVE_INFINITY;
     const before = this.#scheduledCount;
     const seconds = (performance.now() - this.#startMs) / 1000;
-    this.#scheduledCount = Math.ceil((seconds * recordsPerSecond) / this.#lanes.length);
+    this.#scheduledCount = Math.ceil((seconds * recordsPerSecond) / this.#sendLoops.length);
     return this.#scheduledCount - before;
   }
 
-  #fill(lane: Lane): void {
+  #fill(sendLoop: SendLoop): void {
     const { inFlightMax = 64 } = this.#options;
-    for (; lane.dueCount > 0 && lane.inFlight.size < inFlightMax; lane.dueCount--) {
-      const sending: Promise<void> = this.#send(lane).then(
+    for (; sendLoop.dueCount > 0 && sendLoop.inFlight.size < inFlightMax; sendLoop.dueCount--) {
+      const sending: Promise<void> = this.#send(sendLoop).then(
         () => {
-          lane.inFlight.delete(sending);
-          return this.#fill(lane);
+          sendLoop.inFlight.delete(sending);
+          return this.#fill(sendLoop);
         },
         (error: unknown) => {
-          lane.inFlight.delete(sending);
+          sendLoop.inFlight.delete(sending);
           const { code } = CodedError.from(error);
           this.failures.set(code, (this.failures.get(code) ?? 0) + 1);
           this.#firstFailure ??= error;
         },
       );
-      lane.inFlight.add(sending);
+      sendLoop.inFlight.add(sending);
     }
   }
 
-  async #send(lane: Lane): Promise<void> {
+  async #send(sendLoop: SendLoop): Promise<void> {
     const { tag = "r", record, onAcknowledged } = this.#options;
     const number = this.sentCount++;
     const name = `${tag}-${number}`;
-    const content = record?.(number, lane.partition) ?? { key: name, value: name };
+    const content = record?.(number, sendLoop.partition) ?? { key: name, value: name };
     const sentMs = performance.now();
     const { partition, offset } = await this.#producer.send({
       topic: this.#topic,
-      ...(lane.partition !== undefined && { partition: lane.partition }),
+      ...(sendLoop.partition !== undefined && { partition: sendLoop.partition }),
       ...content,
     });
     const acknowledgedMs = performance.now();
-    lane.longestGapMs = Math.max(lane.longestGapMs, acknowledgedMs - lane.lastAckMs);
-    lane.lastAckMs = acknowledgedMs;
-    lane.sentMs = Math.max(lane.sentMs, sentMs);
+    sendLoop.longestGapMs = Math.max(sendLoop.longestGapMs, acknowledgedMs - sendLoop.lastAckMs);
+    sendLoop.lastAckMs = acknowledgedMs;
+    sendLoop.sentMs = Math.max(sendLoop.sentMs, sentMs);
     this.acknowledgedCount++;
     const acknowledgement = { partition, offset, value: content.value, sentMs, acknowledgedMs };
     if (onAcknowledged === undefined) this.acknowledged.push(acknowledgement);

@@ -4,8 +4,8 @@ import {
   type ClientPort,
   LISTENER_LIMITS,
   type ListenerLimits,
-  type RelayLanes,
-  serveLanes,
+  type RelayTunnels,
+  serveTunnels,
 } from "@stratalog/gateways";
 import type { ClientListener, TopicConfigOverrides } from "@stratalog/metadata";
 import {
@@ -47,7 +47,7 @@ export interface ClientPortDependencies {
   readonly leaders: Leaders;
   readonly metrics: BrokerMetrics;
   readonly httpPort: number;
-  readonly relayLanes: RelayLanes | undefined;
+  readonly relayTunnels: RelayTunnels | undefined;
 }
 
 /**
@@ -70,7 +70,7 @@ export class ClientPorts {
   readonly #recoder: ReturnType<Environment["openBatchRecoder"]>;
 
   constructor(deps: ClientPortDependencies) {
-    const { environment, config, metrics, relayLanes } = deps;
+    const { environment, config, metrics, relayTunnels } = deps;
     this.#recoder = environment.openBatchRecoder();
     const services = servicesOf(deps, this.#recoder);
     this.services = services;
@@ -107,10 +107,10 @@ export class ClientPorts {
         name,
         isKafka
           ? kafkaPortOf(deps, options)
-          : environment.openClientPort({ ...options, relayLanes, relays }),
+          : environment.openClientPort({ ...options, relayTunnels, relays }),
       );
     }
-    if (relayLanes !== undefined) serveLanes(relayLanes, this.#ports);
+    if (relayTunnels !== undefined) serveTunnels(relayTunnels, this.#ports);
   }
 
   /**

@@ -20,7 +20,7 @@ import {
   TURN_MS,
   Witness,
 } from "@stratalog/controller";
-import type { RelayLanes } from "@stratalog/gateways";
+import type { RelayTunnels } from "@stratalog/gateways";
 import { frameCodec, type LogStore } from "@stratalog/log-store";
 import {
   type BuildClaim,
@@ -68,7 +68,7 @@ interface PeersOptions {
 export class Peers {
   readonly hub: PeerHub;
   readonly raftHost: RaftHost;
-  readonly relayLanes: RelayLanes | undefined;
+  readonly relayTunnels: RelayTunnels | undefined;
   /** Differs at each start. */
   readonly incarnation: string;
   readonly #config: BrokerConfig;
@@ -116,7 +116,7 @@ export class Peers {
       onFinding: () => this.#handleFinding(),
     });
     const link = environment.openPeerLink({ host, port, tls, limits: peerLimitsOf(config) });
-    this.relayLanes = link.relayLanes;
+    this.relayTunnels = link.relayTunnels;
     this.hub = new PeerHub({
       self,
       link,

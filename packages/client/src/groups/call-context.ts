@@ -8,23 +8,23 @@ import type { HandlerContext } from "./run-options.ts";
  */
 export class CallContext implements HandlerContext {
   readonly attempt: number;
-  readonly #laneSignal: AbortSignal;
+  readonly #partitionSignal: AbortSignal;
   #controller: AbortController | undefined;
   #unlink: (() => void) | undefined;
 
-  constructor(attempt: number, laneSignal: AbortSignal) {
+  constructor(attempt: number, partitionSignal: AbortSignal) {
     this.attempt = attempt;
-    this.#laneSignal = laneSignal;
+    this.#partitionSignal = partitionSignal;
   }
 
   /** Aborts when the signal of the record's lane does, but only until `end`. */
   get signal(): AbortSignal {
     if (this.#controller === undefined) {
       const controller = new AbortController();
-      const abort = (): void => controller.abort(this.#laneSignal.reason);
+      const abort = (): void => controller.abort(this.#partitionSignal.reason);
       this.#controller = controller;
-      if (this.#laneSignal.aborted) abort();
-      else this.#unlink = onAbort(this.#laneSignal, abort);
+      if (this.#partitionSignal.aborted) abort();
+      else this.#unlink = onAbort(this.#partitionSignal, abort);
     }
     return this.#controller.signal;
   }

@@ -6,7 +6,7 @@ import type { Cluster } from "../connection/cluster.ts";
 import { isolateCalls } from "../handlers/isolate-calls.ts";
 import { Tracer } from "../tracing/tracer.ts";
 import { CallContext } from "./call-context.ts";
-import type { HandledRecord } from "./run-lane.ts";
+import type { HandledRecord } from "./partition-run.ts";
 import type { RecordHandler } from "./run-options.ts";
 
 /** A record in the window of its partition. */
@@ -39,7 +39,7 @@ export class HandlerCalls<Key, Value> {
     const { item } = work;
     item.attempts++;
     item.startedMs = nowMs;
-    const context = new CallContext(item.attempts, item.lane.signal);
+    const context = new CallContext(item.attempts, item.partitionRun.signal);
     let outcome: unknown;
     try {
       outcome = handler(item.record, context);

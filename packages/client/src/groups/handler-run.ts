@@ -13,14 +13,19 @@ import { HandlerCalls, type RecordWork } from "./handler-calls.ts";
 import type { PartitionReader } from "./partition-reader.ts";
 import type { PartitionTable } from "./partition-table.ts";
 import type { ResultSink } from "./result-sink.ts";
-import { type FillLevel, type HandledRecord, recordWording, RunLane } from "./run-lane.ts";
+import {
+  type FillLevel,
+  type HandledRecord,
+  recordWording,
+  PartitionRun,
+} from "./partition-run.ts";
 import type { RecordHandler, RunSettings } from "./run-options.ts";
 import {
-  pauseStuckLanes,
+  pauseStuckPartitions,
   resumeIfUnstuck,
   STUCK_MS,
   warnOfRunningHandlers,
-} from "./stuck-lanes.ts";
+} from "./stuck-partitions.ts";
 
 /** The parts that a run uses. */
 export interface HandlerRunOptions<Key, Value> {
@@ -54,7 +59,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   readonly #calls: HandlerCalls<Key, Value>;
   /** Logs the errors that end up neither in a dead letter nor in the rejection of the run. */
   readonly #failures: FailureLog<HandledRecord<Key, Value>>;
-  readonly #lanes = new Map<string, RunLane<Key, Value>>();
+  readonly #partitionRuns = new Map<string, PartitionRun<Key, Value>>();
   /** Timers of the records that wait for a retry. */
   readonly #backoffs = new Map<RecordWork<Key, Value>, Timer>();
   /** Aborts when the run starts no more handlers. */
@@ -86,7 +91,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     this.#limit = new UnpackLimit({
       limitBytes: options.source.bufferBytes,
       hasIdleHandler: () => this.#scheduler.isStarved,
-      needsRecords: (name) => this.#lanes.get(name)?.needsRecords ?? true,
+      needsRecords: (name) => this.#partitionRuns.get(name)?.needsRecords ?? true,
     });
     this.#failures = new FailureLog(recordWording(), options.cluster.environment);
     this.#calls = new HandlerCalls({
@@ -139,7 +144,10 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   async finish(): Promise<void> {
     this.#stop.abort();
     this.#stuckTimer?.cancel();
-    await this.drain(new Set(this.#lanes.keys()), this.#failure === undefined ? "all" : "running");
+    await this.drain(
+      new Set(this.#partitionRuns.keys()),
+      this.#failure === undefined ? "all" : "running",
+    );
     for (const timer of this.#backoffs.values()) timer.cancel();
     this.#backoffs.clear();
     this.#calls.stop();
@@ -152,59 +160,70 @@ export class HandlerRun<Key, Value> implements PartitionReader {
    * only waits for handlers that run. Handlers that take longer than `drainTimeoutMs` are aborted.
    */
   async drain(keys: ReadonlySet<string>, which: "all" | "running" = "all"): Promise<void> {
-    const lanes = [...keys].flatMap((key) => this.#lanes.get(key) ?? []);
-    for (const lane of lanes) {
-      lane.beginLeaving(which === "all" && (this.#isStopped || !lane.window.isPaused));
-      this.#scheduler.unpause(lane.window);
-      lane.passDoneRecords();
+    const partitionRuns = [...keys].flatMap((key) => this.#partitionRuns.get(key) ?? []);
+    for (const partitionRun of partitionRuns) {
+      partitionRun.beginLeaving(
+        which === "all" && (this.#isStopped || !partitionRun.window.isPaused),
+      );
+      this.#scheduler.unpause(partitionRun.window);
+      partitionRun.passDoneRecords();
     }
     // Pending retries run at once, as this consumer's last attempt.
-    for (const work of this.#backoffs.keys()) if (work.item.lane.isLeaving) this.#retryNow(work);
+    for (const work of this.#backoffs.keys())
+      if (work.item.partitionRun.isLeaving) this.#retryNow(work);
     this.proceed();
-    const idle = Promise.all(lanes.map((lane) => lane.whenIdle()));
+    const idle = Promise.all(partitionRuns.map((partitionRun) => partitionRun.whenIdle()));
     const drainMs = this.#drainMs;
     await this.#options.scope.waitFor(idle, drainMs);
-    warnOfRunningHandlers(this.#cluster.environment.logger, lanes, drainMs);
-    for (const lane of lanes.filter(({ isDiscarded }) => !isDiscarded)) {
-      lane.abort(
-        new CodedError("ABORTED", `the consumer is giving up ${partitionName(lane.position)}`),
+    warnOfRunningHandlers(this.#cluster.environment.logger, partitionRuns, drainMs);
+    for (const partitionRun of partitionRuns.filter(({ isDiscarded }) => !isDiscarded)) {
+      partitionRun.abort(
+        new CodedError(
+          "ABORTED",
+          `the consumer is giving up ${partitionName(partitionRun.position)}`,
+        ),
       );
-      lane.window.abandon();
-      lane.passDoneRecords();
+      partitionRun.window.abandon();
+      partitionRun.passDoneRecords();
     }
     // A run's end does not wait for handlers that ignore their signal. A revocation does, because a
     // partition must have one owner at a time.
     if (!this.#isStopped) await idle;
-    for (const lane of lanes) this.#removeLane(lane, () => !lane.isDiscarded && lane.retire());
+    for (const partitionRun of partitionRuns)
+      this.#removePartitionRun(
+        partitionRun,
+        () => !partitionRun.isDiscarded && partitionRun.retire(),
+      );
   }
 
   drop(key: string): void {
-    const lane = this.#lanes.get(key);
-    if (lane !== undefined) this.#removeLane(lane, () => lane.discard());
+    const partitionRun = this.#partitionRuns.get(key);
+    if (partitionRun !== undefined)
+      this.#removePartitionRun(partitionRun, () => partitionRun.discard());
   }
 
   lose(key: string): void {
-    const lane = this.#lanes.get(key);
-    lane?.abort(new CodedError("ABORTED", `${key} is no longer assigned to this consumer`));
+    const partitionRun = this.#partitionRuns.get(key);
+    partitionRun?.abort(new CodedError("ABORTED", `${key} is no longer assigned to this consumer`));
     this.drop(key);
   }
 
   pause(key: string): void {
-    const lane = this.#lanes.get(key);
-    if (lane === undefined) return;
+    const partitionRun = this.#partitionRuns.get(key);
+    if (partitionRun === undefined) return;
     // Records in the window need no second fetch after the pause.
-    this.#fill(lane, "full");
-    this.#scheduler.pause(lane.window);
-    lane.dropWaiting();
+    this.#fill(partitionRun, "full");
+    this.#scheduler.pause(partitionRun.window);
+    partitionRun.dropWaiting();
   }
 
   resume(key: string): void {
-    const lane = this.#lanes.get(key);
-    if (lane === undefined) return;
-    this.#scheduler.unpause(lane.window);
+    const partitionRun = this.#partitionRuns.get(key);
+    if (partitionRun === undefined) return;
+    this.#scheduler.unpause(partitionRun.window);
     // The records in work may have finished during the pause, so that no event would continue the
     // lane.
-    this.#fill(lane);
+    this.#fill(partitionRun);
     this.proceed();
   }
 
@@ -213,7 +232,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     const nowMs = this.#nowMs();
     let oldestMs = nowMs;
     for (const { item } of this.#scheduler.running) {
-      if (!item.lane.isDiscarded) oldestMs = Math.min(oldestMs, item.startedMs);
+      if (!item.partitionRun.isDiscarded) oldestMs = Math.min(oldestMs, item.startedMs);
     }
     return nowMs - oldestMs;
   }
@@ -228,29 +247,29 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   /** Throws INVALID_REQUEST for a commit past a record that is not done. */
   check(offsets: readonly CommitOffset[]): void {
     for (const { topic, partition, offset } of offsets) {
-      const lane = this.#lanes.get(partitionName({ topic, partition }));
-      if (lane === undefined || lane.window.isDoneUpTo(offset - 1)) continue;
+      const partitionRun = this.#partitionRuns.get(partitionName({ topic, partition }));
+      if (partitionRun === undefined || partitionRun.window.isDoneUpTo(offset - 1)) continue;
       throw new CodedError(
         "INVALID_REQUEST",
-        `${topic}/${partition} is done up to ${lane.window.doneTo}; offset ${offset} would skip ` +
+        `${topic}/${partition} is done up to ${partitionRun.window.doneTo}; offset ${offset} would skip ` +
           "records whose handlers have not finished",
       );
     }
   }
 
   #addBatch(taken: OwnedBatch<Key, Value>): void {
-    const lane = this.#laneOf(taken);
-    lane.addBatch(taken.batch);
-    this.#fill(lane);
+    const partitionRun = this.#partitionRunOf(taken);
+    partitionRun.addBatch(taken.batch);
+    this.#fill(partitionRun);
     this.proceed();
   }
 
-  #laneOf({ position }: OwnedBatch<Key, Value>): RunLane<Key, Value> {
+  #partitionRunOf({ position }: OwnedBatch<Key, Value>): PartitionRun<Key, Value> {
     const key = partitionName(position);
-    const known = this.#lanes.get(key);
+    const known = this.#partitionRuns.get(key);
     if (known?.position === position) return known;
     const { settings, table, results } = this.#options;
-    const lane = new RunLane<Key, Value>({
+    const partitionRun = new PartitionRun<Key, Value>({
       position,
       order: settings.orderBy,
       readAhead: settings.readAhead,
@@ -259,23 +278,27 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       owned: table.signalOf(position),
       results,
     });
-    this.#lanes.set(key, lane);
-    return lane;
+    this.#partitionRuns.set(key, partitionRun);
+    return partitionRun;
   }
 
   /** Fills the lane's window with records. A record that cannot be read ends the run. */
-  #fill(lane: RunLane<Key, Value>, level: FillLevel = "needed"): void {
-    if (this.#isStopped || lane.window.isPaused) return;
+  #fill(partitionRun: PartitionRun<Key, Value>, level: FillLevel = "needed"): void {
+    if (this.#isStopped || partitionRun.window.isPaused) return;
     try {
-      for (let work = lane.admitNext(level); work !== undefined; work = lane.admitNext(level)) {
+      for (
+        let work = partitionRun.admitNext(level);
+        work !== undefined;
+        work = partitionRun.admitNext(level)
+      ) {
         this.#scheduler.offer(work);
       }
     } catch (error) {
       this.fail(error);
       return;
     }
-    lane.passDoneRecords();
-    resumeIfUnstuck(lane, this.#options.table);
+    partitionRun.passDoneRecords();
+    resumeIfUnstuck(partitionRun, this.#options.table);
   }
 
   /**
@@ -312,35 +335,35 @@ export class HandlerRun<Key, Value> implements PartitionReader {
 
   /** Starts a partition again at a record whose bytes an earlier handler has transferred. */
   #fetchAgain(work: RecordWork<Key, Value>): void {
-    const { lane, batch: held } = work.item;
-    const { position } = lane;
+    const { partitionRun, batch: held } = work.item;
+    const { position } = partitionRun;
     this.#scheduler.discard(work);
-    lane.passDoneRecords();
-    if (lane.isLeaving || lane.isOver) return;
+    partitionRun.passDoneRecords();
+    if (partitionRun.isLeaving || partitionRun.isOver) return;
     this.drop(partitionName(position));
     position.moveTo(position.passed);
     held.batch.refetchFrom(position.passed);
   }
 
   #onDone(work: RecordWork<Key, Value>, result: unknown): void {
-    const { lane, batch } = work.item;
+    const { partitionRun, batch } = work.item;
     // The handler's signal has aborted, so the handler may have stopped early.
-    if (lane.isOver) {
+    if (partitionRun.isOver) {
       this.#leaveUndone(work);
       return;
     }
     if (this.#options.results !== undefined) work.item.result = result;
     this.#scheduler.finish(work);
-    lane.finishRecord(batch);
-    this.#afterWork(lane);
+    partitionRun.finishRecord(batch);
+    this.#afterWork(partitionRun);
   }
 
   #onFailed(work: RecordWork<Key, Value>, error: unknown): void {
-    const { lane, record, attempts } = work.item;
+    const { partitionRun, record, attempts } = work.item;
     const { settings, deadLetters } = this.#options;
     // The outcome does not count any more.
-    if (lane.isOver || this.#failure !== undefined) {
-      if (!lane.isOver) this.#failures.note(work.item, "has failed", error);
+    if (partitionRun.isOver || this.#failure !== undefined) {
+      if (!partitionRun.isOver) this.#failures.note(work.item, "has failed", error);
       this.#leaveUndone(work);
       return;
     }
@@ -356,7 +379,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     }
     if (delayMs !== undefined) {
       this.#failures.note(work.item, "has failed", error);
-      if (lane.isLeaving) this.#leaveUndone(work);
+      if (partitionRun.isLeaving) this.#leaveUndone(work);
       else this.#retryAfter(work, delayMs);
       return;
     }
@@ -391,12 +414,13 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   /** Leaves a record for the partition's next owner. */
   #leaveUndone(work: RecordWork<Key, Value>): void {
     this.#scheduler.discard(work);
-    this.#afterWork(work.item.lane);
+    this.#afterWork(work.item.partitionRun);
   }
 
   /** The record failed permanently, so the run ends and no commit passes it. */
   #giveUp(work: RecordWork<Key, Value>, error: unknown): void {
-    if (!work.item.lane.isOver) this.fail(error ?? new Error("a handler failed without an error"));
+    if (!work.item.partitionRun.isOver)
+      this.fail(error ?? new Error("a handler failed without an error"));
     this.#leaveUndone(work);
   }
 
@@ -404,14 +428,14 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   fail(error: unknown): void {
     this.#failure ??= error;
     this.#stop.abort();
-    for (const lane of this.#lanes.values()) lane.window.abandon();
+    for (const partitionRun of this.#partitionRuns.values()) partitionRun.window.abandon();
   }
 
   /** Refills the lane and starts further handlers after one has ended. */
-  #afterWork(lane: RunLane<Key, Value>): void {
-    if (!lane.isDiscarded) {
-      lane.passDoneRecords();
-      this.#fill(lane);
+  #afterWork(partitionRun: PartitionRun<Key, Value>): void {
+    if (!partitionRun.isDiscarded) {
+      partitionRun.passDoneRecords();
+      this.#fill(partitionRun);
     }
     if (this.#scheduler.running.length === 0) {
       this.#idle?.resolve();
@@ -420,18 +444,20 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     this.proceed();
   }
 
-  #removeLane(lane: RunLane<Key, Value>, end: () => unknown): void {
-    const key = partitionName(lane.position);
-    if (this.#lanes.get(key) === lane) this.#lanes.delete(key);
+  #removePartitionRun(partitionRun: PartitionRun<Key, Value>, end: () => unknown): void {
+    const key = partitionName(partitionRun.position);
+    if (this.#partitionRuns.get(key) === partitionRun) this.#partitionRuns.delete(key);
     const { table } = this.#options;
-    const isOurs = table.get(lane.position) === lane.position;
-    if (lane.isStuck && isOurs) table.resume(lane.position, "run");
+    const isOurs = table.get(partitionRun.position) === partitionRun.position;
+    if (partitionRun.isStuck && isOurs) table.resume(partitionRun.position, "run");
     end();
   }
 
   #watchStuck(): void {
     this.#stuckTimer = this.#cluster.environment.timers.after(STUCK_MS, () => this.#watchStuck());
-    pauseStuckLanes(this.#lanes.values(), this.#options.table, (lane) => this.#fill(lane, "full"));
+    pauseStuckPartitions(this.#partitionRuns.values(), this.#options.table, (partitionRun) =>
+      this.#fill(partitionRun, "full"),
+    );
   }
 
   #nowMs(): number {

@@ -136,8 +136,8 @@ export class BatchFiller {
     // Without a ready index, one append's wait for it or for a transaction would hold up the others.
     const goesAlone = call.isProbe === true || call.erases === true;
     const mayShare = known.takesConditionLists && known.keyIndex === "ready" && !goesAlone;
-    const lanes = this.topic(known).keyLanes(known, key);
-    const { queue, grownBytes } = lanes.add({ append, records }, mayShare, nowMs);
+    const queues = this.topic(known).keyQueues(known, key);
+    const { queue, grownBytes } = queues.add({ append, records }, mayShare, nowMs);
     this.#memory.take(grownBytes);
     this.#sender.markDirty(queue);
   }

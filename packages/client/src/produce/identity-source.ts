@@ -25,12 +25,12 @@ export class IdentitySource {
   supply(queue: PartitionQueue, onEnd: (failure?: CodedError) => void): void {
     if (this.#awaiting.has(queue)) return;
     this.#awaiting.add(queue);
-    const { lane } = queue;
-    const request = lane.identity === undefined ? this.#first(queue.kind) : this.#fresh();
+    const { sequencer } = queue;
+    const request = sequencer.identity === undefined ? this.#first(queue.kind) : this.#fresh();
     request.then(
       (identity) => {
         this.#awaiting.delete(queue);
-        if (lane.needsIdentity) lane.setIdentity(identity);
+        if (sequencer.needsIdentity) sequencer.setIdentity(identity);
         onEnd();
       },
       (error: unknown) => {

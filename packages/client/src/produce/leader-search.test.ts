@@ -80,10 +80,10 @@ describe("the search for a leader", () => {
     const { rig, time, queue, cluster, fail } = createRig();
     fail(15);
     await time.advanceAsync(50);
-    expect(queue.lane.retryAtMs).toBeGreaterThan(300);
+    expect(queue.sequencer.retryAtMs).toBeGreaterThan(300);
     expect(rig.woken).toEqual([]);
     cluster.cache.apply(metadata(2, 5), 0);
-    expect(queue.lane.retryAtMs).toBe(0);
+    expect(queue.sequencer.retryAtMs).toBe(0);
     expect(rig.woken).toEqual([50]);
   });
 
@@ -101,7 +101,7 @@ describe("the search for a leader", () => {
     for (let attempts = 1; time.monotonicMs() < 20_000; attempts++) {
       fail(attempts);
       failedMs.push(time.monotonicMs());
-      await time.advanceAsync(Math.max(1, queue.lane.retryAtMs - time.monotonicMs()));
+      await time.advanceAsync(Math.max(1, queue.sequencer.retryAtMs - time.monotonicMs()));
     }
     expect(failedMs.filter((timeMs) => timeMs < 500).length).toBeGreaterThan(7);
     expect(failedMs.filter((timeMs) => timeMs >= 10_000).length).toBeLessThan(30);
@@ -112,7 +112,7 @@ describe("the search for a leader", () => {
     const { rig, queue, cluster, fail } = createRig();
     cluster.cache.apply(metadata(2, 5), 0);
     fail(1);
-    expect(queue.lane.retryAtMs).toBe(0);
+    expect(queue.sequencer.retryAtMs).toBe(0);
     expect(rig.askedCount).toBe(0);
   });
 });

@@ -89,7 +89,7 @@ export class LeaderSearch {
   }
 
   #wait(queue: PartitionQueue, waitMs: number, attempt: number): void {
-    const { lane } = queue;
+    const { sequencer } = queue;
     const nowMs = this.#cluster.environment.clock.monotonicMs();
     this.#waiting.set(queue, attempt);
     this.#stopListening ??= this.#cluster.cache.onNewLeader((topic, partition) => {
@@ -97,12 +97,12 @@ export class LeaderSearch {
         if (each.topic === topic && each.partition === partition) this.#retryNow(each);
       }
     });
-    lane.retryAtMs = Math.max(lane.retryAtMs, nowMs + waitMs);
-    this.#alarms.wakeAfter(queue, lane.retryAtMs - nowMs);
+    sequencer.retryAtMs = Math.max(sequencer.retryAtMs, nowMs + waitMs);
+    this.#alarms.wakeAfter(queue, sequencer.retryAtMs - nowMs);
   }
 
   #retryNow(queue: PartitionQueue): void {
-    queue.lane.retryAtMs = 0;
+    queue.sequencer.retryAtMs = 0;
     this.#alarms.wakeAfter(queue, 0);
   }
 }

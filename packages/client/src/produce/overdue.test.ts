@@ -16,22 +16,22 @@ function createRig() {
     maxInFlight: 5,
     buffers: new BatchBuffers({ bufferBytes: 1_000, keptBytesMax: 1_000 }),
   });
-  const { lane } = queue;
-  lane.setIdentity({ producerId: 1, producerEpoch: 0 });
+  const { sequencer } = queue;
+  sequencer.setIdentity({ producerId: 1, producerEpoch: 0 });
   const enqueue = (nowMs: number) => {
     const record = { key: null, value: new Uint8Array(1), timestampMs: 0 };
     queue.append(record, nowMs, { resolve: () => {}, reject: () => {} });
     return queue.closeOpen()!;
   };
-  return { queue, lane, enqueue };
+  return { queue, sequencer, enqueue };
 }
 
 describe("an overdue batch that waited behind another", () => {
   test("has that batch's refusal, also once that batch is given up", () => {
-    const { queue, lane, enqueue } = createRig();
+    const { queue, sequencer, enqueue } = createRig();
     const [first, second] = [enqueue(0), enqueue(1)];
-    lane.onRefused(lane.nextToSend(2)!, FULL);
-    lane.giveUp(first);
+    sequencer.onRefused(sequencer.nextToSend(2)!, FULL);
+    sequencer.giveUp(first);
     expect(overdueError(queue, second, 2_000)).toMatchObject({
       code: "STORAGE_FULL",
       message: "a batch for t/0 was not stored within 2000 ms: the disk is full",
@@ -40,20 +40,23 @@ describe("an overdue batch that waited behind another", () => {
   });
 
   test("has that refusal in place of its own sequence error", () => {
-    const { queue, lane, enqueue } = createRig();
+    const { queue, sequencer, enqueue } = createRig();
     const [stored, first, second] = [enqueue(0), enqueue(0), enqueue(0)];
-    expect(lane.nextToSend(1)).toBe(stored);
-    lane.onStored(stored);
-    expect([lane.nextToSend(2), lane.nextToSend(2)]).toEqual([first, second]);
-    lane.onRefused(first, FULL);
-    lane.onRefused(second, new CodedError("OUT_OF_ORDER_SEQUENCE", "1 is next"));
+    expect(sequencer.nextToSend(1)).toBe(stored);
+    sequencer.onStored(stored);
+    expect([sequencer.nextToSend(2), sequencer.nextToSend(2)]).toEqual([first, second]);
+    sequencer.onRefused(first, FULL);
+    sequencer.onRefused(second, new CodedError("OUT_OF_ORDER_SEQUENCE", "1 is next"));
     expect(overdueError(queue, second, 2_000).code).toBe("STORAGE_FULL");
   });
 
   test("has that batch's reason, but not its unknown outcome", () => {
-    const { queue, lane, enqueue } = createRig();
+    const { queue, sequencer, enqueue } = createRig();
     const [, second] = [enqueue(0), enqueue(0)];
-    lane.onRefused(lane.nextToSend(1)!, new CodedError("OUTCOME_UNKNOWN", "the leader changed"));
+    sequencer.onRefused(
+      sequencer.nextToSend(1)!,
+      new CodedError("OUTCOME_UNKNOWN", "the leader changed"),
+    );
     expect(overdueError(queue, second, 2_000)).toMatchObject({
       code: "REQUEST_TIMED_OUT",
       message: "a batch for t/0 was not stored within 2000 ms: the leader changed",
@@ -71,11 +74,11 @@ describe("an overdue batch that waited behind another", () => {
       isStored: false,
     },
   ])("does not take a refusal $refusal", ({ error, createdMs, isStored }) => {
-    const { queue, lane, enqueue } = createRig();
+    const { queue, sequencer, enqueue } = createRig();
     const [, second] = [enqueue(0), enqueue(createdMs)];
-    lane.onRefused(lane.nextToSend(1)!, error);
-    lane.settle();
-    if (isStored) lane.onStored(lane.nextToSend(2)!);
+    sequencer.onRefused(sequencer.nextToSend(1)!, error);
+    sequencer.settle();
+    if (isStored) sequencer.onStored(sequencer.nextToSend(2)!);
     expect(overdueError(queue, second, 2_000)).toMatchObject({
       code: "REQUEST_TIMED_OUT",
       message: "a batch for t/0 was not stored within 2000 ms",

@@ -22,9 +22,9 @@ export function unansweredReason(
 
 /** The last failure that holds up the oldest batch of one of the queues. */
 export function oldestBatchFailure(queues: Iterable<PartitionQueue>): CodedError | undefined {
-  for (const { lane } of queues) {
-    const [oldest] = lane.batches();
-    const failure = oldest && lane.failureOf(oldest);
+  for (const { sequencer } of queues) {
+    const [oldest] = sequencer.batches();
+    const failure = oldest && sequencer.failureOf(oldest);
     if (failure !== undefined) return failure;
   }
   return undefined;
@@ -37,8 +37,8 @@ export function overdueError(
   limitMs: number,
 ): CodedError {
   const { mayBeStored } = batch;
-  const { topic, partition, lane } = queue;
-  const lastError = lane.failureOf(batch);
+  const { topic, partition, sequencer } = queue;
+  const lastError = sequencer.failureOf(batch);
   const what = mayBeStored ? "was not acknowledged within" : "was not stored within";
   const why = lastError === undefined ? "" : `: ${lastError.message}`;
   const outcome = mayBeStored ? ". It may still have been stored" : "";

@@ -1,6 +1,6 @@
 import { assert } from "@stratalog/base";
 import { partitionOfKey } from "@stratalog/record-batch";
-import { KeyLanes } from "./core/key-lanes.ts";
+import { KeyQueues } from "./core/key-queues.ts";
 import { KeyQueue } from "./core/key-queue.ts";
 import {
   hasPartition,
@@ -26,7 +26,7 @@ export class ProducerTopic {
   readonly #sticky: StickyPartitioner;
   readonly #queues: (PartitionQueue | undefined)[] = [];
   readonly #offsetQueues: (PartitionQueue | undefined)[] = [];
-  readonly #keyLanes: (KeyLanes | undefined)[] = [];
+  readonly #keyQueues: (KeyQueues | undefined)[] = [];
 
   readonly #backlogMsOf = (partition: number): number =>
     this.#queues[partition]?.backlogMs(this.#cluster.environment.clock.monotonicMs()) ?? 0;
@@ -47,7 +47,7 @@ export class ProducerTopic {
 
   /** Whether all its records have an outcome. */
   get isEmpty(): boolean {
-    const all = [...this.#queues, ...this.#offsetQueues, ...this.#keyLanes];
+    const all = [...this.#queues, ...this.#offsetQueues, ...this.#keyQueues];
     return all.every((each) => each?.isEmpty ?? true);
   }
 
@@ -102,9 +102,9 @@ export class ProducerTopic {
   }
 
   /** The queues for appends in the partition of a key. */
-  keyLanes(topic: KnownTopic, key: Uint8Array): KeyLanes {
+  keyQueues(topic: KnownTopic, key: Uint8Array): KeyQueues {
     const partition = partitionOfKey(key, topic.leaders.length);
-    return (this.#keyLanes[partition] ??= new KeyLanes((number) => {
+    return (this.#keyQueues[partition] ??= new KeyQueues((number) => {
       const gatheringMs = this.#settings.deliveryTimeoutMs * GATHERING_SHARE;
       return new KeyQueue({ ...this.#forAppends(partition, `key ${number}`), gatheringMs });
     }));

@@ -109,7 +109,9 @@ describe("a producer", () => {
     const records = Array(300).fill({ partition: 0, value: new Uint8Array(1_000) });
     const sent = log.producer({ compression: "lz4" }).sendBatch({ topic: "orders", records });
     // The sender's periodic check closes the open batch of a partition that has no id.
-    await expect.poll(() => supply.mock.lastCall?.[0].lane.batchCount, { timeout: 10_000 }).toBe(2);
+    await expect
+      .poll(() => supply.mock.lastCall?.[0].sequencer.batchCount, { timeout: 10_000 })
+      .toBe(2);
     supply.mockRestore();
     await sent;
     const { batches } = cluster.partition("orders", 0);

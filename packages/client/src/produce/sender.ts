@@ -151,7 +151,7 @@ export class Sender implements ScheduledSender {
     for (const queue of this.#busy) {
       this.#scheduler.forget(queue);
       queue.closeAll();
-      for (const batch of queue.lane.batches().slice()) {
+      for (const batch of queue.sequencer.batches().slice()) {
         this.#listener.onGivenUp(queue, batch, givenUpError(batch, error));
       }
     }
@@ -181,21 +181,21 @@ export class Sender implements ScheduledSender {
   }
 
   #dispatchQueue(queue: PartitionQueue, nowMs: number): void {
-    const { lane } = queue;
+    const { sequencer } = queue;
     const { gate } = this.#settings;
     if (gate !== undefined && !queue.isEmpty && !gate(queue, this)) return;
-    lane.settle();
+    sequencer.settle();
     if (this.#mayClose(queue, nowMs)) this.#closeOpen(queue);
     else if (queue.isHeldUp(nowMs)) this.#settings.moveOn(queue);
     if (queue.isEmpty) {
       if (!queue.isDirty) this.#busy.delete(queue);
       return;
     }
-    if (lane.needsIdentity) {
+    if (sequencer.needsIdentity) {
       this.#requestIdentity(queue);
       return;
     }
-    if (nowMs < lane.retryAtMs) return;
+    if (nowMs < sequencer.retryAtMs) return;
     const leader = this.#cluster.cache.leader(queue.topic, queue.partition);
     const stream = leader === undefined ? undefined : this.#stream(leader.brokerId);
     if (leader === undefined || stream === undefined) {
@@ -209,9 +209,9 @@ export class Sender implements ScheduledSender {
       return;
     }
     const topicId = this.#cluster.cache.topic(queue.topic)?.topicId;
-    if (topicId !== undefined) lane.follow(topicId);
+    if (topicId !== undefined) sequencer.follow(topicId);
     while (!stream.isCongested) {
-      const batch = lane.nextToSend(nowMs);
+      const batch = sequencer.nextToSend(nowMs);
       if (batch === undefined) return;
       const cut = topicId === undefined ? undefined : queue.dropOutdated?.(batch, topicId);
       if (cut !== undefined) return this.#onCut(queue, batch, cut);
@@ -250,7 +250,7 @@ export class Sender implements ScheduledSender {
 
   #send(sent: SentBatch, stream: ProducerStream): void {
     const { queue, batch } = sent;
-    const { identity } = queue.lane;
+    const { identity } = queue.sequencer;
     if (identity !== undefined) stampBatch(batch, identity);
     const known = this.#cluster.cache.topic(queue.topic);
     batch.origin = known?.origin;
@@ -294,7 +294,7 @@ export class Sender implements ScheduledSender {
     this.#scheduler.onAnswer(queue);
     this.#cluster.trust(brokerId);
     this.#cluster.telemetry.stored(queue, batch, { baseOffset, nowMs: this.#nowMs() });
-    queue.lane.onStored(batch);
+    queue.sequencer.onStored(batch);
     this.#search.end(queue);
     this.#listener.onStored(queue, batch, baseOffset);
     this.markDirty(queue);
@@ -305,7 +305,7 @@ export class Sender implements ScheduledSender {
     this.#scheduler.onAnswer(queue);
     const cut = objections && queue.dropRefused(batch, objections);
     if (cut !== undefined) return this.#onCut(queue, batch, cut);
-    switch (queue.lane.onRefused(batch, error)) {
+    switch (queue.sequencer.onRefused(batch, error)) {
       case "give-up":
         this.#reportGivenUp(queue, batch, error);
         // Appends differ in the permissions that they need.
@@ -341,7 +341,7 @@ export class Sender implements ScheduledSender {
   #onUnanswered(sent: SentBatch, failure: CodedError): void {
     this.#scheduler.onAnswer(sent.queue);
     const error = unansweredReason(sent.batch, failure, this.#nowMs());
-    sent.queue.lane.onUnanswered(sent.batch, error);
+    sent.queue.sequencer.onUnanswered(sent.batch, error);
     if (isAccessError(error)) {
       // Each batch knows whether it may be stored; the stream's doubt is not that of unsent ones.
       this.#onBlocked(
@@ -372,14 +372,14 @@ export class Sender implements ScheduledSender {
     for (const { window } of this.#streams.values()) window.reopen();
     for (const topic of stalledTopics) this.#search.refresh(topic);
     for (const queue of this.#busy) {
-      if (queue.open !== undefined && queue.lane.needsIdentity) this.#closeOpen(queue);
+      if (queue.open !== undefined && queue.sequencer.needsIdentity) this.#closeOpen(queue);
       const topicError = this.#cluster.cache.topicError(queue.topic);
       const isGone = topicError?.code === "UNKNOWN_TOPIC_OR_PARTITION";
       const limitMs = isGone ? Math.min(UNKNOWN_TOPIC_MS, deliveryTimeoutMs) : deliveryTimeoutMs;
       while (queue.open?.appends && queue.ageMs(queue.open, nowMs) >= limitMs) queue.closeOpen();
-      for (const batch of queue.lane.batches().slice()) {
+      for (const batch of queue.sequencer.batches().slice()) {
         if (isWaiting(batch) && queue.ageMs(batch, nowMs) >= limitMs) {
-          if (queue.lane.needsIdentity) batch.lastError ??= this.identities.failure;
+          if (queue.sequencer.needsIdentity) batch.lastError ??= this.identities.failure;
           this.#giveUp(queue, batch, overdueError(queue, batch, limitMs));
         }
       }
@@ -394,15 +394,16 @@ export class Sender implements ScheduledSender {
   /** Notes why a queue cannot send. If access is refused, its waiting batches fail at once. */
   #onBlocked(queue: PartitionQueue, thrown: unknown): void {
     const error = CodedError.from(thrown);
-    for (const batch of queue.lane.batches()) batch.lastError = error;
+    for (const batch of queue.sequencer.batches()) batch.lastError = error;
     if (!isAccessError(error) || this.#scope.isClosed) return;
     queue.closeAll();
-    for (const batch of queue.lane.batches().filter(isWaiting)) this.#giveUp(queue, batch, error);
+    for (const batch of queue.sequencer.batches().filter(isWaiting))
+      this.#giveUp(queue, batch, error);
   }
 
   #giveUp(queue: PartitionQueue, batch: ProduceBatch, error: CodedError): void {
     assert(batch.phase !== "sent", "a batch on its way is not given up");
-    queue.lane.giveUp(batch);
+    queue.sequencer.giveUp(batch);
     this.#reportGivenUp(queue, batch, error);
   }
 

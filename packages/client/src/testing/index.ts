@@ -1,6 +1,7 @@
 export { BatchWaiters } from "../produce/core/batch-waiters.ts";
 export type { ProduceBatch } from "../produce/core/produce-batch.ts";
-export { ProduceLane } from "../produce/core/produce-lane.ts";
+// Releases have exported the sequencer as `ProduceLane`.
+export { BatchSequencer, BatchSequencer as ProduceLane } from "../produce/core/batch-sequencer.ts";
 export { FakeBroker } from "./fake-broker.ts";
 export { FakeCluster } from "./fake-cluster.ts";
 export type { AppendFate, PendingAppend } from "./fake-broker.ts";

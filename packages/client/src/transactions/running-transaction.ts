@@ -137,9 +137,9 @@ export class RunningTransaction {
       wake.push(() => sender.markDirty(queue));
     }
     if (isListed !== true) return false;
-    if (!queue.lane.needsIdentity) return true;
+    if (!queue.sequencer.needsIdentity) return true;
     // The leader has refused the lane's numbers, and other numbers could store a record twice.
-    const refusal = queue.lane.batches().find(({ lastError }) => lastError)?.lastError;
+    const refusal = queue.sequencer.batches().find(({ lastError }) => lastError)?.lastError;
     this.fail(refusal ?? new CodedError("OUT_OF_ORDER_SEQUENCE", "a batch is out of order"));
     return false;
   };
@@ -212,8 +212,8 @@ export class RunningTransaction {
     const { identity } = session;
     for (const queue of wanted.queues) {
       // The lane has sent nothing in this transaction yet.
-      if (identity !== undefined && queue.lane.identity !== identity) {
-        queue.lane.setIdentity(identity);
+      if (identity !== undefined && queue.sequencer.identity !== identity) {
+        queue.sequencer.setIdentity(identity);
       }
       this.#isListed.set(queue, true);
     }

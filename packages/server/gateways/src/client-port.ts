@@ -1,4 +1,4 @@
-import type { LaneAdmission } from "./grpc/relay/relay-lanes.ts";
+import type { TunnelAdmission } from "./grpc/relay/relay-tunnels.ts";
 import type { RelayedClient } from "./grpc/relay/relayed-client.ts";
 
 /** A port for clients, independent of the transport: gRPC, or memory in a simulation. */
@@ -13,7 +13,7 @@ export interface ClientPort {
    */
   stop(graceMs: number): Promise<void>;
   /** Decides about a client that another broker relays here. Only gRPC ports have this. */
-  admitRelayed?(client: RelayedClient): LaneAdmission;
+  admitRelayed?(client: RelayedClient): TunnelAdmission;
   readonly connectionCount: number;
   readonly refusedConnectionCount: number;
 }

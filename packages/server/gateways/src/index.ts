@@ -7,8 +7,8 @@ export { CallMemory } from "./sockets/call-memory.ts";
 export { pemCertificates } from "./sockets/pem-certificates.ts";
 export { LISTENER_LIMITS, type ListenerLimits } from "./grpc/grpc-listener.ts";
 export { createGrpcPort, type GrpcPortOptions } from "./grpc/grpc-port.ts";
-export type { RelayLanes } from "./grpc/relay/relay-lanes.ts";
-export { serveLanes } from "./grpc/relay/serve-lanes.ts";
+export type { RelayTunnels } from "./grpc/relay/relay-tunnels.ts";
+export { serveTunnels } from "./grpc/relay/serve-tunnels.ts";
 export { HttpDoor } from "./http/http-door.ts";
 export {
   HttpListener,

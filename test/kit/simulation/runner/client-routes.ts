@@ -8,7 +8,7 @@ import type {
   ConnectionGuard,
 } from "../../../../packages/client/src/ports/checkable-connection.ts";
 import { onAbort } from "../../../../packages/client/src/runtime/abort-watch.ts";
-import { notRelayed } from "../../../../packages/server/gateways/src/grpc/relay/client-lanes.ts";
+import { notRelayed } from "../../../../packages/server/gateways/src/grpc/relay/client-tunnels.ts";
 import type { World } from "./world.ts";
 
 export const BALANCER = "balancer:9105";

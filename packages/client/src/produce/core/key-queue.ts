@@ -52,19 +52,19 @@ export class KeyQueue extends PartitionQueue {
   }
 
   override get isEmpty(): boolean {
-    return this.#waiting.length === 0 && this.lane.batchCount === 0;
+    return this.#waiting.length === 0 && this.sequencer.batchCount === 0;
   }
 
   /** Appends never linger: they gather only while a batch or a round is in flight. */
   override get isOverdue(): boolean {
-    return this.lane.batchCount === 0;
+    return this.sequencer.batchCount === 0;
   }
 
   /** Whether an append would be in the next batch, and not wait for one that is being retried. */
   gathers(append: KeyAppend, nowMs: number): boolean {
     const isTroubled = (batch: ProduceBatch): boolean =>
       batch.attempts > 1 || batch.phase === "failed" || this.#isOld(batch, nowMs);
-    if (this.lane.batches().some(isTroubled)) return false;
+    if (this.sequencer.batches().some(isTroubled)) return false;
     return this.#waiting.length === 0 || this.#takes(0, append, nowMs);
   }
 
@@ -96,7 +96,7 @@ export class KeyQueue extends PartitionQueue {
     if (batch === undefined) return undefined;
     this.#firstPosition++;
     this.#lastBytes = batch.sizeBytes;
-    return batch.close(this.lane, batch.condition);
+    return batch.close(this.sequencer, batch.condition);
   }
 
   /** Halves a batch whose refusal names no append, until the one that it is meant for is alone. */
@@ -106,7 +106,7 @@ export class KeyQueue extends PartitionQueue {
     const all = appendsOf(batch);
     const parts = [all.splice(0, all.length >> 1), all].map((half) => this.#rebuild(batch, half));
     handOverListeners(batch, parts);
-    this.lane.replace(batch, parts);
+    this.sequencer.replace(batch, parts);
     return parts;
   }
 
@@ -147,7 +147,7 @@ export class KeyQueue extends PartitionQueue {
     }
     const [rest] = cut.rest;
     // Without a rest, caution costs only a new producer id.
-    this.lane.shrink(batch, rest, rest === undefined ? batch.mayBeStored : isInDoubt);
+    this.sequencer.shrink(batch, rest, rest === undefined ? batch.mayBeStored : isInDoubt);
     return cut;
   }
 

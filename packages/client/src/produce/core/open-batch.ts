@@ -3,7 +3,7 @@ import type { BatchBuffers } from "./batch-buffers.ts";
 import { BatchWaiters, type RecordWaiter } from "./batch-waiters.ts";
 import type { KeyAppend } from "./key-append.ts";
 import type { AppendCondition, ProduceBatch, ProducerIdentity } from "./produce-batch.ts";
-import type { ProduceLane } from "./produce-lane.ts";
+import type { BatchSequencer } from "./batch-sequencer.ts";
 
 /** Bounds and times of batches. */
 interface OpenBatchOptions {
@@ -75,10 +75,10 @@ export class OpenBatch {
    * Seals the batch with the next sequence number of `lane`, the partition's send queue, and adds
    * it to that queue.
    */
-  close(lane: ProduceLane, condition?: AppendCondition): ProduceBatch {
-    const sequence = lane.takeSequence(this.#builder.recordCount);
-    const batch = this.seal({ sequence, identity: lane.identity, condition });
-    lane.add(batch);
+  close(sequencer: BatchSequencer, condition?: AppendCondition): ProduceBatch {
+    const sequence = sequencer.takeSequence(this.#builder.recordCount);
+    const batch = this.seal({ sequence, identity: sequencer.identity, condition });
+    sequencer.add(batch);
     return batch;
   }
 

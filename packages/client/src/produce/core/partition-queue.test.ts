@@ -24,8 +24,8 @@ function add(queue: PartitionQueue, count: number, nowMs = 0): readonly boolean[
   return Array.from({ length: count }, () => queue.append(RECORD, nowMs, undefined).wasFull);
 }
 
-function recordCounts({ lane }: PartitionQueue): readonly number[] {
-  return lane.batches().map(({ recordCount }) => recordCount);
+function recordCounts({ sequencer }: PartitionQueue): readonly number[] {
+  return sequencer.batches().map(({ recordCount }) => recordCount);
 }
 
 test("a batch grows behind another, and reports each step as a full batch", () => {
@@ -42,7 +42,7 @@ test.each([
   const queue = newQueue();
   add(queue, count);
   expect(queue.isOverdue).toBe(false);
-  queue.lane.onStored(present(queue.lane.nextToSend(0), "batch"));
+  queue.sequencer.onStored(present(queue.sequencer.nextToSend(0), "batch"));
   expect(queue.isOverdue).toBe(isOverdue);
 });
 
@@ -57,7 +57,7 @@ test("no batch grows for a minute after a pause for a quota", () => {
 test("no batch grows after one was too large", () => {
   const queue = newQueue();
   add(queue, 9);
-  const grown = present(queue.lane.batches()[1], "batch");
+  const grown = present(queue.sequencer.batches()[1], "batch");
   grown.lastError = new CodedError("MESSAGE_TOO_LARGE", "too large");
   queue.split(grown);
   add(queue, 4);

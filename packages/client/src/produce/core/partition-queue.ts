@@ -7,13 +7,13 @@ import { type KnownRecord, sortByKnownIds } from "./known-ids.ts";
 import { OpenBatch, type Recipient } from "./open-batch.ts";
 import { SHORT_BACKLOG_MS } from "./partitioner.ts";
 import type { AppendCondition, ProduceBatch } from "./produce-batch.ts";
-import { type LaneOptions, ProduceLane } from "./produce-lane.ts";
+import { type SequencerOptions, BatchSequencer } from "./batch-sequencer.ts";
 import { isRefusedRecord } from "./refused-records.ts";
 import { LONG_LINK_MS } from "./round-trip.ts";
 import { splitBatch } from "./split-batch.ts";
 
 /** The partition, and the limits of its batches. */
-export interface PartitionQueueOptions extends LaneOptions {
+export interface PartitionQueueOptions extends SequencerOptions {
   readonly topic: string;
   readonly partition: number;
   readonly maxBatchBytes: number;
@@ -63,7 +63,7 @@ export class PartitionQueue {
   readonly topic: string;
   readonly partition: number;
   readonly kind: string;
-  readonly lane: ProduceLane;
+  readonly sequencer: BatchSequencer;
   /** The sender dispatches this queue at the end of the turn. */
   isDirty = false;
   /** How long the answer to its last batch took. */
@@ -84,7 +84,7 @@ export class PartitionQueue {
     this.#grownBatchBytes = options.grownBatchBytes;
     this.#buffers = options.buffers;
     this.#isTransactional = options.isTransactional;
-    this.lane = new ProduceLane(options);
+    this.sequencer = new BatchSequencer(options);
   }
 
   /** The open batch; undefined when it would be empty. */
@@ -93,17 +93,19 @@ export class PartitionQueue {
   }
 
   get isEmpty(): boolean {
-    return this.#open === undefined && this.lane.batchCount === 0;
+    return this.#open === undefined && this.sequencer.batchCount === 0;
   }
 
   /** Whether the open batch has grown behind a backlog that is gone. It then counts as full. */
   get isOverdue(): boolean {
-    return this.lane.batchCount === 0 && (this.#open?.maxBytes ?? 0) > this.#maxBatchBytes;
+    return this.sequencer.batchCount === 0 && (this.#open?.maxBytes ?? 0) > this.#maxBatchBytes;
   }
 
   /** How far the partition is behind: its closed batches, times how long one takes. */
   backlogMs(nowMs: number): number {
-    return this.lane.batchCount * Math.max(SHORT_BACKLOG_MS, this.answerMs, this.#waitedMs(nowMs));
+    return (
+      this.sequencer.batchCount * Math.max(SHORT_BACKLOG_MS, this.answerMs, this.#waitedMs(nowMs))
+    );
   }
 
   /** Whether records gather behind a batch that takes long. */
@@ -116,17 +118,17 @@ export class PartitionQueue {
    * half a round trip after its only batch. Undefined while it has to wait for an answer.
    */
   partialDueMs(roundTripMs: number): number | undefined {
-    const { lane } = this;
-    const first = lane.batches()[0];
+    const { sequencer } = this;
+    const first = sequencer.batches()[0];
     if (first === undefined) return Number.NEGATIVE_INFINITY;
-    if (roundTripMs < LONG_LINK_MS || lane.batchCount > 1) return undefined;
-    const maySend = first.phase === "sent" && lane.flightsMax(first.sentMs) > 1;
+    if (roundTripMs < LONG_LINK_MS || sequencer.batchCount > 1) return undefined;
+    const maySend = first.phase === "sent" && sequencer.flightsMax(first.sentMs) > 1;
     return maySend ? first.sentMs + roundTripMs / 2 : undefined;
   }
 
   /** Notes the end, past or future, of the latest pause that the leader has made for a quota. */
   noteThrottle(untilMs: number, nowMs: number): void {
-    const failure = this.lane.batches()[0]?.lastError;
+    const failure = this.sequencer.batches()[0]?.lastError;
     if (failure !== undefined && LASTING_REFUSALS.includes(failure.code)) return;
     // The part of an earlier pause that has passed still counts, also under a new leader.
     this.#throttledUntilMs = Math.max(untilMs, Math.min(this.#throttledUntilMs, nowMs));
@@ -169,7 +171,7 @@ export class PartitionQueue {
    * number.
    */
   onSettled(listener: () => void): number {
-    const batches = this.lane.batches();
+    const batches = this.sequencer.batches();
     for (const batch of batches) batch.settledListeners.push(listener);
     this.#open?.settledListeners.push(listener);
     return batches.length + (this.#open === undefined ? 0 : 1);
@@ -191,7 +193,7 @@ export class PartitionQueue {
     if (open.maxBytes > this.#maxBatchBytes) {
       this.#expectedBytes = Math.max(this.#expectedBytes, this.#grownBatchBytes?.() ?? 0);
     }
-    return open.close(this.lane, condition);
+    return open.close(this.sequencer, condition);
   }
 
   /**
@@ -211,7 +213,7 @@ export class PartitionQueue {
     }
     const options = { maxBytes: this.#maxBatchBytes, buffers: this.#buffers, isRefused };
     const parts = splitBatch(batch, decodeBatch(batch.bytes), options);
-    this.lane.replace(batch, parts);
+    this.sequencer.replace(batch, parts);
     return parts;
   }
 
@@ -236,7 +238,7 @@ export class PartitionQueue {
       open.settledListeners.push(...batch.settledListeners.splice(0));
       rest = open.seal({ sequence: -1, identity: undefined });
     }
-    this.lane.shrink(batch, rest);
+    this.sequencer.shrink(batch, rest);
     return {
       duplicates: [...sorted.duplicates],
       failures: [],
@@ -253,7 +255,7 @@ export class PartitionQueue {
    */
   #tryGrow(nowMs: number): boolean {
     const open = this.#open;
-    if (open === undefined || this.lane.batchCount === 0) return false;
+    if (open === undefined || this.sequencer.batchCount === 0) return false;
     if (nowMs < this.#throttledUntilMs + THROTTLED_MS) return false;
     const maxBytes = Math.min(open.maxBytes + this.#maxBatchBytes, this.#grownBatchBytes?.() ?? 0);
     if (maxBytes <= open.maxBytes) return false;
@@ -262,7 +264,7 @@ export class PartitionQueue {
   }
 
   #waitedMs(nowMs: number): number {
-    return nowMs - (this.lane.batches()[0]?.createdMs ?? nowMs);
+    return nowMs - (this.sequencer.batches()[0]?.createdMs ?? nowMs);
   }
 
   #openBatch(nowMs: number): OpenBatch {

@@ -16,7 +16,7 @@ export interface SplitOptions {
 /**
  * Splits a batch into smaller ones, in order. Waiters move with their records; listeners of the
  * whole batch are called when all parts are stored or given up. The parts have the sequence number
- * -1 until `ProduceLane.replace` assigns theirs.
+ * -1 until `BatchSequencer.replace` assigns theirs.
  */
 export function splitBatch(
   batch: ProduceBatch,

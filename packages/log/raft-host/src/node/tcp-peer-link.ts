@@ -25,7 +25,7 @@ import { IncomingConnection, type IncomingEvents } from "./incoming-connection.t
 import { OutgoingPeer, type OutgoingPeerEvents } from "./outgoing-peer.ts";
 import { createPeerServer, type PeerServer } from "./peer-server.ts";
 import { DEFAULT_TCP_LIMITS, type TcpLimits, type TcpPeerLinkOptions } from "./tcp-options.ts";
-import { type LivePeer, TcpRelayLanes } from "./tcp-relay-lanes.ts";
+import { type LivePeer, TcpRelayTunnels } from "./tcp-relay-tunnels.ts";
 
 /** A refused peer dials again for as long as it runs. */
 const WARNING_REPEAT_MS = 60_000;
@@ -39,7 +39,7 @@ const WARNING_REPEAT_MS = 60_000;
  */
 export class TcpPeerLink implements PeerLink {
   readonly copyMemory = new BlockPool();
-  readonly relayLanes: TcpRelayLanes;
+  readonly relayTunnels: TcpRelayTunnels;
   readonly #options: TcpPeerLinkOptions;
   readonly #limits: TcpLimits;
   readonly #unlisted: UnlistedPeers;
@@ -60,7 +60,7 @@ export class TcpPeerLink implements PeerLink {
     this.#unlisted = new UnlistedPeers(this.#limits.unlistedCountMax);
     const { tls, logger } = options;
     this.#warnings = new RefusalLog(logger, machineClock, WARNING_REPEAT_MS);
-    this.relayLanes = new TcpRelayLanes({
+    this.relayTunnels = new TcpRelayTunnels({
       limits: this.#limits,
       timers: options.timers,
       tls,
@@ -99,7 +99,7 @@ export class TcpPeerLink implements PeerLink {
     this.#state = "stopped";
     this.#pingTimer?.cancel();
     for (const peer of this.#outgoing.values()) peer.stop();
-    for (const peer of this.#outgoing.keys()) this.relayLanes.drop(peer);
+    for (const peer of this.#outgoing.keys()) this.relayTunnels.drop(peer);
     this.#outgoing.clear();
     for (const connection of this.#incoming) connection.close();
     this.#listener.stop();
@@ -168,7 +168,7 @@ export class TcpPeerLink implements PeerLink {
       const wasUp = connection.isUp;
       connection.stop();
       this.#outgoing.delete(peer);
-      this.relayLanes.drop(peer);
+      this.relayTunnels.drop(peer);
       if (wasUp) this.#handler?.onPeerDown(peer, "closed");
     }
     for (const [peer, address] of addresses) {
@@ -191,7 +191,7 @@ export class TcpPeerLink implements PeerLink {
     return {
       onUp: (peer, hello) => handler.onPeerUp(peer, hello),
       onDown: (peer, reason, problem) => {
-        this.relayLanes.drop(peer);
+        this.relayTunnels.drop(peer);
         handler.onPeerDown(peer, reason, problem);
       },
       onDrained: (peer, lane) => handler.onDrained(peer, lane),
@@ -286,7 +286,7 @@ export class TcpPeerLink implements PeerLink {
         this.#outgoing.get(hello.brokerId)?.dialNow();
         return { hello: own, refusal };
       },
-      onRelay: (socket, hello, client) => this.relayLanes.accept(socket, hello, client),
+      onRelay: (socket, hello, client) => this.relayTunnels.accept(socket, hello, client),
       onMessage: (from, lane, kind, payload) => handler.onMessage(from, lane, kind, payload),
       onClosed: (connection) => {
         this.#incoming.delete(connection);

@@ -34,7 +34,7 @@ import type { OpenCalls } from "./open-calls.ts";
 import { refuseCalls } from "./refuse-calls.ts";
 import type { GuardedCalls } from "./guarded-calls.ts";
 import type { Relay } from "./relay/relay.ts";
-import type { LaneAdmission } from "./relay/relay-lanes.ts";
+import type { TunnelAdmission } from "./relay/relay-tunnels.ts";
 import { markRelayed, type RelayedClient, withWholeChains } from "./relay/relayed-client.ts";
 import { CALL_TIMEOUT_MS_MAX } from "./unary.ts";
 
@@ -224,13 +224,13 @@ export class GrpcListener implements ClientPort {
   }
 
   /** Decides about a client that another broker relays to this listener. */
-  admitRelayed(client: RelayedClient): LaneAdmission {
+  admitRelayed(client: RelayedClient): TunnelAdmission {
     const { relay, tls } = this.#options;
     const acceptor = this.#acceptor;
     if (acceptor === undefined) return `its listener ${client.listener} is closed`;
-    const adopt = (lane: Socket): void => {
-      markRelayed(lane, client, tls);
-      acceptor.adopt(lane);
+    const adopt = (tunnel: Socket): void => {
+      markRelayed(tunnel, client, tls);
+      acceptor.adopt(tunnel);
     };
     return relay.refusalOf(client) ?? adopt;
   }

@@ -13,7 +13,7 @@ import { contractMethods } from "./methods/contract-methods.ts";
 import type { MethodEnvironment } from "./methods/method.ts";
 import { OpenCalls } from "./open-calls.ts";
 import { Relay } from "./relay/relay.ts";
-import type { RelayLanes } from "./relay/relay-lanes.ts";
+import type { RelayTunnels } from "./relay/relay-tunnels.ts";
 
 const TIMEOUT_MS_DEFAULT = 30_000;
 
@@ -40,7 +40,7 @@ export interface GrpcPortOptions extends Omit<MethodEnvironment, "listener" | "r
   /** Memory of calls, shared by all listeners of a broker. */
   readonly callMemory: CallMemory;
   /** The way to the other brokers. Default: calls are not relayed. */
-  readonly relayLanes?: RelayLanes | undefined;
+  readonly relayTunnels?: RelayTunnels | undefined;
   /** Whether to relay calls. Default: only in a cluster that could do so from its first day. */
   readonly relays?: boolean | undefined;
   /** Overrides {@link LISTENER_LIMITS}. */
@@ -78,8 +78,8 @@ export function createGrpcPort(options: GrpcPortOptions): ClientPort {
   const principals = new ConnectionPrincipals(environment);
   const checkOf = largeRequestChecks(environment, principals);
   const counter = new ConnectionCounter(limits, new RefusalLog(logger, clock));
-  const { relayLanes: lanes, relays: isEnabled } = options;
-  const relay = new Relay(environment, { lanes, isEnabled, tls, counter, limits, principals });
+  const { relayTunnels: tunnels, relays: isEnabled } = options;
+  const relay = new Relay(environment, { tunnels, isEnabled, tls, counter, limits, principals });
   const relayObstacle = (): string | undefined => relay.obstacle();
   const methods = contractMethods(
     { listener: name, clock: options.clock, timers: options.timers, services, relayObstacle },

@@ -68,7 +68,7 @@ function* sharedOffsets(history: History): Iterable<Anomaly> {
 }
 
 function* disorders(history: History): Iterable<Anomaly> {
-  const lastOfLane = new Map<string, { readonly info: ValueInfo; readonly offset: number }>();
+  const lastOfSender = new Map<string, { readonly info: ValueInfo; readonly offset: number }>();
   for (const info of history.values.values()) {
     const { send, sightings } = info;
     const [seen] = sightings;
@@ -76,9 +76,9 @@ function* disorders(history: History): Iterable<Anomaly> {
     // Plain sends have a producer id of their own, and one that was given up may land at any time.
     const isPlain = send.txn === undefined;
     if (isPlain && !sightings.some(({ type }) => type === "ack")) continue;
-    const lane = `${nameOf(seen)} ${isPlain} ${send.instance}`;
-    const last = lastOfLane.get(lane);
-    lastOfLane.set(lane, { info, offset: seen.offset });
+    const sender = `${nameOf(seen)} ${isPlain} ${send.instance}`;
+    const last = lastOfSender.get(sender);
+    lastOfSender.set(sender, { info, offset: seen.offset });
     if (last === undefined || last.offset <= seen.offset) continue;
     const text = `${send.instance} sent ${describe(last.info)} before ${describe(info)}`;
     yield { kind: "producer-order", text };

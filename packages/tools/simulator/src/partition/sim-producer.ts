@@ -1,5 +1,5 @@
 import { present, type Random } from "@stratalog/base";
-import { BatchWaiters, type ProduceBatch, ProduceLane } from "@stratalog/client/testing";
+import { BatchWaiters, type ProduceBatch, BatchSequencer } from "@stratalog/client/testing";
 import { BatchBuilder, patchProducer } from "@stratalog/record-batch";
 import { baseTimestampOf } from "@stratalog/record-batch/testing";
 import { sparsePauseMs } from "../members/sparse-load.ts";
@@ -20,14 +20,14 @@ const CUT_OFF_MS = 4000;
 const IDENTITIES_MAX = 100_000;
 
 /**
- * A producer with the client's real `ProduceLane`: the queue of one partition's batches, which
+ * A producer with the client's real `BatchSequencer`: the queue of one partition's batches, which
  * decides their order and sequence numbers. Only its connection to the broker is simulated.
  */
 export class SimProducer {
   readonly #cluster: PartitionCluster;
   readonly #number: number;
   readonly #random: Random;
-  readonly #lane = new ProduceLane({ isIdempotent: true, maxInFlight: 5 });
+  readonly #sequencer = new BatchSequencer({ isIdempotent: true, maxInFlight: 5 });
   readonly #connections = new Map<PartitionMember, ClientConnection>();
   /** Adds batches one by one with pauses, instead of keeping the lane full. */
   readonly #isSparse: boolean;
@@ -45,7 +45,7 @@ export class SimProducer {
 
   /** Whether every sent batch is acknowledged, after `finish`. */
   get isDone(): boolean {
-    return this.#isFinishing && this.#lane.batchCount === 0;
+    return this.#isFinishing && this.#sequencer.batchCount === 0;
   }
 
   start(): void {
@@ -66,7 +66,7 @@ export class SimProducer {
   }
 
   get #hasRoom(): boolean {
-    return !this.#isFinishing && this.#lane.batchCount < WAITING_BATCHES_MAX;
+    return !this.#isFinishing && this.#sequencer.batchCount < WAITING_BATCHES_MAX;
   }
 
   #addSometimes(): void {
@@ -97,12 +97,12 @@ export class SimProducer {
   #pump(): void {
     const { kernel, leader } = this.#cluster;
     if (kernel.monotonicMs() < this.#cutOffUntilMs) return;
-    const lane = this.#lane;
+    const sequencer = this.#sequencer;
     // Once no batch is in flight, makes the failed batches ready to be sent again.
-    lane.settle();
-    if (lane.needsIdentity) {
+    sequencer.settle();
+    if (sequencer.needsIdentity) {
       const producerId = this.#number * IDENTITIES_MAX + this.#identityCount++;
-      lane.setIdentity({ producerId, producerEpoch: 0 });
+      sequencer.setIdentity({ producerId, producerEpoch: 0 });
       kernel.note(`identity ${producerId}`);
     }
     while (!this.#isSparse && this.#hasRoom) this.#addBatch();
@@ -112,7 +112,7 @@ export class SimProducer {
     // A client's knowledge of the leader may be old.
     const isMistaken = leader === undefined || this.#random.below(20) === 0;
     const target = isMistaken ? this.#anyMember() : leader;
-    const next = (): ProduceBatch | undefined => lane.nextToSend(kernel.monotonicMs());
+    const next = (): ProduceBatch | undefined => sequencer.nextToSend(kernel.monotonicMs());
     for (let batch = next(); batch !== undefined; batch = next()) this.#send(batch, target);
   }
 
@@ -125,7 +125,7 @@ export class SimProducer {
       const value = this.#random.bytes(this.#random.below(VALUE_BYTES_MAX));
       builder.append({ key: null, value, timestampMs, ...this.#cluster.compaction?.nextUpdate() });
     }
-    this.#lane.add({
+    this.#sequencer.add({
       bytes: builder.build(),
       recordCount,
       bufferedBytes: 0,
@@ -134,7 +134,7 @@ export class SimProducer {
       hasIds: false,
       waiters: new BatchWaiters(),
       settledListeners: [],
-      sequence: this.#lane.takeSequence(recordCount),
+      sequence: this.#sequencer.takeSequence(recordCount),
       phase: "ready",
       mayBeStored: false,
       attempts: 0,
@@ -146,7 +146,7 @@ export class SimProducer {
   #send(batch: ProduceBatch, target: PartitionMember): void {
     // The broker changes and keeps its batch; a retry starts from the producer's own bytes.
     const bytes = batch.bytes.slice();
-    const identity = present(this.#lane.identity, "identity");
+    const identity = present(this.#sequencer.identity, "identity");
     patchProducer(bytes, { ...identity, baseSequence: batch.sequence });
     const timestampMs = baseTimestampOf(bytes, 0);
     const { producerId } = identity;
@@ -162,18 +162,18 @@ export class SimProducer {
     const { kernel, records } = this.#cluster;
     if (answer.ok) {
       kernel.note(`acknowledged ${timestampMs} at ${answer.baseOffset}`);
-      this.#lane.onStored(batch);
+      this.#sequencer.onStored(batch);
       records.acknowledge(timestampMs, answer.baseOffset);
     } else {
       const { error } = answer;
       kernel.note(`failed ${timestampMs} ${error.code}`);
-      const verdict = this.#lane.onRefused(batch, error);
+      const verdict = this.#sequencer.onRefused(batch, error);
       // Both verdicts send the batch again. "follow": it was refused because an earlier one failed.
       must(
         verdict === "retry" || verdict === "follow",
         `no good batch is refused: ${timestampMs}: ${error.message}`,
       );
-      this.#lane.retryAtMs = kernel.monotonicMs() + this.#random.below(RETRY_MS);
+      this.#sequencer.retryAtMs = kernel.monotonicMs() + this.#random.below(RETRY_MS);
     }
     kernel.schedule(this.#random.below(5), () => this.#pump());
   }

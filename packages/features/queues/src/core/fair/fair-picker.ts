@@ -3,11 +3,11 @@ import type { JobRange } from "../job.ts";
 import { isAtLastAttempt, OVERTAKINGS_MAX } from "../job-picker.ts";
 import { ascending, endOf, type JobRun, sliceOf } from "../job-run.ts";
 import { isFullOfFailures, type QueueDraft } from "../queue-draft.ts";
-import { JobLanes } from "./job-lanes.ts";
+import { KeyBacklogs } from "./key-backlogs.ts";
 import { type KeyLoad, type KeyTurn, KeyRotation } from "./key-rotation.ts";
 
 /** What decides between the lanes of a key. */
-interface LaneHistory {
+interface BacklogHistory {
   /** How many more urgent jobs have gone before the key's oldest one. */
   readonly overtakingCount: number;
   /** Yielded jobs go round-robin, and alternate with the others. */
@@ -15,7 +15,7 @@ interface LaneHistory {
   readonly wasYielded: boolean;
 }
 
-const NO_HISTORY: LaneHistory = { overtakingCount: 0, nextYielded: 0, wasYielded: false };
+const NO_HISTORY: BacklogHistory = { overtakingCount: 0, nextYielded: 0, wasYielded: false };
 
 /** A busy key, and the offset of a job whose record has the key's bytes. */
 export interface SampledKey extends KeyLoad {
@@ -30,10 +30,10 @@ export interface SampledKey extends KeyLoad {
  */
 export class FairPicker {
   readonly #draft: QueueDraft;
-  #lanes = new JobLanes();
+  #backlogs = new KeyBacklogs();
   #turns = new KeyRotation();
   /** Only keys with several priorities or with yielded jobs have an entry. */
-  readonly #histories = new Map<number, LaneHistory>();
+  readonly #histories = new Map<number, BacklogHistory>();
   /** The keys whose next job gets a take of its own. */
   readonly #crowdedOut = new Set<number>();
   /** The index has the jobs below this offset. Infinity once it is complete. */
@@ -79,7 +79,7 @@ export class FairPicker {
   /** Builds the index again, without the waiting jobs below an offset. */
   postponeBelow(offset: number): void {
     this.#postponedBelow = offset;
-    this.#lanes = new JobLanes();
+    this.#backlogs = new KeyBacklogs();
     this.#turns = new KeyRotation();
     this.#histories.clear();
     this.#crowdedOut.clear();
@@ -156,10 +156,10 @@ export class FairPicker {
     const past = this.#histories.get(keyHash) ?? NO_HISTORY;
     // When entries are scarce, only jobs that have their own entry go, since they need no new one.
     const mayGo = (offset: number): boolean => maySplit || this.#runOf(offset).count === 1;
-    const heads = this.#lanes.heads(keyHash).filter(mayGo);
+    const heads = this.#backlogs.heads(keyHash).filter(mayGo);
     const urgent = heads.at(-1);
     if (urgent === undefined || !past.wasYielded) {
-      const offset = this.#lanes.nextYielded(keyHash, past.nextYielded);
+      const offset = this.#backlogs.nextYielded(keyHash, past.nextYielded);
       if (offset !== undefined && mayGo(offset)) {
         return { offset, history: { ...past, nextYielded: offset + 1, wasYielded: true } };
       }
@@ -171,9 +171,9 @@ export class FairPicker {
     return { offset, history: { ...past, overtakingCount, wasYielded: false } };
   }
 
-  #serve(job: JobRun, history: LaneHistory): void {
+  #serve(job: JobRun, history: BacklogHistory): void {
     const { keyHash } = job;
-    this.#lanes.remove(job);
+    this.#backlogs.remove(job);
     this.#turns.serve(keyHash);
     this.#crowdedOut.delete(keyHash);
     if (history.overtakingCount + history.nextYielded === 0) this.#histories.delete(keyHash);
@@ -182,8 +182,8 @@ export class FairPicker {
 
   #onChange(before: JobRun | undefined, after: JobRun | undefined): void {
     const [removed, added] = [this.#indexedPart(before), this.#indexedPart(after)];
-    if (removed !== undefined && removed.state !== "locked") this.#lanes.remove(removed);
-    if (added !== undefined && added.state !== "locked") this.#lanes.add(added);
+    if (removed !== undefined && removed.state !== "locked") this.#backlogs.remove(removed);
+    if (added !== undefined && added.state !== "locked") this.#backlogs.add(added);
     // Adding comes first, so that a key is not forgotten when its only job is released.
     if (added !== undefined) this.#count(added, added.count);
     if (removed !== undefined) this.#count(removed, -removed.count);

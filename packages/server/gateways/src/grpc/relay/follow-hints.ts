@@ -19,7 +19,7 @@ import type { Call } from "@stratalog/services";
 import { HINTS_MAX, hintedBroker } from "../../leader-address.ts";
 import type { CallEnvironment } from "../call-environment.ts";
 import type { Answer, UnaryAnswer } from "../methods/method.ts";
-import { notRelayed } from "./client-lanes.ts";
+import { notRelayed } from "./client-tunnels.ts";
 import type { Relay } from "./relay.ts";
 
 /** The receive window that the SDKs from 0.1.0 to 0.5.0 announce. */

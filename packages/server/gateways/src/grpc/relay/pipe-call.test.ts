@@ -24,7 +24,7 @@ it("does not reset a stream that the target has ended first", async () => {
   const options = { clock: machineClock, logger: silentLogger, memory, messageBytes: 1e6 };
   const guards = new GuardedCalls(options);
   const closings: Promise<number>[] = [];
-  const lane = await connectTo((stream) => {
+  const tunnel = await connectTo((stream) => {
     stream.on("error", () => {}).resume();
     closings.push(new Promise((resolve) => stream.once("close", () => resolve(stream.rstCode))));
     stream.respond({ "grpc-status": 3 }, { endStream: true });
@@ -32,7 +32,7 @@ it("does not reset a stream that the target has ended first", async () => {
   const entry = await connectTo((stream) => {
     stream.on("error", () => {});
     const deps = { guard: guards.forStream(stream), onRelayed: () => {} };
-    pipeCall(stream, lane.request({ ":method": "POST" }), deps);
+    pipeCall(stream, tunnel.request({ ":method": "POST" }), deps);
   });
   const call = entry.request({ ":method": "POST" }).resume();
   await once(call, "end");

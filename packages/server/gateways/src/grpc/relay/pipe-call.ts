@@ -8,7 +8,7 @@ import type { Duplex } from "node:stream";
 import { status as Status } from "@grpc/grpc-js";
 import type { CallGuard } from "../../sockets/call-guard.ts";
 import { GRPC_RESPONSE } from "../refuse-calls.ts";
-import { LANE_WINDOW_BYTES } from "./client-lanes.ts";
+import { TUNNEL_WINDOW_BYTES } from "./client-tunnels.ts";
 
 /** A side is not read while this much of it waits for the other side. */
 const WAITING_BYTES_MAX = 256 * 1024;
@@ -98,7 +98,7 @@ function pipeResponse(
     });
     if (received !== undefined || !isCongested(client)) return;
     // The target goes on until the stream's window is full.
-    guard.setStateBytes(LANE_WINDOW_BYTES);
+    guard.setStateBytes(TUNNEL_WINDOW_BYTES);
     target.pause();
   }
   target.once("trailers", (trailers) => {

@@ -16,9 +16,9 @@ import type { ConnectionPrincipals } from "../connection-principals.ts";
 import type { SessionLimits } from "../http2-sessions.ts";
 import { checkCluster } from "../methods/cluster-identity.ts";
 import { refuseStream } from "../refuse-calls.ts";
-import { ClientLanes, notRelayed } from "./client-lanes.ts";
+import { ClientTunnels, notRelayed } from "./client-tunnels.ts";
 import { pipeCall } from "./pipe-call.ts";
-import type { RelayLanes } from "./relay-lanes.ts";
+import type { RelayTunnels } from "./relay-tunnels.ts";
 import { clientRefusal, isRelayed, type RelayedClient } from "./relayed-client.ts";
 
 /** A login holds for all brokers, so the entry serves it and opens no lane for a stranger. */
@@ -27,7 +27,7 @@ const LOG_IN_PATH = /^\/stratalog\.v1\.AccessService\/(?:Begin|Finish)LogIn$/;
 /** How a listener relays. */
 export interface RelayOptions {
   /** Undefined: the broker has no sockets to other brokers. */
-  readonly lanes: RelayLanes | undefined;
+  readonly tunnels: RelayTunnels | undefined;
   /** Undefined: only in a cluster that could relay from its first day. */
   readonly isEnabled: boolean | undefined;
   readonly tls: ListenerTls | undefined;
@@ -43,7 +43,7 @@ export interface RelayOptions {
 export class Relay {
   readonly #environment: CallEnvironment;
   readonly #options: RelayOptions;
-  readonly #byConnection = new WeakMap<Http2Session, ClientLanes>();
+  readonly #byConnection = new WeakMap<Http2Session, ClientTunnels>();
 
   constructor(environment: CallEnvironment, options: RelayOptions) {
     this.#environment = environment;
@@ -52,9 +52,9 @@ export class Relay {
 
   /** Why this listener relays no calls; undefined when it does. */
   obstacle(): string | undefined {
-    const { lanes, tls } = this.#options;
-    if (lanes === undefined) return "this broker has no network connections to the others";
-    if (tls === undefined || lanes.isEncrypted) return this.#whyOff();
+    const { tunnels, tls } = this.#options;
+    if (tunnels === undefined) return "this broker has no network connections to the others";
+    if (tls === undefined || tunnels.isEncrypted) return this.#whyOff();
     return this.#whyOff() ?? "calls that arrive with TLS are relayed only if the peer port has TLS";
   }
 
@@ -83,9 +83,9 @@ export class Relay {
     target: number,
     headers: OutgoingHttpHeaders,
   ): Promise<ClientHttp2Stream> {
-    const lane = await this.#lanesOf(connection, target).to(brokerId(target));
+    const tunnel = await this.#tunnelsOf(connection, target).to(brokerId(target));
     try {
-      return lane.request({ ...headers, [BROKER_HEADER]: target }, { endStream: false });
+      return tunnel.request({ ...headers, [BROKER_HEADER]: target }, { endStream: false });
     } catch (error) {
       throw notRelayed(target, messageOf(error));
     }
@@ -102,34 +102,34 @@ export class Relay {
     // Relayed calls also show whether the connection is shared. Quotas are left to the target.
     const users = this.#options.principals.of(connection);
     const caller = Promise.resolve(users.authenticate(headers.authorization ?? ""));
-    const hasLane = target !== undefined && this.#byConnection.get(connection)?.has(target);
+    const hasTunnel = target !== undefined && this.#byConnection.get(connection)?.has(target);
     // Only users may make the broker open connections. On an open lane, the target refuses others.
-    if (hasLane) caller.catch(() => {});
+    if (hasTunnel) caller.catch(() => {});
     else services.access.refuseStranger(await caller, "connect");
     if (target === undefined) throw notRelayed(named, "the cluster has no such broker");
     const onward = await this.request(connection, target, headers);
     if (stream.destroyed) return void onward.on("error", () => {}).destroy();
-    this.#lanesOf(connection, target).passesGoaway = () => !users.isShared;
+    this.#tunnelsOf(connection, target).passesGoaway = () => !users.isShared;
     const onRelayed = (sizeBytes: number): void => metrics.relayed(sizeBytes);
     pipeCall(stream, onward, { guard: guards.forStream(stream), onRelayed });
   }
 
-  #lanesOf(connection: Http2Session, target: number): ClientLanes {
+  #tunnelsOf(connection: Http2Session, target: number): ClientTunnels {
     const { listener, calls, timers } = this.#environment;
     if (connection.destroyed) throw notRelayed(target, "the client's connection has closed");
     const obstacle = isRelayed(connection.socket) ? "a call is relayed only once" : this.obstacle();
     if (obstacle !== undefined) throw notRelayed(target, obstacle);
-    let lanes = this.#byConnection.get(connection);
-    if (lanes === undefined) {
+    let tunnels = this.#byConnection.get(connection);
+    if (tunnels === undefined) {
       const { counter, limits } = this.#options;
       const deps = { listener, counter, calls, timers, limits };
-      lanes = new ClientLanes(connection, {
+      tunnels = new ClientTunnels(connection, {
         ...deps,
-        lanes: present(this.#options.lanes, "lanes"),
+        tunnels: present(this.#options.tunnels, "lanes"),
       });
-      this.#byConnection.set(connection, lanes);
+      this.#byConnection.set(connection, tunnels);
     }
-    return lanes;
+    return tunnels;
   }
 
   /** Relaying makes brokers behind a firewall reachable, so an upgrade must not turn it on. */

@@ -21,7 +21,7 @@ const CHAIN_LENGTH_MAX = 16;
 /** A property instead of a `WeakMap`, because an HTTP/2 session shows only a proxy of its socket. */
 const RELAYED = Symbol("the names in the certificate of a relayed client");
 
-interface LaneSocket extends Socket {
+interface TunnelSocket extends Socket {
   readonly [RELAYED]?: { readonly names: readonly string[] | undefined };
 }
 
@@ -71,12 +71,12 @@ export function clientRefusal(
 
 /** Makes a lane's socket look like the client's own connection to a listener. */
 export function markRelayed(
-  lane: Socket,
+  tunnel: Socket,
   { address, certificate }: RelayedClient,
   tls: ListenerTls | undefined,
 ): void {
   const takesNames = tls !== undefined && tls.clientAuth !== "none" && !tls.trustsPublicAuthorities;
-  Object.defineProperties(lane, {
+  Object.defineProperties(tunnel, {
     [RELAYED]: { value: { names: takesNames ? certificate?.names : undefined } },
     remoteAddress: { value: address },
     // Node's HTTP/2 server drops an encrypted socket that has not negotiated this.
@@ -84,12 +84,12 @@ export function markRelayed(
   });
 }
 
-export function isRelayed(socket: LaneSocket): boolean {
+export function isRelayed(socket: TunnelSocket): boolean {
   return socket[RELAYED] !== undefined;
 }
 
 /** The names in the certificate of a socket's client. A lane's own certificate is the entry's. */
-export function clientNames(socket: LaneSocket): readonly string[] | undefined {
+export function clientNames(socket: TunnelSocket): readonly string[] | undefined {
   const relayed = socket[RELAYED];
   if (relayed !== undefined) return relayed.names;
   const isVerified = socket instanceof TLSSocket && socket.authorized;

@@ -1,11 +1,11 @@
 import { decodeJson, encodeJson } from "@stratalog/base";
 import type { ClientPort } from "../../client-port.ts";
-import type { RelayLanes } from "./relay-lanes.ts";
+import type { RelayTunnels } from "./relay-tunnels.ts";
 import { relayedClientShape } from "./relayed-client.ts";
 
 /** Hands each lane that another broker opens to the listener with the same name as the entry's. */
-export function serveLanes(lanes: RelayLanes, ports: ReadonlyMap<string, ClientPort>): void {
-  lanes.serve((json) => {
+export function serveTunnels(tunnels: RelayTunnels, ports: ReadonlyMap<string, ClientPort>): void {
+  tunnels.serve((json) => {
     const client = decodeJson(encodeJson(json ?? null), relayedClientShape);
     if (!client.ok) return `the description of the client is malformed: ${client.reason}`;
     const { listener } = client.value;

@@ -10,7 +10,7 @@ import { refusedRecordCount } from "./refused-records.ts";
 export type RefusalVerdict = "retry" | "follow" | "give-up" | "split";
 
 /** How a lane sends. */
-export interface LaneOptions {
+export interface SequencerOptions {
   readonly isIdempotent: boolean;
   /** Batches in flight at once; the broker remembers the last five of a producer. */
   readonly maxInFlight: number;
@@ -61,8 +61,8 @@ const KNOWN_MS = 60 * 60 * 1000;
  * Invariant: `#batches` is in sending order; sequence numbers in it ascend without gaps, except
  * across a batch that was given up, until rule 3 closes the gap.
  */
-export class ProduceLane {
-  readonly #options: LaneOptions;
+export class BatchSequencer {
+  readonly #options: SequencerOptions;
   #batches: ProduceBatch[] = [];
   #identity: ProducerIdentity | undefined;
   #nextSequence = 0;
@@ -88,7 +88,7 @@ export class ProduceLane {
   /** Earliest time of the next send after a failure, on the monotonic clock. */
   retryAtMs = 0;
 
-  constructor(options: LaneOptions) {
+  constructor(options: SequencerOptions) {
     this.#options = options;
   }
 

@@ -3,7 +3,7 @@ import { decodeBatch } from "@stratalog/record-batch";
 import { describe, expect, it } from "vitest";
 import { BatchBuffers } from "./batch-buffers.ts";
 import { KeyAppend } from "./key-append.ts";
-import { KeyLanes } from "./key-lanes.ts";
+import { KeyQueues } from "./key-queues.ts";
 import { KeyQueue } from "./key-queue.ts";
 
 const keysOf = ({ bytes }) => Array.from(decodeBatch(bytes), ({ key }) => decodeUtf8(key)).join("");
@@ -11,13 +11,13 @@ const objections = (failed = [], known = []) => {
   return { failed: new Map(failed), known: new Map(known), ofOtherKeys: new Set<number>() };
 };
 
-function lanes() {
+function keyQueues() {
   const queues: KeyQueue[] = [];
   const buffers = new BatchBuffers({ bufferBytes: 65_536, keptBytesMax: 0 });
   const limits = { maxBatchBytes: 65_536, maxInFlight: 1, isIdempotent: true, gatheringMs: 100 };
-  const all = new KeyLanes((producerId) => {
+  const all = new KeyQueues((producerId) => {
     const queue = new KeyQueue({ topic: "t", partition: 0, kind: "", buffers, ...limits });
-    queue.lane.setIdentity({ producerId, producerEpoch: 0 });
+    queue.sequencer.setIdentity({ producerId, producerEpoch: 0 });
     queues.push(queue);
     return queue;
   });
@@ -45,28 +45,28 @@ function lanes() {
   };
   /** Sends the next batch of the first queue. */
   const send = () => {
-    queues[0].lane.settle();
+    queues[0].sequencer.settle();
     if (queues[0].isOverdue) queues[0].closeOpen();
-    return queues[0].lane.nextToSend(0);
+    return queues[0].sequencer.nextToSend(0);
   };
   /** For each queue, the keys of its batches. */
   const layout = () =>
     queues.map((queue) => {
       queue.closeAll();
-      return queue.lane.batches().map(keysOf).join(" ");
+      return queue.sequencer.batches().map(keysOf).join(" ");
     });
   return { queues, add, send, layout };
 }
 
 describe("appends to the keys of a partition", () => {
   it("share batches, in which each key is once and keeps its order", () => {
-    const { add, layout } = lanes();
+    const { add, layout } = keyQueues();
     add("aaabcb");
     expect(layout()).toEqual(["abc ab a"]);
   });
 
   it("do not overtake a large append to their key", () => {
-    const { add, layout } = lanes();
+    const { add, layout } = keyQueues();
     add("aab");
     add("b", { size: 9_000 });
     add("b");
@@ -74,7 +74,7 @@ describe("appends to the keys of a partition", () => {
   });
 
   it("gather behind a batch in flight, and move to another queue near 8 KiB", () => {
-    const { add, send, layout } = lanes();
+    const { add, send, layout } = keyQueues();
     add("a");
     send();
     add("bcde", { size: 2_500 });
@@ -87,14 +87,14 @@ describe("appends to the keys of a partition", () => {
     ["a much later delivery timeout", { nowMs: 101 }],
     ["brokers that take no lists", { mayShare: false }],
   ])("share no batch with %s", (_why, options) => {
-    const { add, layout } = lanes();
+    const { add, layout } = keyQueues();
     add("a", { id: "x" });
     add("b", options);
     expect(layout()).toEqual(["a", "b"]);
   });
 
   it("use at most 64 queues, which further keys share in turn", () => {
-    const { add, layout } = lanes();
+    const { add, layout } = keyQueues();
     for (let at = 0; at < 128; at++) add(String.fromCodePoint(256 + at), { mayShare: false });
     expect(layout().map((batches) => batches.split(" ").length)).toEqual(Array(64).fill(2));
   });
@@ -102,7 +102,7 @@ describe("appends to the keys of a partition", () => {
 
 describe("a refused batch of appends", () => {
   it("goes again without losers or newcomers, and a loser's retry travels alone", () => {
-    const { queues, add, send, layout } = lanes();
+    const { queues, add, send, layout } = keyQueues();
     add("abc");
     add("d", { id: "x" });
     const cut = queues[0].dropRefused(
@@ -128,11 +128,11 @@ describe("a refused batch of appends", () => {
   ])(
     "whose first send got no answer, and whose loser expected %s, is in doubt: %s",
     (expected, isInDoubt) => {
-      const { queues, add, send } = lanes();
+      const { queues, add, send } = keyQueues();
       add("a", { expected });
       add("b");
       const batch = send();
-      queues[0].lane.onUnanswered(batch, new CodedError("OUTCOME_UNKNOWN", "lost"));
+      queues[0].sequencer.onUnanswered(batch, new CodedError("OUTCOME_UNKNOWN", "lost"));
       expect(send()).toBe(batch);
       const { failures } = queues[0].dropRefused(batch, objections([[0, 7]]));
       expect(failures[0].error.outcomeUnknown).toBe(isInDoubt);
@@ -146,12 +146,14 @@ describe("a refused batch of appends", () => {
   );
 
   it("is halved when the refusal names no append, and `flush` waits for both halves", () => {
-    const { queues, add, send, layout } = lanes();
+    const { queues, add, send, layout } = keyQueues();
     add("abcd");
     let settledCount = 0;
     expect(queues[0].onSettled(() => settledCount++)).toBe(1);
     const batch = send();
-    expect(queues[0].lane.onRefused(batch, new CodedError("ACCESS_DENIED", "no"))).toBe("split");
+    expect(queues[0].sequencer.onRefused(batch, new CodedError("ACCESS_DENIED", "no"))).toBe(
+      "split",
+    );
     const counts = queues[0].split(batch).map(({ settledListeners }) => {
       for (const listener of settledListeners) listener();
       return settledCount;
@@ -160,7 +162,7 @@ describe("a refused batch of appends", () => {
   });
 
   it("loses the appends whose revisions are those of a deleted topic", () => {
-    const { queues, add, send, layout } = lanes();
+    const { queues, add, send, layout } = keyQueues();
     add("a", { topicId: "old" });
     add("b", { topicId: "new" });
     add("c");

@@ -5,17 +5,17 @@ import { keepAlive } from "@stratalog/protocol";
 import type { ConnectionCounter } from "../../sockets/connection-counter.ts";
 import type { SessionLimits } from "../http2-sessions.ts";
 import type { OpenCalls } from "../open-calls.ts";
-import type { RelayLanes } from "./relay-lanes.ts";
+import type { RelayTunnels } from "./relay-tunnels.ts";
 import { describeClient, type RelayedClient } from "./relayed-client.ts";
 
 /** The most that a target sends on one stream before the entry has passed it on. */
-export const LANE_WINDOW_BYTES = 1024 * 1024;
-const LANE_CONNECTION_WINDOW_BYTES = 8 * 1024 * 1024;
+export const TUNNEL_WINDOW_BYTES = 1024 * 1024;
+const TUNNEL_CONNECTION_WINDOW_BYTES = 8 * 1024 * 1024;
 
 /** What the lanes of all connections of a listener share. */
-export interface LaneDependencies {
+export interface TunnelDependencies {
   readonly listener: string;
-  readonly lanes: RelayLanes;
+  readonly tunnels: RelayTunnels;
   readonly counter: ConnectionCounter;
   readonly calls: OpenCalls;
   readonly timers: Timers;
@@ -33,25 +33,25 @@ export function notRelayed(target: number | string, reason: string): CodedError 
  * The lanes of one client connection, one for each target. A target therefore sees one connection
  * of this client, and applies its limits to that.
  */
-export class ClientLanes {
+export class ClientTunnels {
   readonly #connection: Http2Session;
-  readonly #deps: LaneDependencies;
+  readonly #deps: TunnelDependencies;
   readonly #client: RelayedClient;
   readonly #byTarget = new Map<BrokerId, Promise<ClientHttp2Session>>();
   readonly #open = new Set<ClientHttp2Session>();
   /** A client that names its broker expects that broker's GOAWAY, but other users do not. */
   passesGoaway = (): boolean => false;
 
-  constructor(connection: Http2Session, deps: LaneDependencies) {
+  constructor(connection: Http2Session, deps: TunnelDependencies) {
     this.#connection = connection;
     this.#deps = deps;
     this.#client = describeClient(connection.socket, deps.listener);
     // A target ends the streams of a lane that is closing, after it has answered their started work.
-    const end = (): void => this.#open.forEach((lane) => lane.close());
+    const end = (): void => this.#open.forEach((tunnel) => tunnel.close());
     const forget = deps.calls.add({ connection, end });
     connection.once("close", () => {
       forget();
-      for (const lane of this.#open) lane.destroy();
+      for (const tunnel of this.#open) tunnel.destroy();
     });
   }
 
@@ -67,19 +67,19 @@ export class ClientLanes {
     const forget = (): void => {
       if (this.#byTarget.get(target) === opening) this.#byTarget.delete(target);
     };
-    const lane = await opening.catch((error: unknown) => {
+    const tunnel = await opening.catch((error: unknown) => {
       forget();
       throw notRelayed(target, messageOf(error));
     });
-    if (known === undefined || !(lane.closed || lane.destroyed)) return lane;
+    if (known === undefined || !(tunnel.closed || tunnel.destroyed)) return tunnel;
     forget();
     return await this.to(target);
   }
 
   async #dial(target: BrokerId): Promise<ClientHttp2Session> {
-    const { lanes, counter, calls } = this.#deps;
+    const { tunnels, counter, calls } = this.#deps;
     const release = counter.takeDescriptor();
-    const socket = await lanes.open(target, this.#client).catch((error: unknown) => {
+    const socket = await tunnels.open(target, this.#client).catch((error: unknown) => {
       release();
       throw error;
     });
@@ -91,27 +91,27 @@ export class ClientLanes {
 
   #start(socket: Socket): ClientHttp2Session {
     const { timers, limits } = this.#deps;
-    const lane = connect("http://broker", {
+    const tunnel = connect("http://broker", {
       createConnection: () => socket,
       // Large frames reach the entry's code in fewer pieces.
-      settings: { initialWindowSize: LANE_WINDOW_BYTES, maxFrameSize: LANE_WINDOW_BYTES },
+      settings: { initialWindowSize: TUNNEL_WINDOW_BYTES, maxFrameSize: TUNNEL_WINDOW_BYTES },
       // The windows and the guard of each call bound the memory.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
     });
-    this.#open.add(lane);
-    lane.setLocalWindowSize(LANE_CONNECTION_WINDOW_BYTES);
+    this.#open.add(tunnel);
+    tunnel.setLocalWindowSize(TUNNEL_CONNECTION_WINDOW_BYTES);
     // The client's pings end at the entry, so the entry watches the rest of the way.
     const { keepaliveMs: silentMs, keepaliveTimeoutMs: answerMs } = limits;
-    const stopWatching = keepAlive(lane, socket, { timers, silentMs, answerMs });
-    lane.once("goaway", () => {
+    const stopWatching = keepAlive(tunnel, socket, { timers, silentMs, answerMs });
+    tunnel.once("goaway", () => {
       if (this.passesGoaway()) this.#connection.close();
     });
-    lane.once("close", () => {
+    tunnel.once("close", () => {
       stopWatching();
-      this.#open.delete(lane);
+      this.#open.delete(tunnel);
       socket.destroy();
     });
     // The calls of the lane report the error.
-    return lane.on("error", () => {});
+    return tunnel.on("error", () => {});
   }
 }

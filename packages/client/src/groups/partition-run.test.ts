@@ -6,11 +6,11 @@ import { WorkScheduler } from "./core/work-scheduler.ts";
 import type { WorkOrder } from "./core/work-window.ts";
 import type { FeedBatch } from "../fetch/feed-batch.ts";
 import type { PartitionTable } from "./partition-table.ts";
-import { type FillLevel, type HandledRecord, RunLane } from "./run-lane.ts";
-import { pauseStuckLanes } from "./stuck-lanes.ts";
+import { type FillLevel, type HandledRecord, PartitionRun } from "./partition-run.ts";
+import { pauseStuckPartitions } from "./stuck-partitions.ts";
 
-/** A lane with a window of four records and batches of three; counts the releases of each batch. */
-function laneOf(batchCount: number, order: WorkOrder = "key") {
+/** A partition run with a window of four records and batches of three; counts the releases of each batch. */
+function partitionRunOf(batchCount: number, order: WorkOrder = "key") {
   const position = new PartitionPosition({ topic: "t", partition: 0 }, 0, -1);
   const owned = new AbortController().signal;
   const limit = new UnpackLimit({
@@ -18,7 +18,7 @@ function laneOf(batchCount: number, order: WorkOrder = "key") {
     hasIdleHandler: () => true,
     needsRecords: () => true,
   });
-  const lane = new RunLane<string, string>({
+  const partitionRun = new PartitionRun<string, string>({
     position,
     order,
     readAhead: 4,
@@ -35,7 +35,7 @@ function laneOf(batchCount: number, order: WorkOrder = "key") {
       if (next === from + 3) return undefined;
       const record = { position: next, keyText: () => `k${next % 2}` };
       next++;
-      // A lane only uses these two fields of a record.
+      // A partition run only uses these two fields of a record.
       return record as unknown as ConsumedRecord<string, string>;
     };
     const batch = {
@@ -49,64 +49,68 @@ function laneOf(batchCount: number, order: WorkOrder = "key") {
         released[at] = (released[at] ?? 0) + 1;
       },
     };
-    // A lane only uses these fields of a batch.
-    lane.addBatch(batch as unknown as FeedBatch<string, string>);
+    // A partition run only uses these fields of a batch.
+    partitionRun.addBatch(batch as unknown as FeedBatch<string, string>);
   }
   const fill = (level: FillLevel): void => {
-    for (let work = lane.admitNext(level); work !== undefined; work = lane.admitNext(level))
+    for (
+      let work = partitionRun.admitNext(level);
+      work !== undefined;
+      work = partitionRun.admitNext(level)
+    )
       scheduler.offer(work);
   };
   fill("needed");
-  return { lane, scheduler, released, fill };
+  return { partitionRun, scheduler, released, fill };
 }
 
 test.each([
   { batchCount: 1, size: 3, isStuck: false },
   { batchCount: 3, size: 4, isStuck: true },
 ])(
-  "a lane that makes no progress is stuck only if its $batchCount batches overflow the window",
+  "a partition run that makes no progress is stuck only if its $batchCount batches overflow the window",
   ({ batchCount, size, isStuck }) => {
-    const { lane, fill } = laneOf(batchCount, "partition");
-    const { position } = lane;
+    const { partitionRun, fill } = partitionRunOf(batchCount, "partition");
+    const { position } = partitionRun;
     const table = { positions: () => [position, position], get: () => position, pause: vi.fn() };
     const check = () =>
-      pauseStuckLanes([lane], table as unknown as PartitionTable, () => fill("full"));
+      pauseStuckPartitions([partitionRun], table as unknown as PartitionTable, () => fill("full"));
     check();
-    expect(lane.window.size).toBe(2);
+    expect(partitionRun.window.size).toBe(2);
     check();
-    expect([lane.window.size, lane.isStuck]).toEqual([size, isStuck]);
+    expect([partitionRun.window.size, partitionRun.isStuck]).toEqual([size, isStuck]);
   },
 );
 
 test("a batch is released once, after its last record", () => {
-  const { lane, scheduler, released } = laneOf(1);
+  const { partitionRun, scheduler, released } = partitionRunOf(1);
   for (let work = scheduler.next(); work !== undefined; work = scheduler.next()) {
     expect(released).toEqual([0]);
     const { batch } = work.item;
     scheduler.finish(work);
-    lane.finishRecord(batch);
+    partitionRun.finishRecord(batch);
   }
   expect(released).toEqual([1]);
-  lane.retire();
+  partitionRun.retire();
   expect(released).toEqual([1]);
 });
 
 test.each(["drain", "end"])(
   "a partition that goes gives all bytes back, of records that never ran too (%s)",
   (how) => {
-    const { lane, scheduler, released } = laneOf(3);
+    const { partitionRun, scheduler, released } = partitionRunOf(3);
     const running = [scheduler.next(), scheduler.next()];
-    lane.dropWaiting();
-    if (how === "drain") lane.window.close();
-    else lane.window.abandon();
+    partitionRun.dropWaiting();
+    if (how === "drain") partitionRun.window.close();
+    else partitionRun.window.abandon();
     expect(released).toEqual([0, 1, 1]);
     const [first, second] = running;
     if (first === undefined || second === undefined) throw new Error("two records run");
     const { batch } = first.item;
     scheduler.finish(first);
-    lane.finishRecord(batch);
+    partitionRun.finishRecord(batch);
     scheduler.discard(second);
-    lane.retire();
+    partitionRun.retire();
     expect(released).toEqual([1, 1, 1]);
   },
 );

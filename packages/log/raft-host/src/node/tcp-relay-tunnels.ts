@@ -15,7 +15,7 @@ export interface LivePeer {
   readonly hello: PeerHello;
 }
 
-interface RelayLanesOptions {
+interface RelayTunnelsOptions {
   readonly limits: TcpLimits;
   readonly timers: Timers;
   readonly tls: PeerTls | undefined;
@@ -32,13 +32,13 @@ const DIALS_MAX = 8;
  * Brokers below feature level 6 do not know them. A lane belongs to one run of a peer that is up,
  * so the checks of that peer's hello, and the pings on its control lane, cover the lane too.
  */
-export class TcpRelayLanes {
-  readonly #options: RelayLanesOptions;
+export class TcpRelayTunnels {
+  readonly #options: RelayTunnelsOptions;
   readonly #sockets = new Map<BrokerId, Set<Socket>>();
   readonly #dials = new Map<BrokerId, Semaphore>();
   #admit = (_client: unknown): Admission => "it is starting";
 
-  constructor(options: RelayLanesOptions) {
+  constructor(options: RelayTunnelsOptions) {
     this.#options = options;
   }
 

@@ -11,7 +11,7 @@ export interface Acknowledged {
 }
 
 /** What a lane sends to. */
-export interface LaneTarget {
+export interface SendLoopTarget {
   readonly topic: string;
   /** Undefined: by the hash of the key. */
   readonly partition?: number;
@@ -27,18 +27,18 @@ const VALUE_BYTES_SPREAD = 1_700;
  * Sends without a pause and keeps what was acknowledged, in memory that no cut reaches. A send that
  * fails for good is counted and not repeated: the record may or may not be there.
  */
-export class Lane {
+export class SendLoop {
   readonly acknowledged: Acknowledged[] = [];
   readonly failures = new Map<string, number>();
   readonly #producer: Producer;
-  readonly #target: LaneTarget;
+  readonly #target: SendLoopTarget;
   readonly #name: string;
   readonly #workers: readonly Promise<void>[];
   #isRunning = true;
   #paused: Deferred<void> | undefined;
   #sequence = 0;
 
-  constructor(client: Stratalog, target: LaneTarget) {
+  constructor(client: Stratalog, target: SendLoopTarget) {
     this.#producer = client.producer({ maxBatchBytes: 32 * 1024 });
     this.#target = target;
     this.#name = `${target.topic}.${target.partition ?? "any"}`;
@@ -82,15 +82,15 @@ export class Lane {
 }
 
 /** A value that says who sent it, and whose length and bytes follow from that. */
-function valueOf(lane: string, sequence: number): string {
+function valueOf(sendLoop: string, sequence: number): string {
   const fillerBytes = VALUE_BYTES_MIN + ((sequence * 7919) % VALUE_BYTES_SPREAD);
-  return `${lane} ${sequence} ${FILLER.slice(0, fillerBytes)}`;
+  return `${sendLoop} ${sequence} ${FILLER.slice(0, fillerBytes)}`;
 }
 
 /** Whether a value is one that a lane sent, whole. */
 export function isWhole(value: string): boolean {
-  const [lane, sequence] = value.split(" ", 2);
-  return lane !== undefined && value === valueOf(lane, Number(sequence));
+  const [sendLoop, sequence] = value.split(" ", 2);
+  return sendLoop !== undefined && value === valueOf(sendLoop, Number(sequence));
 }
 
 function keyOf(value: string): string {

@@ -33,38 +33,38 @@ async function startPair(isMember = true) {
 
 test("a lane carries the description of its client, and then any bytes", async () => {
   const [entry, target] = await startPair();
-  target.relayLanes.serve((client) => (socket: Socket) => {
+  target.relayTunnels.serve((client) => (socket: Socket) => {
     socket.write(JSON.stringify(client));
     socket.pipe(socket);
   });
-  const lane = await entry.relayLanes.open(SECOND, { listener: "client" });
+  const tunnel = await entry.relayTunnels.open(SECOND, { listener: "client" });
   let received = "";
-  lane
+  tunnel
     .on("data", (chunk) => (received += chunk))
     .resume()
     .write("STLP");
   await vi.waitUntil(() => received === '{"listener":"client"}STLP', PATIENCE);
-  await Promise.all([once(lane, "close"), target.stop()]);
+  await Promise.all([once(tunnel, "close"), target.stop()]);
   await vi.waitUntil(() => !entry.isUp(SECOND), PATIENCE);
-  await expect(entry.relayLanes.open(SECOND, {})).rejects.toThrow(/it is down/);
+  await expect(entry.relayTunnels.open(SECOND, {})).rejects.toThrow(/it is down/);
 });
 
 test("a refusal has the target's reason", async () => {
   const [entry, target] = await startPair();
-  target.relayLanes.serve(() => "its listener is closed");
-  await expect(entry.relayLanes.open(SECOND, {})).rejects.toThrow("its listener is closed");
+  target.relayTunnels.serve(() => "its listener is closed");
+  await expect(entry.relayTunnels.open(SECOND, {})).rejects.toThrow("its listener is closed");
 });
 
 test("only members open and get lanes", async () => {
   const [stranger, member] = await startPair(false);
-  for (const link of [stranger, member]) link.relayLanes.serve(() => () => {});
-  await expect(stranger.relayLanes.open(SECOND, {})).rejects.toThrow(/not connected to broker 1/);
-  await expect(member.relayLanes.open(FIRST, {})).rejects.toThrow(/it is down/);
+  for (const link of [stranger, member]) link.relayTunnels.serve(() => () => {});
+  await expect(stranger.relayTunnels.open(SECOND, {})).rejects.toThrow(/not connected to broker 1/);
+  await expect(member.relayTunnels.open(FIRST, {})).rejects.toThrow(/it is down/);
 });
 
 test("many lanes at once stay within the target's limit on handshakes", async () => {
   const [entry, target] = await startPair();
-  target.relayLanes.serve(() => () => {});
-  const opening = Array.from({ length: 100 }, () => entry.relayLanes.open(SECOND, {}));
+  target.relayTunnels.serve(() => () => {});
+  const opening = Array.from({ length: 100 }, () => entry.relayTunnels.open(SECOND, {}));
   expect(await Promise.all(opening)).toHaveLength(100);
 });

@@ -30,7 +30,7 @@ export interface HeldBatch<Key, Value> {
 export class HandledRecord<Key, Value> {
   readonly record: ConsumedRecord<Key, Value>;
   /** The state that `Consumer.run` keeps for the record's partition. */
-  readonly lane: RunLane<Key, Value>;
+  readonly partitionRun: PartitionRun<Key, Value>;
   /** The fetched batch that contains the record. */
   readonly batch: HeldBatch<Key, Value>;
   /** Number of calls of its handler. */
@@ -42,11 +42,11 @@ export class HandledRecord<Key, Value> {
 
   constructor(
     record: ConsumedRecord<Key, Value>,
-    lane: RunLane<Key, Value>,
+    partitionRun: PartitionRun<Key, Value>,
     batch: HeldBatch<Key, Value>,
   ) {
     this.record = record;
-    this.lane = lane;
+    this.partitionRun = partitionRun;
     this.batch = batch;
   }
 }
@@ -55,7 +55,7 @@ export class HandledRecord<Key, Value> {
  * One partition in `Consumer.run`. Fetched batches wait here until their records fit into the
  * window, which holds the records that are being handled.
  */
-export class RunLane<Key, Value> {
+export class PartitionRun<Key, Value> {
   readonly position: PartitionPosition;
   readonly window: WorkWindow<HandledRecord<Key, Value>>;
   readonly #isKeyed: boolean;

@@ -10,7 +10,7 @@ import { BatchWaiters } from "./batch-waiters.ts";
 import { BatchBuffers } from "./batch-buffers.ts";
 import { PartitionQueue } from "./partition-queue.ts";
 import { givenUpError, type ProduceBatch, stampBatch } from "./produce-batch.ts";
-import { ProduceLane } from "./produce-lane.ts";
+import { BatchSequencer } from "./batch-sequencer.ts";
 
 /** Chances in percent that something goes wrong in a step. */
 interface Troubles {
@@ -83,7 +83,7 @@ class World {
   /** Runs until every record has an outcome; false when that never happens. */
   run(): boolean {
     const { recordCount, isClosed, troubles } = this.#plan;
-    const { lane } = this.#queue;
+    const { sequencer } = this.#queue;
     const closedAt = isClosed ? this.#random.below(2 * recordCount) : STEPS_MAX;
     for (let step = 0; step < STEPS_MAX; step++) {
       if (step === closedAt) {
@@ -99,7 +99,7 @@ class World {
       if (this.#chance(troubles.limitChanges)) this.log.maxMessageBytes = this.#drawLimit();
       this.#answer();
       if (this.#next === recordCount && this.#queue.isEmpty) return true;
-      expect(lane.inFlightCount).toBeLessThanOrEqual(5);
+      expect(sequencer.inFlightCount).toBeLessThanOrEqual(5);
     }
     return false;
   }
@@ -126,13 +126,17 @@ class World {
   }
 
   #send(nowMs: number): void {
-    const { lane } = this.#queue;
-    lane.settle();
-    if (lane.needsIdentity) {
-      lane.setIdentity({ producerId: ++this.#producerId, producerEpoch: 0 });
+    const { sequencer } = this.#queue;
+    sequencer.settle();
+    if (sequencer.needsIdentity) {
+      sequencer.setIdentity({ producerId: ++this.#producerId, producerEpoch: 0 });
     }
-    for (let batch = lane.nextToSend(nowMs); batch !== undefined; batch = lane.nextToSend(nowMs)) {
-      if (lane.identity !== undefined) stampBatch(batch, lane.identity);
+    for (
+      let batch = sequencer.nextToSend(nowMs);
+      batch !== undefined;
+      batch = sequencer.nextToSend(nowMs)
+    ) {
+      if (sequencer.identity !== undefined) stampBatch(batch, sequencer.identity);
       this.#wire.push({ batch, bytes: batch.bytes.slice(), isAwaited: true });
     }
   }
@@ -144,11 +148,11 @@ class World {
     if (!sent.isAwaited) return;
     const { batch } = sent;
     if (typeof error === "number") {
-      this.#queue.lane.onStored(batch);
+      this.#queue.sequencer.onStored(batch);
       batch.waiters.reportStored({ partition: 0 }, error);
       return;
     }
-    const verdict = this.#queue.lane.onRefused(batch, error);
+    const verdict = this.#queue.sequencer.onRefused(batch, error);
     if (verdict === "split") this.#queue.split(batch);
     else if (verdict === "give-up") this.#fail(batch, error);
   }
@@ -181,7 +185,7 @@ class World {
     // The error at the end is the stream's, whatever its code.
     const error = new CodedError(this.#pick(CODES), "ended", { outcomeUnknown: takenCount > 0 });
     for (const { batch, isAwaited } of this.#wire.splice(0)) {
-      if (isAwaited) this.#queue.lane.onUnanswered(batch, error);
+      if (isAwaited) this.#queue.sequencer.onUnanswered(batch, error);
     }
   }
 
@@ -189,20 +193,20 @@ class World {
     const late = this.#wire.find(({ isAwaited }) => isAwaited);
     if (late === undefined) return;
     late.isAwaited = false;
-    this.#queue.lane.onUnanswered(late.batch, new CodedError("REQUEST_TIMED_OUT", "late"));
+    this.#queue.sequencer.onUnanswered(late.batch, new CodedError("REQUEST_TIMED_OUT", "late"));
   }
 
   #giveUpOldest(): void {
-    const old = this.#queue.lane.batches().find(({ phase }) => phase !== "sent");
+    const old = this.#queue.sequencer.batches().find(({ phase }) => phase !== "sent");
     if (old === undefined) return;
-    this.#queue.lane.giveUp(old);
+    this.#queue.sequencer.giveUp(old);
     this.#fail(old, new CodedError("LEADER_NOT_AVAILABLE", "too old"));
   }
 
   #close(): void {
     this.#queue.closeOpen();
     const error = new CodedError("CLOSED", "the producer was closed");
-    for (const batch of this.#queue.lane.batches()) this.#fail(batch, error);
+    for (const batch of this.#queue.sequencer.batches()) this.#fail(batch, error);
     for (const sent of this.#wire) this.#store(sent);
   }
 
@@ -326,7 +330,7 @@ describe("a partition's records", () => {
   });
 });
 
-function batchOf(lane: ProduceLane, value: number): ProduceBatch {
+function batchOf(sequencer: BatchSequencer, value: number): ProduceBatch {
   return {
     bytes: new Uint8Array(0),
     recordCount: 1,
@@ -336,7 +340,7 @@ function batchOf(lane: ProduceLane, value: number): ProduceBatch {
     hasIds: false,
     waiters: new BatchWaiters(),
     settledListeners: [],
-    sequence: lane.takeSequence(1),
+    sequence: sequencer.takeSequence(1),
     phase: "ready",
     mayBeStored: false,
     attempts: 0,
@@ -346,17 +350,17 @@ function batchOf(lane: ProduceLane, value: number): ProduceBatch {
 }
 
 test("a lane without idempotence retries, and respects maxInFlight", () => {
-  const lane = new ProduceLane({ isIdempotent: false, maxInFlight: 2 });
-  const batches = [0, 1, 2].map((value) => batchOf(lane, value));
-  for (const batch of batches) lane.add(batch);
-  expect(lane.nextToSend(0)).toBe(batches[0]);
-  expect(lane.nextToSend(0)).toBe(batches[1]);
-  expect(lane.nextToSend(0)).toBeUndefined();
-  lane.onRefused(batches[0]!, new CodedError("NOT_LEADER", "moved"));
-  expect(lane.nextToSend(0)).toBeUndefined();
-  lane.onStored(batches[1]!);
-  lane.settle();
-  expect(lane.nextToSend(0)).toBe(batches[0]);
+  const sequencer = new BatchSequencer({ isIdempotent: false, maxInFlight: 2 });
+  const batches = [0, 1, 2].map((value) => batchOf(sequencer, value));
+  for (const batch of batches) sequencer.add(batch);
+  expect(sequencer.nextToSend(0)).toBe(batches[0]);
+  expect(sequencer.nextToSend(0)).toBe(batches[1]);
+  expect(sequencer.nextToSend(0)).toBeUndefined();
+  sequencer.onRefused(batches[0]!, new CodedError("NOT_LEADER", "moved"));
+  expect(sequencer.nextToSend(0)).toBeUndefined();
+  sequencer.onStored(batches[1]!);
+  sequencer.settle();
+  expect(sequencer.nextToSend(0)).toBe(batches[0]);
   expect(batches[0]?.sequence).toBe(-1);
 });
 
@@ -368,24 +372,28 @@ describe("a lane that its broker has forgotten", () => {
   ];
 
   test.each(changes)("sends one batch before the others $what", ({ nowMs, topicId }) => {
-    const lane = new ProduceLane({ isIdempotent: true, maxInFlight: 5 });
-    lane.setIdentity({ producerId: 1, producerEpoch: 0 });
+    const sequencer = new BatchSequencer({ isIdempotent: true, maxInFlight: 5 });
+    sequencer.setIdentity({ producerId: 1, producerEpoch: 0 });
     const sendAll = (atMs: number): readonly ProduceBatch[] => {
       const sent: ProduceBatch[] = [];
-      for (let batch = lane.nextToSend(atMs); batch !== undefined; batch = lane.nextToSend(atMs)) {
+      for (
+        let batch = sequencer.nextToSend(atMs);
+        batch !== undefined;
+        batch = sequencer.nextToSend(atMs)
+      ) {
         sent.push(batch);
       }
       return sent;
     };
-    lane.follow("a");
-    lane.add(batchOf(lane, 0));
-    for (const batch of sendAll(0)) lane.onStored(batch);
-    for (const value of [1, 2, 3]) lane.add(batchOf(lane, value));
-    lane.follow(topicId);
+    sequencer.follow("a");
+    sequencer.add(batchOf(sequencer, 0));
+    for (const batch of sendAll(0)) sequencer.onStored(batch);
+    for (const value of [1, 2, 3]) sequencer.add(batchOf(sequencer, value));
+    sequencer.follow(topicId);
     const [first, ...others] = sendAll(nowMs);
     expect([first?.createdMs, others]).toEqual([1, []]);
-    lane.onStored(first!);
-    lane.follow(topicId);
+    sequencer.onStored(first!);
+    sequencer.follow(topicId);
     expect(sendAll(nowMs).map(({ createdMs }) => createdMs)).toEqual([2, 3]);
   });
 });

@@ -2,7 +2,7 @@ import type { KeyAppend } from "./key-append.ts";
 import type { KeyQueue, QueuedAppend } from "./key-queue.ts";
 
 /** Batches of appends to one partition that may be in flight at once. Each has a producer id there. */
-const LANES_MAX = 64;
+const QUEUES_MAX = 64;
 const LOSERS_MAX = 1_024;
 
 /** Where the pending appends of a key are. */
@@ -19,7 +19,7 @@ interface BusyKey {
  * travel alone, get other queues while there are enough. The appends of one key stay in one queue,
  * and so in order. An append to several keys counts as one to its first.
  */
-export class KeyLanes {
+export class KeyQueues {
   readonly #newQueue: (number: number) => KeyQueue;
   readonly #queues: KeyQueue[] = [];
   readonly #busy = new Map<number, BusyKey>();
@@ -74,7 +74,7 @@ export class KeyLanes {
     // No appends should gather behind one that travels alone.
     if (idle === this.#gathering) this.#gathering = undefined;
     if (idle !== undefined) return idle;
-    if (queues.length === LANES_MAX) return queues[this.#turn++ % LANES_MAX] as KeyQueue;
+    if (queues.length === QUEUES_MAX) return queues[this.#turn++ % QUEUES_MAX] as KeyQueue;
     const queue = this.#newQueue(queues.length);
     queues.push(queue);
     return queue;
