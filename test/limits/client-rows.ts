@@ -35,7 +35,7 @@ export const CLIENT_ROWS: readonly OtherLimit[] = [
     bound: "100",
     beyond: "they wait in line, for at most `requestTimeoutMs`",
     proof: {
-      file: "packages/client/src/grpc/call-turns.test.ts",
+      file: "packages/client/src/grpc/call-limiter.test.ts",
       claim: "are all answered, although the last waits for many times its timeout",
     },
   },

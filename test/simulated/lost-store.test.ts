@@ -174,7 +174,7 @@ describe("a replacement", () => {
       cluster.machine(id).services!.archive.replace({ isDryRun: false }, CALL);
     await cluster.settled(Promise.all([replace(1), replace(2)]));
     await rig.write("d", "e");
-    expect(topicByName(cluster.image, "orders")?.archiveTurn).toBe(1);
+    expect(topicByName(cluster.image, "orders")?.archiveGeneration).toBe(1);
     expect(await rig.restored(store)).toEqual(Array.from("abcde"));
   });
 

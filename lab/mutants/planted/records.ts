@@ -4,14 +4,14 @@ import type { Mutant } from "../mutant.ts";
 export const PLANTED_IN_RECORDS: readonly Mutant[] = [
   {
     id: "a leader counts its own copy before the fsync",
-    path: "packages/log/raft-host/src/io/turns.ts",
+    path: "packages/log/raft-host/src/io/ready-loop.ts",
     find: "if (work.write !== undefined) this.#batches.add(group, work.write, work.responses);",
     replace:
       'if (work.write?.isFollower === false) unblocked.push({ group, responses: work.responses.filter(({ type }) => type === "append-response") });\nif (work.write !== undefined) this.#batches.add(group, work.write, work.responses);',
   },
   {
     id: "a follower acknowledges before the fsync",
-    path: "packages/log/raft-host/src/io/turns.ts",
+    path: "packages/log/raft-host/src/io/ready-loop.ts",
     find: "if (work.write !== undefined) this.#batches.add(group, work.write, work.responses);",
     replace:
       'if (work.write?.isFollower === true) unblocked.push({ group, responses: work.responses.filter(({ type }) => type === "append-response") });\nif (work.write !== undefined) this.#batches.add(group, work.write, work.responses);',

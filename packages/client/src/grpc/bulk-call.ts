@@ -110,7 +110,7 @@ export class BulkCall<Request, Response> implements OutgoingStream<Request> {
   }
 
   /** Ends the call with a retriable error, because its connection has no room for it. */
-  turnAway(): void {
+  refuse(): void {
     this.#finish(this.#callError(Status.UNAVAILABLE, "the connection has too many streams"));
   }
 

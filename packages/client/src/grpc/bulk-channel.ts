@@ -65,7 +65,7 @@ const CONNECTIONS_MAX = 32;
 interface Dialled {
   readonly session: ClientHttp2Session;
   readonly socket: Socket;
-  readonly calls: Set<{ cancel(): void; turnAway(): void }>;
+  readonly calls: Set<{ cancel(): void; refuse(): void }>;
   /** Whether the connection was ever established; nothing can have been sent before. */
   wasConnected: boolean;
   idleTimer?: Timer;
@@ -191,7 +191,7 @@ export class BulkChannel<Request, Response> {
     session.on("remoteSettings", ({ maxConcurrentStreams = ASSUMED_STREAMS }) => {
       this.#streamsPerConnection = Math.max(1, maxConcurrentStreams);
       // Their owners open these streams again, and they then go to a connection with room.
-      for (const call of [...dialled.calls].slice(this.#streamsPerConnection)) call.turnAway();
+      for (const call of [...dialled.calls].slice(this.#streamsPerConnection)) call.refuse();
     });
     session.on("goaway", (code, _lastStream, text) => {
       if (code === constants.NGHTTP2_ENHANCE_YOUR_CALM) this.#pingLessOften(text);

@@ -36,7 +36,7 @@ import { BrokerProbe, type SocketWatches } from "./broker-probe.ts";
 import { BulkChannel, type BulkChannelOptions, CONNECT_TIMEOUT_MS } from "./bulk-channel.ts";
 import { CONSUME, GROUP_SESSION, PRODUCE_STREAM, WORK } from "./bulk-methods.ts";
 import { CallChannel } from "./call-channel.ts";
-import { CallTurns } from "./call-turns.ts";
+import { CallLimiter } from "./call-limiter.ts";
 import { type ClientSockets, SOCKET_OF } from "./client-sockets.ts";
 import type { ChannelSecurity, SecurityOf } from "./client-tls.ts";
 import type { DropWatch } from "./drop-watch.ts";
@@ -84,7 +84,7 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
   readonly #probe: BrokerProbe;
   readonly #scope: Scope;
   /** By method. */
-  readonly #turns = new Map<PropertyKey, CallTurns>();
+  readonly #limiters = new Map<PropertyKey, CallLimiter>();
   /** Clients that are connecting, with a time limit. */
   readonly #dialling = new Set<Client>();
   /** Cancels the open calls. */
@@ -133,10 +133,10 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
     }
     const { totalMs } = options;
     if (totalMs === undefined) return this.#call(service, method, request, options);
-    const turns =
-      this.#turns.get(method) ?? new CallTurns({ clock: this.#clock, timers: this.#timers });
-    this.#turns.set(method, turns);
-    return turns.run({ ...options, totalMs }, (timeoutMs) =>
+    const limiter =
+      this.#limiters.get(method) ?? new CallLimiter({ clock: this.#clock, timers: this.#timers });
+    this.#limiters.set(method, limiter);
+    return limiter.run({ ...options, totalMs }, (timeoutMs) =>
       this.#call(service, method, request, { ...options, timeoutMs }),
     );
   }

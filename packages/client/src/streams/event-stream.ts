@@ -41,7 +41,7 @@ import {
 import { type StreamDependencies, statesOf } from "./stream-dependencies.ts";
 import { revisionAt, StreamStates } from "./stream-states.ts";
 import type * as Stream from "./stream-types.ts";
-import { keyName, KeyTurns } from "./key-turns.ts";
+import { keyName, KeyedMutex } from "./keyed-mutex.ts";
 import { type Command, Update } from "./update.ts";
 
 /** A command with all that `update` accepts. */
@@ -82,7 +82,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
   readonly #producer: RecordProducer<Uint8Array, EventWriter | null>;
   readonly #reader: EventReader<Event>;
   readonly #appender: EventAppender<Event, Input>;
-  readonly #updates: KeyTurns;
+  readonly #updates: KeyedMutex;
 
   /** @internal Use `Stratalog.stream`. */
   constructor(
@@ -117,7 +117,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
       producer: this.#producer,
       logger: environment.logger,
     });
-    this.#updates = new KeyTurns(this.#scope);
+    this.#updates = new KeyedMutex(this.#scope);
     const [scope, reader] = [this.#scope, this.#reader];
     const states = hasFold(options) ? new StreamStates(cluster, scope, reader, options) : undefined;
     this.parts = { cluster, scope, topic, appender: this.#appender, states };

@@ -1,11 +1,11 @@
 import { deferred } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import type { Scope } from "../runtime/scope.ts";
-import { keyName, KeyTurns } from "./key-turns.ts";
+import { keyName, KeyedMutex } from "./keyed-mutex.ts";
 
 /** A slow command holds up the others for no longer than this at a time. */
 const TURN_MS_MAX = 500;
-const turnsByCluster = new WeakMap<Cluster, KeyTurns>();
+const mutexByCluster = new WeakMap<Cluster, KeyedMutex>();
 
 /**
  * Lets a command that has lost a conflict go before its client's newer commands on the same
@@ -14,7 +14,7 @@ const turnsByCluster = new WeakMap<Cluster, KeyTurns>();
  */
 export class Precedence {
   readonly #scope: Scope;
-  readonly #turns: KeyTurns;
+  readonly #mutex: KeyedMutex;
   readonly #signal: AbortSignal | undefined;
   /** The entities on which the command has lost. */
   #names: readonly string[] = [];
@@ -24,14 +24,14 @@ export class Precedence {
   constructor(cluster: Cluster, signal: AbortSignal | undefined) {
     this.#scope = cluster.scope;
     this.#signal = signal;
-    this.#turns = turnsByCluster.get(cluster) ?? new KeyTurns(cluster.scope);
-    turnsByCluster.set(cluster, this.#turns);
+    this.#mutex = mutexByCluster.get(cluster) ?? new KeyedMutex(cluster.scope);
+    mutexByCluster.set(cluster, this.#mutex);
   }
 
   /** Waits for an entity's losers, if it has any. A loser does not, as they may be waiting for it. */
   giveWay(topic: string, key: Uint8Array): Promise<unknown> | undefined {
-    if (this.#turns.count === 0 || this.#names.length > 0) return undefined;
-    const ended = this.#turns.ended(nameOf(topic, key));
+    if (this.#mutex.count === 0 || this.#names.length > 0) return undefined;
+    const ended = this.#mutex.ended(nameOf(topic, key));
     return ended && this.#scope.race(ended, this.#signal);
   }
 
@@ -49,7 +49,7 @@ export class Precedence {
         start.resolve();
         return turn.promise;
       };
-      void this.#turns.run(name, hold);
+      void this.#mutex.run(name, hold);
       return start.promise;
     });
     await this.#scope.race(Promise.all(starts), this.#signal);

@@ -1,6 +1,6 @@
 import type { Scope } from "../runtime/scope.ts";
 import { SharedRuns } from "../runtime/shared-runs.ts";
-import { keyName } from "./key-turns.ts";
+import { keyName } from "./keyed-mutex.ts";
 
 interface Pass<Loaded> {
   readonly loaded: Loaded;

@@ -9,7 +9,7 @@ import { warnOnce } from "../runtime/warn-once.ts";
 import { readKey } from "../fetch/read-key.ts";
 import { IMPOSSIBLE_REVISION } from "./append-request.ts";
 import { asErasureMark } from "./erasure-mark.ts";
-import { keyName, KeyTurns } from "./key-turns.ts";
+import { keyName, KeyedMutex } from "./keyed-mutex.ts";
 
 /** The newest record of a key in the topic. It has no snapshot if it is missing or damaged. */
 interface Slot {
@@ -51,7 +51,7 @@ export class SnapshotTopic {
   readonly #topic: string;
   readonly #checks: SnapshotChecks;
   readonly #producer: RecordProducer<Uint8Array, Uint8Array | null>;
-  readonly #writes: KeyTurns;
+  readonly #writes: KeyedMutex;
   #pausedUntilMs = -Infinity;
 
   constructor(cluster: Cluster, scope: Scope, topic: string, checks: SnapshotChecks) {
@@ -60,7 +60,7 @@ export class SnapshotTopic {
     this.#topic = topic;
     this.#checks = checks;
     this.#producer = new RecordProducer(cluster, { deliveryTimeoutMs: WRITE_TIMEOUT_MS });
-    this.#writes = new KeyTurns(scope);
+    this.#writes = new KeyedMutex(scope);
   }
 
   /** The caller has to check the snapshot against the entity's events. It never rejects. */

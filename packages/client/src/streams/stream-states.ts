@@ -21,7 +21,7 @@ import { SharedLoads } from "./shared-loads.ts";
 import { SnapshotTopic } from "./snapshot-topic.ts";
 import { type FoldingOptions, StateFolder } from "./state-folder.ts";
 import type { Revision } from "./stream-types.ts";
-import { keyName } from "./key-turns.ts";
+import { keyName } from "./keyed-mutex.ts";
 
 /** Tells a topic from an earlier one of its name, and from its restored copy. */
 export type TopicIdentity = Pick<KnownTopic, "topicId" | "origin">;

@@ -18,7 +18,7 @@ import { type StreamDependencies, statesOf } from "./stream-dependencies.ts";
 import type { Folded, Step, StreamStates, TopicIdentity } from "./stream-states.ts";
 import type { DeletingStreamTransaction } from "./stream-transaction-types.ts";
 import type { AppendOptions, CommandOptions, DeleteOptions, StreamKey } from "./stream-types.ts";
-import { keyName, KeyTurns } from "./key-turns.ts";
+import { keyName, KeyedMutex } from "./keyed-mutex.ts";
 import { eventsOf } from "./update.ts";
 
 type Records = EncodedEvents<unknown>["records"];
@@ -74,14 +74,14 @@ export class TransactionDraft {
   failure: { readonly error: unknown } | undefined;
   readonly #cluster: Cluster;
   readonly #options: DraftOptions;
-  readonly #turns: KeyTurns;
+  readonly #mutex: KeyedMutex;
   #runningUpdates = 0;
   #hasEnded = false;
 
   constructor(cluster: Cluster, options: DraftOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    this.#turns = new KeyTurns(cluster.scope);
+    this.#mutex = new KeyedMutex(cluster.scope);
   }
 
   /** Resolves when `work` and its calls have ended. It never rejects, but sets `failure`. */
@@ -108,7 +108,7 @@ export class TransactionDraft {
       this.failure = { error };
     }
     this.#hasEnded = true;
-    await this.#turns.idle();
+    await this.#mutex.idle();
     return result;
   }
 
@@ -241,7 +241,7 @@ export class TransactionDraft {
   }
 
   #inTurn<Result>(call: DraftCall, step: () => Result | Promise<Result>): Promise<Result> {
-    return this.#turns.run(keyName(call.entity.key), async () => {
+    return this.#mutex.run(keyName(call.entity.key), async () => {
       try {
         const known = await this.#cluster.topicWith(call.stream.topic, NEEDS, this.#options.signal);
         this.topic ??= known;

@@ -29,7 +29,7 @@ const WAITING_MAX = 100_000;
 const WAITED_SHARE_MAX = 0.9;
 
 /** A call whose turn has come. */
-interface Turn {
+interface AdmittedCall {
   /** Aborts at the caller's signal and when the producer closes. */
   readonly cancelled: AbortSignal;
   /** Aborts as `cancelled` does, and at the call's own `timeoutMs`. */
@@ -84,11 +84,11 @@ export class TransactionRunner {
   ): Promise<T> {
     const { signal, timeoutMs } = options;
     let isBegun = false;
-    const running = this.#inTurn(options, async (turn) => {
-      await this.#begin(turn, timeoutMs);
+    const running = this.#inTurn(options, async (call) => {
+      await this.#begin(call, timeoutMs);
       this.#scope.check(signal);
       isBegun = true;
-      return await this.#runOpen(work, turn, timeoutMs);
+      return await this.#runOpen(work, call, timeoutMs);
     });
     return running.catch((thrown: unknown) => {
       if (isBegun) throw thrown;
@@ -129,7 +129,7 @@ export class TransactionRunner {
   /** Calls `step` when the earlier calls have ended. */
   async #inTurn<T>(
     { signal, timeoutMs }: TransactionOptions,
-    step: (turn: Turn) => Promise<T>,
+    step: (call: AdmittedCall) => Promise<T>,
   ): Promise<T> {
     if (this.#waitingCount >= WAITING_MAX) {
       throw new CodedError(
@@ -178,7 +178,10 @@ export class TransactionRunner {
    * transactions which got no answer counts, so that a queue of calls fails together in an outage.
    * The wait behind healthy transactions does not, however long their queue is.
    */
-  async #begin({ interrupted, calledMs }: Turn, timeoutMs: number | undefined): Promise<void> {
+  async #begin(
+    { interrupted, calledMs }: AdmittedCall,
+    timeoutMs: number | undefined,
+  ): Promise<void> {
     const cluster = this.#cluster;
     const startMs = this.#nowMs();
     const outage = this.#outage;
@@ -218,7 +221,7 @@ export class TransactionRunner {
 
   async #runOpen<T>(
     work: (open: RunningTransaction) => T | PromiseLike<T>,
-    turn: Turn,
+    call: AdmittedCall,
     timeoutMs: number | undefined,
   ): Promise<T> {
     this.#writer ??= this.#newWriter();
@@ -226,8 +229,8 @@ export class TransactionRunner {
     this.#open = open;
     const startMs = this.#nowMs();
     try {
-      const value = await this.#prepare(open, work, turn.interrupted, timeoutMs === undefined);
-      const limits = { leftMs: this.#cluster.timeLeft(), signal: turn.cancelled };
+      const value = await this.#prepare(open, work, call.interrupted, timeoutMs === undefined);
+      const limits = { leftMs: this.#cluster.timeLeft(), signal: call.cancelled };
       if (open.isOpened) await this.#session.commit(limits);
       open.end("committed");
       this.#outage = undefined;

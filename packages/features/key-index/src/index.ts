@@ -7,5 +7,5 @@ export { INDEX_LIMITS, type IndexOptions, type RunMaker } from "./io/index-optio
 export { IndexPart } from "./io/index-part.ts";
 export { makeRun, type RunJob } from "./io/make-run.ts";
 export type * from "./ports/partition-keys.ts";
-export { ReadTurns } from "./io/read-turns.ts";
+export { ReadScheduler } from "./io/read-scheduler.ts";
 export { RevisionLists } from "./io/revision-lists.ts";

@@ -26,7 +26,7 @@ export class KeyQueues {
   /** Keys that have just lost a conflict. The retry may lose again, so it travels alone. */
   readonly #losers = new Set<number>();
   #gathering: KeyQueue | undefined;
-  #turn = 0;
+  #rotation = 0;
 
   constructor(newQueue: (number: number) => KeyQueue) {
     this.#newQueue = newQueue;
@@ -74,7 +74,7 @@ export class KeyQueues {
     // No appends should gather behind one that travels alone.
     if (idle === this.#gathering) this.#gathering = undefined;
     if (idle !== undefined) return idle;
-    if (queues.length === QUEUES_MAX) return queues[this.#turn++ % QUEUES_MAX] as KeyQueue;
+    if (queues.length === QUEUES_MAX) return queues[this.#rotation++ % QUEUES_MAX] as KeyQueue;
     const queue = this.#newQueue(queues.length);
     queues.push(queue);
     return queue;

@@ -104,9 +104,9 @@ export interface TopicImage {
   readonly schedules?: TopicSchedules;
   readonly keyIndexBuild?: KeyIndexBuild;
   /** How often its archive was turned off or lost. */
-  readonly archiveTurn?: number;
-  /** The archives with a lower `archiveTurn` were in a store that is lost. */
-  readonly firstArchiveTurn?: number;
+  readonly archiveGeneration?: number;
+  /** The archives with a lower `archiveGeneration` were in a store that is lost. */
+  readonly firstArchiveGeneration?: number;
 }
 
 /**

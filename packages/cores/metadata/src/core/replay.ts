@@ -79,7 +79,7 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
     case "archive-changed":
       return { ...image, archive: record.archive };
     case "topic-archive-ended":
-      return withTopic(image, record.topicId, { archiveTurn: record.turn });
+      return withTopic(image, record.topicId, { archiveGeneration: record.turn });
     case "topic-archive-lost":
       return withLostArchive(image, record.topicId, record.turn);
     case "deleted-archive-noted":
@@ -219,8 +219,15 @@ function topicOf(topics: PersistentMap<TopicId, TopicImage>, topicId: TopicId): 
   return present(topics.get(topicId), `topic ${topicId}`);
 }
 
-function withLostArchive(image: MetadataImage, topicId: TopicId, turn: number): MetadataImage {
-  return withTopic(image, topicId, { archiveTurn: turn, firstArchiveTurn: turn });
+function withLostArchive(
+  image: MetadataImage,
+  topicId: TopicId,
+  generation: number,
+): MetadataImage {
+  return withTopic(image, topicId, {
+    archiveGeneration: generation,
+    firstArchiveGeneration: generation,
+  });
 }
 
 function withDeletedArchive(image: MetadataImage, deleted: DeletedArchive): MetadataImage {

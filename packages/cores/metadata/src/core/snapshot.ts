@@ -53,7 +53,12 @@ export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
 }
 
 function* topicRecordsOf(image: TopicImage): Iterable<MetadataRecord> {
-  const { archiveTurn: turn, firstArchiveTurn: first, keyIndexBuild: build, ...withQueues } = image;
+  const {
+    archiveGeneration: turn,
+    firstArchiveGeneration: first,
+    keyIndexBuild: build,
+    ...withQueues
+  } = image;
   const { queues = [], nextQueueNumber: nextNumber, schedules: _, ...topic } = withQueues;
   const { topicId } = topic;
   yield { type: "topic-created", ...topic };

@@ -278,14 +278,14 @@ export class RunningArchive implements ArchivedRecords {
     this.#leader.step();
   }
 
-  #renew(turn: number): void {
+  #renew(generation: number): void {
     if (this.#isRenewing) return;
     // An upload of this generation must not be recorded in the next one.
     this.stopLeading();
     const { state: replica, clock } = this.#context;
     this.#isRenewing = proposeToArchive(replica, {
       type: "renew",
-      turn,
+      turn: generation,
       clusterId: this.#options.clusterId,
       nowMs: Math.floor(clock.wallMs()),
     });

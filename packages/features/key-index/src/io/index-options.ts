@@ -2,7 +2,7 @@ import type { Timers, Random } from "@stratalog/base";
 import type { FindRevisions } from "./find-revisions.ts";
 import type { MakeRun } from "./make-run.ts";
 import type { RunLocation } from "./posting-store.ts";
-import type { ReadTurns } from "./read-turns.ts";
+import type { ReadScheduler } from "./read-scheduler.ts";
 import type { RevisionLists } from "./revision-lists.ts";
 
 /** The newest postings are written as a run when they reach either limit of the table. */
@@ -38,7 +38,7 @@ export interface IndexOptions extends RunLocation {
   /** Decompresses a batch. If the result is still compressed, the batch is unreadable. */
   readonly inflate: (batch: Uint8Array) => Promise<Uint8Array>;
   /** Shared by all indexes of a broker. */
-  readonly readTurns: ReadTurns;
+  readonly readScheduler: ReadScheduler;
   /** Also shared by all indexes of a broker. */
   readonly revisionLists: RevisionLists;
   /** Whether the in-memory tables of all the broker's indexes together have too many rows. */

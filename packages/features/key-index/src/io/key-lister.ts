@@ -108,11 +108,11 @@ export class KeyLister {
   }
 
   #readInTurn(rest: Float64Array) {
-    const { readTurns, inflate } = this.#options;
+    const { readScheduler, inflate } = this.#options;
     const { state, clock } = this.#context;
     const offsets = Array.from(rest.subarray(0, STEP_OFFSETS_MAX));
     const maxBytes = READ_BYTES_MAX - this.#readBytes;
-    return readTurns.run(rest.length, this.#deadlineMs - clock.monotonicMs(), () =>
+    return readScheduler.run(rest.length, this.#deadlineMs - clock.monotonicMs(), () =>
       state.log.readRecords({ offsets, maxBytes, inflate, isOver: this.#isOver }),
     );
   }

@@ -124,7 +124,7 @@ export class KeyReader {
   async #inTurn<T>(recordCount: number, step: () => Promise<T>): Promise<T | undefined> {
     if (this.#isOver()) return undefined;
     const waitMs = this.#deadlineMs - this.#clock.monotonicMs();
-    return await this.#options.readTurns.run(recordCount, waitMs, async () =>
+    return await this.#options.readScheduler.run(recordCount, waitMs, async () =>
       this.#isOver() ? undefined : await step(),
     );
   }

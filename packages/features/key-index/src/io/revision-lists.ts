@@ -26,7 +26,7 @@ interface Entry extends ListingPosition {
  * index, so only one is made at a time, and it is kept for the next pages.
  */
 export class RevisionLists {
-  readonly #turn = new Semaphore(1);
+  readonly #semaphore = new Semaphore(1);
   /** The one that was used last comes last. */
   readonly #entries = new Set<Entry>();
   #openCount = 0;
@@ -68,7 +68,7 @@ export class RevisionLists {
       throw new CodedError("THROTTLED", "this broker is preparing too many listings; retry");
     }
     this.#openCount++;
-    const pass = this.#turn.run(makePass).finally(() => this.#openCount--);
+    const pass = this.#semaphore.run(makePass).finally(() => this.#openCount--);
     const entry: Entry = { ...position, owner, pass, usedMs: 0 };
     pass.then(
       (list) => this.#keep(entry, list),

@@ -14,7 +14,7 @@ import { type IndexSettings, NO_INDEX } from "../core/index-settings.ts";
 import { findRevisions } from "../io/find-revisions.ts";
 import { IndexPart } from "../io/index-part.ts";
 import { makeRun } from "../io/make-run.ts";
-import { ReadTurns } from "../io/read-turns.ts";
+import { ReadScheduler } from "../io/read-scheduler.ts";
 import { RevisionLists } from "../io/revision-lists.ts";
 import type { KeyedRequest, KeyReadRequest } from "../ports/partition-keys.ts";
 
@@ -72,7 +72,7 @@ export class IndexHarness {
       // Two blocks, so that tests meet hits, misses and replaced blocks.
       blockCache: new RunBlockCache(8_192),
       // Tests await their reads without advancing the time.
-      readTurns: new ReadTurns({ after: time.after.bind(time), endOfTurn: setImmediate }),
+      readScheduler: new ReadScheduler({ after: time.after.bind(time), endOfTurn: setImmediate }),
       revisionLists: new RevisionLists(),
       timers: time,
       random: new SeededRandom(time.monotonicMs()),

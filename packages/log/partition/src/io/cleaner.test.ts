@@ -27,7 +27,7 @@ test.each([
   const setLag = (minLagMs: number): void =>
     cleaner.set(group, { ...cleaned, policy: { ...EAGER_POLICY, minLagMs } });
   const cleaner = new Cleaner({
-    turns: new Semaphore(1),
+    semaphore: new Semaphore(1),
     sieve: sieveOn(fixture.fileSystem, { keyBytes: 1_024, seed: 0 }),
     pace: {
       sizes: () => ({ blockBytes: 500, stepBytes: 500, syncBytes: 500 }),
@@ -52,7 +52,7 @@ test("a log counts as failing from its second failure in a row until a sweep pas
   await fixture.store.checkpoint();
   let isBroken = true;
   const cleaner = new Cleaner({
-    turns: new Semaphore(1),
+    semaphore: new Semaphore(1),
     sieve: sieveOn(fixture.fileSystem, { keyBytes: 1_024, seed: 0 }),
     pace: {
       sizes: () => ({ blockBytes: 500, stepBytes: 500, syncBytes: 500 }),

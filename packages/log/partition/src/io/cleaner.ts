@@ -154,9 +154,9 @@ export class Cleaner {
   }
 
   async #clean(cleaned: CleanedReplica, group: number): Promise<boolean> {
-    const { turns, logger } = this.#options;
+    const { semaphore, logger } = this.#options;
     const { log, policy, replica } = cleaned;
-    const isCleaned = await turns.run(() =>
+    const isCleaned = await semaphore.run(() =>
       log.clean({
         ...roundRequest(this.#options, replica, () => this.#has(group, cleaned)),
         policy,

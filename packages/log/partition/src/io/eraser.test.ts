@@ -40,7 +40,7 @@ function setUp({
   const mark = { offset: markOffset, timestampMs: time.wallMs() + aheadMs };
   const findMark = async (fromOffset) => (mark.offset >= fromOffset ? mark : undefined);
   const eraser = new Eraser({
-    turns: new Semaphore(1),
+    semaphore: new Semaphore(1),
     leftovers: { purgeWal: async () => steps.push("purge") > 0 && isPurged },
     checkpoint: async () => void steps.push("checkpoint"),
     isWalStale: () => isWalStale,

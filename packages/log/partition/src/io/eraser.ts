@@ -185,7 +185,7 @@ export class Eraser {
     // commit is stored. For a while the pass waits for that, which saves a second pass.
     const lastOffset = nowMs < mark.sealed.untilMs ? mark.sealed.endOffset - 1 : 0;
     const dueOffset = Math.max(mark.offset, lastOffset);
-    const isSifted = await this.#options.turns.run(() => {
+    const isSifted = await this.#options.semaphore.run(() => {
       const request = roundRequest(this.#options, replica, isWanted);
       return log.sift({ ...request, policy: { mergeSpanMs } }, dueOffset);
     });

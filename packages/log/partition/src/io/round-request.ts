@@ -8,7 +8,7 @@ export interface RoundTools {
   readonly sieve: Sieve;
   readonly pace: CleaningPace;
   /** Has one place, because the sieve serves one round at a time. */
-  readonly turns: Semaphore;
+  readonly semaphore: Semaphore;
 }
 
 /** What a rewrite of a log asks of its replica. */

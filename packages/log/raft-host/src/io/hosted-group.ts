@@ -32,7 +32,7 @@ import { GroupMembers } from "./membership/group-members.ts";
 import { MemberSteps } from "./membership/member-steps.ts";
 import { ReadRequests } from "./read-requests.ts";
 import { createSnapshot } from "./snapshot-source.ts";
-import type { Turn } from "./turn.ts";
+import type { CollectedWork } from "./collected-work.ts";
 
 /**
  * One Raft group on a host, around its core (`node`, the algorithm without I/O). In a turn of the
@@ -58,7 +58,7 @@ export class HostedGroup implements RaftGroup {
   readonly #leadership: Leadership;
   readonly #applier: Applier;
   #steps: MemberSteps | undefined;
-  #turn: Turn | undefined;
+  #collected: CollectedWork | undefined;
   /** The listener is storing a leader's snapshot; `#turn` waits until it is done. */
   #isInstalling = false;
   #failure: string | undefined;
@@ -225,7 +225,7 @@ export class HostedGroup implements RaftGroup {
   collect(): GroupWork | undefined {
     if (this.#failure !== undefined || this.#isInstalling) return undefined;
     this.#reads.endTurn();
-    if (this.#turn === undefined) {
+    if (this.#collected === undefined) {
       if (this.node.appliedIndex < this.#options.appliedIndex) this.#skipDroppedFrames();
       if (!this.node.hasReady()) return undefined;
       const ready = this.node.ready();
@@ -234,12 +234,12 @@ export class HostedGroup implements RaftGroup {
       const append = messages.find((message) => message.type === "storage-append");
       const { term, role, leader, commitIndex } = this.node;
       const state = { term, role, leader, commitIndex };
-      this.#turn = { messages, wants, append, state, truncatedFrom: undefined };
+      this.#collected = { messages, wants, append, state, truncatedFrom: undefined };
       if (append?.snapshot !== undefined && !this.#install(append.snapshot)) return undefined;
     }
     try {
-      const work = this.#storage.beginWrite(this.#turn.append, this.node.role !== "leader");
-      this.#turn.truncatedFrom = work.truncatedFrom;
+      const work = this.#storage.beginWrite(this.#collected.append, this.node.role !== "leader");
+      this.#collected.truncatedFrom = work.truncatedFrom;
       return work;
     } catch (error) {
       this.fail(failureOf(error));
@@ -259,12 +259,12 @@ export class HostedGroup implements RaftGroup {
 
   /** Second step of a turn, after the storage took the writes and made them visible. */
   finish(): void {
-    const turn = this.#turn;
-    if (turn === undefined || this.#isInstalling || this.#failure !== undefined) return;
-    this.#turn = undefined;
-    this.#reportRole(turn.state);
-    if (turn.truncatedFrom !== undefined) this.listener.onTruncated?.(turn.truncatedFrom);
-    for (const message of this.hibernation.inOrder(turn.messages)) {
+    const collected = this.#collected;
+    if (collected === undefined || this.#isInstalling || this.#failure !== undefined) return;
+    this.#collected = undefined;
+    this.#reportRole(collected.state);
+    if (collected.truncatedFrom !== undefined) this.listener.onTruncated?.(collected.truncatedFrom);
+    for (const message of this.hibernation.inOrder(collected.messages)) {
       if (message.type === "storage-apply") {
         const failure = this.#applier.apply(message);
         if (failure !== undefined) return this.fail(failure);
@@ -273,9 +273,9 @@ export class HostedGroup implements RaftGroup {
         this.deliver(message);
       }
     }
-    this.#reportCommit(turn.state);
+    this.#reportCommit(collected.state);
     this.#reads.release(this.#delivery.index);
-    for (const want of turn.wants) this.#options.host.fetch(this, want);
+    for (const want of collected.wants) this.#options.host.fetch(this, want);
     if (this.node.hasReady()) this.#options.host.resume(this);
   }
 
@@ -404,14 +404,14 @@ export class HostedGroup implements RaftGroup {
    * Reports entries that the followers made durable before this leader's own disk did. They are
    * committed, and not applied yet.
    */
-  #reportCommit({ term, role, commitIndex }: Turn["state"]): void {
+  #reportCommit({ term, role, commitIndex }: CollectedWork["state"]): void {
     if (role !== "leader" || commitIndex <= this.#delivery.index) return;
     if (commitIndex === this.#reportedCommitIndex) return;
     this.#reportedCommitIndex = commitIndex;
     this.listener.onCommitIndex?.(commitIndex, term);
   }
 
-  #reportRole({ term, role, leader }: Omit<Turn["state"], "commitIndex">): void {
+  #reportRole({ term, role, leader }: Omit<CollectedWork["state"], "commitIndex">): void {
     if (this.#term === term && this.#role === role && this.#leader === leader) return;
     if (this.#role !== role) this.#options.host.onRole(this.#role, role);
     this.#term = term;

@@ -31,7 +31,7 @@ import { Outbox } from "./outbox.ts";
 import { OversizedSnapshots } from "./oversized-snapshots.ts";
 import { RecordRoom } from "./record-room.ts";
 import { SnapshotSender } from "./snapshot-transfer.ts";
-import { Turns } from "./turns.ts";
+import { ReadyLoop } from "./ready-loop.ts";
 
 /** Ticks between writes of commit indexes that changed without any other write. */
 const COMMIT_WRITE_TICKS = 20;
@@ -47,7 +47,7 @@ export class RaftHost {
   readonly #limits: HostLimits;
   readonly #timing: HostTiming;
   readonly #groups = new Map<GroupNumber, HostedGroup>();
-  readonly #turns: Turns;
+  readonly #readyLoop: ReadyLoop;
   readonly #outbox: Outbox;
   readonly #fetches: FetchQueue;
   readonly #elections: Elections;
@@ -71,14 +71,14 @@ export class RaftHost {
     const { electionTicks, heartbeatTicks } = this.#timing;
     this.#fetches = new FetchQueue(this.#limits.fetchCountMax, timers);
     this.#budgets = proposalBudgets(this.#limits);
-    this.#room = new RecordRoom(options.takesRecords ?? (() => true), () => this.#turns.count);
+    this.#room = new RecordRoom(options.takesRecords ?? (() => true), () => this.#readyLoop.count);
     this.#outbox = new Outbox({
       peers,
       codec,
       batchBytesMax: this.#limits.batchBytesMax,
       onUndelivered: (to, message) => this.#handleUndelivered(to, message),
     });
-    this.#turns = new Turns({
+    this.#readyLoop = new ReadyLoop({
       storage,
       timers,
       outbox: this.#outbox,
@@ -110,14 +110,14 @@ export class RaftHost {
       silenceTicks: Math.floor(electionTicks / 2),
       send: (to, message) => {
         this.#outbox.add(to, { group: LINK_GROUP, message, frames: NO_FRAMES });
-        this.#turns.schedule();
+        this.#readyLoop.schedule();
       },
       markDirty: (group) => this.#markDirty(group),
       onAwake: () => this.#ticks.endRest(),
     });
     this.#stopped = new StoppedReplicas((to, message) => {
       this.#send(to, message);
-      this.#turns.schedule();
+      this.#readyLoop.schedule();
     });
     this.#inbox = this.#createInbox();
     this.#ticks = this.#createTicks();
@@ -140,11 +140,11 @@ export class RaftHost {
     this.#elections.stop();
     // After a restart, only the stored commit index protects acknowledged entries from a leader
     // whose disk was rolled back.
-    this.#turns.writeCommits([...this.#groups.values()]);
+    this.#readyLoop.writeCommits([...this.#groups.values()]);
     for (const group of this.#groups.values()) group.close();
     this.#groups.clear();
-    this.#turns.clear();
-    await this.#turns.drain();
+    this.#readyLoop.clear();
+    await this.#readyLoop.drain();
   }
 
   /** Adds a group whose log exists in the storage. It takes part from the next turn on. */
@@ -185,7 +185,7 @@ export class RaftHost {
     if (hosted?.hasFailed !== true) this.#stopped.drop(group);
     if (hosted === undefined) return;
     this.#forget(hosted);
-    await this.#turns.whenDone(hosted);
+    await this.#readyLoop.whenDone(hosted);
   }
 
   /**
@@ -218,7 +218,7 @@ export class RaftHost {
       campaignCount: this.#elections.counts.campaign,
       electedCount: this.#elections.counts.elected,
       hibernatingCount: this.#hibernation.hibernatingCount,
-      drainCount: this.#turns.count,
+      drainCount: this.#readyLoop.count,
       stallCount: this.#ticks.stallCount,
       uncommittedBytes: this.#budgets.data.totalBytes + this.#budgets.command.totalBytes,
       strayMessageCount: this.#stopped.strayCount,
@@ -289,7 +289,7 @@ export class RaftHost {
     return {
       isAbsent: (replica) => !this.#reaches(replicaIdentity(replica).brokerId),
       store: (group, write) => {
-        if (this.#groups.get(group.group) === group) this.#turns.writeState(group, write);
+        if (this.#groups.get(group.group) === group) this.#readyLoop.writeState(group, write);
       },
       onLeaderDemoted: (group) => this.#elections.handleStopped(group, group.node.leader),
       follow: (group) => this.#hibernation.follow(group),
@@ -297,7 +297,7 @@ export class RaftHost {
       onCandidateRefused: (group) => this.#elections.handleRefused(group),
       markDirty: (group) => this.#markDirty(group),
       resume: (group) => {
-        if (this.#groups.get(group.group) === group) this.#turns.add(group);
+        if (this.#groups.get(group.group) === group) this.#readyLoop.add(group);
       },
       send: (to, message) => this.#send(to, message),
       sendSnapshot: (group, message) => this.#sendSnapshot(group, message),
@@ -318,7 +318,7 @@ export class RaftHost {
   #markDirty(group: HostedGroup | undefined): void {
     if (group === undefined || this.#groups.get(group.group) !== group) return;
     this.#hibernation.wake(group);
-    this.#turns.add(group);
+    this.#readyLoop.add(group);
   }
 
   #tick(): void {
@@ -326,7 +326,7 @@ export class RaftHost {
     const { tickCount } = this.#hibernation;
     if (tickCount - this.#commitWriteTick < COMMIT_WRITE_TICKS) return;
     this.#commitWriteTick = tickCount;
-    this.#turns.writeCommits(this.#hibernation.takeActive());
+    this.#readyLoop.writeCommits(this.#hibernation.takeActive());
   }
 
   /** False for this broker itself: a message to it is for a replica that was replaced here. */
@@ -380,7 +380,7 @@ export class RaftHost {
     const { group } = hosted;
     this.#hibernation.drop(hosted);
     this.#groups.delete(group);
-    this.#turns.drop(hosted);
+    this.#readyLoop.drop(hosted);
     this.#elections.drop(group);
     this.#fetches.drop(group);
     this.#snapshotSender.drop(group);

@@ -13,7 +13,7 @@ import type {
 } from "@stratalog/services";
 import type { CoordinatorHost } from "../host/coordinator-host.ts";
 import { classicAsGroup, classicDetails, classicListing } from "./classic-view.ts";
-import { GroupTurns } from "./group-turns.ts";
+import { RequestCoalescer } from "./request-coalescer.ts";
 import { backupOfGroups, progressInState } from "./groups-backup.ts";
 import type { GroupsPartition, GroupsSettings } from "./groups-partition.ts";
 import { KafkaGroupRouter } from "./kafka-group-router.ts";
@@ -30,11 +30,11 @@ export class GroupCoordinators implements GroupCoordinator {
   /** Serves the group requests of Kafka's clients. */
   readonly kafkaGroups: KafkaGroupRouter;
   readonly #host: CoordinatorHost<GroupsSettings, GroupsPartition>;
-  readonly #descriptions: GroupTurns<undefined, GroupDetails>;
+  readonly #descriptions: RequestCoalescer<undefined, GroupDetails>;
 
   constructor(host: CoordinatorHost<GroupsSettings, GroupsPartition>) {
     this.#host = host;
-    this.#descriptions = new GroupTurns(host.context.timers, async (groupId, waiting) => {
+    this.#descriptions = new RequestCoalescer(host.context.timers, async (groupId, waiting) => {
       const details = await this.#describe(groupId);
       return { results: waiting.map(() => details), memberCount: details.members.length };
     });

@@ -5,15 +5,15 @@ import {
   type MemberOutcomes,
   type MemberResponse,
 } from "@stratalog/groups";
-import { GroupTurns } from "./group-turns.ts";
+import { RequestCoalescer } from "./request-coalescer.ts";
 import type { GroupsReplica } from "./groups-machine.ts";
 
 /** Submits the commands of each group's members in order, and in batches that share a rebalance. */
 export class MemberCommands {
-  readonly #turns: GroupTurns<MemberCommand, MemberOutcomes[number]>;
+  readonly #coalescer: RequestCoalescer<MemberCommand, MemberOutcomes[number]>;
 
   constructor(machine: GroupsReplica, timers: Timers) {
-    this.#turns = new GroupTurns(timers, async (groupId, waiting) => {
+    this.#coalescer = new RequestCoalescer(timers, async (groupId, waiting) => {
       const commands = waiting.slice(0, batchLength(waiting));
       const before = machine.state.groups.get(groupId)?.members;
       const answer = await machine.submit({ type: "member-batch", groupId, commands });
@@ -26,7 +26,7 @@ export class MemberCommands {
   }
 
   async submit(command: MemberCommand): Promise<MemberResponse> {
-    const outcome = await this.#turns.add(command.groupId, command);
+    const outcome = await this.#coalescer.add(command.groupId, command);
     if (!outcome.ok) throw refusalError(outcome);
     return outcome.response;
   }

@@ -47,7 +47,7 @@ export class SurvivingArchive {
       const backup = best === undefined ? this.#backups.get(address.partition) : undefined;
       return { remains, ...(backup && { backup }) };
     }
-    const key = `${topic.topicId}/${address.partition}/${topic.archiveTurn ?? 0}`;
+    const key = `${topic.topicId}/${address.partition}/${topic.archiveGeneration ?? 0}`;
     const archived = isArchived(topic.config) ? this.#partitions.get(key) : undefined;
     if (archived === undefined) return { remains };
     const { endOffset, isWhole } = archived.state;

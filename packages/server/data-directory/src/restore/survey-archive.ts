@@ -79,13 +79,13 @@ export async function surveyArchive(
   const clockBackups = await latestSeries(store, clusterIds, "clocks");
   const clocks = await readNewestIntact(store, clockBackups, clockBackupShape);
   const slowClocks = clocks.intact ? slowClocksAt(clocks.intact.content, options.nowMs) : [];
-  const turns = new Semaphore(PARALLEL_PARTITIONS);
+  const semaphore = new Semaphore(PARALLEL_PARTITIONS);
   let done = 0;
   const partitions = await Promise.all(
     places.map(async ({ topic, partition }) => {
-      const place = { topicId: topic.topicId, partition, generation: topic.archiveTurn ?? 0 };
+      const place = { topicId: topic.topicId, partition, generation: topic.archiveGeneration ?? 0 };
       const stored = new StoredPartition(store, place);
-      const found = await turns.run(() =>
+      const found = await semaphore.run(() =>
         surveyPartition(stored, topic, clusterIds, { ...options, slowClocks }),
       );
       onProgress?.({ unit: "partitions", done: ++done, total: places.length });
@@ -199,10 +199,10 @@ async function intactMark(stored: StoredPartition, clusterIds: readonly string[]
 }
 
 /** Stands for a mark that was never written. */
-function initialRestorePoint(clusterId: string, turn: number, begunMs: number): ArchiveState {
+function initialRestorePoint(clusterId: string, generation: number, begunMs: number): ArchiveState {
   const tip = { endOffset: 0, totalBytes: 0, maxTimestampMs: 0, completeOffset: 0 };
   const homes = [{ clusterId, fromOffset: 0 }];
-  return { turn, isOn: true, isWhole: false, begunMs, homes, startOffset: 0, ...tip };
+  return { turn: generation, isOn: true, isWhole: false, begunMs, homes, startOffset: 0, ...tip };
 }
 
 /** Finds all missing objects, and the damaged ones among those that a restore downloads. */

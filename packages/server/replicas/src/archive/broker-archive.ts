@@ -103,7 +103,7 @@ export class BrokerArchive implements ReplicaArchives {
   readonly isDiskShort = (): boolean => this.#isDiskShort;
 
   readonly firstGenerationOf = (topicId: TopicId): number =>
-    this.#local.view.image.topics.get(topicId)?.firstArchiveTurn ?? 0;
+    this.#local.view.image.topics.get(topicId)?.firstArchiveGeneration ?? 0;
 
   readonly canRenew = (): boolean => this.#local.view.image.featureLevel >= LEVEL.storeReplacement;
 

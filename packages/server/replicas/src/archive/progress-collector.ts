@@ -14,7 +14,7 @@ type CollectingBroker = Pick<LocalBroker, "view" | "leaders" | "calls">;
 export class ProgressCollector {
   readonly #local: CollectingBroker;
   readonly #groupsTopic: string;
-  readonly #turns = new Semaphore(PARALLEL_CALLS);
+  readonly #semaphore = new Semaphore(PARALLEL_CALLS);
 
   constructor(local: CollectingBroker, groupsTopic: string) {
     this.#local = local;
@@ -83,7 +83,7 @@ export class ProgressCollector {
       return await ask(leader ?? noLeader(), partition);
     };
     try {
-      return await Promise.all(partitions.map((one) => this.#turns.run(() => askLeader(one))));
+      return await Promise.all(partitions.map((one) => this.#semaphore.run(() => askLeader(one))));
     } finally {
       ended.abort();
     }

@@ -40,12 +40,12 @@ export function defineArchivePart(
 }
 
 /** What a topic asks of the archives of its partitions. */
-function archiveSettingsOf({ config, archiveTurn = 0 }: TopicImage): ArchiveSettings {
+function archiveSettingsOf({ config, archiveGeneration = 0 }: TopicImage): ArchiveSettings {
   const { uploadIntervalMs, ...local } = archiveNumbers(config);
   const erasureMs = erasureMsOf(config);
   return {
     isOn: isArchived(config),
-    generation: archiveTurn,
+    generation: archiveGeneration,
     keepsLocalCopy: staysWhole(config),
     isCompacted: hasCleanupPolicy(config, "compact"),
     isPaused: archiveFlag(config, "remote.log.copy.disable"),

@@ -153,7 +153,10 @@ export class StoreReplacer implements StoreReplacements {
     }
     const owners = [lost, ...(image.archive?.earlier ?? [])];
     const check = async ({ topic, partition, startOffset, firstKeptOffset }: PartitionRemains) => {
-      const { topicId, archiveTurn: generation = 0 } = present(topicByName(image, topic), topic);
+      const { topicId, archiveGeneration: generation = 0 } = present(
+        topicByName(image, topic),
+        topic,
+      );
       const stored = new StoredPartition(store, { topicId, partition, generation });
       for (const { clusterId } of owners) {
         const [object] = await stored.page(

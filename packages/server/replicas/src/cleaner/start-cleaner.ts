@@ -58,7 +58,7 @@ export function startCleaner(
   const watch = new LoadWatch(time, () => logs.stats());
   const { signal } = stopping;
   const pace = new CleanerPace({ ...budget, time, signal, load: () => watch.load() });
-  const shared = { ...options, pace, time, turns: new Semaphore(1) };
+  const shared = { ...options, pace, time, semaphore: new Semaphore(1) };
   const eraser = new Eraser({
     ...shared,
     ...options.erasing,

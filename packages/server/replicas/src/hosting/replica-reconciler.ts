@@ -192,7 +192,7 @@ export class ReplicaReconciler {
           topic.queues !== wanted.topic.queues ||
           topic.schedules !== wanted.topic.schedules ||
           topic.keyIndexBuild !== wanted.topic.keyIndexBuild ||
-          topic.archiveTurn !== wanted.topic.archiveTurn ||
+          topic.archiveGeneration !== wanted.topic.archiveGeneration ||
           partition !== wanted.partition;
         if (isAffected) running.replica.updateTopic?.(wanted.topic);
       }

@@ -7,7 +7,7 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import {
-  ReadTurns,
+  ReadScheduler,
   RevisionLists,
   RunBlockCache,
   INDEX_LIMITS,
@@ -60,7 +60,7 @@ export class ReplicaIndexes {
   readonly #options: ReplicaIndexesOptions;
   readonly #lookupSemaphore: Semaphore;
   readonly #blockCache: RunBlockCache;
-  readonly #readTurns: ReadTurns;
+  readonly #readScheduler: ReadScheduler;
   readonly #revisionLists = new RevisionLists();
   /** The rows that each open index had at its last maintenance. */
   readonly #rowCounts = new Map<IndexPart, number>();
@@ -71,7 +71,7 @@ export class ReplicaIndexes {
   constructor(options: ReplicaIndexesOptions) {
     this.#options = options;
     this.#lookupSemaphore = createLookupSemaphore(options.fileSystem);
-    this.#readTurns = new ReadTurns(options.timers);
+    this.#readScheduler = new ReadScheduler(options.timers);
     this.#blockCache = new RunBlockCache(options.limits?.cacheBytes ?? INDEX_LIMITS.cacheBytes);
   }
 
@@ -91,7 +91,7 @@ export class ReplicaIndexes {
         ...options,
         lookupSemaphore: this.#lookupSemaphore,
         blockCache: this.#blockCache,
-        readTurns: this.#readTurns,
+        readScheduler: this.#readScheduler,
         findRevisions: this.#options.findRevisions,
         revisionLists: this.#revisionLists,
         isShortOfMemory,

@@ -60,12 +60,12 @@ export class BucketRules implements StoreWatcher {
     this.#checked = state;
     // Turning an archive off gives its records up, before any command says so.
     if (state?.isOn !== true || state.turn < topic.place.generation) return;
-    const { base, homes, startOffset, turn } = state;
+    const { base, homes, startOffset, turn: generation } = state;
     if (base !== undefined) this.#checkCovered(baseFolder(state), startOffset, base.endOffset);
     for (const [at, { clusterId, fromOffset }] of homes.entries()) {
       const endOffset = homes[at + 1]?.fromOffset ?? state.endOffset;
       this.#checkCovered(
-        folderOf(clusterId, turn),
+        folderOf(clusterId, generation),
         Math.max(fromOffset, obsoleteEndOf(state)),
         endOffset,
       );
@@ -106,12 +106,12 @@ export class BucketRules implements StoreWatcher {
   }
 }
 
-function folderOf(clusterId: string, turn: number): string {
-  return `${topicFolder(clusterId, TOPIC_ID)}0${turn === 0 ? "" : `.${turn}`}/`;
+function folderOf(clusterId: string, generation: number): string {
+  return `${topicFolder(clusterId, TOPIC_ID)}0${generation === 0 ? "" : `.${generation}`}/`;
 }
 
-function baseFolder({ base, turn }: ArchiveState): string {
+function baseFolder({ base, turn: generation }: ArchiveState): string {
   if (base === undefined) return "";
   const id = [base.term, base.attempt].map((count) => count.toString(16).padStart(8, "0"));
-  return `${folderOf(base.clusterId, turn)}whole/${id.join("-")}/`;
+  return `${folderOf(base.clusterId, generation)}whole/${id.join("-")}/`;
 }

@@ -84,7 +84,7 @@ export class SimCompaction {
       if (!isOfDisk) kernel.fail(error);
     };
     const cleaner = new Cleaner({
-      turns: new Semaphore(1),
+      semaphore: new Semaphore(1),
       sieve: sieveOn(member.disk.fileSystem, {
         keyBytes: this.#pick([400, 8_192, 8_192]),
         seed: member.id,

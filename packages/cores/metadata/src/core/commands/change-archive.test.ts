@@ -34,7 +34,7 @@ test("turning it off needs consent, and begins a turn that a snapshot keeps", ()
   expect(() => alter({ "remote.storage.enable": "false" })).toThrow("deletes all its archived");
   alter(OFF);
   alter(OFF);
-  expect(orders().archiveTurn).toBe(1);
+  expect(orders().archiveGeneration).toBe(1);
   const { value: image } = metadataFormat.decodeSnapshot(
     metadataFormat.encodeSnapshot(cluster.image),
   );

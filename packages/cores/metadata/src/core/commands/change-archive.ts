@@ -46,8 +46,8 @@ export function handleChangeArchive(
 
 /** What the deletion of a topic leaves behind, if it was ever archived. */
 export function noteDeletedArchive(topic: TopicImage): readonly MetadataRecord[] {
-  const { topicId, name, config, archiveTurn } = topic;
-  const hasObjects = isArchived(config) || archiveTurn !== undefined;
+  const { topicId, name, config, archiveGeneration } = topic;
+  const hasObjects = isArchived(config) || archiveGeneration !== undefined;
   return hasObjects ? [{ type: "deleted-archive-noted", deleted: { topicId, name } }] : [];
 }
 
@@ -73,7 +73,7 @@ export function refuseNewArchive(
 /** The records that new settings add for a topic's archive, or why they are refused. */
 export function changeTopicArchive(
   image: MetadataImage,
-  { topicId, name, config: before, archiveTurn = 0 }: TopicImage,
+  { topicId, name, config: before, archiveGeneration = 0 }: TopicImage,
   config: TopicConfigOverrides,
 ): readonly MetadataRecord[] | Refusal {
   if (!isArchived(before)) return refuseNewArchive(image, config) ?? [];
@@ -88,7 +88,7 @@ export function changeTopicArchive(
   }
   if (isArchived(config)) return [];
   if (archiveFlag(config, "remote.log.delete.on.disable")) {
-    return [{ type: "topic-archive-ended", topicId, turn: archiveTurn + 1 }];
+    return [{ type: "topic-archive-ended", topicId, turn: archiveGeneration + 1 }];
   }
   const lost = staysWhole(before) ? "its backup" : "all its archived records, from the disks too";
   return refused(

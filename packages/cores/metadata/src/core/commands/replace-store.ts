@@ -27,9 +27,9 @@ export function handleReplaceStore(
   // A repeated or concurrent command must not give up the new store too.
   if (archive.storeId !== lostStoreId) return accept([], {});
   const records: MetadataRecord[] = [];
-  for (const { topicId, config, archiveTurn = 0 } of topics.values()) {
+  for (const { topicId, config, archiveGeneration = 0 } of topics.values()) {
     if (isArchived(config))
-      records.push({ type: "topic-archive-lost", topicId, turn: archiveTurn + 1 });
+      records.push({ type: "topic-archive-lost", topicId, turn: archiveGeneration + 1 });
   }
   // This record comes last. A replica that trusted the new store before it knew of the loss would
   // drop records from its disk that only the lost store had.

@@ -52,7 +52,7 @@ export class SegmentIndex {
   readonly #segment: IndexedSegment;
   readonly #stored: StoredIndex;
   /** Loads and writes run one at a time, so that concurrent readers share a load. */
-  readonly #turns = new Semaphore(1);
+  readonly #semaphore = new Semaphore(1);
   /** Changes whenever the cached entries become outdated. Page n has the key `#key + 1 + n`. */
   #key: number;
   /** All rows, from the first use of an open segment until the file has those of the sealed one. */
@@ -102,7 +102,7 @@ export class SegmentIndex {
   async allRows(fileBytes = Infinity): Promise<SparseIndex> {
     return (
       this.#heldRows() ??
-      this.#turns.run(async () => this.#heldRows() ?? this.#load({ fileBytes, method: "read" }))
+      this.#semaphore.run(async () => this.#heldRows() ?? this.#load({ fileBytes, method: "read" }))
     );
   }
 
@@ -150,7 +150,7 @@ export class SegmentIndex {
 
   /** Builds the index from the segment alone, unless that has happened since `rebuildCount`. */
   rebuild(rebuildCount: number): Promise<void> {
-    return this.#turns.run(async () => {
+    return this.#semaphore.run(async () => {
       if (rebuildCount !== this.rebuildCount) return;
       await this.#load({ fileBytes: Infinity, method: undefined });
       this.rebuildCount++;
@@ -160,7 +160,7 @@ export class SegmentIndex {
   /** Appends new rows to the file. Those of a sealed segment then move to the cache. */
   async persist(): Promise<void> {
     if (this.#writable === undefined) return;
-    await this.#turns.run(async () => {
+    await this.#semaphore.run(async () => {
       const rows = this.#writable;
       if (rows === undefined) return;
       const { info } = this.#segment;
@@ -178,7 +178,7 @@ export class SegmentIndex {
 
   /** See `Segment.checkIndexFile`. */
   checkFile(): Promise<void> {
-    return this.#turns.run(async () => {
+    return this.#semaphore.run(async () => {
       if (this.#isTiny(this.#segment.info.sizeBytes)) return;
       const method = "readUncached";
       const file = await this.#stored.verify(this.#segment.info, () => {}, method);
@@ -216,7 +216,7 @@ export class SegmentIndex {
 
   /** The directory of a sealed segment whose file is complete, or else all rows. */
   #open(fileBytes: number): Promise<SparseIndex | IndexDirectory> {
-    return this.#turns.run(async () => {
+    return this.#semaphore.run(async () => {
       const held = this.#held();
       if (held !== undefined) return held;
       const { info } = this.#segment;

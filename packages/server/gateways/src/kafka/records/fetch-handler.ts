@@ -26,14 +26,14 @@ export function fetchHandler(settings: KafkaSettings) {
   const rackReaders = new RackReaders(settings);
   return kafkaHandler(fetchApi, "fetch", async (request, call): Promise<Response> => {
     // A turn is this request's use of a session, which remembers partitions between requests.
-    const turn = sessions.begin(request, call);
-    if ("errorCode" in turn) return { errorCode: turn.errorCode, responses: [] };
+    const plan = sessions.begin(request, call);
+    if ("errorCode" in plan) return { errorCode: plan.errorCode, responses: [] };
     try {
       if (call.isOverQuota) {
         // Clients accept an answer without partitions only when it has a throttle time.
         return {
           errorCode: KAFKA_ERRORS.NONE,
-          sessionId: turn.sessionId,
+          sessionId: plan.sessionId,
           responses: [],
           throttleTimeMs: 1,
         };
@@ -50,10 +50,10 @@ export function fetchHandler(settings: KafkaSettings) {
         rackReader,
         signal: call.signal,
       };
-      const results = await turn.poll.poll(limits, turn.answer);
+      const results = await plan.poll.poll(limits, plan.answer);
       return {
         errorCode: KAFKA_ERRORS.NONE,
-        sessionId: turn.sessionId,
+        sessionId: plan.sessionId,
         responses: byTopic(
           results,
           (result) =>
@@ -62,7 +62,7 @@ export function fetchHandler(settings: KafkaSettings) {
         ),
       };
     } finally {
-      turn.end();
+      plan.end();
     }
   });
 }

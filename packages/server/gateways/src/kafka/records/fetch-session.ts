@@ -16,7 +16,7 @@ const SESSION_ID_MAX = 0x7fff_ffff;
 const SESSION_PARTITIONS_MAX = 10_000;
 
 /** What one fetch request needs: the partitions to poll, and which of them to answer. */
-export interface FetchTurn {
+export interface FetchPlan {
   readonly poll: PollSession;
   /** 0: the client sends all partitions with each request. */
   readonly sessionId: number;
@@ -50,7 +50,7 @@ export class FetchSessions {
    * Begins a request. A `sessionEpoch` above 0 continues a session, 0 opens a new one, and -1
    * fetches without one. Returns an error code when the client must open a new session.
    */
-  begin(request: Request, call: KafkaCall): FetchTurn | { readonly errorCode: number } {
+  begin(request: Request, call: KafkaCall): FetchPlan | { readonly errorCode: number } {
     const { sessionId, sessionEpoch } = request;
     const { client, principal } = call;
     if (sessionEpoch > 0) return this.#continue(request, call);
@@ -70,7 +70,7 @@ export class FetchSessions {
     return { poll, sessionId: id, answer: "all", end: () => {} };
   }
 
-  #continue(request: Request, call: KafkaCall): FetchTurn | { readonly errorCode: number } {
+  #continue(request: Request, call: KafkaCall): FetchPlan | { readonly errorCode: number } {
     const session = this.#byClient.get(call.client);
     if (session?.id !== request.sessionId || session.principal !== call.principal) {
       return { errorCode: KAFKA_ERRORS.FETCH_SESSION_ID_NOT_FOUND };

@@ -34,7 +34,7 @@ const PAUSE_MS_PER_TEN = 2;
  * and all that arrive until the end of the pause after it share the next turn. Since the pause
  * grows with the group, a large group takes no larger share of the CPU time than a small one.
  */
-export class GroupTurns<Request, Result> {
+export class RequestCoalescer<Request, Result> {
   readonly #timers: Timers;
   readonly #serve: Serve<Request, Result>;
   /** Has a group during its turns and pauses. */

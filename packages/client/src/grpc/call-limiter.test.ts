@@ -1,12 +1,12 @@
 import { CodedError } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
-import { CALLS_IN_FLIGHT_MAX, CallTurns } from "./call-turns.ts";
+import { CALLS_IN_FLIGHT_MAX, CallLimiter } from "./call-limiter.ts";
 
 /** Makes calls to a broker that needs `answerMs` for each, and collects how they end. */
 function burst(count: number, answerMs: number, limits: object = {}) {
   const time = new ManualTime();
-  const turns = new CallTurns({ clock: time, timers: time });
+  const limiter = new CallLimiter({ clock: time, timers: time });
   const ends: string[] = [];
   const call = (timeoutMs: number) =>
     new Promise<void>((resolve, reject) => {
@@ -14,7 +14,7 @@ function burst(count: number, answerMs: number, limits: object = {}) {
       else time.after(timeoutMs, () => reject(new CodedError("REQUEST_TIMED_OUT", "late")));
     });
   for (let n = 0; n < count; n++) {
-    turns.run({ timeoutMs: 300, totalMs: 30_000, ...limits }, call).then(
+    limiter.run({ timeoutMs: 300, totalMs: 30_000, ...limits }, call).then(
       () => ends.push("answered"),
       (error: CodedError) => ends.push(error.code),
     );

@@ -21,7 +21,7 @@ interface Waiting {
  * An attempt's timeout begins with its turn. It waits for that only while the broker keeps
  * answering, so that a broker that is down does not hold up the attempts at other brokers.
  */
-export class CallTurns {
+export class CallLimiter {
   readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #waiting = new Set<Waiting>();

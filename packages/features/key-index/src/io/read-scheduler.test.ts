@@ -1,12 +1,13 @@
 import { machineTimers } from "@stratalog/base";
 import { expect, it } from "vitest";
-import { ReadTurns } from "./read-turns.ts";
+import { ReadScheduler } from "./read-scheduler.ts";
 
 it("lets the event loop run between steps that never wait for the disk", async () => {
-  const turns = new ReadTurns(machineTimers);
+  const scheduler = new ReadScheduler(machineTimers);
   let stepCount = 0;
   const read = async () => {
-    for (let left = 10; left > 0; left--) await turns.run(left, Infinity, async () => stepCount++);
+    for (let left = 10; left > 0; left--)
+      await scheduler.run(left, Infinity, async () => stepCount++);
   };
   const reads = Promise.all(Array.from({ length: 100 }, read));
 

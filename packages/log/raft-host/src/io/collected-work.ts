@@ -1,7 +1,7 @@
 import type { Message, RoleName, StorageAppendMessage, Want } from "raft-ts";
 
 /** What a `HostedGroup` took from its Raft core in `collect`, and keeps until its `finish`. */
-export interface Turn {
+export interface CollectedWork {
   readonly messages: readonly Message[];
   /** Ranges of the log that the core needs read from disk. */
   readonly wants: readonly Want[];

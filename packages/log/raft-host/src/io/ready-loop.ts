@@ -5,7 +5,7 @@ import type { HostedGroup } from "./hosted-group.ts";
 import type { Outbox } from "./outbox.ts";
 import { WriteBatches } from "./write-batches.ts";
 
-export interface TurnsOptions {
+export interface ReadyLoopOptions {
   readonly storage: GroupLogStorage;
   readonly timers: Timers;
   readonly outbox: Outbox;
@@ -30,14 +30,14 @@ const PASS_COUNT_MAX = 4;
  * messages that promise stored state, such as a vote: they are held back until the group's writes
  * are durable.
  */
-export class Turns {
-  readonly #options: TurnsOptions;
+export class ReadyLoop {
+  readonly #options: ReadyLoopOptions;
   readonly #batches: WriteBatches;
   #dirty = new Set<HostedGroup>();
   #isScheduled = false;
   #count = 0;
 
-  constructor(options: TurnsOptions) {
+  constructor(options: ReadyLoopOptions) {
     this.#options = options;
     this.#batches = new WriteBatches(options.storage, () => this.schedule());
   }

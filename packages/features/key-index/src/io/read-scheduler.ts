@@ -1,11 +1,11 @@
 import type { Timer, Timers } from "@stratalog/base";
 
 /** With more, a short read would queue at the disk behind the long ones. */
-const TURNS_MAX = 4;
+const SLOTS_MAX = 4;
 
 interface Waiter {
   readonly recordCount: number;
-  readonly start: (hasTurn: boolean) => void;
+  readonly start: (hasSlot: boolean) => void;
   timer?: Timer | undefined;
 }
 
@@ -14,7 +14,7 @@ interface Waiter {
  * to the read with the fewest records left, and to the one that has waited longest. So a shorter
  * read overtakes any number of longer ones, and those still advance.
  */
-export class ReadTurns {
+export class ReadScheduler {
   readonly #timers: Pick<Timers, "after" | "endOfTurn">;
   /** Oldest first. The limit on a listener's open calls bounds their number. */
   readonly #waiting: Waiter[] = [];
@@ -31,7 +31,7 @@ export class ReadTurns {
     waitMs: number,
     step: () => Promise<T>,
   ): Promise<T | undefined> {
-    if (this.#runningCount < TURNS_MAX) this.#runningCount++;
+    if (this.#runningCount < SLOTS_MAX) this.#runningCount++;
     else if (!(await this.#wait(recordCount, waitMs))) return undefined;
     try {
       return await step();
@@ -64,9 +64,9 @@ export class ReadTurns {
     this.#end(next, true);
   }
 
-  #end(waiter: Waiter, hasTurn: boolean): void {
+  #end(waiter: Waiter, hasSlot: boolean): void {
     this.#waiting.splice(this.#waiting.indexOf(waiter), 1);
     waiter.timer?.cancel();
-    waiter.start(hasTurn);
+    waiter.start(hasSlot);
   }
 }

@@ -6,7 +6,7 @@ export function keyName(key: Uint8Array): string {
 }
 
 /** Runs the work of one name in the order of its calls, and that of different names side by side. */
-export class KeyTurns {
+export class KeyedMutex {
   readonly #scope: Scope;
   /** Settles when the newest work of a name has ended. */
   readonly #newest = new Map<string, Promise<unknown>>();
