@@ -2,7 +2,7 @@ import type { Mutant } from "../mutant.ts";
 
 const PATCH = "packages/log/log-store/src/core/mending/patch.ts";
 const MENDER = "packages/log/log-store/src/io/mending/log-mender.ts";
-const SURVEY = "packages/log/log-store/src/io/mending/segment-survey.ts";
+const SALVAGE_INDEX = "packages/log/log-store/src/io/mending/salvage-index.ts";
 
 /** Bugs in the repair of damaged ranges, which the simulation alone must find. */
 export const PLANTED_IN_MENDING: readonly Mutant[] = [
@@ -14,7 +14,7 @@ export const PLANTED_IN_MENDING: readonly Mutant[] = [
   },
   {
     id: "a read skips a hole",
-    path: SURVEY,
+    path: SALVAGE_INDEX,
     find: "throw rangeDamage(path, part);",
     replace: "continue;",
   },

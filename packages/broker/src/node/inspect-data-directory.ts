@@ -11,7 +11,7 @@ import {
   type LogReport,
   NodeFileSystem,
 } from "@stratalog/log-store";
-import { TransactionSurvey } from "@stratalog/partition";
+import { TransactionScan } from "@stratalog/partition";
 import { decodeBatch, loadCodec } from "@stratalog/record-batch";
 import { exportSetAside, type OldFilesReport } from "./export-set-aside.ts";
 
@@ -100,13 +100,13 @@ export async function exportDataDirectory(
   options: ExportOptions = {},
 ): Promise<ExportReport> {
   for (const compression of ["gzip", "zstd"] as const) await loadCodec(compression);
-  const surveys = new Map<string, { log: PartitionLog; survey: TransactionSurvey }>();
-  const surveyOf = (log: PartitionLog): TransactionSurvey => {
+  const surveys = new Map<string, { log: PartitionLog; scan: TransactionScan }>();
+  const surveyOf = (log: PartitionLog): TransactionScan => {
     // Files that were set aside may have another history of the same partition.
     const key = `${log.group}-${log.replicaEpoch}`;
-    const known = surveys.get(key) ?? { log, survey: new TransactionSurvey() };
+    const known = surveys.get(key) ?? { log, scan: new TransactionScan() };
     surveys.set(key, known);
-    return known.survey;
+    return known.scan;
   };
   const exportBy = async (read: (take: FrameTaker) => Promise<ReadReport>) => {
     // An outcome follows its records in the log, at any distance, so the files are read twice.
@@ -118,8 +118,8 @@ export async function exportDataDirectory(
         onRecord({ ...record, topic, partition, offset: BigInt(record.offset) });
       }
     });
-    const undecided = [...surveys.values()].flatMap(({ log: { topic, partition }, survey }) => {
-      const offset = survey.undecidedOffset;
+    const undecided = [...surveys.values()].flatMap(({ log: { topic, partition }, scan }) => {
+      const offset = scan.undecidedOffset;
       return offset === undefined ? [] : [{ topic, partition, offset: BigInt(offset) }];
     });
     return { ...report, undecided };

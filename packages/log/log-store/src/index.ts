@@ -46,5 +46,5 @@ export type { Block, Sieve, SieveRules, SiftedBlock } from "./ports/sieve.ts";
 export { framesOfBatches } from "./core/mending/frames-of-batches.ts";
 export type { LentFrames, RangeRequest } from "./core/mending/patch.ts";
 export type { LogMender, MendResult } from "./io/mending/log-mender.ts";
-export { describeRange } from "./io/mending/segment-survey.ts";
+export { describeRange } from "./io/mending/salvage-index.ts";
 export type { RangeSource } from "./ports/range-source.ts";

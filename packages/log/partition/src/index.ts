@@ -33,4 +33,4 @@ export {
   type EraserOptions,
   type ErasureMark,
 } from "./io/eraser.ts";
-export { TransactionSurvey } from "./core/transaction-survey.ts";
+export { TransactionScan } from "./core/transaction-scan.ts";

@@ -8,7 +8,7 @@ import { parseExactly } from "../exact-json.ts";
 import type { Schema } from "../registry.ts";
 import { canonicalInput } from "./canonical-input.ts";
 import { type ProtoMessage, type ProtoMessages, protoMessagesOf } from "./proto-messages.ts";
-import { surveyWire } from "./wire-survey.ts";
+import { scanWire } from "./wire-scan.ts";
 
 /** The smallest first byte of a message: field numbers begin at 1, above three bits of type. */
 const TAG_MIN = 8;
@@ -27,7 +27,7 @@ export function protobufDecoder(schema: Schema): PayloadDecoder {
     };
     if (message === undefined) throw new Error("it names a message that the schema lacks");
     const { name, type } = message;
-    const unknown = surveyWire(type, bytes, allowance);
+    const unknown = scanWire(type, bytes, allowance);
     return {
       json: toJsonString(type, fromBinary(type, bytes, { readUnknownFields: false }), JSON_FORM),
       message: name,

@@ -111,7 +111,7 @@ export class RepairTerm {
     const { view } = this.#options;
     // Sizes add an entry per replica to each report, so they are asked for only when needed.
     let withSizes = this.isBusy;
-    await this.#survey(withSizes);
+    await this.#collectReports(withSizes);
     const upkeep = upkeepCommands(view.image, this.#reports, this.#health.disks);
     await this.#submitAll(upkeep.map((command) => this.#submit(command)));
     const isIdle = this.#health.isCalm && this.#idleImage === view.image;
@@ -120,7 +120,7 @@ export class RepairTerm {
     // Without sizes, a plan would not notice that one disk is fuller than another.
     if (!withSizes && this.#health.disks.areSeveral) {
       withSizes = true;
-      await this.#survey(withSizes);
+      await this.#collectReports(withSizes);
     }
     const changes = this.#plan();
     // A plan made without sizes is not carried out, since it could overfill a disk. Planning has
@@ -137,7 +137,7 @@ export class RepairTerm {
       this.#plannedImage === this.#options.view.image &&
       this.#planAgeMs < this.pauseMs;
     if (request.type === "describe" && isFresh) return repairsView(this.info);
-    await this.#survey(true);
+    await this.#collectReports(true);
     const { image } = this.#options.view;
     if (request.type === "rebalance" && request.isDryRun) {
       const { changes, pending } = this.#planWith("now");
@@ -159,7 +159,7 @@ export class RepairTerm {
     return repairsView(this.info);
   }
 
-  async #survey(withSizes: boolean): Promise<void> {
+  async #collectReports(withSizes: boolean): Promise<void> {
     const { view, calls, clock, logger } = this.#options;
     const reports = new Map<BrokerId, BrokerReport>();
     const ask = async (broker: BrokerId): Promise<void> => {

@@ -361,6 +361,6 @@ export class GroupLog {
   }
 }
 
-function needsPieces({ pieces, survey }: Segment): boolean {
-  return pieces.isBehind && survey === undefined;
+function needsPieces({ pieces, salvageIndex }: Segment): boolean {
+  return pieces.isBehind && salvageIndex === undefined;
 }

@@ -91,7 +91,7 @@ export class RecordReader {
       const last = searches.at(-1);
       const segment = this.#segmentOf(offset, last?.segment);
       if (segment === undefined) break;
-      if (segment.survey !== undefined) {
+      if (segment.salvageIndex !== undefined) {
         // The index of a segment with holes may be lost, and could not be built again.
         if (last !== undefined) break;
         return [async () => [await searchFirst(segment, kept)]];

@@ -6,12 +6,12 @@ import type { Segment } from "../segments/segment.ts";
 import type { SegmentSet } from "../segments/segment-set.ts";
 import type { LogStoreSettings } from "../store-options.ts";
 import type { Admit } from "./salvage-reader.ts";
-import { describeRange, rangeDamage, SegmentSurvey } from "./segment-survey.ts";
+import { describeRange, rangeDamage, SalvageIndex } from "./salvage-index.ts";
 
 /** How long a read waits for a repair before its caller has to try again. */
 const REPAIR_WAIT_MS = 3_000;
 /** Reads that keep failing have a segment with known holes surveyed at most this often. */
-const SURVEY_INTERVAL_MS = 10_000;
+const SCAN_INTERVAL_MS = 10_000;
 const SEAL_RETRY_MS = 50;
 const REPLACED_BY_SNAPSHOT = "old entries are damaged, and a snapshot takes their place";
 
@@ -49,9 +49,9 @@ export class DamageWatch {
   /** See `GroupLog.attachState`. */
   saveState: (() => Promise<number>) | undefined;
   readonly #deps: DamageWatchDependencies;
-  readonly #surveys = new Map<Segment, Promise<SegmentVerdict>>();
+  readonly #scans = new Map<Segment, Promise<SegmentVerdict>>();
   readonly #waiting = new Set<() => void>();
-  #surveyedMs = -Infinity;
+  #scannedMs = -Infinity;
   /** The last repair achieved nothing, so reads do not wait for the next. */
   #isStuck = false;
 
@@ -67,7 +67,7 @@ export class DamageWatch {
   }
 
   get holes(): readonly SegmentPart[] {
-    return this.damagedSegments.flatMap(({ survey }) => survey?.holes ?? []);
+    return this.damagedSegments.flatMap(({ salvageIndex }) => salvageIndex?.holes ?? []);
   }
 
   readonly termAt = (index: number): unknown => this.#deps.state.shape.runs.term(index);
@@ -95,11 +95,11 @@ export class DamageWatch {
     }
     let reported = error;
     if (!isRepairableDamage(error)) {
-      const isKnown = segment.survey !== undefined && (isRepeated || this.#hasJustSurveyed);
+      const isKnown = segment.salvageIndex !== undefined && (isRepeated || this.#hasJustScanned);
       const verdict = isKnown ? "damaged" : await this.examine(segment);
       if (state.damage !== undefined) throw error;
       if (verdict === "gone" || !(isKnown || isRepeated)) return;
-      const hole = segment.survey?.holes[0];
+      const hole = segment.salvageIndex?.holes[0];
       // The survey has found nothing that explains why this read fails again.
       if (verdict === "intact") onDamage(error.message);
       if (hole === undefined) throw error;
@@ -117,12 +117,12 @@ export class DamageWatch {
     if (segment?.info.baseIndex !== baseIndex) return "gone";
     if (state.damage !== undefined) return "damaged";
     try {
-      const survey = await this.#survey(segment, async (sizeBytes) => {
+      const salvageIndex = await this.#scan(segment, async (sizeBytes) => {
         await admit(sizeBytes);
         await this.whileOpen(sizeBytes);
         if (this.#isGone(segment)) throw new CodedError("OFFSET_OUT_OF_RANGE", "segment removed");
       });
-      if (survey.isIntact && segment.survey === undefined) {
+      if (salvageIndex.isIntact && segment.salvageIndex === undefined) {
         if (!this.#isGone(segment)) await segment.checkIndexFile();
         return "intact";
       }
@@ -137,9 +137,8 @@ export class DamageWatch {
   /** Surveys a segment and acts on the result, or joins the survey in progress. */
   examine(segment: Segment): Promise<SegmentVerdict> {
     const running =
-      this.#surveys.get(segment) ??
-      this.#examine(segment).finally(() => this.#surveys.delete(segment));
-    this.#surveys.set(segment, running);
+      this.#scans.get(segment) ?? this.#examine(segment).finally(() => this.#scans.delete(segment));
+    this.#scans.set(segment, running);
     return running;
   }
 
@@ -153,7 +152,7 @@ export class DamageWatch {
     const { state, writer, onDamage } = this.#deps;
     while (!this.#isGone(segment)) {
       const { generation } = state;
-      const [result] = await Promise.allSettled([this.#survey(segment, this.whileOpen)]);
+      const [result] = await Promise.allSettled([this.#scan(segment, this.whileOpen)]);
       // A cut changes the file first, and the facts only when it ends.
       await writer.drained();
       if (this.#isGone(segment)) break;
@@ -163,10 +162,10 @@ export class DamageWatch {
         onDamage(error.message);
         return "damaged";
       }
-      const survey = result.value;
-      if (survey.isIntact) return this.#note(segment, undefined);
-      if (generation !== state.generation && survey.info !== segment.info) continue;
-      const lost = await this.#lossOf(survey);
+      const salvageIndex = result.value;
+      if (salvageIndex.isIntact) return this.#note(segment, undefined);
+      if (generation !== state.generation && salvageIndex.info !== segment.info) continue;
+      const lost = await this.#lossOf(salvageIndex);
       if (this.#isGone(segment)) break;
       if (lost !== undefined) {
         onDamage(`${lost}; the replica has to be replaced`);
@@ -174,7 +173,8 @@ export class DamageWatch {
       }
       await this.#seal(segment);
       const { isSealed, sizeBytes } = segment.info;
-      if (isSealed && sizeBytes === survey.info.sizeBytes) return this.#note(segment, survey);
+      if (isSealed && sizeBytes === salvageIndex.info.sizeBytes)
+        return this.#note(segment, salvageIndex);
     }
     return "gone";
   }
@@ -191,7 +191,7 @@ export class DamageWatch {
   }
 
   /** Why the replica cannot go on with this damage; undefined when it can. */
-  async #lossOf({ holes, path, info }: SegmentSurvey): Promise<string | undefined> {
+  async #lossOf({ holes, path, info }: SalvageIndex): Promise<string | undefined> {
     const last = holes.at(-1);
     const lastIndex = (last?.toIndex ?? 1) - 1;
     const isEmpty = info.lastIndex < info.baseIndex;
@@ -215,15 +215,15 @@ export class DamageWatch {
     return isCovered();
   }
 
-  #note(segment: Segment, survey: SegmentSurvey | undefined): SegmentVerdict {
+  #note(segment: Segment, salvageIndex: SalvageIndex | undefined): SegmentVerdict {
     const { store, state, writer, segments, isPartition } = this.#deps;
-    const isNew = survey?.holes.length !== segment.survey?.holes.length;
-    segment.survey = survey;
-    if (survey === undefined) {
+    const isNew = salvageIndex?.holes.length !== segment.salvageIndex?.holes.length;
+    segment.salvageIndex = salvageIndex;
+    if (salvageIndex === undefined) {
       if (state.damagedSegments.delete(segment.info.baseIndex)) writer.infoChanged();
       return "intact";
     }
-    this.#surveyedMs = segments.context.clock.monotonicMs();
+    this.#scannedMs = segments.context.clock.monotonicMs();
     state.damagedSegments.add(segment.info.baseIndex);
     if (isNew) {
       this.#isStuck = false;
@@ -234,9 +234,9 @@ export class DamageWatch {
     return "damaged";
   }
 
-  #survey(segment: Segment, admit: Admit): Promise<SegmentSurvey> {
+  #scan(segment: Segment, admit: Admit): Promise<SalvageIndex> {
     const { context } = this.#deps.segments;
-    return SegmentSurvey.take(context, segment, { termAt: this.termAt, admit });
+    return SalvageIndex.take(context, segment, { termAt: this.termAt, admit });
   }
 
   #nextAttempt(): Promise<void> {
@@ -260,9 +260,9 @@ export class DamageWatch {
     return isRunning && state.damage === undefined && store.settings.mayMend();
   }
 
-  get #hasJustSurveyed(): boolean {
+  get #hasJustScanned(): boolean {
     const { clock } = this.#deps.segments.context;
-    return clock.monotonicMs() - this.#surveyedMs < SURVEY_INTERVAL_MS;
+    return clock.monotonicMs() - this.#scannedMs < SCAN_INTERVAL_MS;
   }
 
   #isGone(segment: Segment): boolean {

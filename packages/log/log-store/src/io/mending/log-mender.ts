@@ -15,7 +15,7 @@ import type { RangeSource } from "../../ports/range-source.ts";
 import type { GroupEntry, StoreDependencies } from "../groups/group-entry.ts";
 import type { Segment } from "../segments/segment.ts";
 import { writeMendedSegment } from "./mended-segment.ts";
-import type { SegmentSurvey } from "./segment-survey.ts";
+import type { SalvageIndex } from "./salvage-index.ts";
 
 /** Patches wait in memory. A larger hole is filled by several rewrites. */
 const PATCH_BYTES_MAX = 64 * 1024 * 1024;
@@ -114,9 +114,10 @@ export class LogMender {
     try {
       await rewrites.run(async () => {
         for (const segment of damage.damagedSegments) {
-          if (segment.survey === undefined) await damage.examine(segment);
-          const { survey } = segment;
-          if (survey !== undefined) await this.#mendSegment(segment, survey, request, result);
+          if (segment.salvageIndex === undefined) await damage.examine(segment);
+          const { salvageIndex } = segment;
+          if (salvageIndex !== undefined)
+            await this.#mendSegment(segment, salvageIndex, request, result);
         }
       });
     } finally {
@@ -128,24 +129,32 @@ export class LogMender {
 
   async #mendSegment(
     segment: Segment,
-    survey: SegmentSurvey,
+    salvageIndex: SalvageIndex,
     request: MendRequest,
     result: MendResult,
   ): Promise<void> {
     const { damage, segments } = this.#entry;
-    const patches = await this.#fetch(survey.holes, request, result.problems);
-    if (!this.isNeeded || (patches.length === 0 && survey.holes.length > 0)) return;
+    const patches = await this.#fetch(salvageIndex.holes, request, result.problems);
+    if (!this.isNeeded || (patches.length === 0 && salvageIndex.holes.length > 0)) return;
     const obstacle =
-      (await this.#obstacleTo(survey, patches)) ?? (await this.#unerase(erasedOffsetOf(patches)));
+      (await this.#obstacleTo(salvageIndex, patches)) ??
+      (await this.#unerase(erasedOffsetOf(patches)));
     if (obstacle !== undefined) return void result.problems.add(obstacle);
     const generation = segments.nextGeneration;
-    const mending = { survey, patches, generation, termAt: damage.termAt, admit: damage.whileOpen };
+    const mending = {
+      salvageIndex,
+      patches,
+      generation,
+      termAt: damage.termAt,
+      admit: damage.whileOpen,
+    };
     try {
       const mended = await writeMendedSegment(segments.context, mending);
       if (mended === undefined) {
         // Either the new file went bad, or more of the old one has since its survey.
         await damage.examine(segment);
-        if (segment.survey?.holes.length === survey.holes.length) result.badWriteCount++;
+        if (segment.salvageIndex?.holes.length === salvageIndex.holes.length)
+          result.badWriteCount++;
         result.problems.add("the repaired segment did not read back as it was written");
       } else if (await this.#install(segment, mended, patches)) {
         result.rewrittenCount++;
@@ -201,7 +210,7 @@ export class LogMender {
   }
 
   /** Why a segment cannot be rewritten now. */
-  async #obstacleTo({ info }: SegmentSurvey, patches: readonly Patch[]) {
+  async #obstacleTo({ info }: SalvageIndex, patches: readonly Patch[]) {
     const { damage, segments } = this.#entry;
     // Recovery may take facts about newer segments from the WAL, which knows of no rewrite.
     if (!(await damage.checkpointThrough(info.lastIndex))) {
@@ -242,7 +251,7 @@ export class LogMender {
       segments.replace([old], [mended]);
       state.rewritten(lastIndex);
       state.cleaning = patches.reduce(cleaningAfter, state.cleaning);
-      if (mended.survey === undefined) state.damagedSegments.delete(baseIndex);
+      if (mended.salvageIndex === undefined) state.damagedSegments.delete(baseIndex);
       return [old];
     });
   }

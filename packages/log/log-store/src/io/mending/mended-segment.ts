@@ -13,13 +13,13 @@ import {
 import { Segment } from "../segments/segment.ts";
 import type { SegmentContext } from "../segments/segment-context.ts";
 import { type Admit, SalvageReader } from "./salvage-reader.ts";
-import { SegmentSurvey } from "./segment-survey.ts";
+import { SalvageIndex } from "./salvage-index.ts";
 
 /** Syncs as it goes, so that a sync of the write-ahead log never waits for many bytes. */
 const SYNC_BYTES = 2 * 1024 * 1024;
 
 export interface Mending {
-  readonly survey: SegmentSurvey;
+  readonly salvageIndex: SalvageIndex;
   /** Ascending, and each within a hole. */
   readonly patches: readonly Patch[];
   readonly generation: number;
@@ -36,22 +36,22 @@ export async function writeMendedSegment(
   context: SegmentContext,
   mending: Mending,
 ): Promise<Segment | undefined> {
-  const { survey: old, patches, generation } = mending;
+  const { salvageIndex: old, patches, generation } = mending;
   const begun = { ...old.info, identity: context.nextIdentity(), isSealed: true, generation };
   let segment = new Segment(context, begun);
   try {
     const sizeBytes = await writeFile(context, segment.path, piecesOf(context, begun, mending));
     const file = { path: segment.path, info: { ...begun, sizeBytes } };
-    const survey = await SegmentSurvey.take(context, file, mending);
+    const salvageIndex = await SalvageIndex.take(context, file, mending);
     const left = old.holes.flatMap((hole) => rangesBetween(hole, patchesOf(hole, patches)));
     const isRight =
       left.length === 0
-        ? survey.isIntact
-        : survey.holes.every((hole) => left.some((each) => isWithin(hole, each)));
+        ? salvageIndex.isIntact
+        : salvageIndex.holes.every((hole) => left.some((each) => isWithin(hole, each)));
     if (isRight) {
-      segment = new Segment(context, infoOf(survey));
-      if (survey.isIntact) await segment.checkIndexFile();
-      else segment.survey = survey;
+      segment = new Segment(context, infoOf(salvageIndex));
+      if (salvageIndex.isIntact) await segment.checkIndexFile();
+      else segment.salvageIndex = salvageIndex;
       return segment;
     }
   } catch (error) {
@@ -62,7 +62,7 @@ export async function writeMendedSegment(
   return undefined;
 }
 
-function infoOf({ info, isIntact, maxTimestampMs, lacksTimes }: SegmentSurvey): SegmentInfo {
+function infoOf({ info, isIntact, maxTimestampMs, lacksTimes }: SalvageIndex): SegmentInfo {
   return {
     ...info,
     // The newest record may be in a hole.
@@ -78,14 +78,14 @@ function patchesOf(hole: SegmentPart, patches: readonly Patch[]): readonly Patch
 async function* piecesOf(
   context: SegmentContext,
   info: SegmentInfo,
-  { survey, patches, admit }: Mending,
+  { salvageIndex, patches, admit }: Mending,
 ): AsyncGenerator<readonly Uint8Array[], void, void> {
-  const reader = new SalvageReader(context, survey.path, admit);
-  const block = new Uint8Array(Math.min(SYNC_BYTES, survey.info.sizeBytes));
+  const reader = new SalvageReader(context, salvageIndex.path, admit);
+  const block = new Uint8Array(Math.min(SYNC_BYTES, salvageIndex.info.sizeBytes));
   // Zeros are no frame, so a scan that knows nothing of a hole cannot pass it unnoticed.
   const marker = new Uint8Array(FRAME_HEADER_BYTES);
   yield [encodeSegmentHeader({ ...context, ...info })];
-  for (const part of survey.parts) {
+  for (const part of salvageIndex.parts) {
     const own = patchesOf(part, patches);
     if (own.length > 0) {
       for (const range of [...own, ...rangesBetween(part, own)].sort(byIndex)) {

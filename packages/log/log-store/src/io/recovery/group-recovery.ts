@@ -12,7 +12,7 @@ import {
   segmentContext,
   type StoreDependencies,
 } from "../groups/group-entry.ts";
-import { SegmentSurvey } from "../mending/segment-survey.ts";
+import { SalvageIndex } from "../mending/salvage-index.ts";
 import type { Segment } from "../segments/segment.ts";
 import { SegmentSet } from "../segments/segment-set.ts";
 import { setAsideIfMarked } from "./set-aside.ts";
@@ -44,10 +44,10 @@ export async function cutGroup(
   const kept = segments.list.filter((segment) => segment.info.baseIndex < cutFrom);
   if (kept.length === 0) await context.fileSystem.makeDirectory(context.directory);
   const anyTerm = { termAt: () => undefined, admit: () => Promise.resolve() };
-  const surveyOf = deps.settings.mayMend()
-    ? (segment: Segment) => SegmentSurvey.take(context, segment, anyTerm)
+  const salvageIndexOf = deps.settings.mayMend()
+    ? (segment: Segment) => SalvageIndex.take(context, segment, anyTerm)
     : undefined;
-  const fileBytes = await verifyKept(plan, kept, surveyOf).catch((error: unknown) => {
+  const fileBytes = await verifyKept(plan, kept, salvageIndexOf).catch((error: unknown) => {
     // A later file of the same name must not get the handle of this one.
     for (const segment of kept) segment.close();
     throw error;
@@ -106,7 +106,7 @@ function damagedGroup(plan: GroupPlan, reason: string): CodedError {
 async function verifyKept(
   plan: GroupPlan,
   kept: readonly Segment[],
-  surveyOf: ((segment: Segment) => Promise<SegmentSurvey>) | undefined,
+  salvageIndexOf: ((segment: Segment) => Promise<SalvageIndex>) | undefined,
 ): Promise<ReadonlyMap<Segment, number>> {
   const { firstIndex } = plan.synced;
   const lastIndex = plan.reset === undefined ? plan.cutIndex : firstIndex - 1;
@@ -123,9 +123,10 @@ async function verifyKept(
       throw damagedGroup(plan, `${segment.path} ends at byte ${onDisk}, ${sizeBytes} were synced`);
     }
     await verifyPlaced(plan, segment, onDisk).catch(async (error: unknown) => {
-      if (surveyOf === undefined || CodedError.from(error).code !== "STORAGE_DAMAGED") throw error;
+      if (salvageIndexOf === undefined || CodedError.from(error).code !== "STORAGE_DAMAGED")
+        throw error;
       // The scan may have begun among older frames, whose damage can be repaired later.
-      await verifyPlaced(plan, await surveyOf(segment), onDisk);
+      await verifyPlaced(plan, await salvageIndexOf(segment), onDisk);
     });
     sizes.set(segment, onDisk);
     nextIndex = segmentLast + 1;

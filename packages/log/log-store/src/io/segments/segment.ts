@@ -17,7 +17,7 @@ import {
   isDiskFull,
   isUnreadable,
 } from "../../ports/file-system.ts";
-import type { SegmentSurvey } from "../mending/segment-survey.ts";
+import type { SalvageIndex } from "../mending/salvage-index.ts";
 import { PieceFile } from "../pieces/piece-file.ts";
 import { removeIfThere } from "../files/remove-if-there.ts";
 import type { SegmentContext } from "./segment-context.ts";
@@ -63,7 +63,7 @@ export class Segment {
   readonly pieces: PieceFile;
   freeing: Freeing = "at-once";
   /** Set while the file is known to be damaged. Scans then read what is intact. */
-  survey: SegmentSurvey | undefined;
+  salvageIndex: SalvageIndex | undefined;
   #info: SegmentInfo;
   readonly #index: SegmentIndex;
   #isPadded = false;
@@ -214,7 +214,7 @@ export class Segment {
     if (nextOffset < 0) throw this.#damaged(`frame ${from - 1} is missing`);
     await this.#context.handles.write(this.path, (handle) => handle.truncate(sizeBytes));
     this.#index.cut(index, sizeBytes);
-    this.survey = undefined;
+    this.salvageIndex = undefined;
     this.#info = {
       ...info,
       lastIndex: from - 1,
@@ -278,7 +278,7 @@ export class Segment {
    * the frame at its position, the index is built again from the segment.
    */
   async scanFrom(key: SearchKey, reading: Reading, visit: FrameVisitor): Promise<void> {
-    if (this.survey !== undefined) return this.survey.scanFrom(key, reading, visit);
+    if (this.salvageIndex !== undefined) return this.salvageIndex.scanFrom(key, reading, visit);
     const { rebuildCount } = this.#index;
     const start = await this.#startOf(key, reading);
     let isFirst = true;

@@ -33,7 +33,7 @@ const layouts = new WeakMap<DescMessage, Layout>();
  * for an object of a thousand fields. Throws where the bytes contradict the schema, which the
  * library does not check. Returns the first field that the schema lacks.
  */
-export function surveyWire(
+export function scanWire(
   message: DescMessage,
   bytes: Uint8Array,
   allowance: Allowance,

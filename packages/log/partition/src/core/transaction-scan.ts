@@ -3,7 +3,7 @@ import { decodeTransactionEnd, TRANSACTION_END_TAG } from "./transaction-end.ts"
 import { TransactionTable } from "./transaction-table.ts";
 
 /** What the frames of a log alone tell of its transactions, without a replica or a snapshot. */
-export class TransactionSurvey {
+export class TransactionScan {
   readonly #table = new TransactionTable();
 
   /** The first offset of the oldest transaction whose end was not among the frames. */

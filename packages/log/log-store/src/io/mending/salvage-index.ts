@@ -20,7 +20,7 @@ import { type Admit, SalvageReader } from "./salvage-reader.ts";
 /** Verifying a block occupies the event loop. */
 const BLOCK_BYTES = 256 * 1024;
 
-interface SurveyedFile {
+interface SalvagedFile {
   readonly path: string;
   readonly info: SegmentInfo;
 }
@@ -29,7 +29,7 @@ interface SurveyedFile {
  * Which entries of a segment file are intact, and where they are. While a segment has holes, its
  * survey takes the place of its index, which may be lost too and cannot be built from the file.
  */
-export class SegmentSurvey {
+export class SalvageIndex {
   readonly path: string;
   /** The segment as it was when the survey began. */
   readonly info: SegmentInfo;
@@ -40,7 +40,7 @@ export class SegmentSurvey {
   isIntact = false;
   readonly #context: SegmentContext;
 
-  private constructor(context: SegmentContext, { path, info }: SurveyedFile) {
+  private constructor(context: SegmentContext, { path, info }: SalvagedFile) {
     this.#context = context;
     this.path = path;
     this.info = info;
@@ -49,11 +49,11 @@ export class SegmentSurvey {
   /** Reads a whole file. Rejects with STORAGE_DAMAGED only when nothing of it can be saved. */
   static async take(
     context: SegmentContext,
-    file: SurveyedFile,
+    file: SalvagedFile,
     { termAt, admit }: { readonly termAt: (index: number) => unknown; readonly admit: Admit },
-  ): Promise<SegmentSurvey> {
-    const survey = new SegmentSurvey(context, file);
-    const { path, info } = survey;
+  ): Promise<SalvageIndex> {
+    const salvageIndex = new SalvageIndex(context, file);
+    const { path, info } = salvageIndex;
     const reader = new SalvageReader(context, path, admit);
     const finder = new RunFinder(info, termAt);
     const header = decodeSegmentHeader(await reader.read(new Uint8Array(SEGMENT_HEADER_BYTES), 0));
@@ -63,17 +63,17 @@ export class SegmentSurvey {
       const { position, frameBytes } = next;
       const sizeBytes = Math.min(Math.max(BLOCK_BYTES, frameBytes), info.sizeBytes - position);
       next = await context.buffers.lend(sizeBytes, async (block) =>
-        survey.#visit(await reader.read(block, position), position, finder),
+        salvageIndex.#visit(await reader.read(block, position), position, finder),
       );
     }
-    survey.parts = finder.parts();
-    survey.maxTimestampMs = finder.maxTimestampMs;
-    const runs = survey.parts.filter((part) => !isHole(part));
+    salvageIndex.parts = finder.parts();
+    salvageIndex.maxTimestampMs = finder.maxTimestampMs;
+    const runs = salvageIndex.parts.filter((part) => !isHole(part));
     const intactBytes = runs.reduce((sum, run) => sum + partBytes(run), SEGMENT_HEADER_BYTES);
     const isOurs = header?.identity === info.identity && header.baseIndex === info.baseIndex;
-    const isWhole = runs.length === survey.parts.length && intactBytes === info.sizeBytes;
-    survey.isIntact = isOurs && isWhole && !reader.hasLostBytes;
-    return survey;
+    const isWhole = runs.length === salvageIndex.parts.length && intactBytes === info.sizeBytes;
+    salvageIndex.isIntact = isOurs && isWhole && !reader.hasLostBytes;
+    return salvageIndex;
   }
 
   /** Takes the frames of a block. Returns where to go on, and the size of the frame there. */
