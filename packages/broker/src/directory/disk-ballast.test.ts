@@ -80,7 +80,7 @@ describe("the ballast", () => {
     await leave(fileSystem, 0);
     const again = await opened(fileSystem);
     expect(await isThere()).toBe(false);
-    await again.ballast.room(10);
+    await again.ballast.reserve(10);
   });
 
   test("takes its size on a disk that compresses and stores equal blocks once", async () => {
@@ -112,7 +112,7 @@ describe("a key-value store on a full disk", () => {
   function guarded(ballast: DiskBallast, inner: KeyValueStore) {
     const failures: unknown[] = [];
     const guard = {
-      room: (bytes: number) => ballast.room(bytes),
+      reserve: (bytes: number) => ballast.reserve(bytes),
       onFailed: (error: unknown) => failures.push(error),
     };
     return { store: new GuardedKeyValueStore(inner, guard), failures };
@@ -153,7 +153,7 @@ describe("a key-value store on a full disk", () => {
   test("is not promised the same room twice", async () => {
     const { fileSystem, time, ballast } = await opened();
     await leave(fileSystem, 0);
-    await ballast.room(10);
+    await ballast.reserve(10);
     const inner = new MemoryKeyValueStore();
     const { store } = guarded(ballast, inner);
     const disk = deferred<void>();
@@ -173,7 +173,7 @@ describe("a key-value store on a full disk", () => {
     const { fileSystem, time, ballast } = await opened(undefined, { ...silentLogger, error });
     const { store } = guarded(ballast, new MemoryKeyValueStore());
     await leave(fileSystem, 0);
-    await ballast.room(10);
+    await ballast.reserve(10);
     await leave(fileSystem, 0);
     const waiting = [put("a"), put("b")].map((change) => store.write([change], { sync: true }));
     await time.advanceAsync(0);

@@ -58,7 +58,7 @@ export class DiskBallast {
   #timer: Timer | undefined;
   #checking: Promise<void> = Promise.resolve();
   /** Serializes the checks for room. */
-  #roomQueue: Promise<unknown> = Promise.resolve();
+  #reservations: Promise<unknown> = Promise.resolve();
   /** Bytes that `room` has granted and that are not written yet. */
   #promisedBytes = 0;
   /** One function per waiting call of `room`, which ends its wait early. */
@@ -102,12 +102,12 @@ export class DiskBallast {
    * that frees space. The caller calls the returned function once the bytes are written; until then
    * the room is reserved. Rejects with CLOSED after `stop`.
    */
-  async room(bytes: number): Promise<() => void> {
+  async reserve(bytes: number): Promise<() => void> {
     if (this.#sizeBytes === 0) return () => {};
     for (let isFirst = true; ; isFirst = false) {
-      const checking = this.#roomQueue.then(() => this.#makeRoom(bytes));
+      const checking = this.#reservations.then(() => this.#makeRoom(bytes));
       // The next caller waits for this check to end, not for its result.
-      this.#roomQueue = checking.catch(() => {});
+      this.#reservations = checking.catch(() => {});
       const { isEnough, freeBytes } = await checking;
       if (isEnough) {
         return () => {

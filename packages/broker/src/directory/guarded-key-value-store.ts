@@ -7,7 +7,7 @@ export interface KeyValueGuard {
    * Resolves when there is room for this many bytes. The caller calls the returned function once
    * they are written.
    */
-  room(bytes: number): Promise<() => void>;
+  reserve(bytes: number): Promise<() => void>;
   /** Called when a write failed: the store can make nothing durable any more. */
   onFailed(error: unknown): void;
 }
@@ -39,13 +39,13 @@ export class GuardedKeyValueStore implements KeyValueStore {
     changes: readonly KeyValueChange[],
     options: { readonly sync: boolean },
   ): Promise<void> {
-    const room = this.#guard.room(sizeOf(changes));
-    this.#waiting.add(room);
+    const reserved = this.#guard.reserve(sizeOf(changes));
+    this.#waiting.add(reserved);
     let giveBack: () => void;
     try {
-      giveBack = await room;
+      giveBack = await reserved;
     } finally {
-      this.#waiting.delete(room);
+      this.#waiting.delete(reserved);
     }
     try {
       await this.#inner.write(changes, options);

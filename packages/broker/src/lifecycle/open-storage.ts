@@ -123,7 +123,7 @@ async function openKeyValueStore(
 ): Promise<GuardedKeyValueStore> {
   await ballast.open();
   const store = new GuardedKeyValueStore(await environment.openKeyValueStore(path), {
-    room: (bytes) => ballast.room(bytes),
+    reserve: (bytes) => ballast.reserve(bytes),
     onFailed: (error) => environment.onFatal("the key-value store cannot write", error),
   });
   try {

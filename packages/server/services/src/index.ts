@@ -40,7 +40,7 @@ export type { ServiceMetrics } from "./ports/service-metrics.ts";
 export type * from "./ports/store-replacements.ts";
 export type { ProduceOptions } from "./produce/produce-service.ts";
 export { type AppendOutcome, ProduceSession } from "./produce/produce-session.ts";
-export { RoomPause } from "./produce/produce-room.ts";
+export { BackpressurePause } from "./produce/produce-backpressure.ts";
 export type {
   JobAddress,
   JobChoice,

@@ -147,12 +147,16 @@ export function createServices(options: ServicesOptions): Services {
   const queues = new QueueService({ ...queueOptions, topics });
   const transactionRights = new TransactionRights(access);
   const produce = new ProduceService({ ...options, finder, transactionRights, quotas, budget });
-  const resultOptions = { ...queueOptions, room: produce.room, partitionClock: options.clock };
+  const resultOptions = {
+    ...queueOptions,
+    backpressure: produce.backpressure,
+    partitionClock: options.clock,
+  };
   const resultWriter = new ResultWriter(resultOptions);
   const work = new WorkService({ ...queueOptions, quotas, queues, resultWriter });
   const groups = new GroupService({ access, metadata, coordinator: options.coordinator });
   const kafkaGroups = new KafkaGroupService({ access, coordinator: options.coordinator });
-  metrics.watchInflightBytes(() => produce.room.usedBytes);
+  metrics.watchInflightBytes(() => produce.backpressure.usedBytes);
   return {
     ...accessControl,
     brokerId,

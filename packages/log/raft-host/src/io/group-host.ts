@@ -7,7 +7,7 @@ import type { AddGroupOptions } from "../ports/raft-group.ts";
 import type { GroupFailure } from "./group-failure.ts";
 import type { HostLimits, HostTiming } from "./host-options.ts";
 import type { ProposalBudgets } from "./leadership.ts";
-import type { RecordRoom } from "./record-room.ts";
+import type { DiskBudget } from "./disk-budget.ts";
 
 /** What a group needs from its host. */
 export interface GroupHost<Group> {
@@ -43,7 +43,7 @@ export interface HostedGroupOptions<Group> extends AddGroupOptions, HostTiming {
   readonly codec: FrameCodec;
   readonly limits: HostLimits;
   readonly budgets: ProposalBudgets;
-  readonly room: RecordRoom;
+  readonly diskBudget: DiskBudget;
   readonly clock: Clock;
   readonly random: (bound: number) => number;
 }

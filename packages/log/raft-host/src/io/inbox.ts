@@ -8,7 +8,7 @@ import type { FrameCodec } from "../ports/frame.ts";
 import type { Elections } from "./liveness/elections.ts";
 import type { HostedGroup } from "./hosted-group.ts";
 import type { Hibernation } from "./liveness/hibernation.ts";
-import type { RecordRoom } from "./record-room.ts";
+import type { DiskBudget } from "./disk-budget.ts";
 import { SnapshotReceiver } from "./snapshot-transfer.ts";
 
 /** Refused records count as awaited when no majority has stored them for so long. */
@@ -25,7 +25,7 @@ export interface InboxOptions {
   readonly hibernation: Hibernation;
   readonly elections: Elections;
   readonly markDirty: (group: HostedGroup) => void;
-  readonly room: RecordRoom;
+  readonly diskBudget: DiskBudget;
   readonly holdsEntries: (group: GroupNumber, leader: BrokerId) => boolean;
   readonly mayTruncate: (group: GroupNumber, fromIndex: number) => boolean;
   /** Called with a message for a replica that does not run here. */
@@ -108,10 +108,11 @@ export class Inbox {
     if (conflict !== undefined && !this.#options.mayTruncate(group, conflict)) return false;
     const bytes = recordBytesOf(append);
     if (bytes === 0) return true;
-    const { room } = this.#options;
+    const { diskBudget } = this.#options;
     const isTaken =
-      room.takesNew(group) || (this.#isAwaited(hosted, append) && room.takesAwaited(group, bytes));
-    if (isTaken) room.count(bytes);
+      diskBudget.takesNew(group) ||
+      (this.#isAwaited(hosted, append) && diskBudget.takesAwaited(group, bytes));
+    if (isTaken) diskBudget.count(bytes);
     return isTaken;
   }
 

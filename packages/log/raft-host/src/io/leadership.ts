@@ -4,7 +4,7 @@ import { RecentCommits } from "../core/recent-commits.ts";
 import type { Frame, FrameCodec } from "../ports/frame.ts";
 import type { LogView } from "../ports/log-storage.ts";
 import type { Proposal, ProposalResult } from "../ports/raft-group.ts";
-import type { RecordRoom } from "./record-room.ts";
+import type { DiskBudget } from "./disk-budget.ts";
 
 export interface LeadershipOptions {
   readonly group: GroupNumber;
@@ -12,7 +12,7 @@ export interface LeadershipOptions {
   readonly view: LogView;
   readonly codec: FrameCodec;
   readonly budgets: ProposalBudgets;
-  readonly room: RecordRoom;
+  readonly diskBudget: DiskBudget;
   readonly clock: Clock;
   readonly electionMs: number;
 }
@@ -74,19 +74,20 @@ export class Leadership {
   /** Appends an entry on this leader at `nextOffset`. */
   propose({ kind, payload, span }: Proposal): ProposalResult {
     if (!this.isHeld) return { ok: false, reason: "not-leader" };
-    const { codec, budgets, room, node, group } = this.#options;
+    const { codec, budgets, diskBudget, node, group } = this.#options;
     // `span` is the number of offsets that the entry takes: none for a command.
     assert((kind === "command") === (span === 0), () => `${kind} of span ${span}`);
     const [term, index, baseOffset] = [this.#term, node.lastIndex + 1, this.#nextOffset];
     const frame = codec.create({ kind, term, index, baseOffset, span, payload });
     const budget = kind === "command" ? budgets.command : budgets.data;
     if (!budget.hasRoom(group, frame.byteLength)) return { ok: false, reason: "overloaded" };
-    if (kind === "data" && !room.takesProposed(group)) return { ok: false, reason: "overloaded" };
+    if (kind === "data" && !diskBudget.takesProposed(group))
+      return { ok: false, reason: "overloaded" };
     const result = node.propose(frame);
     if (!result.accepted) return { ok: false, reason: refusalReason(result.reason) };
     assert(result.index === index && result.term === term, "a proposal took another position");
     budget.open(group, frame.byteLength);
-    if (kind === "data") room.count(frame.byteLength);
+    if (kind === "data") diskBudget.count(frame.byteLength);
     this.#nextOffset += span;
     return { ok: true, index, term, baseOffset };
   }

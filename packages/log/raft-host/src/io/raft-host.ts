@@ -29,7 +29,7 @@ import { TickSource } from "./liveness/tick-source.ts";
 import { FetchQueue } from "./log-adapter.ts";
 import { Outbox } from "./outbox.ts";
 import { OversizedSnapshots } from "./oversized-snapshots.ts";
-import { RecordRoom } from "./record-room.ts";
+import { DiskBudget } from "./disk-budget.ts";
 import { SnapshotSender } from "./snapshot-transfer.ts";
 import { ReadyLoop } from "./ready-loop.ts";
 
@@ -53,7 +53,7 @@ export class RaftHost {
   readonly #elections: Elections;
   readonly #hibernation: Hibernation;
   readonly #budgets: ProposalBudgets;
-  readonly #room: RecordRoom;
+  readonly #diskBudget: DiskBudget;
   readonly #snapshotSender: SnapshotSender;
   readonly #oversized: OversizedSnapshots;
   readonly #inbox: Inbox;
@@ -71,7 +71,10 @@ export class RaftHost {
     const { electionTicks, heartbeatTicks } = this.#timing;
     this.#fetches = new FetchQueue(this.#limits.fetchCountMax, timers);
     this.#budgets = proposalBudgets(this.#limits);
-    this.#room = new RecordRoom(options.takesRecords ?? (() => true), () => this.#readyLoop.count);
+    this.#diskBudget = new DiskBudget(
+      options.takesRecords ?? (() => true),
+      () => this.#readyLoop.count,
+    );
     this.#outbox = new Outbox({
       peers,
       codec,
@@ -161,7 +164,7 @@ export class RaftHost {
       codec: this.#options.codec,
       limits: this.#limits,
       budgets: this.#budgets,
-      room: this.#room,
+      diskBudget: this.#diskBudget,
       clock: this.#options.clock,
       ...this.#timing,
       random: (bound) => this.#options.random.below(bound),
@@ -266,7 +269,7 @@ export class RaftHost {
       hibernation: this.#hibernation,
       elections: this.#elections,
       markDirty: (group) => this.#markDirty(group),
-      room: this.#room,
+      diskBudget: this.#diskBudget,
       holdsEntries,
       mayTruncate: this.#options.mayTruncate ?? (() => true),
       onStray: (message) => this.#stopped.answer(message, this.#groups.get(message.group)?.self),

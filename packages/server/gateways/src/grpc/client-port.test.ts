@@ -51,7 +51,7 @@ async function openGrpcPort(): Promise<ContractPort> {
   return {
     cluster: api.cluster,
     coordinator: api.coordinator,
-    produceBudget: api.services.produce.room.budget,
+    produceBudget: api.services.produce.backpressure.budget,
     connect: () => grpcConnection(api),
     stop: (graceMs) => api.listener.stop(graceMs),
     [Symbol.asyncDispose]: () => api[Symbol.asyncDispose](),
@@ -67,7 +67,7 @@ async function openLocalPort(): Promise<ContractPort> {
   return {
     cluster,
     coordinator,
-    produceBudget: services.produce.room.budget,
+    produceBudget: services.produce.backpressure.budget,
     connect: () => port.connect(`client-${clientCount++}`),
     stop: (graceMs) => port.stop(graceMs),
     [Symbol.asyncDispose]: () => port.stop(0),

@@ -202,7 +202,7 @@ describe("GrpcListener", () => {
     const { raft } = api.cluster.harness("orders", 0);
     await settled(() => api.coordinator.received.length === 1);
     await settled(() => replica.describe().fetchWaiterCount === 1);
-    await settled(() => api.services.produce.room.budget.usedBytes > 0);
+    await settled(() => api.services.produce.backpressure.budget.usedBytes > 0);
     // The grace period outlasts the test: the stop must end as soon as the calls have.
     const stopped = api.listener.stop(600_000);
     await expect(poll).rejects.toMatchObject({ code: "BROKER_NOT_AVAILABLE" });
@@ -226,7 +226,7 @@ describe("GrpcListener", () => {
     });
     produce.on("data", () => {});
     produce.write({ appends: [{ correlation: 1, topic: "orders", batch: testBatch() }] });
-    await settled(() => api.services.produce.room.budget.usedBytes > 0);
+    await settled(() => api.services.produce.backpressure.budget.usedBytes > 0);
     await api.listener.stop(50);
     expect(await ended).toMatchObject({ code: expect.any(Number) });
     await api[Symbol.asyncDispose]();

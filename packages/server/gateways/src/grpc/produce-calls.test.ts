@@ -92,7 +92,7 @@ describe("produceStream", () => {
     expect(answers.map((answer) => answer.correlation)).toEqual([...Array(total).keys()]);
     expect(answers.map((answer) => answer.baseOffset)).toEqual([...Array(total).keys()]);
     expect(results.messageCount).toBeLessThan(total / 10);
-    expect(api.services.produce.room.budget.usedBytes).toBe(0);
+    expect(api.services.produce.backpressure.budget.usedBytes).toBe(0);
   });
 
   it("answers what is wrong with one batch and goes on with the others", async () => {
@@ -171,7 +171,7 @@ describe("produceStream", () => {
       stream.write({ appends: [{ correlation, topic: "orders", partition: 0, batch }] });
     }
     const { raft } = api.cluster.harness("orders", 0);
-    const produceBudget = api.services.produce.room.budget;
+    const produceBudget = api.services.produce.backpressure.budget;
     let highestBytes = 0;
     while (results.results.length < 40) {
       await new Promise((resolve) => setTimeout(resolve, 2));
@@ -187,7 +187,7 @@ describe("produceStream", () => {
   it("stores a burst for a busy partition without a refusal, and serves the others meanwhile", async () => {
     await using api = await startPort({ produceInflightBytes: 17_000_000 });
     const { raft } = api.cluster.harness("orders", 0);
-    const { room } = api.services.produce;
+    const { backpressure } = api.services.produce;
     raft.refusal = "overloaded";
     const append = { topic: "orders", timeoutMs: 300_000 };
     const batch = testBatch({ values: ["x".repeat(1_000_000)] });
@@ -195,7 +195,8 @@ describe("produceStream", () => {
     for (let correlation = 0; correlation < 20; correlation++) {
       burst.stream.write({ appends: [{ ...append, correlation, batch }] });
     }
-    while (room.usedBytes < 17 * batch.length && burst.results.messageCount === 0) await tick();
+    while (backpressure.usedBytes < 17 * batch.length && burst.results.messageCount === 0)
+      await tick();
     const client = api.client("ProduceService");
     const limits = { deadlineMs: Date.now() + append.timeoutMs };
     const unary = callUnary(client.produce.bind(client), { ...append, records: [{}] }, limits);
@@ -205,7 +206,7 @@ describe("produceStream", () => {
       await other.results.count(correlation);
     }
     // Each batch counts with its objects.
-    expect(room.usedBytes).toBe(17 * (batch.length + 2_500));
+    expect(backpressure.usedBytes).toBe(17 * (batch.length + 2_500));
     raft.refusal = undefined;
     await api.cluster.harness("orders", 0).time.advanceAsync(10);
     expect((await burst.results.count(20)).filter(({ error }) => error !== null)).toEqual([]);
@@ -240,13 +241,13 @@ describe("produceStream", () => {
     const { stream, results } = open(api);
     stream.write({ appends: [{ correlation: 1, topic: "orders", batch: testBatch() }] });
     stream.write({ appends: [{ correlation: 2, topic: "orders", batch: testBatch() }] });
-    while (api.services.produce.room.budget.usedBytes === 0) await tick();
+    while (api.services.produce.backpressure.budget.usedBytes === 0) await tick();
     stream.cancel();
     await results.ended;
     // The client's call ends before the broker sees the cancellation.
     await expect.poll(() => api.metrics.openStreamCount).toBe(0);
     api.cluster.harness("orders", 0).raft.commit();
-    await expect.poll(() => api.services.produce.room.budget.usedBytes).toBe(0);
+    await expect.poll(() => api.services.produce.backpressure.budget.usedBytes).toBe(0);
   });
 
   it("does not let a small batch keep a large message alive", async () => {

@@ -7,7 +7,7 @@ import type {
   RequestOf,
   ResponseTo,
 } from "@stratalog/kafka-protocol";
-import type { Call, ConnectedClient, RoomPause, Services } from "@stratalog/services";
+import type { Call, ConnectedClient, BackpressurePause, Services } from "@stratalog/services";
 import type { ConnectionLogIn } from "./sasl/connection-log-in.ts";
 
 /** One connection of a client, the same object for all of its requests. */
@@ -55,7 +55,7 @@ export interface KafkaCall extends Call {
   /** Whether the request has waited as long as it may, and its user is still over a quota. */
   readonly isOverQuota: boolean;
   /** Stops the reading of the connection while there is no room for its batches. */
-  readonly roomPause: RoomPause;
+  readonly backpressurePause: BackpressurePause;
   /** How long the client should wait before its next request. */
   throttleMs(): number;
   /** Logs that the request, or a part of it, is refused: many tools swallow the error. */

@@ -7,7 +7,7 @@ import {
   readRequestHeader,
   type RequestHeader,
 } from "@stratalog/kafka-protocol";
-import { type Principal, RoomPause } from "@stratalog/services";
+import { type Principal, BackpressurePause } from "@stratalog/services";
 import type { CallGuard } from "../sockets/call-guard.ts";
 import { FrameSplitter } from "./frame-splitter.ts";
 import type { KafkaCall, KafkaClient, KafkaHandler } from "./handler.ts";
@@ -74,7 +74,7 @@ export class KafkaConnection {
   #lingerTimer: Timer | undefined;
   #isCorked = false;
   #lastRequestMs: number;
-  readonly #roomPause = new RoomPause(() => this.#pace());
+  readonly #backpressurePause = new BackpressurePause(() => this.#pace());
 
   constructor(options: {
     readonly socket: Socket;
@@ -276,7 +276,7 @@ export class KafkaConnection {
       logger,
       logIn: this.#logIn,
       isOverQuota,
-      roomPause: this.#roomPause,
+      backpressurePause: this.#backpressurePause,
       throttleMs: () => this.#gate.throttleMs(principal, handler.operation),
       logRefusal: (reason) => {
         const refusal = { api: handler.api.name, user: principal.user, reason };
@@ -330,7 +330,7 @@ export class KafkaConnection {
   #pace(): void {
     if (this.#socket.destroyed) return;
     // Only producers wait for the budget: heartbeats and fetches go on while a disk is slow.
-    const lacksBudget = this.#isPipelining && this.#roomPause.isOn;
+    const lacksBudget = this.#isPipelining && this.#backpressurePause.isOn;
     const isFull =
       this.#requests.length + this.#answers.length >= REQUESTS_MAX ||
       (this.#guard.isCrowded && !this.isIdle) ||
@@ -378,7 +378,7 @@ export class KafkaConnection {
     this.#requests.length = 0;
     this.#closed.abort();
     this.#closedOrDraining.abort();
-    this.#roomPause.cancel();
+    this.#backpressurePause.cancel();
     this.#guard.close();
   }
 }

@@ -233,7 +233,7 @@ describe("a connection", () => {
 
   it("is served while the producers of other connections have used up the budget", async () => {
     await using port = await startKafkaPort();
-    const { budget } = port.services.produce.room;
+    const { budget } = port.services.produce.backpressure;
     budget.take(budget.limitBytes);
     const client = await port.connect();
     for (let count = 0; count < 3; count++) await client.call(metadataApi, 9, noTopics);

@@ -32,7 +32,11 @@ import { refuseConditionLists, refuseIds, refuseKeys } from "../streams/index-re
 import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
 import type { TransactionRights } from "../transactions/transaction-rights.ts";
 import { CheckedAppends } from "./checked-appends.ts";
-import { type PartitionShare, ProduceRoom, type RoomPause } from "./produce-room.ts";
+import {
+  type PartitionShare,
+  ProduceBackpressure,
+  type BackpressurePause,
+} from "./produce-backpressure.ts";
 
 /** About what the requests, promises and timers of an unanswered batch take. */
 const APPEND_OBJECT_BYTES = 2_500;
@@ -63,10 +67,10 @@ export interface RecordsRequest extends ProduceOptions {
 /**
  * Appends to the partitions that this broker leads. A batch waits for a busy partition or disk,
  * because a refused one would only be sent again, and later batches could overtake it. Callers read
- * no more requests while their `RoomPause` is on.
+ * no more requests while their `BackpressurePause` is on.
  */
 export class ProduceService {
-  readonly room: ProduceRoom;
+  readonly backpressure: ProduceBackpressure;
   readonly quotas: Quotas;
   readonly #finder: PartitionFinder;
   readonly #transactionRights: TransactionRights;
@@ -89,7 +93,7 @@ export class ProduceService {
     this.#finder = options.finder;
     this.#transactionRights = options.transactionRights;
     this.quotas = options.quotas;
-    this.room = new ProduceRoom(options.budget, options.timers);
+    this.backpressure = new ProduceBackpressure(options.budget, options.timers);
     this.#clock = options.clock;
     this.#metrics = options.metrics;
   }
@@ -101,7 +105,7 @@ export class ProduceService {
   async append(
     request: BatchRequest,
     principal: Principal,
-    pause?: RoomPause,
+    pause?: BackpressurePause,
   ): Promise<ProduceResult> {
     const { batch, conditions } = request;
     // The keys of conditions take memory and work too, even where the batch has no record of them.
@@ -118,10 +122,10 @@ export class ProduceService {
         this.#withTransactionCheck(request, principal),
         principal,
       );
-      share = this.room.shareOf(replica);
-      this.room.take(share, bytes + APPEND_OBJECT_BYTES);
+      share = this.backpressure.shareOf(replica);
+      this.backpressure.take(share, bytes + APPEND_OBJECT_BYTES);
       pause?.beginIfExhausted(share.budget);
-      pause?.beginIfExhausted(this.room.budget);
+      pause?.beginIfExhausted(this.backpressure.budget);
       const allowed =
         config.erasureMs === undefined ? guarded : this.#withErasureCheck(guarded, principal);
       const waiting = { waitsForRoom: true, ...allowed };
@@ -132,7 +136,7 @@ export class ProduceService {
       this.#metrics.appendFailed(CodedError.from(error).code);
       throw error;
     } finally {
-      if (share !== undefined) this.room.release(share, bytes + APPEND_OBJECT_BYTES);
+      if (share !== undefined) this.backpressure.release(share, bytes + APPEND_OBJECT_BYTES);
     }
   }
 
@@ -143,8 +147,8 @@ export class ProduceService {
     for (const record of records) builder.append(record);
     const batch = builder.build();
     try {
-      const share = this.room.shareOf(this.#finder.find(request, "produce", principal));
-      const waiting = this.room.wait(share, batch.length, options.timeoutMs);
+      const share = this.backpressure.shareOf(this.#finder.find(request, "produce", principal));
+      const waiting = this.backpressure.wait(share, batch.length, options.timeoutMs);
       if (waiting !== undefined) {
         const dueMs = this.#clock.monotonicMs() + options.timeoutMs;
         await waiting;

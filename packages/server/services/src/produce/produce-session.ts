@@ -2,7 +2,7 @@ import type { Timers } from "@stratalog/base";
 import type { ProduceResult } from "@stratalog/partition";
 import type { Principal } from "../access/principal.ts";
 import type { QuotaPause } from "../access/quota-pause.ts";
-import { RoomPause } from "./produce-room.ts";
+import { BackpressurePause } from "./produce-backpressure.ts";
 import type { BatchRequest, ProduceService } from "./produce-service.ts";
 
 /** One batch of a stream. */
@@ -62,7 +62,7 @@ export class ProduceSession {
   #isFlushScheduled = false;
   #isReading = true;
   #state: "open" | "ending" | "closed" = "open";
-  readonly #roomPause = new RoomPause(() => this.#pace());
+  readonly #backpressurePause = new BackpressurePause(() => this.#pace());
   readonly #quotaPause: QuotaPause;
 
   constructor(options: {
@@ -82,7 +82,7 @@ export class ProduceSession {
       if (this.#stream.isWritable) this.#stream.send([], this.#quotaPause.leftMs);
       this.#pace();
     });
-    this.#roomPause.beginIfExhausted(this.#service.room.budget);
+    this.#backpressurePause.beginIfExhausted(this.#service.backpressure.budget);
     this.#pace();
   }
 
@@ -121,7 +121,7 @@ export class ProduceSession {
     this.#state = "closed";
     this.#outcomes = [];
     this.#quotaPause.cancel();
-    this.#roomPause.cancel();
+    this.#backpressurePause.cancel();
   }
 
   #append(append: SessionAppend): void {
@@ -134,7 +134,7 @@ export class ProduceSession {
       this.#inflightCount--;
       this.#answer(outcome);
     };
-    this.#service.append(append, this.#principal, this.#roomPause).then(
+    this.#service.append(append, this.#principal, this.#backpressurePause).then(
       (result) => settle({ correlation, result }),
       (error: unknown) => settle({ correlation, error }),
     );
@@ -176,7 +176,7 @@ export class ProduceSession {
     const isFull =
       this.#inflightBytes >= inflightBytes ||
       this.#inflightCount + this.#outcomes.length >= inflightCount;
-    const isReading = !isFull && !this.#roomPause.isOn && !this.#quotaPause.isOn;
+    const isReading = !isFull && !this.#backpressurePause.isOn && !this.#quotaPause.isOn;
     if (isReading === this.#isReading) return;
     this.#isReading = isReading;
     this.#stream.setReading(isReading);

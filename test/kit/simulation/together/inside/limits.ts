@@ -24,8 +24,8 @@ export const limits: Workload = {
     }
     const leaks = (): readonly string[] =>
       cluster.machines.flatMap(({ id }) => {
-        const { room } = ending.services(id).produce;
-        const bytes = room.usedBytes || room.budget.usedBytes;
+        const { backpressure } = ending.services(id).produce;
+        const bytes = backpressure.usedBytes || backpressure.budget.usedBytes;
         return bytes === 0 ? [] : `broker ${id} counts ${bytes} bytes of unanswered batches`;
       });
     return { check: () => ending.reach(leaks) };

@@ -94,7 +94,7 @@ async function append(
     const result = await call.services.produce.append(
       { topic, partition, batch: records, acks, timeoutMs, joinsAs },
       call.principal,
-      call.roomPause,
+      call.backpressurePause,
     );
     const { baseOffset, logStartOffset, logAppendTimeMs = -1 } = result;
     return {

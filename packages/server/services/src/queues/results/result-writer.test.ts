@@ -1,7 +1,7 @@
 import { ByteBudget, deferred } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { expect, it } from "vitest";
-import { ProduceRoom } from "../../produce/produce-room.ts";
+import { ProduceBackpressure } from "../../produce/produce-backpressure.ts";
 import { ResultWriter } from "./result-writer.ts";
 
 const MIB = 1024 * 1024;
@@ -10,7 +10,7 @@ const result = { value: new Uint8Array(MIB / 2) };
 /** A writer for the queues "quick" and "slow". The results of "slow" wait for `slowAppends`. */
 function openWriter() {
   const time = new ManualTime();
-  const room = new ProduceRoom(new ByteBudget(64 * MIB), time);
+  const backpressure = new ProduceBackpressure(new ByteBudget(64 * MIB), time);
   const slowAppends = deferred();
   const names = ["quick", "slow"];
   const image = {
@@ -18,7 +18,7 @@ function openWriter() {
     topics: new Map(names.map((name) => [name, { name, partitions: [{ group: name }] }])),
   };
   const writer = new ResultWriter({
-    room,
+    backpressure,
     clock: time,
     partitionClock: time,
     timers: time,
@@ -38,29 +38,31 @@ function openWriter() {
       .store(queues, { queue: { name } }, async () => "settled")
       .catch(({ code }) => code);
   };
-  return { time, room, slowAppends, store };
+  return { time, backpressure, slowAppends, store };
 }
 
 it("leaves room for producers and other queues while one queue's results are slow", async () => {
-  const { time, room, slowAppends, store } = openWriter();
+  const { time, backpressure, slowAppends, store } = openWriter();
   const [crowd, late] = [store("slow", 200), store("slow")];
-  expect(room.usedBytes).toBeGreaterThan(100 * MIB);
-  expect(room.budget.isExhausted).toBe(false);
+  expect(backpressure.usedBytes).toBeGreaterThan(100 * MIB);
+  expect(backpressure.budget.isExhausted).toBe(false);
   expect(await store("quick")).toBe("settled");
   await time.advanceAsync(1_000);
   expect(await late).toBe("THROTTLED");
   slowAppends.resolve();
   expect(await crowd).toBe("settled");
-  expect([room.usedBytes, room.budget.usedBytes, time.pendingCount]).toEqual([0, 0, 0]);
+  expect([backpressure.usedBytes, backpressure.budget.usedBytes, time.pendingCount]).toEqual([
+    0, 0, 0,
+  ]);
 });
 
 it("waits in line with the producers that have filled the broker", async () => {
-  const { time, room, store } = openWriter();
-  const shares = Array.from({ length: 4 }, () => room.shareOf({}));
-  for (const share of shares) room.take(share, 16 * MIB);
+  const { time, backpressure, store } = openWriter();
+  const shares = Array.from({ length: 4 }, () => backpressure.shareOf({}));
+  for (const share of shares) backpressure.take(share, 16 * MIB);
   const storing = store("quick");
   await time.advanceAsync(500);
-  room.release(shares[0], MIB);
-  room.take(shares[0], MIB);
+  backpressure.release(shares[0], MIB);
+  backpressure.take(shares[0], MIB);
   expect(await storing).toBe("settled");
 });

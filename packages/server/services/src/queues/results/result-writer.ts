@@ -11,7 +11,7 @@ import { RESULT_BYTES_MAX, resultTooLarge } from "@stratalog/record-batch";
 import type { Principal } from "../../access/principal.ts";
 import type { ClusterMetadata } from "../../ports/cluster.ts";
 import type { ResultEntry } from "../../ports/result-log.ts";
-import type { PartitionShare, ProduceRoom } from "../../produce/produce-room.ts";
+import type { PartitionShare, ProduceBackpressure } from "../../produce/produce-backpressure.ts";
 import type { QueueFinder } from "../queue-finder.ts";
 import type { QueueRef } from "../queue-info.ts";
 import { QueuePartitions, type QueuePartitionsOptions } from "../queue-partitions.ts";
@@ -30,7 +30,7 @@ const NOT_SENT: JobResult = { problem: "its worker sent none" };
 export interface ResultWriterOptions extends QueuePartitionsOptions {
   readonly finder: QueueFinder;
   readonly metadata: ClusterMetadata;
-  readonly room: ProduceRoom;
+  readonly backpressure: ProduceBackpressure;
   /** The clock by which partitions date their locks and segments. */
   readonly partitionClock: Clock;
 }
@@ -93,15 +93,15 @@ export class ResultWriter {
   }
 
   async #append(topic: TopicImage, entries: readonly ResultEntry[], { queue, principal }: Report) {
-    const { room } = this.#options;
+    const { backpressure } = this.#options;
     const call = { principal, timeoutMs: STORE_TIMEOUT_MS, signal: new AbortController().signal };
     const partitions = new QueuePartitions(this.#options, topic.name, call);
     const only = present(topic.partitions[0], "the partition of a results topic");
     const bytes = entries.reduce((sum, entry) => sum + resultBytes(entry), 0);
     const share = this.#shareOf(only);
-    const waiting = room.wait(share, bytes, ROOM_WAIT_MS);
+    const waiting = backpressure.wait(share, bytes, ROOM_WAIT_MS);
     if (waiting !== undefined) await waiting;
-    room.take(share, bytes);
+    backpressure.take(share, bytes);
     try {
       for (const portion of inPortions(entries, CALL_BYTES)) {
         await partitions.ask(only, ({ results }) => results.append(portion));
@@ -112,16 +112,16 @@ export class ResultWriter {
       const message = `the results of queue ${queue.name} cannot be stored right now: ${why}`;
       throw new CodedError("LEADER_NOT_AVAILABLE", message, { cause });
     } finally {
-      room.release(share, bytes);
+      backpressure.release(share, bytes);
     }
   }
 
   /** This broker may have no replica of the results, so they count as stuck without a leader. */
   #shareOf(partition: PartitionImage): PartitionShare {
-    const { room, leaders } = this.#options;
+    const { backpressure, leaders } = this.#options;
     let share = this.#shares.get(partition);
     if (share === undefined) {
-      share = room.shareOf({
+      share = backpressure.shareOf({
         get isStuck() {
           return leaders.leaderOf(partition.group) === undefined;
         },

@@ -29,7 +29,7 @@ export interface PartitionShare {
  * The bytes of stuck partitions are set aside, up to a limit, and pause no producer. Such a pause
  * would not end soon, and would hold up the batches for healthy partitions.
  */
-export class ProduceRoom {
+export class ProduceBackpressure {
   readonly budget: ByteBudget;
   readonly #timers: Timers;
   readonly #shareBytes: number;
@@ -147,7 +147,7 @@ export class ProduceRoom {
 }
 
 /** Pauses one connection or stream until each budget that it found exhausted has had room again. */
-export class RoomPause {
+export class BackpressurePause {
   readonly #onEnd: () => void;
   /** For each of those budgets, the function that cancels the wait. */
   readonly #waits = new Map<ByteBudget, () => void>();

@@ -7,7 +7,7 @@ type TakesRecords = NonNullable<RaftHostOptions["takesRecords"]>;
  * Asks the storage whether it has room for records. The storage gets them only with the next drain,
  * so those that were received or proposed since the last one are counted here.
  */
-export class RecordRoom {
+export class DiskBudget {
   readonly #takesRecords: TakesRecords;
   readonly #drainCount: () => number;
   #countedDrain = 0;
