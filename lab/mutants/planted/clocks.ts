@@ -28,7 +28,7 @@ export const PLANTED_IN_CLOCKS: readonly Mutant[] = [
   },
   {
     id: "locks follow the wall clock",
-    path: "packages/features/queues/src/io/led-queue.ts",
+    path: "packages/features/queues/src/io/leader-queue.ts",
     find: "new DeadlineHeap({ clock,",
     replace: "new DeadlineHeap({ clock: { monotonicMs: () => clock.wallMs() },",
   },

@@ -4,13 +4,13 @@ import type { Mutant } from "../mutant.ts";
 export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   {
     id: "records are sent before their take commits",
-    path: "packages/features/queues/src/io/led-queue.ts",
+    path: "packages/features/queues/src/io/leader-queue.ts",
     find: "[commands.confirmed(), readRecords",
     replace: "[void commands.confirmed().catch(() => {}), readRecords",
   },
   {
     id: "a new leader counts a lock from the old leader's take",
-    path: "packages/features/queues/src/io/led-queue.ts",
+    path: "packages/features/queues/src/io/leader-queue.ts",
     find: "    this.scanner = new Scanner(",
     replace:
       "    for (const [token, { takenMs, lockMs }] of draft.state.locks) {\n      this.#locks.set(token, takenMs + lockMs - clock.wallMs());\n    }\n    this.scanner = new Scanner(",
@@ -165,7 +165,7 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   },
   {
     id: "a unique job starts although an unscanned record replaces it",
-    path: "packages/features/queues/src/io/led-queue.ts",
+    path: "packages/features/queues/src/io/leader-queue.ts",
     find: "this.keys?.isUpToDate === false",
     replace: "this.keys?.isStalled === true",
   },
@@ -207,19 +207,19 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   },
   {
     id: "waiting workers are not woken",
-    path: "packages/features/queues/src/io/queue-leader.ts",
+    path: "packages/features/queues/src/io/queue-leader-state.ts",
     find: "if (hasWork) this.#onWork();",
     replace: "",
   },
   {
     id: "a job that is locked early goes out after any confirmation of its leader",
-    path: "packages/features/queues/src/io/led-queue.ts",
+    path: "packages/features/queues/src/io/leader-queue.ts",
     find: "overdue.promise]",
     replace: "overdue.promise, context.state.replication.confirmLeadership()]",
   },
   {
     id: "a job that is locked early is read before its record commits",
-    path: "packages/features/queues/src/io/led-queue.ts",
+    path: "packages/features/queues/src/io/leader-queue.ts",
     find: "if (!isReadable)",
     replace: "if (false)",
   },
@@ -295,13 +295,13 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
 export const PLANTED_IN_QUEUE_PARTS: readonly Mutant[] = [
   {
     id: "the number of a deleted queue is used again",
-    path: "packages/features/queues/src/io/queue-leader.ts",
+    path: "packages/features/queues/src/io/queue-leader-state.ts",
     find: "if (number > draft.lastNumber) {",
     replace: "if (!draft.queues.has(number)) {",
   },
   {
     id: "a leader drops a queue that its metadata does not have yet",
-    path: "packages/features/queues/src/io/queue-leader.ts",
+    path: "packages/features/queues/src/io/queue-leader-state.ts",
     find: " || queue >= topic.nextNumber) continue;",
     replace: ") continue;",
   },
@@ -331,13 +331,13 @@ export const PLANTED_IN_QUEUE_PARTS: readonly Mutant[] = [
   },
   {
     id: "an early scan makes jobs of an open transaction",
-    path: "packages/features/queues/src/io/queue-leader.ts",
+    path: "packages/features/queues/src/io/queue-leader-state.ts",
     find: "transactions.size > 0",
     replace: "transactions.open.size > 0",
   },
   {
     id: "a leader without followers locks a job early",
-    path: "packages/features/queues/src/io/queue-leader.ts",
+    path: "packages/features/queues/src/io/queue-leader-state.ts",
     find: "if (!replication.reachesMajority) return;",
     replace: "",
   },

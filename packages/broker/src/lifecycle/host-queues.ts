@@ -2,7 +2,7 @@ import type { QueueOptions, ScheduleOptions } from "@stratalog/queues";
 import { openQueueLeaders, type ReplicaRegistry } from "@stratalog/replicas";
 import type { QueueActivity, QueueLeaders } from "@stratalog/services";
 import { QueueHistory } from "../telemetry/queue-history.ts";
-import { type LedQueueStatus, QueueMetrics } from "../telemetry/queue-metrics.ts";
+import { type LeaderQueueStatus, QueueMetrics } from "../telemetry/queue-metrics.ts";
 import type { ReplicaCensus } from "../telemetry/replica-census.ts";
 import { ScheduleMetrics } from "../telemetry/schedule-metrics.ts";
 import type { JoinedDependencies } from "./broker-dependencies.ts";
@@ -53,7 +53,7 @@ export function hostQueues(deps: JoinedDependencies, census: () => ReplicaCensus
   };
 }
 
-function* ledQueues({ withQueues }: ReplicaCensus): Iterable<LedQueueStatus> {
+function* ledQueues({ withQueues }: ReplicaCensus): Iterable<LeaderQueueStatus> {
   for (const { replica, wanted } of withQueues) {
     for (const { name, number } of wanted.topic.queues ?? []) {
       const status = replica.queues?.status(number, "alerts");

@@ -2,9 +2,9 @@ import { emptyImage } from "@stratalog/metadata";
 import type { QueueBound } from "@stratalog/queues";
 import { expect, it, vi } from "vitest";
 import { BrokerMetrics } from "./broker-metrics.ts";
-import { type LedQueueStatus, QueueMetrics } from "./queue-metrics.ts";
+import { type LeaderQueueStatus, QueueMetrics } from "./queue-metrics.ts";
 
-function led(queue: string, oldestMs: number, bounds: QueueBound[] = []): LedQueueStatus {
+function led(queue: string, oldestMs: number, bounds: QueueBound[] = []): LeaderQueueStatus {
   const counts = { waiting: 1, delayed: 0, locked: 0, retrying: 0, dead: 0 };
   const offsets = { startOffset: 0, doneOffset: 0, endOffset: 1, lostCount: 0 };
   return { queue, topic: "t", status: { counts, oldestMs, bounds, ...offsets } };
@@ -35,7 +35,7 @@ it("only a throttled queue has a series that says why", async () => {
 });
 
 it("no kind of trouble hides another, and a scrape reads the queues once", async () => {
-  const changed = (one: LedQueueStatus, change: object) => ({
+  const changed = (one: LeaderQueueStatus, change: object) => ({
     ...one,
     status: { ...one.status, ...change },
   });

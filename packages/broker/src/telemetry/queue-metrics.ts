@@ -13,7 +13,7 @@ const LONG_WAIT_MS = 60_000;
 const OTHERS = "";
 
 /** A queue in one partition that this broker leads. */
-export interface LedQueueStatus {
+export interface LeaderQueueStatus {
   readonly queue: string;
   readonly topic: string;
   readonly status: QueueStatus;
@@ -37,7 +37,7 @@ export class QueueMetrics {
   /** Adds the metrics, which are read at each scrape. */
   addTo(
     metrics: BrokerMetrics,
-    sources: { image(): MetadataImage; led(): Iterable<LedQueueStatus> },
+    sources: { image(): MetadataImage; led(): Iterable<LeaderQueueStatus> },
   ): void {
     const shown = oncePerScrape(() => mostPressing(sources.led()));
     metrics.addLabelledGauge({
@@ -116,8 +116,11 @@ export class QueueMetrics {
 }
 
 /** The sums of each queue, for the queues that an alarm would be about. */
-function mostPressing(led: Iterable<LedQueueStatus>) {
-  const queues = new Map<string, { labels: Omit<LedQueueStatus, "status">; all: QueueStatus[] }>();
+function mostPressing(led: Iterable<LeaderQueueStatus>) {
+  const queues = new Map<
+    string,
+    { labels: Omit<LeaderQueueStatus, "status">; all: QueueStatus[] }
+  >();
   for (const { status, ...labels } of led) {
     const key = `${labels.topic}/${labels.queue}`;
     const entry = queues.get(key) ?? { labels, all: [] };

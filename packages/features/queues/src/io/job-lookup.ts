@@ -5,7 +5,7 @@ import type { JobView } from "../core/job.ts";
 import { sliceOf } from "../core/job-run.ts";
 import { outcomeAt } from "../core/outcomes/ended-jobs.ts";
 import type { LookedUpJob } from "../ports/partition-queues.ts";
-import type { LeaderTools, LedQueue } from "./led-queue.ts";
+import type { LeaderTools, LeaderQueue } from "./leader-queue.ts";
 
 /**
  * Finds out what has become of the job at an offset. The draft is read before the first await, so
@@ -14,7 +14,7 @@ import type { LeaderTools, LedQueue } from "./led-queue.ts";
  */
 export async function lookUpJob(
   leader: LeaderTools,
-  queue: LedQueue,
+  queue: LeaderQueue,
   { offset, hasRecord }: { readonly offset: number; readonly hasRecord: boolean },
 ): Promise<LookedUpJob | undefined> {
   const { state } = queue.draft;

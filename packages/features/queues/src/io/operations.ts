@@ -18,7 +18,7 @@ import type {
   PeekRequest,
 } from "../ports/partition-queues.ts";
 import { lookUpJob } from "./job-lookup.ts";
-import type { LeaderTools, LedQueue } from "./led-queue.ts";
+import type { LeaderTools, LeaderQueue } from "./leader-queue.ts";
 
 /** An operation waits at most this long for the scan to catch up, and then uses what is known. */
 const SCAN_WAIT_MS_MAX = 2_000;
@@ -26,9 +26,9 @@ const SCAN_WAIT_MS_MAX = 2_000;
 /** The administrative operations on one queue. Long ones run in steps that each commit. */
 export class Operations {
   readonly #leader: LeaderTools;
-  readonly #queue: LedQueue;
+  readonly #queue: LeaderQueue;
 
-  constructor(leader: LeaderTools, queue: LedQueue) {
+  constructor(leader: LeaderTools, queue: LeaderQueue) {
     this.#leader = leader;
     this.#queue = queue;
   }

@@ -42,10 +42,10 @@ import type {
   WaitRequest,
 } from "../ports/partition-queues.ts";
 import { BackoffClock, type ClockReading } from "./backoff-clock.ts";
-import type { LedQueue } from "./led-queue.ts";
+import type { LeaderQueue } from "./leader-queue.ts";
 import { Operations } from "./operations.ts";
 import { QueueBackup } from "./queue-backup.ts";
-import { QueueLeader, type QueueOptions } from "./queue-leader.ts";
+import { QueueLeaderState, type QueueOptions } from "./queue-leader-state.ts";
 import { queueFull } from "./queue-full.ts";
 
 type Replica = Pick<PartOwner, "onAvailable" | "proposeLogStart">;
@@ -78,7 +78,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   #committed: QueueSet | undefined;
   #lastReading: ClockReading | undefined;
   #steadyReadAtMs: number;
-  #leader: QueueLeader | undefined;
+  #leader: QueueLeaderState | undefined;
   #stopListening: (() => void) | undefined;
   #workCallbacks: Set<() => void> | undefined;
   #abortCallbacks: Set<() => void> | undefined;
@@ -205,7 +205,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   }
 
   take(queue: number, request: TakeRequest): Promise<TakenJobs | undefined> | undefined {
-    return this.#serve(queue).led.take(request);
+    return this.#serve(queue).leaderQueue.take(request);
   }
 
   onWork(callback: () => void): () => void {
@@ -218,27 +218,30 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     settlements: readonly Settlement[],
   ): Promise<readonly RefusedRange[]> {
     for (const { offset, count } of settlements) checkStorable({ offset, count });
-    const { leader, led } = this.#serve(queue);
-    const refused = led.settle(settlements);
+    const { leader, leaderQueue } = this.#serve(queue);
+    const refused = leaderQueue.settle(settlements);
     await leader.commands.confirmed();
     return refused;
   }
 
   finishing(queue: number, settlements: readonly Settlement[]) {
-    const { leader, led } = this.#serve(queue);
-    return { term: leader.term, jobs: finishingJobs(led.draft.state, settlements, led.dispatcher) };
+    const { leader, leaderQueue } = this.#serve(queue);
+    return {
+      term: leader.term,
+      jobs: finishingJobs(leaderQueue.draft.state, settlements, leaderQueue.dispatcher),
+    };
   }
 
   async renew(queue: number, tokens: readonly number[]): Promise<readonly number[]> {
-    const { leader, led } = this.#serve(queue);
-    const ended = tokens.filter((token) => !led.dispatcher.renew(token));
+    const { leader, leaderQueue } = this.#serve(queue);
+    const ended = tokens.filter((token) => !leaderQueue.dispatcher.renew(token));
     await leader.commands.confirmed();
     return ended;
   }
 
   async giveBack(queue: number, worker: string, action: "retry" | "release"): Promise<void> {
-    const { leader, led } = this.#serve(queue);
-    led.dispatcher.giveBack(worker, action, this.#context.clock.wallMs());
+    const { leader, leaderQueue } = this.#serve(queue);
+    leaderQueue.dispatcher.giveBack(worker, action, this.#context.clock.wallMs());
     await leader.commands.confirmed();
   }
 
@@ -256,10 +259,13 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   }
 
   status(queue: number, purpose?: "alerts"): QueueStatus | undefined {
-    const led = this.#lead()?.queues.get(queue);
-    if (led === undefined) return undefined;
-    if (purpose !== "alerts") return this.#withHold(queue, led.status);
-    return { ...this.#withHold(queue, led.alertStatus), oldestLockMs: led.oldestLockMs };
+    const leaderQueue = this.#lead()?.queues.get(queue);
+    if (leaderQueue === undefined) return undefined;
+    if (purpose !== "alerts") return this.#withHold(queue, leaderQueue.status);
+    return {
+      ...this.#withHold(queue, leaderQueue.alertStatus),
+      oldestLockMs: leaderQueue.oldestLockMs,
+    };
   }
 
   async peek(queue: number, request: PeekRequest): Promise<PeekedJobs> {
@@ -309,8 +315,8 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   }
 
   async endHold(queue: number): Promise<void> {
-    const { leader, led } = this.#serve(queue);
-    led.throttle.endHold();
+    const { leader, leaderQueue } = this.#serve(queue);
+    leaderQueue.throttle.endHold();
     await leader.commands.confirmed();
   }
 
@@ -325,7 +331,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   }
 
   /** Returns the leader's state, which is created on first use in each term. */
-  #lead(): QueueLeader | undefined {
+  #lead(): QueueLeaderState | undefined {
     if (this.#leader?.isCurrent === true) return this.#leader;
     if (this.#leader !== undefined) this.dropProposed();
     const { state } = this.#context;
@@ -337,7 +343,9 @@ export class QueuePart implements KeyedPart, PartitionQueues {
       backoffClock: new BackoffClock(this.#context.clock, this.#lastReading),
       steadyReadAtMs: this.#steadyReadAtMs,
     };
-    const leader = new QueueLeader(this.#context, this.#options, inherited, () => this.#notify());
+    const leader = new QueueLeaderState(this.#context, this.#options, inherited, () =>
+      this.#notify(),
+    );
     this.#leader = leader;
     this.#stopListening = this.#replica?.onAvailable(() => {
       if (leader.queues.size > 0) leader.wake();
@@ -355,12 +363,12 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     this.#lastReading = wallMs === 0 ? undefined : { wallMs, monotonicMs };
   }
 
-  #serve(queue: number): { readonly leader: QueueLeader; readonly led: LedQueue } {
+  #serve(queue: number): { readonly leader: QueueLeaderState; readonly leaderQueue: LeaderQueue } {
     const { state } = this.#context;
     checkLeader(state, undefined);
     const leader = this.#lead();
-    const led = leader?.queues.get(queue);
-    if (leader !== undefined && led !== undefined) return { leader, led };
+    const leaderQueue = leader?.queues.get(queue);
+    if (leader !== undefined && leaderQueue !== undefined) return { leader, leaderQueue };
     if (queue < this.#topic.nextNumber && state.replication.isLeaderReady) {
       throw new CodedError("QUEUE_NOT_FOUND", `the queue on ${state.topic} was deleted`);
     }
@@ -371,8 +379,8 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   }
 
   #operations(queue: number): Operations {
-    const { leader, led } = this.#serve(queue);
-    return new Operations(leader, led);
+    const { leader, leaderQueue } = this.#serve(queue);
+    return new Operations(leader, leaderQueue);
   }
 
   #withHold(queue: number, status: QueueStatus): QueueStatus {

@@ -23,7 +23,7 @@ export class OffsetTransactions {
   readonly #storesNumbers: () => boolean;
   /** Admitted writes that are not applied or refused yet, by producer. */
   readonly #inFlight = new Map<number, Set<TransactionWriter>>();
-  #ledTerm: number | undefined;
+  #leaderTerm: number | undefined;
   #timer: Timer | undefined;
 
   constructor(options: {
@@ -114,8 +114,8 @@ export class OffsetTransactions {
   }
 
   #lead(term: number | undefined): void {
-    if (term === this.#ledTerm) return;
-    this.#ledTerm = term;
+    if (term === this.#leaderTerm) return;
+    this.#leaderTerm = term;
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#participant.reset(notLeader());
@@ -123,7 +123,7 @@ export class OffsetTransactions {
   }
 
   #scheduleMaintenance(): void {
-    if (this.#ledTerm === undefined || this.#timer !== undefined) return;
+    if (this.#leaderTerm === undefined || this.#timer !== undefined) return;
     if (this.#machine.state.pendingWriters.size === 0) return;
     this.#timer = this.#timers.after(MAINTAIN_EVERY_MS, () => {
       this.#timer = undefined;

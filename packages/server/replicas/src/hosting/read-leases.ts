@@ -152,9 +152,9 @@ export class ReadLeases {
       this.#timer = undefined;
       for (const [key, lease] of this.#leases) {
         if (lease.isOffered) continue;
-        if (this.#isLed(lease) && ++lease.unusedRounds <= UNUSED_ROUNDS_MAX) continue;
+        if (this.#isLeader(lease) && ++lease.unusedRounds <= UNUSED_ROUNDS_MAX) continue;
         this.#leases.delete(key);
-        if (this.#isLed(lease)) lease.leader.group.announceCommitsTo(lease.replica, false);
+        if (this.#isLeader(lease)) lease.leader.group.announceCommitsTo(lease.replica, false);
         this.#settle(lease, undefined);
       }
       this.#offer(this.#leases.values());
@@ -162,7 +162,7 @@ export class ReadLeases {
     });
   }
 
-  #isLed({ leader: { group }, term }: Lease): boolean {
+  #isLeader({ leader: { group }, term }: Lease): boolean {
     const isRunning = this.#running(group.group)?.group === group;
     return isRunning && group.role === "leader" && group.term === term;
   }
@@ -190,7 +190,7 @@ export class ReadLeases {
   #offerFor(lease: Lease): Offer | undefined {
     const { leader, replica, term } = lease;
     const { service } = leader.replica;
-    if (service === undefined || !this.#isLed(lease)) return undefined;
+    if (service === undefined || !this.#isLeader(lease)) return undefined;
     if (!this.#candidates(leader).some((each) => replicaNumber(each) === replica)) return undefined;
     const status = leader.group.status();
     const progress = status.progress.find(({ id, isLearner }) => id === replica && !isLearner);
@@ -225,7 +225,7 @@ export class ReadLeases {
     } else if (before === "held") {
       lease.penaltyEndMs = this.#broker.steadyTime.clock.monotonicMs() + PENALTY_MS;
     }
-    if (!this.#isLed(lease)) return;
+    if (!this.#isLeader(lease)) return;
     // This stays on after a missed renewal, because the follower keeps its readers for a while.
     if (accepted !== undefined) leader.group.announceCommitsTo(lease.replica, true);
     if (lease.state !== before) leader.replica.leased?.announceRecords();

@@ -25,7 +25,7 @@ interface OldFilesOptions {
   /** Whether the view has all that was committed before this start. */
   isCurrent(): boolean;
   /** Whether a partition has had a leader since this start. */
-  wasLed(group: GroupNumber): boolean;
+  wasLeader(group: GroupNumber): boolean;
   readonly keepMs: number;
   /** Whether the disk is too full to keep anything that it can do without. */
   needsRoom(): boolean;
@@ -100,7 +100,7 @@ export class OldFiles {
     const { brokerId, logger } = this.#options;
     if (topic?.kind !== "clients") return false;
     if (replicaOn(set, brokerId)?.replicaEpoch !== replicaEpoch)
-      return !this.#options.wasLed(group);
+      return !this.#options.wasLeader(group);
     if (!this.#warned.has(group)) {
       this.#warned.add(group);
       logger.error(

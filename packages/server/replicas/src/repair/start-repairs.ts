@@ -79,7 +79,7 @@ export function startRepairs(local: LocalBroker, options: RepairOptions): Runnin
     ...shared,
     brokerId: local.brokerId,
     isCurrent: options.isCurrent,
-    wasLed: (group) => leaders.leaderOf(group) !== undefined,
+    wasLeader: (group) => leaders.leaderOf(group) !== undefined,
     logs: local.logs,
     keepMs: config.keepFilesMs,
     needsRoom: () => roomBytes(options) === 0 || ownDisk.isFilling,

@@ -41,12 +41,12 @@ export class ElectionWatch {
    */
   async first(partitions: readonly PartitionImage[]): Promise<void> {
     let awaited = partitions.filter((partition) => !this.#overdue.has(partition));
-    const areLed = (): boolean => {
+    const haveLeaders = (): boolean => {
       awaited = awaited.filter(({ group }) => this.#leaders.leaderOf(group) === undefined);
       return awaited.length === 0;
     };
     const limit = { timers: this.#timers, timeoutMs: FIRST_ELECTION_MS_MAX };
-    await waitForChange(this.#leaders, areLed, limit);
+    await waitForChange(this.#leaders, haveLeaders, limit);
     for (const partition of awaited) this.#overdue.add(partition);
   }
 }

@@ -346,13 +346,13 @@ export class TopicService {
       const live = replicas.filter(({ brokerId }) => brokers.get(brokerId)?.isFenced === false);
       return live.length * 2 > replicas.length;
     });
-    const areLed = (): boolean => {
+    const haveLeaders = (): boolean => {
       // Each election calls this, so partitions that have a leader are not looked at again.
       awaited.length = awaited.findLastIndex(({ group }) => !leaders.leaderOf(group)) + 1;
       return awaited.length === 0;
     };
     const timeoutMs = Math.max(0, untilMs - clock.monotonicMs());
-    await waitForChange(leaders, areLed, { timers, timeoutMs });
+    await waitForChange(leaders, haveLeaders, { timers, timeoutMs });
   }
 }
 

@@ -12,13 +12,13 @@ import { partitionLabel } from "../core/cluster-picture.ts";
 import { plural, totalOf } from "../core/count-text.ts";
 import { extendTrend, type Trend } from "../core/trend.ts";
 import { answered, callApi } from "./api.ts";
-import { type LedPlace, lookUpBounds, lookUpOffsets, placesOf } from "./offsets.ts";
+import { type PlaceWithLeader, lookUpBounds, lookUpOffsets, placesOf } from "./offsets.ts";
 
 const TRENDS_MAX = 1_000;
 const LIST_TIMEOUT_MS = 3_000;
 
 /** A partition of a topic that a group reads. */
-export interface PartitionLag extends LedPlace {
+export interface PartitionLag extends PlaceWithLeader {
   readonly owner: GroupMember | undefined;
   readonly committed: number | undefined;
   readonly end: number | undefined;

@@ -9,7 +9,7 @@ const ITEMS_MAX = 1_000;
 const TIMEOUT_MS = 3_000;
 
 /** A partition and the broker that was last known to lead it. */
-export interface LedPlace extends TopicPartition {
+export interface PlaceWithLeader extends TopicPartition {
   readonly leaderId?: number | undefined;
 }
 
@@ -24,7 +24,7 @@ function chunksOf<T>(items: readonly T[]): readonly (readonly T[])[] {
 }
 
 /** All partitions of those topics that exist. */
-export async function placesOf(names: readonly string[]): Promise<readonly LedPlace[]> {
+export async function placesOf(names: readonly string[]): Promise<readonly PlaceWithLeader[]> {
   const calls = chunksOf([...new Set(names)]).map((topics) => callApi("getMetadata", { topics }));
   return (await Promise.all(calls))
     .flatMap(({ topics }) => topics)
@@ -37,7 +37,7 @@ type OffsetAt = "earliest" | "latest" | { readonly timestampMs: number };
 
 /** Asks each leader for one offset of its partitions. Leaves out those without an answer. */
 export async function offsetAnswers(
-  places: readonly LedPlace[],
+  places: readonly PlaceWithLeader[],
   at: OffsetAt,
 ): Promise<readonly OffsetAnswer[]> {
   const target = typeof at === "string" ? { [at]: {} } : at;
@@ -54,7 +54,7 @@ export async function offsetAnswers(
 
 /** One offset of each partition. "stable" is the end for readers: the oldest open transaction. */
 export async function lookUpOffsets(
-  places: readonly LedPlace[],
+  places: readonly PlaceWithLeader[],
   at: OffsetAt | "stable",
 ): Promise<FoundOffsets> {
   // Earlier releases refuse a query for the stable offset, and have no transactions.
@@ -66,6 +66,8 @@ export async function lookUpOffsets(
 }
 
 /** The first offsets of partitions, and their ends for readers. */
-export function lookUpBounds(places: readonly LedPlace[]): Promise<[FoundOffsets, FoundOffsets]> {
+export function lookUpBounds(
+  places: readonly PlaceWithLeader[],
+): Promise<[FoundOffsets, FoundOffsets]> {
   return Promise.all([lookUpOffsets(places, "earliest"), lookUpOffsets(places, "stable")]);
 }

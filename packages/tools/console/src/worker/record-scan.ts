@@ -6,7 +6,7 @@ import { filterVerdict } from "../core/record-filter.ts";
 import { type DecodedRecord, hasSchemaId, type RecordRow, recordRow } from "../core/record-row.ts";
 import type { ReadStart } from "../core/snippets.ts";
 import { TimeMerge } from "../core/time-merge.ts";
-import { type LedPlace, lookUpBounds, lookUpOffsets, placesOf } from "../data/offsets.ts";
+import { type PlaceWithLeader, lookUpBounds, lookUpOffsets, placesOf } from "../data/offsets.ts";
 import {
   BLOCK_BYTES_MAX,
   type OffsetSpan,
@@ -254,7 +254,7 @@ export class RecordScan {
 /** The offsets of a query in those partitions whose leaders answer. */
 async function spansOf(
   { from, floors }: RecordQuery,
-  places: readonly LedPlace[],
+  places: readonly PlaceWithLeader[],
 ): Promise<readonly OffsetSpan[]> {
   const isByTime = typeof from === "object" && "timestampMs" in from;
   const offset = typeof from === "object" && "offset" in from ? Number(from.offset) : 0;
@@ -270,7 +270,10 @@ async function spansOf(
   });
 }
 
-async function queriedPlaces({ topic, partition }: RecordQuery): Promise<readonly LedPlace[]> {
+async function queriedPlaces({
+  topic,
+  partition,
+}: RecordQuery): Promise<readonly PlaceWithLeader[]> {
   const places = (await placesOf([topic])).filter(
     (place) => place.partition === (partition ?? place.partition),
   );

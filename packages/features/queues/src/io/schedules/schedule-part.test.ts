@@ -14,7 +14,7 @@ import { ScheduleMarks } from "../../core/schedules/schedule-marks.ts";
 import { scheduledBatch } from "../../core/schedules/scheduled-batch.ts";
 import { jobBatch, MAIL, testPart } from "../../testing/queue-harness.ts";
 import type { QueuePart } from "../queue-part.ts";
-import { LedSchedule } from "./led-schedule.ts";
+import { LeaderSchedule } from "./leader-schedule.ts";
 import { SchedulePart } from "./schedule-part.ts";
 
 const YEAR_SECONDS = 365 * 86_400;
@@ -135,7 +135,7 @@ describe("a schedule", () => {
     const tick = await openSchedule();
     const all = Array.from({ length: 100 }, (_, at) => ({ ...tick.definition, name: `s${at}` }));
     await tick.define(2, ...all);
-    using steps = vi.spyOn(LedSchedule.prototype, "step");
+    using steps = vi.spyOn(LeaderSchedule.prototype, "step");
     await tick.define(3, ...all, tick.definition);
     await tick.status(3);
     expect(new Set(steps.mock.contexts).size).toBe(1);

@@ -15,9 +15,9 @@ import type {
   ScheduleReport,
   ScheduleReports,
 } from "../../ports/schedule-reports.ts";
-import type { LedSchedule, ScheduleOptions } from "./led-schedule.ts";
+import type { LeaderSchedule, ScheduleOptions } from "./leader-schedule.ts";
 import { MarkWriter } from "./mark-writer.ts";
-import { ScheduleLeader } from "./schedule-leader.ts";
+import { ScheduleLeaderState } from "./schedule-leader-state.ts";
 
 const CHUNK = "marks";
 const NO_SCHEDULES: PartitionSchedules = { revision: 0, schedules: PersistentMap.empty() };
@@ -35,7 +35,7 @@ export class SchedulePart implements KeyedPart, ScheduleReports {
   #marks = new ScheduleMarks();
   /** Undefined before the first frame. */
   #saved: Chunks | "outdated" | undefined;
-  #leader: ScheduleLeader | undefined;
+  #leader: ScheduleLeaderState | undefined;
 
   constructor(context: PartContext, options: ScheduleOptions) {
     this.#context = context;
@@ -121,19 +121,21 @@ export class SchedulePart implements KeyedPart, ScheduleReports {
   }
 
   failingCount(queue: number): number | undefined {
-    const led = this.#leader === undefined ? [] : ofQueue(this.#leader, queue);
-    return led.length === 0 ? undefined : led.filter(({ failure }) => failure !== undefined).length;
+    const leaderSchedules = this.#leader === undefined ? [] : ofQueue(this.#leader, queue);
+    return leaderSchedules.length === 0
+      ? undefined
+      : leaderSchedules.filter(({ failure }) => failure !== undefined).length;
   }
 
   /** Returns the leader's state, which is created on first use in each term. */
-  #lead(): ScheduleLeader | undefined {
+  #lead(): ScheduleLeaderState | undefined {
     if (this.#leader?.isCurrent === true) return this.#leader;
     this.dropProposed();
     const { state } = this.#context;
     // Until its own first entry is applied, a new leader may lack its predecessor's last marks.
     if (!state.isLeader || !state.replication.isLeaderReady) return undefined;
     const writer = new MarkWriter(this.#context, present(this.#produce, "the replica of a part"));
-    this.#leader = new ScheduleLeader(this.#context, this.#options, this.#marks, writer);
+    this.#leader = new ScheduleLeaderState(this.#context, this.#options, this.#marks, writer);
     this.#leader.update(this.#settings);
     return this.#leader;
   }
@@ -144,6 +146,6 @@ export class SchedulePart implements KeyedPart, ScheduleReports {
   }
 }
 
-function ofQueue(leader: ScheduleLeader, queue: number): readonly LedSchedule[] {
+function ofQueue(leader: ScheduleLeaderState, queue: number): readonly LeaderSchedule[] {
   return [...leader.schedules.values()].filter(({ definition }) => definition.queue === queue);
 }

@@ -47,11 +47,11 @@ export function RecordsTab({
   const { name, topicId, partitions } = topic;
   const asked = (["on", "paused"] as const).find((mode) => mode === parameter("live"));
   const live: LiveMode = parameter("from") === "" ? (asked ?? "off") : "off";
-  const isLed = partitions.every(({ leaderId }) => leaderId !== undefined);
+  const hasLeaders = partitions.every(({ leaderId }) => leaderId !== undefined);
   const inputs = [
     topicId,
     revision,
-    live === "off" && isLed,
+    live === "off" && hasLeaders,
     useTyped("q", "at"),
     parameter("from"),
     parameter("partition"),

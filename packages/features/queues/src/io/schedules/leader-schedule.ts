@@ -56,7 +56,7 @@ interface Plan {
 }
 
 /** One definition of a schedule on its leader. It changes the committed mark, one step at a time. */
-export class LedSchedule {
+export class LeaderSchedule {
   readonly definition: ScheduleDefinition;
   failure: ScheduleStatus["failure"];
   readonly #tools: ScheduleTools;

@@ -3,7 +3,7 @@ import type { Deadline, PartContext } from "@stratalog/partition";
 import type { PartitionSchedules } from "../../core/schedules/schedule.ts";
 import type { ScheduleMark } from "../../core/schedules/schedule-mark.ts";
 import type { ScheduleMarks } from "../../core/schedules/schedule-marks.ts";
-import { LedSchedule, type ScheduleOptions, type ScheduleTools } from "./led-schedule.ts";
+import { LeaderSchedule, type ScheduleOptions, type ScheduleTools } from "./leader-schedule.ts";
 import type { MarkWriter } from "./mark-writer.ts";
 
 /** A time that is further away needs no timer yet, because `maintain` runs before then. */
@@ -14,11 +14,11 @@ const SLICE_MS = 10;
 const REMOVED_MARKS_MAX = 1_000;
 
 /** The schedules of a partition during one term of leadership. It steps through them in rounds. */
-export class ScheduleLeader implements ScheduleTools {
+export class ScheduleLeaderState implements ScheduleTools {
   readonly context: PartContext;
   readonly options: ScheduleOptions;
   readonly writer: MarkWriter;
-  readonly schedules = new Map<string, LedSchedule>();
+  readonly schedules = new Map<string, LeaderSchedule>();
   readonly #marks: ScheduleMarks;
   readonly #term: number;
   #definitions: PartitionSchedules["schedules"] = PersistentMap.empty();
@@ -62,7 +62,7 @@ export class ScheduleLeader implements ScheduleTools {
     for (const [key, definition] of schedules.changesSince(this.#definitions)) {
       this.schedules.get(key)?.close();
       if (definition === undefined) this.schedules.delete(key);
-      else this.schedules.set(key, new LedSchedule(this, definition));
+      else this.schedules.set(key, new LeaderSchedule(this, definition));
       this.#active.add(key);
     }
     this.#definitions = schedules;
@@ -100,7 +100,7 @@ export class ScheduleLeader implements ScheduleTools {
 
   close(): void {
     this.#isClosed = true;
-    for (const led of this.schedules.values()) led.close();
+    for (const leaderSchedule of this.schedules.values()) leaderSchedule.close();
     this.#setTimer(Infinity);
     this.writer.close();
   }

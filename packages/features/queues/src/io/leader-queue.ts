@@ -52,7 +52,7 @@ export interface LeaderTools {
 /**
  * One queue on its partition's leader. It connects the dispatcher to timers, the log and callers.
  */
-export class LedQueue {
+export class LeaderQueue {
   readonly draft: QueueDraft;
   readonly dispatcher: Dispatcher;
   readonly scanner: Scanner;

@@ -9,7 +9,7 @@ import type { QueueSet } from "../core/queue-set.ts";
 import type { BackoffClock } from "./backoff-clock.ts";
 import { type Inflate, JobRecords } from "./job-records.ts";
 import { JobWaits } from "./job-waits.ts";
-import { type LeaderTools, LedQueue } from "./led-queue.ts";
+import { type LeaderTools, LeaderQueue } from "./leader-queue.ts";
 import { CommandStream } from "./command-stream.ts";
 
 /** What queues need besides their partition. */
@@ -41,7 +41,7 @@ const TIMER_MS_MAX = 2_000;
  * The queues of a partition during one term of leadership. It decides on a draft: the committed
  * state, and its own changes on top. The draft is dropped with the term.
  */
-export class QueueLeader implements LeaderTools {
+export class QueueLeaderState implements LeaderTools {
   readonly term: number;
   readonly context: PartContext;
   readonly timers: Timers;
@@ -55,7 +55,7 @@ export class QueueLeader implements LeaderTools {
   readonly #limits: QueueLimits;
   readonly #backoffClock: BackoffClock;
   readonly #onWork: () => void;
-  readonly #queues = new Map<number, LedQueue>();
+  readonly #queues = new Map<number, LeaderQueue>();
   #definitions = new Map<number, QueueDefinition>();
   #dueTimer: { readonly dueMs: number; readonly deadline: Deadline } | undefined;
   /** The batches that the partition has proposed in this step of the event loop. */
@@ -98,7 +98,7 @@ export class QueueLeader implements LeaderTools {
     return !this.#isClosed && state.isLeader && state.replication.term === this.term;
   }
 
-  get queues(): ReadonlyMap<number, LedQueue> {
+  get queues(): ReadonlyMap<number, LeaderQueue> {
     return this.#queues;
   }
 
@@ -226,7 +226,7 @@ export class QueueLeader implements LeaderTools {
     const definitionOf = (): QueueDefinition => this.#definitionOf(queue);
     const identity = definitionOf();
     const { allowsExtendedFormat } = this.#options;
-    const led = new LedQueue(this, {
+    const leaderQueue = new LeaderQueue(this, {
       get allowsExtendedFormat() {
         return allowsExtendedFormat?.() ?? false;
       },
@@ -239,7 +239,7 @@ export class QueueLeader implements LeaderTools {
       decide: (change) => this.#decide({ queue, ...change }),
       count: (event, jobCount) => this.#options.onJobs?.(identity, event, jobCount),
     });
-    this.#queues.set(queue, led);
+    this.#queues.set(queue, leaderQueue);
   }
 
   #close(queue: number): void {
