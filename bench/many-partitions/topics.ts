@@ -8,7 +8,7 @@ import { costFigure, idlePercent, secondsOf } from "./cost.ts";
 const CALLS_AT_ONCE = 64;
 /** Brokers that use less of a core than this have no files left to write. */
 const RESTING_PERCENT = 25;
-const REST_LOOKS_MAX = 20;
+const REST_CHECKS_MAX = 20;
 
 /** Makes topics of one partition with one record, lists them, and restarts the brokers in turn. */
 export async function* topicFigures(
@@ -58,9 +58,9 @@ async function timed(name: string, work: () => Promise<unknown>): Promise<Figure
 
 /** Waits until the brokers rest, for at most a minute. Returns their last use of a core. */
 async function rest(cluster: ProcessCluster): Promise<number> {
-  for (let look = 1; ; look++) {
+  for (let check = 1; ; check++) {
     const percent = await idlePercent(cluster, 3_000);
-    if (percent < RESTING_PERCENT || look === REST_LOOKS_MAX) return percent;
+    if (percent < RESTING_PERCENT || check === REST_CHECKS_MAX) return percent;
   }
 }
 

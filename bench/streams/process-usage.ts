@@ -10,9 +10,9 @@ interface Usage {
   readonly readBytes: number;
 }
 
-const IDLE_LOOK_MS = 250;
+const IDLE_CHECK_MS = 250;
 const IDLE_CORE_SHARE = 0.15;
-const IDLE_LOOKS_MAX = 120;
+const IDLE_CHECKS_MAX = 120;
 
 /** Linux only. A child that has ended counts in its parent. */
 export async function usageOf(pids: readonly number[]): Promise<Usage> {
@@ -52,9 +52,9 @@ export async function metered<Result>(pids: readonly number[], work: () => Promi
 
 /** Resolves when the servers hardly use the processor. */
 export async function untilIdle(pids: readonly number[]): Promise<void> {
-  for (let look = 0; look < IDLE_LOOKS_MAX; look++) {
-    const { serversUs } = await metered(pids, () => delay(IDLE_LOOK_MS));
-    if (serversUs < IDLE_CORE_SHARE * IDLE_LOOK_MS * 1_000) return;
+  for (let check = 0; check < IDLE_CHECKS_MAX; check++) {
+    const { serversUs } = await metered(pids, () => delay(IDLE_CHECK_MS));
+    if (serversUs < IDLE_CORE_SHARE * IDLE_CHECK_MS * 1_000) return;
   }
   throw new Error("the servers stay busy without a load");
 }

@@ -16,7 +16,7 @@ import {
 import { untilIdle } from "./process-usage.ts";
 
 export const TOPIC = "orders";
-const PIECES_LOOK_MS = 3_000;
+const PIECES_CHECK_MS = 3_000;
 
 /** Three brokers with an indexed topic, and the SDK with its defaults. */
 export class StratalogStore implements EventStore {
@@ -113,7 +113,7 @@ export class StratalogStore implements EventStore {
   /** Brokers write the piece tables of large batches in the background, after a checkpoint. */
   async #untilPiecesAreBuilt(): Promise<void> {
     for (let [before, sizeBytes] = [-1, 0]; sizeBytes !== before; ) {
-      await delay(PIECES_LOOK_MS);
+      await delay(PIECES_CHECK_MS);
       [before, sizeBytes] = [sizeBytes, 0];
       for (const name of await readdir(this.directory, { recursive: true })) {
         if (name.endsWith(".pcs")) sizeBytes += (await stat(join(this.directory, name))).size;

@@ -53,7 +53,7 @@ export interface Load {
 
 /** Moved replicas stay where they are, and leaderships return soon after a fault. */
 const SETTINGS = { "auto.replica.rebalance.enable": "false", "leader.rebalance.delay.ms": 1_000 };
-const LOOK_MS = 250;
+const CHECK_MS = 250;
 /** A run that reports no step for this long hangs. */
 const SILENCE_MS_MAX = 20 * 60_000;
 
@@ -120,7 +120,7 @@ export class Run {
   /** Waits until there are no problems. A call that may succeed later counts as one. */
   async reach(problems: () => Promise<readonly string[]> | readonly string[], leastMs = 0) {
     const patience = Math.max(this.options.patience ?? 180, leastMs / 1_000);
-    for (const untilMs = performance.now() + 1_000 * patience; ; await delay(LOOK_MS)) {
+    for (const untilMs = performance.now() + 1_000 * patience; ; await delay(CHECK_MS)) {
       const isLast = performance.now() > untilMs;
       const found = await (async () => problems())().catch((error: unknown) => {
         const mayPass =

@@ -86,7 +86,7 @@ function endOf(committed: boolean, twist: Twist = {}) {
 }
 
 /** What readers and operators see at one moment. */
-function looks(when: string): readonly Question[] {
+function checks(when: string): readonly Question[] {
   const reads = ["uncommitted", "committed"].flatMap((level, isolationLevel) => [
     ask(fetchApi, `${level} records ${when}`, (side) => {
       const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000_000 }];
@@ -141,7 +141,7 @@ const beginning: readonly Question[] = [
   ask(initProducerIdApi, "the last instance", initOf(600_000), [4, 4]),
   ask(endTxnApi, "a commit of nothing", endOf(true)),
   ask(endTxnApi, "an abort of nothing", endOf(false)),
-  ...looks("before a transaction"),
+  ...checks("before a transaction"),
 ];
 
 const writing: readonly Question[] = [
@@ -170,7 +170,7 @@ const writing: readonly Question[] = [
     ask(txnOffsetCommitApi, name, offsetOf({}, twist)),
     ask(endTxnApi, name, endOf(true, twist)),
   ]),
-  ...looks("in a transaction"),
+  ...checks("in a transaction"),
   ...[["Ongoing"], ["Empty", "Open"]].map((stateFilters) =>
     ask(listTransactionsApi, stateFilters.join(), () => ({ stateFilters, producerIdFilters: [] })),
   ),
@@ -192,7 +192,7 @@ const writing: readonly Question[] = [
 
 const ending: readonly Question[] = [
   ask(endTxnApi, "a commit", endOf(true), ONCE.end),
-  ...looks("after a commit"),
+  ...checks("after a commit"),
   ask(endTxnApi, "the commit again", endOf(true)),
   ask(endTxnApi, "an abort after the commit", endOf(false)),
   ask(produceApi, "a batch after its transaction", produceOf(0, 1)),

@@ -283,17 +283,17 @@ describe("a live view", () => {
     await send({ ann: 100, bob: 0 });
     await (await live({ ...options, store })).close();
     const view = await live({ ...options, store, snapshotEvery: 1 });
-    const look = vi.fn(() => totals.add(view.get("ann").cents + view.get("bob").cents));
-    view.on("change", look);
+    const check = vi.fn(() => totals.add(view.get("ann").cents + view.get("bob").cents));
+    view.on("change", check);
     const written = Promise.all([1, 2, 3].map((cents) => send({ ann: -cents, bob: cents })));
-    while (view.foldedCount < 6) await later(look());
+    while (view.foldedCount < 6) await later(check());
     await view.waitFor(await written);
     await view.close();
     for (const [, { put }] of saves.mock.calls) {
       totals.add(put.reduce((total, [, bytes]) => total + json().deserialize(bytes).cents, 0));
     }
     expect([...totals]).toEqual([100]);
-    expect(look).toHaveBeenCalledWith({ key: "bob", state: { cents: 6 } });
+    expect(check).toHaveBeenCalledWith({ key: "bob", state: { cents: 6 } });
     expect([view.resumedKeys, logged]).toEqual([2, []]);
   });
 

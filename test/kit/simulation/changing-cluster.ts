@@ -22,7 +22,7 @@ const QUICK_SETTINGS = [
 ];
 const PATIENCE_MS = 180_000;
 const SHOWN_LINES = 1_000;
-const LOOK_MS = 250;
+const CHECK_MS = 250;
 
 /** What outlasts the process of a broker. */
 export interface Disk {
@@ -178,7 +178,7 @@ export class ChangingCluster extends SimulatedCluster {
         return await this.settled(call(present(this.machine(id).services, "services").groups));
       } catch (error) {
         if (!CodedError.is(error) || !error.retriable || attempt > 100) throw error;
-        await this.pass(LOOK_MS);
+        await this.pass(CHECK_MS);
       }
     }
   }
@@ -210,7 +210,7 @@ export class ChangingCluster extends SimulatedCluster {
 
   /** Lets time pass until there are no problems; throws those that stay. */
   async reach(problems: () => readonly string[]): Promise<void> {
-    for (let waitedMs = 0; problems().length > 0; waitedMs += LOOK_MS) {
+    for (let waitedMs = 0; problems().length > 0; waitedMs += CHECK_MS) {
       // A removed broker is rightly refused at its next start, which may end during any wait.
       const failures = this.machines.flatMap(({ id, failure }) =>
         failure === undefined || failure.includes(`broker ${id} was decommissioned`)
@@ -219,7 +219,7 @@ export class ChangingCluster extends SimulatedCluster {
       );
       if (waitedMs >= PATIENCE_MS || failures.length > 0)
         throw new Error([...failures, ...problems()].join("; "));
-      await this.pass(LOOK_MS);
+      await this.pass(CHECK_MS);
     }
   }
 

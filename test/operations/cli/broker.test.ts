@@ -54,7 +54,7 @@ describe("strata broker", () => {
     await using cluster = await ProcessCluster.start({ brokers: 1 });
     const broker = cluster.broker(1);
     broker.signal("SIGHUP");
-    for (let look = 0; look < 20; look++) {
+    for (let check = 0; check < 20; check++) {
       expect(await broker.get("/readyz")).toMatchObject({ status: 200 });
     }
   });

@@ -16,12 +16,12 @@ export interface Wait {
 export function noteWait(output: Output, { text, count }: Wait, timers: Timers): () => void {
   let before = 0;
   let timer: Timer;
-  const look = (): void => {
+  const check = (): void => {
     const now = count?.() ?? 0;
     if (now === before) return output.note(text());
     before = now;
-    timer = timers.after(PATIENCE_MS, look);
+    timer = timers.after(PATIENCE_MS, check);
   };
-  timer = timers.after(PATIENCE_MS, look);
+  timer = timers.after(PATIENCE_MS, check);
   return () => timer.cancel();
 }

@@ -95,12 +95,12 @@ export async function highestPartitionIn(
 }
 
 /** The same chunks; `look` sees the first. It waits for no more, since lines may come slowly. */
-async function* withStart(chunks: Chunks, look: (start: Uint8Array) => void): Chunks {
+async function* withStart(chunks: Chunks, check: (start: Uint8Array) => void): Chunks {
   let hasLooked = false;
   for await (const chunk of chunks) {
     if (!hasLooked && chunk.length > 0) {
       hasLooked = true;
-      look(chunk);
+      check(chunk);
     }
     yield chunk;
   }

@@ -74,11 +74,11 @@ export interface Wait {
 export async function until<T>(
   { signal }: Pick<TourContext, "signal">,
   wait: Wait,
-  look: () => T | undefined | Promise<T | undefined>,
+  check: () => T | undefined | Promise<T | undefined>,
 ): Promise<T> {
   const deadlineMs = machineClock.monotonicMs() + wait.timeoutMs;
   for (;;) {
-    const answer = await look();
+    const answer = await check();
     if (answer !== undefined) return answer;
     if (machineClock.monotonicMs() > deadlineMs) {
       const limit = `${wait.timeoutMs / 1000} s`;

@@ -123,10 +123,10 @@ describe("a view of a compacted topic", () => {
 
   test("keeps its states while it is folded again", async () => {
     append("a1 b1");
-    let look = (): void => {};
-    const view = await orders.log.materialize({ ...latest, onProgress: () => look() });
+    let check = (): void => {};
+    const view = await orders.log.materialize({ ...latest, onProgress: () => check() });
     const seen = new Set<string | undefined>();
-    look = () => void seen.add(view.get("b"));
+    check = () => void seen.add(view.get("b"));
     append("a c1");
     partition.compact("remove");
     await view.refresh();

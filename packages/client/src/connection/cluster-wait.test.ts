@@ -90,7 +90,7 @@ describe("a topic that something asks for again and again", () => {
     ],
   ])("is named once when it %s", async (_, topic, line) => {
     answer = () => Promise.resolve({ clusterId: "one", version: 1, brokers: [], topics: [topic] });
-    for (let look = 0; look < 60; look++) {
+    for (let check = 0; check < 60; check++) {
       void cluster.refresh(["oders"]);
       await time.advanceAsync(500);
     }
@@ -139,7 +139,7 @@ describe("a broker that is slow or gone", () => {
       return Promise.resolve({ clusterId, version: 1, brokers, topics: [] });
     };
     const known = clusterOf("b:1");
-    for (let look = 0; look < 3; look++) {
+    for (let check = 0; check < 3; check++) {
       const over = Promise.allSettled([known.refresh([])]);
       await time.advanceAsync(100);
       expect(await over).toMatchObject([{ status: "fulfilled" }]);

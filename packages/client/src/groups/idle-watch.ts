@@ -16,8 +16,8 @@ export interface IdleWatchOptions {
 }
 
 /** Interval of the checks; doubles up to the maximum. */
-const LOOK_MS = 1_000;
-const LOOK_MS_MAX = 10_000;
+const CHECK_MS = 1_000;
+const CHECK_MS_MAX = 10_000;
 
 /**
  * Logs why a group's member has no partitions of a topic: the topic is missing, or other members
@@ -26,7 +26,7 @@ const LOOK_MS_MAX = 10_000;
 export async function watchIdleness(cluster: Cluster, options: IdleWatchOptions): Promise<void> {
   const { scope, settings, owned } = options;
   let idleCount = 0;
-  for (let pauseMs = LOOK_MS; ; pauseMs = Math.min(2 * pauseMs, LOOK_MS_MAX)) {
+  for (let pauseMs = CHECK_MS; ; pauseMs = Math.min(2 * pauseMs, CHECK_MS_MAX)) {
     try {
       const lookedMs = cluster.environment.clock.monotonicMs();
       await scope.sleep(pauseMs);

@@ -60,10 +60,10 @@ it.each(["http_proxy", "https_proxy", "grpc_proxy"])(
 /** Makes "broker.test" resolve to these addresses, one after the other. */
 function moveName(...addresses: readonly string[]): void {
   const real = dns.promises.lookup;
-  let looks = 0;
+  let checks = 0;
   vi.spyOn(dns.promises, "lookup").mockImplementation((async (name: string, options: object) => {
     if (name !== "broker.test") return await real(name, options);
-    return [{ address: addresses[Math.min(looks++, addresses.length - 1)], family: 4 }];
+    return [{ address: addresses[Math.min(checks++, addresses.length - 1)], family: 4 }];
   }) as typeof real);
 }
 

@@ -21,7 +21,7 @@ const STORED_CHECK_MS = 500;
 /** How often a reader of new records looks whether its topic has more partitions, or is gone. */
 const LIVE_CHECK_MS = 2_000;
 /** A look for more partitions visits every feed, so a busy reader does not look at each batch. */
-const LOOK_PAUSE_MS = 100;
+const CHECK_PAUSE_MS = 100;
 
 interface ReaderOwner {
   readonly scope: Scope;
@@ -239,7 +239,7 @@ export class TopicReader<Key, Value> {
   /** Polls the metadata, but rarely while the brokers confirm the number of partitions. */
   #lookForPartitions(known: KnownTopic): void {
     const nowMs = this.#cluster.environment.clock.monotonicMs();
-    if (nowMs - this.#lookedMs < LOOK_PAUSE_MS) return;
+    if (nowMs - this.#lookedMs < CHECK_PAUSE_MS) return;
     this.#lookedMs = nowMs;
     const confirms = ({ state, partitionCount }: Feed): boolean =>
       state === "subscribed" && partitionCount === known.leaders.length;

@@ -53,9 +53,9 @@ interface Cut {
 /** Most bytes of one transaction. The limit falls after an abort, so that a slow link progresses. */
 const TRANSACTION_BYTES = { min: 16 * 1024, max: 16 * 1024 * 1024 };
 /** Interval of the look for progress that no handler made: a new partition, a hole, a seek. */
-const LOOK_MS = 1_000;
+const CHECK_MS = 1_000;
 /** Interval of the check whether handlers still run. */
-const BUSY_LOOK_MS = 20;
+const BUSY_CHECK_MS = 20;
 const CLOSE_MS = 2_000;
 /** Causes of an abort that are not retriable, and yet do not stop the next transaction. */
 const PASSING: readonly ErrorCode[] = [
@@ -177,7 +177,7 @@ export class Transform implements ResultSink {
         if (this.#buffer.sizeBytes === 0 && table.uncommitted().length === 0) {
           this.#releaseFlushes();
           if (this.#isEnding) return;
-          await this.#changed(LOOK_MS);
+          await this.#changed(CHECK_MS);
           continue;
         }
         try {
@@ -239,7 +239,7 @@ export class Transform implements ResultSink {
   /** Waits for the running handlers, and starts no others until the next transaction has ended. */
   async #stopHandlers(): Promise<void> {
     this.#holdHandlers(this.flush());
-    while (this.#isBusy() && !this.#isEnding) await this.#deps.scope.sleep(BUSY_LOOK_MS);
+    while (this.#isBusy() && !this.#isEnding) await this.#deps.scope.sleep(BUSY_CHECK_MS);
   }
 
   /** Must run in the same step as the last `take`, so that offsets and outputs match. */

@@ -64,7 +64,7 @@ export class MetadataFollower {
   async #run(): Promise<void> {
     while (this.#isRunning) {
       const { timers } = this.#options;
-      if (!this.#isActive) await new Promise<void>((look) => afterPeriod(timers, IDLE_MS, look));
+      if (!this.#isActive) await new Promise<void>((check) => afterPeriod(timers, IDLE_MS, check));
       else if (!(await this.#round()) && this.#isRunning) await sleep(timers, RETRY_MS);
     }
   }

@@ -43,7 +43,7 @@ export class SecretSearch {
     };
     const put = store.put.bind(store);
     store.put = (name, parts, signal) => {
-      this.#look(Buffer.concat(parts), `the new object ${name}`);
+      this.#check(Buffer.concat(parts), `the new object ${name}`);
       return put(name, parts, signal);
     };
   }
@@ -57,7 +57,7 @@ export class SecretSearch {
       file.write = async (parts, position) => {
         const bytes = Buffer.concat(parts);
         await write(parts, position);
-        this.#look(bytes, `a write of broker ${id} to ${path}`);
+        this.#check(bytes, `a write of broker ${id} to ${path}`);
       };
       return file;
     };
@@ -74,13 +74,13 @@ export class SecretSearch {
 
   /** Searches every object, every file, and what a power cut would make of the files. */
   searchAll(): void {
-    for (const [name, bytes] of this.#store.objects) this.#look(bytes, `the object ${name}`);
+    for (const [name, bytes] of this.#store.objects) this.#check(bytes, `the object ${name}`);
     for (const { id } of this.#cluster.machines) {
       const { fileSystem } = this.#cluster.diskOf(id);
-      for (const [path, bytes] of fileSystem.files()) this.#look(bytes, `${path} on broker ${id}`);
+      for (const [path, bytes] of fileSystem.files()) this.#check(bytes, `${path} on broker ${id}`);
       const cut = fileSystem.afterPowerCut({ random: this.#random, keep: 0 });
       for (const [path, bytes] of cut.files()) {
-        this.#look(bytes, `after a power cut, ${path} on broker ${id}`);
+        this.#check(bytes, `after a power cut, ${path} on broker ${id}`);
       }
     }
     this.watch();
@@ -104,7 +104,7 @@ export class SecretSearch {
     return texts.flatMap((text) => Array.from(text.matchAll(SECRET), (match) => Number(match[1])));
   }
 
-  #look(bytes: Uint8Array, place: string): void {
+  #check(bytes: Uint8Array, place: string): void {
     const offset = this.secretsIn(bytes).find((each) => this.#isErased(each));
     if (offset !== undefined) this.#problem ??= `${place} has the erased offset ${offset}`;
   }

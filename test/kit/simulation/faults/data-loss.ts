@@ -9,7 +9,7 @@ import type { SimulatedMachine } from "../simulated-machine.ts";
 import { DiskRot, ROT_KINDS, type RotKind } from "./disk-rot.ts";
 import { operate, startScrub } from "./operator.ts";
 
-const LOOK_MS = 100;
+const CHECK_MS = 100;
 /** Brokers make a checkpoint within this time, if they have `AGING_LIMITS`. */
 const CHECKPOINT_MS = 1_200;
 
@@ -45,7 +45,7 @@ export class DataLoss {
       const own = replicas.filter((replica) => replica.id === id);
       const applied = own.map((replica) => [keyOf(replica), replica.log.appliedIndex] as const);
       startScrub(world, id);
-      while (isSameRun() && isScrubbing()) await world.sleep(LOOK_MS);
+      while (isSameRun() && isScrubbing()) await world.sleep(CHECK_MS);
       await new Promise<void>((resolve) => node.schedule(CHECKPOINT_MS, resolve));
       if (isSameRun()) for (const [key, index] of applied) this.#oldIndexes.set(key, index);
     };
@@ -96,7 +96,7 @@ export class DataLoss {
     const repeat = (): void => {
       if (isReplaced) return cluster.launch(broker);
       operate(world, replace);
-      world.kernel.schedule(5 * LOOK_MS, repeat);
+      world.kernel.schedule(5 * CHECK_MS, repeat);
     };
     repeat();
     return true;

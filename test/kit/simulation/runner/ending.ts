@@ -18,7 +18,7 @@ interface Goal {
  * of 45 s for a member that died before it came back.
  */
 export const PATIENCE_MS = 60_000;
-const LOOK_MS = 100;
+const CHECK_MS = 100;
 
 /** Waits for what must hold some time after the last fault. */
 export class Ending {
@@ -44,7 +44,7 @@ export class Ending {
       const waitedMs = this.#world.nowMs - startMs;
       if (waitedMs > patienceMs)
         throw new Violation(`in the ${this.#world.phase} ${found.join("; ")}`);
-      await cluster.pass(Math.max(LOOK_MS, waitedMs / 20));
+      await cluster.pass(Math.max(CHECK_MS, waitedMs / 20));
     }
   }
 

@@ -184,7 +184,7 @@ export class KeyedAppends {
         if (error === undefined) resolve();
         else reject(CodedError.from(error));
       };
-      const look = (): void => {
+      const check = (): void => {
         try {
           checkLeader(state, undefined);
           if (state.replication.term !== term) throw indexNotReady(state.name);
@@ -193,12 +193,12 @@ export class KeyedAppends {
           end(error);
         }
       };
-      const stopListening = this.#replica.onAvailable(look);
+      const stopListening = this.#replica.onAvailable(check);
       const deadline = deadlines.add(timeoutMs, () => {
         const message = `no majority of ${state.name} has answered for ${timeoutMs} ms`;
         end(new CodedError("NOT_ENOUGH_REPLICAS", message));
       });
-      look();
+      check();
     });
   }
 }

@@ -365,7 +365,7 @@ test("a real small disk is filled, refuses, and takes writes again", async (cont
     });
     const fixture = { group: await createGroup(store), store };
     const untilFull = async (isFull: boolean): Promise<void> => {
-      for (let look = 0; look < 200 && store.stats().isDiskFull !== isFull; look++) {
+      for (let check = 0; check < 200 && store.stats().isDiskFull !== isFull; check++) {
         time.advance(1100);
         await new Promise((resolve) => setTimeout(resolve, 5));
       }

@@ -136,11 +136,11 @@ describe("the queue of proposals", () => {
 
   it("costs the same per proposal with a hundred thousand of them", () => {
     const queue = new AppendQueue();
-    let lookCount = 0;
+    let checkCount = 0;
     const watched = (index: number) =>
       Object.defineProperty(append(index), "index", {
         get() {
-          lookCount++;
+          checkCount++;
           return index;
         },
       });
@@ -151,7 +151,7 @@ describe("the queue of proposals", () => {
     }
     for (let index = 1; index <= MANY; index++) queue.commit(index, 3);
     expect(queue.count).toBe(0);
-    expect(lookCount / MANY).toBeLessThan(20);
+    expect(checkCount / MANY).toBeLessThan(20);
   });
 
   it("rejects all waiters with an unknown outcome when leadership ends", () => {
@@ -181,7 +181,7 @@ describe("the queue of proposals", () => {
   it("changes its state before it calls waiters", () => {
     const queue = new AppendQueue();
     const seen: unknown[] = [];
-    const look = (acks: "all" | "leader"): AppendWaiter => ({
+    const check = (acks: "all" | "leader"): AppendWaiter => ({
       acks,
       onStored: ({ baseOffset, waiters }) => {
         const isAcknowledged = queue.find(baseOffset)?.isAcknowledged;
@@ -189,8 +189,8 @@ describe("the queue of proposals", () => {
       },
       onLost: () => seen.push("lost"),
     });
-    queue.push(append(4, [look("leader"), look("all")]));
-    queue.push(append(5, [look("all")]));
+    queue.push(append(4, [check("leader"), check("all")]));
+    queue.push(append(5, [check("all")]));
     queue.durable(4);
     queue.acknowledge(4, 3);
     queue.commit(4, 3);

@@ -44,16 +44,16 @@ class Watched {
 describe("old records", () => {
   it("are deleted at a check that is a hundredth of the retention time after the first one", () => {
     const watched = new Watched();
-    const looks = [0, 1, CONFIRM_MS - 1, CONFIRM_MS].map((atMs) => watched.startAt(atMs));
-    expect(looks).toEqual([undefined, undefined, undefined, 100]);
+    const checks = [0, 1, CONFIRM_MS - 1, CONFIRM_MS].map((atMs) => watched.startAt(atMs));
+    expect(checks).toEqual([undefined, undefined, undefined, 100]);
   });
 
   it("are deleted after five minutes, however long the retention time is", () => {
     const watched = new Watched();
     const long = { ...POLICY, retentionMs: 100 * HOUR_MS };
     const info = segments(-100 * HOUR_MS, 0, 0);
-    const looks = [0, 299_999, 300_000].map((atMs) => watched.startAt(atMs, info, long));
-    expect(looks).toEqual([undefined, undefined, 100]);
+    const checks = [0, 299_999, 300_000].map((atMs) => watched.startAt(atMs, info, long));
+    expect(checks).toEqual([undefined, undefined, 100]);
   });
 
   it("need two checks of their own when they expired after the first one", () => {

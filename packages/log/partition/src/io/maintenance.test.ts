@@ -42,7 +42,7 @@ describe("retention", () => {
     await store(harness, 3);
     harness.log.files = segmentsOf2011(0, 0, 0);
     const { lastIndex } = harness.log;
-    for (let look = 0; look < 4; look++) {
+    for (let check = 0; check < 4; check++) {
       await harness.time.advanceAsync(1_000);
       harness.replica.maintain();
     }

@@ -8,7 +8,7 @@ describe("the role that a group reports", () => {
     await cluster.until(() => cluster.leaderOf(1) !== undefined);
 
     const leaders = new Map<number, Set<number>>();
-    const look = (): void => {
+    const check = (): void => {
       for (const id of cluster.brokers.keys()) {
         const { role, term } = cluster.group(id).group;
         if (role === "leader") leaders.set(term, (leaders.get(term) ?? new Set()).add(id));
@@ -18,7 +18,7 @@ describe("the role that a group reports", () => {
       const handle = host.handlePeerMessage.bind(host);
       host.handlePeerMessage = (from, lane, payload) => {
         handle(from, lane, payload);
-        look();
+        check();
       };
     }
     for (const next of [2, 3, 1, 2]) {

@@ -65,7 +65,7 @@ export class LongPoll {
   /** Takes whose locks have not committed yet. */
   #pendingCount = 0;
   /** While the poll goes through its partitions, a failure waits: the next one may have jobs. */
-  #lookDepth = 0;
+  #checkDepth = 0;
   #isOver = false;
   #isAnswered = false;
   #hasWork = false;
@@ -107,7 +107,7 @@ export class LongPoll {
 
   /** Stands in the line of each source, unless the user is over its quota. */
   #enter(): void {
-    this.#lookDepth++;
+    this.#checkDepth++;
     for (const source of this.#request.sources) {
       if (this.#isAnswered || !this.#isAllowed(source) || this.#pause?.isOn === true) continue;
       const line = this.#options.lineOf(source.queue);
@@ -120,7 +120,7 @@ export class LongPoll {
       this.#places.set(waiter, line);
       line.enter(waiter);
     }
-    this.#lookDepth--;
+    this.#checkDepth--;
     this.#answerIfDue();
   }
 
@@ -153,7 +153,7 @@ export class LongPoll {
     const turns = [...line.ready].filter(wants);
     const creditJobs = Math.min(wanted.maxJobs, TAKE_JOBS_MAX);
     let leftJobs = creditJobs;
-    this.#lookDepth++;
+    this.#checkDepth++;
     for (const [index, partition] of turns.entries()) {
       const shares = Math.min(turns.length - index, PARTITIONS_PER_ANSWER_MAX - this.#pendingCount);
       if (leftJobs === 0 || this.#isAnswered) break;
@@ -171,7 +171,7 @@ export class LongPoll {
         )
         .then(() => this.#afterTake());
     }
-    this.#lookDepth--;
+    this.#checkDepth--;
     if (this.#pendingCount > 0) this.#leave();
     else this.#answerIfDue();
   }
@@ -225,7 +225,7 @@ export class LongPoll {
   }
 
   #answerIfDue(): void {
-    if (this.#isAnswered || this.#lookDepth > 0 || this.#pendingCount > 0) return;
+    if (this.#isAnswered || this.#checkDepth > 0 || this.#pendingCount > 0) return;
     const hasNews = this.#hasWork || this.#taken.length + this.#failures.length > 0;
     if (hasNews || this.#isOver) this.#answer();
   }

@@ -14,7 +14,7 @@ export interface ButtonProps {
   label: string;
   icon?: IconName;
   /** "icon" shows the icon alone. */
-  look?: "primary" | "danger" | "quiet" | "icon";
+  variant?: "primary" | "danger" | "quiet" | "icon";
   isDisabled?: boolean;
   isPressed?: boolean;
   /** A read-only console leaves the button out. */
@@ -27,7 +27,7 @@ export interface ButtonProps {
 export function Button({
   label,
   icon,
-  look,
+  variant,
   isDisabled,
   isPressed,
   changesCluster,
@@ -36,12 +36,12 @@ export function Button({
 }: ButtonProps) {
   if (changesCluster === true && apiSession.isReadOnly) return null;
   const missing = needs?.find((wish) => !may(...wish));
-  const name = look === "icon" ? label : undefined;
+  const name = variant === "icon" ? label : undefined;
   return (
     <button
       type="button"
       class="button"
-      data-look={look}
+      data-look={variant}
       title={missing ? `Needs ${rightText(...missing)}` : name}
       aria-label={name}
       aria-pressed={isPressed}
@@ -49,7 +49,7 @@ export function Button({
       onClick={onClick}
     >
       {icon && <Icon name={icon} />}
-      {look !== "icon" && label}
+      {variant !== "icon" && label}
     </button>
   );
 }
@@ -63,7 +63,7 @@ export function CopyButton({ label, text }: { label: string; text: () => string 
     );
     browserTimers.after(COPIED_MS, () => setOutcome(undefined));
   };
-  return <Button look="icon" icon="copy" label={label} {...outcome} onClick={copy} />;
+  return <Button variant="icon" icon="copy" label={label} {...outcome} onClick={copy} />;
 }
 
 /** A few choices side by side. */

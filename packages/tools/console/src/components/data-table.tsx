@@ -6,7 +6,7 @@ import { Button } from "./controls.tsx";
 export interface TableColumn<Row> {
   readonly title: string;
   /** "number" is aligned to the right; "extra" is left out on a small screen. */
-  readonly look?: "number" | "extra" | "number extra" | "name";
+  readonly variant?: "number" | "extra" | "number extra" | "name";
   /** On a small screen, the cell takes a line of its own, unless it is empty. */
   readonly isWide?: boolean;
   /** A number is shown as a count, undefined as a dash. */
@@ -31,8 +31,8 @@ export function DataTable<Row>({
       <table aria-label={label}>
         <thead>
           <tr>
-            {columns.map(({ title, look, isWide }) => (
-              <th key={title} class={look} data-wide={isWide}>
+            {columns.map(({ title, variant, isWide }) => (
+              <th key={title} class={variant} data-wide={isWide}>
                 {title}
               </th>
             ))}
@@ -41,8 +41,8 @@ export function DataTable<Row>({
         <tbody>
           {rows.map((row, index) => (
             <tr key={index}>
-              {columns.map(({ title, look, isWide, cell }) => (
-                <td key={title} class={look} data-wide={isWide}>
+              {columns.map(({ title, variant, isWide, cell }) => (
+                <td key={title} class={variant} data-wide={isWide}>
                   {shown(cell(row))}
                 </td>
               ))}

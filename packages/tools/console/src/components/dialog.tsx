@@ -36,7 +36,7 @@ export function Dialog({ title, children }: { title: string; children: Component
       <div class="stack">
         <div class="bar">
           <h2 class="grow">{title}</h2>
-          <Button look="icon" icon="close" label="Close" onClick={closeDialog} />
+          <Button variant="icon" icon="close" label="Close" onClick={closeDialog} />
         </div>
         {children}
       </div>

@@ -77,7 +77,7 @@ export function SidePanel(props: {
       <div class="bar">
         <h2 class="grow">{props.title}</h2>
         {props.tools}
-        <Button look="icon" icon="close" label="Close" onClick={props.onClose} />
+        <Button variant="icon" icon="close" label="Close" onClick={props.onClose} />
       </div>
       {props.children}
     </section>

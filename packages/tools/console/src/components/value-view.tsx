@@ -91,7 +91,7 @@ function FormattedBytes({ bytes, json, fileName }: Value & { fileName: string })
         <span class="grow" />
         <CopyButton label="Copy value" text={() => rendering.whole()} />
         <Button
-          look="icon"
+          variant="icon"
           icon="save"
           label="Save value"
           onClick={() => saveFile(fileName, [bytes.slice()])}

@@ -25,7 +25,7 @@ export interface ArchiveSimulationReport {
 /** Work that has failed often pauses for up to a minute. */
 const SETTLE_MS = 100_000;
 const REPLAY_MS = 300_000;
-const LOOK_MS = 500;
+const CHECK_MS = 500;
 /** Several times as many as the longest run has. */
 const EVENTS_MAX = 300_000;
 
@@ -97,8 +97,8 @@ function watched(run: ArchiveRun, task: Promise<unknown>): () => boolean {
 }
 
 async function settle(run: ArchiveRun): Promise<void> {
-  for (let waitedMs = 0; waitedMs < SETTLE_MS && undone(run) !== undefined; waitedMs += LOOK_MS) {
-    await run.kernel.run(LOOK_MS);
+  for (let waitedMs = 0; waitedMs < SETTLE_MS && undone(run) !== undefined; waitedMs += CHECK_MS) {
+    await run.kernel.run(CHECK_MS);
   }
   const status = JSON.stringify(run.cluster.leader?.process?.replica?.describe().archive);
   must(undone(run) === undefined, `progress without faults: ${undone(run)}; status ${status}`);

@@ -122,7 +122,7 @@ describe("idle groups", () => {
       cluster.startBroker(3);
       cluster.addGroup(1);
       await cluster.until(() => hibernatingCounts(cluster).every((count) => count === 1));
-      for (let look = 0; look < 55; look++) {
+      for (let check = 0; check < 55; check++) {
         await cluster.time.advanceAsync(20);
         expect(hibernatingCounts(cluster)).toEqual([1, 1, 1]);
       }
@@ -149,7 +149,7 @@ describe("idle groups", () => {
     cluster.network.distanceMs.set(cluster.broker(3).id, 100);
     cluster.addGroup(1);
     await cluster.time.advanceAsync(5000);
-    for (let look = 0; look < 50; look++) {
+    for (let check = 0; check < 50; check++) {
       await cluster.time.advanceAsync(20);
       expect(hibernatingCounts(cluster)).toEqual([1, 1, 1]);
     }

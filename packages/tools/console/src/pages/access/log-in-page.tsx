@@ -28,7 +28,7 @@ export function LogInPage() {
       </div>
       {isOptional && !isByCommand && (
         <Button
-          look="quiet"
+          variant="quiet"
           label="Continue without logging in"
           onClick={() => location.reload()}
         />

@@ -50,7 +50,7 @@ export function PartitionPanel(props: { partition: PartitionPicture }) {
           { title: "Role", cell: ({ role }) => ROLE_NAMES[role] },
           {
             title: "Entries behind",
-            look: "number",
+            variant: "number",
             cell: ({ brokerId }) =>
               led?.followers.find((each) => each.brokerId === brokerId)?.lagBatches,
           },

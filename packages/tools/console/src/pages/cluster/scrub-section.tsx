@@ -30,11 +30,11 @@ const BROKER_COLUMNS: readonly TableColumn<ScrubDescription>[] = [
   },
   {
     title: "Verified",
-    look: "number extra",
+    variant: "number extra",
     cell: ({ lastPass }) => (lastPass ? formatBytes(lastPass.verifiedBytes) : undefined),
   },
-  { title: "Repaired", look: "number extra", cell: ({ repaired }) => repaired.length },
-  { title: "Damaged", look: "number", cell: ({ damagedCount }) => damagedCount },
+  { title: "Repaired", variant: "number extra", cell: ({ repaired }) => repaired.length },
+  { title: "Damaged", variant: "number", cell: ({ damagedCount }) => damagedCount },
 ];
 
 const RANGE_COLUMNS: readonly TableColumn<RangeRow>[] = [
@@ -54,7 +54,7 @@ const RANGE_COLUMNS: readonly TableColumn<RangeRow>[] = [
       </>
     ),
   },
-  { title: "Time", look: "extra", cell: ({ atMs }) => atMs && <Moment timeMs={atMs} /> },
+  { title: "Time", variant: "extra", cell: ({ atMs }) => atMs && <Moment timeMs={atMs} /> },
 ];
 
 /** Shows nothing in a cluster whose feature level has no scrub. */

@@ -36,11 +36,11 @@ const MEMBER_COLUMNS: readonly TableColumn<GroupMember>[] = [
   },
   {
     title: "Address",
-    look: "extra",
+    variant: "extra",
     cell: ({ clientAddress }) => clientAddress || "not connected",
   },
   { title: "Owns", cell: ({ owned }) => shareText(owned) },
-  { title: "Should own", look: "extra", cell: ({ target }) => shareText(target) },
+  { title: "Should own", variant: "extra", cell: ({ target }) => shareText(target) },
 ];
 
 export function GroupPage({ groupId }: { groupId: string }) {
@@ -75,7 +75,7 @@ export function GroupPage({ groupId }: { groupId: string }) {
             />
             <Button
               changesCluster
-              look="primary"
+              variant="primary"
               icon="back"
               label="Reset offsets"
               needs={[["commitOffsets", groupId]]}
@@ -180,7 +180,7 @@ function LagTable({ partitions }: { partitions: readonly PartitionLag[] }) {
         columns={[
           {
             title: "Partition",
-            look: "name",
+            variant: "name",
             cell: (row) => (
               <a href={unread(row)} title="Show the records that it reads next">
                 {partitionLabel(row)}
@@ -189,18 +189,18 @@ function LagTable({ partitions }: { partitions: readonly PartitionLag[] }) {
           },
           {
             title: "Read by",
-            look: "extra",
+            variant: "extra",
             cell: ({ owner }) => owner && <ClientText text={owner.clientId || owner.memberId} />,
           },
           {
             title: "Committed",
-            look: "number",
+            variant: "number",
             cell: ({ committed }) => `${committed ?? "nothing"}`,
           },
-          { title: "End", look: "number extra", cell: ({ end }) => `${end ?? "no leader"}` },
+          { title: "End", variant: "number extra", cell: ({ end }) => `${end ?? "no leader"}` },
           {
             title: "Behind",
-            look: "number",
+            variant: "number",
             cell: ({ lag }) =>
               lag === undefined ? undefined : (
                 <div class="bar end">

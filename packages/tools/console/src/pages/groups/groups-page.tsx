@@ -19,7 +19,7 @@ const LIST_MS = 10_000;
 const COLUMNS: readonly TableColumn<GroupSummary & { progress: GroupProgress | undefined }>[] = [
   {
     title: "Group",
-    look: "name",
+    variant: "name",
     cell: ({ groupId }) => (
       <a href={linkTo(["groups", groupId])}>
         <ClientText text={groupId} />
@@ -29,20 +29,20 @@ const COLUMNS: readonly TableColumn<GroupSummary & { progress: GroupProgress | u
   { title: "State", cell: ({ state }) => <GroupStateBadge state={state} /> },
   {
     title: "Reads",
-    look: "extra",
+    variant: "extra",
     cell: ({ progress }) =>
       progress && <ClientText text={progress.topics.join(", ")} lengthMax={60} />,
   },
-  { title: "Members", look: "number extra", cell: ({ memberCount }) => memberCount },
+  { title: "Members", variant: "number extra", cell: ({ memberCount }) => memberCount },
   {
     title: "Records behind",
-    look: "number",
+    variant: "number",
     cell: ({ progress }) =>
       progress?.topics.length || progress?.isPartial ? <b>{lagText(progress)}</b> : undefined,
   },
   {
     title: "Over time",
-    look: "number extra",
+    variant: "number extra",
     cell: ({ progress }) => progress && <TrendLine trend={progress.trend} />,
   },
 ];

@@ -33,9 +33,9 @@ const HIDDEN_TOPICS_NOTE =
 
 const COLUMNS: readonly TableColumn<PlannedOffset>[] = [
   { title: "Partition", cell: partitionLabel },
-  { title: "From", look: "number", cell: ({ committed }) => committed?.toString() },
-  { title: "To", look: "number", cell: ({ offset }) => <b>{offset}</b> },
-  { title: "Lag after", look: "number", cell: ({ lag }) => lag },
+  { title: "From", variant: "number", cell: ({ committed }) => committed?.toString() },
+  { title: "To", variant: "number", cell: ({ offset }) => <b>{offset}</b> },
+  { title: "Lag after", variant: "number", cell: ({ lag }) => lag },
 ];
 
 function ruleOf(kind: Kind, text: string): ResetRule | undefined {

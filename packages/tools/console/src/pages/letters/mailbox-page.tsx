@@ -55,7 +55,7 @@ export function MailboxPage({ topic }: { topic: string }) {
         {mailbox && (
           <Button
             changesCluster
-            look="primary"
+            variant="primary"
             icon="back"
             label="Send all back"
             needs={redriveWishes(topic)}
@@ -98,7 +98,7 @@ function Letters({ mailbox }: { mailbox: Mailbox }) {
           onChange={(choice) => setParameters({ show: choice })}
         />
         <Button
-          look="icon"
+          variant="icon"
           icon="reload"
           label="Read again"
           onClick={() => setRevision(revision + 1)}

@@ -17,13 +17,13 @@ export const MAILBOX_POLL_MS = 5_000;
 const COLUMNS: readonly TableColumn<Mailbox>[] = [
   {
     title: "Topic",
-    look: "name",
+    variant: "name",
     cell: ({ topic }) => <a href={linkTo(["dead-letters", topic])}>{topic}</a>,
   },
   { title: "State", cell: (mailbox) => <WaitingBadge mailbox={mailbox} /> },
   {
     title: "Sent back",
-    look: "number",
+    variant: "number",
     cell: ({ sentCount, isProgressKnown }) => (isProgressKnown ? sentCount : undefined),
   },
 ];

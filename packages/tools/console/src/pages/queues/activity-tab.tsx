@@ -54,8 +54,8 @@ export function ActivityTab({ queue }: { queue: QueueDescription }) {
       ))}
       {picture && sums && (
         <div class="activity">
-          {CHARTS.map(({ outcome, ...look }) => (
-            <ActivityChart key={outcome} {...look} series={sums[outcome]} picture={picture} />
+          {CHARTS.map(({ outcome, ...variant }) => (
+            <ActivityChart key={outcome} {...variant} series={sums[outcome]} picture={picture} />
           ))}
         </div>
       )}

@@ -84,11 +84,11 @@ function ResultList({ queue }: { queue: LiveQueue }) {
   const { link, record } = useJobColumns(queue.topic, loaded.data?.jobs ?? []);
   const columns: readonly TableColumn<JobWithResult>[] = [
     link,
-    { title: "Outcome", look: "extra", cell: () => <OutcomeBadge outcome="done" /> },
+    { title: "Outcome", variant: "extra", cell: () => <OutcomeBadge outcome="done" /> },
     { title: "Result", cell: (job) => <div class="lines clipped">{resultPreview(job)}</div> },
     {
       title: "Finished",
-      look: "extra",
+      variant: "extra",
       cell: (job) => (
         <div class="lines">
           <Moment timeMs={job.finishedMs} />

@@ -38,7 +38,7 @@ export function useJobColumns(
     },
     record: {
       title: "Key and value",
-      look: "extra",
+      variant: "extra",
       cell: (job) => {
         const row = rows.get(placeText(job));
         return (

@@ -8,10 +8,10 @@ import { Badge, Callout, LoadNote, type Tone } from "../../components/notes.tsx"
 import { ClientText, Moment } from "../../components/texts.tsx";
 import { ValueView } from "../../components/value-view.tsx";
 
-type Look = readonly [label: string, tone: Tone, meaning: string];
+type Appearance = readonly [label: string, tone: Tone, meaning: string];
 
-const UNKNOWN: Look = ["Unknown", "plain", "the queue does not remember how it ended"];
-const LOOKS: Readonly<Record<string, Look>> = {
+const UNKNOWN: Appearance = ["Unknown", "plain", "the queue does not remember how it ended"];
+const APPEARANCES: Readonly<Record<string, Appearance>> = {
   done: ["Done", "good", "a worker completed it"],
   dead: ["Dead", "bad", "it failed for good, and was then removed"],
   cancelled: ["Cancelled", "plain", "it was cancelled or purged"],
@@ -20,7 +20,7 @@ const LOOKS: Readonly<Record<string, Look>> = {
 };
 
 export function OutcomeBadge({ outcome }: { outcome: string }) {
-  const [label, tone] = LOOKS[outcome] ?? UNKNOWN;
+  const [label, tone] = APPEARANCES[outcome] ?? UNKNOWN;
   return <Badge tone={tone}>{label}</Badge>;
 }
 
@@ -35,7 +35,7 @@ export function FinishedJobDetails(props: {
   outcome: string;
 }) {
   const { queue, place, outcome } = props;
-  const [, , meaning] = LOOKS[outcome] ?? UNKNOWN;
+  const [, , meaning] = APPEARANCES[outcome] ?? UNKNOWN;
   return (
     <>
       <div class="bar">

@@ -22,12 +22,17 @@ import { useJobColumns } from "./job-columns.tsx";
 import { WaitsFor } from "./job-details.tsx";
 import { JobPanel } from "./job-panel.tsx";
 import { ProgressView } from "./progress-view.tsx";
-import { STATE_LOOKS, JobStateBadge, partitionChoices, QUEUE_POLL_MS } from "./queue-details.tsx";
+import {
+  STATE_VARIANTS,
+  JobStateBadge,
+  partitionChoices,
+  QUEUE_POLL_MS,
+} from "./queue-details.tsx";
 import { MissingPartitions } from "./queue-problems.tsx";
 
 const ALL = "All";
 
-const chosenState = () => STATE_LOOKS.find(({ state }) => state === parameter("state"));
+const chosenState = () => STATE_VARIANTS.find(({ state }) => state === parameter("state"));
 
 /** Another selection begins at its first page. */
 const select = (changes: RouteParameters): void => setParameters({ ...changes, start: undefined });
@@ -89,10 +94,10 @@ function JobFilterBar({ queue }: { queue: LiveQueue }) {
     <div class="bar job-filter">
       <Segments
         label="State"
-        choices={[ALL, ...STATE_LOOKS.map(({ label }) => label)]}
+        choices={[ALL, ...STATE_VARIANTS.map(({ label }) => label)]}
         value={chosenState()?.label ?? ALL}
         onChange={(label) =>
-          select({ state: STATE_LOOKS.find((each) => each.label === label)?.state })
+          select({ state: STATE_VARIANTS.find((each) => each.label === label)?.state })
         }
       />
       <Select
@@ -142,7 +147,7 @@ function JobList({ queue, jobs }: { queue: LiveQueue; jobs: readonly QueuedJob[]
     },
     { title: "Last error", isWide: true, cell: (job) => job.failure && <LastError job={job} /> },
     record,
-    { title: "Priority", look: "number extra", cell: ({ priority }) => priority },
+    { title: "Priority", variant: "number extra", cell: ({ priority }) => priority },
   ];
   return <DataTable label="Jobs" columns={columns} rows={jobs} />;
 }

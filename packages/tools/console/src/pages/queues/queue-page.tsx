@@ -22,7 +22,7 @@ import { PauseDialog, ReviveDialog } from "./queue-dialogs.tsx";
 import {
   figureText,
   isTooOld,
-  STATE_LOOKS,
+  STATE_VARIANTS,
   QUEUE_LIST_MS,
   QUEUE_POLL_MS,
   QueueBadges,
@@ -106,7 +106,7 @@ function FoundQueue({ listed, tab }: { listed: QueueDescription; tab: string }) 
             effect="Later jobs are counted and delivered after the transaction ends."
           />
           <dl class="card stats job-counts">
-            {STATE_LOOKS.map(({ state: figure, label }) => (
+            {STATE_VARIANTS.map(({ state: figure, label }) => (
               <Stat key={figure} label={label}>
                 {figureText(state, figure) ?? "–"}
               </Stat>
@@ -166,7 +166,7 @@ function QueueActions({ state: { queue, counts } }: { state: QueuePicture }) {
       />
       <Button
         changesCluster
-        look="primary"
+        variant="primary"
         icon="back"
         label="Revive dead jobs"
         needs={queueWishes("handleJobs", queue)}

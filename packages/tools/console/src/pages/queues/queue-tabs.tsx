@@ -9,7 +9,7 @@ import { DataTable, paged, type TableColumn } from "../../components/data-table.
 import { DetailList } from "../../components/layout.tsx";
 import { Badge, EmptyState } from "../../components/notes.tsx";
 import { PreviewText } from "../../components/texts.tsx";
-import { STATE_LOOKS, oldestText, queueLink, rateLimitText } from "./queue-details.tsx";
+import { STATE_VARIANTS, oldestText, queueLink, rateLimitText } from "./queue-details.tsx";
 import { isLeaderless } from "./queue-problems.tsx";
 
 const KEY_BYTES = 100;
@@ -24,7 +24,7 @@ export function PartitionsTab({ state: { queue, partitions, failures } }: { stat
   const columns: readonly TableColumn<Row>[] = [
     {
       title: "Partition",
-      look: "name",
+      variant: "name",
       cell: ({ partition, bounds = [], failure }) => (
         <div class="bar">
           <a href={queueLink(queue, "", { partition })}>Partition {partition}</a>
@@ -35,17 +35,25 @@ export function PartitionsTab({ state: { queue, partitions, failures } }: { stat
         </div>
       ),
     },
-    { title: "Leader", look: "extra", cell: ({ leader }) => leader && `Broker ${leader}` },
-    ...STATE_LOOKS.map(
+    { title: "Leader", variant: "extra", cell: ({ leader }) => leader && `Broker ${leader}` },
+    ...STATE_VARIANTS.map(
       ({ state, label }): TableColumn<Row> => ({
         title: label,
-        look: state === "waiting" || state === "dead" ? "number" : "number extra",
+        variant: state === "waiting" || state === "dead" ? "number" : "number extra",
         cell: ({ counts }) => counts?.[state],
       }),
     ),
-    { title: "Oldest", look: "number", cell: ({ counts }) => counts && oldestText(counts) },
-    { title: "Done below", look: "number extra", cell: ({ doneOffset }) => doneOffset?.toString() },
-    { title: "Next offset", look: "number extra", cell: ({ endOffset }) => endOffset?.toString() },
+    { title: "Oldest", variant: "number", cell: ({ counts }) => counts && oldestText(counts) },
+    {
+      title: "Done below",
+      variant: "number extra",
+      cell: ({ doneOffset }) => doneOffset?.toString(),
+    },
+    {
+      title: "Next offset",
+      variant: "number extra",
+      cell: ({ endOffset }) => endOffset?.toString(),
+    },
   ];
   return (
     <>
@@ -61,7 +69,7 @@ export function BusiestKeysTab({ state: { queue, busiestKeys } }: { state: Queue
   const columns: readonly TableColumn<(typeof busiestKeys)[number]>[] = [
     {
       title: "Key",
-      look: "name",
+      variant: "name",
       cell: ({ key, atLimit }) => {
         const bytes = key === undefined ? undefined : decodeBase64(key);
         return (
@@ -72,9 +80,9 @@ export function BusiestKeysTab({ state: { queue, busiestKeys } }: { state: Queue
         );
       },
     },
-    { title: "Waiting", look: "number", cell: ({ waiting }) => waiting },
-    { title: "Locked", look: "number", cell: ({ locked }) => locked },
-    { title: "Partition", look: "number extra", cell: ({ partition }) => `${partition}` },
+    { title: "Waiting", variant: "number", cell: ({ waiting }) => waiting },
+    { title: "Locked", variant: "number", cell: ({ locked }) => locked },
+    { title: "Partition", variant: "number extra", cell: ({ partition }) => `${partition}` },
   ];
   return (
     <>

@@ -17,7 +17,7 @@ import { NoneVisible } from "../../components/rights.tsx";
 import {
   figureText,
   isTooOld,
-  STATE_LOOKS,
+  STATE_VARIANTS,
   QUEUE_LIST_MS,
   QUEUE_POLL_MS,
   QueueBadges,
@@ -38,7 +38,7 @@ interface Row {
 const COLUMNS: readonly TableColumn<Row>[] = [
   {
     title: "Queue",
-    look: "name",
+    variant: "name",
     cell: ({ queue, state }) => (
       <div class="bar">
         <QueueLink queue={queue} />
@@ -48,13 +48,13 @@ const COLUMNS: readonly TableColumn<Row>[] = [
   },
   {
     title: "Topic",
-    look: "extra",
+    variant: "extra",
     cell: ({ queue: { topic } }) => <a href={linkTo(["topics", topic])}>{topic}</a>,
   },
-  ...STATE_LOOKS.map(
+  ...STATE_VARIANTS.map(
     ({ state: figure, label }): TableColumn<Row> => ({
       title: label,
-      look: figure === "waiting" || figure === "dead" ? "number" : "number extra",
+      variant: figure === "waiting" || figure === "dead" ? "number" : "number extra",
       cell: ({ queue, state }) =>
         state && figure === "dead" && state.counts.dead > 0 ? (
           <a class="badge" data-tone="bad" href={queueLink(queue, "", { state: "dead" })}>
@@ -65,9 +65,13 @@ const COLUMNS: readonly TableColumn<Row>[] = [
         ),
     }),
   ),
-  { title: "Oldest", look: "number", cell: ({ state }) => state && figureText(state, "oldestMs") },
-  { title: "Done/s", look: "number extra", cell: (row) => rateCell(row, "done") },
-  { title: "Failed/s", look: "number extra", cell: (row) => rateCell(row, "failed") },
+  {
+    title: "Oldest",
+    variant: "number",
+    cell: ({ state }) => state && figureText(state, "oldestMs"),
+  },
+  { title: "Done/s", variant: "number extra", cell: (row) => rateCell(row, "done") },
+  { title: "Failed/s", variant: "number extra", cell: (row) => rateCell(row, "failed") },
 ];
 
 function rateCell({ activity }: Row, outcome: "done" | "failed"): string | undefined {

@@ -50,7 +50,7 @@ export function SchedulesTab({ queue }: { queue: QueueDescription }) {
 function columnsOf(queue: QueueDescription): readonly TableColumn<Schedule>[] {
   const removal: TableColumn<Schedule> = {
     title: "Action",
-    look: "number",
+    variant: "number",
     cell: ({ name }) => (
       <Button
         label="Remove"
@@ -76,10 +76,10 @@ function columnsOf(queue: QueueDescription): readonly TableColumn<Schedule>[] {
         );
       },
     },
-    { title: "Runs", look: "number extra", cell: ({ status }) => status?.runCount },
+    { title: "Runs", variant: "number extra", cell: ({ status }) => status?.runCount },
     {
       title: "Skipped",
-      look: "number",
+      variant: "number",
       cell: ({ status }) =>
         status && (
           <div class="lines">
@@ -93,7 +93,7 @@ function columnsOf(queue: QueueDescription): readonly TableColumn<Schedule>[] {
           </div>
         ),
     },
-    { title: "Missed", look: "number extra", cell: ({ status }) => status?.missedCount },
+    { title: "Missed", variant: "number extra", cell: ({ status }) => status?.missedCount },
     ...(!apiSession.isReadOnly && may("produce", queue.topic) ? [removal] : []),
   ];
 }

@@ -29,7 +29,7 @@ export function FeedStatus({
       <span class="muted">{progress && text}</span>
       {status === "reading" && isFiltered && <Button label="Stop" onClick={() => feed.stop()} />}
       {status === "stopped" && (
-        <Button look="primary" label="Continue" onClick={() => void feed.more()} />
+        <Button variant="primary" label="Continue" onClick={() => void feed.more()} />
       )}
       {(firstIndex > 0 || status === "full") && (
         <Badge>The list keeps {plural(rows.length, "row")}</Badge>

@@ -93,7 +93,7 @@ export function FilterBar({ children }: { children: ComponentChildren }) {
           value={parameter("q")}
           onChange={(q) => setParameters({ q })}
         />
-        <Button look="quiet" label="Syntax" onClick={() => openDialog(help)} />
+        <Button variant="quiet" label="Syntax" onClick={() => openDialog(help)} />
       </div>
       {children}
     </div>

@@ -73,7 +73,7 @@ export function RecordsTab({
         <RangeControls partitionCount={partitions.length} />
         <Button icon="play" label="Live" isPressed={live !== "off"} onClick={toggleLive} />
         {live === "off" ? (
-          <Button look="icon" icon="reload" label="Read again" onClick={onStale} />
+          <Button variant="icon" icon="reload" label="Read again" onClick={onStale} />
         ) : (
           <Button icon="pause" label="Pause" isPressed={live === "paused"} onClick={togglePause} />
         )}

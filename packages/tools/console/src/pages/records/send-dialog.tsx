@@ -146,7 +146,7 @@ function HeaderFields(props: {
         bytes={header.value}
         onChange={(bytes) => onChange({ ...header, value: bytes })}
       />
-      <Button look="icon" icon="close" label="Remove header" onClick={onRemove} />
+      <Button variant="icon" icon="close" label="Remove header" onClick={onRemove} />
     </div>
   );
 }

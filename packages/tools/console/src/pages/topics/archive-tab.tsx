@@ -39,19 +39,19 @@ export function ArchiveTab({ topic }: { topic: string }) {
         rows={rows}
         columns={[
           { title: "Partition", cell: ({ partition }) => `Partition ${partition}` },
-          { title: "Archived to", look: "number extra", cell: (row) => String(row.endOffset) },
+          { title: "Archived to", variant: "number extra", cell: (row) => String(row.endOffset) },
           {
             title: "Local from",
-            look: "number extra",
+            variant: "number extra",
             cell: (row) => String(row.localStartOffset),
           },
-          { title: "Local", look: "number", cell: (row) => formatBytes(row.localBytes) },
+          { title: "Local", variant: "number", cell: (row) => formatBytes(row.localBytes) },
           {
             title: "Archived",
-            look: "number",
+            variant: "number",
             cell: ({ archivedBytes: bytes }) => (bytes === undefined ? bytes : formatBytes(bytes)),
           },
-          { title: "Waiting", look: "number extra", cell: waiting },
+          { title: "Waiting", variant: "number extra", cell: waiting },
           { title: "State", cell: state },
         ]}
       />

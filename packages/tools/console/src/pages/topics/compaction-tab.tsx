@@ -26,11 +26,15 @@ export function CompactionTab({ topic }: { topic: string }) {
         rows={rows}
         columns={[
           { title: "Partition", cell: ({ partition }) => `Partition ${partition}` },
-          { title: "Compacted to", look: "number extra", cell: (row) => String(row.cleanOffset) },
-          { title: "Size", look: "number extra", cell: (row) => formatBytes(row.sizeBytes) },
-          { title: "Backlog", look: "number", cell: (row) => formatBytes(row.dirtyBytes) },
-          { title: "Removed", look: "number", cell: (row) => formatBytes(row.removedBytes) },
-          { title: "Last compaction", look: "extra", cell: lastCompaction },
+          {
+            title: "Compacted to",
+            variant: "number extra",
+            cell: (row) => String(row.cleanOffset),
+          },
+          { title: "Size", variant: "number extra", cell: (row) => formatBytes(row.sizeBytes) },
+          { title: "Backlog", variant: "number", cell: (row) => formatBytes(row.dirtyBytes) },
+          { title: "Removed", variant: "number", cell: (row) => formatBytes(row.removedBytes) },
+          { title: "Last compaction", variant: "extra", cell: lastCompaction },
         ]}
       />
       <div class="bar">{pager}</div>

@@ -63,10 +63,14 @@ function EntityTable({ topic, rows }: { topic: string; rows: readonly EntityRow[
       label="Entities"
       rows={rows}
       columns={[
-        { title: "Key", look: "name", cell: ({ key }) => <EntityLink topic={topic} bytes={key} /> },
+        {
+          title: "Key",
+          variant: "name",
+          cell: ({ key }) => <EntityLink topic={topic} bytes={key} />,
+        },
         { title: "Newest event", cell: ({ timestampMs }) => <Moment timeMs={timestampMs} /> },
-        { title: "Partition", look: "number extra", cell: ({ partition }) => `${partition}` },
-        { title: "Revision", look: "number", cell: ({ revision }) => `${revision}` },
+        { title: "Partition", variant: "number extra", cell: ({ partition }) => `${partition}` },
+        { title: "Revision", variant: "number", cell: ({ revision }) => `${revision}` },
       ]}
     />
   );

@@ -14,7 +14,7 @@ export function FirstTopic() {
       <p>A topic is a named log of records, split into partitions that the brokers replicate.</p>
       <Button
         changesCluster
-        look="primary"
+        variant="primary"
         icon="plus"
         label="Create the first topic"
         needs={[["createTopic"]]}

@@ -87,7 +87,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
         {topic && (
           <Button
             changesCluster
-            look="primary"
+            variant="primary"
             icon="plus"
             label="Send a record"
             needs={[["produce", name]]}
@@ -141,7 +141,7 @@ function PartitionsTab({ topic }: { topic: TopicDescription }) {
         columns={[
           {
             title: "Partition",
-            look: "name",
+            variant: "name",
             cell: ({ partition }) => <a href={linkOf(partition)}>Partition {partition}</a>,
           },
           {
@@ -151,7 +151,7 @@ function PartitionsTab({ topic }: { topic: TopicDescription }) {
           },
           {
             title: "Replicas on",
-            look: "extra",
+            variant: "extra",
             cell: ({ replicaIds, move }) =>
               move
                 ? `${move.beforeIds.join(", ")} → ${move.afterIds.join(", ")}`
@@ -159,15 +159,15 @@ function PartitionsTab({ topic }: { topic: TopicDescription }) {
           },
           {
             title: "Raft term",
-            look: "number extra",
+            variant: "number extra",
             cell: ({ leaderEpoch }) => leaderEpoch || undefined,
           },
           {
             title: "First offset",
-            look: "number extra",
+            variant: "number extra",
             cell: (place) => startOf?.(place)?.toString(),
           },
-          { title: "Next offset", look: "number", cell: (place) => endOf?.(place)?.toString() },
+          { title: "Next offset", variant: "number", cell: (place) => endOf?.(place)?.toString() },
         ]}
       />
       <div class="bar apart">
@@ -196,7 +196,7 @@ function SettingsTab({ topic }: { topic: TopicDescription }) {
           { title: "Setting", cell: ({ name }) => <code>{name}</code> },
           {
             title: "Source",
-            look: "extra",
+            variant: "extra",
             cell: ({ source }) =>
               source === "CONFIG_SOURCE_TOPIC" ? (
                 <Badge tone="good">This topic</Badge>
@@ -216,7 +216,7 @@ function SettingsTab({ topic }: { topic: TopicDescription }) {
                 </div>
                 <Button
                   changesCluster
-                  look="quiet"
+                  variant="quiet"
                   label="Change"
                   needs={[["alterTopic", topic.name]]}
                   onClick={() => openDialog(<TopicSettingDialog topic={topic} entry={entry} />)}
@@ -229,7 +229,7 @@ function SettingsTab({ topic }: { topic: TopicDescription }) {
       <div class="bar">
         <Button
           changesCluster
-          look="danger"
+          variant="danger"
           label="Delete topic"
           isDisabled={hasProtection}
           needs={[["deleteTopic", topic.name]]}

@@ -57,8 +57,12 @@ function ListedTopics() {
     <TopicList
       loaded={loaded}
       columns={[
-        { title: "Partitions", look: "number extra", cell: ({ partitionCount }) => partitionCount },
-        { title: "Records", look: "number", cell: ({ name }) => counts?.get(name) },
+        {
+          title: "Partitions",
+          variant: "number extra",
+          cell: ({ partitionCount }) => partitionCount,
+        },
+        { title: "Records", variant: "number", cell: ({ name }) => counts?.get(name) },
       ]}
     />
   );
@@ -95,7 +99,7 @@ function TopicList<Topic extends Named>({
       <PageHead title="Topics" status={topics && <Badge>{plural(topics.length, "topic")}</Badge>}>
         <Button
           changesCluster
-          look="primary"
+          variant="primary"
           icon="plus"
           label="New topic"
           needs={[["createTopic"]]}
@@ -135,7 +139,7 @@ function useColumns<Topic extends Named>(
   return [
     {
       title: "Topic",
-      look: "name",
+      variant: "name",
       isWide: true,
       cell: ({ name, partitions }) => (
         <div class="bar">
@@ -148,7 +152,7 @@ function useColumns<Topic extends Named>(
     ...figures,
     {
       title: "Replicas",
-      look: "number",
+      variant: "number",
       cell: ({ name }) => descriptionOf(name)?.replicationFactor,
     },
     {
@@ -164,10 +168,10 @@ function useColumns<Topic extends Named>(
 
 function columnsOf({ picture, before }: ClusterWatch): readonly TableColumn<TopicPicture>[] {
   return [
-    { title: "Partitions", look: "number extra", cell: ({ partitions }) => partitions.length },
+    { title: "Partitions", variant: "number extra", cell: ({ partitions }) => partitions.length },
     {
       title: "Records",
-      look: "number",
+      variant: "number",
       cell: ({ partitions }) => {
         const kept = keptBy(partitions);
         return kept && kept.countPrefix + countText(kept.recordCount);
@@ -175,7 +179,7 @@ function columnsOf({ picture, before }: ClusterWatch): readonly TableColumn<Topi
     },
     {
       title: "Size",
-      look: "number",
+      variant: "number",
       cell: ({ partitions }) => {
         const kept = keptBy(partitions);
         if (kept === undefined) return undefined;
@@ -192,7 +196,7 @@ function columnsOf({ picture, before }: ClusterWatch): readonly TableColumn<Topi
     },
     {
       title: "Records/s",
-      look: "number extra",
+      variant: "number extra",
       cell: ({ partitions }) =>
         before === picture ? undefined : recordRate(before, partitions, picture.atMs),
     },
@@ -218,5 +222,5 @@ function slowestGroupColumn(groups: readonly GroupProgress[]): TableColumn<Named
     );
   };
   const title = may("describeGroup", "*") ? "Slowest group" : "Slowest group you may see";
-  return { title, look: "number extra", cell };
+  return { title, variant: "number extra", cell };
 }

@@ -12,7 +12,7 @@ import { ClientText } from "../../components/texts.tsx";
 
 export const TRANSACTION_POLL_MS = 3_000;
 
-const STATE_LOOKS: Readonly<Record<string, readonly [label: string, Tone]>> = {
+const STATE_VARIANTS: Readonly<Record<string, readonly [label: string, Tone]>> = {
   open: ["Open", "warn"],
   committing: ["Committing", "good"],
   aborting: ["Aborting", "bad"],
@@ -20,7 +20,7 @@ const STATE_LOOKS: Readonly<Record<string, readonly [label: string, Tone]>> = {
 };
 
 export function TransactionStateBadge({ state }: { state: string }) {
-  const [label, tone] = STATE_LOOKS[state] ?? [state, "plain"];
+  const [label, tone] = STATE_VARIANTS[state] ?? [state, "plain"];
   return <Badge tone={tone}>{label}</Badge>;
 }
 
@@ -41,12 +41,15 @@ export function ageText({ openedAtMs }: TransactionSummary): string | undefined 
   return openedAtMs === undefined ? undefined : durationText(ageMsOf(openedAtMs));
 }
 
-export function AbortButton(props: { transaction: TransactionSummary; look: "quiet" | "danger" }) {
+export function AbortButton(props: {
+  transaction: TransactionSummary;
+  variant: "quiet" | "danger";
+}) {
   const { transactionalId: id, state } = props.transaction;
   return (
     <Button
       changesCluster
-      look={props.look}
+      variant={props.variant}
       label="Abort"
       needs={transactionWishes("endTransaction", id)}
       isDisabled={state !== "open"}

@@ -24,7 +24,7 @@ const OUTCOMES: Partial<Record<TransactionSummary["lastOutcome"], string>> = {
 const COLUMNS: readonly TableColumn<TopicPartitions>[] = [
   {
     title: "Topic",
-    look: "name",
+    variant: "name",
     cell: ({ topic }) =>
       topic === "__groups" ? "Offsets of groups" : <a href={linkTo(["topics", topic])}>{topic}</a>,
   },
@@ -54,7 +54,7 @@ function AllowedTransaction({ id }: { id: string }) {
         parent={PARENT}
         status={transaction && <TransactionStateBadge state={transaction.state} />}
       >
-        {transaction && <AbortButton transaction={transaction} look="danger" />}
+        {transaction && <AbortButton transaction={transaction} variant="danger" />}
       </PageHead>
       {isGone ? (
         <div class="card">

@@ -22,15 +22,19 @@ import {
 const COLUMNS: readonly TableColumn<TransactionSummary>[] = [
   {
     title: "Transactional id",
-    look: "name",
+    variant: "name",
     cell: ({ transactionalId }) => <TransactionIdLink id={transactionalId} />,
   },
   { title: "State", cell: ({ state }) => <TransactionStateBadge state={state} /> },
-  { title: "Age", look: "number", cell: ageText },
-  { title: "Timeout", look: "number extra", cell: ({ timeoutMs }) => exactDurationText(timeoutMs) },
+  { title: "Age", variant: "number", cell: ageText },
+  {
+    title: "Timeout",
+    variant: "number extra",
+    cell: ({ timeoutMs }) => exactDurationText(timeoutMs),
+  },
   {
     title: "Partitions",
-    look: "number extra",
+    variant: "number extra",
     cell: ({ state, partitionCount, hasHiddenTopics }) => {
       if (state === "idle") return undefined;
       return hasHiddenTopics ? `> ${partitionCount}` : partitionCount;
@@ -39,9 +43,9 @@ const COLUMNS: readonly TableColumn<TransactionSummary>[] = [
 ];
 const ACTION_COLUMN: TableColumn<TransactionSummary> = {
   title: "Action",
-  look: "number",
+  variant: "number",
   cell: (row) =>
-    row.state === "open" ? <AbortButton transaction={row} look="quiet" /> : undefined,
+    row.state === "open" ? <AbortButton transaction={row} variant="quiet" /> : undefined,
 };
 
 export function TransactionsPage() {
