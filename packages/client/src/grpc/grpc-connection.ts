@@ -73,7 +73,7 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
   readonly #timers: Timers;
   readonly #telemetry: ClientTelemetry | undefined;
   readonly #guard: Partial<ConnectionGuard>;
-  readonly #connectAside: () => TokenConnection;
+  readonly #connectSeparately: () => TokenConnection;
   readonly #security: Partial<ChannelSecurity>;
   readonly #channelOptions: BulkChannelOptions;
   readonly #callChannels = new Map<ServiceName, CallChannel>();
@@ -98,7 +98,7 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
   ) {
     this.address = address;
     this.#guard = guard;
-    this.#connectAside = () => {
+    this.#connectSeparately = () => {
       const { clusterId, brokerId } = guard;
       return new GrpcConnection(address, options, watches, { clusterId, brokerId });
     };
@@ -142,7 +142,9 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
   }
 
   probeCluster(limits: CallLimits): Promise<GetMetadataResponse> {
-    return useOnce(this.#connectAside(), this.#scope, (aside) => askIdentity(aside, limits));
+    return useOnce(this.#connectSeparately(), this.#scope, (separate) =>
+      askIdentity(separate, limits),
+    );
   }
 
   #call<S extends ServiceName, M extends UnaryName<S>>(

@@ -136,9 +136,14 @@ export class ClientRoutes {
         };
       },
       probeCluster: (limits) => {
-        const aside = this.connect(caller, address, { brokerId: guard.brokerId });
-        const asking = aside.call("MetadataService", "getMetadata", { identityOnly: true }, limits);
-        return asking.finally(() => aside.close());
+        const separate = this.connect(caller, address, { brokerId: guard.brokerId });
+        const asking = separate.call(
+          "MetadataService",
+          "getMetadata",
+          { identityOnly: true },
+          limits,
+        );
+        return asking.finally(() => separate.close());
       },
       close: () => {
         isClosed = true;

@@ -117,8 +117,8 @@ class AuthConnection implements CheckableConnection {
     this.#checkEncryption();
     const target = { clusterId: this.#guard?.clusterId, brokerId: this.#guard?.brokerId };
     const ask = (token?: string): Promise<GetMetadataResponse> =>
-      useOnce(this.#options.transport.connect(this.address, target), this.scope, (aside) =>
-        askIdentity(aside, { ...limits, ...(token !== undefined && { token }) }),
+      useOnce(this.#options.transport.connect(this.address, target), this.scope, (separate) =>
+        askIdentity(separate, { ...limits, ...(token !== undefined && { token }) }),
       );
     if (credentials === "none") return await ask();
     const keeper = credentials === "session" ? this.#keeper : new SessionKeeper(this.#options);
@@ -136,13 +136,13 @@ class AuthConnection implements CheckableConnection {
 
   async probeAccessMode(limits: CallLimits): Promise<string> {
     const token = await this.#token(limits);
-    const { mode } = await useOnce(this.connectAside(), this.scope, (aside) =>
-      aside.call("AccessService", "describeAccess", {}, { ...limits, token }),
+    const { mode } = await useOnce(this.connectSeparately(), this.scope, (separate) =>
+      separate.call("AccessService", "describeAccess", {}, { ...limits, token }),
     );
     return mode;
   }
 
-  connectAside(): TokenConnection {
+  connectSeparately(): TokenConnection {
     return this.#options.transport.connect(this.address, { clusterId: this.#guard?.clusterId });
   }
 

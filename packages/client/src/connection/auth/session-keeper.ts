@@ -10,7 +10,7 @@ export interface LogInPlace {
   readonly address: string;
   readonly scope: Scope;
   /** Makes a further connection to the broker, which the caller closes. */
-  connectAside(): TokenConnection;
+  connectSeparately(): TokenConnection;
 }
 
 /** What a keeper uses. */
@@ -105,7 +105,7 @@ export class SessionKeeper {
   /** Uses a connection of its own, so that no idle socket is left. */
   async #logIn(place: LogInPlace): Promise<string> {
     const { logIn, clock } = this.#options;
-    const connection = place.connectAside();
+    const connection = place.connectSeparately();
     try {
       const limits = { timeoutMs: LOG_IN_MS_MAX };
       const { token, lifetimeMs } = await place.scope.within(logIn(connection), limits, lateError);

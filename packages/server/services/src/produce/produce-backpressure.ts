@@ -17,7 +17,7 @@ type Replica = Pick<PartitionService, "isStuck">;
 export interface PartitionShare {
   readonly replica: Replica;
   readonly budget: ByteBudget;
-  asideBytes: number;
+  exemptBytes: number;
 }
 
 /**
@@ -38,7 +38,7 @@ export class ProduceBackpressure {
   /** The shares that have bytes in their budgets. */
   readonly #inUse = new Set<PartitionShare>();
   #stuckCheck: Timer | undefined;
-  #asideBytes = 0;
+  #exemptBytes = 0;
   #usedBytes = 0;
   #waitingBytes = 0;
 
@@ -58,7 +58,7 @@ export class ProduceBackpressure {
   shareOf(replica: Replica): PartitionShare {
     let share = this.#shares.get(replica);
     if (share === undefined) {
-      share = { replica, budget: new ByteBudget(this.#shareBytes), asideBytes: 0 };
+      share = { replica, budget: new ByteBudget(this.#shareBytes), exemptBytes: 0 };
       this.#shares.set(replica, share);
     }
     return share;
@@ -70,16 +70,16 @@ export class ProduceBackpressure {
     this.budget.take(this.#counted(usedBytes + bytes) - this.#counted(usedBytes));
     share.budget.take(bytes);
     this.#inUse.add(share);
-    if (share.asideBytes > 0) this.#setAsideIfStuck(share);
+    if (share.exemptBytes > 0) this.#exemptIfStuck(share);
     this.#watchIfFull(share);
   }
 
   release(share: PartitionShare, bytes: number): void {
-    const asideBytes = Math.min(bytes, share.asideBytes);
+    const exemptBytes = Math.min(bytes, share.exemptBytes);
     this.#usedBytes -= bytes;
-    this.#asideBytes -= asideBytes;
-    share.asideBytes -= asideBytes;
-    this.#giveBack(share, bytes - asideBytes);
+    this.#exemptBytes -= exemptBytes;
+    share.exemptBytes -= exemptBytes;
+    this.#giveBack(share, bytes - exemptBytes);
   }
 
   /**
@@ -121,16 +121,16 @@ export class ProduceBackpressure {
     if (!budget.isExhausted && !this.budget.isExhausted) return;
     this.#stuckCheck ??= this.#timers.after(STUCK_CHECK_MS, () => {
       this.#stuckCheck = undefined;
-      for (const share of this.#inUse) this.#setAsideIfStuck(share);
+      for (const share of this.#inUse) this.#exemptIfStuck(share);
       for (const share of this.#inUse) this.#watchIfFull(share);
     });
   }
 
-  #setAsideIfStuck(share: PartitionShare): void {
+  #exemptIfStuck(share: PartitionShare): void {
     if (!share.replica.isStuck) return;
-    const bytes = Math.min(share.budget.usedBytes, this.#excessBytesMax - this.#asideBytes);
-    this.#asideBytes += bytes;
-    share.asideBytes += bytes;
+    const bytes = Math.min(share.budget.usedBytes, this.#excessBytesMax - this.#exemptBytes);
+    this.#exemptBytes += bytes;
+    share.exemptBytes += bytes;
     this.#giveBack(share, bytes);
   }
 
