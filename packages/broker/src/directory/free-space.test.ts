@@ -26,7 +26,7 @@ describe("FreeSpace", () => {
     expect(free.bytes).toBeNaN();
     asked[0]?.answer(70);
     await settle();
-    for (let question = 0; question < 10; question++) expect(free.bytes).toBe(70);
+    for (let query = 0; query < 10; query++) expect(free.bytes).toBe(70);
     expect(asked).toHaveLength(1);
     time.advance(CHECK_INTERVAL_MS);
     asked[1]?.answer(60);

@@ -7,7 +7,7 @@ export interface BrokerTarget {
   readonly signal: AbortSignal | undefined;
 }
 
-interface Question<Answer> {
+interface Query<Answer> {
   send(
     broker: NonNullable<ReturnType<Cluster["broker"]>>,
     limits: { readonly timeoutMs: number; readonly signal: AbortSignal | undefined },
@@ -20,7 +20,7 @@ interface Question<Answer> {
 export async function askBroker<Answer>(
   cluster: Cluster,
   { brokerId, signal }: BrokerTarget,
-  question: Question<Answer>,
+  query: Query<Answer>,
 ): Promise<Answer> {
   await cluster.refresh([], signal);
   const connection = cluster.broker(brokerId);
@@ -29,9 +29,9 @@ export async function askBroker<Answer>(
     throw new CodedError("INVALID_REQUEST", message, { details: { isMissing: true } });
   }
   try {
-    return await question.send(connection, { timeoutMs: cluster.options.requestTimeoutMs, signal });
+    return await query.send(connection, { timeoutMs: cluster.options.requestTimeoutMs, signal });
   } catch (error) {
-    throw brokerFailure(brokerId, CodedError.from(error), question.ifUnsupported);
+    throw brokerFailure(brokerId, CodedError.from(error), query.ifUnsupported);
   }
 }
 

@@ -36,8 +36,8 @@ export async function describeCompaction(
   { partitions, signal }: DescribeCompactionOptions,
 ): Promise<readonly PartitionCompaction[]> {
   const numbers = partitions ?? (await allPartitions(cluster, topic, signal));
-  const questions = numbers.map((partition) => ({ topic, partition, at: "earliest" as const }));
-  return (await listOffsets(cluster, questions, signal)).flatMap(({ partition, compaction }) => {
+  const queries = numbers.map((partition) => ({ topic, partition, at: "earliest" as const }));
+  return (await listOffsets(cluster, queries, signal)).flatMap(({ partition, compaction }) => {
     if (compaction === null) return [];
     return publicResult({
       partition,

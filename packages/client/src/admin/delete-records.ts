@@ -8,7 +8,7 @@ import {
 import { placeOf } from "../core/options/option-kind.ts";
 import { fromPublicOffset, toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
-import { askLeaders, type FoundOffset, type LeaderQuestion } from "../connection/ask-leaders.ts";
+import { askLeaders, type FoundOffset, type LeaderQuery } from "../connection/ask-leaders.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { listOffsets, offsetSpecOf } from "../connection/list-offsets.ts";
 import { whileLeading } from "../connection/while-leading.ts";
@@ -24,7 +24,7 @@ const END = placeOf(["latest"], ["offset", "timestamp"]);
 const ANSWER_MS = 15_000;
 
 /** Deletes a partition's records below the offset `before`; "latest" deletes all of them. */
-interface Deletion extends LeaderQuestion {
+interface Deletion extends LeaderQuery {
   readonly before: number | "latest";
 }
 
@@ -94,8 +94,8 @@ async function planDeletions(
   }
   refuseCompacted(described);
   const ask = (at: "earliest" | "latest"): Promise<readonly FoundOffset[]> => {
-    const questions = deletions.map(({ partition }) => ({ topic, partition, at }));
-    return listOffsets(cluster, questions, signal);
+    const queries = deletions.map(({ partition }) => ({ topic, partition, at }));
+    return listOffsets(cluster, queries, signal);
   };
   const starts = await ask("earliest");
   const ends = await ask("latest");
@@ -132,8 +132,8 @@ async function deletionsOf(
 ): Promise<readonly Deletion[]> {
   if (typeof before === "object" && "timestamp" in before) {
     const at = offsetSpecOf(before);
-    const questions = partitions.map((partition) => ({ topic, partition, at }));
-    const found = await listOffsets(cluster, questions, signal);
+    const queries = partitions.map((partition) => ({ topic, partition, at }));
+    const found = await listOffsets(cluster, queries, signal);
     return found.map(({ partition, offset }) => ({ topic, partition, before: offset }));
   }
   const end = before === "latest" ? before : fromPublicOffset(before.offset);

@@ -59,8 +59,8 @@ export async function describeTopicArchive(
   { partitions, signal }: DescribeTopicArchiveOptions,
 ): Promise<readonly PartitionArchive[]> {
   const numbers = partitions ?? (await allPartitions(cluster, topic, signal));
-  const questions = numbers.map((partition) => ({ topic, partition, at: "earliest" as const }));
-  return (await listOffsets(cluster, questions, signal)).flatMap(({ partition, archive }) =>
+  const queries = numbers.map((partition) => ({ topic, partition, at: "earliest" as const }));
+  return (await listOffsets(cluster, queries, signal)).flatMap(({ partition, archive }) =>
     archive ? partitionArchive(partition, archive) : [],
   );
 }

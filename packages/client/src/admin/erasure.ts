@@ -12,7 +12,7 @@ import type { ErasureDescription, ErasureObstacle, WrittenErasure } from "./eras
 const OFFSETS_PER_REQUEST = 1_000;
 
 /** Marks of one partition. */
-interface Question extends Omit<ReadGoal, "end"> {
+interface Query extends Omit<ReadGoal, "end"> {
   readonly offsets: number[];
 }
 
@@ -31,38 +31,38 @@ export async function describeErasure(
   written: WrittenErasure,
   signal: AbortSignal | undefined,
 ): Promise<ErasureDescription> {
-  const answers = await Promise.all(questionsOf(written).map((one) => ask(cluster, one, signal)));
+  const answers = await Promise.all(queriesOf(written).map((one) => ask(cluster, one, signal)));
   const waitsFor = [...new Map(answers.flat().map((wait) => [wait.message, wait])).values()];
   return publicResult({ isErased: waitsFor.length === 0, waitsFor });
 }
 
-function questionsOf(written: WrittenErasure): readonly Question[] {
-  const questions: Question[] = [];
-  const newest = new Map<string, Question>();
+function queriesOf(written: WrittenErasure): readonly Query[] {
+  const queries: Query[] = [];
+  const newest = new Map<string, Query>();
   // The cast is safe: `writtenPlaces` checks the form, and takes `marks` too.
   for (const { end, ...place } of writtenPlaces(written as Written, "marks")) {
     if (end === 0) throw nothingErased();
     const name = `${partitionName(place)} ${place.origin}`;
-    let question = newest.get(name);
-    if (question === undefined || question.offsets.length === OFFSETS_PER_REQUEST) {
-      question = { ...place, offsets: [] };
-      newest.set(name, question);
-      questions.push(question);
+    let query = newest.get(name);
+    if (query === undefined || query.offsets.length === OFFSETS_PER_REQUEST) {
+      query = { ...place, offsets: [] };
+      newest.set(name, query);
+      queries.push(query);
     }
-    question.offsets.push(end - 1);
+    query.offsets.push(end - 1);
   }
-  if (questions.length === 0) throw nothingErased();
-  return questions;
+  if (queries.length === 0) throw nothingErased();
+  return queries;
 }
 
 async function ask(
   cluster: Cluster,
-  { origin = "/", ...question }: Question,
+  { origin = "/", ...query }: Query,
   signal: AbortSignal | undefined,
 ): Promise<readonly ErasureObstacle[]> {
-  const { topic, partition } = question;
+  const { topic, partition } = query;
   const [clusterId = "", topicId = ""] = origin.split("/");
-  const request = { ...question, clusterId, topicId };
+  const request = { ...query, clusterId, topicId };
   const leftMs = cluster.timeLeft();
   const retrying = { backoff: LEADER_BACKOFF, leftMs, signal };
   const { waitsFor } = await retryUntil(cluster, retrying, async () => {
@@ -79,7 +79,7 @@ async function ask(
         throw new CodedError(error.code, message, { cause: error });
       }
       if (!error.retriable) throw error;
-      forgetLeader(cluster, question, error);
+      forgetLeader(cluster, query, error);
       return { ok: false, error };
     }
   });

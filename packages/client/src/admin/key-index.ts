@@ -47,11 +47,11 @@ export async function describeKeyIndex(
   const at = "earliest" as const;
   const hasIds = topic?.config.some((entry) => entry.name === "message.id.window.ms") === true;
   const hasIndex = hasIds || state === "building" || state === "ready";
-  const questions = partitions
+  const queries = partitions
     .filter(({ leaderId }) => hasIndex && leaderId !== undefined)
     .map(({ partition }) => ({ topic: name, partition, at }));
   let [indexedCount, count, diskBytes, memoryBytes] = [0, 0, 0, 0];
-  for (const { offset: start, index } of await listOffsets(cluster, questions, signal)) {
+  for (const { offset: start, index } of await listOffsets(cluster, queries, signal)) {
     if (index === null) continue;
     indexedCount += Math.max(0, index.indexedOffset - start);
     count += Math.max(0, index.highWatermark - start);

@@ -14,8 +14,8 @@ export async function describeEnds(
   { partitions, signal }: DescribeEndsOptions,
 ): Promise<readonly PartitionEnds[]> {
   const numbers = partitions ?? (await allPartitions(cluster, topic, signal));
-  const questions = numbers.map((partition) => ({ topic, partition, at: "latest" as const }));
-  return (await listOffsets(cluster, questions, signal)).map((end) =>
+  const queries = numbers.map((partition) => ({ topic, partition, at: "latest" as const }));
+  return (await listOffsets(cluster, queries, signal)).map((end) =>
     publicResult({
       topic,
       partition: end.partition,

@@ -317,8 +317,8 @@ export class Admin {
     if (wanted !== undefined) await this.#cluster.topic(topic, signal);
     const partitions = wanted ?? (await allPartitions(this.#cluster, topic, signal));
     const spec = offsetSpecOf(at);
-    const questions = partitions.map((partition) => ({ topic, partition, at: spec }));
-    const found = await listOffsets(this.#cluster, questions, signal);
+    const queries = partitions.map((partition) => ({ topic, partition, at: spec }));
+    const found = await listOffsets(this.#cluster, queries, signal);
     return found.map(({ partition, offset }) =>
       publicResult({ topic, partition, offset: toPublicOffset(offset) }),
     );

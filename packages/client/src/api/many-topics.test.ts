@@ -14,9 +14,9 @@ it("a new client finds the leaders of 1,500 topics with two requests", async () 
     return Promise.resolve({ clusterId: "", version: 1, brokers, topics });
   };
   const cluster = manualCluster(time, { brokers: ["one:1"], answer });
-  const questions = Array.from({ length: 1_500 }, (_, at) => ({ topic: `t${at}`, partition: 0 }));
+  const queries = Array.from({ length: 1_500 }, (_, at) => ({ topic: `t${at}`, partition: 0 }));
   const ask = (_, some) => Promise.resolve(some.map(() => ({ error: null, offset: 0 })));
-  const found = askLeaders(cluster, questions, { ask, signal: undefined });
+  const found = askLeaders(cluster, queries, { ask, signal: undefined });
   await time.advanceAsync(100);
   expect(sizes).toEqual([1_000, 500]);
   expect(await found).toHaveLength(1_500);

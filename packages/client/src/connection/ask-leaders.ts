@@ -7,7 +7,7 @@ import type { Cluster } from "./cluster.ts";
 import { answerTimeoutMs, retryUntil } from "./retry-until.ts";
 
 /** A question about one partition, which only its leader answers. */
-export interface LeaderQuestion {
+export interface LeaderQuery {
   readonly topic: string;
   readonly partition: number;
 }
@@ -39,51 +39,51 @@ interface RequestLimits {
 }
 
 /** Sends questions to the leader of their partitions. One answer per question, in their order. */
-type Ask<Question> = (
+type Ask<Query> = (
   connection: Connection,
-  questions: readonly Question[],
+  queries: readonly Query[],
   limits: RequestLimits,
 ) => Promise<readonly OffsetAnswer[]>;
 
-const QUESTIONS_PER_REQUEST = 1_000;
+const QUERIES_PER_REQUEST = 1_000;
 
 /**
  * Asks each partition's leader for an offset. Repeats the questions that fail with a retriable
  * error, for at most the client's request timeout. The results are in the order of the questions.
  */
-export async function askLeaders<Question extends LeaderQuestion>(
+export async function askLeaders<Query extends LeaderQuery>(
   cluster: Cluster,
-  questions: readonly Question[],
-  { ask, signal }: { readonly ask: Ask<Question>; readonly signal: AbortSignal | undefined },
+  queries: readonly Query[],
+  { ask, signal }: { readonly ask: Ask<Query>; readonly signal: AbortSignal | undefined },
 ): Promise<readonly FoundOffset[]> {
   const leftMs = cluster.timeLeft();
   const found: FoundOffset[] = [];
-  let unanswered = questions.map((question, index) => ({ question, index }));
+  let unanswered = queries.map((query, index) => ({ query, index }));
   return await retryUntil(cluster, { backoff: LEADER_BACKOFF, leftMs, signal }, async (attempt) => {
     // `leader` would fetch unknown topics one by one, with a pause after each.
-    const topics = [...new Set(unanswered.map(({ question }) => question.topic))];
+    const topics = [...new Set(unanswered.map(({ query }) => query.topic))];
     const unknown = topics.filter((topic) => cluster.cache.topic(topic) === undefined);
     if (attempt > 1) await cluster.refresh(topics, signal);
     else if (unknown.length > 1) await cluster.refresh(unknown, signal);
-    const groups = new Map<Connection, Indexed<Question>[]>();
+    const groups = new Map<Connection, Indexed<Query>[]>();
     for (const each of unanswered) {
       cluster.scope.check(signal);
-      const { topic, partition } = each.question;
+      const { topic, partition } = each.query;
       const leader = await cluster.leader(topic, partition, { leftMs, signal });
       if (!groups.has(leader)) groups.set(leader, []);
       groups.get(leader)?.push(each);
     }
-    const failures: Failure<Question>[] = [];
+    const failures: Failure<Query>[] = [];
     await Promise.all(
       [...groups].map(async ([connection, group]) => {
-        for (let from = 0; from < group.length; from += QUESTIONS_PER_REQUEST) {
-          const some = group.slice(from, from + QUESTIONS_PER_REQUEST);
+        for (let from = 0; from < group.length; from += QUERIES_PER_REQUEST) {
+          const some = group.slice(from, from + QUERIES_PER_REQUEST);
           const limits = {
             timeoutMs: answerTimeoutMs(attempt, leftMs()),
             totalMs: leftMs(),
             signal,
           };
-          const asked = some.map(({ question }) => question);
+          const asked = some.map(({ query }) => query);
           const answers = awaitLeader(cluster, asked, ask(connection, asked, limits));
           failures.push(...(await takeAnswers(answers, some, { connection, found })));
         }
@@ -93,27 +93,27 @@ export async function askLeaders<Question extends LeaderQuestion>(
     const first = failures.find(({ error }) => !error.retriable) ?? failures[0];
     if (first === undefined) return { ok: true, value: found };
     if (!first.error.retriable) throw first.error;
-    for (const { asked, error } of failures) forgetLeader(cluster, asked.question, error);
+    for (const { asked, error } of failures) forgetLeader(cluster, asked.query, error);
     return { ok: false, error: first.error };
   });
 }
 
-interface Indexed<Question> {
-  readonly question: Question;
+interface Indexed<Query> {
+  readonly query: Query;
   readonly index: number;
 }
 
-interface Failure<Question> {
-  readonly asked: Indexed<Question>;
+interface Failure<Query> {
+  readonly asked: Indexed<Query>;
   readonly error: CodedError;
 }
 
 /** Writes each offset into `work.found` at the index of its question. Returns the failures. */
-async function takeAnswers<Question extends LeaderQuestion>(
+async function takeAnswers<Query extends LeaderQuery>(
   answering: Promise<readonly OffsetAnswer[]>,
-  group: readonly Indexed<Question>[],
+  group: readonly Indexed<Query>[],
   work: { readonly connection: Connection; readonly found: FoundOffset[] },
-): Promise<readonly Failure<Question>[]> {
+): Promise<readonly Failure<Query>[]> {
   let answers: readonly OffsetAnswer[];
   try {
     answers = await answering;
@@ -121,10 +121,10 @@ async function takeAnswers<Question extends LeaderQuestion>(
     const error = CodedError.from(thrown);
     return group.map((asked) => ({ asked, error }));
   }
-  const failures: Failure<Question>[] = [];
+  const failures: Failure<Query>[] = [];
   for (const [at, asked] of group.entries()) {
     const answer = answers[at];
-    const { topic, partition } = asked.question;
+    const { topic, partition } = asked.query;
     if (answer === undefined || (answer.error === null && !(answer.offset >= 0))) {
       const error = new CodedError(
         "INTERNAL",
@@ -146,7 +146,7 @@ async function takeAnswers<Question extends LeaderQuestion>(
  */
 export async function awaitLeader<Answer>(
   cluster: Cluster,
-  questions: readonly LeaderQuestion[],
+  queries: readonly LeaderQuery[],
   answering: Promise<Answer>,
 ): Promise<Answer> {
   const { clock } = cluster.environment;
@@ -156,15 +156,15 @@ export async function awaitLeader<Answer>(
   } catch (thrown) {
     const error = CodedError.from(thrown);
     if (isAbortedWait(error, clock.monotonicMs() - askedMs)) {
-      for (const question of questions) forgetLeader(cluster, question, error);
+      for (const query of queries) forgetLeader(cluster, query, error);
     }
     throw error;
   }
 }
 
 /** Replaces the cached leader by the one that the error names, or else forgets it. */
-export function forgetLeader(cluster: Cluster, question: LeaderQuestion, error: CodedError): void {
-  const { topic, partition } = question;
+export function forgetLeader(cluster: Cluster, query: LeaderQuery, error: CodedError): void {
+  const { topic, partition } = query;
   if (cluster.cache.applyHint(topic, partition, error.details)) return;
   const leader = cluster.cache.leader(topic, partition);
   if (leader !== undefined) cluster.cache.forgetLeader(topic, partition, leader.brokerId);

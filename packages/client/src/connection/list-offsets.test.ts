@@ -4,7 +4,7 @@ import { manualCluster } from "../testing/manual-cluster.ts";
 import type { Cluster } from "./cluster.ts";
 import { listOffsets } from "./list-offsets.ts";
 
-const QUESTION = { topic: "orders", partition: 0, at: "latest" } as const;
+const QUERY = { topic: "orders", partition: 0, at: "latest" } as const;
 
 let time: ManualTime;
 /** The leader of the only partition. Broker 1 is a dead host: it neither answers nor refuses. */
@@ -37,17 +37,17 @@ async function clusterAfterElection(requestTimeoutMs: number): Promise<Cluster> 
 describe("listOffsets", () => {
   it("asks the new leader when the known one does not answer", async () => {
     const cluster = await clusterAfterElection(30_000);
-    const over = Promise.allSettled([listOffsets(cluster, [QUESTION])]);
+    const over = Promise.allSettled([listOffsets(cluster, [QUERY])]);
     await time.advanceAsync(30_000);
     expect(await over).toMatchObject([{ value: [{ offset: 7 }] }]);
   });
 
   it("asks the new leader also with a short request timeout", async () => {
     const cluster = await clusterAfterElection(500);
-    const over = Promise.allSettled([listOffsets(cluster, [QUESTION])]);
+    const over = Promise.allSettled([listOffsets(cluster, [QUERY])]);
     await time.advanceAsync(500);
     expect(await over).toMatchObject([{ reason: { code: "REQUEST_TIMED_OUT" } }]);
-    const again = Promise.allSettled([listOffsets(cluster, [QUESTION])]);
+    const again = Promise.allSettled([listOffsets(cluster, [QUERY])]);
     await time.advanceAsync(500);
     expect(await again).toMatchObject([{ value: [{ offset: 7 }] }]);
   });

@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { placeOf } from "../core/options/option-kind.ts";
 import { fromPublicTime } from "../core/public-time.ts";
-import { askLeaders, type FoundOffset, type LeaderQuestion } from "./ask-leaders.ts";
+import { askLeaders, type FoundOffset, type LeaderQuery } from "./ask-leaders.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** Which offset of a partition to look up. */
@@ -19,7 +19,7 @@ export function offsetSpecOf(
 }
 
 /** One offset to look up. */
-export interface OffsetQuestion extends LeaderQuestion {
+export interface OffsetQuery extends LeaderQuery {
   readonly at: OffsetSpec;
 }
 
@@ -31,11 +31,11 @@ const PLACE = placeOf(["earliest", "latest"], ["timestamp"]);
  */
 export async function listOffsets(
   cluster: Cluster,
-  questions: readonly OffsetQuestion[],
+  leaderQueries: readonly OffsetQuery[],
   signal?: AbortSignal,
 ): Promise<readonly FoundOffset[]> {
-  for (const { at } of questions) if (typeof at === "object") checkTime(at.timestampMs);
-  return await askLeaders(cluster, questions, {
+  for (const { at } of leaderQueries) if (typeof at === "object") checkTime(at.timestampMs);
+  return await askLeaders(cluster, leaderQueries, {
     signal,
     ask: async (connection, group, limits) => {
       const queries = group.map(({ topic, partition, at }) => {

@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import type { Connection } from "../ports/transport.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
-import type { LeaderQuestion } from "./ask-leaders.ts";
+import type { LeaderQuery } from "./ask-leaders.ts";
 import type { Cluster } from "./cluster.ts";
 
 const LOOK_UP_PAUSE_MS = 500;
@@ -9,7 +9,7 @@ const LOOK_UP_PAUSE_MS = 500;
 /** A request that a healthy leader may take long to answer. */
 interface SlowRequest<Answer> {
   readonly leader: Connection;
-  readonly partitions: readonly LeaderQuestion[];
+  readonly partitions: readonly LeaderQuery[];
   readonly signal: AbortSignal | undefined;
   send(signal: AbortSignal): Promise<Answer>;
 }

@@ -14,7 +14,7 @@ interface BacklogWatchOptions {
 
 const TICK_MS = 1_000;
 /** A leader confirms each end with its followers, so many partitions are asked about less often. */
-const MS_PER_QUESTION = 10;
+const MS_PER_QUERY = 10;
 
 /**
  * Looks after the partitions that a consumer reads slowly or not at all. It shrinks their shares of
@@ -25,7 +25,7 @@ export class BacklogWatch {
   /** The feeds whose leader has not answered yet. */
   readonly #asked = new Set<Feed>();
   #timer: Timer | undefined;
-  #nextQuestionMs = Number.NEGATIVE_INFINITY;
+  #nextQueryMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: BacklogWatchOptions) {
     this.#options = options;
@@ -44,7 +44,7 @@ export class BacklogWatch {
     if (feeds.size > 0) this.start();
     for (const { buffer } of streams.values()) buffer.tick();
     const nowMs = cluster.environment.clock.monotonicMs();
-    if (nowMs < this.#nextQuestionMs) return;
+    if (nowMs < this.#nextQueryMs) return;
     // One call for each leader, so that a broker which is down does not hide the other ends.
     const byLeader = new Map<number, Feed[]>();
     for (const feed of feeds) {
@@ -53,7 +53,7 @@ export class BacklogWatch {
       const brokerId = cluster.cache.leader(feed.topic, feed.partition)?.brokerId ?? -1;
       if (!byLeader.has(brokerId)) byLeader.set(brokerId, []);
       byLeader.get(brokerId)?.push(feed);
-      this.#nextQuestionMs = Math.max(this.#nextQuestionMs, nowMs) + MS_PER_QUESTION;
+      this.#nextQueryMs = Math.max(this.#nextQueryMs, nowMs) + MS_PER_QUERY;
     }
     for (const some of byLeader.values()) void this.#askForEnds(some, nowMs);
   }
@@ -62,9 +62,9 @@ export class BacklogWatch {
     const { cluster, scope } = this.#options;
     for (const feed of feeds) this.#asked.add(feed);
     const at = "latest" as const;
-    const questions = feeds.map(({ topic, partition }) => ({ topic, partition, at }));
+    const queries = feeds.map(({ topic, partition }) => ({ topic, partition, at }));
     // After a failure the lag stays as it was, and the next tick asks again.
-    const ends = await listOffsets(cluster, questions, scope.signal).catch(() => []);
+    const ends = await listOffsets(cluster, queries, scope.signal).catch(() => []);
     for (const [index, feed] of feeds.entries()) {
       this.#asked.delete(feed);
       if (feed.lastPushMs < askedMs) feed.highWatermark = ends[index]?.offset ?? feed.highWatermark;

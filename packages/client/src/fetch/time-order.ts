@@ -72,10 +72,10 @@ export class TimeOrder {
     this.#isAsking = true;
     const endRound = this.merge.beginRound();
     const at = "latest" as const;
-    const questions = this.merge.feeds.map(({ topic, partition }) => ({ topic, partition, at }));
+    const queries = this.merge.feeds.map(({ topic, partition }) => ({ topic, partition, at }));
     while (this.#isAsking) {
       try {
-        const ends = await listOffsets(this.#cluster, questions, this.#scope.signal);
+        const ends = await listOffsets(this.#cluster, queries, this.#scope.signal);
         endRound(ends.map(({ offset }) => offset));
         this.#isAsking = false;
       } catch (error) {

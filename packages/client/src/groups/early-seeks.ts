@@ -64,7 +64,7 @@ export class EarlySeeks {
   /** Where the seeks lead in these partitions. */
   async offsetsOf(partitions: readonly TopicPartition[]): Promise<SoughtOffsets> {
     const offsets = new Map<string, number>();
-    const questions = [];
+    const queries = [];
     for (const { topic, partition } of partitions) {
       const name = partitionName({ topic, partition });
       const seek = this.#seeks.get(name) ?? this.#seeks.get(ALL);
@@ -75,9 +75,9 @@ export class EarlySeeks {
       const isNew = ends !== undefined && this.#settings.topics.includes(topic);
       const at = ends?.get(name) ?? (isNew ? "earliest" : seek.to);
       if (typeof at === "number") offsets.set(name, at);
-      else questions.push({ topic, partition, at });
+      else queries.push({ topic, partition, at });
     }
-    return new Map([...offsets, ...(await this.#lookUp(questions))]);
+    return new Map([...offsets, ...(await this.#lookUp(queries))]);
   }
 
   clear(): void {
@@ -101,9 +101,9 @@ export class EarlySeeks {
     });
   }
 
-  async #lookUp(questions: Parameters<typeof listOffsets>[1]): Promise<SoughtOffsets> {
-    if (questions.length === 0) return new Map();
-    const found = await listOffsets(this.#cluster, questions, this.#signal);
+  async #lookUp(queries: Parameters<typeof listOffsets>[1]): Promise<SoughtOffsets> {
+    if (queries.length === 0) return new Map();
+    const found = await listOffsets(this.#cluster, queries, this.#signal);
     return new Map(found.map((each) => [partitionName(each), each.offset]));
   }
 }

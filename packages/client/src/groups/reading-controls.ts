@@ -105,8 +105,8 @@ export class ReadingControls {
     if (table.positions().length === 0 && partitions.length === 0) {
       this.#warn("seekTo has no effect, because the consumer has no partitions at the moment");
     }
-    const questions = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
-    const found = await listOffsets(this.#cluster, questions, scope.signal);
+    const queries = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
+    const found = await listOffsets(this.#cluster, queries, scope.signal);
     for (const each of found) this.#seekNow(each, each.offset);
   }
 

@@ -81,11 +81,11 @@ export async function findFixedOffsets(
   wanted: readonly AssignedPartition[],
   rules: Omit<StartRules, "group" | "from">,
 ): Promise<readonly StartOffset[]> {
-  const questions = wanted.flatMap(({ topic, partition, offset: at }) => {
+  const queries = wanted.flatMap(({ topic, partition, offset: at }) => {
     if (typeof at === "bigint" || typeof at === "number") return [];
     return [{ topic, partition, at: startSpecOf(offsetSpecOf(at), rules) }];
   });
-  const found = await listOffsets(cluster, questions, rules.signal);
+  const found = await listOffsets(cluster, queries, rules.signal);
   const offsets = new Map(found.map((each) => [partitionName(each), each.offset]));
   return wanted.map(({ topic, partition, offset: at }) => {
     const name = partitionName({ topic, partition });
@@ -145,8 +145,8 @@ async function resetOffsets(
     return earliest.map((each) => ({ ...each, offset: offsets[each.partition] ?? each.offset }));
   }
   const at = startSpecOf(offsetSpecOf(from), rules);
-  const questions = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
-  return await listOffsets(cluster, questions, signal);
+  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
+  return await listOffsets(cluster, queries, signal);
 }
 
 /**

@@ -45,8 +45,8 @@ export async function resolveBounds(
   const all = known.leaders.map((_leader, partition) => partition);
   const partitions = [...new Set(options.partitions ?? all)];
   const ask = (at: OffsetSpec) => {
-    const questions = partitions.map((partition) => ({ topic, partition, at }));
-    return listOffsets(cluster, questions, signal);
+    const queries = partitions.map((partition) => ({ topic, partition, at }));
+    return listOffsets(cluster, queries, signal);
   };
   const resolve = async (at: OffsetSpec) => (await ask(at)).map(({ offset }) => offset);
   // The end is looked up first, so that records that are appended meanwhile are not part of the

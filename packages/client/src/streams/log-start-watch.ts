@@ -25,8 +25,8 @@ export class LogStartWatch {
   /** Asks for the first offset of a key's partition, and warns unless it is 0. */
   async offset(key: Uint8Array, signal?: AbortSignal): Promise<number> {
     const topic = this.#topic;
-    const question = { ...(await this.#partitionOf(key, signal)), at: "earliest" } as const;
-    const [found] = await listOffsets(this.#cluster, [question], signal);
+    const query = { ...(await this.#partitionOf(key, signal)), at: "earliest" } as const;
+    const [found] = await listOffsets(this.#cluster, [query], signal);
     const { offset } = present(found, "the start of a partition");
     const text =
       `the history of entities in ${topic} may be incomplete, and their states wrong, because ` +

@@ -78,8 +78,8 @@ export async function planReset(
   const committed = group === undefined ? new Map<string, number>() : committedOffsets(group);
   const partitions = await wantedPartitions(cluster, group, request);
   const ask = (at: OffsetSpec): Promise<readonly FoundOffset[]> => {
-    const questions = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
-    return listOffsets(cluster, questions, signal);
+    const queries = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
+    return listOffsets(cluster, queries, signal);
   };
   const earliest = await ask("earliest");
   const latest = await ask("latest");
@@ -181,10 +181,10 @@ async function endsOf(
     await cluster.refresh([topic], signal);
     const { leaders } = await cluster.topic(topic, signal);
     // Waiting for a missing leader would time out the answers of all others.
-    const questions = partitions
+    const queries = partitions
       .filter((each) => each.topic === topic && leaders[each.partition] !== undefined)
       .map(({ partition }) => ({ topic, partition, at: "latest" as const }));
-    for (const each of await listOffsets(cluster, questions, signal)) {
+    for (const each of await listOffsets(cluster, queries, signal)) {
       ends.set(partitionName(each), each);
     }
   });

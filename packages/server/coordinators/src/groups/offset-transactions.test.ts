@@ -166,8 +166,8 @@ describe("the member of a transaction", () => {
   it("of the SDK cannot commit a partition that it lost during the question", async () => {
     const [one] = await members(1);
     const member = { memberId: one!.memberId, memberEpoch: one!.memberEpoch };
-    const question = deferred<TransactionStatus>();
-    answer = () => question.promise;
+    const query = deferred<TransactionStatus>();
+    answer = () => query.promise;
     const sent = [0, 1, 2, 3].map((partition) =>
       send(5, { member, offsets: [offsetOf(partition, 5)] }).then(
         () => [partition],
@@ -175,7 +175,7 @@ describe("the member of a transaction", () => {
       ),
     );
     await new PollingMember(cluster, GROUP, 1).poll();
-    question.resolve(statusIn("open"));
+    query.resolve(statusIn("open"));
     expect(one!.owned).toHaveLength(2);
     expect((await soon(Promise.all(sent))).flat()).toEqual(one!.owned);
   });
@@ -199,12 +199,12 @@ describe("the member of a transaction", () => {
     const one = new ClassicMember(cluster, GROUP);
     void one.run();
     await cluster.run(4_000);
-    const question = deferred<TransactionStatus>();
-    answer = () => question.promise;
+    const query = deferred<TransactionStatus>();
+    answer = () => query.promise;
     const late = sendAs(one.committer);
     void new ClassicMember(cluster, GROUP).run();
     await cluster.run(4_000);
-    question.resolve(statusIn("open"));
+    query.resolve(statusIn("open"));
     expect(await soon(late)).toBe("ILLEGAL_GENERATION");
     expect(await soon(sendAs(one.committer))).toBe("accepted");
     expect(await soon(sendAs(NOBODY))).toBe("accepted");

@@ -165,10 +165,10 @@ export class CoordinatorHost<Settings, Replica extends CoordinatorReplica = Coor
    * because a client need not have looked for the coordinator. Later calls reach `question`
    * synchronously, and so keep their order.
    */
-  async ask<T>(key: string, question: (replica: Replica) => Promise<T>): Promise<T> {
+  async ask<T>(key: string, query: (replica: Replica) => Promise<T>): Promise<T> {
     if (this.#topic.image === undefined) await this.awaitLeader(key, this.context.requestTimeoutMs);
     const replica = this.find(key);
-    return await this.call(key, replica, question(replica));
+    return await this.call(key, replica, query(replica));
   }
 
   /**

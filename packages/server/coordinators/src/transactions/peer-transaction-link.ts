@@ -9,13 +9,13 @@ import {
 import type { CoordinatorHost } from "../host/coordinator-host.ts";
 import type { CoordinatorReplica } from "../host/coordinator-kind.ts";
 import type { TransactionLink } from "../host/transaction-link.ts";
-import { LeaderQuestions, type LeaderQuestionsOptions } from "./leader-questions.ts";
+import { LeaderQueries, type LeaderQueriesOptions } from "./leader-queries.ts";
 import { isDeleted } from "./partition-of-group.ts";
-import { ANNOUNCE_CALL, type Question, SETTLE_CALL, STATE_CALL } from "./transaction-calls.ts";
+import { ANNOUNCE_CALL, type Query, SETTLE_CALL, STATE_CALL } from "./transaction-calls.ts";
 import type { TransactionsPartition, TransactionsSettings } from "./transactions-partition.ts";
 
 /** Both lookups are made on use, because the host and the replicas are built with the link. */
-export interface PeerTransactionLinkOptions extends LeaderQuestionsOptions {
+export interface PeerTransactionLinkOptions extends LeaderQueriesOptions {
   host(): CoordinatorHost<TransactionsSettings, TransactionsPartition>;
   /** The replica of a partition or of groups that runs on this broker. */
   replicaOf(
@@ -28,21 +28,17 @@ const TOPIC_WAIT_MS = 2_000;
 /** Makes and serves the calls `transaction.state`, `transaction.announce` and `transaction.settle`. */
 export class PeerTransactionLink implements TransactionLink {
   readonly #options: PeerTransactionLinkOptions;
-  readonly #states: LeaderQuestions<TransactionStatus>;
-  readonly #announcements: LeaderQuestions<object>;
-  readonly #settles: LeaderQuestions<object>;
+  readonly #states: LeaderQueries<TransactionStatus>;
+  readonly #announcements: LeaderQueries<object>;
+  readonly #settles: LeaderQueries<object>;
 
   constructor(options: PeerTransactionLinkOptions) {
     this.#options = options;
-    this.#states = new LeaderQuestions(STATE_CALL, options, (question) =>
-      this.#stateHere(question),
+    this.#states = new LeaderQueries(STATE_CALL, options, (query) => this.#stateHere(query));
+    this.#announcements = new LeaderQueries(ANNOUNCE_CALL, options, (query) =>
+      this.#admitHere(query),
     );
-    this.#announcements = new LeaderQuestions(ANNOUNCE_CALL, options, (question) =>
-      this.#admitHere(question),
-    );
-    this.#settles = new LeaderQuestions(SETTLE_CALL, options, (question) =>
-      this.#settleHere(question),
-    );
+    this.#settles = new LeaderQueries(SETTLE_CALL, options, (query) => this.#settleHere(query));
   }
 
   async ask(
@@ -64,9 +60,9 @@ export class PeerTransactionLink implements TransactionLink {
   announce(participant: number, producerId: number, opened: TransactionStatus): void {
     const { featureLevel } = this.#options.host().context.view.image;
     if (featureLevel < LEVEL.announcedTransactions) return;
-    const question = { participant, producerId, opened };
+    const query = { participant, producerId, opened };
     // A participant that misses the announcement asks.
-    this.#announcements.ask(participant as GroupNumber, question).catch(() => {});
+    this.#announcements.ask(participant as GroupNumber, query).catch(() => {});
   }
 
   async settle(participant: number, producerId: number, decided: TransactionStatus): Promise<void> {
@@ -77,8 +73,8 @@ export class PeerTransactionLink implements TransactionLink {
     }
   }
 
-  async #stateHere(question: Question): Promise<TransactionStatus | undefined> {
-    const { participant, producerId, joiner } = question;
+  async #stateHere(query: Query): Promise<TransactionStatus | undefined> {
+    const { participant, producerId, joiner } = query;
     const host = this.#options.host();
     const count = host.topic?.partitions.length;
     const replica = count && host.replicaOf(coordinatorOfProducer(producerId, count));
@@ -86,13 +82,13 @@ export class PeerTransactionLink implements TransactionLink {
     return await replica.driver.status(producerId, participant, joiner);
   }
 
-  #admitHere({ participant, producerId, opened }: Question): Promise<undefined> {
+  #admitHere({ participant, producerId, opened }: Query): Promise<undefined> {
     const replica = this.#options.replicaOf(participant as GroupNumber);
     if (opened !== undefined) replica?.admitTransaction?.(producerId, opened);
     return Promise.resolve(undefined);
   }
 
-  async #settleHere({ participant, producerId, decided }: Question): Promise<undefined> {
+  async #settleHere({ participant, producerId, decided }: Query): Promise<undefined> {
     const replica = this.#options.replicaOf(participant as GroupNumber);
     if (replica?.endTransaction === undefined) throw this.#notHere(`Raft group ${participant}`);
     await replica.endTransaction(producerId, decided);

@@ -4,7 +4,7 @@ import { declareCall, jsonBody, type PeerCall } from "@stratalog/raft-host";
 import { type Joiner, TRANSACTION_PHASES, type TransactionStatus } from "@stratalog/transactions";
 
 /** A producer, and the Raft group of a participant. */
-export interface Question {
+export interface Query {
   readonly participant: number;
   readonly producerId: number;
   /** Of `transaction.state`: the participant asks to be added to this instance's transaction. */
@@ -21,7 +21,7 @@ export type Reply<Answer> =
   | { readonly type: "failed"; readonly code: ErrorCode; readonly message: string };
 
 /** A list of questions, and a reply to each in the same order. */
-export type ListCall<Answer> = PeerCall<readonly Question[], readonly Reply<Answer>[]>;
+export type ListCall<Answer> = PeerCall<readonly Query[], readonly Reply<Answer>[]>;
 
 const count = shape.integer(0);
 /** A later release may fail with a code that this one does not know. */
@@ -38,7 +38,7 @@ const statusShape: Shape<TransactionStatus> = shape.object({
   isListed: shape.flag,
   openedAtMs: count,
 });
-const questionShape: Shape<Question> = shape.object({
+const queryShape: Shape<Query> = shape.object({
   participant: count,
   producerId: count,
   opened: shape.optional(statusShape),
@@ -57,7 +57,7 @@ function declareList<Answer>(method: string, answer: Shape<Answer>): ListCall<An
   return declareCall({
     method,
     callers: "members",
-    request: jsonBody(shape.list(questionShape)),
+    request: jsonBody(shape.list(queryShape)),
     answer: jsonBody(shape.list(reply)),
   });
 }

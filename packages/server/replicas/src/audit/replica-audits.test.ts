@@ -13,11 +13,11 @@ function followerOf(time: ManualTime, readMs: number): ReplicaAudits {
   const hardState = { term: 1, commit: 1 };
   const log = { descriptor, firstIndex: 1, lastIndex: 1, hardState, term: () => 1 };
   const call = async (_peer, _method, body, { timeoutMs }) => {
-    const questions = JSON.parse(Buffer.from(body).toString());
-    const neededMs = questions.length * readMs;
+    const queries = JSON.parse(Buffer.from(body).toString());
+    const neededMs = queries.length * readMs;
     await sleep(time, Math.min(neededMs, timeoutMs));
     if (neededMs > timeoutMs) throw new CodedError("REQUEST_TIMED_OUT", "no answer");
-    const answers = questions.map(({ group }) => ({ group, term: 1, lastIndex: 1, samples: [] }));
+    const answers = queries.map(({ group }) => ({ group, term: 1, lastIndex: 1, samples: [] }));
     return encodeUtf8(JSON.stringify(answers));
   };
   const replica = { role: "follower", self: replicaNumber({ brokerId: 2, replicaEpoch: 1 }) };

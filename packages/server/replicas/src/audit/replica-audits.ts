@@ -14,14 +14,14 @@ import {
 import { contradictionReason, type LogStore } from "@stratalog/log-store";
 import { LEVEL, type MetadataImage, resolveTopicConfig } from "@stratalog/metadata";
 import type { PeerHub, RaftHost } from "@stratalog/raft-host";
-import { answerAudit, AUDIT, type AuditQuestion } from "./audit-call.ts";
+import { answerAudit, AUDIT, type AuditQuery } from "./audit-call.ts";
 import { LogAudit, type Verdict } from "./log-audit.ts";
 import { RecoveredTails } from "./recovered-tails.ts";
 
 const SWEEP_MS = 50;
 /** A broker that returns may win an election before it has compared its own log. */
 const STANDBY_SWEEPS = 60;
-const QUESTIONS_MAX = 256;
+const QUERIES_MAX = 256;
 /** A question can be lost while a peer reconnects, and logs wait for the answer. */
 const CALL_TIMEOUT_MS = { first: 250, max: 8_000 };
 const CONTRADICTION = "contradiction";
@@ -64,7 +64,7 @@ export class ReplicaAudits {
     this.#options = options;
     this.#tails = new RecoveredTails(options.logs);
     const { hub, logger } = options;
-    AUDIT.serve(hub.calls, (questions) => answerAudit(options, questions));
+    AUDIT.serve(hub.calls, (queries) => answerAudit(options, queries));
     hub.listen({ onPeerUp: (peer) => this.#meet(peer) });
     hub.gossip.on(CONTRADICTION, (peer, body) => {
       const decoded = decodeJson(body, contradictionShape);
@@ -211,19 +211,19 @@ export class ReplicaAudits {
   async #ask(leader: BrokerId, groups: readonly GroupNumber[]): Promise<void> {
     const { hub, host, logs } = this.#options;
     const asked = new Map<number, readonly [GroupNumber, OpenAudit]>();
-    const questions: AuditQuestion[] = [];
+    const queries: AuditQuery[] = [];
     const timeoutMs = this.#timeoutsMs.get(leader) ?? CALL_TIMEOUT_MS.first;
     // A slow leader could never read all logs within the longest timeout, so it gets fewer at once.
-    const count = (QUESTIONS_MAX * CALL_TIMEOUT_MS.first) / timeoutMs;
+    const count = (QUERIES_MAX * CALL_TIMEOUT_MS.first) / timeoutMs;
     for (const group of groups.slice(0, count)) {
       const [open, replica] = [this.#open.get(group), host.group(group)?.self];
       if (open === undefined || replica === undefined) continue;
       if (this.#isRewritten(group)) await open.audit.measure();
       asked.set(group, [group, open]);
-      questions.push({ group, replica, indexes: open.audit.indexes });
+      queries.push({ group, replica, indexes: open.audit.indexes });
     }
     this.#timeoutsMs.set(leader, Math.min(2 * timeoutMs, CALL_TIMEOUT_MS.max));
-    const answers = await AUDIT.ask(hub.calls, leader, questions, {
+    const answers = await AUDIT.ask(hub.calls, leader, queries, {
       timeoutMs,
     });
     this.#timeoutsMs.set(leader, timeoutMs);

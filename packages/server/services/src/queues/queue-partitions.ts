@@ -40,7 +40,7 @@ export interface QueuePartitionsOptions {
   readonly timers: Timers;
 }
 
-type Question<Answer> = (
+type Query<Answer> = (
   queues: OperatedQueues,
   place: GroupLeader & { readonly partition: number },
 ) => Promise<Answer>;
@@ -71,9 +71,9 @@ export class QueuePartitions {
   }
 
   /** One partition's answer. Rejects with a CodedError. */
-  ask<Answer>(image: PartitionImage, question: Question<Answer>): Promise<Answer> {
+  ask<Answer>(image: PartitionImage, query: Query<Answer>): Promise<Answer> {
     const { clock, timers } = this.#options;
-    return retry(() => this.#attempt(image, question), {
+    return retry(() => this.#attempt(image, query), {
       timers,
       backoff: BACKOFF,
       deadline: { clock, atMs: this.#retryUntilMs },
@@ -82,12 +82,9 @@ export class QueuePartitions {
   }
 
   /** One partition's answer, or undefined and an entry in `failures`. */
-  async try<Answer>(
-    image: PartitionImage,
-    question: Question<Answer>,
-  ): Promise<Answer | undefined> {
+  async try<Answer>(image: PartitionImage, query: Query<Answer>): Promise<Answer | undefined> {
     try {
-      return await this.ask(image, question);
+      return await this.ask(image, query);
     } catch (error) {
       this.failures.push({ partition: image.partition, error: CodedError.from(error) });
       this.failures.sort((a, b) => a.partition - b.partition);
@@ -98,19 +95,19 @@ export class QueuePartitions {
   /** The answers that come, in the order of the partitions. A silent broker delays only its own. */
   async tryAll<Answer>(
     images: readonly PartitionImage[],
-    question: Question<Answer>,
+    query: Query<Answer>,
   ): Promise<readonly Answer[]> {
     const byLeader = groupBy(images, ({ group }) => this.#options.leaders.leaderOf(group)?.leader);
     const answers = new Map<PartitionImage, Answer | undefined>();
     const askLeader = (led: readonly PartitionImage[]): Promise<unknown> =>
       mapConcurrently(led.toReversed(), { concurrency: PARALLEL_MAX }, async (image) => {
-        answers.set(image, await this.try(image, question));
+        answers.set(image, await this.try(image, query));
       });
     await Promise.all(Array.from(byLeader.values(), askLeader));
     return images.map((image) => answers.get(image)).filter((answer) => answer !== undefined);
   }
 
-  #attempt<Answer>({ group, partition }: PartitionImage, question: Question<Answer>) {
+  #attempt<Answer>({ group, partition }: PartitionImage, query: Query<Answer>) {
     const { leaders, queueLeaders, clock } = this.#options;
     const topic = this.#topic;
     const refusal = (code: ErrorCode, what: string): CodedError =>
@@ -121,6 +118,6 @@ export class QueuePartitions {
     const timeoutMs = Math.floor(this.#deadlineMs - clock.monotonicMs());
     if (timeoutMs <= 0) throw refusal("REQUEST_TIMED_OUT", "was not asked: the call timed out");
     const queues = queueLeaders.queuesAt(known.leader, group, { timeoutMs });
-    return question(queues, { ...known, partition });
+    return query(queues, { ...known, partition });
   }
 }

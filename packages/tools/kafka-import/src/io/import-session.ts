@@ -112,10 +112,10 @@ export class ImportSession extends ImportTarget {
   }
 
   /** Sends a request to the source, and retries it with fresh metadata after a failure. */
-  askSource<T>(question: (view: SourceView) => Promise<T>): Promise<T> {
+  askSource<T>(query: (view: SourceView) => Promise<T>): Promise<T> {
     let attemptCount = 0;
     return this.retrier.retry(async () =>
-      question(attemptCount++ === 0 ? this.#view : await this.refresh()),
+      query(attemptCount++ === 0 ? this.#view : await this.refresh()),
     );
   }
 

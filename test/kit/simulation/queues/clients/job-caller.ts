@@ -3,7 +3,7 @@ import { json, type Stratalog } from "@stratalog/client";
 import { LEVEL } from "@stratalog/metadata";
 import { type ClientProcess, expectedCode } from "../../runner/client-process.ts";
 import type { QueueWorld } from "../queue-world.ts";
-import type { JobQuestion, SimResult } from "../rules/outcome-ledger.ts";
+import type { JobQuery, SimResult } from "../rules/outcome-ledger.ts";
 
 type Call = "wait" | "get" | "result" | "history";
 
@@ -14,7 +14,7 @@ const openQueue = (log: Stratalog, name: string) => log.queue({ name, result: js
 /** Asks what has become of the jobs of one queue, before and after they end. */
 export class JobCaller {
   /** The calls that have not ended. */
-  readonly open = new Set<JobQuestion>();
+  readonly open = new Set<JobQuery>();
   readonly #run: QueueWorld;
   readonly #process: ClientProcess;
   readonly #queue: ReturnType<typeof openQueue>;
@@ -44,39 +44,39 @@ export class JobCaller {
   #ask(offset: number, call: Call): void {
     const { world, featureLevel } = this.#run;
     if (featureLevel < LEVEL.jobOutcomes) return;
-    const question = { name: this.#queue.name, offset, askedMs: world.nowMs };
-    this.open.add(question);
+    const query = { name: this.#queue.name, offset, askedMs: world.nowMs };
+    this.open.add(query);
     const { isStormy } = world;
-    const asking = this.#call(question, call).catch((error: unknown) => {
+    const asking = this.#call(query, call).catch((error: unknown) => {
       if (expectedCode(error) !== "QUEUE_NOT_FOUND" && !isStormy) throw error;
     });
-    world.spawn(asking.finally(() => this.open.delete(question)));
+    world.spawn(asking.finally(() => this.open.delete(query)));
   }
 
-  async #call(question: JobQuestion, call: Call): Promise<void> {
+  async #call(query: JobQuery, call: Call): Promise<void> {
     const { outcomes, shape } = this.#run;
-    const address = `0/${question.offset}`;
+    const address = `0/${query.offset}`;
     if (call === "get") {
       const outcome = (await this.#queue.get(address))?.outcome;
-      if (outcome !== undefined) outcomes.checkOutcome(question, outcome);
+      if (outcome !== undefined) outcomes.checkOutcome(query, outcome);
     } else if (call === "wait" || !shape.keepsResults) {
-      outcomes.checkOutcome(question, (await this.#queue.wait(address)).outcome);
+      outcomes.checkOutcome(query, (await this.#queue.wait(address)).outcome);
     } else if (call === "history") {
       for (const { offset, result } of await this.#queue.history()) {
-        outcomes.checkResult({ ...question, offset: Number(offset) }, result);
+        outcomes.checkResult({ ...query, offset: Number(offset) }, result);
       }
     } else {
       await this.#queue.result(address).then(
-        (result) => outcomes.checkResult(question, result),
-        (error: unknown) => this.#checkRejection(question, error),
+        (result) => outcomes.checkResult(query, result),
+        (error: unknown) => this.#checkRejection(query, error),
       );
     }
   }
 
-  #checkRejection(question: JobQuestion, error: unknown): void {
+  #checkRejection(query: JobQuery, error: unknown): void {
     const outcome = CodedError.is(error) ? error.details["outcome"] : undefined;
     if (typeof outcome !== "string") throw error;
-    if (outcome === "done") this.#run.outcomes.checkResult(question, undefined);
-    else this.#run.outcomes.checkOutcome(question, outcome);
+    if (outcome === "done") this.#run.outcomes.checkResult(query, undefined);
+    else this.#run.outcomes.checkOutcome(query, outcome);
   }
 }

@@ -23,7 +23,7 @@ interface Entry extends JobEnding {
 }
 
 /** A client's question about a job. The answer must be true at some moment since `askedMs`. */
-export interface JobQuestion {
+export interface JobQuery {
   readonly name: string;
   readonly offset: number;
   readonly askedMs: number;
@@ -62,32 +62,32 @@ export class OutcomeLedger {
     for (const entry of this.#inForce(queue, offset)) entry.untilMs = this.#clock.monotonicMs();
   }
 
-  checkOutcome(question: JobQuestion, told: string): void {
-    const entries = this.#entriesFor(question);
+  checkOutcome(query: JobQuery, told: string): void {
+    const entries = this.#entriesFor(query);
     if (told === "unknown" && entries.some(({ mayBeUnknown }) => mayBeUnknown)) return;
     const entry = entries.find(({ outcome }) => outcome === told);
     const last = entries.at(-1);
     const rule = last?.told === undefined ? "an outcome is true" : "an outcome never changes";
     const truth = last?.outcome ?? "unfinished";
-    must(entry !== undefined, `${rule}: ${nameOf(question)} is ${truth}, not ${told}`);
+    must(entry !== undefined, `${rule}: ${nameOf(query)} is ${truth}, not ${told}`);
     if (entry.told !== undefined) this.#coverage.add("outcome told again");
     if (entry.outcome !== "not-found") this.#coverage.add(`outcome ${entry.outcome}`);
     entry.told = told;
   }
 
   /** `result` is undefined if the job is said to be done without one. */
-  checkResult(question: JobQuestion, result: SimResult | undefined): void {
-    this.checkOutcome(question, "done");
-    const locks = this.#entriesFor(question).flatMap(({ lock }) => lock ?? []);
+  checkResult(query: JobQuery, result: SimResult | undefined): void {
+    this.checkOutcome(query, "done");
+    const locks = this.#entriesFor(query).flatMap(({ lock }) => lock ?? []);
     // Only the SDK's worker says when it starts its jobs, and only that one sends results.
     const isRight = locks.some(({ token, start }) =>
       result === undefined
         ? start === undefined
-        : result.token === token && result.offset === question.offset,
+        : result.token === token && result.offset === query.offset,
     );
     must(
       isRight,
-      `a result comes from the attempt that succeeded: ${nameOf(question)} is done under ` +
+      `a result comes from the attempt that succeeded: ${nameOf(query)} is done under ` +
         `${locks.map(({ token }) => token).join()}, and has ${JSON.stringify(result)}`,
     );
     this.#coverage.add("result read");
@@ -99,13 +99,13 @@ export class OutcomeLedger {
     });
   }
 
-  #entriesFor({ name, offset, askedMs }: JobQuestion): readonly Entry[] {
+  #entriesFor({ name, offset, askedMs }: JobQuery): readonly Entry[] {
     return this.#entries.filter((entry) => {
       return entry.offset === offset && entry.queue.name === name && entry.untilMs >= askedMs;
     });
   }
 }
 
-function nameOf({ name, offset }: JobQuestion): string {
+function nameOf({ name, offset }: JobQuery): string {
   return `offset ${offset} of queue ${name}`;
 }

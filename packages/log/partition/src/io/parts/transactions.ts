@@ -58,7 +58,7 @@ export class Transactions implements KeyedPart {
       openProducers: () => this.#table.open.keys(),
       end: (producerId, outcome) => this.#end(producerId, outcome),
     };
-    const askOrRefuse: AskCoordinator = (...question) => ask(...question).catch(throwUnasked);
+    const askOrRefuse: AskCoordinator = (...query) => ask(...query).catch(throwUnasked);
     this.#participant = new Participant(host, askOrRefuse, clock);
   }
 

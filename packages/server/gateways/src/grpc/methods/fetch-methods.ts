@@ -63,10 +63,10 @@ function offsetListing(
 ): ServiceMethods<Contract["FetchService"]>["listOffsets"] {
   return unary(async ({ queries }, call) => {
     checkCount(queries, QUERIES);
-    const questions = queries.map(({ topic, partition, ...query }) => {
+    const leaderQueries = queries.map(({ topic, partition, ...query }) => {
       return { topic, partition, at: targetOf(query) };
     });
-    const answers = await environment.services.offsets.list(questions, call.principal);
+    const answers = await environment.services.offsets.list(leaderQueries, call.principal);
     return {
       answers: answers.map((answer, index) => {
         const { topic = "", partition = 0 } = queries[index] ?? {};

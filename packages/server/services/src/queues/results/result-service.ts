@@ -98,8 +98,8 @@ export class ResultService {
         });
         return jobs.filter((job) => done.has(job));
       },
-      ask: <Answer>(question: (log: ResultLog) => Promise<Answer>): Promise<Answer> =>
-        ofResults.ask(only, (leader) => question(leader.results)),
+      ask: <Answer>(query: (log: ResultLog) => Promise<Answer>): Promise<Answer> =>
+        ofResults.ask(only, (leader) => query(leader.results)),
     };
   }
 }
