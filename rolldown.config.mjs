@@ -40,7 +40,7 @@ function dependenciesOf(folder) {
 const THREADS = {
   "recoder-thread": "../../broker/dist/node/recoder-thread",
   "run-thread": "../../broker/dist/node/run-thread",
-  "sieve-thread": "../../broker/dist/node/sieve-thread",
+  "filter-thread": "../../broker/dist/node/filter-thread",
   "store-thread": "../../broker/dist/node/store-thread",
 };
 

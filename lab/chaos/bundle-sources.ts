@@ -7,7 +7,7 @@ import { repositoryRoot } from "../../test/kit/skips.ts";
 export async function bundleSources(): Promise<string> {
   const broker = join(repositoryRoot, "packages/broker");
   const dir = join(repositoryRoot, "packages/cli/dist/from-source");
-  const threads = ["recoder", "run", "sieve", "store"].map(
+  const threads = ["recoder", "run", "filter", "store"].map(
     (name) => `${broker}/src/node/${name}-thread.ts`,
   );
   await build({

@@ -28,7 +28,7 @@ export const PLANTED_IN_COMPACTION: readonly Mutant[] = [
   },
   {
     id: "the batches that producers may repeat become gaps",
-    path: "packages/log/log-store/src/io/compaction/frame-sieve.ts",
+    path: "packages/log/log-store/src/io/compaction/frame-filter.ts",
     find: "this.#pinned.has(baseOffset)",
     replace: "false",
   },
@@ -52,7 +52,7 @@ export const PLANTED_IN_COMPACTION: readonly Mutant[] = [
   },
   {
     id: "a pass ends although its keys did not fit",
-    path: "packages/log/log-store/src/io/compaction/frame-sieve.ts",
+    path: "packages/log/log-store/src/io/compaction/frame-filter.ts",
     find: 'if (outcome === "full") this.coveredFrom = offset + 1;',
     replace: "",
   },
@@ -64,32 +64,32 @@ export const PLANTED_IN_COMPACTION: readonly Mutant[] = [
   },
   {
     id: "an aborted record supersedes a key",
-    path: "packages/log/log-store/src/io/compaction/frame-sieve.ts",
+    path: "packages/log/log-store/src/io/compaction/frame-filter.ts",
     find: "let payload = settled &&",
     replace:
       "if (!settled) this.#filter.filter(frame.payload, this.#keeps);\n    let payload = settled &&",
   },
   {
     id: "a pinned header keeps its transactional bit",
-    path: "packages/log/log-store/src/io/compaction/frame-sieve.ts",
+    path: "packages/log/log-store/src/io/compaction/frame-filter.ts",
     find: "pinnedHeader(frame.payload)",
     replace: "emptiedBatch(frame.payload)",
   },
   {
     id: "an unreadable batch keeps its transactional bit",
-    path: "packages/log/log-store/src/io/compaction/frame-sieve.ts",
+    path: "packages/log/log-store/src/io/compaction/frame-filter.ts",
     find: "payload = settled;",
     replace: "payload = frame.payload;",
   },
   {
     id: "the end of a transaction goes before the agreement",
-    path: "packages/log/log-store/src/io/compaction/frame-sieve.ts",
+    path: "packages/log/log-store/src/io/compaction/frame-filter.ts",
     find: "baseOffset < this.#rules.endsExpiredOffset",
     replace: "true",
   },
   {
     id: "the end of a transaction goes at the agreed offset",
-    path: "packages/log/log-store/src/io/compaction/frame-sieve.ts",
+    path: "packages/log/log-store/src/io/compaction/frame-filter.ts",
     find: "< this.#rules.endsExpiredOffset",
     replace: "<= this.#rules.endsExpiredOffset",
   },

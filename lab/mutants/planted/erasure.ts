@@ -1,6 +1,6 @@
 import type { Mutant } from "../mutant.ts";
 
-const SIEVE = "packages/log/log-store/src/io/compaction/frame-sieve.ts";
+const FILTER = "packages/log/log-store/src/io/compaction/frame-filter.ts";
 const CLEANER = "packages/log/log-store/src/io/compaction/log-cleaner.ts";
 const LOG_ERASER = "packages/log/log-store/src/io/erasure/log-eraser.ts";
 const LEFTOVERS = "packages/log/log-store/src/io/erasure/leftovers.ts";
@@ -14,19 +14,19 @@ const WAITS = "packages/server/replicas/src/erasure/erasure-waits.ts";
 export const PLANTED_IN_ERASURE: readonly Mutant[] = [
   {
     id: "a mark removes the earlier marks of its key",
-    path: SIEVE,
+    path: FILTER,
     find: "this.#isSuperseded(record, bytes);\n      return true;",
     replace: "return !this.#isSuperseded(record, bytes);",
   },
   {
     id: "an erasure removes all records that have a later one",
-    path: SIEVE,
+    path: FILTER,
     find: "return keyLength < 0 || !this.#keys.has(bytes, keyStart, keyStart + keyLength);",
     replace: "return keyLength < 0 || !this.#isSuperseded(record, bytes);",
   },
   {
     id: "an erasure leaves the key's ordinary tombstones",
-    path: SIEVE,
+    path: FILTER,
     find: "return keyLength < 0 || !this.#keys.has(",
     replace: "return !record.hasValue || !this.#keys.has(",
   },
@@ -40,7 +40,7 @@ export const PLANTED_IN_ERASURE: readonly Mutant[] = [
     id: "the write-ahead log is not purged",
     path: ERASER,
     find: "if (!(await leftovers.purgeWal())) return;",
-    replace: "if (sifted.length === 0) await leftovers.purgeWal();",
+    replace: "if (filtered.length === 0) await leftovers.purgeWal();",
   },
   {
     id: "the spare files of the write-ahead log stay",
@@ -134,8 +134,8 @@ export const PLANTED_IN_ERASURE_STEPS: readonly Mutant[] = [
   {
     id: "a confirmation overlooks a repair since the pass",
     path: LOG_ERASER,
-    find: "Math.min(siftedOffset, state.siftedOffset)",
-    replace: "siftedOffset",
+    find: "Math.min(filteredOffset, state.filteredOffset)",
+    replace: "filteredOffset",
   },
   {
     id: "a repair writes records before it has stored the lower offset",

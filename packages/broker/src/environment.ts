@@ -24,7 +24,12 @@ import {
 } from "@stratalog/gateways";
 import { findRevisions, makeRun, type RunMaker } from "@stratalog/key-index";
 import { LevelKeyValueStore } from "@stratalog/level-store";
-import { type FileSystem, NodeFileSystem, sieveOn, type Sieve } from "@stratalog/log-store";
+import {
+  type FileSystem,
+  NodeFileSystem,
+  compactionFilterOn,
+  type CompactionFilter,
+} from "@stratalog/log-store";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import type { ObjectStore } from "@stratalog/object-store";
 import { type PeerLink, type TcpLimits, TcpPeerLink } from "@stratalog/raft-host";
@@ -48,7 +53,7 @@ import { readTextFile } from "./node/text-file.ts";
 import { openThreadedStore } from "./node/threaded-object-store.ts";
 import { ThreadedRecoder } from "./node/threaded-recoder.ts";
 import { threadedRunMaker } from "./node/threaded-run-maker.ts";
-import { ThreadedSieve } from "./node/threaded-sieve.ts";
+import { ThreadedFilter } from "./node/threaded-filter.ts";
 import { type ListenerFiles, TlsFiles } from "./node/tls-files.ts";
 import type { BrokerMetrics } from "./telemetry/broker-metrics.ts";
 import type { CertificateFile } from "./telemetry/certificate-expiry.ts";
@@ -109,7 +114,10 @@ export interface Environment {
   /** Creates what decompresses batches for clients that do not know their codec. */
   openBatchRecoder(): BatchRecoder & { stop(): Promise<void> };
   /** Creates what computes for compaction, with so much memory for keys. */
-  openSieve(fileSystem: FileSystem, keyBytes: number): Sieve & { stop?(): Promise<void> };
+  openCompactionFilter(
+    fileSystem: FileSystem,
+    keyBytes: number,
+  ): CompactionFilter & { stop?(): Promise<void> };
   /** Creates what writes the files of key indexes. */
   openRunMaker(fileSystem: FileSystem): RunMaker;
   /**
@@ -215,11 +223,11 @@ export function nodeEnvironment(
     readConsoleFile,
     openSchemaRegistry: httpRegistry,
     openBatchRecoder: () => new ThreadedRecoder(logger.child({ part: "recoder" })),
-    openSieve: (fileSystem, keyBytes) => {
+    openCompactionFilter: (fileSystem, keyBytes) => {
       const sieving = { keyBytes, seed: random.uint32() };
       // The thread reads this machine's files. A test cluster brings a file system of its own.
-      if (!(fileSystem instanceof NodeFileSystem)) return sieveOn(fileSystem, sieving);
-      return new ThreadedSieve(sieving, logger.child({ part: "cleaner" }));
+      if (!(fileSystem instanceof NodeFileSystem)) return compactionFilterOn(fileSystem, sieving);
+      return new ThreadedFilter(sieving, logger.child({ part: "cleaner" }));
     },
     openRunMaker: (fileSystem) =>
       fileSystem instanceof NodeFileSystem

@@ -14,7 +14,7 @@ import {
 } from "@stratalog/broker";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { findRevisions, makeRun, type RunMaker } from "@stratalog/key-index";
-import { sieveOn } from "@stratalog/log-store";
+import { compactionFilterOn } from "@stratalog/log-store";
 import type { MemoryFileSystem } from "@stratalog/log-store/testing";
 import { type ObjectStore, RetryingObjectStore } from "@stratalog/object-store";
 import { batchTasks } from "@stratalog/record-batch";
@@ -207,7 +207,8 @@ export class SimulatedMachine {
         findRevisions: (job) => findRevisions(fileSystem, job),
         limits: this.indexLimits,
       }),
-      openSieve: (fileSystem, keyBytes) => sieveOn(fileSystem, { keyBytes, seed: 0 }),
+      openCompactionFilter: (fileSystem, keyBytes) =>
+        compactionFilterOn(fileSystem, { keyBytes, seed: 0 }),
       openBatchRecoder: () => ({ ...batchTasks, stop: () => Promise.resolve() }),
       openObjectStore: () =>
         new RetryingObjectStore(present(this.store, "the machine's object store"), node),

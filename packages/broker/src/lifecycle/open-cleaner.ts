@@ -10,9 +10,9 @@ export function openCleaner(
 ): RunningCleaner {
   const { environment, config, peers, metrics, stops } = deps;
   const { view } = deps.controller.node;
-  const sieve = environment.openSieve(environment.fileSystem, config.cleaner.keyBytes);
+  const filter = environment.openCompactionFilter(environment.fileSystem, config.cleaner.keyBytes);
   const running = startCleaner(localBrokerOf(deps), {
-    sieve,
+    filter,
     archives,
     backoffMs: config.cleaner.backoffMs,
     budget: config.cleaner,
@@ -26,7 +26,7 @@ export function openCleaner(
   });
   stops.add("cleaner", async () => {
     await running.stop();
-    await sieve.stop?.();
+    await filter.stop?.();
   });
   addMetrics(metrics, running);
   return running;

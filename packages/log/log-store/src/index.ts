@@ -36,13 +36,18 @@ export {
 } from "./ports/file-system.ts";
 export type { CompactionPolicy, RoundOutcome } from "./core/compaction/round-plan.ts";
 export { BlockingReader } from "./io/files/node-file-system/blocking-reader.ts";
-export { sieveOn } from "./io/compaction/file-system-sieve.ts";
-export { FrameSieve, type SieveOptions } from "./io/compaction/frame-sieve.ts";
+export { compactionFilterOn } from "./io/compaction/file-system-filter.ts";
+export { FrameFilter, type CompactionFilterOptions } from "./io/compaction/frame-filter.ts";
 export type { CleaningRequest, CompactionStatus, LogCleaner } from "./io/compaction/log-cleaner.ts";
 export type { Leftovers } from "./io/erasure/leftovers.ts";
 export type { LogEraser } from "./io/erasure/log-eraser.ts";
 export type { CleaningPace } from "./ports/cleaning-pace.ts";
-export type { Block, Sieve, SieveRules, SiftedBlock } from "./ports/sieve.ts";
+export type {
+  Block,
+  CompactionFilter,
+  CompactionFilterRules,
+  FilteredBlock,
+} from "./ports/compaction-filter.ts";
 export { framesOfBatches } from "./core/mending/frames-of-batches.ts";
 export type { LentFrames, RangeRequest } from "./core/mending/patch.ts";
 export type { LogMender, MendResult } from "./io/mending/log-mender.ts";

@@ -67,7 +67,7 @@ export class GroupState implements Evictable {
    * The segments have no record that an erasure mark below this offset removes. Replaced files and
    * the write-ahead log may, until `cleaning.erasedOffset` has followed.
    */
-  siftedOffset: number;
+  filteredOffset: number;
   /** How often a repair has lowered `cleaning.erasedOffset` since the log was opened. */
   erasureSetbacks = 0;
   /** Another replica needs frames from here that are compacted this far, so a pass is due. */
@@ -89,7 +89,7 @@ export class GroupState implements Evictable {
     this.droppableIndex = checkpoint.droppableIndex;
     this.flushedIndex = checkpoint.lastIndex;
     this.cleaning = checkpoint.cleaning ?? NEVER_CLEANED;
-    this.siftedOffset = this.cleaning.erasedOffset ?? 0;
+    this.filteredOffset = this.cleaning.erasedOffset ?? 0;
     this.damagedSegments = new Set(checkpoint.damagedSegments);
   }
 

@@ -12,7 +12,7 @@ import type { Outcomes } from "../core/compaction/settlement.ts";
 import type { Frame } from "../core/frame.ts";
 import { createFrame } from "../core/frame-codec.ts";
 import type { FileSystem } from "../ports/file-system.ts";
-import { sieveOn } from "../io/compaction/file-system-sieve.ts";
+import { compactionFilterOn } from "../io/compaction/file-system-filter.ts";
 import type { CleaningRequest } from "../io/compaction/log-cleaner.ts";
 import type { GroupLog } from "../io/groups/group-log.ts";
 import type { FramePlace } from "./frames.ts";
@@ -46,7 +46,7 @@ export function eagerRequest(
 ): CleaningRequest {
   return {
     policy: EAGER_POLICY,
-    sieve: sieveOn(fileSystem, { keyBytes, seed: 1 }),
+    filter: compactionFilterOn(fileSystem, { keyBytes, seed: 1 }),
     pace: {
       sizes: () => ({ blockBytes: 500, stepBytes: 800, syncBytes: 700 }),
       admit: () => Promise.resolve(),

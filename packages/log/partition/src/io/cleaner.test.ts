@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { silentLogger, Semaphore } from "@stratalog/base";
-import { sieveOn } from "@stratalog/log-store";
+import { compactionFilterOn } from "@stratalog/log-store";
 import { EAGER_POLICY, StoreFixture } from "@stratalog/log-store/testing";
 import { expect, test } from "vitest";
 import { Cleaner } from "./cleaner.ts";
@@ -28,7 +28,7 @@ test.each([
     cleaner.set(group, { ...cleaned, policy: { ...EAGER_POLICY, minLagMs } });
   const cleaner = new Cleaner({
     semaphore: new Semaphore(1),
-    sieve: sieveOn(fixture.fileSystem, { keyBytes: 1_024, seed: 0 }),
+    filter: compactionFilterOn(fixture.fileSystem, { keyBytes: 1_024, seed: 0 }),
     pace: {
       sizes: () => ({ blockBytes: 500, stepBytes: 500, syncBytes: 500 }),
       admit: () => Promise.resolve(laterLagMs).then(setLag),
@@ -53,7 +53,7 @@ test("a log counts as failing from its second failure in a row until a sweep pas
   let isBroken = true;
   const cleaner = new Cleaner({
     semaphore: new Semaphore(1),
-    sieve: sieveOn(fixture.fileSystem, { keyBytes: 1_024, seed: 0 }),
+    filter: compactionFilterOn(fixture.fileSystem, { keyBytes: 1_024, seed: 0 }),
     pace: {
       sizes: () => ({ blockBytes: 500, stepBytes: 500, syncBytes: 500 }),
       admit: () => (isBroken ? Promise.reject(new Error("no room")) : Promise.resolve()),

@@ -19,16 +19,16 @@ function setUp({
   const steps: string[] = [];
   const log = {
     erasedOffset: 0,
-    siftedOffset: 0,
+    filteredOffset: 0,
     cleanedMs: time.wallMs(),
     seal: async (offset) => offset === Infinity && steps.push("seal") > 0,
     /** The segments beyond it end in entries whose commit is not stored yet. */
     storedOffset: Infinity,
-    async sift({ stableOffset }, dueOffset) {
+    async filter({ stableOffset }, dueOffset) {
       const endOffset = Math.min(stableOffset, log.storedOffset);
       if (endOffset <= dueOffset) return false;
-      log.siftedOffset = endOffset;
-      return steps.push("sift") > 0;
+      log.filteredOffset = endOffset;
+      return steps.push("filter") > 0;
     },
     async confirm(offset) {
       log.erasedOffset = offset;
@@ -60,7 +60,7 @@ function setUp({
   return { steps, log, replica, pass, pending: () => eraser.pendingOf(erased) };
 }
 
-const PASS = ["seal", "sift", "purge", "confirm", "checkpoint"];
+const PASS = ["seal", "filter", "purge", "confirm", "checkpoint"];
 
 test.each([
   ["a mark", {}],
@@ -119,7 +119,7 @@ test("an unfinished job postpones a pass, and is named as the reason", async () 
 test("nothing is confirmed while the write-ahead log keeps an old file", async () => {
   const { steps, log, pass } = setUp({ isPurged: false });
   await pass(WITHIN_MS);
-  expect([steps.slice(0, 4), log.erasedOffset]).toEqual([["seal", "sift", "purge", "purge"], 0]);
+  expect([steps.slice(0, 4), log.erasedOffset]).toEqual([["seal", "filter", "purge", "purge"], 0]);
 });
 
 test("the write-ahead log is purged for a replica that has left", async () => {

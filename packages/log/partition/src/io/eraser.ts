@@ -123,12 +123,12 @@ export class Eraser {
   async #sweep(): Promise<void> {
     const { leftovers } = this.#options;
     for (const [group, erased] of this.#replicas) await this.#advance(group, erased);
-    const sifted = [...this.#replicas]
-      .map(([group, { log }]) => ({ group, log, offset: log.siftedOffset }))
+    const filtered = [...this.#replicas]
+      .map(([group, { log }]) => ({ group, log, offset: log.filteredOffset }))
       .filter(({ log, offset }) => offset > log.erasedOffset);
-    if (this.#isStopped || (sifted.length === 0 && !this.#options.isWalStale())) return;
+    if (this.#isStopped || (filtered.length === 0 && !this.#options.isWalStale())) return;
     if (!(await leftovers.purgeWal())) return;
-    for (const { group, log, offset } of sifted) {
+    for (const { group, log, offset } of filtered) {
       if (this.#replicas.get(group)?.log === log) await log.confirm(offset);
     }
     if (!this.#isStopped) await this.#options.checkpoint();
@@ -154,7 +154,7 @@ export class Eraser {
     const { log, withinMs } = erased;
     if (this.pendingOf(erased) === undefined) await this.#findMark(erased);
     const [mark, ageMs] = [this.#marks.get(log), this.pendingOf(erased)?.ageMs ?? 0];
-    if (mark === undefined || ageMs < withinMs / 2 || log.siftedOffset > mark.offset) {
+    if (mark === undefined || ageMs < withinMs / 2 || log.filteredOffset > mark.offset) {
       return undefined;
     }
     const isPaused = this.#options.time.clock.monotonicMs() < (mark.failure?.retryMs ?? 0);
@@ -185,12 +185,12 @@ export class Eraser {
     // commit is stored. For a while the pass waits for that, which saves a second pass.
     const lastOffset = nowMs < mark.sealed.untilMs ? mark.sealed.endOffset - 1 : 0;
     const dueOffset = Math.max(mark.offset, lastOffset);
-    const isSifted = await this.#options.semaphore.run(() => {
+    const isFiltered = await this.#options.semaphore.run(() => {
       const request = roundRequest(this.#options, replica, isWanted);
-      return log.sift({ ...request, policy: { mergeSpanMs } }, dueOffset);
+      return log.filter({ ...request, policy: { mergeSpanMs } }, dueOffset);
     });
     mark.failure = undefined;
-    if (isSifted) this.counts.passes++;
+    if (isFiltered) this.counts.passes++;
   }
 }
 

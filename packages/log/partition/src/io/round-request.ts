@@ -1,11 +1,11 @@
 import type { Semaphore } from "@stratalog/base";
-import type { CleaningPace, CleaningRequest, Sieve } from "@stratalog/log-store";
+import type { CleaningPace, CleaningRequest, CompactionFilter } from "@stratalog/log-store";
 import { TRANSACTION_END_TAG } from "../core/transaction-end.ts";
 import type { PartitionReplica } from "./partition-replica.ts";
 
 /** What compaction and erasure share on one broker. */
 export interface RoundTools {
-  readonly sieve: Sieve;
+  readonly filter: CompactionFilter;
   readonly pace: CleaningPace;
   /** Has one place, because the sieve serves one round at a time. */
   readonly semaphore: Semaphore;
@@ -26,12 +26,12 @@ export type RewrittenReplica = Pick<
 
 /** The request for a round, which ends at its next read or write once it is not wanted. */
 export function roundRequest(
-  { sieve, pace }: RoundTools,
+  { filter, pace }: RoundTools,
   replica: RewrittenReplica,
   isWanted: () => boolean,
 ): Omit<CleaningRequest, "policy"> {
   return {
-    sieve,
+    filter,
     pace: {
       sizes: () => pace.sizes(),
       admit: async (sizeBytes) => {

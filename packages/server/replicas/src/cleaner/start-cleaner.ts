@@ -1,5 +1,5 @@
 import { type Logger, Semaphore, shape } from "@stratalog/base";
-import type { Sieve } from "@stratalog/log-store";
+import type { CompactionFilter } from "@stratalog/log-store";
 import { Cleaner, Eraser, type EraserOptions } from "@stratalog/partition";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
 import { LoadWatch } from "../copy/load-watch.ts";
@@ -26,7 +26,7 @@ const REPORTS = declareCall({
 });
 
 export interface CompactionOptions {
-  readonly sieve: Sieve;
+  readonly filter: CompactionFilter;
   readonly backoffMs: number;
   readonly budget: Omit<CleanerPaceOptions, "time" | "signal" | "load">;
   /** Deadlines of erasures follow the clock of the records, which a test cluster can advance. */

@@ -10,7 +10,7 @@ import {
   type CompactionPolicy,
   FileSystemError,
   type LogStore,
-  sieveOn,
+  compactionFilterOn,
 } from "@stratalog/log-store";
 import { readKeyed } from "@stratalog/log-store/testing";
 import { Cleaner } from "@stratalog/partition";
@@ -85,7 +85,7 @@ export class SimCompaction {
     };
     const cleaner = new Cleaner({
       semaphore: new Semaphore(1),
-      sieve: sieveOn(member.disk.fileSystem, {
+      filter: compactionFilterOn(member.disk.fileSystem, {
         keyBytes: this.#pick([400, 8_192, 8_192]),
         seed: member.id,
       }),

@@ -4,7 +4,7 @@ import { encodeIndexBlock } from "../../core/index-file.ts";
 import { encodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
 import { SparseIndex } from "../../core/sparse-index.ts";
 import type { CleaningPace } from "../../ports/cleaning-pace.ts";
-import type { SiftedBlock } from "../../ports/sieve.ts";
+import type { FilteredBlock } from "../../ports/compaction-filter.ts";
 import { Segment } from "../segments/segment.ts";
 import type { SegmentContext } from "../segments/segment-context.ts";
 
@@ -14,7 +14,7 @@ import type { SegmentContext } from "../segments/segment-context.ts";
  */
 export async function writeCleanedSegment(
   context: SegmentContext,
-  blocks: readonly SiftedBlock[],
+  blocks: readonly FilteredBlock[],
   options: { readonly generation: number; readonly createdMs: number; readonly pace: CleaningPace },
 ): Promise<Segment> {
   const { generation, createdMs, pace } = options;
@@ -46,7 +46,7 @@ export async function writeCleanedSegment(
   return segment;
 }
 
-function layOut(blocks: readonly SiftedBlock[]) {
+function layOut(blocks: readonly FilteredBlock[]) {
   const { index: baseIndex, baseOffset } = present(blocks[0]?.stretches[0], "first frame");
   const { lastIndex, nextOffset } = present(blocks.at(-1), "last block");
   const index = new SparseIndex(baseIndex, baseOffset);

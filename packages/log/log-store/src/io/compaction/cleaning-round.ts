@@ -5,7 +5,7 @@ import { RELATIVE_MAX } from "../../core/roll-policy.ts";
 import { SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
 import type { CleaningPace } from "../../ports/cleaning-pace.ts";
 import { isDiskFull } from "../../ports/file-system.ts";
-import type { Block, Sieve, SiftedBlock } from "../../ports/sieve.ts";
+import type { Block, CompactionFilter, FilteredBlock } from "../../ports/compaction-filter.ts";
 import type { GroupEntry } from "../groups/group-entry.ts";
 import type { Segment } from "../segments/segment.ts";
 import { writeCleanedSegment } from "./cleaned-segment.ts";
@@ -25,7 +25,7 @@ export interface RoundDependencies {
   readonly entry: GroupEntry;
   /** Consecutive sealed segments, oldest first. */
   readonly sources: readonly Segment[];
-  readonly sieve: Sieve;
+  readonly filter: CompactionFilter;
   readonly pace: CleaningPace;
   readonly mergeSpanMs: number;
   readonly diskReserveBytes: number;
@@ -42,7 +42,7 @@ interface Replacement {
   readonly closedMs: number;
   readonly written: Segment[];
   /** What stays and is not written yet. */
-  blocks: SiftedBlock[];
+  blocks: FilteredBlock[];
   blockBytes: number;
   /** Holds the bytes of `blocks`. */
   readonly arena: Arena;
@@ -98,7 +98,7 @@ export class CleaningRound {
     const arenas = [new Arena(ArrayBuffer), new Arena(ArrayBuffer)] as const;
     let newer: Replacement | undefined;
     for (const source of this.#deps.sources.toReversed()) {
-      const older = await this.#sift(source, arenas[newer?.arena === arenas[0] ? 1 : 0]);
+      const older = await this.#filterSegment(source, arenas[newer?.arena === arenas[0] ? 1 : 0]);
       if (older === undefined) break;
       if (newer !== undefined && this.#canMerge(newer, older)) {
         newer.sources.push(source);
@@ -114,7 +114,7 @@ export class CleaningRound {
   }
 
   /** Undefined when the segment has left the log, and all older ones with it. */
-  async #sift(source: Segment, arena: Arena): Promise<Replacement | undefined> {
+  async #filterSegment(source: Segment, arena: Arena): Promise<Replacement | undefined> {
     arena.clear();
     const { segments } = this.#deps.entry;
     const next = segments.list[segments.list.indexOf(source) + 1];
@@ -129,7 +129,7 @@ export class CleaningRound {
       hasNoRoom: false,
     };
     try {
-      for await (const block of this.#siftBlocks(source)) {
+      for await (const block of this.#filterBlocks(source)) {
         const { blockBytes, closedMs } = replacement;
         const isFull = blockBytes > 0 && blockBytes + block.bytes.length > this.#targetBytes;
         // Retention counts the age of a segment from the creation of the next one.
@@ -146,8 +146,8 @@ export class CleaningRound {
   }
 
   /** What stays of a segment, its last block first. Rejects with STORAGE_DAMAGED. */
-  async *#siftBlocks(segment: Segment): AsyncGenerator<SiftedBlock, void, void> {
-    const { sieve, pace } = this.#deps;
+  async *#filterBlocks(segment: Segment): AsyncGenerator<FilteredBlock, void, void> {
+    const { filter, pace } = this.#deps;
     const index = await segment.index();
     const { path } = segment;
     let endIndex = segment.info.lastIndex + 1;
@@ -163,7 +163,7 @@ export class CleaningRound {
         sizeBytes += endPosition - position;
       }
       await pace.admit(sizeBytes);
-      for (const block of await sieve.sift(blocks)) {
+      for (const block of await filter.apply(blocks)) {
         if (block.lastIndex + 1 !== endIndex) throw misplaced(path, endIndex - 1);
         endIndex = present(block.stretches[0], "stretch").index;
         yield block;
@@ -216,7 +216,7 @@ export class CleaningRound {
     return isReplaced;
   }
 
-  #count(gainBytes: number, oldest: SiftedBlock | undefined): void {
+  #count(gainBytes: number, oldest: FilteredBlock | undefined): void {
     const { state } = this.#deps.entry;
     const { removedBytes, tombstonesRemovedBelow } = state.cleaning;
     state.cleaning = {
@@ -278,7 +278,7 @@ function withFile(error: unknown, { path }: Segment): unknown {
   return new CodedError(error.code, error.message, { details: { file: path } });
 }
 
-function addBlock(replacement: Replacement, block: SiftedBlock): void {
+function addBlock(replacement: Replacement, block: FilteredBlock): void {
   replacement.isChanged ||= block.isChanged;
   const bytes = replacement.arena.take(block.bytes.length);
   bytes.set(block.bytes);

@@ -22,7 +22,7 @@ import {
 } from "../../core/compaction/round-plan.ts";
 import { type Outcomes, packRanges } from "../../core/compaction/settlement.ts";
 import type { CleaningPace } from "../../ports/cleaning-pace.ts";
-import type { Sieve } from "../../ports/sieve.ts";
+import type { CompactionFilter } from "../../ports/compaction-filter.ts";
 import type { GroupEntry } from "../groups/group-entry.ts";
 import type { OpenStoreDependencies } from "../store-dependencies.ts";
 import { CleaningRound } from "./cleaning-round.ts";
@@ -55,7 +55,7 @@ export interface LogTransactions extends Outcomes {
 /** What a round needs beside the log. */
 export interface CleaningRequest<Policy = CompactionPolicy> {
   readonly policy: Policy;
-  readonly sieve: Sieve;
+  readonly filter: CompactionFilter;
   readonly pace: CleaningPace;
   /** Records below it are committed, and their transactions have ended. */
   readonly stableOffset: number;
@@ -209,13 +209,13 @@ export class LogCleaner {
     const { state } = this.#entry;
     const planUpTo = (keysTo: number, commitIndex: number): RoundPlan | undefined => {
       const log = this.#planned(request.stableOffset, commitIndex);
-      return log && planErasure(log, { keysFrom: state.siftedOffset, keysTo });
+      return log && planErasure(log, { keysFrom: state.filteredOffset, keysTo });
     };
     const wanted = planUpTo(Infinity, state.hardState.commit);
     if (wanted === undefined || wanted.keysTo <= dueOffset) return false;
     const commitIndex = await this.#checkpointThrough(wanted);
     // When the marks' keys do not fit into memory, a further round takes the older ones.
-    for (let { keysTo } = wanted; keysTo > state.siftedOffset; ) {
+    for (let { keysTo } = wanted; keysTo > state.filteredOffset; ) {
       const plan = planUpTo(keysTo, commitIndex);
       const outcome = plan?.keysTo === keysTo ? await this.#run(plan, request) : undefined;
       if (outcome === undefined) return false;
@@ -226,7 +226,7 @@ export class LogCleaner {
       }
       keysTo = outcome.coveredFrom;
     }
-    state.siftedOffset = wanted.keysTo;
+    state.filteredOffset = wanted.keysTo;
     this.#hasMetDamage = false;
     return true;
   }
@@ -297,7 +297,7 @@ export class LogCleaner {
   }
 
   async #run(plan: RoundPlan, request: RoundRequest): Promise<RoundOutcome | undefined> {
-    const { sieve, pace, policy, transactions } = request;
+    const { filter, pace, policy, transactions } = request;
     const { segments, passEndOffset: _end, skipsOldest: _skips, ...rules } = plan;
     const { endsExpiredOffset } = rules;
     const { list, context } = this.#entry.segments;
@@ -306,7 +306,7 @@ export class LogCleaner {
     const round = new CleaningRound({
       entry: this.#entry,
       sources: list.filter(({ info }) => planned.has(info)),
-      sieve,
+      filter,
       pace,
       mergeSpanMs: policy.mergeSpanMs,
       diskReserveBytes: this.#store.settings.diskReserveBytes,
@@ -317,7 +317,7 @@ export class LogCleaner {
     const pinnedOffsets = request.pinnedOffsets();
     const { endTag } = transactions;
     const abortedRanges = packRanges(transactions.abortedRanges());
-    await sieve.begin({
+    await filter.begin({
       group,
       indexIntervalBytes,
       ...rules,
@@ -335,7 +335,7 @@ export class LogCleaner {
     const running = round.run();
     await Promise.allSettled([running]);
     this.#round = undefined;
-    const [isComplete, outcome] = await Promise.all([running, sieve.end()]);
+    const [isComplete, outcome] = await Promise.all([running, filter.end()]);
     return isComplete ? outcome : undefined;
   }
 

@@ -68,9 +68,9 @@ class Replica {
     const { store, fileSystem } = this.fixture;
     const eraser = store.openEraser(group);
     await eraser.seal(Infinity);
-    await eraser.sift(eagerRequest(fileSystem, stableOffset, keyBytes), eraser.erasedOffset);
-    const { siftedOffset } = eraser;
-    if (await store.leftovers.purgeWal()) await eraser.confirm(siftedOffset);
+    await eraser.filter(eagerRequest(fileSystem, stableOffset, keyBytes), eraser.erasedOffset);
+    const { filteredOffset } = eraser;
+    if (await store.leftovers.purgeWal()) await eraser.confirm(filteredOffset);
     await store.checkpoint();
   }
 
@@ -166,9 +166,9 @@ describe("An erasure", () => {
     const replica = await Replica.open();
     const eraser = replica.fixture.store.openEraser(group);
     await eraser.seal(Infinity);
-    await eraser.sift(eagerRequest(replica.fixture.fileSystem, replica.log.nextOffset), 0);
-    await eraser.confirm(eraser.siftedOffset);
-    expect([eraser.siftedOffset, eraser.erasedOffset]).toEqual([replica.log.nextOffset, 0]);
+    await eraser.filter(eagerRequest(replica.fixture.fileSystem, replica.log.nextOffset), 0);
+    await eraser.confirm(eraser.filteredOffset);
+    expect([eraser.filteredOffset, eraser.erasedOffset]).toEqual([replica.log.nextOffset, 0]);
   });
 
   it("is taken back durably by a repair from a replica that is behind, and repeated", async () => {
@@ -199,11 +199,11 @@ describe("An erasure", () => {
     const { store, fileSystem } = replica.fixture;
     const eraser = store.openEraser(group);
     await eraser.seal(Infinity);
-    await eraser.sift(eagerRequest(fileSystem, replica.log.nextOffset), 0);
-    const { siftedOffset } = eraser;
+    await eraser.filter(eagerRequest(fileSystem, replica.log.nextOffset), 0);
+    const { filteredOffset } = eraser;
     await store.leftovers.purgeWal();
     await replica.repairFrom(peer);
-    await eraser.confirm(siftedOffset);
+    await eraser.confirm(filteredOffset);
     expect([replica.filesWith(SECRET), replica.log.erasedOffset]).toEqual([["seg"], 0]);
   });
 });

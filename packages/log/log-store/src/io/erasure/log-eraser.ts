@@ -25,8 +25,8 @@ export class LogEraser {
   }
 
   /** The marks below this offset have been carried out in the segments. */
-  get siftedOffset(): number {
-    return this.#entry.state.siftedOffset;
+  get filteredOffset(): number {
+    return this.#entry.state.filteredOffset;
   }
 
   /** Wall clock at the end of the last erasure or compaction; 0 before the first. */
@@ -58,7 +58,7 @@ export class LogEraser {
   }
 
   /** See {@link LogCleaner.erase}. */
-  sift(request: RoundRequest, dueOffset: number): Promise<boolean> {
+  filter(request: RoundRequest, dueOffset: number): Promise<boolean> {
     return this.#cleaner.erase(request, dueOffset);
   }
 
@@ -66,13 +66,13 @@ export class LogEraser {
    * Raises `erasedOffset`, which the next checkpoint stores. Call it after a purge of the write-ahead
    * log that began when `siftedOffset` had this value. Does nothing while a replaced file exists.
    */
-  confirm(siftedOffset: number): Promise<void> {
+  confirm(filteredOffset: number): Promise<void> {
     const { state, writer, rewrites, segments } = this.#entry;
     return rewrites.run(async () => {
       if (this.#entry.isDropped || (await this.#hasReplacedFiles())) return;
       await syncRemovals(this.#store, segments.context.directory);
       // A repair may have lowered the offset since the purge began.
-      const erasedOffset = Math.min(siftedOffset, state.siftedOffset);
+      const erasedOffset = Math.min(filteredOffset, state.filteredOffset);
       const cleanedMs = Math.floor(this.#store.settings.clock.wallMs());
       state.cleaning = { ...state.cleaning, erasedOffset, cleanedMs };
       writer.infoChanged();

@@ -229,7 +229,7 @@ export class LogMender {
    */
   async #unerase(erasedOffset: number): Promise<string | undefined> {
     const { state, writer, log } = this.#entry;
-    state.siftedOffset = Math.min(state.siftedOffset, erasedOffset);
+    state.filteredOffset = Math.min(state.filteredOffset, erasedOffset);
     if (log.erasedOffset > erasedOffset) {
       state.cleaning = { ...state.cleaning, erasedOffset };
       state.erasureSetbacks++;

@@ -1,6 +1,6 @@
 import { closeSync, constants, openSync, readSync } from "node:fs";
 import { alignUp } from "../../../core/bytes.ts";
-import type { Block } from "../../../ports/sieve.ts";
+import type { Block } from "../../../ports/compaction-filter.ts";
 import { alignedBuffer, DIRECT_BLOCK_BYTES } from "../aligned-memory.ts";
 import { mapError } from "./file-calls.ts";
 import { CAN_SKIP_CACHE } from "./node-file-handle.ts";

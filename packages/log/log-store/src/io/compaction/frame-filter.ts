@@ -24,14 +24,14 @@ import { FileSystemError } from "../../ports/file-system.ts";
 import type {
   Block,
   BlockReader,
-  Sieve,
-  SieveRules,
-  SiftedBlock,
+  CompactionFilter,
+  CompactionFilterRules,
+  FilteredBlock,
   Stretch,
-} from "../../ports/sieve.ts";
+} from "../../ports/compaction-filter.ts";
 import { frameTimestamp, lacksTime } from "../segments/segment-scan.ts";
 
-export interface SieveOptions {
+export interface CompactionFilterOptions {
   /** Memory for the keys of a round. */
   readonly keyBytes: number;
   /** Seeds the hash of keys. No result depends on it. */
@@ -39,37 +39,37 @@ export interface SieveOptions {
 }
 
 /** The sieve, in the caller's thread. */
-export class FrameSieve implements Sieve {
-  readonly #options: SieveOptions;
+export class FrameFilter implements CompactionFilter {
+  readonly #options: CompactionFilterOptions;
   readonly #read: BlockReader;
   /** Shared, so that the results reach another thread without a copy. */
   readonly #results = new Arena(SharedArrayBuffer);
-  #round: SieveRound | undefined;
+  #round: CompactionFilterRound | undefined;
 
-  constructor(options: SieveOptions, read: BlockReader) {
+  constructor(options: CompactionFilterOptions, read: BlockReader) {
     this.#options = options;
     this.#read = read;
   }
 
-  begin(rules: SieveRules): Promise<void> {
-    this.#round = new SieveRound(rules, this.#options);
+  begin(rules: CompactionFilterRules): Promise<void> {
+    this.#round = new CompactionFilterRound(rules, this.#options);
     return Promise.resolve();
   }
 
-  async sift(blocks: readonly Block[]): Promise<readonly SiftedBlock[]> {
+  async apply(blocks: readonly Block[]): Promise<readonly FilteredBlock[]> {
     this.#results.clear();
-    const sifted: SiftedBlock[] = [];
-    for (const block of blocks) sifted.push(await this.#siftOne(block));
-    return sifted;
+    const filtered: FilteredBlock[] = [];
+    for (const block of blocks) filtered.push(await this.#filterOne(block));
+    return filtered;
   }
 
-  async #siftOne(block: Block): Promise<SiftedBlock> {
+  async #filterOne(block: Block): Promise<FilteredBlock> {
     try {
       const bytes = await this.#read(block);
       if (bytes.length < block.endPosition - block.position) {
         throw new CodedError("STORAGE_DAMAGED", "the file ends too early");
       }
-      return await present(this.#round, "round").sift(bytes, this.#results);
+      return await present(this.#round, "round").apply(bytes, this.#results);
     } catch (error) {
       throw asDamage(error, block);
     }
@@ -92,12 +92,12 @@ function asDamage(error: unknown, { path, position, endPosition }: Block): unkno
 }
 
 /** Records come newest first, so a record is superseded exactly when its key was seen before. */
-class SieveRound implements RoundOutcome {
+class CompactionFilterRound implements RoundOutcome {
   coveredFrom: number;
   tombstoneOffset: number | undefined;
   endCommandOffset: number | undefined;
   unreadable: RoundOutcome["unreadable"];
-  readonly #rules: SieveRules;
+  readonly #rules: CompactionFilterRules;
   readonly #keys: KeySet;
   readonly #pinned: ReadonlySet<number>;
   readonly #outcomes: Outcomes;
@@ -107,7 +107,7 @@ class SieveRound implements RoundOutcome {
   readonly #filter = new BatchFilter(this.#allocate);
   #tombstonesRemovedBelow = 0;
 
-  constructor(rules: SieveRules, { keyBytes, seed }: SieveOptions) {
+  constructor(rules: CompactionFilterRules, { keyBytes, seed }: CompactionFilterOptions) {
     this.#rules = rules;
     this.#keys = new KeySet(keyBytes, seed);
     this.#pinned = new Set(rules.pinnedOffsets);
@@ -115,7 +115,7 @@ class SieveRound implements RoundOutcome {
     this.coveredFrom = rules.keysFrom;
   }
 
-  async sift(block: Uint8Array, results: Arena): Promise<SiftedBlock> {
+  async apply(block: Uint8Array, results: Arena): Promise<FilteredBlock> {
     const frames = decodeBlock(this.#rules.group, block);
     await loadCodecs(frames);
     this.#batches.clear();
@@ -232,9 +232,9 @@ async function loadCodecs(frames: readonly Frame[]): Promise<void> {
 
 function encodeBlock(
   frames: readonly Frame[],
-  { group, indexIntervalBytes }: SieveRules,
+  { group, indexIntervalBytes }: CompactionFilterRules,
   arena: Arena,
-): Pick<SiftedBlock, "bytes" | "stretches"> {
+): Pick<FilteredBlock, "bytes" | "stretches"> {
   const bytes = arena.take(frames.reduce((sum, frame) => sum + frame.byteLength, 0));
   const stretches: Stretch[] = [];
   let position = 0;

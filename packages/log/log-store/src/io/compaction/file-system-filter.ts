@@ -1,13 +1,16 @@
 import type { FileSystem } from "../../ports/file-system.ts";
-import type { Sieve } from "../../ports/sieve.ts";
-import { FrameSieve, type SieveOptions } from "./frame-sieve.ts";
+import type { CompactionFilter } from "../../ports/compaction-filter.ts";
+import { FrameFilter, type CompactionFilterOptions } from "./frame-filter.ts";
 
 /**
  * A sieve in the caller's thread, for files that no other thread can reach, such as those in
  * memory.
  */
-export function sieveOn(fileSystem: FileSystem, options: SieveOptions): Sieve {
-  return new FrameSieve(options, async ({ path, position, endPosition }) => {
+export function compactionFilterOn(
+  fileSystem: FileSystem,
+  options: CompactionFilterOptions,
+): CompactionFilter {
+  return new FrameFilter(options, async ({ path, position, endPosition }) => {
     const file = await fileSystem.open(path, "read");
     try {
       const bytes = new Uint8Array(endPosition - position);

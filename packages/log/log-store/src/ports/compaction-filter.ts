@@ -5,13 +5,13 @@ import type { RoundOutcome, RoundPlan } from "../core/compaction/round-plan.ts";
  * what stays of them. It changes no file, and its arguments and results are plain data, so a broker
  * runs it in a thread. Callers make one call at a time.
  */
-export interface Sieve {
-  begin(rules: SieveRules): Promise<void>;
+export interface CompactionFilter {
+  begin(rules: CompactionFilterRules): Promise<void>;
   /**
    * Sifts blocks, each of which directly precedes the one before it in the log. The bytes of the
    * results are valid until the next call. Rejects with STORAGE_DAMAGED.
    */
-  sift(blocks: readonly Block[]): Promise<readonly SiftedBlock[]>;
+  apply(blocks: readonly Block[]): Promise<readonly FilteredBlock[]>;
   /** Ends the round and frees its keys. */
   end(): Promise<RoundOutcome>;
 }
@@ -30,7 +30,8 @@ export interface Block {
 export type BlockReader = (block: Block) => Uint8Array | Promise<Uint8Array>;
 
 /** What a round removes. */
-export interface SieveRules extends Omit<RoundPlan, "segments" | "passEndOffset" | "skipsOldest"> {
+export interface CompactionFilterRules
+  extends Omit<RoundPlan, "segments" | "passEndOffset" | "skipsOldest"> {
   readonly group: number;
   /** Base offsets of batches whose headers stay, because they tell their producers' sequences. */
   readonly pinnedOffsets: readonly number[];
@@ -52,7 +53,7 @@ export interface Stretch {
 }
 
 /** What stays of a block. It covers the same indexes and offsets. */
-export interface SiftedBlock {
+export interface FilteredBlock {
   readonly bytes: Uint8Array;
   readonly stretches: readonly Stretch[];
   readonly lastIndex: number;

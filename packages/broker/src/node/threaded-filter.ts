@@ -2,46 +2,46 @@ import { CodedError, type ErrorCode, type Logger, present } from "@stratalog/bas
 import type {
   Block,
   RoundOutcome,
-  Sieve,
-  SieveOptions,
-  SieveRules,
-  SiftedBlock,
+  CompactionFilter,
+  CompactionFilterOptions,
+  CompactionFilterRules,
+  FilteredBlock,
 } from "@stratalog/log-store";
 import { TaskThread, threadModule } from "./task-thread.ts";
 
 /** A call of the sieve in the thread. */
-export type SieveTask =
-  | { readonly method: "begin"; readonly rules: SieveRules }
-  | { readonly method: "sift"; readonly blocks: readonly Block[] }
+export type CompactionFilterTask =
+  | { readonly method: "begin"; readonly rules: CompactionFilterRules }
+  | { readonly method: "apply"; readonly blocks: readonly Block[] }
   | { readonly method: "end" };
 
 /** The result of a call. An error would lose its code between threads. */
-export interface SieveAnswer {
-  readonly sifted?: readonly SiftedBlock[];
+export interface CompactionFilterAnswer {
+  readonly filtered?: readonly FilteredBlock[];
   readonly outcome?: RoundOutcome;
   readonly failure?: { readonly code: ErrorCode; readonly message: string };
 }
 
 /** Runs the sieve of compaction in a worker thread. */
-export class ThreadedSieve implements Sieve {
-  readonly #thread: TaskThread<SieveTask, SieveAnswer>;
+export class ThreadedFilter implements CompactionFilter {
+  readonly #thread: TaskThread<CompactionFilterTask, CompactionFilterAnswer>;
 
-  constructor(options: SieveOptions, logger: Logger) {
+  constructor(options: CompactionFilterOptions, logger: Logger) {
     this.#thread = new TaskThread({
-      module: threadModule("sieve-thread"),
-      worker: { name: "sieve", workerData: options },
+      module: threadModule("filter-thread"),
+      worker: { name: "filter", workerData: options },
       what: "the thread that compacts logs",
       logger,
     });
   }
 
-  async begin(rules: SieveRules): Promise<void> {
+  async begin(rules: CompactionFilterRules): Promise<void> {
     await this.#call({ method: "begin", rules });
   }
 
-  async sift(blocks: readonly Block[]): Promise<readonly SiftedBlock[]> {
-    const { sifted } = await this.#call({ method: "sift", blocks });
-    return present(sifted, "sifted blocks");
+  async apply(blocks: readonly Block[]): Promise<readonly FilteredBlock[]> {
+    const { filtered } = await this.#call({ method: "apply", blocks });
+    return present(filtered, "sifted blocks");
   }
 
   async end(): Promise<RoundOutcome> {
@@ -52,7 +52,7 @@ export class ThreadedSieve implements Sieve {
     return this.#thread.stop();
   }
 
-  async #call(task: SieveTask): Promise<SieveAnswer> {
+  async #call(task: CompactionFilterTask): Promise<CompactionFilterAnswer> {
     const answer = await this.#thread.run(task);
     if (answer.failure === undefined) return answer;
     throw new CodedError(answer.failure.code, answer.failure.message);

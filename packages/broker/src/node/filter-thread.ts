@@ -1,15 +1,17 @@
-// The thread of `ThreadedSieve`.
+// The thread of `ThreadedFilter`.
 import { constants, getPriority, setPriority } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
 import { CodedError, present } from "@stratalog/base";
-import { BlockingReader, FrameSieve, type SieveOptions } from "@stratalog/log-store";
+import { BlockingReader, FrameFilter, type CompactionFilterOptions } from "@stratalog/log-store";
 import type { Numbered } from "./task-thread.ts";
-import type { SieveAnswer, SieveTask } from "./threaded-sieve.ts";
+import type { CompactionFilterAnswer, CompactionFilterTask } from "./threaded-filter.ts";
 
 const port = present(parentPort, "this module is the start of a thread");
 const reader = new BlockingReader();
-// The cast is safe: `ThreadedSieve` passes these options.
-const sieve = new FrameSieve(workerData as SieveOptions, (block) => reader.read(block));
+// The cast is safe: `ThreadedFilter` passes these options.
+const filter = new FrameFilter(workerData as CompactionFilterOptions, (block) =>
+  reader.read(block),
+);
 
 /** Lets the event loop go first. Only on Linux does a priority belong to one thread. */
 function lowerPriority(): void {
@@ -21,11 +23,11 @@ function lowerPriority(): void {
   }
 }
 
-async function execute(task: SieveTask): Promise<SieveAnswer> {
+async function execute(task: CompactionFilterTask): Promise<CompactionFilterAnswer> {
   try {
-    if (task.method === "sift") return { sifted: await sieve.sift(task.blocks) };
-    if (task.method === "end") return { outcome: await sieve.end() };
-    await sieve.begin(task.rules);
+    if (task.method === "apply") return { filtered: await filter.apply(task.blocks) };
+    if (task.method === "end") return { outcome: await filter.end() };
+    await filter.begin(task.rules);
     return {};
   } catch (error) {
     const { code, message } = CodedError.from(error);
@@ -34,6 +36,6 @@ async function execute(task: SieveTask): Promise<SieveAnswer> {
 }
 
 lowerPriority();
-port.on("message", (task: Numbered<SieveTask>) => {
+port.on("message", (task: Numbered<CompactionFilterTask>) => {
   void execute(task).then((answer) => port.postMessage({ ...answer, id: task.id }));
 });
