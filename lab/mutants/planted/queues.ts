@@ -273,7 +273,7 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   },
   {
     id: "a worker that reconnects releases the jobs that it is running",
-    path: "packages/client/src/queues/worker/job-supply.ts",
+    path: "packages/client/src/queues/worker/job-fetcher.ts",
     find: "[...this.locks.jobs(), ...this.#reports.unanswered()]",
     replace: "[...this.#reports.unanswered()]",
   },
@@ -286,7 +286,7 @@ export const PLANTED_IN_QUEUES: readonly Mutant[] = [
   {
     id: "a paused worker goes on taking jobs",
     path: "packages/client/src/queues/worker/worker.ts",
-    find: "this.#slots.supply.setPaused(true);",
+    find: "this.#slots.fetcher.setPaused(true);",
     replace: "",
   },
 ];

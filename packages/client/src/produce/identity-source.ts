@@ -22,7 +22,7 @@ export class IdentitySource {
    * Gives a queue's lane the identity that it needs, and then calls `onEnd`. Does nothing while an
    * earlier request for the queue runs.
    */
-  supply(queue: PartitionQueue, onEnd: (failure?: CodedError) => void): void {
+  provide(queue: PartitionQueue, onEnd: (failure?: CodedError) => void): void {
     if (this.#awaiting.has(queue)) return;
     this.#awaiting.add(queue);
     const { sequencer } = queue;

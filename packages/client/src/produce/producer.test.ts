@@ -104,15 +104,15 @@ describe("a producer", () => {
   });
 
   test("compresses a batch that was closed while the producer waited for its id", async () => {
-    const supply = vi.spyOn(IdentitySource.prototype, "supply").mockImplementation(() => {});
-    onTestFinished(() => supply.mockRestore());
+    const provide = vi.spyOn(IdentitySource.prototype, "supply").mockImplementation(() => {});
+    onTestFinished(() => provide.mockRestore());
     const records = Array(300).fill({ partition: 0, value: new Uint8Array(1_000) });
     const sent = log.producer({ compression: "lz4" }).sendBatch({ topic: "orders", records });
     // The sender's periodic check closes the open batch of a partition that has no id.
     await expect
-      .poll(() => supply.mock.lastCall?.[0].sequencer.batchCount, { timeout: 10_000 })
+      .poll(() => provide.mock.lastCall?.[0].sequencer.batchCount, { timeout: 10_000 })
       .toBe(2);
-    supply.mockRestore();
+    provide.mockRestore();
     await sent;
     const { batches } = cluster.partition("orders", 0);
     expect(batches.map((batch) => compressionTypeOf(batch, 0))).toEqual(["lz4", "lz4"]);

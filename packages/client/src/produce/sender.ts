@@ -355,7 +355,7 @@ export class Sender implements ScheduledSender {
   }
 
   #requestIdentity(queue: PartitionQueue): void {
-    this.identities.supply(queue, (failure) => {
+    this.identities.provide(queue, (failure) => {
       if (failure === undefined) return this.markDirty(queue);
       this.#onBlocked(queue, failure);
       this.#alarms.wakeAfter(queue, RETRY_BACKOFF.firstMs);

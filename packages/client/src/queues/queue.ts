@@ -27,7 +27,7 @@ import { JobLoop } from "./worker/job-loop.ts";
 import { originOfJobs } from "./job-origin.ts";
 import { JobSender } from "./job-sender.ts";
 import type { AddedJob } from "./job-status.ts";
-import type { SupplyOptions } from "./worker/job-supply.ts";
+import type { JobFetcherOptions } from "./worker/job-fetcher.ts";
 import type { JobTiming } from "./job-timing.ts";
 import { hasOwnRetry, type NewJob, recordOf } from "./new-job.ts";
 import { QueueAdmin, summaryOf } from "./admin/queue-admin.ts";
@@ -242,14 +242,14 @@ export class Queue<
     // The supply reads the jobs with this queue's serdes.
     const handler = taken.handler as JobHandler<unknown, unknown>;
     const onError = taken.onError as JobErrorHandler<unknown, unknown> | undefined;
-    const supply = await this.#supplyOptions(taken);
+    const fetcherOptions = await this.#fetcherOptions(taken);
     this.#scope.check(signal);
     if (this.#isDraining) throw this.#scope.closedError();
-    const slots = new HandlerSlots(supply, { handler, onError, concurrency, timeoutMs });
+    const slots = new HandlerSlots(fetcherOptions, { handler, onError, concurrency, timeoutMs });
     const worker = new Worker(cluster, slots, { queue: this.name, drainTimeoutMs, signal });
     this.#keep(worker, Promise.allSettled([worker.finished]));
-    await cluster.scope.waitFor(slots.supply.accepted, ACCEPT_MS);
-    if (slots.supply.hasEnded) await worker.finished;
+    await cluster.scope.waitFor(slots.fetcher.accepted, ACCEPT_MS);
+    if (slots.fetcher.hasEnded) await worker.finished;
     worker.finished.catch((error: CodedError) => {
       const fields = { queue: this.name, code: error.code };
       logger.error(fields, `a worker of queue ${this.name} has stopped: ${error.message}`);
@@ -275,15 +275,15 @@ export class Queue<
     const taken = takeOptions(JOBS_OPTIONS, options, this.#cluster.environment.logger);
     const { signal } = taken;
     this.#scope.check(signal);
-    const supply = await this.#supplyOptions(taken).catch((error: unknown) => {
+    const fetcherOptions = await this.#fetcherOptions(taken).catch((error: unknown) => {
       // A close ends the loop, also while it waits for its queue.
       if (!this.#isDraining || CodedError.from(error).code !== "CLOSED") throw error;
     });
-    if (supply === undefined || this.#isDraining || left.aborted) return;
-    const loop = new JobLoop(supply, taken.timeoutMs);
-    this.#keep(loop, loop.supply.ended);
+    if (fetcherOptions === undefined || this.#isDraining || left.aborted) return;
+    const loop = new JobLoop(fetcherOptions, taken.timeoutMs);
+    this.#keep(loop, loop.fetcher.ended);
     const forget = signal && onAbort(signal, () => void loop.abort(abortedError(signal)));
-    void loop.supply.ended.then(forget);
+    void loop.fetcher.ended.then(forget);
     const unwatch = onAbort(left, () => void loop.stopWhenSettled());
     try {
       for (let job = await loop.next(signal); job !== undefined; job = await loop.next(signal)) {
@@ -359,7 +359,7 @@ export class Queue<
     await this.#sender.close(timeoutMs === undefined ? CLOSE_TIMEOUT_MS : leftMs());
   }
 
-  async #supplyOptions({ name, lockMs, signal }: JobsOptions): Promise<SupplyOptions> {
+  async #fetcherOptions({ name, lockMs, signal }: JobsOptions): Promise<JobFetcherOptions> {
     const cluster = this.#cluster;
     this.#scope.check(signal);
     const find = () => findQueue(cluster, this.#address, signal);

@@ -14,7 +14,7 @@ import { ErrorReports } from "./error-reports.ts";
 import type { HeldJob } from "./held-job.ts";
 import { Interruptions } from "./interruptions.ts";
 import type { Job } from "./job.ts";
-import { JobSupply, type SupplyOptions } from "./job-supply.ts";
+import { JobFetcher, type JobFetcherOptions } from "./job-fetcher.ts";
 import type { JobTaker } from "./job-taker.ts";
 import { limitJob } from "./job-timeout.ts";
 import { SuspectLine } from "./suspect-line.ts";
@@ -33,7 +33,7 @@ const SLICE_MS = 5;
 
 /** Runs a handler for the jobs of a supply, `concurrency` at a time. */
 export class HandlerSlots implements JobTaker {
-  readonly supply: JobSupply;
+  readonly fetcher: JobFetcher;
   readonly suspects: SuspectLine;
   readonly errors: ErrorReports | undefined;
   readonly interruptions: Interruptions;
@@ -51,29 +51,29 @@ export class HandlerSlots implements JobTaker {
   #sliceEndMs: number | undefined;
   #idle: Deferred<void> | undefined;
 
-  constructor(supply: SupplyOptions, options: SlotOptions) {
-    this.#environment = supply.cluster.environment;
-    this.#scope = supply.cluster.scope;
+  constructor(fetcherOptions: JobFetcherOptions, options: SlotOptions) {
+    this.#environment = fetcherOptions.cluster.environment;
+    this.#scope = fetcherOptions.cluster.scope;
     this.#options = options;
-    this.#tracer = Tracer.of(supply.cluster);
+    this.#tracer = Tracer.of(fetcherOptions.cluster);
     this.#pace = new WorkPace(options.concurrency);
-    this.#queue = supply.queue.name;
-    this.suspects = new SuspectLine(supply.cluster, {
+    this.#queue = fetcherOptions.queue.name;
+    this.suspects = new SuspectLine(fetcherOptions.cluster, {
       concurrency: () => this.concurrency,
       runningCount: () => this.#running.size,
-      announce: (job) => this.supply.announce(job),
+      announce: (job) => this.fetcher.announce(job),
       run: (job) => this.#runSuspect(job),
       onChange: () => {
-        this.supply.flushSoon();
+        this.fetcher.flushSoon();
         this.onJobs();
       },
     });
     this.errors =
       options.onError &&
-      new ErrorReports(supply.cluster, supply.queue, isolateCalls(options.onError));
-    this.interruptions = new Interruptions(supply.cluster, supply.queue);
-    this.supply = new JobSupply(supply, this);
-    void this.supply.ended.then(() => {
+      new ErrorReports(fetcherOptions.cluster, fetcherOptions.queue, isolateCalls(options.onError));
+    this.interruptions = new Interruptions(fetcherOptions.cluster, fetcherOptions.queue);
+    this.fetcher = new JobFetcher(fetcherOptions, this);
+    void this.fetcher.ended.then(() => {
       for (const job of this.#running.keys()) this.#free(job);
       this.suspects.close();
     });
@@ -86,7 +86,7 @@ export class HandlerSlots implements JobTaker {
   set concurrency(concurrency: number) {
     this.#pace.concurrency = concurrency;
     this.suspects.wake();
-    this.supply.flushSoon();
+    this.fetcher.flushSoon();
     // No handler starts inside of the application's assignment.
     this.#environment.timers.endOfTurn(() => this.onJobs());
   }
@@ -113,7 +113,7 @@ export class HandlerSlots implements JobTaker {
     while (this.freeCount > 0) {
       const nowMs = this.#environment.clock.monotonicMs();
       if (this.#sliceEndMs !== undefined && nowMs >= this.#sliceEndMs) return;
-      const job = this.supply.next(nowMs);
+      const job = this.fetcher.next(nowMs);
       if (job === undefined) return;
       this.#sliceEndMs ??= this.#beginSlice(nowMs);
       this.#run(job, nowMs);
@@ -149,13 +149,13 @@ export class HandlerSlots implements JobTaker {
     this.#run(job, clock.monotonicMs());
     while (this.#running.has(job)) await this.suspects.nextChange();
     // Until the leader has this outcome, it would blame this job for the next suspect's crash.
-    await this.#scope.waitFor(Promise.race([receipt.promise, this.supply.ended]), job.lock.lockMs);
+    await this.#scope.waitFor(Promise.race([receipt.promise, this.fetcher.ended]), job.lock.lockMs);
   }
 
   #run(job: HeldJob, startMs: number): void {
     const { timeoutMs } = this.#options;
     const { timers } = this.#environment;
-    const { failures } = this.supply;
+    const { failures } = this.fetcher;
     const timer =
       timeoutMs === undefined
         ? undefined
@@ -219,12 +219,12 @@ export class HandlerSlots implements JobTaker {
     if (isAborted || outcome.action === "release") return;
     const failed = job.outcome.action === "fail" ? "has failed permanently" : "has failed";
     const what = isSettled ? "was already settled when its handler threw" : failed;
-    this.supply.failures.note(job, what, error);
+    this.fetcher.failures.note(job, what, error);
   }
 
   #failureOf(job: HeldJob, error: unknown): Outcome {
     // A client that closes takes its producers from the handlers that are finishing.
-    if (error instanceof CodedError && error.code === "CLOSED" && !this.supply.isRunning) {
+    if (error instanceof CodedError && error.code === "CLOSED" && !this.fetcher.isRunning) {
       return this.interruptions.outcomeOf(job, error);
     }
     const action = deservesAnotherAttempt(error) ? "retry" : "fail";
@@ -244,7 +244,7 @@ export class HandlerSlots implements JobTaker {
     // A handler whose signal aborted may have returned without doing its work. One that has only
     // blocked the event loop has done it, and the broker decides whether that came in time.
     const { mayHaveStopped, abortReason } = job;
-    if (!job.isSettled) this.supply.locks.check(job.lock, nowMs);
+    if (!job.isSettled) this.fetcher.locks.check(job.lock, nowMs);
     job.settle(
       mayHaveStopped
         ? { action: "retry", failure: jobErrorOf(abortReason), error: abortReason }
@@ -257,7 +257,7 @@ export class HandlerSlots implements JobTaker {
     this.#running.get(job)?.cancel();
     if (!this.#running.delete(job)) return false;
     if (this.#tracer !== undefined) this.#endSpan(job, ofHandler);
-    this.supply.flushSoon();
+    this.fetcher.flushSoon();
     this.suspects.wake();
     if (this.#running.size === 0) {
       this.#idle?.resolve();

@@ -6,7 +6,7 @@ import type { Cluster } from "../../connection/cluster.ts";
 import type { HeldJob } from "./held-job.ts";
 import { Interruptions } from "./interruptions.ts";
 import type { Job } from "./job.ts";
-import { JobSupply, type SupplyOptions } from "./job-supply.ts";
+import { JobFetcher, type JobFetcherOptions } from "./job-fetcher.ts";
 import type { JobTaker } from "./job-taker.ts";
 import { limitJob } from "./job-timeout.ts";
 import { CLOSE_TIMEOUT_MS } from "./worker.ts";
@@ -22,7 +22,7 @@ const CANCELLED_MS_MAX = 30_000;
 
 /** Locks one job for each turn of a `for await` loop, and none ahead. */
 export class JobLoop implements JobTaker {
-  readonly supply: JobSupply;
+  readonly fetcher: JobFetcher;
   readonly #cluster: Cluster;
   readonly #interruptions: Interruptions;
   readonly #queue: string;
@@ -37,13 +37,13 @@ export class JobLoop implements JobTaker {
   #isExhausted = false;
   #failure: CodedError | undefined;
 
-  constructor(options: SupplyOptions, timeoutMs: number | undefined) {
+  constructor(options: JobFetcherOptions, timeoutMs: number | undefined) {
     this.#cluster = options.cluster;
     this.#queue = options.queue.name;
     this.#timeoutMs = timeoutMs;
     this.#interruptions = new Interruptions(options.cluster, options.queue);
-    this.supply = new JobSupply(options, this);
-    void this.supply.ended.then((error) => {
+    this.fetcher = new JobFetcher(options, this);
+    void this.fetcher.ended.then((error) => {
       if (!this.#isOver) this.#failure = error;
       this.#stop();
     });
@@ -66,7 +66,7 @@ export class JobLoop implements JobTaker {
 
   onJobs(): void {
     if (this.#turn === undefined) return;
-    const job = this.supply.next(this.#cluster.environment.clock.monotonicMs());
+    const job = this.fetcher.next(this.#cluster.environment.clock.monotonicMs());
     if (job === undefined) return;
     this.#turn.resolve(job);
     this.#turn = undefined;
@@ -79,7 +79,7 @@ export class JobLoop implements JobTaker {
       this.#turn = deferred();
       const { promise } = this.#turn;
       this.onJobs();
-      this.supply.flushSoon();
+      this.fetcher.flushSoon();
       job = await this.#cluster.scope.race(promise, signal);
     }
     if (this.#failure !== undefined) throw this.#failure;
@@ -96,7 +96,7 @@ export class JobLoop implements JobTaker {
   async leave(): Promise<void> {
     this.#left.resolve();
     this.#stop();
-    if (!this.#isExhausted) this.supply.stopRenewing();
+    if (!this.#isExhausted) this.fetcher.stopRenewing();
     await this.#closeWhenSettled();
   }
 
@@ -114,7 +114,7 @@ export class JobLoop implements JobTaker {
    * still be working on one, so locks are renewed until it leaves the loop.
    */
   async abort(error: CodedError): Promise<void> {
-    this.supply.stop();
+    this.fetcher.stop();
     await this.#cluster.scope.waitFor(this.#left.promise, LEAVING_MS);
     await this.#allSettled();
     if (this.#isOver) return;
@@ -147,20 +147,20 @@ export class JobLoop implements JobTaker {
   async close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     this.#stop();
     const leftMs = this.#cluster.timeLeft(options.timeoutMs ?? CLOSE_TIMEOUT_MS);
-    await this.#interruptions.prepare(this.supply.locks.jobs(), leftMs());
+    await this.#interruptions.prepare(this.fetcher.locks.jobs(), leftMs());
     await this.#interruptUnsettledJobs(leftMs());
-    await this.supply.close(Math.max(0, leftMs()));
+    await this.fetcher.close(Math.max(0, leftMs()));
   }
 
   /** Resolves when every job of the loop is settled or has lost its lock. */
   async #allSettled(): Promise<void> {
     while (this.#given.some((job) => !job.isSettled && !job.lock.isLost)) {
-      await this.#cluster.scope.waitFor(this.supply.ended, LINGER_MS);
+      await this.#cluster.scope.waitFor(this.fetcher.ended, LINGER_MS);
     }
   }
 
   async #interruptUnsettledJobs(leftMs: number): Promise<void> {
-    const jobs = this.supply.locks.jobs();
+    const jobs = this.fetcher.locks.jobs();
     const count = jobs.length;
     if (count === 0) return;
     const reason = new CodedError("CLOSED", "the queue was closed");
@@ -174,7 +174,7 @@ export class JobLoop implements JobTaker {
 
   #stop(): void {
     this.#isOver = true;
-    this.supply.stop();
+    this.fetcher.stop();
     this.#turn?.resolve(undefined);
     this.#turn = undefined;
   }
@@ -183,7 +183,7 @@ export class JobLoop implements JobTaker {
     const { timers, logger } = this.#cluster.environment;
     const timeoutMs = this.#timeoutMs;
     if (timeoutMs !== undefined)
-      limitJob(job, { timers, timeoutMs, failures: this.supply.failures });
+      limitJob(job, { timers, timeoutMs, failures: this.fetcher.failures });
     this.#given = this.#given.filter(({ isSettled }) => !isSettled);
     if (this.#given.push(job) !== UNSETTLED_WARNED) return;
     const text = `a loop holds ${UNSETTLED_WARNED} jobs: call done, retry, fail or release on each`;

@@ -62,7 +62,7 @@ export class Worker implements AsyncDisposable {
     const { signal } = options;
     const forget =
       signal && onAbort(signal, () => void this.#close(undefined, abortedError(signal)));
-    this.finished = slots.supply.ended.then(async (error) => {
+    this.finished = slots.fetcher.ended.then(async (error) => {
       forget?.();
       const hasFailed = error !== undefined && this.#closing === undefined;
       if (hasFailed) this.#finalError = error;
@@ -93,7 +93,7 @@ export class Worker implements AsyncDisposable {
 
   /** The worker's state at this moment, for a readiness probe. Reading it calls no broker. */
   get status(): WorkerStatus {
-    const { isRunning, links } = this.#slots.supply;
+    const { isRunning, links } = this.#slots.fetcher;
     if (!isRunning) return publicResult({ state: "closed", error: this.#finalError });
     const whenServed = this.isPaused ? "paused" : "running";
     const whenUnserved = links.wasServed ? "disconnected" : "connecting";
@@ -116,7 +116,7 @@ export class Worker implements AsyncDisposable {
     const { wait = true } = takeOptions(WORKER_PAUSE_OPTIONS, options, logger);
     if (this.#pause === undefined) {
       this.#pause = deferred<void>();
-      this.#slots.supply.setPaused(true);
+      this.#slots.fetcher.setPaused(true);
       void this.#resolveWhenIdle(this.#pause);
     }
     if (wait) await this.#pause.promise;
@@ -126,7 +126,7 @@ export class Worker implements AsyncDisposable {
   resume(): void {
     this.#pause?.resolve();
     this.#pause = undefined;
-    this.#slots.supply.setPaused(false);
+    this.#slots.fetcher.setPaused(false);
   }
 
   /**
@@ -162,7 +162,7 @@ export class Worker implements AsyncDisposable {
   async #resolveWhenIdle(pause: Deferred<void>): Promise<void> {
     await this.#slots.idle();
     if (this.#pause !== pause) return;
-    const quiet = Promise.race([this.#slots.supply.quiet(), pause.promise]);
+    const quiet = Promise.race([this.#slots.fetcher.quiet(), pause.promise]);
     await this.#cluster.scope.waitFor(quiet, CLOSE_TIMEOUT_MS);
     pause.resolve();
   }
@@ -173,17 +173,17 @@ export class Worker implements AsyncDisposable {
     const { drainTimeoutMs } = this.#options;
     const { drainMs, totalMs } = closeTimes({ timeoutMs, drainTimeoutMs }, DEFAULT_TIMES);
     const leftMs = this.#cluster.timeLeft(totalMs);
-    const { supply, errors, interruptions } = this.#slots;
-    if (supply.isRunning) this.#finalError = supply.links.problem;
-    supply.stop();
+    const { fetcher, errors, interruptions } = this.#slots;
+    if (fetcher.isRunning) this.#finalError = fetcher.links.problem;
+    fetcher.stop();
     const idle = Promise.all([
       this.#cluster.scope.waitFor(this.#slots.idle(), drainMs),
-      interruptions.prepare(supply.locks.jobs(), totalMs),
+      interruptions.prepare(fetcher.locks.jobs(), totalMs),
     ]).then(() => this.#interruptRunningJobs(drainMs, leftMs(), aborted));
     // `onError` may use the client's producers, which close once the worker has drained.
     const drained = idle.then(() => errors?.flush(leftMs() / 2));
     const closed = idle.then(async () => {
-      await supply.close(Math.max(0, leftMs()));
+      await fetcher.close(Math.max(0, leftMs()));
       await errors?.close(leftMs());
     });
     this.#closing = { drained, closed };
@@ -191,7 +191,7 @@ export class Worker implements AsyncDisposable {
   }
 
   async #interruptRunningJobs(drainMs: number, leftMs: number, aborted?: CodedError) {
-    const jobs = this.#slots.supply.locks.jobs();
+    const jobs = this.#slots.fetcher.locks.jobs();
     const count = jobs.length;
     if (count === 0) return;
     const reason = aborted ?? new CodedError("CLOSED", "the worker was closed");

@@ -22,7 +22,7 @@ import { releasesOfUnreceived } from "./unreceived-jobs.ts";
 import type { OpenAsk } from "./work-link.ts";
 
 /** Which jobs a supply locks, and in whose name. */
-export interface SupplyOptions {
+export interface JobFetcherOptions {
   readonly cluster: Cluster;
   readonly queue: QueueDescription;
   readonly jobOrigin: string;
@@ -38,12 +38,12 @@ const PILE_MS_MAX = 200;
 const GIVE_UP_TICKS = 10;
 
 /** Locks jobs for a worker, keeps their locks, and brings their outcomes to the brokers. */
-export class JobSupply implements Settler {
+export class JobFetcher implements Settler {
   readonly locks: LockWatch;
   readonly links: LeaderLinks;
   readonly failures: FailureLog<HeldJob>;
   readonly logger: Logger;
-  readonly #options: SupplyOptions;
+  readonly #options: JobFetcherOptions;
   readonly #taker: JobTaker;
   readonly #asks: JobAsks;
   readonly #reports: ReportBox<HeldLock<HeldJob>>;
@@ -64,7 +64,7 @@ export class JobSupply implements Settler {
   #tickCount = 0;
   #timer: Timer;
 
-  constructor(options: SupplyOptions, taker: JobTaker) {
+  constructor(options: JobFetcherOptions, taker: JobTaker) {
     const { cluster, queue, worker, lockMs } = options;
     this.#options = options;
     this.#taker = taker;
