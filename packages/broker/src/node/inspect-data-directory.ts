@@ -79,7 +79,7 @@ interface ExportOptions {
 type PartitionLog = Pick<GroupDescriptor, "group" | "replicaEpoch"> &
   Pick<StoredRecord, "topic" | "partition">;
 
-type FrameTaker = (frame: Frame, log: PartitionLog) => void;
+type FrameHandler = (frame: Frame, log: PartitionLog) => void;
 type ReadReport = Omit<ExportReport, "undecided">;
 
 /** What an export has read. */
@@ -108,7 +108,7 @@ export async function exportDataDirectory(
     surveys.set(key, known);
     return known.scan;
   };
-  const exportBy = async (read: (take: FrameTaker) => Promise<ReadReport>) => {
+  const exportBy = async (read: (take: FrameHandler) => Promise<ReadReport>) => {
     // An outcome follows its records in the log, at any distance, so the files are read twice.
     await read((frame, log) => surveyOf(log).take(frame));
     const report = await read(({ kind, payload }, log) => {
@@ -133,7 +133,7 @@ export async function exportDataDirectory(
 async function readKept(
   directory: string,
   { topics }: ExportOptions,
-  onFrame: FrameTaker,
+  onFrame: FrameHandler,
 ): Promise<ReadReport> {
   await access(join(directory, "groups")).catch((cause: unknown) => {
     throw unusable(directory, cause);
@@ -159,7 +159,7 @@ async function readKept(
 async function readPartitions(
   deps: DirectoryDependencies,
   { topics, isSetAsideOnly = false }: ExportOptions,
-  take: FrameTaker,
+  take: FrameHandler,
 ): Promise<ReadReport> {
   const isWanted = (topic: string): boolean => topics?.includes(topic) !== false;
   const exported = new Set<number>();

@@ -80,7 +80,7 @@ export class Queue<
   readonly #schedules: QueueSchedules;
   readonly #resultSerde: Serde<unknown> | undefined;
   readonly #results: QueueResults;
-  readonly #takers = new Set<Worker | JobLoop>();
+  readonly #executors = new Set<Worker | JobLoop>();
   /** `work` has resolved in this turn. */
   #hasNewWorker = false;
   /** The queue or its client is closing, so no worker or loop may start. */
@@ -335,7 +335,7 @@ export class Queue<
    */
   async drain(timeoutMs: number | undefined): Promise<void> {
     this.#isDraining = true;
-    await Promise.all([...this.#takers].map((taker) => taker.drain(timeoutMs)));
+    await Promise.all([...this.#executors].map((executor) => executor.drain(timeoutMs)));
   }
 
   /** Calls `close` at the end of an `await using` block. */
@@ -354,7 +354,7 @@ export class Queue<
     const options = timeoutMs === undefined ? {} : { timeoutMs };
     this.#isDraining = true;
     // Handlers that are finishing may still add jobs, so the producer closes last.
-    await Promise.all([...this.#takers].map((taker) => taker.close(options)));
+    await Promise.all([...this.#executors].map((executor) => executor.close(options)));
     this.#scope.close();
     await this.#sender.close(timeoutMs === undefined ? CLOSE_TIMEOUT_MS : leftMs());
   }
@@ -378,8 +378,8 @@ export class Queue<
     return { cluster, queue, jobOrigin, serdes: this.#serdes, resultSerde, worker, lockMs };
   }
 
-  #keep(taker: Worker | JobLoop, ended: Promise<unknown>): void {
-    this.#takers.add(taker);
-    void ended.then(() => this.#takers.delete(taker));
+  #keep(executor: Worker | JobLoop, ended: Promise<unknown>): void {
+    this.#executors.add(executor);
+    void ended.then(() => this.#executors.delete(executor));
   }
 }

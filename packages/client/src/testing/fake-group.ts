@@ -217,10 +217,11 @@ export class FakeGroup {
     }
     const topics = new Set(members.flatMap((member) => member.topics));
     for (const topic of topics) {
-      const takers = members.filter((member) => member.topics.includes(topic));
+      const receivers = members.filter((member) => member.topics.includes(topic));
       for (const [partition] of (this.#cluster.topics.get(topic) ?? []).entries()) {
-        const taker = takers[partition % takers.length];
-        if (taker !== undefined) taker.assigned = [...taker.assigned, `${topic}/${partition}`];
+        const receiver = receivers[partition % receivers.length];
+        if (receiver !== undefined)
+          receiver.assigned = [...receiver.assigned, `${topic}/${partition}`];
       }
     }
     this.#push();

@@ -15,7 +15,7 @@ import type { HeldJob } from "./held-job.ts";
 import { Interruptions } from "./interruptions.ts";
 import type { Job } from "./job.ts";
 import { JobFetcher, type JobFetcherOptions } from "./job-fetcher.ts";
-import type { JobTaker } from "./job-taker.ts";
+import type { JobExecutor } from "./job-executor.ts";
 import { limitJob } from "./job-timeout.ts";
 import { SuspectLine } from "./suspect-line.ts";
 import type { JobContext, JobErrorHandler, JobHandler } from "./work-options.ts";
@@ -32,7 +32,7 @@ export interface SlotOptions {
 const SLICE_MS = 5;
 
 /** Runs a handler for the jobs of a supply, `concurrency` at a time. */
-export class HandlerSlots implements JobTaker {
+export class HandlerSlots implements JobExecutor {
   readonly fetcher: JobFetcher;
   readonly suspects: SuspectLine;
   readonly errors: ErrorReports | undefined;

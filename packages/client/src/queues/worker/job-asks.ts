@@ -2,7 +2,7 @@ import type { JobStart } from "@stratalog/protocol";
 import { planAsks } from "../core/ask-plan.ts";
 import { JOB_RELEASED } from "../core/settlement.ts";
 import type { HeldJob } from "./held-job.ts";
-import type { JobTaker } from "./job-taker.ts";
+import type { JobExecutor } from "./job-executor.ts";
 import type { LeaderLinks } from "./leader-links.ts";
 
 /** After a job that must not be prefetched, the worker asks only for free slots for this long. */
@@ -13,13 +13,13 @@ export class JobAsks {
   /** Mean size of the jobs that came last. */
   jobBytes = 1;
   readonly #links: LeaderLinks;
-  readonly #taker: JobTaker;
+  readonly #executor: JobExecutor;
   #lastId = 0;
   #prefetchesFromMs = Number.NEGATIVE_INFINITY;
 
-  constructor(links: LeaderLinks, taker: JobTaker) {
+  constructor(links: LeaderLinks, executor: JobExecutor) {
     this.#links = links;
-    this.#taker = taker;
+    this.#executor = executor;
   }
 
   /** `unstartedCount` is the number of jobs that have arrived and wait in the worker. */
@@ -30,8 +30,8 @@ export class JobAsks {
       isTaking &&
       nowMs >= this.#prefetchesFromMs &&
       !serving.some(({ layout }) => layout?.forbidsPrefetch === true);
-    const slack = prefetches ? this.#taker.aheadCount(nowMs, this.jobBytes) : 0;
-    let room = isTaking ? this.#taker.freeCount + slack - unstartedCount : 0;
+    const slack = prefetches ? this.#executor.aheadCount(nowMs, this.jobBytes) : 0;
+    let room = isTaking ? this.#executor.freeCount + slack - unstartedCount : 0;
     for (const link of all) {
       if (serving.includes(link)) continue;
       room -= link.askedCount;
@@ -62,7 +62,7 @@ export class JobAsks {
 
   /** `freeSlots` is what is left when the ask is filled; below 0 its jobs may have to wait. */
   #startOf(freeSlots: number): JobStart {
-    if (this.#taker.suspects === undefined) return "JOB_START_UNSPECIFIED";
+    if (this.#executor.suspects === undefined) return "JOB_START_UNSPECIFIED";
     return freeSlots >= 0 ? "JOB_START_AT_ONCE" : "JOB_START_AHEAD";
   }
 }

@@ -10,7 +10,7 @@ import { FailureLog } from "../../handlers/failure-log.ts";
 import { CatchUp } from "./catch-up.ts";
 import { HeldJob, holdJobs, jobWording, type Settler } from "./held-job.ts";
 import { JobAsks } from "./job-asks.ts";
-import type { JobTaker } from "./job-taker.ts";
+import type { JobExecutor } from "./job-executor.ts";
 import { LeaderLinks } from "./leader-links.ts";
 import { LockWatch, TICK_MS } from "./lock-watch.ts";
 import { ProgressReports } from "./progress-reports.ts";
@@ -44,7 +44,7 @@ export class JobFetcher implements Settler {
   readonly failures: FailureLog<HeldJob>;
   readonly logger: Logger;
   readonly #options: JobFetcherOptions;
-  readonly #taker: JobTaker;
+  readonly #executor: JobExecutor;
   readonly #asks: JobAsks;
   readonly #reports: ReportBox<HeldLock<HeldJob>>;
   readonly #progress: ProgressReports;
@@ -64,10 +64,10 @@ export class JobFetcher implements Settler {
   #tickCount = 0;
   #timer: Timer;
 
-  constructor(options: JobFetcherOptions, taker: JobTaker) {
+  constructor(options: JobFetcherOptions, executor: JobExecutor) {
     const { cluster, queue, worker, lockMs } = options;
     this.#options = options;
-    this.#taker = taker;
+    this.#executor = executor;
     this.logger = cluster.environment.logger;
     this.locks = new LockWatch(queue.name, this.logger, this.#now());
     this.failures = new FailureLog(jobWording(queue.name), cluster.environment);
@@ -90,7 +90,7 @@ export class JobFetcher implements Settler {
         this.#progress.repeat(this.locks.jobs());
       },
       onAborted: (jobs) => {
-        for (const job of this.locks.cancel(jobs)) taker.onCancelled?.(job);
+        for (const job of this.locks.cancel(jobs)) executor.onCancelled?.(job);
       },
       onHeld: () => this.#releaseUnstarted(),
       onReceipt: (_link, receipt) => this.#reports.onReceipt(receipt, this.#now()),
@@ -101,7 +101,7 @@ export class JobFetcher implements Settler {
       onNewLeader: (partition) => this.#onNewLeader(partition),
       onFailure: (error) => this.#end(error),
     });
-    this.#asks = new JobAsks(this.links, taker);
+    this.#asks = new JobAsks(this.links, executor);
     this.#timer = cluster.environment.timers.after(TICK_MS, () => this.#tick());
     this.#stopWatching = cluster.scope.onClose(() => this.#end(cluster.scope.closedError()));
     this.links.connect();
@@ -152,7 +152,7 @@ export class JobFetcher implements Settler {
     if (this.#state === "ended") return;
     if (job.answer !== undefined) job.settledMs = this.#now();
     this.#reports.add(job);
-    if (!job.isCancelled) this.#taker.errors?.noteSettled(job);
+    if (!job.isCancelled) this.#executor.errors?.noteSettled(job);
     this.flushSoon();
   }
 
@@ -244,7 +244,7 @@ export class JobFetcher implements Settler {
     // A test cluster's clock may have jumped while the ask waited.
     const lockedMs = Math.min(askedMs + locked.waitedMs, arrival.nowMs);
     const lock = new HeldLock<HeldJob>(locked, lockedMs);
-    this.#taker.noteTake?.(arrival.nowMs - lockedMs);
+    this.#executor.noteTake?.(arrival.nowMs - lockedMs);
     lock.keepsResults = locked.keepsResults;
     const jobs = holdJobs(lock, locked.ranges, arrival);
     const isOld = this.locks.add(lock, arrival.nowMs);
@@ -270,7 +270,7 @@ export class JobFetcher implements Settler {
 
   #read(jobs: readonly HeldJob[], { partition, batches }: LockedJobs): void {
     const { queue, serdes, jobOrigin } = this.#options;
-    const { suspects } = this.#taker;
+    const { suspects } = this.#executor;
     const origin = { topic: queue.topic, partition, serdes, jobOrigin };
     const message = readJobs(jobs, batches, origin);
     const unreadable: Outcome = { action: "retry", failure: { code: "UNREADABLE", message } };
@@ -303,7 +303,7 @@ export class JobFetcher implements Settler {
   #onChange(): void {
     if (this.#reports.isIdle) this.#catchUp.end();
     this.flushSoon();
-    if (this.#pile.size > 0) this.#taker.onJobs();
+    if (this.#pile.size > 0) this.#executor.onJobs();
   }
 
   #onNewLeader(partition: number): void {
@@ -315,7 +315,7 @@ export class JobFetcher implements Settler {
   #onRefused(jobs: readonly Reported[], why: string): CodedError {
     for (const job of jobs.filter((each) => each instanceof HeldJob)) {
       if (job.isCancelled) continue;
-      this.#taker.errors?.noteRefused(job, () => this.#explainRefusal(job, why));
+      this.#executor.errors?.noteRefused(job, () => this.#explainRefusal(job, why));
     }
     return this.#explainRefusal(jobs[0] as Reported, why);
   }
@@ -360,7 +360,7 @@ export class JobFetcher implements Settler {
     // Catching up does not count as waiting, or a slow network would let no job begin at all.
     const surplus = this.#pile.takeOlder((this.#catchUp.sinceMs ?? nowMs) - PILE_MS_MAX);
     for (const job of surplus) job.settle(JOB_RELEASED);
-    if (surplus.length > 0) this.#taker.onSurplus();
+    if (surplus.length > 0) this.#executor.onSurplus();
     this.#reports.tick();
     if (++this.#tickCount % GIVE_UP_TICKS === 0) {
       const message = "no leader has confirmed the job's outcome in time; the worker keeps trying";

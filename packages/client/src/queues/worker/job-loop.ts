@@ -7,7 +7,7 @@ import type { HeldJob } from "./held-job.ts";
 import { Interruptions } from "./interruptions.ts";
 import type { Job } from "./job.ts";
 import { JobFetcher, type JobFetcherOptions } from "./job-fetcher.ts";
-import type { JobTaker } from "./job-taker.ts";
+import type { JobExecutor } from "./job-executor.ts";
 import { limitJob } from "./job-timeout.ts";
 import { CLOSE_TIMEOUT_MS } from "./worker.ts";
 
@@ -21,7 +21,7 @@ const LEAVING_MS = 1_000;
 const CANCELLED_MS_MAX = 30_000;
 
 /** Locks one job for each turn of a `for await` loop, and none ahead. */
-export class JobLoop implements JobTaker {
+export class JobLoop implements JobExecutor {
   readonly fetcher: JobFetcher;
   readonly #cluster: Cluster;
   readonly #interruptions: Interruptions;

@@ -77,20 +77,20 @@ function moveOne(shares: readonly Share[]): boolean {
 }
 
 function giveOne(giver: Share, shares: readonly Share[]): boolean {
-  const takers = shares.filter((share) => share.partitions.size + 2 <= giver.partitions.size);
-  if (takers.length === 0) return false;
+  const receivers = shares.filter((share) => share.partitions.size + 2 <= giver.partitions.size);
+  if (receivers.length === 0) return false;
   // Gives the highest partition first, so that the lowest ones stay with their owners.
   giver.givingOrder ??= [...giver.partitions].toSorted(comparePartitionKeys);
   for (let i = giver.givingOrder.length - 1; i >= 0; i--) {
     const key = present(giver.givingOrder[i], "a partition to give");
     const { topicId } = parsePartitionKey(key);
-    const wanting = takers.filter((taker) => taker.topics.has(topicId));
+    const wanting = receivers.filter((receiver) => receiver.topics.has(topicId));
     if (wanting.length === 0) continue;
-    const taker = smallest(wanting);
+    const receiver = smallest(wanting);
     giver.givingOrder.splice(i, 1);
     giver.partitions.delete(key);
-    taker.partitions.add(key);
-    taker.givingOrder = undefined;
+    receiver.partitions.add(key);
+    receiver.givingOrder = undefined;
     return true;
   }
   return false;

@@ -49,7 +49,7 @@ export interface SetAsideContent {
   readonly problems: readonly LogProblem[];
 }
 
-type FrameTaker = (frames: readonly Frame[], segment: SegmentHeader) => Promise<void> | void;
+type FrameHandler = (frames: readonly Frame[], segment: SegmentHeader) => Promise<void> | void;
 
 /** The logs that were set aside in a data directory, the latest first. */
 export async function listSetAside(
@@ -86,7 +86,7 @@ export async function listKept(
 export async function readSetAside(
   fileSystem: FileSystem,
   log: SetAsideLog,
-  take: FrameTaker = () => {},
+  take: FrameHandler = () => {},
 ): Promise<SetAsideContent> {
   const reader = new SetAsideReader(log, take);
   const names = await fileSystem.list(log.folder);
@@ -150,9 +150,9 @@ class SetAsideReader implements SetAsideContent {
   sizeBytes = 0;
   readonly problems: LogProblem[] = [];
   readonly #group: number;
-  readonly #take: FrameTaker;
+  readonly #take: FrameHandler;
 
-  constructor({ group }: SetAsideLog, take: FrameTaker) {
+  constructor({ group }: SetAsideLog, take: FrameHandler) {
     this.#group = group;
     this.#take = take;
   }

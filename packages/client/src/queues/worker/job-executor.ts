@@ -2,7 +2,7 @@ import type { ErrorReports } from "./error-reports.ts";
 import type { HeldJob } from "./held-job.ts";
 
 /** Who runs the jobs of a supply. */
-export interface JobTaker {
+export interface JobExecutor {
   /** Jobs that it could begin now. */
   readonly freeCount: number;
   /** Jobs to lock beyond those. */
