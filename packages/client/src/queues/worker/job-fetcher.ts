@@ -2,7 +2,7 @@ import { CodedError, type Deferred, deferred, type Logger, type Timer } from "@s
 import type { LockedJobs, OwnJobs, QueueDescription } from "@stratalog/protocol";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
 import { HeldLock } from "../core/held-lock.ts";
-import { JobPile } from "../core/job-pile.ts";
+import { PrefetchQueue } from "../core/prefetch-queue.ts";
 import { type Outcome, JOB_RELEASED } from "../core/settlement.ts";
 import type { Serde } from "../../core/serdes/serde.ts";
 import type { Cluster } from "../../connection/cluster.ts";
@@ -33,7 +33,7 @@ export interface JobFetcherOptions {
 }
 
 /** A job that has not begun after this time goes back, because another worker may be idle. */
-const PILE_MS_MAX = 200;
+const PREFETCH_MS_MAX = 200;
 /** Ticks between two searches for callers who have waited too long. */
 const GIVE_UP_TICKS = 10;
 
@@ -48,7 +48,7 @@ export class JobFetcher implements Settler {
   readonly #asks: JobAsks;
   readonly #reports: ReportBox<HeldLock<HeldJob>>;
   readonly #progress: ProgressReports;
-  readonly #pile = new JobPile<HeldJob>();
+  readonly #prefetched = new PrefetchQueue<HeldJob>();
   readonly #catchUp = new CatchUp();
   readonly #holds = new QueueHolds();
   readonly #accepted = deferred<void>();
@@ -129,7 +129,7 @@ export class JobFetcher implements Settler {
   next(nowMs: number): HeldJob | undefined {
     this.#renewIfBehind(nowMs);
     if (this.#catchUp.sinceMs !== undefined) return undefined;
-    for (let job = this.#pile.take(); job !== undefined; job = this.#pile.take()) {
+    for (let job = this.#prefetched.take(); job !== undefined; job = this.#prefetched.take()) {
       if (job.isSettled || !this.locks.check(job.lock, nowMs)) continue;
       job.isStarted = true;
       return job;
@@ -230,7 +230,7 @@ export class JobFetcher implements Settler {
 
   #releaseUnstarted(): void {
     for (const job of this.locks.jobs()) if (!job.isStarted) job.settle(JOB_RELEASED);
-    this.#pile.takeOlder(Number.POSITIVE_INFINITY);
+    this.#prefetched.takeOlder(Number.POSITIVE_INFINITY);
   }
 
   #releaseUnreceived(locked: readonly OwnJobs[]): void {
@@ -282,11 +282,12 @@ export class JobFetcher implements Settler {
         job.settle({ ...unreadable, error: new CodedError("CORRUPT_BATCH", message) });
         this.failures.note(job, "could not be read", message);
       } else if (job.isSuspect && suspects !== undefined) suspects.add(job);
-      else this.#pile.add(job);
+      else this.#prefetched.add(job);
     }
     // Jobs that must stand back for a suspect go back at once, or its crash would count for them.
     if (suspects?.holdsOthers !== true) return;
-    for (const job of this.#pile.takeOlder(Number.POSITIVE_INFINITY)) job.settle(JOB_RELEASED);
+    for (const job of this.#prefetched.takeOlder(Number.POSITIVE_INFINITY))
+      job.settle(JOB_RELEASED);
   }
 
   #renewIfBehind(nowMs: number): void {
@@ -303,7 +304,7 @@ export class JobFetcher implements Settler {
   #onChange(): void {
     if (this.#reports.isIdle) this.#catchUp.end();
     this.flushSoon();
-    if (this.#pile.size > 0) this.#executor.onJobs();
+    if (this.#prefetched.size > 0) this.#executor.onJobs();
   }
 
   #onNewLeader(partition: number): void {
@@ -335,7 +336,7 @@ export class JobFetcher implements Settler {
     for (const report of this.#progress.take(nowMs)) this.#reports.add(report);
     this.#reports.send((partition) => links.linkOf(partition), nowMs);
     const isTaking = this.#acceptsJobs && !this.#reports.isFull;
-    this.#asks.send(isTaking, this.#pile.size + this.#unreadCount, nowMs);
+    this.#asks.send(isTaking, this.#prefetched.size + this.#unreadCount, nowMs);
     let isIdle = this.#reports.outcomeCount === 0;
     for (const link of links.all) {
       link.flush();
@@ -358,7 +359,7 @@ export class JobFetcher implements Settler {
     }
     this.#progress.tick();
     // Catching up does not count as waiting, or a slow network would let no job begin at all.
-    const surplus = this.#pile.takeOlder((this.#catchUp.sinceMs ?? nowMs) - PILE_MS_MAX);
+    const surplus = this.#prefetched.takeOlder((this.#catchUp.sinceMs ?? nowMs) - PREFETCH_MS_MAX);
     for (const job of surplus) job.settle(JOB_RELEASED);
     if (surplus.length > 0) this.#executor.onSurplus();
     this.#reports.tick();

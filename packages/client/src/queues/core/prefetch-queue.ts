@@ -17,7 +17,7 @@ const OLDEST_EVERY = 16;
 const COMPACT_AT = 1_024;
 
 /** Jobs that a worker has locked and not begun: the most urgent first, then by arrival. */
-export class JobPile<Job extends Piled> {
+export class PrefetchQueue<Job extends Piled> {
   /** The most urgent first. */
   readonly #lines = Array.from({ length: PRIORITY_MAX + 1 }, (): Line<Job> => {
     return { jobs: [], head: 0 };
