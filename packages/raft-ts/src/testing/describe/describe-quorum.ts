@@ -11,11 +11,11 @@ export function describeAcked(ids: readonly number[], acked: AckedIndexes): stri
   const lines = ids.map((id, position) => {
     const index = indexes[position];
     const bar = indexes.filter((other) => (other ?? 0) < (index ?? 0)).length;
-    const picture =
+    const diagram =
       index === undefined
         ? `?${" ".repeat(count)}`
         : `${"x".repeat(bar)}>${" ".repeat(count - bar)}`;
-    return `${picture} ${String(index ?? 0).padStart(5)}    (id=${id.toString(16)})\n`;
+    return `${diagram} ${String(index ?? 0).padStart(5)}    (id=${id.toString(16)})\n`;
   });
   return `${" ".repeat(count)}    idx\n${lines.join("")}`;
 }

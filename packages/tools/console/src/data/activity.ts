@@ -8,7 +8,7 @@ import type { QueueName } from "./queues.ts";
 const TIMEOUT_MS = 2_000;
 
 /** A queue's history, and what it leaves out. */
-export interface ActivityPicture {
+export interface ActivityOverview {
   /** Undefined when no broker has answered. */
   readonly sums: ActivitySums | undefined;
   readonly missing: readonly { readonly broker: number; readonly isTooOld: boolean }[];
@@ -20,7 +20,7 @@ export interface ActivityPicture {
 export async function loadActivities(
   queues: readonly QueueName[],
   span: ActivitySpan,
-): Promise<readonly ActivityPicture[]> {
+): Promise<readonly ActivityOverview[]> {
   if (queues.length === 0) return [];
   const brokers = (await callApi("getMetadata", {})).brokers.map(({ brokerId }) => brokerId);
   return await Promise.all(queues.map((queue) => loadActivity(queue, span, brokers)));
@@ -30,7 +30,7 @@ async function loadActivity(
   { name, topic }: QueueName,
   span: ActivitySpan,
   brokers: readonly number[],
-): Promise<ActivityPicture> {
+): Promise<ActivityOverview> {
   const tooOld = new Set<number>();
   const request = { queue: name, topic, ...span };
   const ask = async (broker: number) => {

@@ -11,11 +11,11 @@ import { browserClock } from "../browser/browser-time.ts";
 import { Observable } from "../browser/observable.ts";
 import {
   type ClusterEvent,
-  type ClusterPicture,
+  type ClusterOverview,
   clusterEvents,
-  clusterPicture,
+  clusterOverview,
   recordRate,
-} from "../core/cluster-picture.ts";
+} from "../core/cluster-overview.ts";
 import { extendTrend, type Trend } from "../core/trend.ts";
 import { answered, callApi } from "./api.ts";
 import { may } from "./session.ts";
@@ -75,8 +75,8 @@ export function clientAddresses({ cluster }: BrokerRoster): readonly string[] {
 
 /** The cluster now, and what this tab has seen of it before. */
 export interface ClusterWatch {
-  readonly picture: ClusterPicture;
-  readonly before: ClusterPicture;
+  readonly overview: ClusterOverview;
+  readonly before: ClusterOverview;
   readonly rate: Trend;
   /** Why a broker that was reached gave no report, as one of an earlier release does. */
   readonly refusal: string | undefined;
@@ -88,22 +88,22 @@ export interface ClusterWatch {
 let watch: ClusterWatch | undefined;
 
 export async function watchCluster(): Promise<ClusterWatch> {
-  const { picture, refusal } = await takePicture(watch?.picture.brokers ?? []);
-  const { atMs, partitions } = picture;
-  const before = watch?.picture ?? picture;
-  const events = [...clusterEvents(before, picture).toReversed(), ...(watch?.events ?? [])];
+  const { overview, refusal } = await loadOverview(watch?.overview.brokers ?? []);
+  const { atMs, partitions } = overview;
+  const before = watch?.overview ?? overview;
+  const events = [...clusterEvents(before, overview).toReversed(), ...(watch?.events ?? [])];
   const rate =
     watch === undefined
       ? []
       : extendTrend(watch.rate, atMs, recordRate(before, [...partitions.values()], atMs));
-  watch = { picture, refusal, before, rate, events: events.slice(0, EVENTS_MAX) };
+  watch = { overview, refusal, before, rate, events: events.slice(0, EVENTS_MAX) };
   return watch;
 }
 
 let electionMark = 0;
 
 /** Waits until another picture is worth its cost: some seconds in a calm cluster, or an election. */
-export async function untilPictureDue(): Promise<void> {
+export async function untilOverviewDue(): Promise<void> {
   if (isAttended() || browserClock.wallMs() - (watch?.events[0]?.atMs ?? 0) < UNREST_MS) return;
   const waiting = callApi("describeCluster", { electionMark, maxWaitMs: CALM_WAIT_MS });
   // The next picture meets the same error, and reports it.
@@ -112,7 +112,7 @@ export async function untilPictureDue(): Promise<void> {
 }
 
 /** One request, unless the metadata names a broker that is not `known`. */
-async function takePicture(known: Brokers): Promise<Pick<ClusterWatch, "picture" | "refusal">> {
+async function loadOverview(known: Brokers): Promise<Pick<ClusterWatch, "overview" | "refusal">> {
   let refusal: string | undefined;
   const reportOf = (broker: number) =>
     callApi("describeReplication", {}, { broker, timeoutMs: TIMEOUT_MS }).catch(
@@ -132,7 +132,7 @@ async function takePicture(known: Brokers): Promise<Pick<ClusterWatch, "picture"
     (each) => !known.some((old) => old.brokerId === each.brokerId),
   );
   const all = [...reports, ...(await reportsOf(added))];
-  return { picture: clusterPicture(metadata, all, browserClock.wallMs()), refusal };
+  return { overview: clusterOverview(metadata, all, browserClock.wallMs()), refusal };
 }
 
 export async function loadTopic(name: string): Promise<TopicDescription> {

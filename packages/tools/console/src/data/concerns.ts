@@ -5,7 +5,7 @@ import { totalOf } from "../core/count-text.ts";
 import { answered, callApi } from "./api.ts";
 import { loadMailbox, type Mailbox } from "./dead-letters.ts";
 import { type GroupProgress, listAllGroups, progressOfListed } from "./groups.ts";
-import { listVisibleQueues, loadQueue, type QueuePicture } from "./queues.ts";
+import { listVisibleQueues, loadQueue, type QueueOverview } from "./queues.ts";
 import { may } from "./session.ts";
 
 /** Each queue, group and dead-letter topic takes calls of its own, so they are checked in steps. */
@@ -18,7 +18,7 @@ export type CheckScope = "first" | "all";
 /** The state of everything in which work can get stuck, as far as the viewer may see it. */
 export interface Concerns {
   readonly atMs: number;
-  readonly queues: readonly QueuePicture[];
+  readonly queues: readonly QueueOverview[];
   /** Only those that lag without members, and whose offsets do not advance. */
   readonly groups: readonly GroupProgress[];
   readonly mailboxes: readonly Mailbox[];

@@ -8,7 +8,7 @@ import {
 } from "@stratalog/client";
 import type { DescribeGroupResponse, GroupMember, GroupSummary } from "@stratalog/protocol";
 import { browserClock } from "../browser/browser-time.ts";
-import { partitionLabel } from "../core/cluster-picture.ts";
+import { partitionLabel } from "../core/cluster-overview.ts";
 import { plural, totalOf } from "../core/count-text.ts";
 import { extendTrend, type Trend } from "../core/trend.ts";
 import { answered, callApi } from "./api.ts";

@@ -1,6 +1,6 @@
 import type { TopicPartition } from "@stratalog/client";
 import type { OffsetAnswer } from "@stratalog/protocol";
-import { partitionLabel } from "../core/cluster-picture.ts";
+import { partitionLabel } from "../core/cluster-overview.ts";
 import { answered, callApi } from "./api.ts";
 
 /** The contract's limit for the topics or queries of one call. */

@@ -33,7 +33,7 @@ export interface LiveQueue extends QueueDescription {
 }
 
 /** A queue and its jobs. The counts leave out the partitions in `failures`. */
-export interface QueuePicture {
+export interface QueueOverview {
   readonly queue: LiveQueue;
   readonly counts: JobCounts;
   readonly partitions: readonly QueuePartition[];
@@ -57,7 +57,7 @@ export async function listVisibleQueues(topic = ""): Promise<readonly QueueDescr
   return may("describeQueue") ? (await callApi("listQueues", { topic })).queues : [];
 }
 
-export async function loadQueue({ name, topic }: QueueName): Promise<QueuePicture> {
+export async function loadQueue({ name, topic }: QueueName): Promise<QueueOverview> {
   const { queue, counts, throttle, featureLevel, ...rest } = await callApi(
     "describeQueue",
     { queue: name, topic },

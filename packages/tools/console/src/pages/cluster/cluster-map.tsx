@@ -1,14 +1,14 @@
 import { formatBytes } from "@stratalog/base";
 import { linkTo, linkWith, parameter } from "../../browser/route.ts";
 import {
-  type ClusterPicture,
+  type ClusterOverview,
   isFullyReplicated,
   keptBy,
-  type PartitionPicture,
+  type PartitionOverview,
   partitionLabel,
   type ReplicaRole,
-  type TopicPicture,
-} from "../../core/cluster-picture.ts";
+  type TopicOverview,
+} from "../../core/cluster-overview.ts";
 import { countText, plural } from "../../core/count-text.ts";
 import { roster } from "../../data/cluster.ts";
 import { isSearched, NameSearch } from "../../components/controls.tsx";
@@ -29,9 +29,9 @@ export const ROLE_NAMES: Readonly<Record<ReplicaRole, string>> = {
   away: "Down",
 };
 
-interface Pictures {
-  picture: ClusterPicture;
-  before: ClusterPicture;
+interface Overviews {
+  overview: ClusterOverview;
+  before: ClusterOverview;
 }
 
 /** Where not everything fits, what is in trouble comes first. */
@@ -45,15 +45,15 @@ function troubledFirst<T>(
 }
 
 /** Brokers as columns, topics as rows, and a numbered cell for each replica. */
-export function ClusterMap({ picture, before }: Pictures) {
-  const found = picture.topics.filter(({ name }) => isSearched(name));
+export function ClusterMap({ overview, before }: Overviews) {
+  const found = overview.topics.filter(({ name }) => isSearched(name));
   const { rows, pager } = paged(
     troubledFirst(found, PAGE_TOPICS, ({ partitions }) => partitions.every(isFullyReplicated)),
     PAGE_TOPICS,
   );
   return (
     <div class="stack">
-      {(picture.topics.length > PAGE_TOPICS || parameter("q") !== "") && (
+      {(overview.topics.length > PAGE_TOPICS || parameter("q") !== "") && (
         <div class="bar">
           <NameSearch label="Find a topic" />
           {pager}
@@ -74,24 +74,24 @@ export function ClusterMap({ picture, before }: Pictures) {
         <table
           class="map"
           aria-label="Partitions by broker"
-          style={{ "--brokers": picture.brokers.length }}
+          style={{ "--brokers": overview.brokers.length }}
         >
           <thead>
             <tr>
-              {picture.brokers.map((broker) => (
+              {overview.brokers.map((broker) => (
                 <BrokerHead
                   key={broker.brokerId}
                   broker={broker}
-                  isController={broker.brokerId === picture.controllerId}
+                  isController={broker.brokerId === overview.controllerId}
                 />
               ))}
             </tr>
           </thead>
           {rows.map((topic) => (
-            <TopicRows key={topic.name} topic={topic} picture={picture} before={before} />
+            <TopicRows key={topic.name} topic={topic} overview={overview} before={before} />
           ))}
         </table>
-        {picture.topics.length === 0 && <FirstTopic />}
+        {overview.topics.length === 0 && <FirstTopic />}
       </div>
     </div>
   );
@@ -101,7 +101,7 @@ function BrokerHead({
   broker,
   isController,
 }: {
-  broker: ClusterPicture["brokers"][number];
+  broker: ClusterOverview["brokers"][number];
   isController: boolean;
 }) {
   const { brokerId, isUp, leaderCount } = broker;
@@ -138,9 +138,9 @@ function BrokerHead({
 
 function TopicRows({
   topic: { name, partitions },
-  picture,
+  overview,
   before,
-}: Pictures & { topic: TopicPicture }) {
+}: Overviews & { topic: TopicOverview }) {
   const kept = keptBy(partitions);
   const shown = troubledFirst(partitions, PARTITIONS_SHOWN, isFullyReplicated).slice(
     0,
@@ -149,7 +149,7 @@ function TopicRows({
   return (
     <tbody>
       <tr>
-        <th scope="rowgroup" colSpan={picture.brokers.length}>
+        <th scope="rowgroup" colSpan={overview.brokers.length}>
           <div class="bar">
             <a href={linkTo(["topics", name])}>{name}</a>
             <small class="grow">
@@ -164,7 +164,7 @@ function TopicRows({
         </th>
       </tr>
       <tr>
-        {picture.brokers.map(({ brokerId }) => (
+        {overview.brokers.map(({ brokerId }) => (
           <td key={brokerId}>
             <div class="replicas">
               {shown.map((each) => (
@@ -188,9 +188,9 @@ function ReplicaCell({
   brokerId,
   before,
 }: {
-  partition: PartitionPicture;
+  partition: PartitionOverview;
   brokerId: number;
-  before: ClusterPicture;
+  before: ClusterOverview;
 }) {
   const role = partition.replicas.find((each) => each.brokerId === brokerId)?.role;
   if (role === undefined) return null;

@@ -5,12 +5,12 @@ import { parameter } from "../../browser/route.ts";
 import { visible } from "../../core/byte-text.ts";
 import {
   type ClusterEvent,
-  type ClusterPicture,
+  type ClusterOverview,
   isFullyReplicated,
   keptBy,
-} from "../../core/cluster-picture.ts";
+} from "../../core/cluster-overview.ts";
 import { countText, plural, totalOf } from "../../core/count-text.ts";
-import { type ClusterWatch, untilPictureDue, watchCluster } from "../../data/cluster.ts";
+import { type ClusterWatch, untilOverviewDue, watchCluster } from "../../data/cluster.ts";
 import { may } from "../../data/session.ts";
 import { PageHead, Stat, TrendLine } from "../../components/layout.tsx";
 import { Badge, Callout, LoadNote } from "../../components/notes.tsx";
@@ -22,23 +22,23 @@ import { ScrubSection } from "./scrub-section.tsx";
 const WATCH_MS = 1_000;
 
 export function ClusterPage() {
-  const loaded = useLoaded(watchCluster, [], WATCH_MS, untilPictureDue);
+  const loaded = useLoaded(watchCluster, [], WATCH_MS, untilOverviewDue);
   const watch = loaded.data;
-  const chosen = watch?.picture.partitions.get(parameter("partition"));
+  const chosen = watch?.overview.partitions.get(parameter("partition"));
   return (
     <>
       <PageHead
         title="Cluster"
         status={
           <div class="bar" role="status">
-            {watch && !loaded.error && <Health picture={watch.picture} />}
+            {watch && !loaded.error && <Health overview={watch.overview} />}
           </div>
         }
       />
       <LoadNote of={loaded} />
       {watch && (
         <>
-          {watch.picture.warnings.map((text) => (
+          {watch.overview.warnings.map((text) => (
             <BrokerWarning key={text} text={text} />
           ))}
           {watch.refusal && (
@@ -55,13 +55,13 @@ export function ClusterPage() {
           <NeedsAttention />
           <Totals watch={watch} />
           <div class="cluster">
-            <ClusterMap picture={watch.picture} before={watch.before} />
+            <ClusterMap overview={watch.overview} before={watch.before} />
             <div class="stack">
               {chosen && <PartitionPanel partition={chosen} />}
               <Activity events={watch.events} />
             </div>
           </div>
-          <ScrubSection brokerIds={watch.picture.brokers.map(({ brokerId }) => brokerId)} />
+          <ScrubSection brokerIds={watch.overview.brokers.map(({ brokerId }) => brokerId)} />
         </>
       )}
     </>
@@ -80,16 +80,16 @@ function BrokerWarning({ text }: { text: string }) {
   );
 }
 
-function Health({ picture }: { picture: ClusterPicture }) {
-  const partitions = [...picture.partitions.values()];
+function Health({ overview }: { overview: ClusterOverview }) {
+  const partitions = [...overview.partitions.values()];
   const troubles = [
-    ["bad", picture.brokers.filter(({ isUp }) => !isUp).length, "broker", "down"],
+    ["bad", overview.brokers.filter(({ isUp }) => !isUp).length, "broker", "down"],
     ["bad", partitions.filter(({ led }) => !led).length, "partition", "without a leader"],
-    ["bad", totalOf(picture.brokers, (broker) => broker.damagedCount), "replica", "damaged"],
-    ["bad", picture.brokers.filter(({ isDiskFull }) => isDiskFull).length, "disk", "full"],
+    ["bad", totalOf(overview.brokers, (broker) => broker.damagedCount), "replica", "damaged"],
+    ["bad", overview.brokers.filter(({ isDiskFull }) => isDiskFull).length, "disk", "full"],
     [
       "bad",
-      picture.brokers.filter((each) => each.isStoreFailing).length,
+      overview.brokers.filter((each) => each.isStoreFailing).length,
       "broker",
       "failing to archive",
     ],
@@ -102,13 +102,13 @@ function Health({ picture }: { picture: ClusterPicture }) {
     ["warn", partitions.filter(({ led }) => led?.archive?.overdue).length, "archive", "overdue"],
     [
       "warn",
-      totalOf(picture.brokers, (each) => each.failingCompactionCount),
+      totalOf(overview.brokers, (each) => each.failingCompactionCount),
       "log",
       "failing to compact",
     ],
     [
       "warn",
-      totalOf(picture.brokers, (each) => each.laggingInternalCount),
+      totalOf(overview.brokers, (each) => each.laggingInternalCount),
       "internal log",
       "out of sync",
     ],
@@ -118,7 +118,7 @@ function Health({ picture }: { picture: ClusterPicture }) {
       "partition",
       "under-replicated",
     ],
-    ["warn", picture.warnings.length, "warning", "from brokers"],
+    ["warn", overview.warnings.length, "warning", "from brokers"],
   ] as const;
   const badges = troubles
     .filter(([, count]) => count > 0)
@@ -127,7 +127,7 @@ function Health({ picture }: { picture: ClusterPicture }) {
         {plural(count, noun)} {state}
       </Badge>
     ));
-  if (picture.controllerId === undefined)
+  if (overview.controllerId === undefined)
     badges.push(
       <Badge key="controller" tone="bad">
         No controller
@@ -141,18 +141,18 @@ function Health({ picture }: { picture: ClusterPicture }) {
   );
 }
 
-function Totals({ watch: { picture, rate } }: { watch: ClusterWatch }) {
-  const partitions = [...picture.partitions.values()];
+function Totals({ watch: { overview, rate } }: { watch: ClusterWatch }) {
+  const partitions = [...overview.partitions.values()];
   const latest = rate.at(-1);
   const kept = keptBy(partitions);
   return (
     <dl class="card stats">
       <Stat label="Brokers up">
-        {picture.brokers.filter(({ isUp }) => isUp).length}{" "}
-        <small>of {picture.brokers.length}</small>
+        {overview.brokers.filter(({ isUp }) => isUp).length}{" "}
+        <small>of {overview.brokers.length}</small>
       </Stat>
       <Stat label="Topics">
-        {countText(picture.topics.length)}{" "}
+        {countText(overview.topics.length)}{" "}
         <small>with {plural(partitions.length, "partition")}</small>
       </Stat>
       <Stat label="Records kept">

@@ -1,6 +1,6 @@
 import { formatBytes } from "@stratalog/base";
 import { linkTo, setParameters } from "../../browser/route.ts";
-import type { PartitionPicture } from "../../core/cluster-picture.ts";
+import type { PartitionOverview } from "../../core/cluster-overview.ts";
 import { countText } from "../../core/count-text.ts";
 import { DataTable } from "../../components/data-table.tsx";
 import { DetailList, SidePanel } from "../../components/layout.tsx";
@@ -8,7 +8,7 @@ import { Callout } from "../../components/notes.tsx";
 import { ROLE_NAMES } from "./cluster-map.tsx";
 
 /** The Raft state of a partition, as its leader reports it. */
-export function PartitionPanel(props: { partition: PartitionPicture }) {
+export function PartitionPanel(props: { partition: PartitionOverview }) {
   const { topic, partition, led, replicas } = props.partition;
   return (
     <SidePanel

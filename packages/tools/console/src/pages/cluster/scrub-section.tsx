@@ -1,7 +1,7 @@
 import { formatBytes } from "@stratalog/base";
 import type { DamagedRange, ScrubDescription } from "@stratalog/protocol";
 import { useLoaded } from "../../browser/loading.ts";
-import { partitionLabel } from "../../core/cluster-picture.ts";
+import { partitionLabel } from "../../core/cluster-overview.ts";
 import { countText } from "../../core/count-text.ts";
 import { durationText } from "../../core/time-text.ts";
 import { describeScrubs } from "../../data/cluster.ts";

@@ -2,7 +2,7 @@ import type { GroupMember, TopicPartitions } from "@stratalog/protocol";
 import { momentText } from "../../browser/calendar.ts";
 import { useLoaded } from "../../browser/loading.ts";
 import { linkTo, navigate } from "../../browser/route.ts";
-import { partitionLabel } from "../../core/cluster-picture.ts";
+import { partitionLabel } from "../../core/cluster-overview.ts";
 import { countText } from "../../core/count-text.ts";
 import { durationText } from "../../core/time-text.ts";
 import { slopeOf, type Trend } from "../../core/trend.ts";

@@ -3,7 +3,7 @@ import type { ResetRule } from "@stratalog/client";
 import { useState } from "preact/hooks";
 import { readMoment, utcText } from "../../browser/calendar.ts";
 import { useLoaded } from "../../browser/loading.ts";
-import { partitionLabel } from "../../core/cluster-picture.ts";
+import { partitionLabel } from "../../core/cluster-overview.ts";
 import { plural, totalOf } from "../../core/count-text.ts";
 import { TIME_EXAMPLES } from "../../core/time-text.ts";
 import { callApi } from "../../data/api.ts";

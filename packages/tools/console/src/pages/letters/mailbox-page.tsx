@@ -2,7 +2,7 @@ import { originalHeaders, readDeadLetter, redriveGroupOf } from "@stratalog/clie
 import { useMemo, useState } from "preact/hooks";
 import { useLoaded } from "../../browser/loading.ts";
 import { linkTo, linkWith, parameter, setParameters } from "../../browser/route.ts";
-import { partitionLabel } from "../../core/cluster-picture.ts";
+import { partitionLabel } from "../../core/cluster-overview.ts";
 import { countText } from "../../core/count-text.ts";
 import { exactFilter } from "../../core/filter-syntax.ts";
 import type { PlacedRecord, RecordRow } from "../../core/record-row.ts";

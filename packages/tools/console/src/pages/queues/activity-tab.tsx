@@ -4,7 +4,7 @@ import { useLoaded } from "../../browser/loading.ts";
 import { parameter, setParameters } from "../../browser/route.ts";
 import { countText } from "../../core/count-text.ts";
 import { type ActivitySeries, jobRateText } from "../../core/queue-activity.ts";
-import { type ActivityPicture, loadActivities } from "../../data/activity.ts";
+import { type ActivityOverview, loadActivities } from "../../data/activity.ts";
 import { Segments } from "../../components/controls.tsx";
 import { TrendLine } from "../../components/layout.tsx";
 import { Callout, LoadNote, type Tone } from "../../components/notes.tsx";
@@ -27,8 +27,8 @@ export function ActivityTab({ queue }: { queue: QueueDescription }) {
   const { label, stepMs } = RANGES.find((each) => each.label === parameter("last")) ?? RANGES[0];
   const span = { stepMs, stepCount: STEP_COUNT };
   const loaded = useLoaded(() => loadActivities([queue], span), [stepMs], QUEUE_POLL_MS);
-  const picture = loaded.data?.[0];
-  const { sums, latest, missing = [] } = picture ?? {};
+  const overview = loaded.data?.[0];
+  const { sums, latest, missing = [] } = overview ?? {};
   return (
     <>
       <div class="bar apart">
@@ -52,10 +52,10 @@ export function ActivityTab({ queue }: { queue: QueueDescription }) {
           {isTooOld ? "it runs a release before 0.4.0" : "it does not respond"}.
         </Callout>
       ))}
-      {picture && sums && (
+      {overview && sums && (
         <div class="activity">
           {CHARTS.map(({ outcome, ...variant }) => (
-            <ActivityChart key={outcome} {...variant} series={sums[outcome]} picture={picture} />
+            <ActivityChart key={outcome} {...variant} series={sums[outcome]} overview={overview} />
           ))}
         </div>
       )}
@@ -67,21 +67,21 @@ function ActivityChart(props: {
   title: string;
   tone: Tone;
   series: ActivitySeries;
-  picture: ActivityPicture;
+  overview: ActivityOverview;
 }) {
-  const { title, tone, series, picture } = props;
+  const { title, tone, series, overview } = props;
   const { trend, total } = series;
   const top = Math.max(...trend.map(({ value }) => value)) || 1;
   const startMs = trend[0]?.atMs ?? 0;
   const { atMs: endMs = 0, value: current = 0 } = trend.at(-1) ?? {};
-  const unknownShare = Math.max(0, (picture.latest?.sinceMs ?? 0) - startMs) / (endMs - startMs);
+  const unknownShare = Math.max(0, (overview.latest?.sinceMs ?? 0) - startMs) / (endMs - startMs);
   return (
     <section class="card padded stack" aria-label={title} data-tone={tone}>
       <div class="bar apart">
         <h2>{title}</h2>
         <p>
           <b>
-            {picture.missing.length > 0 && "≥ "}
+            {overview.missing.length > 0 && "≥ "}
             {countText(total)}
           </b>{" "}
           <small>in this range, latest rate {jobRateText(current)}/s</small>

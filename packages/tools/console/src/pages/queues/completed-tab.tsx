@@ -12,7 +12,7 @@ import {
   loadOutcomes,
   loadResults,
 } from "../../data/completed-jobs.ts";
-import type { LiveQueue, QueuePicture } from "../../data/queues.ts";
+import type { LiveQueue, QueueOverview } from "../../data/queues.ts";
 import { Button, Segments, Select } from "../../components/controls.tsx";
 import { DataTable, type TableColumn } from "../../components/data-table.tsx";
 import { EmptyState, LoadNote } from "../../components/notes.tsx";
@@ -29,7 +29,7 @@ function integerParameter(name: string): number | undefined {
 }
 
 /** The jobs that have ended: those with results by time, or all of one partition by offset. */
-export function CompletedTab({ state }: { state: QueuePicture }) {
+export function CompletedTab({ state }: { state: QueueOverview }) {
   const { queue } = state;
   const { keepResultsMs, partitionCount } = queue;
   const showsResults = keepResultsMs !== undefined && parameter("show") !== "outcomes";
@@ -107,7 +107,7 @@ function resultPreview({ value, problem }: JobWithResult): ComponentChildren {
   return <i class="muted">{problem === "" ? "nothing" : "not kept"}</i>;
 }
 
-function OutcomeList({ state, partition }: { state: QueuePicture; partition: number }) {
+function OutcomeList({ state, partition }: { state: QueueOverview; partition: number }) {
   const { queue, partitions } = state;
   const before = integerParameter("before");
   // Each poll starts at the newest end, without emptying the list whenever a job is added.

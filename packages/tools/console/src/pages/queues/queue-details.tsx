@@ -3,7 +3,7 @@ import type { JobCounts, QueueDescription, QueueRate } from "@stratalog/protocol
 import { linkTo, type RouteParameters } from "../../browser/route.ts";
 import { countText, plural } from "../../core/count-text.ts";
 import { durationText, exactDurationText } from "../../core/time-text.ts";
-import type { QueuePicture } from "../../data/queues.ts";
+import type { QueueOverview } from "../../data/queues.ts";
 import { Badge, EmptyState, type Tone } from "../../components/notes.tsx";
 import { ClientText } from "../../components/texts.tsx";
 
@@ -49,7 +49,7 @@ const THROTTLE_LABELS: Readonly<Record<string, string>> = {
 };
 
 /** What keeps a queue from its work; nothing for one that runs. */
-export function QueueBadges({ state: { queue, partitions, failures } }: { state: QueuePicture }) {
+export function QueueBadges({ state: { queue, partitions, failures } }: { state: QueueOverview }) {
   return (
     <>
       {queue.paused && <Badge tone="warn">Paused</Badge>}
@@ -66,7 +66,7 @@ export function QueueBadges({ state: { queue, partitions, failures } }: { state:
 
 /** A count or the age of the oldest job over all partitions; undefined when none has answered. */
 export function figureText(
-  { counts, partitions, failures }: QueuePicture,
+  { counts, partitions, failures }: QueueOverview,
   figure: keyof JobCounts,
 ): string | undefined {
   if (partitions.length === 0) return undefined;

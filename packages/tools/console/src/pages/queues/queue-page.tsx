@@ -5,7 +5,7 @@ import {
   listVisibleQueues,
   type LiveQueue,
   loadQueue,
-  type QueuePicture,
+  type QueueOverview,
   queueWishes,
 } from "../../data/queues.ts";
 import { may } from "../../data/session.ts";
@@ -145,7 +145,7 @@ function tabsOf({ hasOutcomes, fairByKey }: LiveQueue) {
   );
 }
 
-function QueueActions({ state: { queue, counts } }: { state: QueuePicture }) {
+function QueueActions({ state: { queue, counts } }: { state: QueueOverview }) {
   return (
     <>
       {!queue.paused && queue.throttle?.reason === "held" && (

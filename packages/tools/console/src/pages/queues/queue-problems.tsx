@@ -5,7 +5,7 @@ import { visible } from "../../core/byte-text.ts";
 import { plural, totalOf } from "../../core/count-text.ts";
 import { placeText } from "../../core/record-row.ts";
 import { durationText } from "../../core/time-text.ts";
-import type { LiveQueue, QueuePicture } from "../../data/queues.ts";
+import type { LiveQueue, QueueOverview } from "../../data/queues.ts";
 import { Callout } from "../../components/notes.tsx";
 import { queueLink, rateLimitText } from "./queue-details.tsx";
 
@@ -61,7 +61,7 @@ export function MissingPartitions(props: { things: string; failures: readonly Qu
 }
 
 /** Everything that keeps a queue from its work, each with what to do. */
-export function QueueProblems({ state }: { state: QueuePicture }) {
+export function QueueProblems({ state }: { state: QueueOverview }) {
   const { queue, partitions, failures, busiestKeys } = state;
   const lostCount = totalOf(partitions, (each) => each.lostCount);
   return (

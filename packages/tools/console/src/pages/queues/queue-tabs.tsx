@@ -4,7 +4,7 @@ import { linkTo } from "../../browser/route.ts";
 import { previewOf } from "../../core/byte-text.ts";
 import { countText, plural } from "../../core/count-text.ts";
 import { exactDurationText } from "../../core/time-text.ts";
-import type { QueuePicture } from "../../data/queues.ts";
+import type { QueueOverview } from "../../data/queues.ts";
 import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
 import { DetailList } from "../../components/layout.tsx";
 import { Badge, EmptyState } from "../../components/notes.tsx";
@@ -16,7 +16,11 @@ const KEY_BYTES = 100;
 
 type Row = Partial<QueuePartition> & { partition: number; failure?: QueueFailure };
 
-export function PartitionsTab({ state: { queue, partitions, failures } }: { state: QueuePicture }) {
+export function PartitionsTab({
+  state: { queue, partitions, failures },
+}: {
+  state: QueueOverview;
+}) {
   const silent = failures.map((failure) => ({ partition: failure.partition, failure }));
   const { rows, pager } = paged<Row>(
     [...partitions, ...silent].sort((a, b) => a.partition - b.partition),
@@ -64,7 +68,7 @@ export function PartitionsTab({ state: { queue, partitions, failures } }: { stat
 }
 
 /** The keys of a fair queue that have the most jobs. */
-export function BusiestKeysTab({ state: { queue, busiestKeys } }: { state: QueuePicture }) {
+export function BusiestKeysTab({ state: { queue, busiestKeys } }: { state: QueueOverview }) {
   const limit = queue.maxRunningPerKey;
   const columns: readonly TableColumn<(typeof busiestKeys)[number]>[] = [
     {

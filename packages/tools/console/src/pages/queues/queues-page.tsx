@@ -4,9 +4,9 @@ import { linkTo } from "../../browser/route.ts";
 import { plural } from "../../core/count-text.ts";
 import { jobRateText } from "../../core/queue-activity.ts";
 import { firstQueueSnippet } from "../../core/snippets.ts";
-import { type ActivityPicture, loadActivities } from "../../data/activity.ts";
+import { type ActivityOverview, loadActivities } from "../../data/activity.ts";
 import { answered } from "../../data/api.ts";
-import { listVisibleQueues, loadQueue, type QueuePicture } from "../../data/queues.ts";
+import { listVisibleQueues, loadQueue, type QueueOverview } from "../../data/queues.ts";
 import { may } from "../../data/session.ts";
 import { CodeSample } from "../../components/code-sample.tsx";
 import { isSearched, NameSearch } from "../../components/controls.tsx";
@@ -31,8 +31,8 @@ const RATE_SPAN = { stepMs: 5_000, stepCount: 6 };
 
 interface Row {
   readonly queue: QueueDescription;
-  readonly state: QueuePicture | undefined;
-  readonly activity: ActivityPicture | undefined;
+  readonly state: QueueOverview | undefined;
+  readonly activity: ActivityOverview | undefined;
 }
 
 const COLUMNS: readonly TableColumn<Row>[] = [

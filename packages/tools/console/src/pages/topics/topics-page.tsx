@@ -1,7 +1,7 @@
 import { formatBytes } from "@stratalog/base";
 import { type Loaded, useLoaded } from "../../browser/loading.ts";
 import { linkTo } from "../../browser/route.ts";
-import { keptBy, recordRate, type TopicPicture } from "../../core/cluster-picture.ts";
+import { keptBy, recordRate, type TopicOverview } from "../../core/cluster-overview.ts";
 import { countText, plural, totalOf } from "../../core/count-text.ts";
 import { retentionText } from "../../core/topic-settings.ts";
 import { answered } from "../../data/api.ts";
@@ -31,7 +31,7 @@ async function loadLags(): Promise<readonly GroupProgress[] | "too many"> {
   return groups.length > GROUPS_MAX ? "too many" : await progressOfListed(groups);
 }
 
-type Named = Pick<TopicPicture, "name"> & Partial<TopicPicture>;
+type Named = Pick<TopicOverview, "name"> & Partial<TopicOverview>;
 
 /** Sizes and rates are in the brokers' reports, which need a right on the cluster. */
 export function TopicsPage() {
@@ -43,7 +43,7 @@ function ReportedTopics() {
   const watch = loaded.data;
   return (
     <TopicList
-      loaded={{ ...loaded, data: watch?.picture.topics }}
+      loaded={{ ...loaded, data: watch?.overview.topics }}
       columns={watch ? columnsOf(watch) : []}
     />
   );
@@ -166,7 +166,7 @@ function useColumns<Topic extends Named>(
   ];
 }
 
-function columnsOf({ picture, before }: ClusterWatch): readonly TableColumn<TopicPicture>[] {
+function columnsOf({ overview, before }: ClusterWatch): readonly TableColumn<TopicOverview>[] {
   return [
     { title: "Partitions", variant: "number extra", cell: ({ partitions }) => partitions.length },
     {
@@ -198,7 +198,7 @@ function columnsOf({ picture, before }: ClusterWatch): readonly TableColumn<Topi
       title: "Records/s",
       variant: "number extra",
       cell: ({ partitions }) =>
-        before === picture ? undefined : recordRate(before, partitions, picture.atMs),
+        before === overview ? undefined : recordRate(before, partitions, overview.atMs),
     },
   ];
 }

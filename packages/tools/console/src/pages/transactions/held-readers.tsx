@@ -1,6 +1,6 @@
 import { useRef } from "preact/hooks";
 import { useLoaded } from "../../browser/loading.ts";
-import { partitionLabel } from "../../core/cluster-picture.ts";
+import { partitionLabel } from "../../core/cluster-overview.ts";
 import { plural } from "../../core/count-text.ts";
 import { durationText } from "../../core/time-text.ts";
 import { type HeldPartition, heldPartitions } from "../../data/transactions.ts";

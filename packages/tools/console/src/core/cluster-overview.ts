@@ -7,7 +7,7 @@ import { plural, totalOf } from "./count-text.ts";
 
 export type ReplicaRole = "leader" | "follower" | "behind" | "away" | "electing";
 
-export interface PartitionPicture {
+export interface PartitionOverview {
   readonly topic: string;
   readonly partition: number;
   readonly replicas: readonly { readonly brokerId: number; readonly role: ReplicaRole }[];
@@ -15,13 +15,13 @@ export interface PartitionPicture {
   readonly led: (LedPartition & { readonly brokerId: number }) | undefined;
 }
 
-export interface TopicPicture {
+export interface TopicOverview {
   readonly name: string;
-  readonly partitions: readonly PartitionPicture[];
+  readonly partitions: readonly PartitionOverview[];
 }
 
 /** The cluster at one moment, from the reports of all brokers. */
-export interface ClusterPicture {
+export interface ClusterOverview {
   readonly atMs: number;
   readonly controllerId: number | undefined;
   readonly brokers: readonly {
@@ -37,9 +37,9 @@ export interface ClusterPicture {
   }[];
   /** Signs of lost data and other warnings, in the brokers' words. */
   readonly warnings: readonly string[];
-  readonly topics: readonly TopicPicture[];
+  readonly topics: readonly TopicOverview[];
   /** By `partitionLabel`. */
-  readonly partitions: ReadonlyMap<string, PartitionPicture>;
+  readonly partitions: ReadonlyMap<string, PartitionOverview>;
 }
 
 /** A difference between two pictures. */
@@ -53,16 +53,16 @@ export function partitionLabel(of: { readonly topic: string; readonly partition:
   return `${of.topic}/${of.partition}`;
 }
 
-export function isFullyReplicated({ replicas }: PartitionPicture): boolean {
+export function isFullyReplicated({ replicas }: PartitionOverview): boolean {
   return replicas.every(({ role }) => role === "leader" || role === "follower");
 }
 
 /** A broker without a report is down. Of two that claim a partition, the later term leads. */
-export function clusterPicture(
+export function clusterOverview(
   metadata: GetMetadataResponse,
   reports: readonly DescribeReplicationResponse[],
   atMs: number,
-): ClusterPicture {
+): ClusterOverview {
   const reportOf = new Map(reports.map((report) => [report.answeringBrokerId, report]));
   const claims = new Map(
     [...reportOf]
@@ -72,7 +72,7 @@ export function clusterPicture(
   );
   const topics = metadata.topics.map(({ name, partitions }) => ({
     name,
-    partitions: partitions.map(({ partition, replicaIds }): PartitionPicture => {
+    partitions: partitions.map(({ partition, replicaIds }): PartitionOverview => {
       const place = { topic: name, partition };
       const led = claims.get(partitionLabel(place));
       const replicas = replicaIds.map((brokerId) => {
@@ -97,7 +97,7 @@ export function clusterPicture(
   return { atMs, controllerId: metadata.controllerId, brokers, warnings, topics, partitions };
 }
 
-function roleOf(brokerId: number, led: PartitionPicture["led"]): ReplicaRole {
+function roleOf(brokerId: number, led: PartitionOverview["led"]): ReplicaRole {
   if (led === undefined) return "electing";
   if (led.brokerId === brokerId) return "leader";
   const isInSync = led.followers.some((each) => each.brokerId === brokerId && each.inSync);
@@ -115,7 +115,7 @@ interface Kept {
 }
 
 /** What the partitions keep. Undefined while one has no leader: a smaller sum would look like a loss. */
-export function keptBy(partitions: readonly PartitionPicture[]): Kept | undefined {
+export function keptBy(partitions: readonly PartitionOverview[]): Kept | undefined {
   const reports = partitions.flatMap(({ led }) => led ?? []);
   if (reports.length < partitions.length) return undefined;
   return {
@@ -133,8 +133,8 @@ function historyBytes({ sizeBytes, archive }: LedPartition): number {
 
 /** Records per second that the partitions have taken between an earlier picture and `atMs`. */
 export function recordRate(
-  before: ClusterPicture,
-  partitions: readonly PartitionPicture[],
+  before: ClusterOverview,
+  partitions: readonly PartitionOverview[],
   atMs: number,
 ): number {
   const count = totalOf(partitions, (now) => {
@@ -146,8 +146,8 @@ export function recordRate(
 
 /** What happened between two pictures, causes first. */
 export function clusterEvents(
-  before: ClusterPicture,
-  now: ClusterPicture,
+  before: ClusterOverview,
+  now: ClusterOverview,
 ): readonly ClusterEvent[] {
   const events: ClusterEvent[] = [];
   const note = (tone: ClusterEvent["tone"], text: string): void =>
