@@ -49,7 +49,7 @@ function valuesOf(batches: readonly Uint8Array[]): readonly string[] {
 }
 
 async function expectHealed(cluster: AgingCluster): Promise<void> {
-  await cluster.mended(1, 2, 3);
+  await cluster.repaired(1, 2, 3);
   expect(cluster.losses).toEqual([]);
 }
 

@@ -39,7 +39,7 @@ describe("a range with a good copy", () => {
     }
     expect(cluster.isIntact(leaderId)).toBe(true);
     await cluster.scrubAll();
-    await cluster.mended(...BROKERS);
+    await cluster.repaired(...BROKERS);
     expect(await cluster.read(0)).toEqual(VALUES);
     expect(cluster.losses).toEqual([]);
   });
@@ -62,7 +62,7 @@ describe("a range with a good copy", () => {
       );
       if (who === "the cleaner") {
         await cluster.alter({ "cleanup.policy": "compact", "max.compaction.lag.ms": "100" });
-        await cluster.mended(id);
+        await cluster.repaired(id);
       }
       expect(await cluster.read(0)).toEqual(VALUES);
     },
@@ -76,7 +76,7 @@ describe("a range with a good copy", () => {
     const { copySource } = cluster.replica(1).log;
     const reads = Array.from({ length: 8 }, () => copySource.read(range));
     await cluster.settled(Promise.allSettled(reads));
-    await cluster.mended(1);
+    await cluster.repaired(1);
   });
 
   it("reaches a lagging follower through a damaged leader", async () => {
@@ -109,7 +109,7 @@ describe("a range with a good copy", () => {
       `damaged on broker ${damaged}: the disk has no room`,
     );
     fileSystem.observer = undefined;
-    await cluster.mended(damaged);
+    await cluster.repaired(damaged);
   });
 
   it("makes its sources compact first, whatever their dirty ratio", async () => {
@@ -132,7 +132,7 @@ describe("a range with a good copy", () => {
     cluster.flip(1, 7);
     await cluster.scrubAll();
     expect(await warningsOf(cluster)).toContain("has to compact its log first");
-    await cluster.mended(1);
+    await cluster.repaired(1);
     expect(Math.max(cleanOffsetOf(2), cleanOffsetOf(3))).toBeGreaterThanOrEqual(needed);
     expect(cluster.countLines(UNREPAIRED)).toBeGreaterThan(0);
     expect(cluster.machine(1).errors.join()).not.toContain(UNREPAIRED);
@@ -179,7 +179,7 @@ describe("a hole with a record and the note of an upload", () => {
     expect(await warningsOf(cluster)).not.toContain("damaged");
     expect(cluster.replica(1).log.logStartOffset).toBeLessThan(40);
     await cluster.crashAndRestart();
-    await cluster.mended(...cluster.replicas.keys());
+    await cluster.repaired(...cluster.replicas.keys());
     expect(await cluster.read(0)).toEqual(values);
     expect(cluster.losses).toEqual([]);
   });
@@ -278,7 +278,7 @@ describe("a whole replica is still replaced", () => {
       expect(cluster.losses).toEqual(
         ids.map(() => expect.stringContaining("keeps it from erasing")),
       );
-      await cluster.mended(...ids);
+      await cluster.repaired(...ids);
       expect(await cluster.read(0)).toEqual(["later"]);
     },
   );
@@ -308,7 +308,7 @@ describe("a whole replica is still replaced", () => {
     }
     expect(cluster.losses).toEqual([expect.stringContaining("repaired 20 times within a day")]);
     await cluster.until(() => cluster.countLines("orders/0 aside") > 0);
-    await cluster.mended(2);
+    await cluster.repaired(2);
     expect(cluster.replica(2).log.descriptor.replicaEpoch).toBeGreaterThan(0);
   });
 

@@ -5,7 +5,7 @@ const CLEANER = "packages/log/log-store/src/io/compaction/log-cleaner.ts";
 const LOG_ERASER = "packages/log/log-store/src/io/erasure/log-eraser.ts";
 const LEFTOVERS = "packages/log/log-store/src/io/erasure/leftovers.ts";
 const WAL_FILES = "packages/log/log-store/src/io/wal/wal-files.ts";
-const MENDER = "packages/log/log-store/src/io/mending/log-mender.ts";
+const REPAIRER = "packages/log/log-store/src/io/range-repair/log-repairer.ts";
 const ERASER = "packages/log/partition/src/io/eraser.ts";
 const CHECK = "packages/server/replicas/src/erasure/erasure-check.ts";
 const WAITS = "packages/server/replicas/src/erasure/erasure-waits.ts";
@@ -68,13 +68,13 @@ export const PLANTED_IN_ERASURE: readonly Mutant[] = [
   },
   {
     id: "a repair does not take an erasure back",
-    path: MENDER,
+    path: REPAIRER,
     find: "this.#unerase(erasedOffsetOf(patches))",
     replace: "this.#unerase(Infinity)",
   },
   {
     id: "a source claims to have erased the frames that it lends",
-    path: MENDER,
+    path: REPAIRER,
     find: "Math.min(erasedBefore, log.erasedOffset)",
     replace: "Number.MAX_SAFE_INTEGER",
   },
@@ -139,7 +139,7 @@ export const PLANTED_IN_ERASURE_STEPS: readonly Mutant[] = [
   },
   {
     id: "a repair writes records before it has stored the lower offset",
-    path: MENDER,
+    path: REPAIRER,
     find: "if (state.cleaning.erasedOffset === undefined) return undefined;",
     replace: "if (erasedOffset >= 0) return undefined;",
   },

@@ -1,8 +1,8 @@
 import type { Mutant } from "../mutant.ts";
 
-const PATCH = "packages/log/log-store/src/core/mending/patch.ts";
-const MENDER = "packages/log/log-store/src/io/mending/log-mender.ts";
-const SALVAGE_INDEX = "packages/log/log-store/src/io/mending/salvage-index.ts";
+const PATCH = "packages/log/log-store/src/core/range-repair/patch.ts";
+const REPAIRER = "packages/log/log-store/src/io/range-repair/log-repairer.ts";
+const SALVAGE_INDEX = "packages/log/log-store/src/io/range-repair/salvage-index.ts";
 
 /** Bugs in the repair of damaged ranges, which the simulation alone must find. */
 export const PLANTED_IN_MENDING: readonly Mutant[] = [
@@ -20,19 +20,19 @@ export const PLANTED_IN_MENDING: readonly Mutant[] = [
   },
   {
     id: "the damaged file is removed before the checkpoint",
-    path: MENDER,
+    path: REPAIRER,
     find: "result.rewrittenCount++;",
     replace: "result.rewrittenCount++; await segment.remove();",
   },
   {
     id: "the repaired file is not synced",
-    path: "packages/log/log-store/src/io/mending/mended-segment.ts",
+    path: "packages/log/log-store/src/io/range-repair/repaired-segment.ts",
     find: "await file.truncate(position);\n    await file.dataSync();",
     replace: "await file.truncate(position);",
   },
   {
     id: "a source with a hole of its own lends nothing",
-    path: MENDER,
+    path: REPAIRER,
     find: "const frames = await this.#intactFrames(request);",
     replace: "const frames = this.isNeeded ? [] : await this.#intactFrames(request);",
   },

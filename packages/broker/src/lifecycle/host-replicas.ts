@@ -22,7 +22,7 @@ import {
   type LedGroup,
   LogStartGossip,
   partitionOpener,
-  RangeMender,
+  RangeRepairer,
   ReadLeases,
   replicaCleaning,
   ReplicaHealth,
@@ -266,16 +266,16 @@ async function healDamage(
   moves: LeadershipMoves,
 ): Promise<Pick<HostedReplicas, "scrub"> & { warnings: () => readonly string[] }> {
   const { clock, logger } = deps.environment;
-  const mender = new RangeMender(localBrokerOf(deps), {
+  const rangeRepairer = new RangeRepairer(localBrokerOf(deps), {
     replicas,
     handTo: (group, brokers) => moves.handTo(group, brokers),
     wallMs: () => clock.wallMs(),
     logger: logger.child({ part: "repair" }),
   });
-  mender.start();
-  deps.stops.add("mender", () => mender.stop());
-  const { scrub, warnings } = await openScrub(deps, replicas, mender);
-  return { scrub, warnings: () => [...mender.warnings, ...warnings()] };
+  rangeRepairer.start();
+  deps.stops.add("mender", () => rangeRepairer.stop());
+  const { scrub, warnings } = await openScrub(deps, replicas, rangeRepairer);
+  return { scrub, warnings: () => [...rangeRepairer.warnings, ...warnings()] };
 }
 
 /** Lets followers serve the readers in their racks. Returns the routes of each partition. */

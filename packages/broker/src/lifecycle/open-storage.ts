@@ -149,6 +149,6 @@ function logFeaturesOf(directory: BrokerDirectory) {
   return {
     mayBypassWal: () => directory.featureLevel >= LEVEL.walBypass,
     mayMarkTimes: () => directory.featureLevel >= LEVEL.segmentTimes,
-    mayMend: () => directory.featureLevel >= LEVEL.rangeRepair,
+    mayRepair: () => directory.featureLevel >= LEVEL.rangeRepair,
   };
 }

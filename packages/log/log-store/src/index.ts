@@ -48,8 +48,8 @@ export type {
   CompactionFilterRules,
   FilteredBlock,
 } from "./ports/compaction-filter.ts";
-export { framesOfBatches } from "./core/mending/frames-of-batches.ts";
-export type { LentFrames, RangeRequest } from "./core/mending/patch.ts";
-export type { LogMender, MendResult } from "./io/mending/log-mender.ts";
-export { describeRange } from "./io/mending/salvage-index.ts";
+export { framesOfBatches } from "./core/range-repair/frames-of-batches.ts";
+export type { LentFrames, RangeRequest } from "./core/range-repair/patch.ts";
+export type { LogRepairer, RangeRepairResult } from "./io/range-repair/log-repairer.ts";
+export { describeRange } from "./io/range-repair/salvage-index.ts";
 export type { RangeSource } from "./ports/range-source.ts";

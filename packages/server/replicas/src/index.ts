@@ -31,7 +31,7 @@ export { LeadershipMoves, type LeadershipDependencies } from "./leaders/leadersh
 export { PreferredLeaders } from "./leaders/preferred-leaders.ts";
 export { openElections } from "./leaders/requested-elections.ts";
 export type { LocalBroker } from "./local-broker.ts";
-export { RangeMender } from "./mending/range-mender.ts";
+export { RangeRepairer } from "./range-repair/range-repairer.ts";
 export { openQueueLeaders } from "./queues/queue-leaders.ts";
 export type { RepairConfig } from "./repair/repair-config.ts";
 export { type RunningRepairs, startRepairs } from "./repair/start-repairs.ts";

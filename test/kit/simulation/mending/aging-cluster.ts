@@ -59,8 +59,8 @@ export class AgingCluster extends InspectedCluster {
   }
 
   /** Lets time pass until these brokers' replicas are intact. */
-  mended(...ids: readonly number[]): Promise<void> {
-    const isMended = (id: number): boolean => this.replicas.has(id) && this.isIntact(id);
-    return this.reach(() => ids.flatMap((id) => (isMended(id) ? [] : `broker ${id} is damaged`)));
+  repaired(...ids: readonly number[]): Promise<void> {
+    const isRepaired = (id: number): boolean => this.replicas.has(id) && this.isIntact(id);
+    return this.reach(() => ids.flatMap((id) => (isRepaired(id) ? [] : `broker ${id} is damaged`)));
   }
 }

@@ -15,7 +15,7 @@ import type { GroupEntry } from "./groups/group-entry.ts";
 import type { GroupLog } from "./groups/group-log.ts";
 import { type DropOptions, GroupTable, type RecoveredGroup } from "./groups/group-table.ts";
 import { LogCopies } from "./copies/log-copies.ts";
-import { LogMenders } from "./mending/log-menders.ts";
+import { LogRepairers } from "./range-repair/log-repairers.ts";
 import { type Recovered, Recovery } from "./recovery/recovery.ts";
 import { purgeSetAside, keepSetAside } from "./recovery/set-aside.ts";
 import type { LogStoreOptions } from "./store-options.ts";
@@ -52,7 +52,7 @@ export class LogStore {
   /** Logs that are being filled from other replicas. */
   readonly copies: LogCopies;
   /** Repairs of damaged ranges. */
-  readonly menders: LogMenders;
+  readonly repairers: LogRepairers;
   /** What an erasure has to remove or wait for, besides segments. */
   readonly leftovers: Leftovers;
   readonly #deps: OpenStoreDependencies;
@@ -92,7 +92,7 @@ export class LogStore {
     this.#table = new GroupTable({ deps, wal, checkpointer, groups, damaged });
     const partial = recovered.copies.map(({ descriptor }) => descriptor);
     this.copies = new LogCopies({ store: deps, table: this.#table, wal, partial });
-    this.menders = new LogMenders(deps, groups);
+    this.repairers = new LogRepairers(deps, groups);
     this.leftovers = new Leftovers(deps, wal);
   }
 

@@ -47,7 +47,7 @@ export interface LogStoreOptions {
    * Whether a partition goes on with damage in its applied history, which the owner then repairs
    * through `menders`. Default no: any damage ends the replica.
    */
-  mayMend?(): boolean;
+  mayRepair?(): boolean;
   /** Maximum time between checkpoints while there are changes. Default 30,000. */
   readonly checkpointIntervalMs?: number;
   /** Default 1 GiB; a group's own value replaces it. */
@@ -106,7 +106,7 @@ export function logStoreSettings(options: LogStoreOptions): LogStoreSettings {
     walBypassBytes: 48 * KIB,
     mayBypassWal: () => true,
     mayMarkTimes: () => true,
-    mayMend: () => false,
+    mayRepair: () => false,
     checkpointIntervalMs: 30_000,
     segmentBytes: 1024 * MIB,
     indexIntervalBytes: 4 * KIB,

@@ -1,4 +1,4 @@
-import type { LentFrames, RangeRequest } from "../core/mending/patch.ts";
+import type { LentFrames, RangeRequest } from "../core/range-repair/patch.ts";
 
 /** Where a replica gets entries that are damaged on its own disk. */
 export interface RangeSource {

@@ -60,8 +60,8 @@ export function planRepairs(
   }
 
   // Balancing yields to repairs, but not to blocked ones, which need an operator.
-  const isMending = changes.length > 0 || pending.some(({ state }) => state === "waiting");
-  if (balancing === "off" || isMending) return { changes, pending };
+  const isRepairing = changes.length > 0 || pending.some(({ state }) => state === "waiting");
+  if (balancing === "off" || isRepairing) return { changes, pending };
   const faulty = new Set(findings.map(({ placed }) => placed));
   const unready = loads.brokers.find(
     (id) =>

@@ -12,7 +12,7 @@ import {
 import { StoreFixture } from "../../testing/store-fixture.ts";
 
 const group = groupNumber(1);
-const OPTIONS = { segmentBytes: 2_000, indexIntervalBytes: 256, mayMend: () => true };
+const OPTIONS = { segmentBytes: 2_000, indexIntervalBytes: 256, mayRepair: () => true };
 const NOTHING = { random: new SeededRandom(1), keep: 0 };
 const SECRET = "the secret of ann";
 const mark = (key: string): Update => [key, null, "erase"];
@@ -83,9 +83,9 @@ class Replica {
     }
     await this.log.verifySegment(1, { admit: () => Promise.resolve() });
     expect(store.openEraser(group).isDamaged).toBe(true);
-    const lender = present(peer.fixture.store.menders.of(group), "lender");
+    const lender = present(peer.fixture.store.repairers.of(group), "lender");
     const sources = [{ name: "a peer", fetch: (request) => lender.lend(request) }];
-    await store.menders.of(group)?.mend({ sources, isCompacted: false });
+    await store.repairers.of(group)?.repair({ sources, isCompacted: false });
   }
 
   /** The kinds of file that have a text, now or after a power cut that undoes all it can. */

@@ -6,7 +6,7 @@ import { GroupState } from "../../core/group-state.ts";
 import type { TailBudget } from "../../core/tail-budget.ts";
 import { GroupLog } from "./group-log.ts";
 import { type DurablePoint, GroupWriter } from "./group-writer.ts";
-import { DamageWatch, type MendingStore } from "../mending/damage-watch.ts";
+import { DamageWatch, type RepairableStore } from "../range-repair/damage-watch.ts";
 import type { SegmentContext, SegmentResources } from "../segments/segment-context.ts";
 import { SegmentSet } from "../segments/segment-set.ts";
 import type { LogStoreSettings } from "../store-options.ts";
@@ -35,7 +35,7 @@ export interface GroupEntry {
 }
 
 /** What all groups of a store share. */
-export interface StoreDependencies extends MendingStore {
+export interface StoreDependencies extends RepairableStore {
   readonly resources: SegmentResources;
   readonly budget: TailBudget;
   readonly durable: DurablePoint;

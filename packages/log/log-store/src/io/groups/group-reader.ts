@@ -9,7 +9,7 @@ import {
   PooledBlocks,
 } from "../segments/batch-collector.ts";
 import type { BufferPool } from "../files/buffer-pool.ts";
-import type { DamageWatch } from "../mending/damage-watch.ts";
+import type { DamageWatch } from "../range-repair/damage-watch.ts";
 import type { KeptBlocks } from "../segments/segment-scan.ts";
 import type { SegmentSet } from "../segments/segment-set.ts";
 

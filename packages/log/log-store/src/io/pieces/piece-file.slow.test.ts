@@ -23,7 +23,7 @@ import { FIXTURE_DIRECTORY, StoreFixture } from "../../testing/store-fixture.ts"
 import { inspectLogs } from "../recovery/log-inspector.ts";
 
 const group = groupNumber(1);
-const OPTIONS = { walFileBytes: 2 ** 20, segmentBytes: 250_000, mayMend: () => true };
+const OPTIONS = { walFileBytes: 2 ** 20, segmentBytes: 250_000, mayRepair: () => true };
 /** Records of a large batch, which has about 100 KB. */
 const LARGE = 1_000;
 const EVENT_BYTES_MAX = 10 * 1024;
@@ -246,13 +246,13 @@ it.each(["before", "after"])(
     if (when === "after") await cold.build();
     cold.flip(cold.files(".seg")[0], 1_000);
     await cold.build();
-    const [mender, lender] = [cold, peer].map(({ fixture }) => fixture.store.menders.of(group));
-    expect(mender.holes).toEqual([]);
+    const [repairer, lender] = [cold, peer].map(({ fixture }) => fixture.store.repairers.of(group));
+    expect(repairer.holes).toEqual([]);
     const reading = cold.read([0, 1_500]);
     await new Promise(setImmediate);
-    expect(mender.holes).toMatchObject([{ fromOffset: 0, toOffset: LARGE }]);
+    expect(repairer.holes).toMatchObject([{ fromOffset: 0, toOffset: LARGE }]);
     const source = { name: "a peer", fetch: (request) => lender.lend(request) };
-    await mender.mend({ sources: [source], isCompacted: false });
+    await repairer.repair({ sources: [source], isCompacted: false });
     expect(await reading).toEqual(await peer.read([0, 1_500]));
     await cold.fixture.store.checkpoint();
     await cold.build();

@@ -12,7 +12,7 @@ import {
   segmentContext,
   type StoreDependencies,
 } from "../groups/group-entry.ts";
-import { SalvageIndex } from "../mending/salvage-index.ts";
+import { SalvageIndex } from "../range-repair/salvage-index.ts";
 import type { Segment } from "../segments/segment.ts";
 import { SegmentSet } from "../segments/segment-set.ts";
 import { setAsideIfMarked } from "./set-aside.ts";
@@ -44,7 +44,7 @@ export async function cutGroup(
   const kept = segments.list.filter((segment) => segment.info.baseIndex < cutFrom);
   if (kept.length === 0) await context.fileSystem.makeDirectory(context.directory);
   const anyTerm = { termAt: () => undefined, admit: () => Promise.resolve() };
-  const salvageIndexOf = deps.settings.mayMend()
+  const salvageIndexOf = deps.settings.mayRepair()
     ? (segment: Segment) => SalvageIndex.take(context, segment, anyTerm)
     : undefined;
   const fileBytes = await verifyKept(plan, kept, salvageIndexOf).catch((error: unknown) => {

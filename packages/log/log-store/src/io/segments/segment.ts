@@ -17,7 +17,7 @@ import {
   isDiskFull,
   isUnreadable,
 } from "../../ports/file-system.ts";
-import type { SalvageIndex } from "../mending/salvage-index.ts";
+import type { SalvageIndex } from "../range-repair/salvage-index.ts";
 import { PieceFile } from "../pieces/piece-file.ts";
 import { removeIfThere } from "../files/remove-if-there.ts";
 import type { SegmentContext } from "./segment-context.ts";

@@ -1,9 +1,9 @@
 import type { GroupNumber } from "@stratalog/base";
 import type { GroupEntry, StoreDependencies } from "../groups/group-entry.ts";
-import { LogMender } from "./log-mender.ts";
+import { LogRepairer } from "./log-repairer.ts";
 
 /** The menders of a store's logs. */
-export class LogMenders {
+export class LogRepairers {
   readonly #store: StoreDependencies;
   readonly #groups: ReadonlyMap<number, GroupEntry>;
 
@@ -13,10 +13,10 @@ export class LogMenders {
   }
 
   /** Undefined unless the group is a partition with a log here. */
-  of(group: GroupNumber): LogMender | undefined {
+  of(group: GroupNumber): LogRepairer | undefined {
     const entry = this.#groups.get(group);
-    const isMendable = entry?.descriptor.kind === "partition" && !entry.isDropped;
-    return isMendable ? new LogMender(entry, this.#store) : undefined;
+    const isRepairable = entry?.descriptor.kind === "partition" && !entry.isDropped;
+    return isRepairable ? new LogRepairer(entry, this.#store) : undefined;
   }
 
   /** Names each group that needs a repair: those from before the start at once, then new ones. */

@@ -3,8 +3,13 @@ import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import { FRAME_HEADER_BYTES } from "../../core/frame.ts";
 import { decodeFrameHeader } from "../../core/frame-codec.ts";
 import { FrameCursor } from "../../core/frame-cursor.ts";
-import type { EntryRange } from "../../core/mending/entry-range.ts";
-import { isHole, partBytes, RunFinder, type SegmentPart } from "../../core/mending/run-finder.ts";
+import type { EntryRange } from "../../core/range-repair/entry-range.ts";
+import {
+  isHole,
+  partBytes,
+  RunFinder,
+  type SegmentPart,
+} from "../../core/range-repair/run-finder.ts";
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
 import type { IndexEntry, SearchKey } from "../../core/sparse-index.ts";
 import type { SegmentContext } from "../segments/segment-context.ts";

@@ -24,8 +24,8 @@ export function serveRanges(
   replicas: Pick<ReplicaRegistry, "runningReplica">,
 ): void {
   LEND_RANGE.serve(calls, async ({ group, replicaEpoch, ...request }, from) => {
-    const [running, mender] = [replicas.runningReplica(group), logs.menders.of(group)];
-    if (running === undefined || mender === undefined) {
+    const [running, repairer] = [replicas.runningReplica(group), logs.repairers.of(group)];
+    if (running === undefined || repairer === undefined) {
       throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", "it has no running replica");
     }
     // As for a copy: a replica that missed its own removal may have values that were deleted since.
@@ -33,13 +33,13 @@ export function serveRanges(
     if (!placed.some((one) => one.brokerId === from && one.replicaEpoch === replicaEpoch)) {
       throw new CodedError("BROKER_NOT_AVAILABLE", "it does not know this replica yet");
     }
-    const lent = await mender.lend(request);
+    const lent = await repairer.lend(request);
     if (joiningReplicas(running.wanted.partition).some((one) => one.brokerId === brokerId)) {
       return { ...lent, isDamaged: true };
     }
     const isDamageDeleted =
-      mender.isDamageDeleted && view.image.featureLevel >= LEVEL.deletedDamage;
-    return { ...lent, isDamaged: mender.isNeeded, ...(isDamageDeleted && { isDamageDeleted }) };
+      repairer.isDamageDeleted && view.image.featureLevel >= LEVEL.deletedDamage;
+    return { ...lent, isDamaged: repairer.isNeeded, ...(isDamageDeleted && { isDamageDeleted }) };
   });
 }
 

@@ -1,6 +1,6 @@
 import { CodedError, isRepairableDamage, sleep, type Timer } from "@stratalog/base";
 import type { GroupState } from "../../core/group-state.ts";
-import type { SegmentPart } from "../../core/mending/run-finder.ts";
+import type { SegmentPart } from "../../core/range-repair/run-finder.ts";
 import type { GroupWriter } from "../groups/group-writer.ts";
 import type { Segment } from "../segments/segment.ts";
 import type { SegmentSet } from "../segments/segment-set.ts";
@@ -19,7 +19,7 @@ const REPLACED_BY_SNAPSHOT = "old entries are damaged, and a snapshot takes thei
 export type SegmentVerdict = "intact" | "damaged" | "gone";
 
 /** What the repair of a log needs of its store. */
-export interface MendingStore {
+export interface RepairableStore {
   readonly settings: LogStoreSettings;
   /** Called when a group has new holes that another replica can fill. */
   onHoles: (group: number) => void;
@@ -30,7 +30,7 @@ export interface MendingStore {
 }
 
 interface DamageWatchDependencies {
-  readonly store: MendingStore;
+  readonly store: RepairableStore;
   readonly isPartition: boolean;
   readonly state: GroupState;
   readonly segments: SegmentSet;
@@ -89,7 +89,7 @@ export class DamageWatch {
   ): Promise<void> {
     const { state, segments, onDamage, isPartition } = this.#deps;
     const segment = segments.list.find(({ path }) => path === error.details["file"]);
-    if (segment === undefined || !this.#mayMend) {
+    if (segment === undefined || !this.#mayRepair) {
       onDamage(error.message);
       throw error;
     }
@@ -197,7 +197,7 @@ export class DamageWatch {
     const isEmpty = info.lastIndex < info.baseIndex;
     const appliedIndex = (await this.saveState?.()) ?? this.#deps.state.appliedIndex;
     // The replica never needs an applied entry again, nor does recovery need a checkpointed one.
-    const isApplied = this.#mayMend && !isEmpty && lastIndex <= appliedIndex;
+    const isApplied = this.#mayRepair && !isEmpty && lastIndex <= appliedIndex;
     if (isApplied && (await this.checkpointThrough(lastIndex))) return undefined;
     if (last === undefined) return `${path} is damaged`;
     return `${describeRange(last)} damaged in ${path} at byte ${last.position}`;
@@ -251,13 +251,13 @@ export class DamageWatch {
     });
   }
 
-  get #mayMend(): boolean {
+  get #mayRepair(): boolean {
     const { store, isPartition, state } = this.#deps;
     // Until its replica is open, the store does not know how much of a log is applied.
     const isRunning = isPartition
       ? Number.isFinite(state.appliedIndex)
       : this.saveState !== undefined;
-    return isRunning && state.damage === undefined && store.settings.mayMend();
+    return isRunning && state.damage === undefined && store.settings.mayRepair();
   }
 
   get #hasJustScanned(): boolean {

@@ -6,7 +6,7 @@ import {
   Semaphore,
   type Timer,
 } from "@stratalog/base";
-import { describeRange, type LogMender, type MendResult } from "@stratalog/log-store";
+import { describeRange, type LogRepairer, type RangeRepairResult } from "@stratalog/log-store";
 import { erasureMsOf, placedReplicas } from "@stratalog/metadata";
 import type { DamagedRangeView, OffsetRangeView, RepairedRangeView } from "@stratalog/services";
 import type { RunningReplica } from "../hosting/hosting.ts";
@@ -26,13 +26,13 @@ const WARNINGS_MAX = 5;
 const NOT_TRIED = "its repair has not ended yet";
 
 /** What a broker has repaired since its start, and what it still has to. */
-export interface MenderStatus {
+export interface RangeRepairStatus {
   readonly repairedCount: number;
   readonly repairedBytes: number;
   readonly damaged: readonly DamagedRangeView[];
 }
 
-export interface RangeMenderDependencies {
+export interface RangeRepairerDependencies {
   readonly replicas: Pick<ReplicaRegistry, "runningReplica">;
   /** Hands a leadership to one of these brokers. */
   handTo(group: GroupNumber, brokers: readonly BrokerId[]): Promise<unknown>;
@@ -51,9 +51,9 @@ interface Patient {
 }
 
 /** Repairs the damaged ranges of this broker's partitions, one log at a time, until none is left. */
-export class RangeMender {
+export class RangeRepairer {
   readonly #local: LocalBroker;
-  readonly #deps: RangeMenderDependencies;
+  readonly #deps: RangeRepairerDependencies;
   readonly #patients = new Map<GroupNumber, Patient>();
   /** By the log's descriptor, so that a new replica begins without a record. */
   readonly #disks = new WeakMap<object, FailingDisk>();
@@ -63,14 +63,14 @@ export class RangeMender {
   #repairedBytes = 0;
   #isStopped = false;
 
-  constructor(local: LocalBroker, deps: RangeMenderDependencies) {
+  constructor(local: LocalBroker, deps: RangeRepairerDependencies) {
     this.#local = local;
     this.#deps = deps;
   }
 
   start(): void {
     serveRanges(this.#local, this.#deps.replicas);
-    this.#local.logs.menders.watch((group) => {
+    this.#local.logs.repairers.watch((group) => {
       const known = this.#patients.get(group);
       if (known === undefined || known.timer !== undefined) {
         const untried = { retryMs: RETRY_MS.first, problem: NOT_TRIED, isSaved: false };
@@ -89,7 +89,7 @@ export class RangeMender {
     for (const { timer } of this.#patients.values()) timer?.cancel();
   }
 
-  status(): MenderStatus {
+  status(): RangeRepairStatus {
     const damaged = [...this.#patients].flatMap(([group, { problem }]) => {
       const running = this.#deps.replicas.runningReplica(group);
       const holes = this.#reportedHoles(group);
@@ -126,10 +126,10 @@ export class RangeMender {
    * Damage among deleted records harms no reader, and goes with its segment. A log that has dropped
    * all its records keeps its newest segment at most until the next append.
    */
-  #reportedHoles(group: GroupNumber): LogMender["holes"] {
+  #reportedHoles(group: GroupNumber): LogRepairer["holes"] {
     const { logs } = this.#local;
     const { logStartOffset: start = 0, nextOffset } = logs.group(group) ?? {};
-    const holes = start > 0 && start === nextOffset ? [] : (logs.menders.of(group)?.holes ?? []);
+    const holes = start > 0 && start === nextOffset ? [] : (logs.repairers.of(group)?.holes ?? []);
     const running = this.#deps.replicas.runningReplica(group);
     if (running !== undefined && rewritingOf(running) !== undefined) return holes;
     return holes.filter(({ fromOffset, toOffset }) => fromOffset >= start || toOffset > start);
@@ -144,7 +144,7 @@ export class RangeMender {
       await this.#attempt(group, patient).catch((error: unknown) => {
         patient.problem = CodedError.from(error).message;
       });
-      if (this.#isStopped || this.#local.logs.menders.of(group)?.isNeeded !== true) {
+      if (this.#isStopped || this.#local.logs.repairers.of(group)?.isNeeded !== true) {
         this.#patients.delete(group);
         return;
       }
@@ -156,8 +156,8 @@ export class RangeMender {
 
   async #attempt(group: GroupNumber, patient: Patient): Promise<void> {
     const running = this.#deps.replicas.runningReplica(group);
-    const mender = this.#local.logs.menders.of(group);
-    if (this.#isStopped || running === undefined || mender?.isNeeded !== true) return;
+    const repairer = this.#local.logs.repairers.of(group);
+    if (this.#isStopped || running === undefined || repairer?.isNeeded !== true) return;
     const { replica, wanted } = running;
     // A restart must not have to apply the damaged entries again.
     if (!patient.isSaved) {
@@ -171,15 +171,16 @@ export class RangeMender {
     const isCompacted = replica.isCompacted?.() === true;
     const archive = isCompacted || replica.archive?.status === undefined ? [] : [replica.archive];
     const sources = [...peers, ...archive.map(archiveSource)];
-    const result = await mender.mend({ sources, isCompacted });
+    const result = await repairer.repair({ sources, isCompacted });
     this.#note(running, result);
-    const verdict = this.#judgeDisk(group, result) ?? this.#judgeDeleted(running, mender, patient);
+    const verdict =
+      this.#judgeDisk(group, result) ?? this.#judgeDeleted(running, repairer, patient);
     if (verdict !== undefined) await this.#giveUp(group, verdict, peers);
-    if (!mender.isNeeded) return;
+    if (!repairer.isNeeded) return;
     const intact = peers.filter(({ isIntact }) => isIntact).map(({ broker }) => broker);
     const lacksCopy =
       result.rewrittenCount === 0 && result.problems.size > 0 && intact.length === 0;
-    const hasDropped = lacksCopy && (await this.#dropArchived(running, mender, result));
+    const hasDropped = lacksCopy && (await this.#dropArchived(running, repairer, result));
     if (result.rewrittenCount > 0 || hasDropped) patient.retryMs = 0;
     if (hasDropped) return;
     // Without a problem, what is left was found during the attempt, or exceeded its size.
@@ -193,14 +194,14 @@ export class RangeMender {
   /** The archive cannot fill a hole that has an internal entry, but it can serve the readers. */
   async #dropArchived(
     running: RunningReplica,
-    mender: LogMender,
-    { problems }: MendResult,
+    repairer: LogRepairer,
+    { problems }: RangeRepairResult,
   ): Promise<boolean> {
     const log = this.#local.logs.group(running.group.group);
     if (log === undefined) return false;
     const fromOffset = log.logStartOffset;
     try {
-      if (!(await dropArchived(running.replica, log, mender))) return false;
+      if (!(await dropArchived(running.replica, log, repairer))) return false;
     } catch (error) {
       problems.add(`the archive cannot help: ${CodedError.from(error).message}`);
       return false;
@@ -213,7 +214,7 @@ export class RangeMender {
     return true;
   }
 
-  #note(running: RunningReplica, { patches }: MendResult): void {
+  #note(running: RunningReplica, { patches }: RangeRepairResult): void {
     for (const patch of patches) {
       const { source } = patch;
       const range = { ...recordRange(running, patch), source, atMs: this.#deps.wallMs() };
@@ -224,7 +225,7 @@ export class RangeMender {
     }
   }
 
-  #report(running: RunningReplica, patient: Patient, result: MendResult): void {
+  #report(running: RunningReplica, patient: Patient, result: RangeRepairResult): void {
     const problem = [...result.problems].join("; ") || "there is no other replica and no archive";
     const [hole] = this.#reportedHoles(running.group.group);
     const failureCount = ++patient.failureCount;
@@ -237,7 +238,7 @@ export class RangeMender {
   }
 
   /** Why a replica is to be replaced for its disk's sake, if it is. */
-  #judgeDisk(group: GroupNumber, result: MendResult): string | undefined {
+  #judgeDisk(group: GroupNumber, result: RangeRepairResult): string | undefined {
     const log = this.#local.logs.group(group);
     if (log === undefined) return undefined;
     const disk = this.#disks.get(log.descriptor) ?? new FailingDisk();
@@ -250,7 +251,7 @@ export class RangeMender {
    * The other replicas may have dropped a segment of deleted records, and can then never fill a
    * hole in it. Such a hole harms no reader, but would keep this replica from rewriting its log.
    */
-  #judgeDeleted(running: RunningReplica, { isDamageDeleted }: LogMender, { retryMs }: Patient) {
+  #judgeDeleted(running: RunningReplica, { isDamageDeleted }: LogRepairer, { retryMs }: Patient) {
     const rewriting = rewritingOf(running);
     if (retryMs < RETRY_MS.max || !isDamageDeleted || rewriting === undefined) return undefined;
     return `damage among deleted records keeps it from ${rewriting}`;
@@ -270,7 +271,7 @@ export class RangeMender {
     await Promise.allSettled(peers.map((peer) => peer.fetch({ ...probe, cleanOffset: 0 })));
     const damaged = peers.filter(({ isIntact }) => !isIntact);
     const isFirst =
-      logs.menders.of(group)?.isDamageDeleted === true &&
+      logs.repairers.of(group)?.isDamageDeleted === true &&
       damaged.every((peer) => peer.isDamageDeleted && peer.broker > brokerId);
     // The new replica needs an intact one to copy from.
     if (damaged.length === 0 || (isFirst && damaged.length < peers.length)) log.markDamaged(reason);

@@ -1,9 +1,9 @@
 import { CodedError } from "@stratalog/base";
 import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import { FRAME_HEADER_BYTES } from "../../core/frame.ts";
-import { byIndex, isWithin, rangesBetween } from "../../core/mending/entry-range.ts";
-import type { Patch } from "../../core/mending/patch.ts";
-import { isHole, type SegmentPart } from "../../core/mending/run-finder.ts";
+import { byIndex, isWithin, rangesBetween } from "../../core/range-repair/entry-range.ts";
+import type { Patch } from "../../core/range-repair/patch.ts";
+import { isHole, type SegmentPart } from "../../core/range-repair/run-finder.ts";
 import {
   encodeFrames,
   encodeSegmentHeader,
@@ -18,7 +18,7 @@ import { SalvageIndex } from "./salvage-index.ts";
 /** Syncs as it goes, so that a sync of the write-ahead log never waits for many bytes. */
 const SYNC_BYTES = 2 * 1024 * 1024;
 
-export interface Mending {
+export interface SegmentRepair {
   readonly salvageIndex: SalvageIndex;
   /** Ascending, and each within a hole. */
   readonly patches: readonly Patch[];
@@ -32,17 +32,17 @@ export interface Mending {
  * part of the log yet, and has its `survey` if holes are left. Resolves with undefined when the new
  * file lacks entries that it should have. A failure leaves no file.
  */
-export async function writeMendedSegment(
+export async function writeRepairedSegment(
   context: SegmentContext,
-  mending: Mending,
+  repair: SegmentRepair,
 ): Promise<Segment | undefined> {
-  const { salvageIndex: old, patches, generation } = mending;
+  const { salvageIndex: old, patches, generation } = repair;
   const begun = { ...old.info, identity: context.nextIdentity(), isSealed: true, generation };
   let segment = new Segment(context, begun);
   try {
-    const sizeBytes = await writeFile(context, segment.path, piecesOf(context, begun, mending));
+    const sizeBytes = await writeFile(context, segment.path, piecesOf(context, begun, repair));
     const file = { path: segment.path, info: { ...begun, sizeBytes } };
-    const salvageIndex = await SalvageIndex.take(context, file, mending);
+    const salvageIndex = await SalvageIndex.take(context, file, repair);
     const left = old.holes.flatMap((hole) => rangesBetween(hole, patchesOf(hole, patches)));
     const isRight =
       left.length === 0
@@ -78,7 +78,7 @@ function patchesOf(hole: SegmentPart, patches: readonly Patch[]): readonly Patch
 async function* piecesOf(
   context: SegmentContext,
   info: SegmentInfo,
-  { salvageIndex, patches, admit }: Mending,
+  { salvageIndex, patches, admit }: SegmentRepair,
 ): AsyncGenerator<readonly Uint8Array[], void, void> {
   const reader = new SalvageReader(context, salvageIndex.path, admit);
   const block = new Uint8Array(Math.min(SYNC_BYTES, salvageIndex.info.sizeBytes));

@@ -1,4 +1,4 @@
-import type { LogMender, SegmentInfo } from "@stratalog/log-store";
+import type { LogRepairer, SegmentInfo } from "@stratalog/log-store";
 import type { HostedReplica } from "../hosting/hosting.ts";
 
 /** One step downloads about this much, so that the repairs of other logs get their turn. */
@@ -12,7 +12,7 @@ const STEP_BYTES = 64 * 1024 * 1024;
 export async function dropArchived(
   replica: HostedReplica,
   log: { readonly logStartOffset: number; segments(): readonly SegmentInfo[] },
-  { holes: [hole] }: Pick<LogMender, "holes">,
+  { holes: [hole] }: Pick<LogRepairer, "holes">,
 ): Promise<boolean> {
   const droppableOffset = replica.droppableOffset?.() ?? 0;
   if (hole === undefined || hole.toOffset > droppableOffset) return false;

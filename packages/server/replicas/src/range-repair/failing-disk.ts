@@ -1,4 +1,4 @@
-import type { MendResult } from "@stratalog/log-store";
+import type { RangeRepairResult } from "@stratalog/log-store";
 
 const DAY_MS = 24 * 60 * 60 * 1_000;
 /** Bit rot is rare. So many repairs of one replica within a day show a disk that is failing. */
@@ -10,7 +10,7 @@ export class FailingDisk {
   #rewritesMs: readonly number[] = [];
   #badWriteCount = 0;
 
-  note({ rewrittenCount, badWriteCount }: MendResult, nowMs: number): void {
+  note({ rewrittenCount, badWriteCount }: RangeRepairResult, nowMs: number): void {
     // An attempt counts once, because the first scrub of an old log may find much at once.
     const recent = this.#rewritesMs.filter((atMs) => nowMs - atMs < DAY_MS);
     this.#rewritesMs = rewrittenCount > 0 ? [...recent, nowMs] : recent;

@@ -1,6 +1,6 @@
 import { CodedError, isRepairableDamage } from "@stratalog/base";
 import type { Frame } from "../../core/frame.ts";
-import { byIndex, type EntryRange, rangesBetween } from "../../core/mending/entry-range.ts";
+import { byIndex, type EntryRange, rangesBetween } from "../../core/range-repair/entry-range.ts";
 import {
   cleaningAfter,
   erasedOffsetOf,
@@ -9,12 +9,12 @@ import {
   type Patch,
   patchFrom,
   type RangeRequest,
-} from "../../core/mending/patch.ts";
+} from "../../core/range-repair/patch.ts";
 import { isDiskFull } from "../../ports/file-system.ts";
 import type { RangeSource } from "../../ports/range-source.ts";
 import type { GroupEntry, StoreDependencies } from "../groups/group-entry.ts";
 import type { Segment } from "../segments/segment.ts";
-import { writeMendedSegment } from "./mended-segment.ts";
+import { writeRepairedSegment } from "./repaired-segment.ts";
 import type { SalvageIndex } from "./salvage-index.ts";
 
 /** Patches wait in memory. A larger hole is filled by several rewrites. */
@@ -24,14 +24,14 @@ const LENT_BYTES_MAX = 1024 * 1024;
 const RESERVE_SHARE = 1 / 4;
 const NO_ROOM = "the disk has no room for a second copy of the segment";
 
-export interface MendRequest {
+export interface RangeRepairRequest {
   /** Asked in this order. */
   readonly sources: readonly RangeSource[];
   /** False once a topic is no longer compacted, because no source will compact any further then. */
   readonly isCompacted: boolean;
 }
 
-export interface MendResult {
+export interface RangeRepairResult {
   readonly patches: Omit<Patch, "frames">[];
   rewrittenCount: number;
   /** New files that did not read back as they were written. */
@@ -41,7 +41,7 @@ export interface MendResult {
 }
 
 /** Fills the holes of one log from elsewhere, and lends its intact entries to other replicas. */
-export class LogMender {
+export class LogRepairer {
   readonly #entry: GroupEntry;
   readonly #store: StoreDependencies;
 
@@ -103,9 +103,9 @@ export class LogMender {
    * Tries each damaged segment once. Readers see a repair at once, and it is durable when the
    * promise resolves. Callers make one call at a time.
    */
-  async mend(request: MendRequest): Promise<MendResult> {
+  async repair(request: RangeRepairRequest): Promise<RangeRepairResult> {
     const { damage, rewrites } = this.#entry;
-    const result: MendResult = {
+    const result: RangeRepairResult = {
       patches: [],
       rewrittenCount: 0,
       badWriteCount: 0,
@@ -117,7 +117,7 @@ export class LogMender {
           if (segment.salvageIndex === undefined) await damage.examine(segment);
           const { salvageIndex } = segment;
           if (salvageIndex !== undefined)
-            await this.#mendSegment(segment, salvageIndex, request, result);
+            await this.#repairSegment(segment, salvageIndex, request, result);
         }
       });
     } finally {
@@ -127,11 +127,11 @@ export class LogMender {
     return result;
   }
 
-  async #mendSegment(
+  async #repairSegment(
     segment: Segment,
     salvageIndex: SalvageIndex,
-    request: MendRequest,
-    result: MendResult,
+    request: RangeRepairRequest,
+    result: RangeRepairResult,
   ): Promise<void> {
     const { damage, segments } = this.#entry;
     const patches = await this.#fetch(salvageIndex.holes, request, result.problems);
@@ -141,7 +141,7 @@ export class LogMender {
       (await this.#unerase(erasedOffsetOf(patches)));
     if (obstacle !== undefined) return void result.problems.add(obstacle);
     const generation = segments.nextGeneration;
-    const mending = {
+    const repair = {
       salvageIndex,
       patches,
       generation,
@@ -149,17 +149,17 @@ export class LogMender {
       admit: damage.whileOpen,
     };
     try {
-      const mended = await writeMendedSegment(segments.context, mending);
-      if (mended === undefined) {
+      const repaired = await writeRepairedSegment(segments.context, repair);
+      if (repaired === undefined) {
         // Either the new file went bad, or more of the old one has since its survey.
         await damage.examine(segment);
         if (segment.salvageIndex?.holes.length === salvageIndex.holes.length)
           result.badWriteCount++;
         result.problems.add("the repaired segment did not read back as it was written");
-      } else if (await this.#install(segment, mended, patches)) {
+      } else if (await this.#install(segment, repaired, patches)) {
         result.rewrittenCount++;
         for (const { frames: _, ...patch } of patches) result.patches.push(patch);
-      } else await mended.remove();
+      } else await repaired.remove();
     } catch (error) {
       if (isDiskFull(error)) result.problems.add(NO_ROOM);
       else if (segments.list.includes(segment)) throw error;
@@ -169,7 +169,7 @@ export class LogMender {
   /** Asks each source for what the earlier ones have left. */
   async #fetch(
     holes: readonly EntryRange[],
-    { sources, isCompacted }: MendRequest,
+    { sources, isCompacted }: RangeRepairRequest,
     problems: Set<string>,
   ): Promise<readonly Patch[]> {
     const { state, damage } = this.#entry;
@@ -242,16 +242,16 @@ export class LogMender {
   }
 
   /** The new file and the state of compaction change in one step, and so in one checkpoint. */
-  #install(old: Segment, mended: Segment, patches: readonly Patch[]): Promise<boolean> {
+  #install(old: Segment, repaired: Segment, patches: readonly Patch[]): Promise<boolean> {
     const { writer, state, segments } = this.#entry;
-    const { baseIndex, lastIndex } = mended.info;
+    const { baseIndex, lastIndex } = repaired.info;
     return writer.rewrite(() => {
       const isCurrent = segments.list.includes(old) && old.info.lastIndex === lastIndex;
       if (!this.isNeeded || !isCurrent || baseIndex < state.shape.firstIndex) return [];
-      segments.replace([old], [mended]);
+      segments.replace([old], [repaired]);
       state.rewritten(lastIndex);
       state.cleaning = patches.reduce(cleaningAfter, state.cleaning);
-      if (mended.salvageIndex === undefined) state.damagedSegments.delete(baseIndex);
+      if (repaired.salvageIndex === undefined) state.damagedSegments.delete(baseIndex);
       return [old];
     });
   }

@@ -2,7 +2,7 @@ import { groupNumber, present, SeededRandom } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { FRAME_HEADER_BYTES } from "../../core/frame.ts";
 import { encodeFrame } from "../../core/frame-codec.ts";
-import { framesOfBatches } from "../../core/mending/frames-of-batches.ts";
+import { framesOfBatches } from "../../core/range-repair/frames-of-batches.ts";
 import { FileSystemError } from "../../ports/file-system.ts";
 import type { RangeSource } from "../../ports/range-source.ts";
 import { nextPlace } from "../../testing/frames.ts";
@@ -17,7 +17,7 @@ import { FIXTURE_DIRECTORY, StoreFixture } from "../../testing/store-fixture.ts"
 import { inspectLogs } from "../recovery/log-inspector.ts";
 
 const group = groupNumber(1);
-const OPTIONS = { segmentBytes: 2_000, indexIntervalBytes: 256, mayMend: () => true };
+const OPTIONS = { segmentBytes: 2_000, indexIntervalBytes: 256, mayRepair: () => true };
 const COUNT = 40;
 const ALL = Array.from({ length: COUNT }, (_, offset) => offset);
 const frameAt = (offset: number, keyCount = COUNT) =>
@@ -57,12 +57,12 @@ class Replica {
     return this.fixture.store.view(group);
   }
 
-  get mender() {
-    return present(this.fixture.store.menders.of(group), "mender");
+  get repairer() {
+    return present(this.fixture.store.repairers.of(group), "mender");
   }
 
   get holes() {
-    return this.mender.holes.map(({ fromOffset, toOffset }) => [fromOffset, toOffset]);
+    return this.repairer.holes.map(({ fromOffset, toOffset }) => [fromOffset, toOffset]);
   }
 
   get state() {
@@ -70,7 +70,7 @@ class Replica {
   }
 
   get source(): RangeSource {
-    return { name: "a peer", fetch: (request) => this.mender.lend(request) };
+    return { name: "a peer", fetch: (request) => this.repairer.lend(request) };
   }
 
   /** The file and position of the frame that has an offset. */
@@ -97,8 +97,8 @@ class Replica {
     return verdicts.filter((verdict) => verdict !== "intact");
   }
 
-  mend(...peers: Replica[]) {
-    return this.mender.mend({ sources: peers.map(({ source }) => source), isCompacted: true });
+  repair(...peers: Replica[]) {
+    return this.repairer.repair({ sources: peers.map(({ source }) => source), isCompacted: true });
   }
 
   async clean(policy = EAGER_POLICY): Promise<boolean> {
@@ -113,7 +113,7 @@ class Replica {
 
   async expectIntact(cleanOffset = 0): Promise<void> {
     await this.restart();
-    expect([await this.scrub(), this.mender.isNeeded, this.state]).toEqual([[], false, "ready"]);
+    expect([await this.scrub(), this.repairer.isNeeded, this.state]).toEqual([[], false, "ready"]);
     await this.full.check(this.log, cleanOffset);
     await this.fixture.store.close();
     const report = await inspectLogs({ ...this.fixture.disk(), directory: FIXTURE_DIRECTORY });
@@ -131,7 +131,7 @@ describe("A damaged range", () => {
           ["damaged"],
           [[offset, offset + 1]],
         ]);
-        expect((await replica.mend(peer)).patches).toMatchObject([{ fromOffset: offset }]);
+        expect((await replica.repair(peer)).patches).toMatchObject([{ fromOffset: offset }]);
       }
     }
     await replica.expectIntact();
@@ -139,7 +139,7 @@ describe("A damaged range", () => {
 
   it("is repaired while a reader waits", async () => {
     const [replica, peer] = [await Replica.open(), await Replica.open()];
-    replica.fixture.store.menders.watch(() => void replica.mend(peer));
+    replica.fixture.store.repairers.watch(() => void replica.repair(peer));
     replica.flip(5);
     replica.flip(30, 3);
     expect(await replica.offsets()).toEqual(ALL);
@@ -152,7 +152,7 @@ describe("A damaged range", () => {
     c.flip(5);
     await a.scrub();
     expect(a.holes).toEqual([[4, 7]]);
-    expect((await a.mend(b, c)).patches.map(({ fromOffset }) => fromOffset)).toEqual([4, 5, 6]);
+    expect((await a.repair(b, c)).patches.map(({ fromOffset }) => fromOffset)).toEqual([4, 5, 6]);
     await a.expectIntact();
   });
 
@@ -161,10 +161,10 @@ describe("A damaged range", () => {
     for (const offset of [4, 5, 6]) replica.flip(offset);
     peer.flip(5);
     await replica.scrub();
-    await replica.mend(peer);
+    await replica.repair(peer);
     await replica.restart();
-    expect(replica.mender.isNeeded).toBe(true);
-    expect((await replica.mend(peer)).problems).toEqual(new Set(["a peer has no intact copy"]));
+    expect(replica.repairer.isNeeded).toBe(true);
+    expect((await replica.repair(peer)).problems).toEqual(new Set(["a peer has no intact copy"]));
     const read = (fromOffset: number) =>
       replica.log.readBatches({ fromOffset, endOffset: COUNT, maxBytes: 100_000 });
     expect(await read(0)).toMatchObject({ nextOffset: 5 });
@@ -185,7 +185,7 @@ describe("A damaged range", () => {
     );
     await replica.scrub();
     expect(replica.holes).toEqual([[7, 8]]);
-    await replica.mend(peer);
+    await replica.repair(peer);
     await replica.expectIntact();
   });
 
@@ -195,7 +195,7 @@ describe("A damaged range", () => {
     replica.fixture.fileSystem.observer = ({ operation, path }) => {
       if (operation === "read" && path === bad) throw new FileSystemError("EIO", operation, path);
     };
-    replica.fixture.store.menders.watch(() => void replica.mend(peer));
+    replica.fixture.store.repairers.watch(() => void replica.repair(peer));
     expect(await replica.offsets()).toEqual(ALL);
   });
 
@@ -203,14 +203,14 @@ describe("A damaged range", () => {
     const replica = await Replica.open();
     replica.fixture.fileSystem.damage(replica.placeOf(0).path, 30, Uint8Array.of(9));
     expect([await replica.scrub(), replica.holes]).toEqual([["damaged"], []]);
-    await replica.mend();
+    await replica.repair();
     await replica.expectIntact();
   });
 
   it("ends the replica when it is not applied, or repairs are off", async () => {
     const [behind, old] = [
       await Replica.open(),
-      await Replica.open(COUNT, { mayMend: () => false }),
+      await Replica.open(COUNT, { mayRepair: () => false }),
     ];
     behind.log.appliedIndex = 5;
     for (const replica of [behind, old]) {
@@ -228,7 +228,7 @@ describe("A damaged range", () => {
     peer.log.appliedIndex = 5;
     for (const offset of [4, 5]) replica.flip(offset);
     await replica.scrub();
-    await replica.mend(peer);
+    await replica.repair(peer);
     expect(replica.holes).toEqual([[5, 6]]);
   });
 
@@ -239,7 +239,7 @@ describe("A damaged range", () => {
     const frames = [keyedFrame({ ...nextPlace({ lastIndex: 0, nextOffset: 0 }, 2) }, [["a", "1"]])];
     const lent = { frames, cleanOffset: 0, tombstonesRemovedBelow: 0, endsRemovedBelow: 0 };
     const sources = [{ name: "a peer", fetch: () => Promise.resolve(lent) }];
-    const { problems } = await replica.mender.mend({ sources, isCompacted: false });
+    const { problems } = await replica.repairer.repair({ sources, isCompacted: false });
     expect(problems).toEqual(new Set(["a peer has other entries there"]));
   });
 
@@ -254,11 +254,11 @@ describe("A damaged range", () => {
       const survival = { random: new SeededRandom(disks.length), keep: 0.5 };
       disks.push({ fileSystem: fileSystem.afterPowerCut(survival), keyValue: keyValue.image() });
     };
-    await replica.mend(peer);
+    await replica.repair(peer);
     expect(disks.length).toBeGreaterThan(8);
     for (const disk of disks.slice()) {
       await (await replica.restart({}, disk)).scrub();
-      await replica.mend(peer);
+      await replica.repair(peer);
       await replica.expectIntact();
     }
   });
@@ -270,7 +270,7 @@ describe("A damaged range of a compacted log", () => {
     await peer.clean();
     replica.flip(5);
     expect([await replica.clean(), replica.holes]).toEqual([false, [[5, 6]]]);
-    await replica.mend(peer);
+    await replica.repair(peer);
     expect(await replica.offsets()).toEqual(ALL.filter((offset) => offset !== 5));
     await replica.expectIntact();
   });
@@ -284,10 +284,10 @@ describe("A damaged range of a compacted log", () => {
     );
     replica.fixture.fileSystem.damage(path, 70, Uint8Array.of(255));
     expect([await replica.scrub(), await peer.clean(lazy)]).toEqual([["damaged"], false]);
-    const { problems } = await replica.mend(peer);
+    const { problems } = await replica.repair(peer);
     expect(problems).toEqual(new Set(["a peer has to compact its log first"]));
     expect(await peer.clean(lazy)).toBe(true);
-    await replica.mend(peer);
+    await replica.repair(peer);
     await replica.expectIntact(COUNT);
   });
 });
