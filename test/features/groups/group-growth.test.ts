@@ -17,12 +17,12 @@ it("a group that begins at the latest record reads later partitions and topics f
 
   const seen: string[] = [];
   const open = () => {
-    const wishes = {
+    const subscriptions = {
       group: "billing",
       topicPrefixes: ["shop."],
       autoOffsetReset: "latest" as const,
     };
-    const consumer = log.consumer(wishes);
+    const consumer = log.consumer(subscriptions);
     const reading = (async () => {
       for await (const record of consumer) seen.push(record.text() ?? "");
     })();

@@ -11,7 +11,7 @@ export interface Issued {
   readonly key: string;
 }
 
-interface Wish {
+interface CertificateOptions {
   readonly name?: string;
   /** Default: the certificate signs itself. */
   readonly by?: Issued;
@@ -36,17 +36,20 @@ commonName=supplied
 `;
 
 /** Makes a CA's certificate with exact dates. It needs openssl. */
-export function issueAuthority(wish: Wish = {}): Issued {
-  return sign({ name: "authority", days: [-500, 3_000], ...wish }, "basicConstraints=CA:TRUE");
+export function issueAuthority(options: CertificateOptions = {}): Issued {
+  return sign({ name: "authority", days: [-500, 3_000], ...options }, "basicConstraints=CA:TRUE");
 }
 
 /** Makes a broker's or a client's certificate with exact dates. It needs openssl. */
-export function issue(wish: Wish): Issued {
-  const { hosts = "IP:127.0.0.1", purposes = "serverAuth,clientAuth" } = wish;
-  return sign(wish, `subjectAltName=${hosts}\nextendedKeyUsage=${purposes}`);
+export function issue(options: CertificateOptions): Issued {
+  const { hosts = "IP:127.0.0.1", purposes = "serverAuth,clientAuth" } = options;
+  return sign(options, `subjectAltName=${hosts}\nextendedKeyUsage=${purposes}`);
 }
 
-function sign({ name = "broker", by, key, days = [-1, 364] }: Wish, extensions: string): Issued {
+function sign(
+  { name = "broker", by, key, days = [-1, 364] }: CertificateOptions,
+  extensions: string,
+): Issued {
   const cwd = mkdtempSync(join(tmpdir(), "stratalog-authority-"));
   const openssl = (line: string) =>
     execFileSync("openssl", line.split(" "), { cwd, stdio: "pipe" });

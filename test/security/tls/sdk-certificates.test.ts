@@ -100,8 +100,8 @@ describe.skipIf(!canMakeCertificates("the SDK's certificates"))("a client", () =
     ["client-refused", valid, () => ({ by: theirs }), /probably refuses this client's certificate/],
   ])("names the problem %s on calls and streams", async (certificateProblem, broker, own, line) => {
     const { addresses } = (await start(issue(broker()))).cluster;
-    const wish = own();
-    const tls = { ca: ours.cert, ...(wish && issue(wish)) };
+    const subscription = own();
+    const tls = { ca: ours.cert, ...(subscription && issue(subscription)) };
     // Programs of earlier releases know these failures by their subcodes.
     const hangsUp = ["client-expired", "client-refused"].includes(certificateProblem);
     const subcode = hangsUp ? "hung-up" : "untrusted-certificate";

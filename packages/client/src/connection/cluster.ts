@@ -331,8 +331,8 @@ export class Cluster {
     const attemptMs = Math.min(READ_TIMEOUT_MS_MAX, firstMs * 2 ** (attempt - 1));
     let refusal: CodedError | undefined;
     let slowest: { readonly candidate: Candidate; readonly waitedMs: number } | undefined;
-    const wish = { brokerId: call.brokerId, rotates: call.order === "rotate" };
-    for (const candidate of this.#router.candidates(wish)) {
+    const preference = { brokerId: call.brokerId, rotates: call.order === "rotate" };
+    for (const candidate of this.#router.candidates(preference)) {
       this.scope.check(call.signal);
       const askedMs = clock.monotonicMs();
       const remainingMs = Math.max(1, deadlineMs - askedMs);

@@ -74,7 +74,7 @@ export class Router {
   }
 
   /** The ways for a call that any broker can serve, in the order in which to try them. */
-  candidates(wish: { readonly brokerId: number | undefined; readonly rotates: boolean }) {
+  candidates(preference: { readonly brokerId: number | undefined; readonly rotates: boolean }) {
     const { cache, brokers, route } = this.#options;
     const detours = new Map<string, BrokerRoute>();
     const names = new Map<number, string>();
@@ -97,14 +97,17 @@ export class Router {
       if (avoidsUnproven && !brokers.includes(name)) return "unproven";
       return isReachable === undefined ? "untried" : "failed";
     };
-    const first = wish.brokerId === undefined ? undefined : names.get(wish.brokerId);
+    const first = preference.brokerId === undefined ? undefined : names.get(preference.brokerId);
     const { ordered, skipped } = this.#order.candidates(
       // The entries take turns too, because the only relayed broker may be cut off from its peers.
       [...names.values(), ...(avoidsUnproven ? brokers : [])],
-      { first, rotates: wish.rotates, standingOf },
+      { first, rotates: preference.rotates, standingOf },
       this.#environment.clock.monotonicMs(),
     );
-    if (cache.clusterId !== undefined && (wish.rotates || avoidsUnproven || first !== undefined)) {
+    if (
+      cache.clusterId !== undefined &&
+      (preference.rotates || avoidsUnproven || first !== undefined)
+    ) {
       skipped.some((address) => this.#entries.at(address).check.probeIfDue());
     }
     const connectionTo = (name: string): Connection =>

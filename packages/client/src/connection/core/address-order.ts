@@ -45,7 +45,7 @@ export function mayBlameBroker({ code, details, retriable, outcomeUnknown }: Cod
   return (retriable || outcomeUnknown) && details["subcode"] !== SUBCODE.restoreUnfinished;
 }
 
-interface OrderWish {
+interface OrderPreference {
   readonly first: string | undefined;
   readonly rotates: boolean;
   readonly standingOf: (address: string) => Standing;
@@ -114,7 +114,7 @@ export class AddressOrder {
    */
   candidates(
     advertised: readonly string[],
-    { first, rotates, standingOf }: OrderWish,
+    { first, rotates, standingOf }: OrderPreference,
     nowMs: number,
   ): { readonly ordered: readonly string[]; readonly skipped: readonly string[] } {
     const shift = rotates && advertised.length > 0 ? this.#rotation++ % advertised.length : 0;

@@ -53,7 +53,7 @@ function attempt(command: GroupCommand): string {
 
 function join(
   memberId: MemberId,
-  wishes: { readonly topics?: string[]; readonly prefixes?: string[] },
+  subscriptions: { readonly topics?: string[]; readonly prefixes?: string[] },
   groupId = GROUP,
 ): string {
   return attempt({
@@ -63,8 +63,8 @@ function join(
     memberEpoch: 0,
     revision: 0,
     clientId: "test",
-    topics: wishes.topics ?? [],
-    prefixes: wishes.prefixes ?? [],
+    topics: subscriptions.topics ?? [],
+    prefixes: subscriptions.prefixes ?? [],
     sessionTimeoutMs: 45_000,
     rebalanceTimeoutMs: 60_000,
     assignor: "uniform",

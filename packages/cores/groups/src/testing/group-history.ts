@@ -5,7 +5,7 @@ import { ownedPartitionsOf } from "../core/owned-partitions.ts";
 import { GroupWorld } from "./group-world.ts";
 
 /** Subscriptions by number: names, prefixes, and both. */
-const WISHES = [
+const SUBSCRIPTIONS = [
   { topics: ["a"], prefixes: [] },
   { topics: ["a", "b"], prefixes: [] },
   { topics: ["b"], prefixes: [] },
@@ -98,14 +98,19 @@ function perform(world: GroupWorld, { what, member: number, choice, count }: Hap
   const member = world.members[number];
   const poller = world.pollers[number];
   const name = TOPICS[choice % TOPICS.length];
-  const wish = WISHES[choice % WISHES.length];
-  if (member === undefined || poller === undefined || name === undefined || wish === undefined)
+  const subscription = SUBSCRIPTIONS[choice % SUBSCRIPTIONS.length];
+  if (
+    member === undefined ||
+    poller === undefined ||
+    name === undefined ||
+    subscription === undefined
+  )
     return;
   switch (what) {
     case "join":
     case "lose-join":
-      member.topics = wish.topics;
-      member.prefixes = wish.prefixes;
+      member.topics = subscription.topics;
+      member.prefixes = subscription.prefixes;
       return world.join(member, { isNew: true, answer: what === "join" ? "heard" : "lost" });
     case "reconnect":
       if (member.isIn) world.join(member, { isNew: false, answer: choice < 40 ? "heard" : "lost" });
@@ -144,7 +149,7 @@ function perform(world: GroupWorld, { what, member: number, choice, count }: Hap
     case "follow-answer":
       return poller.carryOut();
     case "resubscribe":
-      poller.wish = wish;
+      poller.subscription = subscription;
       return;
     case "stop-poller":
       return world.stop(poller, choice < 50 ? "leave" : "crash");

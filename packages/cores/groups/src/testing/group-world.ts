@@ -99,8 +99,8 @@ export class GroupWorld {
   /** One heartbeat. With `answer` "lost" the group acts on it, but the member gets no response. */
   poll(poller: ModelPoller, answer: "heard" | "lost"): void {
     if (!poller.isIn) return;
-    const { wish, ...sent } = poller.nextPoll();
-    const subscription = wish && { ...wish, ...SETTINGS, assignor: this.#assignor };
+    const { subscription: wanted, ...sent } = poller.nextPoll();
+    const subscription = wanted && { ...wanted, ...SETTINGS, assignor: this.#assignor };
     const poll = { groupId: GROUP, ...sent, subscription };
     const { group, state } = this;
     const known = group?.members.get(poller.memberId);

@@ -3,14 +3,14 @@ import type { Poll, Polled } from "../core/commands/poll.ts";
 import type { PartitionKey } from "../core/partition-key.ts";
 
 /** What a member subscribes to. */
-export interface Wish {
+export interface Subscription {
   readonly topics: readonly string[];
   readonly prefixes: readonly string[];
 }
 
 /** A heartbeat as the member sends it. */
 export type ModelPoll = Pick<Poll, "memberId" | "memberEpoch" | "owned" | "isFull"> & {
-  readonly wish: Wish | undefined;
+  readonly subscription: Subscription | undefined;
 };
 
 /**
@@ -20,7 +20,7 @@ export type ModelPoll = Pick<Poll, "memberId" | "memberEpoch" | "owned" | "isFul
  */
 export class ModelPoller {
   memberId: MemberId;
-  wish: Wish = { topics: ["a"], prefixes: [] };
+  subscription: Subscription = { topics: ["a"], prefixes: [] };
   /** The member assumes that it is in the group, or is about to join. */
   isIn = false;
   /** The group removed the member, which does not know it. */
@@ -31,7 +31,7 @@ export class ModelPoller {
   #startCount = 0;
   /** The latest assignment, until the member has carried it out. */
   #heard: ReadonlySet<PartitionKey> | undefined;
-  #toldWish: Wish | undefined;
+  #toldSubscription: Subscription | undefined;
   #owesReport = false;
   #hasFailed = false;
 
@@ -67,12 +67,13 @@ export class ModelPoller {
     const isRepeating = this.#hasFailed || this.epoch === 0;
     // The protocol cannot tell an assignment that was lost from one that is not carried out yet.
     if (isRepeating) this.carryOut();
-    const wish = isRepeating || this.wish !== this.#toldWish ? this.wish : undefined;
+    const subscription =
+      isRepeating || this.subscription !== this.#toldSubscription ? this.subscription : undefined;
     const owned = isRepeating || this.#owesReport ? this.owned : undefined;
-    this.#toldWish = this.wish;
+    this.#toldSubscription = this.subscription;
     this.#owesReport = false;
-    const isFull = wish !== undefined && owned !== undefined;
-    return { memberId: this.memberId, memberEpoch: this.epoch, wish, owned, isFull };
+    const isFull = subscription !== undefined && owned !== undefined;
+    return { memberId: this.memberId, memberEpoch: this.epoch, subscription, owned, isFull };
   }
 
   /** Takes the answer to a heartbeat; undefined when it was lost. */

@@ -10,10 +10,10 @@ export function checkMoves(before: Group | undefined, after: Group | undefined):
   if (after === undefined || after.assignor !== "uniform") return;
   if (before === undefined || before.assignmentEpoch === after.assignmentEpoch) return;
   const members = [...after.members.values()];
-  const wishes = new Set(
+  const subscriptions = new Set(
     members.map(({ topics, prefixes = [] }) => JSON.stringify([topics, prefixes])),
   );
-  if (wishes.size !== 1) return;
+  if (subscriptions.size !== 1) return;
   const sizes = members.map(({ memberId }) => after.targets.get(memberId)?.size ?? 0);
   assert(Math.max(...sizes) - Math.min(...sizes) <= 1, "uniform shares differ by at most one");
   const previous = members.map(({ memberId }) => stillThere(before, after, memberId));

@@ -5,7 +5,7 @@ import { parameter, setParameters } from "../browser/route.ts";
 import { useShortcuts } from "../browser/shortcuts.ts";
 import { copyText } from "../browser/take-out.ts";
 import { apiSession } from "../data/api.ts";
-import { may, rightText, type Wish } from "../data/session.ts";
+import { may, rightText, type RequiredPermission } from "../data/session.ts";
 import { Icon, type IconName } from "./icon.tsx";
 
 const COPIED_MS = 1_500;
@@ -20,7 +20,7 @@ export interface ButtonProps {
   /** A read-only console leaves the button out. */
   changesCluster?: boolean;
   /** Without these rights the button is disabled, and its title says why. */
-  needs?: readonly Wish[];
+  needs?: readonly RequiredPermission[];
   onClick: () => void;
 }
 
@@ -35,7 +35,7 @@ export function Button({
   onClick,
 }: ButtonProps) {
   if (changesCluster === true && apiSession.isReadOnly) return null;
-  const missing = needs?.find((wish) => !may(...wish));
+  const missing = needs?.find((permission) => !may(...permission));
   const name = variant === "icon" ? label : undefined;
   return (
     <button

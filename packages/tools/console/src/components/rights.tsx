@@ -1,12 +1,12 @@
 import type { ComponentChildren } from "preact";
-import { may, rightText, session, type Wish } from "../data/session.ts";
+import { may, rightText, session, type RequiredPermission } from "../data/session.ts";
 import { PageHead } from "./layout.tsx";
 import { EmptyState } from "./notes.tsx";
 import { ClientText } from "./texts.tsx";
 
 /** Shows its children if the viewer has a right. Otherwise it names the right, and they load nothing. */
 export function IfAllowed(props: {
-  to: Wish;
+  to: RequiredPermission;
   /** The heading, when the children are a whole page. */
   title?: string;
   children: ComponentChildren;

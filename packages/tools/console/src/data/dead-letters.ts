@@ -9,7 +9,7 @@ import { type ApiCall, CALLS_PER_REQUEST, callApi, callInOrder, demandUnlocked }
 import { membersInTheWay } from "./groups.ts";
 import { lookUpBounds, placesOf } from "./offsets.ts";
 import { recordInRequest } from "./sending.ts";
-import { may, type Wish } from "./session.ts";
+import { may, type RequiredPermission } from "./session.ts";
 
 /** A letter takes two calls. */
 const CHUNK_LETTERS = CALLS_PER_REQUEST / 2;
@@ -34,8 +34,8 @@ export interface Mailbox {
 }
 
 /** What sending letters back takes. Without the commit, each try would send a letter once more. */
-export function redriveWishes(topic: string, origin?: string): readonly Wish[] {
-  const produce: Wish = origin === undefined ? ["produce"] : ["produce", origin];
+export function redrivePermissions(topic: string, origin?: string): readonly RequiredPermission[] {
+  const produce: RequiredPermission = origin === undefined ? ["produce"] : ["produce", origin];
   return [["fetch", topic], ["commitOffsets", redriveGroupOf(topic)], produce];
 }
 

@@ -11,7 +11,7 @@ import type {
 } from "@stratalog/protocol";
 import type { PlaceInTopic } from "../core/record-row.ts";
 import { type ApiJson, type ApiRequest, callApi } from "./api.ts";
-import { may, type Wish } from "./session.ts";
+import { may, type RequiredPermission } from "./session.ts";
 
 /** A broker waits half of a call's time for a partition without a leader. */
 const DESCRIBE_TIMEOUT_MS = 4_000;
@@ -42,10 +42,10 @@ export interface QueueOverview {
 }
 
 /** An operation on a queue needs a right on the group of its name, and one on its topic. */
-export function queueWishes(
+export function queuePermissions(
   operation: "handleJobs" | "manageQueue",
   { name, topic }: QueueName,
-): readonly [Wish, Wish] {
+): readonly [RequiredPermission, RequiredPermission] {
   return [
     [operation, name],
     ["fetch", topic],

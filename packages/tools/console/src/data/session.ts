@@ -20,7 +20,7 @@ export interface TabSession {
 }
 
 /** An operation and the topic or group that it acts on; without a name, on at least one. */
-export type Wish = readonly [operation: Operation, name?: string];
+export type RequiredPermission = readonly [operation: Operation, name?: string];
 
 export const session = new Observable<TabSession>({ stage: "starting" });
 let isRefreshing = false;
@@ -51,7 +51,7 @@ export function showLogIn(): void {
  * Whether the brokers would allow something. Pages ask first, because every refused call is
  * audited. The decision stays with the brokers.
  */
-export function may(...[operation, name]: Wish): boolean {
+export function may(...[operation, name]: RequiredPermission): boolean {
   const index = session.value.viewer?.rights?.index;
   const { right, resource } = NEEDS[operation];
   if (index === undefined || right === undefined) return true;
@@ -61,7 +61,7 @@ export function may(...[operation, name]: Wish): boolean {
 }
 
 /** The right that a wish needs, such as "read on topic orders". */
-export function rightText(...[operation, name]: Wish): string {
+export function rightText(...[operation, name]: RequiredPermission): string {
   const { right, resource } = NEEDS[operation];
   if (resource === "cluster") return `${right} on the cluster`;
   return name === undefined ? `${right} on a ${resource}` : `${right} on ${resource} ${name}`;

@@ -2,7 +2,7 @@ import { userOfUnnamed } from "@stratalog/base";
 import type { OffsetAnswer, OpenTransaction, TransactionSummary } from "@stratalog/protocol";
 import { answered, callApi } from "./api.ts";
 import { offsetAnswers, placesOf } from "./offsets.ts";
-import { session, type Wish } from "./session.ts";
+import { session, type RequiredPermission } from "./session.ts";
 
 const LIST_TIMEOUT_MS = 3_000;
 const STATE_ORDER = ["open", "committing", "aborting", "idle"];
@@ -42,10 +42,10 @@ function byUrgency(a: TransactionSummary, b: TransactionSummary): number {
 }
 
 /** The right that an operation on an id needs. The owner of an unnamed id needs none. */
-export function transactionWishes(
+export function transactionPermissions(
   operation: "describeTransaction" | "endTransaction",
   id: string,
-): readonly Wish[] {
+): readonly RequiredPermission[] {
   const owner = userOfUnnamed(id);
   return owner !== undefined && owner === session.value.viewer?.user ? [] : [[operation, id]];
 }

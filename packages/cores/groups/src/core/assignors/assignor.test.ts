@@ -30,7 +30,7 @@ function member(
 }
 
 const counts = fc.array(fc.integer({ min: 1, max: 12 }), { minLength: 1, maxLength: 3 });
-const wishes = fc.array(fc.subarray([...topicNames], { minLength: 1 }), {
+const subscriptions = fc.array(fc.subarray([...topicNames], { minLength: 1 }), {
   minLength: 1,
   maxLength: 8,
 });
@@ -42,9 +42,9 @@ function sizesOf(targets: Targets): number[] {
 describe.each(["uniform", "range"] as const)("the %s assignor", (name) => {
   it("gives every subscribed partition to exactly one subscribed member, deterministically", () => {
     fc.assert(
-      fc.property(counts, wishes, (partitionCounts, memberWishes) => {
+      fc.property(counts, subscriptions, (partitionCounts, memberSubscriptions) => {
         const topics = topicsOf(partitionCounts);
-        const members = memberWishes.map((names, index) => member(index, names));
+        const members = memberSubscriptions.map((names, index) => member(index, names));
         const targets = assign(name, { members, topics });
         expect(assign(name, { members, topics })).toEqual(targets);
         const given = [...targets.values()].flatMap((partitions) => [...partitions]);
@@ -101,9 +101,9 @@ describe("the uniform assignor", () => {
 
   it("stays even enough when members want different topics: no single move would help", () => {
     fc.assert(
-      fc.property(counts, wishes, (partitionCounts, memberWishes) => {
+      fc.property(counts, subscriptions, (partitionCounts, memberSubscriptions) => {
         const topics = topicsOf(partitionCounts);
-        const members = memberWishes.map((names, index) => member(index, names));
+        const members = memberSubscriptions.map((names, index) => member(index, names));
         const targets = assign("uniform", { members, topics });
         for (const giver of members) {
           const given = targets.get(giver.memberId) ?? new Set();

@@ -6,7 +6,7 @@ import { batchLength, handleMemberBatch } from "./member-batch.ts";
 
 const groupId = "billing";
 const topics = { byName: () => ({ topicId: "orders", partitionCount: 200 }) };
-const wish = {
+const subscription = {
   clientId: "test",
   topics: ["orders"],
   sessionTimeoutMs: 45_000,
@@ -19,12 +19,18 @@ const of = (number) => ({
   memberEpoch: 0,
   owned: new Set(),
 });
-const join = (number, rest?) => ({ type: "join", ...of(number), revision: 0, ...wish, ...rest });
+const join = (number, rest?) => ({
+  type: "join",
+  ...of(number),
+  revision: 0,
+  ...subscription,
+  ...rest,
+});
 const poll = (number, rest?) => ({
   type: "poll",
   ...of(number),
   isFull: true,
-  subscription: { ...wish, ...rest },
+  subscription: { ...subscription, ...rest },
 });
 const leave = (number) => ({ type: "leave", ...of(number) });
 const many = (length, make) => Array.from({ length }, (_, number) => make(number));

@@ -6,7 +6,12 @@ import { partitionLabel } from "../../core/cluster-overview.ts";
 import { countText } from "../../core/count-text.ts";
 import { exactFilter } from "../../core/filter-syntax.ts";
 import type { PlacedRecord, RecordRow } from "../../core/record-row.ts";
-import { loadMailbox, type Mailbox, nextLetter, redriveWishes } from "../../data/dead-letters.ts";
+import {
+  loadMailbox,
+  type Mailbox,
+  nextLetter,
+  redrivePermissions,
+} from "../../data/dead-letters.ts";
 import { rightText } from "../../data/session.ts";
 import { Button, Segments } from "../../components/controls.tsx";
 import { openDialog } from "../../components/dialog.tsx";
@@ -58,7 +63,7 @@ export function MailboxPage({ topic }: { topic: string }) {
             variant="primary"
             icon="back"
             label="Send all back"
-            needs={redriveWishes(topic)}
+            needs={redrivePermissions(topic)}
             isDisabled={mailbox.waitingCount === 0}
             onClick={() => openDialog(<SendAllDialog mailbox={mailbox} />)}
           />
@@ -165,7 +170,7 @@ function LetterActions({ mailbox, record }: { mailbox: Mailbox; record: PlacedRe
         changesCluster
         icon="back"
         label="Send back"
-        needs={redriveWishes(mailbox.topic, letter.topic)}
+        needs={redrivePermissions(mailbox.topic, letter.topic)}
         onClick={() =>
           openDialog(<SendOneDialog mailbox={mailbox} record={record} letter={letter} />)
         }

@@ -4,7 +4,7 @@ import { setParameters } from "../../browser/route.ts";
 import { inWorker } from "../../browser/worker-client.ts";
 import { placeText, type PlaceInTopic } from "../../core/record-row.ts";
 import { durationText, exactDurationText } from "../../core/time-text.ts";
-import { type LiveQueue, loadJob, queueWishes } from "../../data/queues.ts";
+import { type LiveQueue, loadJob, queuePermissions } from "../../data/queues.ts";
 import { Button, CopyButton } from "../../components/controls.tsx";
 import { openDialog } from "../../components/dialog.tsx";
 import { DetailList, SidePanel } from "../../components/layout.tsx";
@@ -61,7 +61,7 @@ export function JobPanel({ queue, place }: { queue: LiveQueue; place: PlaceInTop
 
 function JobDetails({ queue, job }: { queue: LiveQueue; job: QueuedJob }) {
   const { state, failure, lock, progress, backoffMs, attempts = queue.attempts } = job;
-  const needs = queueWishes("handleJobs", queue);
+  const needs = queuePermissions("handleJobs", queue);
   const CancelDialog = state === "locked" ? AbortJobDialog : CancelJobDialog;
   const isDue = state === "delayed" || state === "retrying";
   return (

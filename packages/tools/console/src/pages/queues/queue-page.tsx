@@ -6,7 +6,7 @@ import {
   type LiveQueue,
   loadQueue,
   type QueueOverview,
-  queueWishes,
+  queuePermissions,
 } from "../../data/queues.ts";
 import { may } from "../../data/session.ts";
 import { Button } from "../../components/controls.tsx";
@@ -80,7 +80,7 @@ function FoundQueue({ listed, tab }: { listed: QueueDescription; tab: string }) 
   const loaded = useLoaded(() => loadQueue(listed), [], QUEUE_POLL_MS);
   const state = loaded.data;
   const queue = state?.queue ?? listed;
-  const [onQueue, onTopic] = queueWishes("handleJobs", queue);
+  const [onQueue, onTopic] = queuePermissions("handleJobs", queue);
   return (
     <>
       <PageHead
@@ -153,7 +153,7 @@ function QueueActions({ state: { queue, counts } }: { state: QueueOverview }) {
           changesCluster
           icon="play"
           label="Resume"
-          needs={queueWishes("manageQueue", queue)}
+          needs={queuePermissions("manageQueue", queue)}
           onClick={() => openDialog(<PauseDialog queue={queue} resumes />)}
         />
       )}
@@ -161,7 +161,7 @@ function QueueActions({ state: { queue, counts } }: { state: QueueOverview }) {
         changesCluster
         icon={queue.paused ? "play" : "pause"}
         label={queue.paused ? "Resume" : "Pause"}
-        needs={queueWishes("manageQueue", queue)}
+        needs={queuePermissions("manageQueue", queue)}
         onClick={() => openDialog(<PauseDialog queue={queue} resumes={queue.paused} />)}
       />
       <Button
@@ -169,7 +169,7 @@ function QueueActions({ state: { queue, counts } }: { state: QueueOverview }) {
         variant="primary"
         icon="back"
         label="Revive dead jobs"
-        needs={queueWishes("handleJobs", queue)}
+        needs={queuePermissions("handleJobs", queue)}
         isDisabled={counts.dead === 0}
         onClick={() => openDialog(<ReviveDialog queue={queue} />)}
       />

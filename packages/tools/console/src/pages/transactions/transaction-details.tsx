@@ -4,7 +4,7 @@ import { linkTo } from "../../browser/route.ts";
 import { visible } from "../../core/byte-text.ts";
 import { durationText } from "../../core/time-text.ts";
 import { callApi } from "../../data/api.ts";
-import { transactionWishes } from "../../data/transactions.ts";
+import { transactionPermissions } from "../../data/transactions.ts";
 import { Button } from "../../components/controls.tsx";
 import { FormDialog, openDialog } from "../../components/dialog.tsx";
 import { Badge, showToast, type Tone } from "../../components/notes.tsx";
@@ -51,7 +51,7 @@ export function AbortButton(props: {
       changesCluster
       variant={props.variant}
       label="Abort"
-      needs={transactionWishes("endTransaction", id)}
+      needs={transactionPermissions("endTransaction", id)}
       isDisabled={state !== "open"}
       onClick={() => openDialog(<AbortDialog id={id} />)}
     />

@@ -3,7 +3,7 @@ import { useLoaded } from "../../browser/loading.ts";
 import { linkTo } from "../../browser/route.ts";
 import { exactDurationText } from "../../core/time-text.ts";
 import { callApi } from "../../data/api.ts";
-import { transactionWishes } from "../../data/transactions.ts";
+import { transactionPermissions } from "../../data/transactions.ts";
 import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
 import { PageHead, Stat } from "../../components/layout.tsx";
 import { Callout, EmptyState, LoadNote } from "../../components/notes.tsx";
@@ -32,10 +32,10 @@ const COLUMNS: readonly TableColumn<TopicPartitions>[] = [
 ];
 
 export function TransactionPage({ id }: { id: string }) {
-  const [wish] = transactionWishes("describeTransaction", id);
-  if (wish === undefined) return <AllowedTransaction id={id} />;
+  const [permission] = transactionPermissions("describeTransaction", id);
+  if (permission === undefined) return <AllowedTransaction id={id} />;
   return (
-    <IfAllowed to={wish} title={id}>
+    <IfAllowed to={permission} title={id}>
       <AllowedTransaction id={id} />
     </IfAllowed>
   );
