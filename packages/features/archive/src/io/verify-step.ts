@@ -35,18 +35,18 @@ export async function verifyStep(
   if (offset >= endOffset) return result();
   if (offset === startOffset) faults.push(...(await restorePointFaults(stored, state)));
   const deadlineMs = clock.monotonicMs() + DOWNLOADS_MS;
-  const stretch = folderRangeAt(stored.place, state, offset);
-  const page = await stored.page(stretch.folder, offset, LISTED_OBJECTS);
-  const objects = page.filter((object) => object.endOffset <= stretch.endOffset);
+  const wanted = folderRangeAt(stored.place, state, offset);
+  const page = await stored.page(wanted.folder, offset, LISTED_OBJECTS);
+  const objects = page.filter((object) => object.endOffset <= wanted.endOffset);
   const hasMore = objects.length === LISTED_OBJECTS;
   const listedAt = offset;
   const has = (one: StoredObject): boolean => one.firstOffset <= offset && offset < one.endOffset;
-  while ((offset = skipGap(state, offset)) < stretch.endOffset) {
+  while ((offset = skipGap(state, offset)) < wanted.endOffset) {
     const object = objects.find(has);
     if (object === undefined) {
       // The object may be on the next page of the listing.
       if (hasMore && offset > listedAt) break;
-      const gap = gapAt(offset, stretch, objects);
+      const gap = gapAt(offset, wanted, objects);
       faults.push(gap);
       offset = gap.endOffset;
       continue;
@@ -84,11 +84,11 @@ async function checkObject(
   }
 }
 
-function gapAt(fromOffset: number, stretch: FolderRange, objects: readonly StoredObject[]) {
+function gapAt(fromOffset: number, range: FolderRange, objects: readonly StoredObject[]) {
   const starts = objects.map(({ firstOffset }) => firstOffset).filter((at) => at > fromOffset);
-  const endOffset = Math.min(stretch.endOffset, ...starts);
-  const object = `${stretch.folder}${fixedHex(endOffset)}-`;
-  const message = `the archive has no object with offsets ${fromOffset} to ${endOffset - 1} in ${stretch.folder}`;
+  const endOffset = Math.min(range.endOffset, ...starts);
+  const object = `${range.folder}${fixedHex(endOffset)}-`;
+  const message = `the archive has no object with offsets ${fromOffset} to ${endOffset - 1} in ${range.folder}`;
   return { object, isMissing: true, isMark: false, fromOffset, endOffset, message };
 }
 

@@ -1,7 +1,7 @@
 import type { PositionRange } from "./piece-table.ts";
 
 /** The frames of a segment from one row of its index to the next. */
-export interface Stretch<Segment> {
+export interface IndexInterval<Segment> {
   readonly segment: Segment;
   readonly position: number;
   readonly endPosition: number;
@@ -27,7 +27,7 @@ export interface PlannedScan<Segment> {
 /** Reading and verifying this many unwanted bytes costs about as much as another read. */
 const GAP_BYTES_MAX = 8 * 1024;
 /** A larger stretch ends with a large frame, which is not read for the small ones before it. */
-const SMALL_STRETCH_BYTES_MAX = 32 * 1024;
+const SMALL_INTERVAL_BYTES_MAX = 32 * 1024;
 const SMALL_FRAMES_BYTES = 8 * 1024;
 const JOINED_BYTES_MAX = 256 * 1024;
 /** A plan ends with the read that reaches this size. */
@@ -37,12 +37,12 @@ const PLAN_BYTES_MAX = 4 * 1024 * 1024;
  * Plans the reads for ascending or descending offsets, in their order. `stretches` are those of the
  * first offsets. Later offsets are included as long as they lie in the last stretch.
  */
-export function joinStretches<Segment>(
+export function joinIntervals<Segment>(
   offsets: readonly number[],
-  stretches: readonly Stretch<Segment>[],
+  intervals: readonly IndexInterval<Segment>[],
 ): readonly PlannedScan<Segment>[] {
   const reads: PlannedScan<Segment>[] = [];
-  let previous: Stretch<Segment> | undefined;
+  let previous: IndexInterval<Segment> | undefined;
   let [plannedBytes, at] = [0, 0];
   for (const offset of offsets) {
     const last = reads.at(-1);
@@ -50,47 +50,47 @@ export function joinStretches<Segment>(
       last.offsets.push(offset);
       continue;
     }
-    while (at < stretches.length && !holds(stretches[at] as Stretch<Segment>, offset)) at++;
-    const stretch = stretches[at];
-    if (stretch === undefined || plannedBytes >= PLAN_BYTES_MAX) break;
-    const { segment, position, endPosition, firstIndex, endIndex } = stretch;
+    while (at < intervals.length && !holds(intervals[at] as IndexInterval<Segment>, offset)) at++;
+    const interval = intervals[at];
+    if (interval === undefined || plannedBytes >= PLAN_BYTES_MAX) break;
+    const { segment, position, endPosition, firstIndex, endIndex } = interval;
     const isOneFrame = endIndex - firstIndex === 1;
     const sizeBytes = endPosition - position;
-    if (last && !last.isLarge && canJoin(last, stretch)) {
+    if (last && !last.isLarge && canJoin(last, interval)) {
       last.position = Math.min(last.position, position);
       last.endPosition = Math.max(last.endPosition, endPosition);
       last.blockBytes = last.endPosition - last.position;
       last.offsets.push(offset);
     } else {
-      const blockBytes = isOneFrame || !isLarge(stretch) ? sizeBytes : SMALL_FRAMES_BYTES;
+      const blockBytes = isOneFrame || !isLarge(interval) ? sizeBytes : SMALL_FRAMES_BYTES;
       const read = { segment, position, endPosition, blockBytes, offsets: [offset] };
-      reads.push({ ...read, isLarge: isLarge(stretch) });
+      reads.push({ ...read, isLarge: isLarge(interval) });
     }
     plannedBytes += sizeBytes;
-    previous = stretch;
+    previous = interval;
   }
   for (const read of reads) read.offsets.sort((a, b) => a - b);
   return reads;
 }
 
-function holds({ baseOffset, endOffset }: Stretch<unknown>, offset: number): boolean {
+function holds({ baseOffset, endOffset }: IndexInterval<unknown>, offset: number): boolean {
   return baseOffset <= offset && offset < endOffset;
 }
 
 /** Whether a stretch is worth reading in pieces. */
 export function isLarge({ position, endPosition }: PositionRange): boolean {
-  return endPosition - position > SMALL_STRETCH_BYTES_MAX;
+  return endPosition - position > SMALL_INTERVAL_BYTES_MAX;
 }
 
-function canJoin<Segment>(read: PlannedScan<Segment>, stretch: Stretch<Segment>): boolean {
-  if (read.segment !== stretch.segment || isLarge(stretch)) return false;
+function canJoin<Segment>(read: PlannedScan<Segment>, interval: IndexInterval<Segment>): boolean {
+  if (read.segment !== interval.segment || isLarge(interval)) return false;
   const gapBytes = Math.max(
-    stretch.position - read.endPosition,
-    read.position - stretch.endPosition,
+    interval.position - read.endPosition,
+    read.position - interval.endPosition,
   );
   const sizeBytes = Math.max(
-    stretch.endPosition - read.position,
-    read.endPosition - stretch.position,
+    interval.endPosition - read.position,
+    read.endPosition - interval.position,
   );
   return gapBytes <= GAP_BYTES_MAX && sizeBytes <= JOINED_BYTES_MAX;
 }

@@ -43,7 +43,7 @@ export interface CompactionFilterRules
 }
 
 /** Consecutive frames that share one row of a segment's index. */
-export interface Stretch {
+export interface FrameInterval {
   readonly index: number;
   readonly baseOffset: number;
   sizeBytes: number;
@@ -55,7 +55,7 @@ export interface Stretch {
 /** What stays of a block. It covers the same indexes and offsets. */
 export interface FilteredBlock {
   readonly bytes: Uint8Array;
-  readonly stretches: readonly Stretch[];
+  readonly intervals: readonly FrameInterval[];
   readonly lastIndex: number;
   readonly nextOffset: number;
   readonly isChanged: boolean;

@@ -20,7 +20,7 @@ export async function writeCleanedSegment(
   const { generation, createdMs, pace } = options;
   const { index, ...bounds } = layOut(blocks);
   const identity = context.nextIdentity();
-  const hasAllTimes = blocks.every(({ stretches }) => stretches.every((one) => one.hasAllTimes));
+  const hasAllTimes = blocks.every(({ intervals }) => intervals.every((one) => one.hasAllTimes));
   const info: SegmentInfo = {
     ...bounds,
     createdMs,
@@ -47,15 +47,15 @@ export async function writeCleanedSegment(
 }
 
 function layOut(blocks: readonly FilteredBlock[]) {
-  const { index: baseIndex, baseOffset } = present(blocks[0]?.stretches[0], "first frame");
+  const { index: baseIndex, baseOffset } = present(blocks[0]?.intervals[0], "first frame");
   const { lastIndex, nextOffset } = present(blocks.at(-1), "last block");
   const index = new SparseIndex(baseIndex, baseOffset);
   let sizeBytes = SEGMENT_HEADER_BYTES;
   let maxTimestampMs = -1;
-  for (const stretch of blocks.flatMap((block) => block.stretches)) {
-    index.addFrame(stretch, sizeBytes, maxTimestampMs);
-    sizeBytes += stretch.sizeBytes;
-    maxTimestampMs = Math.max(maxTimestampMs, stretch.maxTimestampMs);
+  for (const interval of blocks.flatMap((block) => block.intervals)) {
+    index.addFrame(interval, sizeBytes, maxTimestampMs);
+    sizeBytes += interval.sizeBytes;
+    maxTimestampMs = Math.max(maxTimestampMs, interval.maxTimestampMs);
   }
   return { index, baseIndex, baseOffset, lastIndex, nextOffset, sizeBytes, maxTimestampMs };
 }

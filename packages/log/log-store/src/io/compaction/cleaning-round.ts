@@ -165,7 +165,7 @@ export class CleaningRound {
       await pace.admit(sizeBytes);
       for (const block of await filter.apply(blocks)) {
         if (block.lastIndex + 1 !== endIndex) throw misplaced(path, endIndex - 1);
-        endIndex = present(block.stretches[0], "stretch").index;
+        endIndex = present(block.intervals[0], "stretch").index;
         yield block;
       }
       this.#readBytes += sizeBytes;

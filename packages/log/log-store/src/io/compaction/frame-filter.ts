@@ -27,7 +27,7 @@ import type {
   CompactionFilter,
   CompactionFilterRules,
   FilteredBlock,
-  Stretch,
+  FrameInterval,
 } from "../../ports/compaction-filter.ts";
 import { frameTimestamp, lacksTime } from "../segments/segment-scan.ts";
 
@@ -234,9 +234,9 @@ function encodeBlock(
   frames: readonly Frame[],
   { group, indexIntervalBytes }: CompactionFilterRules,
   arena: Arena,
-): Pick<FilteredBlock, "bytes" | "stretches"> {
+): Pick<FilteredBlock, "bytes" | "intervals"> {
   const bytes = arena.take(frames.reduce((sum, frame) => sum + frame.byteLength, 0));
-  const stretches: Stretch[] = [];
+  const intervals: FrameInterval[] = [];
   let position = 0;
   for (const frame of frames) {
     const { index, baseOffset, payload, byteLength } = frame;
@@ -245,14 +245,14 @@ function encodeBlock(
     position += byteLength;
     const maxTimestampMs = frameTimestamp(frame);
     const hasAllTimes = !lacksTime(frame);
-    const last = stretches.at(-1);
+    const last = intervals.at(-1);
     if (last === undefined || last.sizeBytes >= indexIntervalBytes) {
-      stretches.push({ index, baseOffset, sizeBytes: byteLength, maxTimestampMs, hasAllTimes });
+      intervals.push({ index, baseOffset, sizeBytes: byteLength, maxTimestampMs, hasAllTimes });
     } else {
       last.sizeBytes += byteLength;
       last.maxTimestampMs = Math.max(last.maxTimestampMs, maxTimestampMs);
       last.hasAllTimes &&= hasAllTimes;
     }
   }
-  return { bytes, stretches };
+  return { bytes, intervals };
 }

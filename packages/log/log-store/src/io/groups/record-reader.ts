@@ -2,7 +2,7 @@ import { assert, CodedError } from "@stratalog/base";
 import { compressionTypeOf, type PickedRecord, pickRecords } from "@stratalog/record-batch";
 import type { Frame } from "../../core/frame.ts";
 import type { GroupState } from "../../core/group-state.ts";
-import { joinStretches, type PlannedScan } from "../../core/record-plan.ts";
+import { joinIntervals, type PlannedScan } from "../../core/record-plan.ts";
 import { hasRecords } from "../segments/batch-collector.ts";
 import type { GroupReader } from "./group-reader.ts";
 import { readPieces } from "../pieces/read-pieces.ts";
@@ -106,7 +106,7 @@ export class RecordReader {
       const ranges = await segment.rangesOf(isBackwards ? own.toReversed() : own);
       return (isBackwards ? ranges.toReversed() : ranges).map((range) => ({ segment, ...range }));
     });
-    const reads = joinStretches(kept, (await Promise.all(found)).flat());
+    const reads = joinIntervals(kept, (await Promise.all(found)).flat());
     return reads.map(
       (read) => () => (read.isLarge ? this.#readLarge(read) : this.#readPlanned(read)),
     );

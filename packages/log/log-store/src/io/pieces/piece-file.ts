@@ -52,9 +52,9 @@ export class PieceFile {
   }
 
   /** The table of a large stretch. Without a valid one, the build returns to that stretch. */
-  async tableOf(stretch: PositionRange): Promise<PieceTable | undefined> {
-    const table = await this.#readTable(stretch);
-    if (table === undefined) this.#coveredBytes = Math.min(this.#coveredBytes, stretch.position);
+  async tableOf(range: PositionRange): Promise<PieceTable | undefined> {
+    const table = await this.#readTable(range);
+    if (table === undefined) this.#coveredBytes = Math.min(this.#coveredBytes, range.position);
     return table;
   }
 
@@ -107,12 +107,12 @@ export class PieceFile {
     const start = this.#coveredBytes;
     const tables: PieceTable[] = [];
     let end = start;
-    for (const stretch of await this.#index.rangesFrom(start)) {
-      if (stretch.endIndex > lastIndex + 1 || end - start >= STEP_BYTES || this.#isClosed) break;
-      if (isLarge(stretch) && (await this.#readTable(stretch)) === undefined) {
-        tables.push(...(await this.#makeTable(stretch)));
+    for (const range of await this.#index.rangesFrom(start)) {
+      if (range.endIndex > lastIndex + 1 || end - start >= STEP_BYTES || this.#isClosed) break;
+      if (isLarge(range) && (await this.#readTable(range)) === undefined) {
+        tables.push(...(await this.#makeTable(range)));
       }
-      end = stretch.endPosition;
+      end = range.endPosition;
     }
     const { isSealed, sizeBytes } = this.#segment.info;
     // A finished segment gets a header even without tables, so that no later start reads its index.

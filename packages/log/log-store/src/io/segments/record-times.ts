@@ -20,7 +20,7 @@ import { frameTimestamp, lacksTime } from "./segment-scan.ts";
 /** How far a record is taken to be ahead of its segment's end at most: Kafka 4's default bound. */
 const AHEAD_MS_MAX = 3_600_000;
 /** Bytes that are read at once, and between two rows. Their batches are decoded in one turn. */
-const STRETCH_BYTES = 256 * 1024;
+const INTERVAL_BYTES = 256 * 1024;
 
 /** What a search by time needs of a segment. */
 export interface SegmentTimes {
@@ -46,7 +46,7 @@ class ScannedTimes implements SegmentTimes {
     if (frame.index <= this.lastIndex) return;
     if (position >= this.#nextRowPosition) {
       this.#rows.addFrame(frame, position, this.maxTimestampMs);
-      this.#nextRowPosition = position + STRETCH_BYTES;
+      this.#nextRowPosition = position + INTERVAL_BYTES;
     }
     this.maxTimestampMs = Math.max(this.maxTimestampMs, newestTimeOf(frame));
     this.lastIndex = lastIndexOf(frame);
@@ -91,7 +91,7 @@ async function scanRest(
 ): Promise<void> {
   let missing: Compression | undefined;
   const key = { by: "index", index: times.lastIndex + 1 } as const;
-  await segment.scanFrom(key, { blockBytes: STRETCH_BYTES }, (frame, position) => {
+  await segment.scanFrom(key, { blockBytes: INTERVAL_BYTES }, (frame, position) => {
     const codec = missingCodecOf(frame);
     if (codec === undefined || tried.includes(codec)) times.add(frame, position);
     else missing = codec;
