@@ -17,7 +17,8 @@ const [FIRST_PORT, END_PORT, BLOCK_PORTS] = [32_000, 32_768, 32];
 export class Network {
   readonly peers = new PeerLinks();
   readonly addresses = { external: [] as string[], kafka: [] as string[] };
-  readonly #doors: { brokerId: number; listener: string; proxy: TcpBalancer; port: number }[] = [];
+  readonly #entrances: { brokerId: number; listener: string; proxy: TcpBalancer; port: number }[] =
+    [];
 
   /** Changes the plans of brokers that have not started, so that they advertise the proxies. */
   static async around(cluster: ProcessCluster, { connects, carriers, faults }: NetworkPlan) {
@@ -31,7 +32,7 @@ export class Network {
       for (const listener of ["external", "kafka"] as const) {
         const port = ++lastPort;
         const proxy = await TcpBalancer.start([port], carriers && { carry: carriers[listener] });
-        network.#doors.push({ brokerId: plan.id, listener, proxy, port });
+        network.#entrances.push({ brokerId: plan.id, listener, proxy, port });
         network.addresses[listener].push(proxy.address);
         settings[`listeners.${listener}.port`] = port;
         settings[`listeners.${listener}.advertised.port`] = isHidden ? ++lastPort : proxy.port;
@@ -45,8 +46,8 @@ export class Network {
       if (plan.id <= 3) seeds.push(`${plan.id}@127.0.0.1:${port}`);
     }
     if (isHidden) {
-      const doors = network.#doors.filter(({ listener }) => listener === "external");
-      const balancer = await TcpBalancer.start(doors.map(({ proxy }) => proxy.port));
+      const entrances = network.#entrances.filter(({ listener }) => listener === "external");
+      const balancer = await TcpBalancer.start(entrances.map(({ proxy }) => proxy.port));
       network.addresses.external = [balancer.address];
     }
     return network;
@@ -54,12 +55,12 @@ export class Network {
 
   /** Breaks the clients' connections to a broker, until the returned function is called. */
   cutClients(id: number): () => void {
-    const doors = this.#doors.filter(({ brokerId }) => brokerId === id);
-    for (const { proxy } of doors) {
+    const entrances = this.#entrances.filter(({ brokerId }) => brokerId === id);
+    for (const { proxy } of entrances) {
       proxy.ports = [];
       proxy.cut();
     }
-    return () => doors.forEach(({ proxy, port }) => (proxy.ports = [port]));
+    return () => entrances.forEach(({ proxy, port }) => (proxy.ports = [port]));
   }
 }
 

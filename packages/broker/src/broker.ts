@@ -17,7 +17,7 @@ import {
   StoredMetadata,
 } from "@stratalog/controller";
 import { countStart } from "@stratalog/data-directory";
-import { HttpDoor } from "@stratalog/gateways";
+import { HttpAuthenticator } from "@stratalog/gateways";
 import { LeaderTable, type ReplicaRegistry } from "@stratalog/replicas";
 import { BrokerAccess } from "./access/broker-access.ts";
 import { readAdministrator } from "./access/read-administrator.ts";
@@ -108,7 +108,7 @@ class RunningBroker implements Broker {
   readonly #status = new BrokerStatus();
   readonly #metrics = new BrokerMetrics();
   readonly #leaders: LeaderTable;
-  readonly #httpDoor = new HttpDoor();
+  readonly #httpAuthenticator = new HttpAuthenticator();
   readonly #webConsole: BrokerConsole;
   readonly #gate = new ClusterGate();
   readonly #ready: Deferred<void> = deferred();
@@ -129,7 +129,7 @@ class RunningBroker implements Broker {
     this.brokerId = brokerId(config.nodeId);
     this.#config = config;
     this.#leaders = new LeaderTable(environment.steadyTime.clock);
-    this.#webConsole = new BrokerConsole(environment, config, this.#httpDoor);
+    this.#webConsole = new BrokerConsole(environment, config, this.#httpAuthenticator);
     this.#stops = new StopSequence(STOP_ORDER, environment.logger);
     const { clock } = environment;
     this.#environment = {
@@ -175,7 +175,7 @@ class RunningBroker implements Broker {
       stops: this.#stops,
     };
     this.#status.watchMembership(() => storage.directory.identity.clusterId !== undefined);
-    const http = await openHttpPort(early, this.#status, this.#webConsole, this.#httpDoor);
+    const http = await openHttpPort(early, this.#status, this.#webConsole, this.#httpAuthenticator);
     this.#stops.add("exposure warning", warnOfExposure({ listeners, ...steadyTime, logger }));
     const peers = this.#createPeers(storage);
     const own = { environment: this.#environment, config: this.#config, stops: this.#stops };
@@ -414,7 +414,7 @@ class RunningBroker implements Broker {
     });
     this.#clientPorts = listener;
     this.#webConsole.open(listener.services, peers);
-    this.#httpDoor.open(listener.services);
+    this.#httpAuthenticator.open(listener.services);
     const graceMs = this.#config.limits.shutdownTimeoutMs * CALL_GRACE_SHARE;
     // Added before the start: the second port may fail to bind after the first was bound.
     this.#stops.add("client port", () => listener.stop(graceMs));

@@ -11,7 +11,7 @@ import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { FaultyProxy } from "../../kit/faults/faulty-proxy.ts";
 import { TcpBalancer } from "../../kit/faults/tcp-balancer.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
-import { clientOf } from "./doors.ts";
+import { clientOf } from "./entrances.ts";
 
 const topic = "orders";
 const record = { topic, key: "a", value: 1 };

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { TcpBalancer } from "../../kit/faults/tcp-balancer.ts";
-import { clientOf } from "./doors.ts";
+import { clientOf } from "./entrances.ts";
 
 it("clients send and replay, whichever of their connections get to it", async () => {
   await using cluster = await ProcessCluster.create({ brokers: 3 });

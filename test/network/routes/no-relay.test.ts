@@ -3,7 +3,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { releasedProgram } from "../../kit/repository/releases.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { STRATA } from "../../kit/strata/strata-program.ts";
-import { clientOf, type Doors, startBehindDoors } from "./doors.ts";
+import { clientOf, type Entrances, startBehindEntrances } from "./entrances.ts";
 
 const CLUSTERS = [
   {
@@ -22,10 +22,10 @@ const CLUSTERS = [
 ].filter(({ program }) => program !== undefined);
 
 describe.each(CLUSTERS)("brokers $name", ({ program, settings, reason, code }) => {
-  let rig: Doors;
+  let rig: Entrances;
 
   beforeAll(async () => {
-    rig = await startBehindDoors({ brokers: 3, program, settings });
+    rig = await startBehindEntrances({ brokers: 3, program, settings });
   });
   beforeEach(() => rig.shut());
   afterAll(() => rig?.stop());

@@ -7,13 +7,13 @@ import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { TcpBalancer } from "../../kit/faults/tcp-balancer.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
-import { clientOf, type Doors, startBehindDoors } from "./doors.ts";
+import { clientOf, type Entrances, startBehindEntrances } from "./entrances.ts";
 import { startDroppingPort } from "./dropping-port.ts";
 
-let rig: Doors;
+let rig: Entrances;
 
 beforeAll(async () => {
-  rig = await startBehindDoors({ brokers: 3 });
+  rig = await startBehindEntrances({ brokers: 3 });
 });
 beforeEach(() => rig.open());
 afterAll(() => rig?.stop());

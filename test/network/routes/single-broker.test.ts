@@ -7,7 +7,7 @@ import { releasedProgram } from "../../kit/repository/releases.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { RunningProgram } from "../../kit/strata/strata-process.ts";
 import { STRATA } from "../../kit/strata/strata-program.ts";
-import { clientOf, type Doors, startBehindDoors } from "./doors.ts";
+import { clientOf, type Entrances, startBehindEntrances } from "./entrances.ts";
 import { startDroppingPort } from "./dropping-port.ts";
 
 const PROGRAMS = [
@@ -16,10 +16,10 @@ const PROGRAMS = [
 ].filter((row): row is [string, string] => row[1] !== undefined);
 
 describe.each(PROGRAMS)("a broker of %s whose advertised address is dead", (_name, program) => {
-  let rig: Doors;
+  let rig: Entrances;
 
   beforeAll(async () => {
-    rig = await startBehindDoors({ brokers: 1, program });
+    rig = await startBehindEntrances({ brokers: 1, program });
     await rig.shut();
   });
   afterAll(() => rig?.stop());

@@ -13,7 +13,7 @@ import { LINT } from "../../../scripts/run-program.mjs";
 import { checkComments } from "./rules/comments-rule.ts";
 import { checkCores } from "./rules/core-rule.ts";
 import { checkDocuments } from "./rules/documents-rule.ts";
-import { checkDoors } from "./rules/doors-rule.ts";
+import { checkEffects } from "./rules/effects-rule.ts";
 import { checkLayers } from "./rules/layers-rule.ts";
 import { checkLinks } from "../../kit/repository/check-links.ts";
 import { checkNames } from "./rules/names-rule.ts";
@@ -172,7 +172,7 @@ describe("the core rule", () => {
 
 describe("the doors rule", () => {
   const check = (path: string, text: string): readonly string[] =>
-    problems(checkDoors(repository({ [path]: text })));
+    problems(checkEffects(repository({ [path]: text })));
 
   it.each([
     ["setTimeout(f, 1);", "Timers port"],

@@ -7,7 +7,7 @@ import { LAYERS, npmNameOf } from "./layers.ts";
 import { checkComments } from "./rules/comments-rule.ts";
 import { checkCores } from "./rules/core-rule.ts";
 import { checkDocuments } from "./rules/documents-rule.ts";
-import { checkDoors } from "./rules/doors-rule.ts";
+import { checkEffects } from "./rules/effects-rule.ts";
 import { checkIndex } from "./rules/index-rule.ts";
 import { checkFolderLayers } from "./rules/folder-layers-rule.ts";
 import { checkKit } from "./rules/kit-rule.ts";
@@ -71,7 +71,7 @@ describe("the repository", () => {
   });
 
   it("causes effects only through the doors made for them", () => {
-    expect(report(checkDoors(tree))).toBe("");
+    expect(report(checkEffects(tree))).toBe("");
   });
 
   it("has no test whose random choices escape TEST_SEED", () => {

@@ -1,5 +1,5 @@
 import { silentLogger } from "@stratalog/base";
-import { HttpDoor, HttpListener } from "@stratalog/gateways";
+import { HttpAuthenticator, HttpListener } from "@stratalog/gateways";
 import type { Services } from "@stratalog/services";
 import { expect, it, onTestFinished } from "vitest";
 import { loadBrokerConfig } from "../config/load-broker-config.ts";
@@ -16,7 +16,7 @@ it("a console beyond loopback is served while the cluster enforces access", asyn
     ...nodeEnvironment(config, { logger: silentLogger }),
     readConsoleFile: () => Promise.resolve(new Uint8Array()),
   };
-  const webConsole = new BrokerConsole(environment, config, new HttpDoor());
+  const webConsole = new BrokerConsole(environment, config, new HttpAuthenticator());
   const { pages, site } = webConsole;
   const listener = new HttpListener({
     host: "127.0.0.1",

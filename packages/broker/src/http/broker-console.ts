@@ -2,7 +2,7 @@ import { CodedError, FIRST_FEATURE_LEVELS, present } from "@stratalog/base";
 import {
   ConsoleRelay,
   ConsoleSite,
-  type HttpDoor,
+  type HttpAuthenticator,
   type Pages,
   plain,
   type Site,
@@ -35,7 +35,11 @@ export class BrokerConsole {
   #relay: ConsoleRelay | undefined;
   #services: Services | undefined;
 
-  constructor(environment: Environment, { webConsole }: BrokerConfig, door: HttpDoor) {
+  constructor(
+    environment: Environment,
+    { webConsole }: BrokerConfig,
+    authenticator: HttpAuthenticator,
+  ) {
     this.#environment = environment;
     this.pages = webConsole === undefined ? { "/": () => plain(404, IS_OFF) } : {};
     if (webConsole === undefined) return;
@@ -43,9 +47,9 @@ export class BrokerConsole {
       ...webConsole,
       readFile: (name) => environment.readConsoleFile(name),
       registry: registryOf(environment, webConsole),
-      demandRead: (request, topic) => door.demand(request, "fetch", topic),
+      demandRead: (request, topic) => authenticator.demand(request, "fetch", topic),
       admit: async (request, operation) => {
-        const principal = await door.admit(request, operation);
+        const principal = await authenticator.admit(request, operation);
         const relay = present(this.#relay, "the console opens before the door");
         return (broker, call) => relay.call(principal, broker, call);
       },

@@ -12,12 +12,12 @@ afterEach(async () => {
 });
 
 async function serve(pages: Pages): Promise<string> {
-  const door = { demand: () => Promise.resolve() };
+  const authenticator = { demand: () => Promise.resolve() };
   const listener = new HttpListener({
     host: "127.0.0.1",
     port: 0,
     pages,
-    door,
+    authenticator,
     logger: silentLogger,
   });
   stops.push(() => listener.stop());

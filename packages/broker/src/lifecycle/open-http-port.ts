@@ -1,4 +1,4 @@
-import type { HttpDoor } from "@stratalog/gateways";
+import type { HttpAuthenticator } from "@stratalog/gateways";
 import type { BrokerConsole } from "../http/broker-console.ts";
 import { type BrokerHealth, brokerPages } from "../http/broker-pages.ts";
 import type { BrokerDependencies } from "./broker-dependencies.ts";
@@ -8,7 +8,7 @@ export async function openHttpPort(
   deps: Pick<BrokerDependencies, "environment" | "config" | "metrics" | "stops">,
   health: BrokerHealth,
   webConsole: BrokerConsole,
-  door: HttpDoor,
+  authenticator: HttpAuthenticator,
 ): Promise<number> {
   const { environment, config, metrics, stops } = deps;
   const { host, port, tls } = config.listeners.http;
@@ -18,7 +18,7 @@ export async function openHttpPort(
     port,
     tls,
     pages: { ...brokerPages(health, metrics), ...webConsole.pages },
-    door,
+    authenticator,
     site: webConsole.site,
     logger: environment.logger.child({ part: "http" }),
     connectionsMax: config.limits.httpConnections,

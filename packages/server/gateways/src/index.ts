@@ -9,7 +9,7 @@ export { LISTENER_LIMITS, type ListenerLimits } from "./grpc/grpc-listener.ts";
 export { createGrpcPort, type GrpcPortOptions } from "./grpc/grpc-port.ts";
 export type { RelayTunnels } from "./grpc/relay/relay-tunnels.ts";
 export { serveTunnels } from "./grpc/relay/serve-tunnels.ts";
-export { HttpDoor } from "./http/http-door.ts";
+export { HttpAuthenticator } from "./http/http-authenticator.ts";
 export {
   HttpListener,
   type HttpListenerOptions,

@@ -34,7 +34,7 @@ export function checkReach(tree: SourceTree): readonly Violation[] {
   const dead = [...files.keys()]
     .filter((path) => !reached.has(path))
     .map((path) => ({ path, problem: "no file imports this one" }));
-  return [...dead, ...[...files.values()].flatMap(checkTestingDoor)];
+  return [...dead, ...[...files.values()].flatMap(checkTestingImports)];
 }
 
 function targetsOf(file: TextFile): readonly string[] {
@@ -43,7 +43,7 @@ function targetsOf(file: TextFile): readonly string[] {
     .map(({ specifier }) => new URL(specifier, `file:///${file.path}`).pathname.slice(1));
 }
 
-function checkTestingDoor(file: TextFile): readonly Violation[] {
+function checkTestingImports(file: TextFile): readonly Violation[] {
   const mayUseTesting =
     /\.test\.ts$|\/testing\/|^(?:test|lab|bench|scripts)\/|\/simulator\/src\/|\.config\.ts$/.test(
       file.path,

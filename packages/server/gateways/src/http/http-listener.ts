@@ -25,7 +25,7 @@ import { followCertificates, type ListenerTls, tlsServerOptions } from "../socke
 import { logRefusedConnection } from "../sockets/refused-connection.ts";
 import { failureStatus } from "./failure-status.ts";
 import { HttpConnections } from "./http-connections.ts";
-import type { HttpDoor } from "./http-door.ts";
+import type { HttpAuthenticator } from "./http-authenticator.ts";
 import { type HttpPath, isPathOf, PATH_OPERATIONS } from "./path-operations.ts";
 
 /** Response of a page. */
@@ -55,7 +55,7 @@ export interface HttpListenerOptions {
   readonly port: number;
   readonly pages: Pages;
   /** Without a door, pages that need a right fail. */
-  readonly door?: Pick<HttpDoor, "demand">;
+  readonly authenticator?: Pick<HttpAuthenticator, "demand">;
   /** Default: other paths are not found. */
   readonly site?: Site | undefined;
   readonly logger: Logger;
@@ -228,11 +228,11 @@ export class HttpListener {
   }
 
   async #page(path: HttpPath, request: IncomingMessage): Promise<Page> {
-    const { pages, door } = this.#options;
+    const { pages, authenticator } = this.#options;
     const operation = PATH_OPERATIONS[path];
     try {
       if (!NEEDS[operation].isPublic)
-        await present(door, "there is a door").demand(request, operation);
+        await present(authenticator, "there is a door").demand(request, operation);
     } catch (error) {
       if (!CodedError.is(error)) throw error;
       const failure = failureStatus(error);

@@ -5,9 +5,9 @@ import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { TcpBalancer } from "../../kit/faults/tcp-balancer.ts";
 import { STRATA } from "../../kit/strata/strata-program.ts";
 
-export type Doors = Awaited<ReturnType<typeof startBehindDoors>>;
+export type Entrances = Awaited<ReturnType<typeof startBehindEntrances>>;
 
-interface DoorOptions {
+interface EntranceOptions {
   readonly brokers: 1 | 3;
   readonly program?: string;
   readonly settings?: Readonly<Record<string, string | number>>;
@@ -17,24 +17,31 @@ interface DoorOptions {
  * Starts brokers that each advertise a proxy, their door. `entry` is one more proxy, which leads to
  * broker 1. The topic `orders` has a partition for each broker.
  */
-export async function startBehindDoors({ brokers, program = STRATA, settings }: DoorOptions) {
+export async function startBehindEntrances({
+  brokers,
+  program = STRATA,
+  settings,
+}: EntranceOptions) {
   const cluster = await ProcessCluster.create({ brokers, settings });
-  const doors = await Promise.all(cluster.brokers.map(() => TcpBalancer.start()));
+  const entrances = await Promise.all(cluster.brokers.map(() => TcpBalancer.start()));
   const entry = await TcpBalancer.start();
-  const stop = () => Promise.all([cluster, entry, ...doors].map((it) => it[Symbol.asyncDispose]()));
+  const stop = () =>
+    Promise.all([cluster, entry, ...entrances].map((it) => it[Symbol.asyncDispose]()));
   /** Lets each door lead to a port, or hang up, and ends its connections. */
   const leadTo = async (portOf: (id: number) => number | undefined): Promise<void> => {
-    for (const [at, door] of doors.entries()) {
+    for (const [at, entrance] of entrances.entries()) {
       const port = portOf(at + 1);
-      door.ports = port === undefined ? [] : [port];
+      entrance.ports = port === undefined ? [] : [port];
     }
-    await Promise.all(doors.map((door) => door.hangUp()));
+    await Promise.all(entrances.map((entrance) => entrance.hangUp()));
   };
   const portOf = (id: number): number => cluster.broker(id).plan.clientPort;
   try {
     for (const [at, broker] of cluster.brokers.entries()) {
       broker.program = program;
-      Object.assign(broker.plan.settings, { "listeners.client.advertised.port": doors[at].port });
+      Object.assign(broker.plan.settings, {
+        "listeners.client.advertised.port": entrances[at].port,
+      });
     }
     entry.ports = [portOf(1)];
     await leadTo(portOf);
@@ -46,7 +53,7 @@ export async function startBehindDoors({ brokers, program = STRATA, settings }: 
     throw error;
   }
   const [open, shut] = [() => leadTo(portOf), () => leadTo(() => undefined)];
-  return { cluster, doors, entry, portOf, leadTo, open, shut, stop };
+  return { cluster, entrances, entry, portOf, leadTo, open, shut, stop };
 }
 
 /** A client that is closed after the running test, with the warnings that it has logged. */

@@ -3,15 +3,15 @@ import { Socket } from "node:net";
 import { grantsOf, SecuredCluster } from "@stratalog/services/testing";
 import { expect, it } from "vitest";
 import { fakeServices } from "../testing/running-port.ts";
-import { HttpDoor } from "./http-door.ts";
+import { HttpAuthenticator } from "./http-authenticator.ts";
 
 it("a page that is asked for before the services exist gets their rights and quotas", async () => {
-  const door = new HttpDoor();
-  const scrape = () => door.demand(new IncomingMessage(new Socket()), "describeCluster");
+  const authenticator = new HttpAuthenticator();
+  const scrape = () => authenticator.demand(new IncomingMessage(new Socket()), "describeCluster");
   const early = scrape();
   const { services, cluster } = await fakeServices();
   const secured = await SecuredCluster.of(cluster);
-  door.open(services);
+  authenticator.open(services);
   await expect(early).rejects.toMatchObject({ code: "AUTHENTICATION_FAILED" });
   const anonymous = await secured.user("anonymous", {
     granted: grantsOf("describe cluster"),

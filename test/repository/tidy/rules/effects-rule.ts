@@ -7,7 +7,7 @@ import {
 } from "../../../kit/repository/source-tree.ts";
 
 /** An effect and the only places that may cause it. */
-interface Door {
+interface Effect {
   readonly what: string;
   readonly pattern: RegExp;
   readonly in: "import" | "code";
@@ -18,7 +18,7 @@ interface Door {
 
 const BROWSER_TIME = "packages/tools/console/src/browser/browser-time.ts";
 
-const DOORS: readonly Door[] = [
+const EFFECTS: readonly Effect[] = [
   {
     what: "the machine's timers",
     pattern: /\b(?:setTimeout|setInterval|setImmediate)\s*\(/,
@@ -118,25 +118,25 @@ const DOORS: readonly Door[] = [
 ];
 
 /** Effects pass only through the doors made for them. */
-export function checkDoors(tree: SourceTree): readonly Violation[] {
+export function checkEffects(tree: SourceTree): readonly Violation[] {
   return productionFiles(tree).flatMap((file) => {
-    const doors = DOORS.filter(
-      (door) => !door.allowed.some((allowed) => file.path.startsWith(allowed)),
+    const effects = EFFECTS.filter(
+      (effect) => !effect.allowed.some((allowed) => file.path.startsWith(allowed)),
     );
     const inCode = codeLines(file).flatMap((text, index) =>
-      doors
-        .filter((door) => door.in === "code" && door.pattern.test(text))
-        .map((door) => ({ path: file.path, line: index + 1, problem: describe(door) })),
+      effects
+        .filter((effect) => effect.in === "code" && effect.pattern.test(text))
+        .map((effect) => ({ path: file.path, line: index + 1, problem: describe(effect) })),
     );
     const inImports = importsOf(file).flatMap(({ specifier, line }) =>
-      doors
-        .filter((door) => door.in === "import" && door.pattern.test(specifier))
-        .map((door) => ({ path: file.path, line, problem: describe(door) })),
+      effects
+        .filter((effect) => effect.in === "import" && effect.pattern.test(specifier))
+        .map((effect) => ({ path: file.path, line, problem: describe(effect) })),
     );
     return [...inCode, ...inImports];
   });
 }
 
-function describe(door: Door): string {
-  return `${door.what} may not be used here: ${door.instead}`;
+function describe(effect: Effect): string {
+  return `${effect.what} may not be used here: ${effect.instead}`;
 }

@@ -14,7 +14,7 @@ const PAGE_TIMEOUT_MS = 10_000;
  * Checks who sends an HTTP request. The port listens a moment before the services exist, so
  * requests wait for `open`. Refusals are CodedErrors.
  */
-export class HttpDoor {
+export class HttpAuthenticator {
   readonly #services = deferred<Services>();
   /** The principal of each connection's requests without a token. */
   readonly #socketPrincipals = new WeakMap<Socket, Principal>();
