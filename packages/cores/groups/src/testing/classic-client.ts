@@ -5,14 +5,14 @@ import type {
   PlainAnswer,
   Ticket,
 } from "../core/classic/classic-requests.ts";
-import { bytesOf, type ClassicDesk, joinRequest } from "./classic-desk.ts";
+import { bytesOf, type ClassicHarness, joinRequest } from "./classic-harness.ts";
 
 /** Partitions that the members of a model group share. */
 export const CLASSIC_PARTITIONS = 6;
 
 /** A consumer that joins, syncs and reacts to refusals as Kafka's clients do. */
 export class ClassicClient {
-  readonly #desk: ClassicDesk;
+  readonly #harness: ClassicHarness;
   readonly #instanceId: string | undefined;
   readonly #version: { readonly canJoinTwice: boolean; readonly canSkipAssignment: boolean };
   #memberId = "" as MemberId;
@@ -23,8 +23,8 @@ export class ClassicClient {
   /** Partitions that it reads; undefined while it has no assignment. */
   owned: readonly number[] | undefined;
 
-  constructor(desk: ClassicDesk, number: number) {
-    this.#desk = desk;
+  constructor(harness: ClassicHarness, number: number) {
+    this.#harness = harness;
     this.#instanceId = number === 0 ? "static" : undefined;
     this.#version = { canJoinTwice: number !== 1, canSkipAssignment: number !== 2 };
   }
@@ -44,7 +44,7 @@ export class ClassicClient {
     const ticket = this.#joining ?? this.#syncing;
     this.#forget();
     if (connection === "closed" && ticket !== undefined) {
-      this.#desk.act((group) => group.disconnect(ticket));
+      this.#harness.act((group) => group.disconnect(ticket));
     }
   }
 
@@ -52,21 +52,22 @@ export class ClassicClient {
     if (!this.isUp) return;
     const identity = this.#identity;
     this.crash("closed");
-    this.#desk.act((group) => group.leave([identity]));
+    this.#harness.act((group) => group.leave([identity]));
   }
 
   /** Reads the answers that have arrived. */
   poll(): void {
     const lost = this.#joining ?? this.#syncing;
-    if (lost !== undefined && this.#desk.lost.has(lost)) return this.#rejoin("ILLEGAL_GENERATION");
-    const joined = this.#desk.joins.get(this.#joining ?? -1);
+    if (lost !== undefined && this.#harness.lost.has(lost))
+      return this.#rejoin("ILLEGAL_GENERATION");
+    const joined = this.#harness.joins.get(this.#joining ?? -1);
     if (joined !== undefined) {
       if (!joined.ok && joined.memberId !== undefined) this.#memberId = joined.memberId;
       if (joined.ok) this.#sync(joined);
       else this.#rejoin(joined.code);
       return;
     }
-    const synced = this.#desk.syncs.get(this.#syncing ?? -1);
+    const synced = this.#harness.syncs.get(this.#syncing ?? -1);
     if (synced === undefined) return;
     if (!synced.ok) return this.#rejoin(synced.code);
     this.#syncing = undefined;
@@ -78,13 +79,13 @@ export class ClassicClient {
 
   heartbeat(): void {
     if (this.owned === undefined) return;
-    this.#react(this.#desk.act((group) => group.heartbeat(this.#committer)));
+    this.#react(this.#harness.act((group) => group.heartbeat(this.#committer)));
   }
 
   /** Whether the coordinator lets it commit. */
   commit(): boolean {
     if (this.owned === undefined) return false;
-    const answer = this.#desk.act((group) => group.commit(this.#committer));
+    const answer = this.#harness.act((group) => group.commit(this.#committer));
     this.#react(answer);
     return answer.ok;
   }
@@ -109,7 +110,7 @@ export class ClassicClient {
     this.#syncing = undefined;
     const timeouts = { sessionTimeoutMs: 10_000, rebalanceTimeoutMs: 20_000 };
     const request = joinRequest({ ...this.#identity, ...this.#version, ...timeouts });
-    this.#joining = this.#desk.join(request);
+    this.#joining = this.#harness.join(request);
   }
 
   #sync(joined: ClassicJoined): void {
@@ -123,7 +124,7 @@ export class ClassicClient {
       const own = all.filter((partition) => partition % members.length === index);
       return { memberId: member.memberId, assignment: bytesOf(`${generation}|${own.join()}`) };
     });
-    this.#syncing = this.#desk.sync({ ...this.#committer, assignments });
+    this.#syncing = this.#harness.sync({ ...this.#committer, assignments });
   }
 
   #forget(): void {

@@ -7,7 +7,7 @@ import { assert } from "@stratalog/base";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { CLASSIC_PARTITIONS, ClassicClient } from "./classic-client.ts";
-import { CLASSIC_GROUP, ClassicDesk } from "./classic-desk.ts";
+import { CLASSIC_GROUP, ClassicHarness } from "./classic-harness.ts";
 
 const HISTORIES = 600;
 /** Simulated time in which every member must have its partitions after the last fault. */
@@ -41,14 +41,14 @@ const happening = fc.record({
 
 /** One group, its clients, and what they have seen. */
 class ClassicWorld {
-  readonly desk: ClassicDesk;
+  readonly harness: ClassicHarness;
   readonly clients: readonly ClassicClient[];
   readonly #readers = new Map<string, number>();
   readonly #committed = new Map<number, number>();
 
   constructor(initialDelayMs: number) {
-    this.desk = new ClassicDesk({ initialDelayMs });
-    this.clients = [0, 1, 2, 3].map((number) => new ClassicClient(this.desk, number));
+    this.harness = new ClassicHarness({ initialDelayMs });
+    this.clients = [0, 1, 2, 3].map((number) => new ClassicClient(this.harness, number));
   }
 
   perform(what: What, number: number, durationMs: number): void {
@@ -57,12 +57,12 @@ class ClassicWorld {
     else if (what === "poll") client.poll();
     else if (what === "heartbeat") client.heartbeat();
     else if (what === "commit") this.#commit(client);
-    else if (what === "commit-log") this.desk.commit();
-    else if (what === "advance") this.desk.advance(durationMs);
+    else if (what === "commit-log") this.harness.commit();
+    else if (what === "advance") this.harness.advance(durationMs);
     else if (what === "leave") client.leave();
     else if (what === "close") client.crash("closed");
     else if (what === "hang") client.crash("hangs");
-    else this.desk.failOver();
+    else this.harness.failOver();
     this.#check();
   }
 
@@ -70,11 +70,11 @@ class ClassicWorld {
   settle(): void {
     for (let second = 0; second < SETTLE_SECONDS_MAX; second++) {
       for (const client of this.clients) {
-        this.desk.commit();
+        this.harness.commit();
         client.poll();
         client.heartbeat();
       }
-      this.desk.advance(1_000);
+      this.harness.advance(1_000);
       this.#check();
     }
     const up = this.clients.filter(({ isUp }) => isUp);
@@ -90,15 +90,15 @@ class ClassicWorld {
   #commit(client: ClassicClient): void {
     const [partition] = client.owned ?? [];
     if (partition === undefined || !client.commit()) return;
-    const offset = this.desk.nowMs;
+    const offset = this.harness.nowMs;
     const offsets = [{ topic: "orders", partition, offset, metadata: "" }];
     const commit = { type: "commit-offsets", groupId: CLASSIC_GROUP, isClassic: true } as const;
-    expect(this.desk.run({ ...commit, offsets })).toBeUndefined();
+    expect(this.harness.run({ ...commit, offsets })).toBeUndefined();
     this.#committed.set(partition, offset);
   }
 
   #checkOffset(partition: number, offset: number): void {
-    const offsets = [...(this.desk.state.groups.get(CLASSIC_GROUP)?.offsets ?? [])];
+    const offsets = [...(this.harness.state.groups.get(CLASSIC_GROUP)?.offsets ?? [])];
     const stored = offsets.find(([key]) => key.endsWith(`:${partition}`))?.[1].offset;
     assert(stored === offset, `offset ${offset} of partition ${partition} became ${stored}`);
   }

@@ -1,5 +1,5 @@
 import type { ClassicJoined, JoinClassic, Ticket } from "../core/classic/classic-requests.ts";
-import { bytesOf, type ClassicDesk, joinRequest } from "./classic-desk.ts";
+import { bytesOf, type ClassicHarness, joinRequest } from "./classic-harness.ts";
 
 /** The fields by which a member identifies itself in a request. */
 export function identityOf({ memberId, generation }: ClassicJoined) {
@@ -7,15 +7,15 @@ export function identityOf({ memberId, generation }: ClassicJoined) {
 }
 
 /** Steps of the members of a classic group. `desk` returns the desk of the running test. */
-export function classicSteps(desk: () => ClassicDesk) {
+export function classicSteps(harness: () => ClassicHarness) {
   function join(changes: Partial<JoinClassic> = {}): Ticket {
-    return desk().join(joinRequest(changes));
+    return harness().join(joinRequest(changes));
   }
 
   /** The answer of a JoinGroup that succeeded. */
   function joined(ticket: Ticket): ClassicJoined {
-    desk().commit();
-    const answer = desk().joins.get(ticket);
+    harness().commit();
+    const answer = harness().joins.get(ticket);
     if (answer?.ok !== true) {
       throw new Error(`join ${ticket} was answered ${JSON.stringify(answer)}`);
     }
@@ -23,8 +23,8 @@ export function classicSteps(desk: () => ClassicDesk) {
   }
 
   function codeOf(ticket: Ticket): string | undefined {
-    desk().commit();
-    const answer = desk().joins.get(ticket) ?? desk().syncs.get(ticket);
+    harness().commit();
+    const answer = harness().joins.get(ticket) ?? harness().syncs.get(ticket);
     return answer === undefined || answer.ok ? undefined : answer.code;
   }
 
@@ -33,12 +33,12 @@ export function classicSteps(desk: () => ClassicDesk) {
     const assignments = leader.members.map(({ memberId }) => {
       return { memberId, assignment: bytesOf(`for ${memberId}`) };
     });
-    return desk().sync({ ...identityOf(leader), assignments });
+    return harness().sync({ ...identityOf(leader), assignments });
   }
 
   function assignmentOf(ticket: Ticket): string | undefined {
-    desk().commit();
-    const answer = desk().syncs.get(ticket);
+    harness().commit();
+    const answer = harness().syncs.get(ticket);
     return answer?.ok === true ? answer.assignment : undefined;
   }
 
@@ -53,14 +53,14 @@ export function classicSteps(desk: () => ClassicDesk) {
       for (const member of members) {
         if (member.memberId === member.leaderId) assign(member);
       }
-      for (const member of members) desk().sync({ ...identityOf(member), assignments: [] });
-      desk().commit();
+      for (const member of members) harness().sync({ ...identityOf(member), assignments: [] });
+      harness().commit();
     }
     return members;
   }
 
   const heartbeat = (member: ClassicJoined) =>
-    desk().act((group) => group.heartbeat(identityOf(member)));
+    harness().act((group) => group.heartbeat(identityOf(member)));
 
   return { join, joined, codeOf, assign, assignmentOf, stableGroup, heartbeat };
 }

@@ -1,24 +1,24 @@
 import type { MemberId } from "@stratalog/base";
 import { beforeEach, describe, expect, it } from "vitest";
-import { bytesOf, CLASSIC_GROUP, ClassicDesk } from "../../testing/classic-desk.ts";
+import { bytesOf, CLASSIC_GROUP, ClassicHarness } from "../../testing/classic-harness.ts";
 import { classicSteps, identityOf } from "../../testing/classic-steps.ts";
 import type { ClassicJoined } from "./classic-requests.ts";
 
 const OTHER = [{ name: "range", metadata: bytesOf("other topics") }];
 
-let desk: ClassicDesk;
+let harness: ClassicHarness;
 const { join, joined, codeOf, assign, assignmentOf, stableGroup, heartbeat } = classicSteps(
-  () => desk,
+  () => harness,
 );
 
 beforeEach(() => {
-  desk = new ClassicDesk();
+  harness = new ClassicHarness();
 });
 
 describe("the first JoinGroup", () => {
   it("is answered with an id when the client can join twice", () => {
     const first = join({ canJoinTwice: true });
-    const answer = desk.joins.get(first);
+    const answer = harness.joins.get(first);
     expect(answer).toMatchObject({ ok: false, code: "MEMBER_ID_REQUIRED" });
     const memberId = answer?.ok === false ? answer.memberId : undefined;
     const second = join({ canJoinTwice: true, memberId: memberId ?? ("" as MemberId) });
@@ -27,42 +27,42 @@ describe("the first JoinGroup", () => {
 
   it("is taken from older clients and from static members at once", () => {
     expect(joined(join()).generation).toBe(1);
-    desk = new ClassicDesk();
+    harness = new ClassicHarness();
     expect(joined(join({ canJoinTwice: true, instanceId: "till-1" })).generation).toBe(1);
   });
 
   it("waits for a client that was given an id, but no longer than its session", () => {
     join({ canJoinTwice: true });
     const other = join();
-    desk.commit();
-    expect(desk.joins.has(other)).toBe(false);
-    desk.advance(10_000);
+    harness.commit();
+    expect(harness.joins.has(other)).toBe(false);
+    harness.advance(10_000);
     expect(joined(other).members).toHaveLength(1);
   });
 
   it("in a new group waits for more members, and longer when some come", () => {
-    desk = new ClassicDesk({ initialDelayMs: 3_000 });
+    harness = new ClassicHarness({ initialDelayMs: 3_000 });
     const first = join();
-    desk.advance(2_000);
+    harness.advance(2_000);
     const second = join();
-    desk.advance(2_000);
-    desk.commit();
-    expect(desk.joins.size).toBe(0);
-    desk.advance(2_000);
+    harness.advance(2_000);
+    harness.commit();
+    expect(harness.joins.size).toBe(0);
+    harness.advance(2_000);
     expect(joined(first).members).toHaveLength(2);
     expect(joined(second).members).toEqual([]);
   });
 
   it("waits no longer than the rebalance timeout for more members", () => {
-    desk = new ClassicDesk({ initialDelayMs: 3_000 });
+    harness = new ClassicHarness({ initialDelayMs: 3_000 });
     const first = join({ rebalanceTimeoutMs: 7_000 });
     for (let second = 1; second <= 6; second++) {
-      desk.advance(1_000);
+      harness.advance(1_000);
       join({ rebalanceTimeoutMs: 7_000 });
     }
-    desk.commit();
-    expect(desk.joins.has(first)).toBe(false);
-    desk.advance(1_000);
+    harness.commit();
+    expect(harness.joins.has(first)).toBe(false);
+    harness.advance(1_000);
     expect(joined(first).members).toHaveLength(7);
   });
 });
@@ -71,8 +71,8 @@ describe("JoinGroup", () => {
   it("is parked until all known members have joined again", () => {
     const [one] = stableGroup({});
     const two = join();
-    desk.commit();
-    expect(desk.joins.has(two)).toBe(false);
+    harness.commit();
+    expect(harness.joins.has(two)).toBe(false);
     expect(heartbeat(one!)).toMatchObject({ code: "REBALANCE_IN_PROGRESS" });
     const again = join({ memberId: one!.memberId });
     expect(joined(again)).toMatchObject({ generation: 2, leaderId: one!.memberId });
@@ -84,7 +84,7 @@ describe("JoinGroup", () => {
     const two = join({ rebalanceTimeoutMs: 15_000 });
     for (let second = 0; second < 20; second += 5) {
       expect(heartbeat(one!)).toMatchObject({ code: "REBALANCE_IN_PROGRESS" });
-      desk.advance(5_000);
+      harness.advance(5_000);
     }
     expect(joined(two)).toMatchObject({ generation: 2, leaderId: two && joined(two).memberId });
     expect(heartbeat(one!)).toMatchObject({ code: "UNKNOWN_MEMBER" });
@@ -118,7 +118,7 @@ describe("JoinGroup", () => {
     join({ memberId: follower!.memberId, protocols });
     expect(heartbeat(leader!)).toMatchObject({ code: "REBALANCE_IN_PROGRESS" });
     joined(join({ memberId: leader!.memberId }));
-    desk = new ClassicDesk();
+    harness = new ClassicHarness();
     const [alone] = stableGroup({});
     expect(joined(join({ memberId: alone!.memberId })).generation).toBe(2);
   });
@@ -153,16 +153,16 @@ describe("JoinGroup", () => {
     const [one] = stableGroup(large);
     expect(codeOf(join(large))).toBe("GROUP_MAX_SIZE_REACHED");
     const assignments = [one!, one!].map(({ memberId }) => ({ memberId, assignment: metadata }));
-    const sync = desk.sync({ ...identityOf(one!), assignments });
+    const sync = harness.sync({ ...identityOf(one!), assignments });
     expect(codeOf(sync)).toBe("GROUP_MAX_SIZE_REACHED");
   });
 
   it("whose connection closes does not hold the others up", () => {
     const [one] = stableGroup({});
     const gone = join();
-    desk.act((group) => group.disconnect(gone));
+    harness.act((group) => group.disconnect(gone));
     expect(joined(join({ memberId: one!.memberId })).members).toHaveLength(1);
-    expect(desk.joins.has(gone)).toBe(false);
+    expect(harness.joins.has(gone)).toBe(false);
   });
 
   it("of a known member may come again over another connection", () => {
@@ -172,8 +172,8 @@ describe("JoinGroup", () => {
     const broken = join({ memberId: one!.memberId });
     joined(broken);
     const [again] = [join({ memberId: joined(two).memberId, protocols: OTHER })];
-    desk.act((group) => group.disconnect(again!));
-    desk.advance(9_000);
+    harness.act((group) => group.disconnect(again!));
+    harness.advance(9_000);
     for (const ticket of [broken, three]) join({ memberId: joined(ticket).memberId });
     const last = join({ memberId: joined(two).memberId, protocols: OTHER });
     expect(joined(last)).toMatchObject({ generation: 3 });
@@ -182,40 +182,40 @@ describe("JoinGroup", () => {
 
 describe("SyncGroup", () => {
   it("gives every member the leader's bytes, and none to those that the leader left out", () => {
-    desk = new ClassicDesk({ initialDelayMs: 3_000 });
+    harness = new ClassicHarness({ initialDelayMs: 3_000 });
     const tickets = [join(), join(), join()];
-    desk.advance(6_000);
+    harness.advance(6_000);
     const [leader, second, third] = tickets.map(joined);
-    const follower = desk.sync({ ...identityOf(second!), assignments: [] });
-    desk.commit();
-    expect(desk.syncs.has(follower)).toBe(false);
+    const follower = harness.sync({ ...identityOf(second!), assignments: [] });
+    harness.commit();
+    expect(harness.syncs.has(follower)).toBe(false);
     const assignments = [
       { memberId: leader!.memberId, assignment: bytesOf("0") },
       { memberId: second!.memberId, assignment: bytesOf("1") },
       { memberId: "stranger" as MemberId, assignment: bytesOf("2") },
     ];
-    const own = desk.sync({ ...identityOf(leader!), assignments });
+    const own = harness.sync({ ...identityOf(leader!), assignments });
     expect([own, follower].map(assignmentOf)).toEqual(["0", "1"]);
-    const late = desk.sync({ ...identityOf(third!), assignments: [] });
+    const late = harness.sync({ ...identityOf(third!), assignments: [] });
     expect(assignmentOf(late)).toBe("");
   });
 
   it("is answered after the assignment is stored, and a new coordinator knows it", () => {
     const leader = joined(join());
     const ticket = assign(leader);
-    expect(desk.syncs.has(ticket)).toBe(false);
-    desk.commit();
-    expect(desk.syncs.has(ticket)).toBe(true);
-    desk.failOver();
+    expect(harness.syncs.has(ticket)).toBe(false);
+    harness.commit();
+    expect(harness.syncs.has(ticket)).toBe(true);
+    harness.failOver();
     expect(heartbeat(leader)).toEqual({ ok: true });
-    const again = desk.sync({ ...identityOf(leader), assignments: [] });
+    const again = harness.sync({ ...identityOf(leader), assignments: [] });
     expect(assignmentOf(again)).toBe(`for ${leader.memberId}`);
   });
 
   it("refuses other generations, protocols and strangers", () => {
     const [one] = stableGroup({});
     const good = { ...identityOf(one!), assignments: [] };
-    const refused = (changes: object) => codeOf(desk.sync({ ...good, ...changes }));
+    const refused = (changes: object) => codeOf(harness.sync({ ...good, ...changes }));
     expect(refused({ generation: 7 })).toBe("ILLEGAL_GENERATION");
     expect(refused({ memberId: "x" })).toBe("UNKNOWN_MEMBER");
     expect(refused({ protocol: "sticky" })).toBe("INCONSISTENT_GROUP_PROTOCOL");
@@ -230,7 +230,7 @@ describe("SyncGroup", () => {
     const [first, second] = [one!, two!].map(({ memberId }) =>
       join({ memberId, protocols: OTHER }),
     );
-    const parked = desk.sync({ ...identityOf(joined(second!)), assignments: [] });
+    const parked = harness.sync({ ...identityOf(joined(second!)), assignments: [] });
     expect(joined(first!).generation).toBe(3);
     join();
     expect(codeOf(parked)).toBe("REBALANCE_IN_PROGRESS");
@@ -238,27 +238,27 @@ describe("SyncGroup", () => {
 
   it("must come within the rebalance timeout", () => {
     const leader = joined(join({ rebalanceTimeoutMs: 15_000 }));
-    desk.advance(8_000);
+    harness.advance(8_000);
     expect(heartbeat(leader)).toEqual({ ok: true });
-    desk.advance(8_000);
+    harness.advance(8_000);
     expect(heartbeat(leader)).toMatchObject({ code: "UNKNOWN_MEMBER" });
-    expect(desk.group.phase).toBe("empty");
+    expect(harness.group.phase).toBe("empty");
   });
 });
 
 describe("heartbeats and leaving", () => {
   it("a silent member is removed after its session, a member with a parked request is not", () => {
     const [one, two] = stableGroup({}, {});
-    desk.advance(9_000);
+    harness.advance(9_000);
     expect(heartbeat(one!)).toEqual({ ok: true });
-    desk.advance(2_000);
+    harness.advance(2_000);
     expect(heartbeat(two!)).toMatchObject({ code: "UNKNOWN_MEMBER" });
     expect(heartbeat(one!)).toMatchObject({ code: "REBALANCE_IN_PROGRESS" });
     expect(joined(join({ memberId: one!.memberId })).members).toHaveLength(1);
-    desk = new ClassicDesk();
+    harness = new ClassicHarness();
     const [busy] = stableGroup({ sessionTimeoutMs: 50_000 });
     const waiting = join({ sessionTimeoutMs: 6_000 });
-    desk.advance(40_000);
+    harness.advance(40_000);
     joined(join({ memberId: busy!.memberId }));
     expect(joined(waiting).generation).toBe(2);
   });
@@ -268,7 +268,7 @@ describe("heartbeats and leaving", () => {
     const stranger = { memberId: "x" as MemberId };
     const wrongId = { memberId: one!.memberId, instanceId: "till-2" };
     const byName = { memberId: "" as MemberId, instanceId: "till-2" };
-    const answers = desk.act((group) => group.leave([stranger, wrongId, byName]));
+    const answers = harness.act((group) => group.leave([stranger, wrongId, byName]));
     expect(answers).toEqual([
       { ok: false, code: "UNKNOWN_MEMBER" },
       { ok: false, code: "FENCED_INSTANCE_ID" },
@@ -293,20 +293,21 @@ describe("heartbeats and leaving", () => {
       rebalanceTimeoutMs: 60_000,
       assignor: "uniform",
     } as const;
-    expect(desk.run(sdkJoin)).toBe("GROUP_NOT_EMPTY");
-    desk.act((group) => group.leave([one!]));
-    desk.commit();
-    expect(desk.group.isIdle).toBe(true);
-    expect(desk.state.groups.get(CLASSIC_GROUP)).toMatchObject({ classic: { generation: 2 } });
-    expect(desk.run(sdkJoin)).toBeUndefined();
+    expect(harness.run(sdkJoin)).toBe("GROUP_NOT_EMPTY");
+    harness.act((group) => group.leave([one!]));
+    harness.commit();
+    expect(harness.group.isIdle).toBe(true);
+    expect(harness.state.groups.get(CLASSIC_GROUP)).toMatchObject({ classic: { generation: 2 } });
+    expect(harness.run(sdkJoin)).toBeUndefined();
     const ticket = join();
-    expect(() => desk.commit()).toThrow("GROUP_NOT_EMPTY");
-    expect(desk.joins.has(ticket)).toBe(false);
+    expect(() => harness.commit()).toThrow("GROUP_NOT_EMPTY");
+    expect(harness.joins.has(ticket)).toBe(false);
   });
 });
 
 describe("a commit", () => {
-  const commit = (member: ClassicJoined) => desk.act((group) => group.commit(identityOf(member)));
+  const commit = (member: ClassicJoined) =>
+    harness.act((group) => group.commit(identityOf(member)));
 
   it("is taken while members are asked to join again, and refused while they sync", () => {
     const [one] = stableGroup({});
@@ -326,11 +327,11 @@ it("a member whose JoinGroup waits does not time out when its earlier SyncGroup 
   const [leader, follower] = stableGroup({}, {});
   const tickets = [leader!, follower!].map(({ memberId }) => join({ memberId }));
   const [next, waiting] = tickets.map((ticket) => joined(ticket));
-  const sync = desk.sync({ ...identityOf(waiting!), assignments: [] });
+  const sync = harness.sync({ ...identityOf(waiting!), assignments: [] });
   const again = join({ memberId: waiting!.memberId, protocols: OTHER });
   expect(codeOf(sync)).toBe("REBALANCE_IN_PROGRESS");
   for (let beat = 0; beat < 5; beat++) {
-    desk.advance(3_000);
+    harness.advance(3_000);
     heartbeat(next!);
   }
   join({ memberId: next!.memberId });

@@ -1,12 +1,12 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { CLASSIC_GROUP, ClassicDesk } from "../../testing/classic-desk.ts";
+import { CLASSIC_GROUP, ClassicHarness } from "../../testing/classic-harness.ts";
 import { classicSteps, identityOf } from "../../testing/classic-steps.ts";
 
-let desk: ClassicDesk;
-const { join, joined, assignmentOf, stableGroup, heartbeat } = classicSteps(() => desk);
+let harness: ClassicHarness;
+const { join, joined, assignmentOf, stableGroup, heartbeat } = classicSteps(() => harness);
 
 beforeEach(() => {
-  desk = new ClassicDesk();
+  harness = new ClassicHarness();
 });
 
 describe("a static member", () => {
@@ -18,11 +18,13 @@ describe("a static member", () => {
     expect(again).toMatchObject({ generation: member!.generation, leaderId: leader!.memberId });
     expect(again.memberId).not.toBe(member!.memberId);
     expect(heartbeat(leader!)).toEqual({ ok: true });
-    const ticket = desk.sync({ ...identityOf(again), ...till, assignments: [] });
+    const ticket = harness.sync({ ...identityOf(again), ...till, assignments: [] });
     expect(assignmentOf(ticket)).toBe(`for ${member!.memberId}`);
     const old = { ...identityOf(member!), ...till };
-    expect(desk.act((group) => group.heartbeat(old))).toMatchObject({ code: "FENCED_INSTANCE_ID" });
-    desk.failOver();
+    expect(harness.act((group) => group.heartbeat(old))).toMatchObject({
+      code: "FENCED_INSTANCE_ID",
+    });
+    harness.failOver();
     expect(heartbeat(again)).toEqual({ ok: true });
   });
 
@@ -39,10 +41,10 @@ describe("a static member", () => {
   it("that joins while the others sync begins a new rebalance", () => {
     const [leader] = [joined(join(till))];
     join(till);
-    desk.commit();
+    harness.commit();
     expect(heartbeat(leader!)).toMatchObject({ code: "UNKNOWN_MEMBER" });
-    expect(desk.group.phase).toBe("completing");
-    expect(desk.state.groups.get(CLASSIC_GROUP)?.classic?.generation).toBe(2);
+    expect(harness.group.phase).toBe("completing");
+    expect(harness.state.groups.get(CLASSIC_GROUP)?.classic?.generation).toBe(2);
   });
 
   it("keeps its place in a rebalance that it misses", () => {
@@ -51,7 +53,7 @@ describe("a static member", () => {
       { ...till, sessionTimeoutMs: 50_000, rebalanceTimeoutMs: 8_000 },
     );
     const again = join({ memberId: leader!.memberId, rebalanceTimeoutMs: 8_000 });
-    desk.advance(8_000);
+    harness.advance(8_000);
     expect(joined(again).members).toHaveLength(2);
   });
 });

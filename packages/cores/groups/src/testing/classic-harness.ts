@@ -40,7 +40,7 @@ export function joinRequest(changes: Partial<JoinClassic> = {}): Omit<JoinClassi
  * A coordinator of one classic group whose log and clock the test drives. Answers that depend on a
  * record wait for `commit`.
  */
-export class ClassicDesk {
+export class ClassicHarness {
   state: GroupsState = emptyGroups();
   nowMs = 0;
   group: ClassicGroup;
