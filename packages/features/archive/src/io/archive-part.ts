@@ -107,9 +107,9 @@ export class ArchivePart implements KeyedPart, ArchiveChecks, ArchivedErasures {
     throw new CodedError("LEADER_NOT_AVAILABLE", message);
   }
 
-  hurry(target = this.#context.state.highWatermark): BackupLag {
+  uploadNow(target = this.#context.state.highWatermark): BackupLag {
     const { startOffset, stableOffset } = this.#context.state;
-    const endOffset = this.#running?.hurry(target) ?? startOffset;
+    const endOffset = this.#running?.uploadNow(target) ?? startOffset;
     if (endOffset >= target) return { target };
     this.maintain();
     let obstacle = this.#options.bucket?.trouble ?? this.#running?.leader?.uploadTrouble;
@@ -148,7 +148,7 @@ export class ArchivePart implements KeyedPart, ArchiveChecks, ArchivedErasures {
         openBase: () => running?.leader?.openBase,
         sweep: () => {
           running?.leader?.sweepAgain();
-          this.#endedGenerations?.hurry();
+          this.#endedGenerations?.uploadNow();
         },
       },
       { offset, unsettled },

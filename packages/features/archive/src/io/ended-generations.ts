@@ -45,7 +45,7 @@ export class EndedGenerations {
   }
 
   /** Makes the next step sweep. */
-  hurry(): void {
+  uploadNow(): void {
     this.#dueAtMs = -Infinity;
   }
 

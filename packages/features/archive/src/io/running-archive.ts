@@ -185,7 +185,7 @@ export class RunningArchive implements ArchivedRecords {
   }
 
   /** Makes the records below an offset due, and returns where the usable archive ends. */
-  hurry(offset: number): number {
+  uploadNow(offset: number): number {
     this.#backlog.urgentOffset = Math.max(this.#backlog.urgentOffset, offset);
     return this.#isLost || this.#isEnding ? this.startOffset : this.state.endOffset;
   }

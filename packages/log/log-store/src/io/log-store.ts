@@ -348,7 +348,7 @@ export class LogStore {
    * because the first call may only join a checkpoint that began before the last writes.
    */
   async #seal(): Promise<void> {
-    this.#checkpointer.hurry();
+    this.#checkpointer.checkpointSoon();
     await this.#table.dropped();
     this.#scheduler.stop();
     await this.#checkpointer.run();

@@ -12,7 +12,7 @@ export interface ArchiveChecks {
   /** Checks a bounded number of objects. For the leader only. */
   verify(request: VerifyRequest): Promise<VerifiedStep>;
   /** Makes a leader upload the records below an offset now. The default is the high watermark. */
-  hurry(target?: number): BackupLag;
+  uploadNow(target?: number): BackupLag;
 }
 
 /** How far a backup is from the point that a deletion waits for. */

@@ -90,7 +90,7 @@ export class ClusterBackups {
   }
 
   /** Backs up the metadata and a round of progress now. Undefined unless this is the controller. */
-  hurry(round?: number): BackupLag | undefined {
+  uploadNow(round?: number): BackupLag | undefined {
     const obstacle = this.#bucket.trouble ?? this.trouble;
     const lag = { lacks: LATEST_STATE, ...(obstacle && { obstacle }) };
     if (!this.#bucket.isVerified) return { target: Number.MAX_SAFE_INTEGER, ...lag };
@@ -98,7 +98,7 @@ export class ClusterBackups {
     this.#stepMetadata(0);
     this.#stepProgress();
     if (this.#progress === undefined) return undefined;
-    const { target, isSaved } = this.#progress.hurry(round);
+    const { target, isSaved } = this.#progress.uploadNow(round);
     const isComplete = isSaved && this.#metadata?.saved === this.#local.view.image;
     return isComplete ? { target } : { target, ...lag };
   }

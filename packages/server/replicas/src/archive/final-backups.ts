@@ -74,11 +74,11 @@ export class FinalBackups implements DeletionBackups {
     this.#local = local;
     this.#options = options;
     HURRY.serve(local.calls, async ({ group, target }) => {
-      if (group === CONTROLLER_GROUP) return backups?.hurry(target) ?? throwNotLeader();
+      if (group === CONTROLLER_GROUP) return backups?.uploadNow(target) ?? throwNotLeader();
       const running = options.progress.replica(group) ?? throwNotLeader();
       // A deposed leader would leave out the records that its successor has acknowledged.
       await running.group.confirmLeadership();
-      return running.replica.archive?.hurry(target) ?? throwNotLeader();
+      return running.replica.archive?.uploadNow(target) ?? throwNotLeader();
     });
   }
 

@@ -52,7 +52,7 @@ export class ProgressRecorder {
   }
 
   /** Works towards a stored backup of a round, by default the next one. */
-  hurry(round = Infinity): { readonly target: number; readonly isSaved: boolean } {
+  uploadNow(round = Infinity): { readonly target: number; readonly isSaved: boolean } {
     const target = Math.min(round, this.#rounds.begun + 1);
     const isCollected = this.#rounds.collected >= target;
     if (isCollected) this.#write();

@@ -68,7 +68,7 @@ export class Checkpointer {
   }
 
   /** The store takes no more writes: checkpoints may use the whole disk. */
-  hurry(): void {
+  checkpointSoon(): void {
     this.#concurrencyMin = CLOSING_CONCURRENCY;
     this.#semaphore.raiseLimit(CLOSING_CONCURRENCY);
   }
