@@ -37,7 +37,7 @@ overrides:
   # pnpm would install this optional peer. Once loaded it asks a cloud's metadata address for keys, which no test may do.
   "@aws-sdk/credential-provider-node": "-"
 
-# One exact version of each dependency for the whole workspace. ARCHITECTURE.md gives the reason for each.
+# One exact version of each dependency for the whole workspace. decisions/dependencies.md gives the reason for each.
 catalog:
   "@arethetypeswrong/cli": 0.18.5
   "@biomejs/biome": 2.6.8

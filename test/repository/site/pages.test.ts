@@ -175,7 +175,7 @@ describe("the site of this repository", () => {
     const { dependencies } = JSON.parse(textOf("scripts/site/package.json"));
     for (const [name, version] of Object.entries(dependencies)) {
       expect(version).toMatch(/^\d+\.\d+\.\d+$/);
-      expect(textOf("ARCHITECTURE.md").includes(`\`${name}\``), name).toBe(true);
+      expect(textOf("decisions/dependencies.md").includes(`\`${name}\``), name).toBe(true);
     }
     expect(workingTree.read("pnpm-lock.yaml").includes("vitepress")).toBe(false);
     expect(workingTree.read("scripts/site/package-lock.json").includes('"resolved"')).toBe(false);

@@ -228,7 +228,7 @@ describe("the other rules", () => {
     const good = {
       "packages/base/README.md": "# base\n",
       "packages/log/README.md": "# log\n",
-      "ARCHITECTURE.md": "# A\n\n`level`\n",
+      "decisions/dependencies.md": "# A\n\n`level`\n",
       "pnpm-workspace.yaml": "packages:\n\ncatalog:\n  level: 10.0.0\n",
     };
     const check = (changes: Record<string, string | undefined>): readonly string[] =>
@@ -239,7 +239,19 @@ describe("the other rules", () => {
     expect(check({ "pnpm-workspace.yaml": "\ncatalog:\n  level: ^10.0.0\n" })[0]).toContain(
       "exact",
     );
-    expect(check({ "ARCHITECTURE.md": "# A\n" })[0]).toContain("no reason");
+    expect(check({ "decisions/dependencies.md": "# A\n" })[0]).toContain("no reason");
+  });
+
+  it("find a layer without a README, once for all of its packages", () => {
+    const withoutLayer = {
+      "packages/log/partition/README.md": "# partition\n",
+      "packages/log/log-store/README.md": "# log-store\n",
+      "pnpm-workspace.yaml": "",
+    };
+    const missing = (files: Record<string, string>): readonly string[] =>
+      checkDocuments(repository(files), ["log/partition", "log/log-store"]).map(({ path }) => path);
+    expect(missing(withoutLayer)).toEqual(["packages/log/README.md"]);
+    expect(missing({ ...withoutLayer, "packages/log/README.md": "# log\n" })).toEqual([]);
   });
 });
 

@@ -1,8 +1,11 @@
+import { dirname } from "node:path/posix";
 import type { SourceTree, Violation } from "../../../kit/repository/source-tree.ts";
 
+const REASONS_PAGE = "decisions/dependencies.md";
+
 /**
- * Every package has a README, every page one title, every third-party dependency a reason, every
- * version is exact.
+ * Every package and every layer has a README, every page one title, and every third-party
+ * dependency a reason and an exact version.
  */
 export function checkDocuments(
   tree: SourceTree,
@@ -13,10 +16,13 @@ export function checkDocuments(
 
 function checkReadmes(tree: SourceTree, packages: readonly string[]): readonly Violation[] {
   const paths = new Set(tree.files.map((file) => file.path));
-  return packages
+  const layers = new Set(
+    packages.map((folder) => dirname(folder)).filter((layer) => layer !== "."),
+  );
+  return [...layers, ...packages]
     .map((folder) => `packages/${folder}/README.md`)
     .filter((path) => !paths.has(path))
-    .map((path) => ({ path, problem: "missing: each package says what it is" }));
+    .map((path) => ({ path, problem: "missing: each layer and package says what it is" }));
 }
 
 function checkTitles(tree: SourceTree): readonly Violation[] {
@@ -31,7 +37,7 @@ function checkTitles(tree: SourceTree): readonly Violation[] {
 
 function checkCatalog(tree: SourceTree): readonly Violation[] {
   const workspace = tree.files.find(({ path }) => path === "pnpm-workspace.yaml");
-  const architecture = tree.files.find(({ path }) => path === "ARCHITECTURE.md");
+  const reasons = tree.files.find(({ path }) => path === REASONS_PAGE);
   if (workspace === undefined) return [{ path: "pnpm-workspace.yaml", problem: "missing" }];
   const catalog = /\ncatalog:\n((?: {2}.*\n)+)/.exec(workspace.text)?.[1] ?? "";
   return catalog.split("\n").flatMap((line) => {
@@ -45,8 +51,8 @@ function checkCatalog(tree: SourceTree): readonly Violation[] {
         problem: `${name}: ${version} is not an exact version`,
       });
     }
-    if (architecture?.text.includes(`\`${name}\``) !== true) {
-      violations.push({ path: "ARCHITECTURE.md", problem: `gives no reason for \`${name}\`` });
+    if (reasons?.text.includes(`\`${name}\``) !== true) {
+      violations.push({ path: REASONS_PAGE, problem: `gives no reason for \`${name}\`` });
     }
     return violations;
   });
