@@ -10,7 +10,7 @@ export interface Acknowledged {
   readonly value: string;
 }
 
-/** What a lane sends to. */
+/** What a send loop sends to. */
 export interface SendLoopTarget {
   readonly topic: string;
   /** Undefined: by the hash of the key. */
@@ -87,7 +87,7 @@ function valueOf(sendLoop: string, sequence: number): string {
   return `${sendLoop} ${sequence} ${FILLER.slice(0, fillerBytes)}`;
 }
 
-/** Whether a value is one that a lane sent, whole. */
+/** Whether a value is one that a send loop sent, whole. */
 export function isWhole(value: string): boolean {
   const [sendLoop, sequence] = value.split(" ", 2);
   return sendLoop !== undefined && value === valueOf(sendLoop, Number(sequence));

@@ -75,7 +75,7 @@ export class Visitor implements Disposable {
       ({ originalName }) => originalName === method,
     )!;
     const { ca } = this.#relaying ?? {};
-    // A refused login makes the target close its lane, and so the entry this connection.
+    // A refused login makes the target close its tunnel, and so the entry this connection.
     if (ca !== undefined && this.#session?.closed) this.#session = undefined;
     this.#session ??= connect(`${ca ? "https" : "http"}://127.0.0.1:${this.#ports.client}`, { ca });
     const call = this.#session.request({

@@ -62,7 +62,7 @@ export class AcknowledgedLoad implements Disposable {
   readonly #sendLoops: readonly SendLoop[];
   readonly #timer: NodeJS.Timeout;
   readonly #startMs = performance.now();
-  /** Records that have fallen due in each lane since the start. */
+  /** Records that have fallen due in each send loop since the start. */
   #scheduledCount = 0;
   #firstFailure: unknown;
 
@@ -83,7 +83,7 @@ export class AcknowledgedLoad implements Disposable {
     this.#tick();
   }
 
-  /** The longest time without an acknowledgement since the last call, in each lane. */
+  /** The longest time without an acknowledgement since the last call, in each send loop. */
   takeLongestGapsMs(): readonly number[] {
     return this.#sendLoops.map((sendLoop) => {
       const gapMs = Math.max(sendLoop.longestGapMs, performance.now() - sendLoop.lastAckMs);
@@ -92,7 +92,7 @@ export class AcknowledgedLoad implements Disposable {
     });
   }
 
-  /** Whether each lane has an acknowledged record that was sent after `sinceMs`. */
+  /** Whether each send loop has an acknowledged record that was sent after `sinceMs`. */
   goesOnSince(sinceMs: number): boolean {
     return this.#sendLoops.every(({ sentMs }) => sentMs > sinceMs);
   }

@@ -59,7 +59,7 @@ describe.each([
     for (const user of [other, leaver]) expect(await userOf(shared, user)).toBe(user.name);
     await rig.access.revokeToken(leaver.id);
     expect((await end).error?.code).toBe("AUTHENTICATION_FAILED");
-    // A lane that has only this user is closed, which the client sees as UNAVAILABLE.
+    // A tunnel that has only this user is closed, which the client sees as UNAVAILABLE.
     expect(first > second ? [14, 16] : [16]).toContain((await poll).status);
     expect(await userOf(shared, leaver)).toBe("AUTHENTICATION_FAILED");
     expect(await userOf(shared, other)).toBe(other.name);

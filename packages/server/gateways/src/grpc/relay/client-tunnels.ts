@@ -12,7 +12,7 @@ import { describeClient, type RelayedClient } from "./relayed-client.ts";
 export const TUNNEL_WINDOW_BYTES = 1024 * 1024;
 const TUNNEL_CONNECTION_WINDOW_BYTES = 8 * 1024 * 1024;
 
-/** What the lanes of all connections of a listener share. */
+/** What the tunnels of all connections of a listener share. */
 export interface TunnelDependencies {
   readonly listener: string;
   readonly tunnels: RelayTunnels;
@@ -30,7 +30,7 @@ export function notRelayed(target: number | string, reason: string): CodedError 
 }
 
 /**
- * The lanes of one client connection, one for each target. A target therefore sees one connection
+ * The tunnels of one client connection, one for each target. A target therefore sees one connection
  * of this client, and applies its limits to that.
  */
 export class ClientTunnels {
@@ -46,7 +46,7 @@ export class ClientTunnels {
     this.#connection = connection;
     this.#deps = deps;
     this.#client = describeClient(connection.socket, deps.listener);
-    // A target ends the streams of a lane that is closing, after it has answered their started work.
+    // A target ends the streams of a tunnel that is closing, after it has answered their started work.
     const end = (): void => this.#open.forEach((tunnel) => tunnel.close());
     const forget = deps.calls.add({ connection, end });
     connection.once("close", () => {
@@ -59,7 +59,7 @@ export class ClientTunnels {
     return this.#byTarget.has(target);
   }
 
-  /** A lane that takes calls. Rejects with the error of `notRelayed`. */
+  /** A tunnel that takes calls. Rejects with the error of `notRelayed`. */
   async to(target: BrokerId): Promise<ClientHttp2Session> {
     const known = this.#byTarget.get(target);
     const opening = known ?? this.#dial(target);
@@ -111,7 +111,7 @@ export class ClientTunnels {
       this.#open.delete(tunnel);
       socket.destroy();
     });
-    // The calls of the lane report the error.
+    // The calls of the tunnel report the error.
     return tunnel.on("error", () => {});
   }
 }

@@ -31,7 +31,7 @@ interface PipeDependencies {
   readonly onRelayed: (sizeBytes: number) => void;
 }
 
-/** Joins a client's stream to the stream that was opened for it on a lane, without reading either. */
+/** Joins a client's stream to the stream that was opened for it on a tunnel, without reading either. */
 export function pipeCall(
   client: ServerHttp2Stream,
   target: ClientHttp2Stream,
@@ -79,7 +79,7 @@ function pipeResponse(
   };
   target.once("response", (headers, flags) => {
     const endStream = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0;
-    // These headers are the trailers too. A reset for each refusal would get the lane closed.
+    // These headers are the trailers too. A reset for each refusal would get the tunnel closed.
     if (endStream) received = headers;
     if (!client.writable || client.closed) return;
     client.respond(headers, { endStream, waitForTrailers: !endStream });
@@ -103,7 +103,7 @@ function pipeResponse(
   }
   target.once("trailers", (trailers) => {
     received = trailers;
-    // The rest has arrived, and would be lost with the lane if it stayed in the target's stream.
+    // The rest has arrived, and would be lost with the tunnel if it stayed in the target's stream.
     guard.setStateBytes(0);
     target.resume();
   });

@@ -21,7 +21,7 @@ import { pipeCall } from "./pipe-call.ts";
 import type { RelayTunnels } from "./relay-tunnels.ts";
 import { clientRefusal, isRelayed, type RelayedClient } from "./relayed-client.ts";
 
-/** A login holds for all brokers, so the entry serves it and opens no lane for a stranger. */
+/** A login holds for all brokers, so the entry serves it and opens no tunnel for a stranger. */
 const LOG_IN_PATH = /^\/stratalog\.v1\.AccessService\/(?:Begin|Finish)LogIn$/;
 
 /** How a listener relays. */
@@ -103,7 +103,7 @@ export class Relay {
     const users = this.#options.principals.of(connection);
     const caller = Promise.resolve(users.authenticate(headers.authorization ?? ""));
     const hasTunnel = target !== undefined && this.#byConnection.get(connection)?.has(target);
-    // Only users may make the broker open connections. On an open lane, the target refuses others.
+    // Only users may make the broker open connections. On an open tunnel, the target refuses others.
     if (hasTunnel) caller.catch(() => {});
     else services.access.refuseStranger(await caller, "connect");
     if (target === undefined) throw notRelayed(named, "the cluster has no such broker");
@@ -125,7 +125,7 @@ export class Relay {
       const deps = { listener, counter, calls, timers, limits };
       tunnels = new ClientTunnels(connection, {
         ...deps,
-        tunnels: present(this.#options.tunnels, "lanes"),
+        tunnels: present(this.#options.tunnels, "tunnels"),
       });
       this.#byConnection.set(connection, tunnels);
     }

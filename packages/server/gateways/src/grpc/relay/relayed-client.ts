@@ -69,7 +69,7 @@ export function clientRefusal(
   return isTrusted ? undefined : "does not trust the CA of the client's certificate";
 }
 
-/** Makes a lane's socket look like the client's own connection to a listener. */
+/** Makes a tunnel's socket look like the client's own connection to a listener. */
 export function markRelayed(
   tunnel: Socket,
   { address, certificate }: RelayedClient,
@@ -88,7 +88,7 @@ export function isRelayed(socket: TunnelSocket): boolean {
   return socket[RELAYED] !== undefined;
 }
 
-/** The names in the certificate of a socket's client. A lane's own certificate is the entry's. */
+/** The names in the certificate of a socket's client. A tunnel's own certificate is the entry's. */
 export function clientNames(socket: TunnelSocket): readonly string[] | undefined {
   const relayed = socket[RELAYED];
   if (relayed !== undefined) return relayed.names;
