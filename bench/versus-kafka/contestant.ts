@@ -154,10 +154,10 @@ export class Contestant {
     const amount = this.#scaled(STEP_MS);
     const step = this.#step({ phase: "awaitSend", topic: topic.name, valueBytes, amount });
     const cost = await costOf(clients, this.target, async () => {
-      const parts = await Promise.all(clients.map((client) => runStep(client, step)));
+      const results = await Promise.all(clients.map((client) => runStep(client, step)));
       return {
-        elapsedMs: Math.max(...parts.map(({ elapsedMs }) => elapsedMs)),
-        recordCount: parts.reduce((sum, { recordCount }) => sum + recordCount, 0),
+        elapsedMs: Math.max(...results.map(({ elapsedMs }) => elapsedMs)),
+        recordCount: results.reduce((sum, { recordCount }) => sum + recordCount, 0),
       };
     });
     const callerCount = processCount * CALLERS_PER_PROCESS;

@@ -1,5 +1,5 @@
-// One client with a thousand parts, and with a new part for each request. The brokers are processes
-// of their own, so that this one's memory is the client's.
+// One client with a thousand handles (producers, consumers and the like), and with a new one for
+// each request. The brokers run as processes, so that this one's memory is the client's.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -27,7 +27,7 @@ beforeAll(async () => {
 }, 120_000);
 
 beforeEach(() => {
-  // On a busy machine a thousand parts need longer to start than the default allows.
+  // On a busy machine a thousand handles need longer to start than the default allows.
   log = connect({ brokers: cluster.addresses, requestTimeoutMs: 300_000, logger: silentLogger });
 });
 
@@ -71,7 +71,7 @@ async function recordCount(topic: string): Promise<number> {
   return count;
 }
 
-describe("a part for each request, which nobody closes", { timeout: 300_000 }, () => {
+describe("a handle for each request, which nobody closes", { timeout: 300_000 }, () => {
   const requests = {
     producer: (n: number) => log.producer({ value: json() }).send({ topic: "orders", value: n }),
     queue: (n: number) => log.queue({ name: "mail", value: json() }).add({ value: n }),
@@ -90,7 +90,7 @@ describe("a part for each request, which nobody closes", { timeout: 300_000 }, (
     await serve(count / 2, request);
     const beforeBytes = await usedBytes();
     await serve(count, request);
-    // A part that stayed in memory would take at least 2 KiB, and one that has sent 80 KiB.
+    // A handle that stayed in memory would take at least 2 KiB, and one that has sent 80 KiB.
     await vi.waitFor(
       async () => expect((await usedBytes()) - beforeBytes).toBeLessThan(2 * MIB),
       PATIENT,
@@ -133,7 +133,7 @@ describe("a part for each request, which nobody closes", { timeout: 300_000 }, (
     await expect(client.close()).rejects.toMatchObject({ code: "MESSAGE_TOO_LARGE" });
   });
 
-  it("does not disturb a part that the program holds", async () => {
+  it("does not disturb a handle that the program holds", async () => {
     const held = log.producer();
     const { closed } = log.queue({ name: "mail" });
     await held.send({ topic: "orders", value: "before" });

@@ -97,8 +97,8 @@ const ADMISSION_POLL_MS = 10;
 const REFUSAL_WAIT_MS = 2_000;
 
 /**
- * One broker from start to stop, and the map of its parts: `start`, `#enterCluster` and `#register`
- * create them in this order, each from the ones before it. Every part adds its own step to
+ * One broker from start to stop, and the map of its components: `start`, `#enterCluster` and
+ * `#register` create them in this order, each from the ones before it. Each adds its own step to
  * `STOP_ORDER`. All state of a broker belongs to this object; there is none at module level.
  */
 class RunningBroker implements Broker {

@@ -152,17 +152,17 @@ interface PeerListen {
   readonly limits?: Partial<TcpLimits>;
 }
 
-/** Parts and encryption of the port for operators. */
+/** Dependencies and encryption of the port for operators. */
 interface HttpPortOptions extends Omit<HttpListenerOptions, "tls"> {
   readonly tls: TlsConfig | undefined;
 }
 
-/** Parts and encryption of a port for clients. */
+/** Dependencies and encryption of a port for clients. */
 interface ClientPortOptions extends Omit<GrpcPortOptions, "tls"> {
   readonly tls: TlsConfig | undefined;
 }
 
-/** Parts and encryption of a port for Kafka's clients. */
+/** Dependencies and encryption of a port for Kafka's clients. */
 interface KafkaClientPortOptions extends Omit<KafkaPortOptions, "tls"> {
   readonly tls: TlsConfig | undefined;
 }

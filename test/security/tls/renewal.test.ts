@@ -22,7 +22,7 @@ let ours: Issued;
 let theirs: Issued;
 let good: Issued;
 
-/** The TLS parts of a broker whose listeners share their files, on a clock that the test moves. */
+/** TLS for a broker whose listeners share their files, on a clock that the test moves. */
 function start(
   first: Contents = {},
   names = ["client", "http", "peer"],

@@ -11,7 +11,7 @@ import type { StopStep } from "./stop-order.ts";
 import type { StopSequence } from "./stop-sequence.ts";
 
 /**
- * Parts of a broker that is open but not yet in its cluster. The later steps are built from them.
+ * The components of a broker that is open but not yet in its cluster. Later steps depend on them.
  */
 export interface BrokerDependencies {
   readonly brokerId: BrokerId;
@@ -26,12 +26,12 @@ export interface BrokerDependencies {
   readonly stops: StopSequence<StopStep>;
 }
 
-/** Parts of a broker that has entered its cluster. */
+/** The components of a broker that has entered its cluster. */
 export interface JoinedDependencies extends BrokerDependencies {
   readonly controller: OpenController;
 }
 
-/** The parts that the package of the replicas takes. */
+/** What the package of the replicas needs from its broker. */
 export function localBrokerOf(deps: JoinedDependencies): LocalBroker {
   const { brokerId, environment, storage, peers, leaders, controller } = deps;
   return {

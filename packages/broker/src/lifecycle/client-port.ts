@@ -38,7 +38,7 @@ function topicConfigDefaults(config: BrokerConfig): TopicConfigOverrides {
   };
 }
 
-/** Parts of the broker that the client ports use. */
+/** What the client ports need from the broker. */
 export interface ClientPortDependencies {
   readonly environment: Environment;
   readonly config: BrokerConfig;

@@ -4,7 +4,7 @@ import type { ReplicaCensus } from "../telemetry/replica-census.ts";
 import { addTransactionMetrics } from "../telemetry/transaction-metrics.ts";
 import type { JoinedDependencies } from "./broker-dependencies.ts";
 
-/** Creates a host for each kind of coordinator, from the broker's parts and settings. */
+/** Creates a host for each kind of coordinator, from the broker's components and settings. */
 export function hostCoordinators(
   deps: JoinedDependencies,
   replicas: () => ReplicaRegistry,

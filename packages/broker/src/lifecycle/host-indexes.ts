@@ -3,7 +3,7 @@ import { LEVEL } from "@stratalog/metadata";
 import { ReplicaIndexes } from "@stratalog/replicas";
 import type { JoinedDependencies } from "./broker-dependencies.ts";
 
-/** Creates the shared parts of key indexes. None of them runs until a topic has an index. */
+/** Creates what all key indexes share. None of it runs until a topic has an index. */
 export function hostIndexes(deps: JoinedDependencies): ReplicaIndexes {
   const { environment, config, stops, metrics, controller } = deps;
   const { fileSystem } = environment;

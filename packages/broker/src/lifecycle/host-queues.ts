@@ -16,7 +16,7 @@ export interface QueueHost {
   serve(replicas: ReplicaRegistry): QueueLeaders;
 }
 
-/** Creates the shared parts of queues. None of them runs until a topic has a queue. */
+/** Creates what all queues share. None of it runs until a topic has a queue. */
 export function hostQueues(deps: JoinedDependencies, census: () => ReplicaCensus): QueueHost {
   const { brokerId, environment, peers, stops, metrics, controller } = deps;
   const { clock, timers } = environment.steadyTime;

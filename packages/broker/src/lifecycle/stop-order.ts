@@ -21,8 +21,8 @@ export const STOP_ORDER = [
   "read leases",
   "controller changes",
   "raft host",
-  // The ballast is a file that reserves disk space. Its step precedes the parts that save state
-  // when they close: they would wait for space on a full disk.
+  // The ballast is a file that reserves disk space. Its step precedes the components that save
+  // state when they close: they would wait for space on a full disk.
   "ballast",
   "clock",
   "scrub",

@@ -1,7 +1,7 @@
 import { assert, type Logger } from "@stratalog/base";
 
 /**
- * Stops the parts of a broker in one fixed order, which is not the reverse of the start. Each part
+ * Stops a broker's components in one fixed order, which is not the reverse of the start. Each
  * adds its step when it starts. A failed step does not keep the others from running.
  */
 export class StopSequence<Step extends string> {

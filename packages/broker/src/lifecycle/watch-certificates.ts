@@ -42,7 +42,7 @@ export function watchCertificates(deps: Dependencies): void {
 
 function addGauges({ environment, config, metrics }: Dependencies): void {
   const { clock } = environment.steadyTime;
-  // Two parts of a broker may have read one file at different times.
+  // Two components of a broker may have read one file at different times.
   const byPath = oncePerScrape(() => {
     const all = environment.certificateFiles();
     const paths = new Set(all.map(({ path }) => path));

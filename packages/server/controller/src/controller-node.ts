@@ -27,7 +27,7 @@ import { type ControllerReplica, leadingMetadataMachine } from "./metadata-machi
 /** Keys of the snapshot of the controller's replica. */
 export const CONTROLLER_PREFIX = "controller";
 
-/** Parts of the controller on one broker. */
+/** What the controller on one broker depends on. */
 export interface ControllerNodeOptions {
   readonly brokerId: BrokerId;
   /** What this broker writes when it is the first controller. */

@@ -58,7 +58,7 @@ import { type TopicCreationDefaults, TopicService } from "./topics/topic-service
 import { TransactionRights } from "./transactions/transaction-rights.ts";
 import { TransactionService } from "./transactions/transaction-service.ts";
 
-/** Parts of the broker that the services use. */
+/** What the services need from the broker. */
 export interface ServicesOptions {
   readonly brokerId: BrokerId;
   readonly clock: Clock;

@@ -7,7 +7,7 @@ import type { Simulation } from "../runner/simulation.ts";
 import { nameOf, type Place, type World } from "../runner/world.ts";
 import { PIPELINE } from "./readers.ts";
 
-/** The parts of the product that a run uses. Each has only some, which keeps it short. */
+/** The features that a run uses. Each has only some, which keeps it short. */
 export interface Shape {
   /** Retention and an operator delete records of `events`. */
   readonly trims: boolean;

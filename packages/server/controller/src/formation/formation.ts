@@ -30,7 +30,7 @@ const CALLER_STEPS = 15;
 /** Interval at which the same reason for waiting is logged. */
 const WAITING_LOG_MS = 10_000;
 
-/** Parts that formation uses. The peer link already runs and connects to the seeds. */
+/** What formation depends on. The peer link already runs and connects to the seeds. */
 export interface FormationOptions {
   readonly identity: IdentityStore;
   /** The brokers to ask. They form a cluster if none of them has one. Empty: this broker alone. */

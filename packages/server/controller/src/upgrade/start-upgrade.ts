@@ -22,7 +22,7 @@ export interface UpgradeOptions {
 }
 
 /**
- * Starts the parts that raise the cluster's feature level after a rolling upgrade, and returns the
+ * Starts the tasks that raise the cluster's feature level after a rolling upgrade, and returns the
  * operator's interface to them. Every broker stores the upgrade's progress in an `UpgradeNote`,
  * since it may become a voter of the controller. Only the controller raises the level by itself.
  */

@@ -63,9 +63,9 @@ export async function commitEach(
   if (typeof store === "string") return offsets.map((one) => outcomeOf(one, store));
   const checked = offsets.map((one) => outcomeOf(one, refuseOffset(one, replica.topics)));
   const valid = offsets.filter((_, index) => checked[index]?.refusal === undefined);
-  // All parts are submitted at once, so that a later commit cannot overtake one of them.
-  const parts = inParts(valid).map((part) => commit(store, part));
-  const committed = new Map((await Promise.all(parts)).flat().map((one) => [placeOf(one), one]));
+  // All chunks are submitted at once, so that a later commit cannot overtake one of them.
+  const chunks = inChunks(valid).map((chunk) => commit(store, chunk));
+  const committed = new Map((await Promise.all(chunks)).flat().map((one) => [placeOf(one), one]));
   return checked.map((outcome) => committed.get(placeOf(outcome)) ?? outcome);
 }
 
@@ -79,13 +79,13 @@ async function plainStore(
     const answer = await replica.classic.act(groupId, (core) => core.commit(committer));
     if (!answer.ok) return answer.code;
   }
-  return async (part) => {
+  return async (chunk) => {
     // kafkajs resets a group by committing -2 ("earliest") or -1 ("latest"). Until such a number
     // can be stored it forgets the committed offset, so that consumers follow their own rule.
     const keepsNegative = replica.featureLevel >= LEVEL.negativeOffsets;
     const offsets = keepsNegative
-      ? part
-      : part.map((one) => ({ ...one, offset: Math.max(one.offset, -1) }));
+      ? chunk
+      : chunk.map((one) => ({ ...one, offset: Math.max(one.offset, -1) }));
     const command = { groupId, ...by, offsets, keepsNegative };
     await replica.machine.submit({ type: "commit-offsets", ...command });
     return undefined;
@@ -125,41 +125,41 @@ function placeOf({ topic, partition }: Pick<GroupOffset, "topic" | "partition">)
 /** Commits what fits into one command. */
 async function commit(
   store: Store,
-  part: readonly GroupOffset[],
+  chunk: readonly GroupOffset[],
 ): Promise<readonly OffsetOutcome[]> {
-  const all = (refusal?: OffsetRefusalCode) => part.map((one) => outcomeOf(one, refusal));
+  const all = (refusal?: OffsetRefusalCode) => chunk.map((one) => outcomeOf(one, refusal));
   try {
-    return all(await store(part));
+    return all(await store(chunk));
   } catch (error) {
     const { code, details } = CodedError.from(error);
     if (code === "UNKNOWN_MEMBER") return all(code);
     if (code === "FENCED_MEMBER_EPOCH") return all("STALE_MEMBER_EPOCH");
     // A topic changed while the command waited. The offsets of the other topics are still valid.
-    const rest = part.filter(({ topic }) => topic !== details["topic"]);
-    if (code !== "UNKNOWN_TOPIC_OR_PARTITION" || rest.length === part.length) throw error;
+    const rest = chunk.filter(({ topic }) => topic !== details["topic"]);
+    if (code !== "UNKNOWN_TOPIC_OR_PARTITION" || rest.length === chunk.length) throw error;
     const refused = all(code).filter(({ topic }) => topic === details["topic"]);
     return rest.length === 0 ? refused : [...refused, ...(await commit(store, rest))];
   }
 }
 
 /** Splits offsets by the limits of one command, which Kafka's clients do not know. */
-function inParts(offsets: readonly GroupOffset[]): readonly (readonly GroupOffset[])[] {
-  const parts: GroupOffset[][] = [];
-  let part: GroupOffset[] = [];
+function inChunks(offsets: readonly GroupOffset[]): readonly (readonly GroupOffset[])[] {
+  const chunks: GroupOffset[][] = [];
+  let chunk: GroupOffset[] = [];
   let partBytes = 0;
   for (const one of offsets) {
     const sizeBytes = encodeUtf8(one.metadata).length;
     if (
-      part.length === OFFSETS_PER_COMMIT_MAX ||
+      chunk.length === OFFSETS_PER_COMMIT_MAX ||
       partBytes + sizeBytes > COMMIT_METADATA_BYTES_MAX
     ) {
-      parts.push(part);
-      [part, partBytes] = [[], 0];
+      chunks.push(chunk);
+      [chunk, partBytes] = [[], 0];
     }
-    part.push(one);
+    chunk.push(one);
     partBytes += sizeBytes;
   }
-  return part.length === 0 ? parts : [...parts, part];
+  return chunk.length === 0 ? chunks : [...chunks, chunk];
 }
 
 function outcomeOf(

@@ -52,7 +52,7 @@ export function recoverCluster(options: {
   readonly isDryRun: boolean;
   /** The cluster's store. A partition is taken from it if it is ahead of every surviving log. */
   readonly archive?: ArchiveSource | undefined;
-  /** Recovers although no majority is lost, which parts the cluster from what its archive has. */
+  /** Recovers although no majority is lost, which separates the cluster from its archived data. */
   readonly needsNewId?: boolean | undefined;
 }): Promise<RecoveryReport> {
   return withSurveyed(options.directories, async (local) => {

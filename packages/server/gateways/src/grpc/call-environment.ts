@@ -17,7 +17,7 @@ export interface CallMetrics {
   watchConnections(read: { readonly open: () => number; readonly refused: () => number }): void;
 }
 
-/** Parts that all calls of one listener share. */
+/** What all calls of one listener share. */
 export interface CallEnvironment extends MethodEnvironment {
   readonly logger: Logger;
   readonly metrics: CallMetrics;

@@ -13,7 +13,7 @@ import { LAST_ANSWERS_MS } from "./run-call.ts";
 /** Tokens that one connection recognises by their text. Any other is checked again. */
 const KNOWN_TOKENS_MAX = 256;
 
-/** The parts of a call that say who makes it. */
+/** The properties of a call that say who makes it. */
 export type IdentifiedCall = Pick<ServerUnaryCall<unknown, unknown>, "metadata"> & {
   readonly request?: unknown;
 };

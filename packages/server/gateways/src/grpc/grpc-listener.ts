@@ -38,7 +38,7 @@ import type { TunnelAdmission } from "./relay/relay-tunnels.ts";
 import { markRelayed, type RelayedClient, withWholeChains } from "./relay/relayed-client.ts";
 import { CALL_TIMEOUT_MS_MAX } from "./unary.ts";
 
-/** Address and parts of a listener. */
+/** Address and dependencies of a listener. */
 export interface GrpcListenerOptions {
   /** Host name or address to bind. */
   readonly host: string;

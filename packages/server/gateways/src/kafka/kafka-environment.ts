@@ -14,7 +14,7 @@ export interface RefusedRequest {
   readonly reason: string;
 }
 
-/** Parts that all connections of a listener share. */
+/** What all connections of a listener share. */
 export interface KafkaEnvironment {
   readonly listener: string;
   readonly isEncrypted: boolean;

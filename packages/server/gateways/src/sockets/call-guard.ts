@@ -1,7 +1,7 @@
 import type { ByteBudget, Clock } from "@stratalog/base";
 import { ReadGate } from "./read-gate.ts";
 
-/** Parts that a guard uses. */
+/** What a guard depends on. */
 export interface CallGuardOptions {
   readonly clock: Clock;
   /** Memory held by all calls. */

@@ -5,7 +5,7 @@ import { clientAddress } from "./client-address.ts";
 import type { ConnectionCounter } from "./connection-counter.ts";
 import { followCertificates, type ListenerTls, tlsServerOptions } from "./listener-tls.ts";
 
-/** Limits and parts of an acceptor. */
+/** Limits and dependencies of an acceptor. */
 export interface SocketAcceptorOptions {
   /** Undefined: no encryption. */
   readonly tls: ListenerTls | undefined;

@@ -9,14 +9,14 @@ import type {
   PartitionReplica,
 } from "@stratalog/partition";
 
-interface CleanedParts {
+interface CleanedReplica {
   readonly replica: PartitionReplica;
   readonly keys: Pick<ErasedReplica, "findMark">;
 }
 
 /** The compaction and erasure of one replica, which follow its topic's settings. */
 export interface ReplicaCleaning {
-  update(open: CleanedParts, config: TopicConfig, partition: PartitionImage): void;
+  update(open: CleanedReplica, config: TopicConfig, partition: PartitionImage): void;
   /** Undefined while the topic is not compacted. */
   status(): CompactionStatus | undefined;
   close(): void;
@@ -24,7 +24,7 @@ export interface ReplicaCleaning {
 
 /** Connects a replica that is being opened to the broker's cleaner. */
 export function replicaCleaning(
-  parts: {
+  deps: {
     readonly cleaner: Cleaner;
     readonly eraser: Eraser;
     readonly logs: LogStore;
@@ -32,7 +32,7 @@ export function replicaCleaning(
   },
   group: GroupNumber,
 ): ReplicaCleaning {
-  const { cleaner, eraser, logs, brokerId } = parts;
+  const { cleaner, eraser, logs, brokerId } = deps;
   const log = logs.openCleaner(group);
   const erasedLog = logs.openEraser(group);
   // The cast is safe: the descriptor was made from the replica's identity.

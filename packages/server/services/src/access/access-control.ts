@@ -8,7 +8,7 @@ import { Quotas } from "./quotas.ts";
 import { SessionService } from "./session-service.ts";
 import { UserService } from "./user-service.ts";
 
-/** The parts of a broker's services that deal with users. */
+/** The components of a broker's services that deal with users. */
 export interface AccessControl {
   readonly access: Access;
   readonly audit: AuditLog;

@@ -55,7 +55,7 @@ export interface PollLimits {
   readonly signal: AbortSignal;
 }
 
-/** Parts that a session uses. */
+/** What a session depends on. */
 export interface PollSessionOptions {
   readonly finder: PartitionFinder;
   readonly access: Access;

@@ -178,21 +178,21 @@ export class KafkaGroupService {
     }
   }
 
-  /** Divides the parts of a request by the caller's right on their topics. */
-  #byRight<Part extends { readonly topic: string }>(
-    parts: readonly Part[],
+  /** Divides the items of a request by the caller's right on their topics. */
+  #byRight<Item extends { readonly topic: string }>(
+    items: readonly Item[],
     operation: Operation,
     { principal }: Caller,
-  ): { readonly allowed: readonly Part[]; readonly denied: readonly Part[] } {
+  ): { readonly allowed: readonly Item[]; readonly denied: readonly Item[] } {
     const deniedTopics = new Set<string>();
-    for (const topic of new Set(parts.map((part) => part.topic))) {
+    for (const topic of new Set(items.map((item) => item.topic))) {
       const refusal = this.#access.refusal(principal, operation, topic);
       if (refusal?.retriable) throw refusal;
       if (refusal !== undefined) deniedTopics.add(topic);
     }
     return {
-      allowed: parts.filter(({ topic }) => !deniedTopics.has(topic)),
-      denied: parts.filter(({ topic }) => deniedTopics.has(topic)),
+      allowed: items.filter(({ topic }) => !deniedTopics.has(topic)),
+      denied: items.filter(({ topic }) => deniedTopics.has(topic)),
     };
   }
 

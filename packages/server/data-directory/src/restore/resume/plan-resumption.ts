@@ -118,15 +118,15 @@ function planQueues(evidence: Evidence) {
   const { image, archive, restored, fromOf } = evidence;
   const planned = archive.partitions.map((archived) => {
     const { queues = [] } = present(restored.topicOf(archived), "an archived topic");
-    const parts = queues.map((queue) => ({ queue, ...planJobs(archived, queue, evidence) }));
-    return { archived, parts };
+    const queuePlans = queues.map((queue) => ({ queue, ...planJobs(archived, queue, evidence) }));
+    return { archived, queuePlans };
   });
-  const partitions = planned.map(({ archived, parts }) => ({
+  const partitions = planned.map(({ archived, queuePlans }) => ({
     ...archived,
-    resumedQueues: parts.map(({ queue, jobs }) => ({ queue: queue.number, jobs })),
+    resumedQueues: queuePlans.map(({ queue, jobs }) => ({ queue: queue.number, jobs })),
   }));
   const byQueue = groupBy(
-    planned.flatMap(({ parts }) => parts),
+    planned.flatMap(({ queuePlans }) => queuePlans),
     ({ queue }) => queue,
   );
   const resumedQueues = topicsByName(image).flatMap(({ name: topic, queues = [] }) =>

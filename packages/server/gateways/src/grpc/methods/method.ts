@@ -78,7 +78,7 @@ export type AnyMethod =
   | UnaryAnswer<unknown, unknown>
   | { readonly kind: "stream"; readonly serve: Serve<unknown, unknown> };
 
-/** Parts that the methods of one listener share. */
+/** What the methods of one listener share. */
 export interface MethodEnvironment {
   /** Name of the listener. Answers contain the brokers' addresses on the listener of this name. */
   readonly listener: string;

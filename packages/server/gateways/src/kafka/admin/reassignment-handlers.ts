@@ -52,8 +52,8 @@ export const alterPartitionReassignmentsHandler = kafkaHandler(
     }
     const limited = limitedBy(call, request.timeoutMs);
     const responses = [];
-    for (const { name, partitions: parts } of request.topics) {
-      const partitions = await answerEach(parts, {
+    for (const { name, partitions: requested } of request.topics) {
+      const partitions = await answerEach(requested, {
         key: ({ partitionIndex }) => `${name}/${partitionIndex}`,
         refuse: ({ partitionIndex }, error) => ({ partitionIndex, ...failure(error, call) }),
         answer: async ({ partitionIndex, replicas }) => ({

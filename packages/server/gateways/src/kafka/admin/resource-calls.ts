@@ -3,13 +3,13 @@ import { KAFKA_ERRORS } from "@stratalog/kafka-protocol";
 import { administrationErrorOf } from "../error-codes.ts";
 import type { KafkaCall } from "../handler.ts";
 
-/** How one part of a request ended, such as one of the topics in CreateTopics. */
+/** How one item of a request ended, such as one of the topics in CreateTopics. */
 export interface PartOutcome {
   readonly errorCode: number;
   readonly errorMessage: string | null;
 }
 
-/** The outcome of a part that succeeded. */
+/** The outcome of a item that succeeded. */
 export const DONE: PartOutcome = { errorCode: KAFKA_ERRORS.NONE, errorMessage: null };
 
 /** Changes of one request that are made at the same time. */
@@ -30,7 +30,7 @@ const REFUSALS: ReadonlySet<ErrorCode> = new Set([
   "LAST_ADMINISTRATOR",
 ]);
 
-/** The outcome of a part that failed. A refusal is logged. */
+/** The outcome of a item that failed. A refusal is logged. */
 export function failure(error: unknown, call: KafkaCall): PartOutcome {
   const isRefusal = CodedError.is(error) && REFUSALS.has(error.code);
   if (isRefusal && !call.services.topicRefusals.hasSeen(error)) call.logRefusal(error.message);
@@ -49,19 +49,19 @@ export async function outcomeOf(change: Promise<unknown>, call: KafkaCall): Prom
 }
 
 /**
- * Answers the parts of a request in their order. Parts run concurrently, so parts with the same key
+ * Answers the items of a request in their order. Items run concurrently, so items with the same key
  * would race: none of them runs, and they get one refusal together.
  */
-export async function answerEach<Part, Answer>(
-  parts: readonly Part[],
+export async function answerEach<Item, Answer>(
+  items: readonly Item[],
   options: {
-    readonly key: (part: Part) => string;
-    readonly answer: (part: Part) => Promise<Answer>;
-    readonly refuse: (part: Part, error: CodedError) => Answer;
+    readonly key: (item: Item) => string;
+    readonly answer: (item: Item) => Promise<Answer>;
+    readonly refuse: (item: Item, error: CodedError) => Answer;
   },
 ): Promise<readonly Answer[]> {
   const limits = { concurrency: PARALLEL_MAX, afterFailure: "continue" } as const;
-  return await mapConcurrently([...groupBy(parts, options.key)], limits, async ([key, named]) =>
+  return await mapConcurrently([...groupBy(items, options.key)], limits, async ([key, named]) =>
     named.length > 1
       ? options.refuse(named[0], new CodedError("INVALID_REQUEST", `${key} is named twice`))
       : await options.answer(named[0]),

@@ -42,9 +42,9 @@ export class ShareWorker implements SessionOwner {
       return partitions.map((partition) => ({ topicId, ...partition }));
     });
     const byPlace = groupBy(named, (each) => `${each.topicId}/${each.partitionIndex}`);
-    const settled = [...byPlace.values()].map(async (parts) => {
-      const [{ topicId, partitionIndex: partition }] = parts;
-      const batches = parts.flatMap(({ acknowledgementBatches }) => acknowledgementBatches);
+    const settled = [...byPlace.values()].map(async (entries) => {
+      const [{ topicId, partitionIndex: partition }] = entries;
+      const batches = entries.flatMap(({ acknowledgementBatches }) => acknowledgementBatches);
       const place = { topicId, partition };
       const acknowledged = batches.length === 0 ? SUCCESS : await this.#settle(place, batches);
       this.answer.note(place, { acknowledged });
