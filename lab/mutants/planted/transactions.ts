@@ -66,14 +66,14 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     test: PART_TEST,
   },
   {
-    id: "an announcement overtakes the answer to an earlier question",
+    id: "an announcement overtakes the answer to an earlier query",
     path: PARTICIPANT,
     find: "if (!this.#isIdle(producerId, producer)) return;",
     replace: "",
     test: PART_TEST,
   },
   {
-    id: "an announcement answers the question of a settle",
+    id: "an announcement answers the query of a settle",
     path: PARTICIPANT,
     find: "if (isSettling || this.#hasTransaction(",
     replace: "if (this.#hasTransaction(",
@@ -115,14 +115,14 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     test: PART_TEST,
   },
   {
-    id: "two questions are asked at once",
+    id: "two queries are sent at once",
     path: PARTICIPANT,
     find: "if (producer.isAsking) return;",
     replace: "",
     test: PART_TEST,
   },
   {
-    id: "settle joins an earlier question",
+    id: "settle joins an earlier query",
     path: PARTICIPANT,
     find: "settled?.resolve();",
     replace:
@@ -239,7 +239,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
     test: CORE_TEST,
   },
   {
-    id: "there is no periodic question",
+    id: "there is no periodic query",
     path: PART,
     find: "if (state.isLeader) this.#participant.maintain();",
     replace: "",

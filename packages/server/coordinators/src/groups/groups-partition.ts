@@ -176,7 +176,7 @@ export class GroupsPartition implements CoordinatorReplica {
     this.#onRole(false, undefined);
   }
 
-  /** Lets a transaction that its coordinator has announced write without a question. */
+  /** Lets a transaction that its coordinator has announced write without a query. */
   admitTransaction(producerId: number, opened: TransactionStatus): void {
     this.transactions.admitTransaction(producerId, opened);
   }

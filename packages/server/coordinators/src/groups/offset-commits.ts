@@ -92,7 +92,7 @@ async function plainStore(
   };
 }
 
-/** The member is checked after the admission: the group may rebalance during the question. */
+/** The member is checked after the admission: the group may rebalance during the query. */
 function pendingStore(
   replica: GroupsPartition,
   { groupId: id, committer }: CommitEach,

@@ -163,7 +163,7 @@ describe("offsets in a transaction", () => {
 });
 
 describe("the member of a transaction", () => {
-  it("of the SDK cannot commit a partition that it lost during the question", async () => {
+  it("of the SDK cannot commit a partition that it lost during the query", async () => {
     const [one] = await members(1);
     const member = { memberId: one!.memberId, memberEpoch: one!.memberEpoch };
     const query = deferred<TransactionStatus>();
@@ -195,7 +195,7 @@ describe("the member of a transaction", () => {
     await expect(soon(send(5))).rejects.toMatchObject({ code: "UNKNOWN_MEMBER" });
   });
 
-  it("of a classic group is fenced by a generation that began during the question", async () => {
+  it("of a classic group is fenced by a generation that began during the query", async () => {
     const one = new ClassicMember(cluster, GROUP);
     void one.run();
     await cluster.run(4_000);

@@ -69,7 +69,7 @@ export class OffsetTransactions {
     });
   }
 
-  /** Lets a transaction that its coordinator has announced write without a question. */
+  /** Lets a transaction that its coordinator has announced write without a query. */
   admitTransaction(producerId: number, opened: TransactionStatus): void {
     this.#participant.admitTransaction(producerId, opened);
   }

@@ -162,7 +162,7 @@ export class CoordinatorHost<Settings, Replica extends CoordinatorReplica = Coor
 
   /**
    * `find` and `call` in one. The first call in a cluster creates the topic and waits for its leader,
-   * because a client need not have looked for the coordinator. Later calls reach `question`
+   * because a client need not have looked for the coordinator. Later calls reach `query`
    * synchronously, and so keep their order.
    */
   async ask<T>(key: string, query: (replica: Replica) => Promise<T>): Promise<T> {

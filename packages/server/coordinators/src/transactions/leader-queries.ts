@@ -33,7 +33,7 @@ const CALL_MS = 3_000;
 const QUERIES_PER_CALL_MAX = 1_000;
 
 /**
- * Both ends of a call that goes to the leaders of Raft groups. The questions of a turn leave in one
+ * Both ends of a call that goes to the leaders of Raft groups. The queries of a turn leave in one
  * message for each broker; those for this broker are answered at once, without the network.
  */
 export class LeaderQueries<Answer> {

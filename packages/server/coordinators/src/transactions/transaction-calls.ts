@@ -1,4 +1,4 @@
-// The calls between coordinators and participants. Each carries the questions of one turn.
+// The calls between coordinators and participants. Each carries the queries of one turn.
 import { type ErrorCode, isErrorCode, type Shape, shape } from "@stratalog/base";
 import { declareCall, jsonBody, type PeerCall } from "@stratalog/raft-host";
 import { type Joiner, TRANSACTION_PHASES, type TransactionStatus } from "@stratalog/transactions";
@@ -15,12 +15,12 @@ export interface Query {
   readonly decided?: TransactionStatus | undefined;
 }
 
-/** What became of one question. A failure is named, so that it is never taken for "unknown". */
+/** What became of one query. A failure is named, so that it is never taken for "unknown". */
 export type Reply<Answer> =
   | { readonly type: "answered"; readonly answer?: Answer | undefined }
   | { readonly type: "failed"; readonly code: ErrorCode; readonly message: string };
 
-/** A list of questions, and a reply to each in the same order. */
+/** A list of queries, and a reply to each in the same order. */
 export type ListCall<Answer> = PeerCall<readonly Query[], readonly Reply<Answer>[]>;
 
 const count = shape.integer(0);

@@ -421,7 +421,7 @@ describe("fetch", () => {
 });
 
 describe("listOffsets", () => {
-  it("answers each question, the failed ones too", async () => {
+  it("answers each query, the failed ones too", async () => {
     await using api = await startPort();
     const { replica } = api.cluster.harness("orders", 0);
     for (const timestampMs of [100, 200]) {

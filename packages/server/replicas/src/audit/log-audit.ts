@@ -18,7 +18,7 @@ export class LogAudit {
   readonly #lastIndex: number;
   readonly #lastTerm: ReturnType<LogView["term"]>;
   #tombstones: "unchecked" | "watched" | "safe";
-  /** Ends of the committed records before the last two questions, the older one first. */
+  /** Ends of the committed records before the last two queries, the older one first. */
   #committedOffsets: readonly number[] = [];
 
   /** Only a log that comes from the disk can have missed tombstones. */
@@ -37,7 +37,7 @@ export class LogAudit {
     return this.#tombstones === "unchecked";
   }
 
-  /** Notes how far a compacted log is, before each question. */
+  /** Notes how far a compacted log is, before each query. */
   async measure(): Promise<void> {
     if (this.#tombstones === "safe") return;
     const { log } = this;

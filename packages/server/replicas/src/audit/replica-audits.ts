@@ -22,7 +22,7 @@ const SWEEP_MS = 50;
 /** A broker that returns may win an election before it has compared its own log. */
 const STANDBY_SWEEPS = 60;
 const QUERIES_MAX = 256;
-/** A question can be lost while a peer reconnects, and logs wait for the answer. */
+/** A query can be lost while a peer reconnects, and logs wait for the answer. */
 const CALL_TIMEOUT_MS = { first: 250, max: 8_000 };
 const CONTRADICTION = "contradiction";
 const contradictionShape = shape.object({ group: shape.integer(0), reason: shape.text });

@@ -41,7 +41,7 @@ export class KnownEnds {
 
   /**
    * Asks each leader once for these partitions, and forgets all others. A replica on this broker
-   * does not save the question, because it may be far behind. Never rejects.
+   * does not save the query, because it may be far behind. Never rejects.
    */
   async refresh(groups: ReadonlySet<GroupNumber>): Promise<void> {
     const { brokerId, view, leaders, isUp, steadyTime } = this.#local;

@@ -55,7 +55,7 @@ export interface HostedReplica {
   attach(group: RaftGroup): void;
   /** Applies a changed configuration of the topic. */
   updateTopic?(topic: TopicImage): void;
-  /** Lets a transaction that its coordinator has announced write without a question. */
+  /** Lets a transaction that its coordinator has announced write without a query. */
   admitTransaction?(producerId: number, opened: TransactionStatus): void;
   /** Ends what the coordinator of a transactional producer has decided. Only a leader can. */
   endTransaction?(producerId: number, decided?: TransactionStatus): Promise<void>;

@@ -22,7 +22,7 @@ interface Entry extends JobEnding {
   told?: string;
 }
 
-/** A client's question about a job. The answer must be true at some moment since `askedMs`. */
+/** A client's query about a job. The answer must be true at some moment since `askedMs`. */
 export interface JobQuery {
   readonly name: string;
   readonly offset: number;
