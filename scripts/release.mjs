@@ -82,7 +82,7 @@ function isHeld(lock) {
  * Waits while another process builds the release, so that test files which start together build it
  * once. The lock only saves work: `make` is also correct when two processes run it.
  */
-async function takeTurn() {
+async function takeLock() {
   mkdirSync(releases, { recursive: true });
   const lock = `${folder}.lock`;
   const deadlineMs = performance.now() + WAIT_MS_MAX;
@@ -99,7 +99,7 @@ async function takeTurn() {
   }
 }
 
-if (!existsSync(folder)) await takeTurn();
+if (!existsSync(folder)) await takeLock();
 if (existsSync(folder)) setUp(folder);
 else make();
 const program = join(folder, "packages", "cli", "bin", "strata.js");

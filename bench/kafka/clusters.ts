@@ -31,7 +31,7 @@ export function startKafka(
   jars: string,
   more: Readonly<Record<string, number>> = {},
 ): Promise<ApacheKafka> {
-  // Files that were deleted later would be deleted during another target's turn.
+  // Files that were deleted later would be deleted during another target's run.
   const settings = {
     ...SETTINGS,
     "log.segment.delete.delay.ms": 100,

@@ -4,8 +4,8 @@ import { openLoop } from "../canonical/open-loop.ts";
 import { percentilesOf } from "../canonical/task.ts";
 import type { Document, QueueClient } from "../queues/queue-client.ts";
 
-/** One call of an application. `turn` counts the calls of its kind from 0. */
-export type Call = (value: Document, turn: number) => Promise<unknown>;
+/** One call of an application. `serial` counts the calls of its kind from 0. */
+export type Call = (value: Document, serial: number) => Promise<unknown>;
 
 /** What the client's process can be asked. */
 export interface Caller {
@@ -43,10 +43,10 @@ export async function callerOf(
     return waitsMs;
   };
   const steps = new Map<string, Step>([
-    ["await add, while a worker runs", inTurn((job) => queue.add(job))],
+    ["await add, while a worker runs", sequentially((job) => queue.add(job))],
     ["add to handler, 1,000 jobs/s", (seconds) => paced(1_000, seconds)],
     ["add to handler, 100 jobs/s", (seconds) => paced(100, seconds)],
-    ...Object.entries(calls).map(([name, call]) => [name, inTurn(call)] as const),
+    ...Object.entries(calls).map(([name, call]) => [name, sequentially(call)] as const),
   ]);
   return {
     names: () => [...steps.keys()],
@@ -60,14 +60,14 @@ export async function callerOf(
 }
 
 /** Starts each call when the one before has its result. */
-function inTurn(call: Call): Step {
-  let turn = 0;
+function sequentially(call: Call): Step {
+  let serial = 0;
   return async (seconds) => {
     const timesMs: number[] = [];
     const untilMs = performance.now() + seconds * 1_000;
     while (performance.now() < untilMs) {
       const value = document();
-      await call(value, turn++);
+      await call(value, serial++);
       timesMs.push(performance.now() - value.addedMs);
     }
     return timesMs;

@@ -14,15 +14,15 @@ export async function logCalls({ ports }: Target): Promise<Record<string, Call>>
   const stream = log.stream({ topic: "entities" });
   let newestEntity = 0;
   return {
-    "await send": (value, turn) => producer.send({ topic: "events", key: `${turn}`, value }),
-    "await stream.update": (value, turn) => {
-      newestEntity = Math.floor(turn / EVENTS_PER_ENTITY);
+    "await send": (value, serial) => producer.send({ topic: "events", key: `${serial}`, value }),
+    "await stream.update": (value, serial) => {
+      newestEntity = Math.floor(serial / EVENTS_PER_ENTITY);
       const counter = { initial: 0, fold: (count: number) => count + 1, decide: () => [value] };
       return stream.update(`${newestEntity}`, counter);
     },
-    "await stream.read": (_, turn) => stream.read(`${turn % (newestEntity + 1)}`),
-    "await transaction, two sends": (value, turn) => {
-      const keys = [`from-${turn}`, `to-${turn}`];
+    "await stream.read": (_, serial) => stream.read(`${serial % (newestEntity + 1)}`),
+    "await transaction, two sends": (value, serial) => {
+      const keys = [`from-${serial}`, `to-${serial}`];
       return producer.transaction((tx) => {
         return Promise.all(keys.map((key) => tx.send({ topic: "events", key, value })));
       });

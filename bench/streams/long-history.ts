@@ -22,7 +22,7 @@ const STREAM = {
   ...FOLDING,
 };
 
-/** Loads a short and a long entity in turn, each time through a new stream, which has no cached state. */
+/** Loads a short and a long entity in round, each time through a new stream, which has no cached state. */
 export async function longHistory(store: StratalogStore, loadCount: number): Promise<Measured> {
   await store.createTopic(STREAM.topic, { "index.keys": "true" });
   await store.createTopic(STREAM.snapshots.topic, {
@@ -36,12 +36,12 @@ export async function longHistory(store: StratalogStore, loadCount: number): Pro
   await store.settle();
   const timed = ENTITIES.map((entity) => ({ entity, timesMs: [] as number[] }));
   // The first half does not count.
-  for (let turn = -loadCount; turn < loadCount; turn++) {
+  for (let round = -loadCount; round < loadCount; round++) {
     for (const { entity, timesMs } of timed) {
       await using stream = store.log.stream(STREAM);
       const startMs = performance.now();
       const { state } = await stream.load(entity.key);
-      if (turn >= 0) timesMs.push(performance.now() - startMs);
+      if (round >= 0) timesMs.push(performance.now() - startMs);
       if (state.count !== entity.eventCount)
         throw new Error(`${entity.key} has ${state.count} events`);
     }

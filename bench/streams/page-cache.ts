@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 
-/** `find` gives the files as arguments. One may be gone by its turn. */
+/** `find` gives the files as arguments. One may be gone before it is reached. */
 const DROP_EACH = `for file; do
   dd if="$file" iflag=nocache count=0 status=none || [ ! -e "$file" ] || exit 1
 done`;

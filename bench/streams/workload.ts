@@ -40,7 +40,7 @@ export class Workload {
   /** The events of each entity beyond those that were loaded. */
   readonly #addedCounts: number[] = [];
   #appendedCount = 0;
-  #turn = 0;
+  #pickCount = 0;
 
   constructor(store: EventStore) {
     this.#store = store;
@@ -223,7 +223,7 @@ export class Workload {
   }
 
   #nextEntity(count = this.#revisions.length): number {
-    return (this.#turn++ * STRIDE) % count;
+    return (this.#pickCount++ * STRIDE) % count;
   }
 }
 

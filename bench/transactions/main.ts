@@ -15,7 +15,7 @@ import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { comparedKafkaJars, STRATALOG_SETTINGS, startKafka, targetsOf } from "../kafka/clusters.ts";
 import { LoadClient } from "../kafka/load-client.ts";
 import { PAUSE_SETTINGS, type Side, whilePaused } from "../versus-kafka/sides.ts";
-import { compareInTurns, runSides } from "../versus-kafka/turns.ts";
+import { compareAlternately, runSides } from "../versus-kafka/turns.ts";
 import { measure, type Prepared, prepare } from "./workload.ts";
 
 const options = toolOptions({ minutes: 4, runs: 5, "warm-seconds": 45, quick: false });
@@ -42,7 +42,7 @@ const side = (name: string, client: LoadClient, cluster: Prepared): Side => {
   return { name, measure: () => measure(client, cluster, transactionCount) };
 };
 const ownSides = [side("Stratalog, SDK", sdk, ours), side("Stratalog, Java", java, ours)].map(
-  ({ name, measure: turn }) => ({ name, measure: () => whilePaused(kafka.brokers, turn) }),
+  ({ name, measure }) => ({ name, measure: () => whilePaused(kafka.brokers, measure) }),
 );
 const kafkaSide = side("Kafka, Java", java, notSynced);
 const sides = [...ownSides, side("Kafka synced, Java", java, synced), kafkaSide];
@@ -52,4 +52,4 @@ if (!options.quick) {
   while (process.uptime() < warmSeconds) await runSides(0, [kafkaSide]);
   await runSides(0, ownSides);
 }
-console.log(await compareInTurns(sides, { ...options, runs: options.quick ? 1 : options.runs }));
+console.log(await compareAlternately(sides, { ...options, runs: options.quick ? 1 : options.runs }));

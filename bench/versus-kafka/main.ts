@@ -50,7 +50,7 @@ import { Contestant } from "./contestant.ts";
 import { ROW_NAMES, type RowName, WORKS } from "./rows.ts";
 import { PAUSE_SETTINGS, whilePaused } from "./sides.ts";
 import { tablesOf } from "./tables.ts";
-import { runInTurn } from "./turns.ts";
+import { runAlternately } from "./turns.ts";
 import { warmUp } from "./warm-up.ts";
 
 const WARM_PERIOD_SECONDS = 20;
@@ -127,7 +127,7 @@ async function measure(names: readonly RowName[], topics = new Map<Target, strin
   for (const side of [...sides.slice(1), ...sides.slice(0, 1)]) {
     warmNotes.push(await warmUp(side, warmLimits));
   }
-  samples.push(...(await runInTurn(sides, { runs })));
+  samples.push(...(await runAlternately(sides, { runs })));
 }
 
 /** These topics take long to make and would burden the other rows, so they come last and stay. */

@@ -18,14 +18,14 @@ export const PAUSE_SETTINGS = {
   "replica.socket.timeout.ms": PAUSE_MS_MAX,
 };
 
-/** Stops `processes` during another side's turn: a JVM goes on compiling long after its load. */
+/** Stops `processes` during another side's run: a JVM goes on compiling long after its load. */
 export async function whilePaused<T>(
   processes: readonly ChildProcess[],
-  turn: () => Promise<T>,
+  work: () => Promise<T>,
 ): Promise<T> {
   for (const one of processes) one.kill("SIGSTOP");
   try {
-    return await turn();
+    return await work();
   } finally {
     for (const one of processes) one.kill("SIGCONT");
   }

@@ -3,15 +3,15 @@ import { comparison, type Sample } from "../kafka/comparison.ts";
 import { describeMachine, machine } from "../report/machine.ts";
 import type { Side } from "./sides.ts";
 
-interface Turns {
+interface RunLimits {
   readonly runs: number;
   /** No run but the first begins that would end later after the start of the process. */
   readonly minutes?: number;
 }
 
 /** Measures the sides in turn, in reverse order every second run. */
-export async function runInTurn(sides: readonly Side[], turns: Turns): Promise<Sample[]> {
-  const { runs, minutes = Infinity } = turns;
+export async function runAlternately(sides: readonly Side[], limits: RunLimits): Promise<Sample[]> {
+  const { runs, minutes = Infinity } = limits;
   const samples: Sample[] = [];
   for (let run = 1; run <= runs; run++) {
     const startSeconds = process.uptime();
@@ -22,9 +22,9 @@ export async function runInTurn(sides: readonly Side[], turns: Turns): Promise<S
   return samples;
 }
 
-/** As `runInTurn`, and resolves with the table. */
-export async function compareInTurns(sides: readonly Side[], turns: Turns): Promise<string> {
-  const samples = await runInTurn(sides, turns);
+/** As `runAlternately`, and resolves with the table. */
+export async function compareAlternately(sides: readonly Side[], limits: RunLimits): Promise<string> {
+  const samples = await runAlternately(sides, limits);
   const runCount = samples.length / sides.length;
   return `${describeMachine(machine())}, ${runCount} runs\n\n${comparison(samples)}`;
 }

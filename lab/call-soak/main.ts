@@ -66,14 +66,14 @@ await using stage = await openStage(cluster);
 const callCounts: Record<string, number> = {};
 const problems = new Set<string>();
 const history = new Map<string, Footprint[]>();
-let turn = 0;
+let serial = 0;
 
 /** Repeats one kind of work until its calls have reached its share of a total. */
 async function repeat(name: string, work: Work, totalCount: number): Promise<void> {
   const caller = async (): Promise<void> => {
     while ((callCounts[name] ?? 0) < (totalCount * work.share) / shareSum) {
       callCounts[name] = (callCounts[name] ?? 0) + work.callCount;
-      await work.run(stage, turn++).catch((error: unknown) => {
+      await work.run(stage, serial++).catch((error: unknown) => {
         problems.add(`${name} failed: ${String(error).replaceAll(/\d+/g, "N")}`);
       });
     }

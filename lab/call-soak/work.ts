@@ -9,8 +9,8 @@ export interface Work {
   /** The calls of a client library that one `run` makes at least. */
   readonly callCount: number;
   readonly concurrency: number;
-  /** `turn` is different for each run. */
-  run(stage: Stage, turn: number): Promise<unknown>;
+  /** `serial` is different for each run. */
+  run(stage: Stage, serial: number): Promise<unknown>;
 }
 
 /** Applications have a bounded number of entities here, so that a view of them levels off. */
@@ -22,29 +22,29 @@ export const WORK: Readonly<Record<string, Work>> = {
     share: 682,
     callCount: 1,
     concurrency: 1_000,
-    run: ({ producer, signal }, turn) =>
-      producer.send({ topic: "orders", key: `order-${turn}`, value: turn }, { signal }),
+    run: ({ producer, signal }, serial) =>
+      producer.send({ topic: "orders", key: `order-${serial}`, value: serial }, { signal }),
   },
   "relayed-sends": {
     share: 200,
     callCount: 1,
     concurrency: 400,
-    run: ({ relayedProducer, signal }, turn) =>
-      relayedProducer.send({ topic: "orders", value: turn }, { signal }),
+    run: ({ relayedProducer, signal }, serial) =>
+      relayedProducer.send({ topic: "orders", value: serial }, { signal }),
   },
   "kafka-sends": {
     share: 10,
     callCount: 1,
     concurrency: 10,
-    run: ({ kafkaProducer }, turn) =>
-      kafkaProducer.send({ topic: "prices", messages: [{ key: `${turn}`, value: "1" }] }),
+    run: ({ kafkaProducer }, serial) =>
+      kafkaProducer.send({ topic: "prices", messages: [{ key: `${serial}`, value: "1" }] }),
   },
   jobs: {
     share: 50,
     callCount: 2,
     concurrency: 100,
-    async run({ mail, signal }, turn) {
-      const { address } = await mail.add({ key: `tenant-${turn}`, value: turn }, { signal });
+    async run({ mail, signal }, serial) {
+      const { address } = await mail.add({ key: `tenant-${serial}`, value: serial }, { signal });
       await mail.result(address, { signal });
     },
   },
@@ -52,18 +52,18 @@ export const WORK: Readonly<Record<string, Work>> = {
     share: 1.8,
     callCount: 3,
     concurrency: 4,
-    async run({ mail }, turn) {
+    async run({ mail }, serial) {
       await mail.add({ value: -1 });
-      await mail.cancel((await mail.add({ value: turn, delayMs: 3_600_000 })).address);
+      await mail.cancel((await mail.add({ value: serial, delayMs: 3_600_000 })).address);
     },
   },
   "streams-and-views": {
     share: 40,
     callCount: 4,
     concurrency: 50,
-    async run({ bank, view, signal }, turn) {
-      const key = `account-${turn % ACCOUNT_COUNT}`;
-      const stored = await bank.update(key, { id: randomUUID(), decide: () => [turn], signal });
+    async run({ bank, view, signal }, serial) {
+      const key = `account-${serial % ACCOUNT_COUNT}`;
+      const stored = await bank.update(key, { id: randomUUID(), decide: () => [serial], signal });
       await view.waitFor(stored, { signal });
       view.get(key);
       await bank.read(key, { signal });
@@ -73,11 +73,11 @@ export const WORK: Readonly<Record<string, Work>> = {
     share: 4,
     callCount: 2,
     concurrency: 4,
-    async run({ producer, signal }, turn) {
+    async run({ producer, signal }, serial) {
       const ended = producer.transaction(
         async (transaction) => {
-          await transaction.send({ topic: "carts", value: turn });
-          if (turn % 4 === 0) throw ROLLBACK;
+          await transaction.send({ topic: "carts", value: serial });
+          if (serial % 4 === 0) throw ROLLBACK;
         },
         { signal },
       );
@@ -90,10 +90,10 @@ export const WORK: Readonly<Record<string, Work>> = {
     share: 1.2,
     callCount: 3,
     concurrency: 1,
-    run: ({ log, ledger }, turn) =>
+    run: ({ log, ledger }, serial) =>
       log.updateStreams(async (transaction) => {
         for (const side of ["from", "to"]) {
-          await transaction.update(ledger, `${side}-${turn % 100}`, { decide: () => [turn] });
+          await transaction.update(ledger, `${side}-${serial % 100}`, { decide: () => [serial] });
         }
       }),
   },
@@ -101,10 +101,10 @@ export const WORK: Readonly<Record<string, Work>> = {
     share: 2,
     callCount: 1,
     concurrency: 4,
-    async run({ log, relayed, signal }, turn) {
-      const replay = (turn % 3 === 0 ? relayed : log).replay({ topic: "greetings", signal });
+    async run({ log, relayed, signal }, serial) {
+      const replay = (serial % 3 === 0 ? relayed : log).replay({ topic: "greetings", signal });
       // Half of the replays are left before their end.
-      for await (const _ of replay) if (turn % 2 === 0) break;
+      for await (const _ of replay) if (serial % 2 === 0) break;
     },
   },
   administration: {
@@ -123,25 +123,25 @@ export const WORK: Readonly<Record<string, Work>> = {
     share: 1.6,
     callCount: 4,
     concurrency: 3,
-    run: ({ log }, turn) => useGroup(log, `group-${turn}`),
+    run: ({ log }, serial) => useGroup(log, `group-${serial}`),
   },
   "passing-clients": {
     share: 2.4,
     callCount: 8,
     concurrency: 2,
-    async run({ connectBy }, turn) {
-      await using log = connectBy(turn % 2 === 0 ? "direct" : "entry", `client-${turn}`);
-      await log.producer().send({ topic: "invoices", value: turn });
-      await log.queue({ name: "mail" }).add({ value: turn });
-      await useGroup(log, `group-${turn}`);
+    async run({ connectBy }, serial) {
+      await using log = connectBy(serial % 2 === 0 ? "direct" : "entry", `client-${serial}`);
+      await log.producer().send({ topic: "invoices", value: serial });
+      await log.queue({ name: "mail" }).add({ value: serial });
+      await useGroup(log, `group-${serial}`);
     },
   },
   "passing-kafka-clients": {
     share: 0.6,
     callCount: 8,
     concurrency: 2,
-    async run({ kafkaAs, admin }, turn) {
-      const [kafka, groupId] = [kafkaAs(`kafka-${turn}`), `kafka-${turn}`];
+    async run({ kafkaAs, admin }, serial) {
+      const [kafka, groupId] = [kafkaAs(`kafka-${serial}`), `kafka-${serial}`];
       const producer = kafka.producer({ idempotent: true });
       await producer.connect();
       await producer.send({ topic: "prices", messages: [{ value: "1" }] });
@@ -163,10 +163,10 @@ export const WORK: Readonly<Record<string, Work>> = {
     share: 0.4,
     callCount: 8,
     concurrency: 1,
-    async run({ cluster, log, admin, producer }, turn) {
-      const name = `scratch-${turn}`;
+    async run({ cluster, log, admin, producer }, serial) {
+      const name = `scratch-${serial}`;
       await admin.createQueue({ name, partitions: 1 });
-      await producer.send({ topic: name, key: "a", value: turn });
+      await producer.send({ topic: name, key: "a", value: serial });
       const queue = log.queue({ name });
       for await (const job of queue) {
         await job.done();
@@ -175,7 +175,7 @@ export const WORK: Readonly<Record<string, Work>> = {
       await queue.close();
       const view = await log.materialize({ topic: name, fold: () => 1, follow: true });
       await view.close();
-      await cluster.broker(1 + (turn % cluster.brokers.length)).get("/metrics");
+      await cluster.broker(1 + (serial % cluster.brokers.length)).get("/metrics");
       await admin.deleteTopic(name);
     },
   },

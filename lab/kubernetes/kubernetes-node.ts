@@ -92,7 +92,7 @@ async function startKubelet(programs: Programs): Promise<void> {
     authentication: { anonymous: { enabled: true }, webhook: { enabled: false } },
     authorization: { mode: "AlwaysAllow" },
     podLogsDir: join(programs.directory, "pods"),
-    // A changed Secret reaches its pods at the next of these turns.
+    // A changed Secret reaches its pods at the next of these syncs.
     syncFrequency: "5s",
     protectKernelDefaults: true,
     makeIPTablesUtilChains: false,

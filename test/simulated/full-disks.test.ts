@@ -51,7 +51,7 @@ it.each([0, 300, 3_000])(
 
 it("no leader moves while the full disks take turns to have a little room", async () => {
   // A partition may move once as the disks fill. It returns if its preferred leader has room for
-  // this delay, so the turns must be shorter.
+  // this delay, so each disk must have its room for less time.
   using cluster = await found("leader.rebalance.delay.ms=5000");
   for (const id of BROKERS) leaveFree(cluster, id, 0.9);
   await cluster.pass(3_000);

@@ -28,7 +28,7 @@ export class LateRequests {
   readonly #library: ClientLibrary;
   readonly #writer: string;
   readonly #random: Random;
-  #turn: number;
+  #nextKind: number;
   #state: "free" | "ordered" | Held = "free";
 
   constructor(stage: Stage, library: ClientLibrary, writer: string) {
@@ -36,7 +36,7 @@ export class LateRequests {
     this.#library = library;
     this.#writer = writer;
     this.#random = stage.random.fork(`late ${writer}`);
-    this.#turn = this.#random.below(library.requestKinds.length);
+    this.#nextKind = this.#random.below(library.requestKinds.length);
   }
 
   /** Before each transaction. */
@@ -50,7 +50,7 @@ export class LateRequests {
     const isHurried = missing.length > 0 && run.calmSinceMs < Infinity;
     if (!isHurried && this.#random.below(2) > 0) return;
     const kinds = isHurried ? missing : requestKinds;
-    const kind = present(kinds[this.#turn++ % kinds.length], "a kind");
+    const kind = present(kinds[this.#nextKind++ % kinds.length], "a kind");
     this.#state = "ordered";
     this.#stage.held.holdNext(this.#writer, kind, (request) => this.#take(request, kind));
   }

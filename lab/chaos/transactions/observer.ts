@@ -16,7 +16,7 @@ export class Observer {
   readonly client: Stratalog;
   readonly #connections: readonly Connection[];
   /** Which connection has answered for a group last. */
-  readonly #turns = new Map<string, number>();
+  readonly #lastAnswered = new Map<string, number>();
 
   constructor({ client, cluster }: Run) {
     const logger = silentLogger;
@@ -29,11 +29,11 @@ export class Observer {
   async positions(group: string, topic: string, partitions: number[]): Promise<number[]> {
     const request = { groupId: group, partitions: [{ topic, partitions }] };
     const untilMs = performance.now() + REQUEST_MS_MAX;
-    for (let turn = this.#turns.get(group) ?? 0; ; turn++) {
-      const broker = present(this.#connections[turn % this.#connections.length], "a broker");
+    for (let index = this.#lastAnswered.get(group) ?? 0; ; index++) {
+      const broker = present(this.#connections[index % this.#connections.length], "a broker");
       try {
         const { offsets } = await broker.call("GroupService", "fetchOffsets", request, CALL);
-        this.#turns.set(group, turn);
+        this.#lastAnswered.set(group, index);
         return offsets.map(({ offset }) => Number(offset));
       } catch (cause) {
         if (performance.now() > untilMs) {

@@ -109,7 +109,7 @@ const HOST: readonly Row[] = [
     "",
   ],
   [
-    "the replica with the longest log waits for its turn",
+    "the replica with the longest log waits like the others",
     "io/liveness/elections.ts",
     "    this.#schedule.hasten(group, this.#options.random.below(REFUSED_JITTER_MS));\n",
     "",

@@ -104,7 +104,7 @@ class PairTopic {
     return first;
   }
 
-  /** Waits for two uploads, so that local retention has had its turn after the first. */
+  /** Waits for two uploads, so that local retention has run after the first. */
   async upload() {
     for (let round = 0; round < 2; round++) {
       const offset = await this.roll();

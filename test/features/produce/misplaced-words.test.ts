@@ -182,7 +182,7 @@ describe("an id in forwarded headers", { timeout: 60_000 }, () => {
     await expect.poll(() => storedIds(topic), { timeout: 50_000 }).toHaveLength(3);
   });
 
-  it("stays on a copy, which is stored whatever shares its turn", async () => {
+  it("stays on a copy, which is stored whatever is sent with it", async () => {
     const topic = await newTopic("copied");
     const copy = { value: 0, headers, keepIdHeader: true };
     const records = [copy, { value: 1, id: "second" }, copy, { value: 2, id: "first" }];

@@ -190,7 +190,7 @@ describe("a transaction", { timeout: 60_000 }, () => {
     expect(await valuesOf(log, topic)).toEqual(["first", "slow", "still open"]);
   });
 
-  it("counts the wait for its turn towards timeoutMs, but not towards the default", async () => {
+  it("counts the wait for earlier transactions towards timeoutMs, but not towards the default", async () => {
     const topic = await newTopic();
     await using client = await watchedClient(cluster, { requestTimeoutMs: 2_000 });
     const producer = client.log.producer({ transactionTimeoutMs: 60_000 });

@@ -5,8 +5,8 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
 const MIB = 1024 * 1024;
-const TURNS_MAX = 20;
-const TURN_MS = 25;
+const CHECKS_MAX = 20;
+const CHECK_MS = 25;
 
 /** Collects garbage. */
 const collect = ((): (() => void) => {
@@ -49,8 +49,8 @@ export function peakMiB(): number {
  */
 export async function extraMiB(beforeMiB: number, limitMiB: number): Promise<number> {
   let extra = heldMiB() - beforeMiB;
-  for (let turn = 0; turn < TURNS_MAX && extra >= limitMiB; turn++) {
-    await delay(TURN_MS);
+  for (let check = 0; check < CHECKS_MAX && extra >= limitMiB; check++) {
+    await delay(CHECK_MS);
     extra = heldMiB() - beforeMiB;
   }
   return extra;

@@ -17,7 +17,7 @@ import {
   type EarlierRuns,
   firstEpochOf,
   OlderCopies,
-  TURN_MS,
+  ADDRESS_TICK_MS,
   Witness,
 } from "@stratalog/controller";
 import type { RelayTunnels } from "@stratalog/gateways";
@@ -83,7 +83,7 @@ export class Peers {
   readonly #directories = new DirectoryCheck();
   readonly #addressBook: AddressBook;
   readonly #timers: Timers;
-  #turnTimer: Timer | undefined;
+  #addressTimer: Timer | undefined;
   /** The address at which other brokers can connect; known once the broker listens. */
   #ownAddress: PeerAddress | undefined;
   #image = emptyImage();
@@ -155,12 +155,12 @@ export class Peers {
     this.#ownAddress = advertised(this.#config.listeners.peer, port);
     this.introduce(identity);
     this.follow(stored);
-    this.#scheduleTurn();
+    this.#scheduleAddressTick();
     return port;
   }
 
   stop(): Promise<void> {
-    this.#turnTimer?.cancel();
+    this.#addressTimer?.cancel();
     this.#confirmations.stop();
     this.#audits.stop();
     return this.hub.stop();
@@ -272,11 +272,11 @@ export class Peers {
     this.hub.setPeers(this.#addressBook.addresses());
   }
 
-  /** Periodically turns to the next known address of each broker that is not connected. */
-  #scheduleTurn(): void {
-    this.#turnTimer = afterPeriod(this.#timers, TURN_MS, () => {
-      if (this.#addressBook.turn()) this.#dial();
-      this.#scheduleTurn();
+  /** Periodically moves on to the next known address of each broker that is not connected. */
+  #scheduleAddressTick(): void {
+    this.#addressTimer = afterPeriod(this.#timers, ADDRESS_TICK_MS, () => {
+      if (this.#addressBook.tick()) this.#dial();
+      this.#scheduleAddressTick();
     });
   }
 

@@ -2,7 +2,7 @@ export type { RegistrationFields } from "./broker-registration.ts";
 export { ControllerGroup, type OpenController } from "./controller-group.ts";
 export { CONTROLLER_PREFIX, ControllerNode } from "./controller-node.ts";
 export { controllerVoters } from "./controller-voters.ts";
-export { AddressBook, TURN_MS } from "./formation/address-book.ts";
+export { ADDRESS_TICK_MS, AddressBook } from "./formation/address-book.ts";
 export type { BrokerIdentity, IdentityStore } from "./formation/broker-identity.ts";
 export { ConfirmationGossip } from "./formation/confirmation-gossip.ts";
 export { DirectoryCheck, firstEpochOf, refuseForGood } from "./formation/directory-check.ts";

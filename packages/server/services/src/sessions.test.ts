@@ -215,7 +215,7 @@ describe("ConsumeSession", () => {
     expect(offsets(1)).toEqual([5, 10]);
   });
 
-  it("gives every subscription its turn", () => {
+  it("serves every subscription", () => {
     const partitions = [new HeldPartition(), new HeldPartition(), new HeldPartition()];
     for (const partition of partitions) partition.end = 100;
     const limits = { messageBytes: 20, partitionBytes: 20 };

@@ -68,7 +68,7 @@ export interface Actor<Event = StreamEvent> {
   readonly dice: Dice;
   readonly nowMs: () => number;
   readonly newName: () => string;
-  /** Waits for the next turn. False when the writer is to stop. */
+  /** Waits until the next write. False when the writer is to stop. */
   readonly pause: () => Promise<boolean>;
   readonly record: (event: Event) => void;
 }

@@ -86,7 +86,7 @@ function openStreams(simulation: Simulation, shape: Shape): WorkloadRun {
   const idCount = (): number => 4 + Math.floor(history.length / 8);
   const idPlan = { timeoutMs: TIMEOUT_MS, hasTransactions: dice.oneIn(3), idCount };
   const write = async (process: ClientProcess): Promise<void> => {
-    // A writer has a turn or two, however long the faults last.
+    // A writer acts once or twice, however long the faults last.
     const actor = actorOf(process, shape.stormMs - TICK_MS, record);
     const writers = Array.from({ length: WRITERS_PER_PROCESS }, () =>
       new EntityWriter(actor, plan).run(),

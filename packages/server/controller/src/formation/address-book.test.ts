@@ -14,8 +14,8 @@ const dialled = (): string | undefined => book.addresses().get(OTHER)?.host;
 const hear = (host: string, start: string): boolean =>
   book.hear({ ...testHello(OTHER, start), address: at(host) });
 
-function turns(count: number): readonly (string | undefined)[] {
-  const hosts = Array.from({ length: count }, () => (book.turn() ? [dialled()] : []));
+function ticks(count: number): readonly (string | undefined)[] {
+  const hosts = Array.from({ length: count }, () => (book.tick() ? [dialled()] : []));
   return hosts.flat();
 }
 
@@ -36,12 +36,12 @@ beforeEach(() => {
 describe("AddressBook", () => {
   it("keeps an address while it works, also when a copy of the broker announces another", () => {
     expect(hear("clone", "second")).toBe(false);
-    expect(turns(20)).toEqual([]);
+    expect(ticks(20)).toEqual([]);
   });
 
   it("finds a seed that has moved at its registered address", () => {
     reachable = "registered";
-    expect(turns(20)).toEqual(["registered"]);
+    expect(ticks(20)).toEqual(["registered"]);
   });
 
   it("answers a broker at its new address before it has registered that", () => {
@@ -51,18 +51,18 @@ describe("AddressBook", () => {
   });
 
   it("goes back to what worked when a broker with a wrong advertised address restarts", () => {
-    turns(1);
+    ticks(1);
     reachable = undefined;
-    expect(turns(9)).toEqual(["registered", "seed", "registered"]);
+    expect(ticks(9)).toEqual(["registered", "seed", "registered"]);
     hear("registered", "second");
     expect(dialled()).toBe("seed");
   });
 
   it("answers a removed broker until it has stopped, as no member", () => {
     follow({ brokerStates: new Map([[OTHER, { status: "removed" }]]) });
-    expect([book.isMember(OTHER), turns(20)]).toEqual([false, []]);
+    expect([book.isMember(OTHER), ticks(20)]).toEqual([false, []]);
     reachable = undefined;
-    turns(20);
+    ticks(20);
     expect(book.addresses().size).toBe(0);
   });
 });

@@ -3,12 +3,12 @@ import { brokerStateOf, type MetadataImage } from "@stratalog/metadata";
 import type { PeerAddress, PeerHello } from "@stratalog/raft-host";
 import type { Seed } from "./seed.ts";
 
-/** Length of a turn, the unit of time in this file: the interval between calls of `turn`. */
-export const TURN_MS = 1_000;
-/** Turns for which one address is tried; longer than a handshake may take by default. */
-const TURNS_PER_ADDRESS = 3;
-/** Turns for which a removed broker is still dialled, so that it can ask for the metadata. */
-const REMOVED_TURNS = 10;
+/** Length of a tick, the unit of time in this file: the interval between calls of `tick`. */
+export const ADDRESS_TICK_MS = 1_000;
+/** Ticks for which one address is tried; longer than a handshake may take by default. */
+const TICKS_PER_ADDRESS = 3;
+/** Ticks for which a removed broker is still dialled, so that it can ask for the metadata. */
+const REMOVED_TICKS = 10;
 
 interface Entry {
   /** The address in use now. */
@@ -21,7 +21,7 @@ interface Entry {
   announced?: PeerAddress;
   /** Identifies the start of the broker that sent that hello. */
   incarnation?: string;
-  downTurnCount: number;
+  downTickCount: number;
   isRemoved: boolean;
 }
 
@@ -84,18 +84,18 @@ export class AddressBook {
   /**
    * Goes on to the next address of unconnected brokers. Returns whether `addresses` has changed.
    */
-  turn(): boolean {
+  tick(): boolean {
     let hasChanged = false;
     for (const [id, entry] of this.#entries) {
       if (this.#isUp(id)) {
         entry.proven = entry.dialled;
-        entry.downTurnCount = 0;
+        entry.downTickCount = 0;
         continue;
       }
-      entry.downTurnCount += 1;
-      if (entry.isRemoved && entry.downTurnCount >= REMOVED_TURNS) {
+      entry.downTickCount += 1;
+      if (entry.isRemoved && entry.downTickCount >= REMOVED_TICKS) {
         hasChanged = this.#entries.delete(id);
-      } else if (entry.downTurnCount % TURNS_PER_ADDRESS === 0) {
+      } else if (entry.downTickCount % TICKS_PER_ADDRESS === 0) {
         const next = nextAddress(entry);
         hasChanged ||= !isSame(next, entry.dialled);
         entry.dialled = next;
@@ -105,17 +105,17 @@ export class AddressBook {
   }
 
   #entry(id: BrokerId, dialled: PeerAddress): Entry {
-    const entry = this.#entries.get(id) ?? { dialled, downTurnCount: 0, isRemoved: false };
+    const entry = this.#entries.get(id) ?? { dialled, downTickCount: 0, isRemoved: false };
     this.#entries.set(id, entry);
     return entry;
   }
 }
 
-/** Switches to an address and restarts its count of turns. Returns whether the address changed. */
+/** Switches to an address and restarts its count of ticks. Returns whether the address changed. */
 function dial(entry: Entry, address: PeerAddress): boolean {
   const isOther = !isSame(entry.dialled, address);
   entry.dialled = address;
-  entry.downTurnCount = 0;
+  entry.downTickCount = 0;
   return isOther;
 }
 

@@ -26,18 +26,18 @@ interface Waiting<Request, Result> {
 }
 
 const WAITING_MAX = 10_000;
-/** A group pauses this long after a turn for each full ten members, so small groups never do. */
+/** A group pauses this long after a round for each full ten members, so small groups never do. */
 const PAUSE_MS_PER_TEN = 2;
 
 /**
  * Serves requests that each cost a visit to all members of a group. The first is served at once,
- * and all that arrive until the end of the pause after it share the next turn. Since the pause
+ * and all that arrive until the end of the pause after it share the next round. Since the pause
  * grows with the group, a large group takes no larger share of the CPU time than a small one.
  */
 export class RequestCoalescer<Request, Result> {
   readonly #timers: Timers;
   readonly #serve: Serve<Request, Result>;
-  /** Has a group during its turns and pauses. */
+  /** Has a group during its rounds and pauses. */
   readonly #lines = new Map<GroupId, Waiting<Request, Result>[]>();
 
   constructor(timers: Timers, serve: Serve<Request, Result>) {

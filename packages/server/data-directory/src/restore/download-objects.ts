@@ -30,7 +30,7 @@ export async function* downloadObjects(
     const fromOffset = offset;
     const reading = readTwice(() => stored.readAll(object));
     const download = reading.then((block) => ({ object, block, fromOffset }));
-    // The failure is reported in its turn.
+    // The failure is reported when this object is next.
     download.catch(() => {});
     offset = skipGap(state, object.endOffset);
     if (ahead.push(download) === AHEAD_OBJECTS) yield* ahead.splice(0, 1);

@@ -248,8 +248,8 @@ describe("consume", () => {
       .send({ credit: { bytes: MIB } });
     await until(() => consumer.values(1).length + consumer.values(2).length === 20);
     expect(consumer.messageCount).toBeGreaterThan(5);
-    const turns = consumer.pushes.slice(0, 4).map((push) => push.subscription);
-    expect(new Set(turns).size).toBe(2);
+    const served = consumer.pushes.slice(0, 4).map((push) => push.subscription);
+    expect(new Set(served).size).toBe(2);
     consumer.stream.cancel();
   });
 

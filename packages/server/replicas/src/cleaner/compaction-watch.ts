@@ -5,7 +5,7 @@ import type { CleanedReplica, Cleaner, CompactionHold } from "@stratalog/partiti
 /** A log is stalled after this time plus twice the wait that the settings explain. */
 const GRACE_MS = 600_000;
 /** Logs take turns, and the round of a large one may last this long. */
-const TURN_MS = 3_600_000;
+const ROUND_MS = 3_600_000;
 const REASONS_MAX = 10;
 const NAMES_MAX = 20;
 
@@ -95,5 +95,5 @@ function holdOf({ replica }: CleanedReplica, dueOffset: number): CompactionHold 
   const reason =
     "the cleaner is busy with other logs, or stuck; check the disk, the broker's log and " +
     "log.cleaner.io.max.bytes.per.second";
-  return { reason, expectedMs: TURN_MS };
+  return { reason, expectedMs: ROUND_MS };
 }

@@ -307,13 +307,13 @@ describe("ReplicaRegistry", () => {
   });
 
   it("misses no change, at whatever point of the work on the one before it comes", async () => {
-    for (let turns = 0; turns < 60; turns++) {
+    for (let microtasks = 0; microtasks < 60; microtasks++) {
       const { registry, metadata } = await createFixture();
       await registry.start();
       void metadata.become(image(6, topic("orders", [5])));
-      for (let turn = 0; turn < turns; turn++) await Promise.resolve();
+      for (let count = 0; count < microtasks; count++) await Promise.resolve();
       await metadata.become(image(7, topic("orders", [5]), topic("other", [6])));
-      expect(registry.isComplete, `${turns} turns later`).toBe(true);
+      expect(registry.isComplete, `${microtasks} microtasks later`).toBe(true);
     }
   });
 

@@ -41,7 +41,7 @@ test("a disk that is slow but answers keeps its leaderships", async () => {
   expect(disk.handOvers).toBe(0);
 });
 
-test("checks share the turns of other periodic work only while nothing is written", async () => {
+test("checks share the wake-ups of other periodic work only while nothing is written", async () => {
   const { time, disk, sharedPeriodsMs } = watched();
   await time.advanceAsync(500);
   expect(sharedPeriodsMs).toEqual([250, 250, 250]);

@@ -1,7 +1,7 @@
 import type { LogRepairer, SegmentInfo } from "@stratalog/log-store";
 import type { HostedReplica } from "../hosting/hosting.ts";
 
-/** One step downloads about this much, so that the repairs of other logs get their turn. */
+/** One step downloads about this much, so that the repairs of other logs can run too. */
 const STEP_BYTES = 64 * 1024 * 1024;
 
 /**

@@ -101,7 +101,7 @@ export class ScrubRun {
     void stored.save();
   }
 
-  /** A failure must not keep the other replicas from their turn. */
+  /** A failure must not keep the other replicas from being scrubbed. */
   async #attempt(
     replica: ScrubbedReplica,
     place: LogPlace,

@@ -63,7 +63,7 @@ class Rig {
   async pass(minutes: number): Promise<void> {
     for (let step = 0; step < 2 * minutes; step++) {
       this.time.advance(MINUTE_MS / 2);
-      for (let turn = 0; turn < 30; turn++) await Promise.resolve();
+      for (let count = 0; count < 30; count++) await Promise.resolve();
     }
   }
 
@@ -218,7 +218,7 @@ it.each<[Load, number]>([
   void pace.admit(2 ** 20).then(() => (isAdmitted = true));
   while (!isAdmitted) {
     time.advance(1);
-    for (let turn = 0; turn < 10; turn++) await Promise.resolve();
+    for (let count = 0; count < 10; count++) await Promise.resolve();
   }
   expect(time.monotonicMs()).toBe(periodMs);
   ended.abort();

@@ -297,22 +297,22 @@ describe("a quota", () => {
     ]);
   });
 
-  it("gives the streams of a user equal turns, and ends their pauses when it is removed", async () => {
+  it("gives the streams of a user equal shares, and ends their pauses when it is removed", async () => {
     const { quotas, secured, billing, time } = await setUp();
     await secured.user("billing", { quota: { produce: 1_000 } });
     quotas.charge(billing, "produce", 3_000);
-    const turns: string[] = [];
+    const served: string[] = [];
     const pauses = ["a", "b", "c"].map((name) => {
       const pause = quotas.pauseOf(billing, "produce", () => {
         if (pause.isOn) return;
-        turns.push(name);
+        served.push(name);
         quotas.charge(billing, "produce", 1_000);
         pause.beginIfDue();
       });
       return pause;
     });
     await time.advanceAsync(10_000);
-    expect(turns.join("")).toBe("abc".repeat(4));
+    expect(served.join("")).toBe("abc".repeat(4));
     await secured.user("billing", { quota: { produce: 0 } });
     await time.advanceAsync(500);
     expect(pauses.map(({ isOn }) => isOn)).toEqual([false, false, false]);

@@ -60,7 +60,7 @@ export class ConsumeSession {
   readonly #isUncommitted: boolean;
   readonly #transactionRights: TransactionRights;
   readonly #subscriptions = new Map<number, PartitionSubscription>();
-  /** Queued subscriptions in order of turn, including some that were removed. */
+  /** Queued subscriptions in the order of reading, including some that were removed. */
   #queue: PartitionSubscription[] = [];
   /** Content of the next message; `#pushedBytes` is the size of its batches. */
   #pushes: ConsumePush[] = [];
@@ -279,19 +279,19 @@ export class ConsumeSession {
     }
   }
 
-  /** Fills one message. Each queued subscription gets at most one turn. */
+  /** Fills one message. Each queued subscription is read at most once. */
   #fillMessage(): void {
-    const turns = this.#queue;
+    const queued = this.#queue;
     this.#queue = [];
     let index = 0;
-    for (; index < turns.length && this.#mayRead(); index++) {
-      const subscription = turns[index] as PartitionSubscription;
+    for (; index < queued.length && this.#mayRead(); index++) {
+      const subscription = queued[index] as PartitionSubscription;
       subscription.isQueued = false;
       if (isHeldBack(subscription) || !this.#isLive(subscription)) continue;
       this.#read(subscription);
     }
-    // Subscriptions that got no turn stay ahead of those that were read and queued again.
-    if (index < turns.length) this.#queue = [...turns.slice(index), ...this.#queue];
+    // Subscriptions that were not read stay ahead of those that were read and queued again.
+    if (index < queued.length) this.#queue = [...queued.slice(index), ...this.#queue];
   }
 
   #mayRead(): boolean {

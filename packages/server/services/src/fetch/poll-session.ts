@@ -183,8 +183,8 @@ export class PollSession {
   async #readDue({ minBytes, maxBytes }: PollLimits): Promise<boolean> {
     let isEnough = false;
     // A copy: entries that become due during these reads wait for the next call.
-    const turns = [...this.#due];
-    for (const entry of turns) {
+    const due = [...this.#due];
+    for (const entry of due) {
       if (this.#readBytes > 0 && this.#readBytes >= maxBytes) return true;
       // The session may have been closed during the previous read.
       if (!this.#due.delete(entry)) continue;

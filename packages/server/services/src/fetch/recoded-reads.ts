@@ -30,13 +30,13 @@ const WAITING_MAX = 1_000;
 /**
  * Reads partitions for clients that do not know every codec, or sparse batches. A read that the
  * client knows passes unchanged. Other reads are recoded one at a time on the whole broker, which
- * bounds memory: a waiting read releases its batches, and reads them again in its turn. Rejects
+ * bounds memory: a waiting read releases its batches, and reads them again when it is next. Rejects
  * with THROTTLED when too many wait.
  */
 export class RecodedReads {
   readonly #recoder: BatchRecoder;
   readonly #metrics: ServiceMetrics;
-  #lastTurn: Promise<unknown> = Promise.resolve();
+  #lastRead: Promise<unknown> = Promise.resolve();
   #waitingCount = 0;
 
   constructor(metrics: ServiceMetrics, recoder: BatchRecoder) {
@@ -67,13 +67,13 @@ export class RecodedReads {
       return Promise.reject(new CodedError("THROTTLED", message));
     }
     this.#waitingCount++;
-    const turn = this.#lastTurn.then(async () => {
+    const reading = this.#lastRead.then(async () => {
       this.#waitingCount--;
       if (request.signal.aborted) throw new CodedError("ABORTED", "the client has disconnected");
       return this.#recodeAll(await replica.read({ ...request, mayJoin: false }), request);
     });
-    this.#lastTurn = turn.catch(() => {});
-    return turn;
+    this.#lastRead = reading.catch(() => {});
+    return reading;
   }
 
   async #recodeAll(result: FetchResult, request: RecodedRead): Promise<FetchResult> {

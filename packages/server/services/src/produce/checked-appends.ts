@@ -22,7 +22,7 @@ type Request = ProduceRequest & { readonly topic: string };
 export class CheckedAppends {
   readonly #recoder: Pick<BatchRecoder, "inspectRecords">;
   /** Resolves when the last waiting batch has reached its partition. */
-  readonly #lastTurns = new Map<Replica, Promise<void>>();
+  readonly #lastSubmits = new Map<Replica, Promise<void>>();
 
   constructor(recoder: Pick<BatchRecoder, "inspectRecords">) {
     this.#recoder = recoder;
@@ -30,14 +30,14 @@ export class CheckedAppends {
 
   append(replica: Replica, request: Request, rules?: RecordRules): Promise<ProduceResult> {
     const checked = rules === undefined ? request : this.#check(request, rules);
-    const previous = this.#lastTurns.get(replica);
+    const previous = this.#lastSubmits.get(replica);
     if (previous === undefined && !(checked instanceof Promise)) return replica.produce(checked);
     return new Promise((resolve) => {
-      const turn = Promise.all([checked, previous]).then(([ready]) => {
-        if (this.#lastTurns.get(replica) === turn) this.#lastTurns.delete(replica);
+      const submitted = Promise.all([checked, previous]).then(([ready]) => {
+        if (this.#lastSubmits.get(replica) === submitted) this.#lastSubmits.delete(replica);
         resolve(replica.produce(ready));
       });
-      this.#lastTurns.set(replica, turn);
+      this.#lastSubmits.set(replica, submitted);
     });
   }
 

@@ -150,12 +150,12 @@ export class LongPoll {
   /** Divides the credit among the first ready partitions, and leaves the lines if one has jobs. */
   #serve(source: JobSource, line: WorkLine, wants: Waiter["wants"], wanted: JobsRequest): void {
     const { worker, workerId, lockMs, start } = wanted;
-    const turns = [...line.ready].filter(wants);
+    const readyPartitions = [...line.ready].filter(wants);
     const creditJobs = Math.min(wanted.maxJobs, TAKE_JOBS_MAX);
     let leftJobs = creditJobs;
     this.#checkDepth++;
-    for (const [index, partition] of turns.entries()) {
-      const shares = Math.min(turns.length - index, PARTITIONS_PER_ANSWER_MAX - this.#pendingCount);
+    for (const [index, partition] of readyPartitions.entries()) {
+      const shares = Math.min(readyPartitions.length - index, PARTITIONS_PER_ANSWER_MAX - this.#pendingCount);
       if (leftJobs === 0 || this.#isAnswered) break;
       const maxJobs = Math.ceil(leftJobs / shares);
       const maxBytes = Math.floor(wanted.maxBytes * (maxJobs / creditJobs));

@@ -37,7 +37,7 @@ export interface WorkLineOptions {
  */
 export class WorkLine {
   readonly queue: QueueRef;
-  /** Partitions that may have jobs, in the order of their turn. */
+  /** Partitions that may have jobs, in the order in which they are served. */
   readonly ready = new Set<number>();
   readonly #options: WorkLineOptions;
   readonly #onClose: () => void;
@@ -84,7 +84,7 @@ export class WorkLine {
 
   /**
    * For a worker that names a partition: why it is not on this broker. One that is here and has
-   * not answered yet gets a turn, in which it can say who leads.
+   * not answered yet counts as ready, so that a take can say who leads.
    */
   probe(partition: number): CodedError | undefined {
     if (this.#serving.has(partition)) return undefined;
@@ -95,7 +95,7 @@ export class WorkLine {
     return undefined;
   }
 
-  /** Gives a ready partition its turn. It stays ready, at the end, if it had jobs. */
+  /** Takes jobs from a ready partition. It stays ready, at the end, if it had jobs. */
   take(partition: number, request: TakeRequest): Promise<TakenJobs | undefined> | undefined {
     this.ready.delete(partition);
     try {

@@ -15,7 +15,7 @@ import { type LockLedger, offsetsOf } from "./lock-ledger.ts";
 import type { OptionRules } from "./option-rules.ts";
 import type { OutcomeLedger } from "./outcome-ledger.ts";
 import type { RequestBook, Verdict } from "./request-book.ts";
-import { TurnRules } from "./turn-rules.ts";
+import { TakeOrderRules } from "./turn-rules.ts";
 
 /** What the rules need of the whole partition. */
 export interface ChangeContext {
@@ -43,13 +43,13 @@ const JITTER_FACTOR = 1.25;
 export class ChangeRules {
   readonly queue: LedgerQueue;
   readonly #context: ChangeContext;
-  readonly #turns: TurnRules;
+  readonly #takeOrder: TakeOrderRules;
   readonly #number: number;
 
   constructor(queue: LedgerQueue, context: ChangeContext) {
     this.queue = queue;
     this.#context = context;
-    this.#turns = new TurnRules(context.coverage);
+    this.#takeOrder = new TakeOrderRules(context.coverage);
     this.#number = queue.definition.number;
   }
 
@@ -152,11 +152,11 @@ export class ChangeRules {
       must(job.dueMs <= clocks.latestMs, `no job goes out early: ${name} is due at ${job.dueMs}`);
       must(!job.made.hasBadHeader || job.isRevived, `a bad header makes a dead letter: ${name}`);
     }
-    this.#turns.checkKeys(this.queue, jobs);
+    this.#takeOrder.checkKeys(this.queue, jobs);
     const seesAll = this.queue.readyInSight(lookAheadMax).length === this.queue.ready().length;
-    if (!hasRoom || !seesAll) this.#turns.skipTake(jobs.length);
-    else if (this.queue.definition.isFairByKey === true) this.#turns.checkFair(this.queue, jobs);
-    else this.#turns.checkPriorities(this.queue, jobs, term);
+    if (!hasRoom || !seesAll) this.#takeOrder.skipTake(jobs.length);
+    else if (this.queue.definition.isFairByKey === true) this.#takeOrder.checkFair(this.queue, jobs);
+    else this.#takeOrder.checkPriorities(this.queue, jobs, term);
     const attempts = new Map(jobs.map((job) => [job.offset, job.failedCount + 1]));
     const single = jobs.filter((job) => this.queue.retryOf(job).attempts === 1);
     const lock = {

@@ -3,11 +3,11 @@ import { hashGroupOf } from "../colliding-keys.ts";
 import type { QueueCoverage } from "../coverage.ts";
 import type { LedgerJob, LedgerQueue } from "./ledger-queue.ts";
 
-/** Jobs that may go ahead of the oldest one before it is that one's turn. */
+/** Jobs that may go ahead of the oldest one before that one must be taken. */
 const OVERTAKINGS_MAX = 15;
 
-/** Checks whose turn it was in each take of one queue: by key, by priority and by age. */
-export class TurnRules {
+/** Checks the order of jobs in each take of one queue: by key, by priority and by age. */
+export class TakeOrderRules {
   readonly #coverage: QueueCoverage;
   #term = 0;
   #overtakingCount = 0;
@@ -60,8 +60,8 @@ export class TurnRules {
       const isInLine = !left.some((j) => j.made.priority === made.priority && j.offset < offset);
       must(isInLine, `jobs of one priority go out in order: offset ${offset}`);
       if (!left.some((job) => job.made.priority > made.priority)) continue;
-      const isItsTurn = offset < oldestLeft && this.#urgentCount > OVERTAKINGS_MAX;
-      must(isItsTurn, `urgent jobs go first: offset ${offset} of priority ${made.priority}`);
+      const isOverdue = offset < oldestLeft && this.#urgentCount > OVERTAKINGS_MAX;
+      must(isOverdue, `urgent jobs go first: offset ${offset} of priority ${made.priority}`);
       this.#urgentCount = taken.length - 1;
       this.#coverage.add("taken before a more urgent job");
     }

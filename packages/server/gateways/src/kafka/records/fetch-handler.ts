@@ -25,7 +25,7 @@ export function fetchHandler(settings: KafkaSettings) {
   const sessions = new FetchSessions();
   const rackReaders = new RackReaders(settings);
   return kafkaHandler(fetchApi, "fetch", async (request, call): Promise<Response> => {
-    // A turn is this request's use of a session, which remembers partitions between requests.
+    // A plan is this request's use of a session, which remembers partitions between requests.
     const plan = sessions.begin(request, call);
     if ("errorCode" in plan) return { errorCode: plan.errorCode, responses: [] };
     try {

@@ -50,8 +50,8 @@ async function fetch(
   const owner = { groupId: worker.groupId, worker: worker.worker };
   const session =
     epoch === OPEN ? sessions.open(call.client, owner) : sessions.find(call.client, owner);
-  const outOfTurn = epoch === OPEN ? undefined : session && countRequest(session, epoch);
-  if (outOfTurn !== undefined) return failedAnswer(outOfTurn);
+  const epochError = epoch === OPEN ? undefined : session && countRequest(session, epoch);
+  if (epochError !== undefined) return failedAnswer(epochError);
   session?.update(request);
   await worker.acknowledge(request.topics);
   if (epoch === CLOSE) {
@@ -74,8 +74,8 @@ async function acknowledge(
   const worker = new ShareWorker(request, call);
   if (epoch === OPEN) return failedAnswer(wrongEpoch("only a fetch opens a session"));
   const session = sessions.find(call.client, worker);
-  const outOfTurn = session && countRequest(session, epoch);
-  if (outOfTurn !== undefined) return failedAnswer(outOfTurn);
+  const epochError = session && countRequest(session, epoch);
+  if (epochError !== undefined) return failedAnswer(epochError);
   await worker.acknowledge(request.topics);
   if (epoch === CLOSE) {
     sessions.close(call.client);

@@ -73,7 +73,7 @@ export class ShareSessions {
   }
 }
 
-/** Counts a request of a session. Returns the error for one that is out of turn. */
+/** Counts a request of a session. Returns the error for one that is out of sequence. */
 export function countRequest(session: ShareSession, epoch: number): ErrorFields | undefined {
   if (epoch === CLOSE) return undefined;
   const { nextEpoch } = session;
