@@ -72,12 +72,12 @@ interface Bench {
 function chooseVictim(
   cluster: ProcessCluster,
   leaders: Leaders,
-): { readonly victim: BrokerProcess; readonly led: readonly number[] } {
+): { readonly victim: BrokerProcess; readonly ledPartitions: readonly number[] } {
   const ledBy = (broker: BrokerProcess): readonly number[] =>
     leaders.flatMap(({ leaderId }, partition) => (leaderId === broker.plan.id ? [partition] : []));
   const [most] = cluster.brokers
-    .map((victim) => ({ victim, led: ledBy(victim) }))
-    .toSorted((a, b) => b.led.length - a.led.length);
+    .map((victim) => ({ victim, ledPartitions: ledBy(victim) }))
+    .toSorted((a, b) => b.ledPartitions.length - a.ledPartitions.length);
   if (most === undefined) throw new Error("a cluster without brokers");
   return most;
 }
@@ -86,10 +86,10 @@ async function newLeadersAt(
   bench: Bench,
   survivor: BrokerProcess,
   before: Leaders,
-  led: readonly number[],
+  ledPartitions: readonly number[],
 ): Promise<number> {
   const hasMoved = (now: Leaders): boolean =>
-    led.every((partition) => {
+    ledPartitions.every((partition) => {
       const [old, next] = [before[partition], now[partition]];
       if (old === undefined || next?.leaderId === undefined) return false;
       return next.leaderId !== old.leaderId && next.leaderEpoch > old.leaderEpoch;
@@ -125,7 +125,7 @@ function meanSyncMs(before: Syncs, after: Syncs): number {
 async function runRound(bench: Bench, kind: Kind, round: number): Promise<Round> {
   const { cluster, watch, load } = bench;
   const before = await watch.agreement(cluster.brokers, AGREE_MS_MAX);
-  const { victim, led } = chooseVictim(cluster, before);
+  const { victim, ledPartitions } = chooseVictim(cluster, before);
   const survivors = cluster.brokers.filter((broker) => broker !== victim);
   const syncsBefore = await syncsOf(survivors);
   const stall = monitorEventLoopDelay({ resolution: 5 });
@@ -134,7 +134,7 @@ async function runRound(bench: Bench, kind: Kind, round: number): Promise<Round>
   const startMs = performance.now();
   victim.signal(kind === "kill" ? "SIGKILL" : "SIGSTOP");
   const movedMs = await Promise.all(
-    survivors.map((survivor) => newLeadersAt(bench, survivor, before, led)),
+    survivors.map((survivor) => newLeadersAt(bench, survivor, before, ledPartitions)),
   );
   await resumed(load, startMs);
   const gaps = load.takeLongestGapsMs();
@@ -143,8 +143,8 @@ async function runRound(bench: Bench, kind: Kind, round: number): Promise<Round>
     (after[partition]?.leaderEpoch ?? 0) - (before[partition]?.leaderEpoch ?? 0);
   stall.disable();
   const syncMs = meanSyncMs(syncsBefore, await syncsOf(survivors));
-  const ledGaps = spreadOf(led.map((partition) => gaps[partition] ?? Number.NaN));
-  const otherGaps = gaps.filter((_, partition) => !led.includes(partition));
+  const ledGaps = spreadOf(ledPartitions.map((partition) => gaps[partition] ?? Number.NaN));
+  const otherGaps = gaps.filter((_, partition) => !ledPartitions.includes(partition));
   if (kind === "kill") {
     await victim.kill();
     await victim.start();
@@ -157,12 +157,12 @@ async function runRound(bench: Bench, kind: Kind, round: number): Promise<Round>
     kind,
     round,
     victim: victim.plan.id,
-    ledPartitions: led.length,
+    ledPartitions: ledPartitions.length,
     leaderMs: Math.round(Math.min(...movedMs) - startMs),
     everywhereMs: Math.round(Math.max(...movedMs) - startMs),
     gapMs: { median: ledGaps.median, max: ledGaps.max },
     otherGapMs: Math.round(Math.max(0, ...otherGaps)),
-    terms: Math.max(...led.map(termsOf)),
+    terms: Math.max(...ledPartitions.map(termsOf)),
     clientStallMs: Math.round(stall.max / 1e6),
     syncMs,
   };

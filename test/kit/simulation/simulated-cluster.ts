@@ -113,15 +113,15 @@ export class SimulatedCluster {
 
   /** The replica that leads a partition now. */
   leaderNow(partition: number): Partition | undefined {
-    return this.#led(partition)?.replica;
+    return this.#leaderOf(partition)?.replica;
   }
 
   /** Number of the broker that leads a partition now. */
   leaderId(partition: number): number | undefined {
-    return this.#led(partition)?.id;
+    return this.#leaderOf(partition)?.id;
   }
 
-  #led(partition: number): { readonly id: number; readonly replica: Partition } | undefined {
+  #leaderOf(partition: number): { readonly id: number; readonly replica: Partition } | undefined {
     for (const { id, services, isReady, node } of this.machines) {
       if (!isReady || node.state === "paused" || services === undefined) continue;
       try {

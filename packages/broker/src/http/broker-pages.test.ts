@@ -55,9 +55,9 @@ describe("the broker's pages", () => {
   it("show metrics in Prometheus' text, by name and unit", async () => {
     const metrics = new BrokerMetrics();
     const stopMeasuring = addProcessMetrics(metrics, () => 2);
-    let led = 3;
-    metrics.addGauge({ name: "partitions_led", help: "Led here.", read: () => led });
-    metrics.addCounter({ name: "wal_syncs", help: "Syncs.", read: () => led * 10 });
+    let ledCount = 3;
+    metrics.addGauge({ name: "partitions_led", help: "Led here.", read: () => ledCount });
+    metrics.addCounter({ name: "wal_syncs", help: "Syncs.", read: () => ledCount * 10 });
     metrics.appended(100, 5);
     metrics.appendFailed("NOT_LEADER");
     metrics.fetched(2, 50);
@@ -73,7 +73,7 @@ describe("the broker's pages", () => {
     };
     const url = await serve(brokerPages(health, metrics));
     await fetch(`${url}/metrics`);
-    led = 4;
+    ledCount = 4;
     const answer = await fetch(`${url}/metrics`);
     expect(answer.headers.get("content-type")).toContain("text/plain");
     const text = await answer.text();

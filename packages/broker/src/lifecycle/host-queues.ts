@@ -41,7 +41,7 @@ export function hostQueues(deps: JoinedDependencies, census: () => ReplicaCensus
     },
     serve(replicas) {
       const image = () => controller.node.view.image;
-      queueMetrics.addTo(metrics, { image, led: () => ledQueues(census()) });
+      queueMetrics.addTo(metrics, { image, ledQueues: () => ledQueues(census()) });
       scheduleMetrics.addTo(metrics, image, census);
       return openQueueLeaders({
         self: brokerId,

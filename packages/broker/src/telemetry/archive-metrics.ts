@@ -6,7 +6,7 @@ import type { BrokerMetrics } from "./broker-metrics.ts";
 export function addArchiveMetrics(
   metrics: BrokerMetrics,
   archive: Pick<BrokerArchive, "bucket" | "trouble">,
-  led: () => readonly ArchiveStatus[],
+  ledArchives: () => readonly ArchiveStatus[],
 ): void {
   const { bucket } = archive;
   const gauge = (name: string, help: string, read: () => number): void =>
@@ -14,7 +14,7 @@ export function addArchiveMetrics(
   const counter = (name: string, help: string, read: () => number | undefined): void =>
     metrics.addCounter({ name: `archive_${name}`, help, read: () => read() ?? 0 });
   const sum = (figure: (status: ArchiveStatus) => number | boolean) => (): number =>
-    led().reduce((total, status) => total + Number(figure(status)), 0);
+    ledArchives().reduce((total, status) => total + Number(figure(status)), 0);
   const here = "of the partitions that this broker leads";
   counter(
     "uploaded_bytes",
@@ -42,7 +42,7 @@ export function addArchiveMetrics(
     "oldest_pending_seconds",
     `Age of the oldest record not in the object store, ${here}.`,
     () => {
-      return led().reduce((oldest, { pendingMs }) => Math.max(oldest, pendingMs), 0) / 1_000;
+      return ledArchives().reduce((oldest, { pendingMs }) => Math.max(oldest, pendingMs), 0) / 1_000;
     },
   );
   const late = "Partitions that this broker leads whose uploads are more than a minute overdue.";

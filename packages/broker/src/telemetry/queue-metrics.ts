@@ -37,9 +37,9 @@ export class QueueMetrics {
   /** Adds the metrics, which are read at each scrape. */
   addTo(
     metrics: BrokerMetrics,
-    sources: { image(): MetadataImage; led(): Iterable<LeaderQueueStatus> },
+    sources: { image(): MetadataImage; ledQueues(): Iterable<LeaderQueueStatus> },
   ): void {
-    const shown = oncePerScrape(() => mostPressing(sources.led()));
+    const shown = oncePerScrape(() => mostPressing(sources.ledQueues()));
     metrics.addLabelledGauge({
       name: "queue_jobs",
       help:
@@ -116,12 +116,12 @@ export class QueueMetrics {
 }
 
 /** The sums of each queue, for the queues that an alarm would be about. */
-function mostPressing(led: Iterable<LeaderQueueStatus>) {
+function mostPressing(ledQueues: Iterable<LeaderQueueStatus>) {
   const queues = new Map<
     string,
     { labels: Omit<LeaderQueueStatus, "status">; all: QueueStatus[] }
   >();
-  for (const { status, ...labels } of led) {
+  for (const { status, ...labels } of ledQueues) {
     const key = `${labels.topic}/${labels.queue}`;
     const entry = queues.get(key) ?? { labels, all: [] };
     entry.all.push(status);

@@ -56,7 +56,7 @@ export interface ProgressSources {
 }
 
 export function serveProgress(calls: Calls, sources: ProgressSources): void {
-  const led = (group: GroupNumber): RunningReplica | undefined => {
+  const leaderReplica = (group: GroupNumber): RunningReplica | undefined => {
     const running = sources.replica(group);
     return running?.group.isLeaderReady === true ? running : undefined;
   };
@@ -64,13 +64,13 @@ export function serveProgress(calls: Calls, sources: ProgressSources): void {
     groups: sources.groupsIn(partition) ?? throwNotLeader(),
   }));
   QUEUE_PROGRESS.serve(calls, ({ group, released }) => {
-    const backup = led(group)?.replica.queueBackup ?? throwNotLeader();
+    const backup = leaderReplica(group)?.replica.queueBackup ?? throwNotLeader();
     if (released.length > 0) backup.release(released);
     return { group, queues: backup.save() };
   });
   PARTITION_ENDS.serve(calls, async ({ groups, producerIds }) => {
     const producers = new Set(producerIds);
-    const replicas = groups.flatMap((group) => led(group) ?? []);
+    const replicas = groups.flatMap((group) => leaderReplica(group) ?? []);
     return { partitions: await Promise.all(replicas.map((one) => endOf(one, producers))) };
   });
 }

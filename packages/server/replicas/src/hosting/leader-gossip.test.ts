@@ -5,13 +5,13 @@ import { LeaderGossip } from "./leader-gossip.ts";
 import type { LedGroup } from "./led-groups.ts";
 import { LeaderTable } from "./leader-table.ts";
 
-/** Two brokers on one channel: 1 leads the groups in `led`, 2 receives. */
+/** Two brokers on one channel: 1 leads the groups in `leaderships`, 2 receives. */
 async function createFixture() {
   const time = new ManualTime();
   let receive: (from: BrokerId, body: Uint8Array) => void = () => {};
   const sent: Uint8Array[] = [];
   const silent = { broadcast: () => {}, on: () => {} };
-  const led: LedGroup[] = [];
+  const leaderships: LedGroup[] = [];
   const ownTable = new LeaderTable(time);
   const speaker = new LeaderGossip({
     broker: brokerId(1),
@@ -23,7 +23,7 @@ async function createFixture() {
       },
     },
     table: ownTable,
-    ledGroups: () => led,
+    ledGroups: () => leaderships,
     timers: time,
   });
   const table = new LeaderTable(time);
@@ -43,7 +43,7 @@ async function createFixture() {
   await speaker.start();
   return {
     time,
-    led,
+    leaderships,
     speaker,
     ownTable,
     table,
@@ -54,17 +54,17 @@ async function createFixture() {
 
 describe("LeaderGossip", () => {
   it("publishes all changes of a turn in one message at its end", async () => {
-    const { time, led, speaker, table, sent } = await createFixture();
-    led.push({ group: groupNumber(4), term: 2 }, { group: groupNumber(5), term: 3 });
-    for (const gained of led) speaker.announceSoon(gained);
+    const { time, leaderships, speaker, table, sent } = await createFixture();
+    leaderships.push({ group: groupNumber(4), term: 2 }, { group: groupNumber(5), term: 3 });
+    for (const gained of leaderships) speaker.announceSoon(gained);
     time.advance(0);
     expect(sent).toHaveLength(1);
     expect(table.leaderOf(groupNumber(5))).toEqual({ leader: 1, term: 3 });
   });
 
   it("publishes the full list every second until it is stopped", async () => {
-    const { time, led, speaker, ownTable, table, sent } = await createFixture();
-    led.push({ group: groupNumber(4), term: 2 });
+    const { time, leaderships, speaker, ownTable, table, sent } = await createFixture();
+    leaderships.push({ group: groupNumber(4), term: 2 });
     time.advance(1_000);
     // The broker records itself as well, so it stays the current leader while it publishes.
     expect(ownTable.currentLeaderOf(groupNumber(4))).toEqual({ leader: 1, term: 2 });

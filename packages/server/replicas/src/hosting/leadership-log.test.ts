@@ -14,25 +14,25 @@ import { LeadershipLog } from "./leadership-log.ts";
 function createFixture() {
   const time = new ManualTime();
   const leaders = new LeaderTable(time);
-  const led = new Map<number, number>();
+  const leaderships = new Map<number, number>();
   const deleted = new Set<number>();
   const lines: (readonly [string, LogFields])[] = [];
   const log = new LeadershipLog({
     leaders,
-    ledGroups: () => Array.from(led, ([group, term]) => ({ group: groupNumber(group), term })),
+    ledGroups: () => Array.from(leaderships, ([group, term]) => ({ group: groupNumber(group), term })),
     isHosted: (group) => !deleted.has(group),
     timers: time,
     logger: { ...silentLogger, info: (fields, message) => void lines.push([message, fields]) },
   });
   const win = (group: number, term: number): void => {
-    led.set(group, term);
+    leaderships.set(group, term);
     log.changed();
   };
   const lose = (group: number): void => {
-    led.delete(group);
+    leaderships.delete(group);
     log.changed();
   };
-  return { time, leaders, led, deleted, lines, log, win, lose };
+  return { time, leaders, leaderships, deleted, lines, log, win, lose };
 }
 
 describe("LeadershipLog", () => {
@@ -66,11 +66,11 @@ describe("LeadershipLog", () => {
   });
 
   it("does not count as lost what was deleted", () => {
-    const { time, led, deleted, lines, win } = createFixture();
+    const { time, leaderships, deleted, lines, win } = createFixture();
     win(1, 2);
     win(2, 2);
     time.advance(4_000);
-    led.delete(1);
+    leaderships.delete(1);
     deleted.add(1);
     win(3, 2);
     time.advance(4_000);

@@ -130,11 +130,11 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
 
   /** Groups that this broker leads. */
   ledGroups(): readonly LedGroup[] {
-    const led: LedGroup[] = [];
+    const ledGroups: LedGroup[] = [];
     for (const { group } of this.#running.values()) {
-      if (group.role === "leader") led.push({ group: group.group, term: group.term });
+      if (group.role === "leader") ledGroups.push({ group: group.group, term: group.term });
     }
-    return led;
+    return ledGroups;
   }
 
   ledPartitions(): readonly LedPartition[] {

@@ -52,10 +52,10 @@ export async function transferLeaderships(options: TransferOptions): Promise<Tra
   const { clock, timers } = options;
   const deadlineMs = clock.monotonicMs() + options.timeoutMs;
   for (let round = 0; ; round++) {
-    const led = options.groups().filter(({ group }) => group.role === "leader");
-    const movable = led.filter((handle) => targetsOf(handle, options).length > 0);
+    const ledGroups = options.groups().filter(({ group }) => group.role === "leader");
+    const movable = ledGroups.filter((handle) => targetsOf(handle, options).length > 0);
     if (movable.length === 0 || clock.monotonicMs() >= deadlineMs) {
-      return { stillLed: led.length, notTaken: movable.length };
+      return { stillLed: ledGroups.length, notTaken: movable.length };
     }
     if (round % ROUNDS_PER_TARGET === 0) transfer(movable, options, round / ROUNDS_PER_TARGET);
     await sleep(timers, ROUND_MS);

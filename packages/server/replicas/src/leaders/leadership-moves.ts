@@ -144,7 +144,7 @@ export class LeadershipMoves {
   /** Hands over each group that a broker is ready to lead. */
   handOverReady(timeoutMs: number): Promise<TransferOutcome> {
     const groups = (): readonly Leadership[] =>
-      this.#ledGroups().map((led) => ({ ...led, replicas: this.#readyReplicas(led) }));
+      this.#ledGroups().map((leadership) => ({ ...leadership, replicas: this.#readyReplicas(leadership) }));
     return this.#transfer(groups, timeoutMs, (broker) => this.mayLead(broker));
   }
 
@@ -154,7 +154,7 @@ export class LeadershipMoves {
    */
   handOver(timeoutMs: number, isTarget: (broker: BrokerId) => boolean): Promise<TransferOutcome> {
     const groups = (): readonly Leadership[] =>
-      this.#ledGroups().map((led) => this.#preferringReady(led));
+      this.#ledGroups().map((leadership) => this.#preferringReady(leadership));
     return this.#transfer(groups, timeoutMs, isTarget);
   }
 
@@ -179,15 +179,15 @@ export class LeadershipMoves {
     const groups = () =>
       this.#ledGroups()
         .filter(gains)
-        .map((led) => this.#preferringReady(led));
+        .map((leadership) => this.#preferringReady(leadership));
     return this.#transfer(groups, timeoutMs, (broker) => this.mayLead(broker));
   }
 
   /** How many groups this broker leads, and which of them no other broker is ready to take. */
   describe(): Omit<DrainView, "untilMs"> {
-    const led = this.#ledGroups();
-    const stuck = led.filter((group) => this.#readyReplicas(group).length === 0);
-    return { leaderCount: led.length, stuck: stuck.map(({ name }) => name).toSorted() };
+    const leaderships = this.#ledGroups();
+    const stuck = leaderships.filter((group) => this.#readyReplicas(group).length === 0);
+    return { leaderCount: leaderships.length, stuck: stuck.map(({ name }) => name).toSorted() };
   }
 
   #transfer(
@@ -213,9 +213,9 @@ export class LeadershipMoves {
     }));
   }
 
-  #preferringReady(led: Leadership): Leadership {
-    const ready = this.#readyReplicas(led);
-    return ready.length === 0 ? led : { ...led, replicas: ready };
+  #preferringReady(leadership: Leadership): Leadership {
+    const ready = this.#readyReplicas(leadership);
+    return ready.length === 0 ? leadership : { ...leadership, replicas: ready };
   }
 
   /** Replicas that are ready to lead: caught up, and on a broker for which `mayLead` holds. */

@@ -45,7 +45,7 @@ export function ownReport(
     logCount: groups.length + replicas.damagedCount,
     troubles: [
       ...replicasThatCannotRun(local, replicas),
-      ...ledAndBusy.flatMap((led) => followersBehind(local, led)),
+      ...ledAndBusy.flatMap((group) => followersBehind(local, group)),
     ],
     copies: [...copying, ...catchingUp],
     sizes: withSizes
@@ -80,20 +80,20 @@ function replicasThatCannotRun(
 }
 
 /** The followers that do not keep up with a group that this broker leads. */
-function followersBehind({ view, isUp }: LocalBroker, led: RaftGroup): readonly UnhealthyReplica[] {
+function followersBehind({ view, isUp }: LocalBroker, raft: RaftGroup): readonly UnhealthyReplica[] {
   // Followers on fenced brokers are left out: the controller knows that those brokers are gone.
   const isUnfenced = (id: BrokerId): boolean => view.image.brokers.get(id)?.isFenced === false;
   const tellsLag = view.image.featureLevel >= LEVEL.followerLags;
-  const status = led.status();
+  const status = raft.status();
   return status.progress.flatMap((follower) => {
     const replica = replicaIdentity(follower.id);
-    if (follower.id === led.self || !isUnfenced(replica.brokerId)) return [];
+    if (follower.id === raft.self || !isUnfenced(replica.brokerId)) return [];
     // A learner is expected to lag. It is in trouble only when it gets no records.
     const isLearning =
       follower.isLearner && follower.state === "replicate" && isUp(replica.brokerId);
     const keepsUp = isLearning || isInSync(status, follower, isUp);
     if (keepsUp) return [];
     const lagEntries = Math.max(0, status.commit - follower.match);
-    return { group: led.group, replica, kind: "behind", ...(tellsLag && { lagEntries }) };
+    return { group: raft.group, replica, kind: "behind", ...(tellsLag && { lagEntries }) };
   });
 }

@@ -43,26 +43,26 @@ export function replicationView(sources: ReplicationSources): ReplicationView {
   const { replicas } = sources;
   return {
     damagedReplicaCount: replicas.damagedCount,
-    partitions: replicas.ledPartitions().map((led) => ledPartitionView(sources, led)),
+    partitions: replicas.ledPartitions().map((progress) => ledPartitionView(sources, progress)),
   };
 }
 
 /** Names each field, because spreads are several times slower and this runs for every partition. */
-function ledPartitionView(sources: ReplicationSources, led: LedPartition): LedPartitionView {
-  const place = sources.replicas.lookup(led.topic, led.partition);
+function ledPartitionView(sources: ReplicationSources, progress: LedPartition): LedPartitionView {
+  const place = sources.replicas.lookup(progress.topic, progress.partition);
   const extent = place.kind === "local" ? place.replica.describe() : undefined;
   return {
-    topic: led.topic,
-    partition: led.partition,
-    leaderEpoch: led.term,
-    commitIndex: led.commitIndex,
-    lastIndex: led.lastIndex,
+    topic: progress.topic,
+    partition: progress.partition,
+    leaderEpoch: progress.term,
+    commitIndex: progress.commitIndex,
+    lastIndex: progress.lastIndex,
     logStartOffset: extent?.logStartOffset ?? 0,
     highWatermark: extent?.highWatermark ?? 0,
     sizeBytes: extent?.sizeBytes ?? 0,
     compaction: extent?.compaction,
     archive: extent?.archive,
-    followers: led.followers.map((follower) => ({
+    followers: progress.followers.map((follower) => ({
       brokerId: follower.brokerId,
       lagBatches: follower.lagEntries,
       isInSync: isInSync(sources, follower),

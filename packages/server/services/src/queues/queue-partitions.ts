@@ -99,8 +99,8 @@ export class QueuePartitions {
   ): Promise<readonly Answer[]> {
     const byLeader = groupBy(images, ({ group }) => this.#options.leaders.leaderOf(group)?.leader);
     const answers = new Map<PartitionImage, Answer | undefined>();
-    const askLeader = (led: readonly PartitionImage[]): Promise<unknown> =>
-      mapConcurrently(led.toReversed(), { concurrency: PARALLEL_MAX }, async (image) => {
+    const askLeader = (ledImages: readonly PartitionImage[]): Promise<unknown> =>
+      mapConcurrently(ledImages.toReversed(), { concurrency: PARALLEL_MAX }, async (image) => {
         answers.set(image, await this.try(image, query));
       });
     await Promise.all(Array.from(byLeader.values(), askLeader));

@@ -150,19 +150,19 @@ function clusterDescription({
 }
 
 /** Names each field, because spreads are several times slower and this runs for every partition. */
-function progressToWire(led: LedPartitionView): Input<LedPartition> {
+function progressToWire(view: LedPartitionView): Input<LedPartition> {
   return {
-    topic: led.topic,
-    partition: led.partition,
-    leaderEpoch: led.leaderEpoch,
-    commitIndex: led.commitIndex,
-    lastIndex: led.lastIndex,
-    logStartOffset: led.logStartOffset,
-    highWatermark: led.highWatermark,
-    sizeBytes: led.sizeBytes,
-    compacted: led.compaction !== undefined,
-    archive: archiveToWire(led),
-    followers: led.followers.map(({ brokerId, lagBatches, isInSync }) => ({
+    topic: view.topic,
+    partition: view.partition,
+    leaderEpoch: view.leaderEpoch,
+    commitIndex: view.commitIndex,
+    lastIndex: view.lastIndex,
+    logStartOffset: view.logStartOffset,
+    highWatermark: view.highWatermark,
+    sizeBytes: view.sizeBytes,
+    compacted: view.compaction !== undefined,
+    archive: archiveToWire(view),
+    followers: view.followers.map(({ brokerId, lagBatches, isInSync }) => ({
       brokerId,
       lagBatches,
       inSync: isInSync,
