@@ -68,7 +68,7 @@ export class ScriptedQueue {
     const violations = violationsOf(history);
     if (violations.length === 0) return history;
     const shown = violations.slice(0, SHOWN_MAX).map(({ kind, evidence }) => {
-      return [kind, ...evidence.map((fact) => JSON.stringify(fact))].join("\n    ");
+      return [kind, ...evidence.map((item) => JSON.stringify(item))].join("\n    ");
     });
     throw new Error([`${violations.length} violations in queue ${name}`, ...shown].join("\n  "));
   }

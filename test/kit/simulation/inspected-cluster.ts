@@ -138,10 +138,10 @@ export class InspectedCluster extends ChangingCluster {
   /** Whether a replica's disk has and can read each entry of its segments from an offset on. */
   isIntact(id: number, name = ORDERS, fromOffset = 0): boolean {
     const frames = this.frames(id, name).filter(({ segment }) => segment.baseOffset >= fromOffset);
-    const isWhole = (info: SegmentInfo): boolean =>
-      info.baseOffset < fromOffset ||
-      info.lastIndex < info.baseIndex ||
-      frames.some((each) => each.segment === info && each.endPosition === info.sizeBytes);
+    const isWhole = (segment: SegmentInfo): boolean =>
+      segment.baseOffset < fromOffset ||
+      segment.lastIndex < segment.baseIndex ||
+      frames.some((each) => each.segment === segment && each.endPosition === segment.sizeBytes);
     const isReadable = frames.every(({ path }) => !this.#badSectors.has(`${id}${path}`));
     return isReadable && this.replica(id, name).log.segments().every(isWhole);
   }

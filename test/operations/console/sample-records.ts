@@ -18,8 +18,8 @@ export function letterHeaders(
   offset: number,
   error: string,
 ): Record<string, string> {
-  const info = { topic, partition: offset % 3, offset, error, attempts: 1, "failed.at": START_MS };
+  const failure = { topic, partition: offset % 3, offset, error, attempts: 1, "failed.at": START_MS };
   return Object.fromEntries(
-    Object.entries(info).map(([name, value]) => [`dlq.${name}`, `${value}`]),
+    Object.entries(failure).map(([name, value]) => [`dlq.${name}`, `${value}`]),
   );
 }

@@ -27,12 +27,12 @@ export function watchCertificates(deps: Dependencies): void {
       environment.certificateFiles(),
     ];
     loggedMs = new Map();
-    for (const { text, ...info } of expiryWarnings(current, config.nodeId, clock.wallMs())) {
-      const key = JSON.stringify(info);
+    for (const { text, ...warning } of expiryWarnings(current, config.nodeId, clock.wallMs())) {
+      const key = JSON.stringify(warning);
       const lastMs = loggedMs.get(key) ?? before.get(key) ?? -Infinity;
       const isDue = nowMs - lastMs >= REPEAT_MS;
       loggedMs.set(key, isDue ? nowMs : lastMs);
-      if (isDue) logger.warn({ file: info.path }, text);
+      if (isDue) logger.warn({ file: warning.path }, text);
     }
     if (current.length > 0) timer = timers.after(CHECK_MS, check);
   };

@@ -100,25 +100,25 @@ export async function exportDataDirectory(
   options: ExportOptions = {},
 ): Promise<ExportReport> {
   for (const compression of ["gzip", "zstd"] as const) await loadCodec(compression);
-  const surveys = new Map<string, { log: PartitionLog; scan: TransactionScan }>();
-  const surveyOf = (log: PartitionLog): TransactionScan => {
+  const scans = new Map<string, { log: PartitionLog; scan: TransactionScan }>();
+  const scanOf = (log: PartitionLog): TransactionScan => {
     // Files that were set aside may have another history of the same partition.
     const key = `${log.group}-${log.replicaEpoch}`;
-    const known = surveys.get(key) ?? { log, scan: new TransactionScan() };
-    surveys.set(key, known);
+    const known = scans.get(key) ?? { log, scan: new TransactionScan() };
+    scans.set(key, known);
     return known.scan;
   };
   const exportBy = async (read: (take: FrameHandler) => Promise<ReadReport>) => {
     // An outcome follows its records in the log, at any distance, so the files are read twice.
-    await read((frame, log) => surveyOf(log).take(frame));
+    await read((frame, log) => scanOf(log).take(frame));
     const report = await read(({ kind, payload }, log) => {
-      if (kind !== "data" || surveyOf(log).isAborted(payload)) return;
+      if (kind !== "data" || scanOf(log).isAborted(payload)) return;
       const { topic, partition } = log;
       for (const record of decodeBatch(payload)) {
         onRecord({ ...record, topic, partition, offset: BigInt(record.offset) });
       }
     });
-    const undecided = [...surveys.values()].flatMap(({ log: { topic, partition }, scan }) => {
+    const undecided = [...scans.values()].flatMap(({ log: { topic, partition }, scan }) => {
       const offset = scan.undecidedOffset;
       return offset === undefined ? [] : [{ topic, partition, offset: BigInt(offset) }];
     });

@@ -64,7 +64,7 @@ export class MetadataFollower {
   async #run(): Promise<void> {
     while (this.#isRunning) {
       const { timers } = this.#options;
-      if (!this.#isActive) await new Promise<void>((check) => afterPeriod(timers, IDLE_MS, check));
+      if (!this.#isActive) await new Promise<void>((resolve) => afterPeriod(timers, IDLE_MS, resolve));
       else if (!(await this.#round()) && this.#isRunning) await sleep(timers, RETRY_MS);
     }
   }

@@ -41,7 +41,7 @@ export interface StoredMetadataOptions {
  * The newest metadata that this broker has seen, kept across restarts. A starting broker needs it
  * before it reaches the controller: for the addresses of other brokers, the data directories to
  * refuse, whether it votes, and the users and their rights. Nothing is stored below
- * `LEVEL.replicaChanges`, where those facts cannot change.
+ * `LEVEL.replicaChanges`, where none of these can change.
  */
 export class StoredMetadata {
   readonly #options: StoredMetadataOptions;

@@ -84,6 +84,6 @@ export { checkTransactionsLevel } from "./transactions/transactions-level.ts";
 export { recordsOfRead } from "./streams/stream-service.ts";
 export type { ResultEntry } from "./ports/result-log.ts";
 export { LocalResultLog } from "./queues/results/local-result-log.ts";
-export { RESULT_INFO, withResultValue } from "./queues/results/result-record.ts";
+export { RESULT_FIELDS, withResultValue } from "./queues/results/result-record.ts";
 export { notLoggedIn } from "./access/access-errors.ts";
 export { checkUnprotected } from "./topics/check-unprotected.ts";

@@ -388,14 +388,14 @@ describe("replicas that change", () => {
     const superseded = { ...first, revision: 9, ...moving(on(2, 7), on(3, 9), on(1, 8)) };
     const before = image(3, { ...orders, partitions: [superseded, second] });
     await metadata.become({ ...before, nextEpoch: 10 });
-    const checks = vi.spyOn(stored, "values");
+    const reads = vi.spyOn(stored, "values");
     const moved = { ...second, revision: 10, ...moving(on(2, 7), on(3, 10)) };
     const topics = before.topics.with(orders.topicId, {
       ...orders,
       partitions: [superseded, moved],
     });
     await metadata.become({ ...before, topics, nextEpoch: 11 });
-    expect(checks).not.toHaveBeenCalled();
+    expect(reads).not.toHaveBeenCalled();
     expect(notes).toEqual([]);
   });
 

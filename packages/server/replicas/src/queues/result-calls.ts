@@ -2,13 +2,13 @@
 import { shape } from "@stratalog/base";
 import { groupShape as group } from "@stratalog/metadata";
 import { declareCall, EMPTY_BODY, jsonBody } from "@stratalog/raft-host";
-import { RESULT_INFO, type ResultEntry, withResultValue } from "@stratalog/services";
+import { RESULT_FIELDS, type ResultEntry, withResultValue } from "@stratalog/services";
 import { maybe } from "./queue-calls.ts";
 
 const count = shape.integer(0);
 const address = { partition: count, offset: count };
 /** The values are in base64. */
-const entries = shape.list(shape.object({ ...RESULT_INFO, value: maybe(shape.text) }));
+const entries = shape.list(shape.object({ ...RESULT_FIELDS, value: maybe(shape.text) }));
 
 export const APPEND_RESULTS = declareCall({
   method: "results.append",

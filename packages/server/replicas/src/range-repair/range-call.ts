@@ -16,7 +16,7 @@ const requestShape = shape.object({
   toOffset: count,
   cleanOffset: count,
 });
-const infoShape = shape.object({
+const headerShape = shape.object({
   cleanOffset: count,
   erasedOffset: count,
   tombstonesRemovedBelow: count,
@@ -27,7 +27,7 @@ const infoShape = shape.object({
   isDamageDeleted: shape.optional(shape.flag),
 });
 
-export type RangeAnswer = LentFrames & Shaped<typeof infoShape>;
+export type RangeAnswer = LentFrames & Shaped<typeof headerShape>;
 
 /** Asks another replica for the first entries of a range that it has applied and can read. */
 export const LEND_RANGE = declareCall({
@@ -37,11 +37,11 @@ export const LEND_RANGE = declareCall({
   answer: ({ group }) => answerBody(group),
 });
 
-/** The length of the facts (u32), the facts as JSON, then the frames as they are stored. */
+/** The length of a JSON header (u32), that header, then the frames as they are stored. */
 function answerBody(group: number): BodyFormat<RangeAnswer> {
   return {
-    encode({ frames, ...info }) {
-      const json = encodeJson(info);
+    encode({ frames, ...header }) {
+      const json = encodeJson(header);
       const length = new Uint8Array(LENGTH_BYTES);
       writeInt32(length, 0, json.length);
       const encoded = frames.flatMap((frame) => frameCodec.encode(group, frame));
@@ -50,8 +50,8 @@ function answerBody(group: number): BodyFormat<RangeAnswer> {
     decode(body) {
       if (body.length < LENGTH_BYTES) return { ok: false, reason: "truncated" };
       let position = LENGTH_BYTES + readUint32(body, 0);
-      const info = decodeJson(body.subarray(LENGTH_BYTES, position), infoShape);
-      if (!info.ok) return info;
+      const header = decodeJson(body.subarray(LENGTH_BYTES, position), headerShape);
+      if (!header.ok) return header;
       const frames: Frame[] = [];
       while (position < body.length) {
         const decoded = frameCodec.decode(group, body, position);
@@ -59,7 +59,7 @@ function answerBody(group: number): BodyFormat<RangeAnswer> {
         frames.push(decoded.frame);
         position = decoded.endPosition;
       }
-      return { ok: true, value: { ...info.value, frames } };
+      return { ok: true, value: { ...header.value, frames } };
     },
   };
 }

@@ -58,7 +58,7 @@ async function quietController() {
   return { state, roundsIn, [Symbol.dispose]: () => repairer.stop() };
 }
 
-test("a quiet cluster is surveyed every second again once a report is missing", async () => {
+test("a quiet cluster is asked for reports every second again once a report is missing", async () => {
   using controller = await quietController();
   controller.state.isAnswering = false;
   expect(await controller.roundsIn(3)).toBe(1);

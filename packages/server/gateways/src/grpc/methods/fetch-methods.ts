@@ -63,10 +63,10 @@ function offsetListing(
 ): ServiceMethods<Contract["FetchService"]>["listOffsets"] {
   return unary(async ({ queries }, call) => {
     checkCount(queries, QUERIES);
-    const leaderQueries = queries.map(({ topic, partition, ...query }) => {
+    const offsetQueries = queries.map(({ topic, partition, ...query }) => {
       return { topic, partition, at: targetOf(query) };
     });
-    const answers = await environment.services.offsets.list(leaderQueries, call.principal);
+    const answers = await environment.services.offsets.list(offsetQueries, call.principal);
     return {
       answers: answers.map((answer, index) => {
         const { topic = "", partition = 0 } = queries[index] ?? {};

@@ -1,6 +1,6 @@
 import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
 import { expect, it } from "vitest";
-import { outranks, RESULT_INFO, resultRecord, withResultValue } from "./result-record.ts";
+import { outranks, RESULT_FIELDS, resultRecord, withResultValue } from "./result-record.ts";
 
 it.each([
   ["a higher token of the same term", { term: 2, token: 6 }, true],
@@ -12,7 +12,7 @@ it.each([
   expect(outranks(entry, { term: 2, token: 5 })).toBe(replaces);
 });
 
-const INFO = {
+const FIELDS = {
   partition: 1,
   offset: 2,
   term: 3,
@@ -23,16 +23,16 @@ const INFO = {
   finishedMs: 7,
 };
 
-it("an entry keeps every fact when it gets another value", () => {
-  const info = { ...INFO, isNull: true, problem: "too large" };
-  expect(Object.keys(info)).toEqual(Object.keys(RESULT_INFO));
-  expect(withResultValue(info, "text")).toStrictEqual({ ...info, value: "text" });
+it("an entry keeps every field when it gets another value", () => {
+  const fields = { ...FIELDS, isNull: true, problem: "too large" };
+  expect(Object.keys(fields)).toEqual(Object.keys(RESULT_FIELDS));
+  expect(withResultValue(fields, "text")).toStrictEqual({ ...fields, value: "text" });
 });
 
-it("an entry's record has the address as its key, and only the facts in its header", () => {
+it("an entry's record has the address as its key, and only the other fields in its header", () => {
   const value = encodeUtf8("result");
-  const record = resultRecord({ ...INFO, value });
+  const record = resultRecord({ ...FIELDS, value });
   expect(record).toMatchObject({ value, timestampMs: 7, headers: [{ key: "job" }] });
   expect(decodeUtf8(record.key!)).toBe("1/2");
-  expect(JSON.parse(decodeUtf8(record.headers![0]!.value!))).toStrictEqual(INFO);
+  expect(JSON.parse(decodeUtf8(record.headers![0]!.value!))).toStrictEqual(FIELDS);
 });

@@ -1,4 +1,4 @@
-// An entry is a record with the job's address as its key, and the other facts as JSON in a header.
+// An entry is a record with the job's address as its key, and the other fields as JSON in a header.
 import { decodeUtf8, present, shape } from "@stratalog/base";
 import type { RecordInput, RecordView } from "@stratalog/record-batch";
 import type { ResultEntry, ResultPlace } from "../../ports/result-log.ts";
@@ -7,7 +7,7 @@ import type { JobAddress } from "../job-query.ts";
 const count = shape.integer(0);
 
 /** The fields of an entry, without its value. */
-export const RESULT_INFO = {
+export const RESULT_FIELDS = {
   partition: count,
   offset: count,
   term: count,
@@ -19,10 +19,10 @@ export const RESULT_INFO = {
   isNull: shape.optional<boolean | undefined>(shape.flag),
   problem: shape.optional<string | undefined>(shape.text),
 };
-const infoShape = shape.object(RESULT_INFO);
+const headerShape = shape.object(RESULT_FIELDS);
 
 /**
- * The facts of an entry with another value. The fields are listed, because object spread would cost
+ * A copy of an entry with another value. The fields are listed, because object spread would cost
  * several times as much as everything else that a job needs.
  */
 export function withResultValue<Value>(
@@ -62,8 +62,8 @@ export function resultKey({ partition, offset }: JobAddress): Uint8Array {
 }
 
 export function resultRecord(entry: ResultEntry): RecordInput {
-  const info = JSON.stringify(withResultValue(entry, undefined));
-  const headers = [{ key: "job", value: Buffer.from(info) }];
+  const json = JSON.stringify(withResultValue(entry, undefined));
+  const headers = [{ key: "job", value: Buffer.from(json) }];
   return {
     key: resultKey(entry),
     value: entry.value ?? null,
@@ -74,8 +74,8 @@ export function resultRecord(entry: ResultEntry): RecordInput {
 
 export function resultEntryOf({ offset, value, headers }: RecordView): ResultEntry & ResultPlace {
   const json = decodeUtf8(present(headers[0]?.value ?? undefined, "the header of a result"));
-  const info = infoShape.read(JSON.parse(json), "result");
-  return { ...info, value: value ?? undefined, position: offset };
+  const fields = headerShape.read(JSON.parse(json), "result");
+  return { ...fields, value: value ?? undefined, position: offset };
 }
 
 /**

@@ -84,8 +84,8 @@ export class ResultWriter {
       const { term, jobs } = queues.finishing(queue.number, settlements);
       const missing = jobs.filter(({ offset, token }) => storedTokens.get(offset) !== token);
       if (topic === undefined || missing.length === 0) return await settle();
-      const info = { partition, term, finishedMs: this.#options.partitionClock.wallMs() };
-      const entries = missing.map((job) => entryOf(job, info));
+      const finish = { partition, term, finishedMs: this.#options.partitionClock.wallMs() };
+      const entries = missing.map((job) => entryOf(job, finish));
       const stopRenewing = this.#keepLocks(queues, queue, entries);
       await this.#append(topic, entries, report).finally(stopRenewing);
       for (const { offset, token } of missing) storedTokens.set(offset, token);
