@@ -68,8 +68,8 @@ async function enqueue({ topic, valueBytes, codec, amount: durationMs }: Step): 
     for (const end = at + CALL_COUNT; at < end; at++) {
       const key = keys[at % keys.length] ?? "";
       const value = values[at % values.length] ?? EMPTY;
-      const room = producer.enqueue({ topic, key, value });
-      if (room !== undefined) await room;
+      const backpressure = producer.enqueue({ topic, key, value });
+      if (backpressure !== undefined) await backpressure;
     }
   } while (performance.now() - startMs < durationMs);
   await producer.flush();

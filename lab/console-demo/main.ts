@@ -5,7 +5,7 @@
  *
  *   npm run lab -- console-demo [--minutes 60] [--screenshots]
  *
- * With --screenshots, it replaces the pictures in docs/images and ends. That needs a Chromium on
+ * With --screenshots, it replaces the images in docs/images and ends. That needs a Chromium on
  * the PATH or in STRATALOG_CHROMIUM.
  */
 import { setTimeout as delay } from "node:timers/promises";

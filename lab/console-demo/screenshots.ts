@@ -8,7 +8,7 @@ const IMAGES = join(repositoryRoot, "docs", "images");
 /** The chart of records per second needs several samples to show a line. */
 const CHART_MS = 15_000;
 
-/** Replaces the manual's pictures of the console. For the last one, it kills broker 3. */
+/** Replaces the manual's screenshots of the console. For the last one, it kills broker 3. */
 export async function takeScreenshots(cluster: ProcessCluster): Promise<void> {
   await using browser = await launchChromium();
   const page = await browser.newPage({

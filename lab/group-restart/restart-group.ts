@@ -199,9 +199,9 @@ class GroupUnderLoad {
       for (; sent < due; sent++) {
         const partition = sent % partitions;
         const value = `${performance.now()}`;
-        const room = producer.enqueue({ topic: TOPIC, partition, value });
+        const backpressure = producer.enqueue({ topic: TOPIC, partition, value });
         this.sentCounts[partition] = (this.sentCounts[partition] ?? 0) + 1;
-        if (room !== undefined) await room;
+        if (backpressure !== undefined) await backpressure;
       }
     }
     await producer.flush();

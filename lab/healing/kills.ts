@@ -15,7 +15,7 @@ type Outcome = "hit" | "late" | "not reached";
 
 /** Some steps last a millisecond, so a kill may come late; the cell is then tried again. */
 const ATTEMPTS_MAX = 4;
-/** A learner that is not held up has caught up before its leader looks again. */
+/** A learner that is not held up has caught up before its leader checks again. */
 const PAUSE_MS = 300;
 
 /** One move for each step and victim; the victim is killed when a broker logs the step. */

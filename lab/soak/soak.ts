@@ -12,7 +12,7 @@ const PARTITION_COUNT = 6;
 /** Broker that is killed after the start and stays down. */
 const DOWN = 3;
 const MIB = 1024 * 1024;
-/** Records that retention may take between two looks. */
+/** Records that retention may take between two checks. */
 const RETENTION_MARGIN = 4_000;
 const PREFILL_ROUNDS = 40;
 const PREFILL_BURST = 1_000;
@@ -96,7 +96,7 @@ async function prefill(client: Stratalog, valueBytes: number): Promise<void> {
   }
 }
 
-/** Where each partition begins, and a little more: retention goes on between two looks. */
+/** Where each partition begins, and a little more: retention goes on between two checks. */
 async function logStarts(client: Stratalog): Promise<Map<number, number>> {
   const found = await client.admin().listOffsets({ topic: TOPIC, at: "earliest" });
   return new Map(

@@ -47,9 +47,9 @@ export class LateRequests {
     const { name, requestKinds } = this.#library;
     // A run ends only when each kind has been late, so those that have not come first.
     const missing = requestKinds.filter((kind) => history.countOf(`${name} late ${kind}`) === 0);
-    const isHurried = missing.length > 0 && run.calmSinceMs < Infinity;
-    if (!isHurried && this.#random.below(2) > 0) return;
-    const kinds = isHurried ? missing : requestKinds;
+    const isUrgent = missing.length > 0 && run.calmSinceMs < Infinity;
+    if (!isUrgent && this.#random.below(2) > 0) return;
+    const kinds = isUrgent ? missing : requestKinds;
     const kind = present(kinds[this.#nextKind++ % kinds.length], "a kind");
     this.#state = "ordered";
     this.#stage.held.holdNext(this.#writer, kind, (request) => this.#take(request, kind));

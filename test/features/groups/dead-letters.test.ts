@@ -110,7 +110,7 @@ describe("dead letters", () => {
       expect(record.partition).toBe(n % 2);
       expect(readDeadLetter(record.headers)).toBeUndefined();
     }
-    // The handler is mended meanwhile.
+    // The handler is fixed meanwhile.
     expect(await handle(false)).toEqual(bad);
   });
 });

@@ -32,8 +32,8 @@ export async function importHistory(
   for (const event of history.events) {
     const record = { topic, key: event.path, value: event, timestamp: event.time };
     // The producer's memory is bounded: it says when to wait.
-    const room = producer.enqueue(record);
-    if (room !== undefined) await room;
+    const backpressure = producer.enqueue(record);
+    if (backpressure !== undefined) await backpressure;
   }
   await producer.flush();
 }

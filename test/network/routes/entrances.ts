@@ -14,8 +14,8 @@ interface EntranceOptions {
 }
 
 /**
- * Starts brokers that each advertise a proxy, their door. `entry` is one more proxy, which leads to
- * broker 1. The topic `orders` has a partition for each broker.
+ * Starts brokers that each advertise a proxy, their entrance. `entry` is one more proxy, which
+ * leads to broker 1. The topic `orders` has a partition for each broker.
  */
 export async function startBehindEntrances({
   brokers,
@@ -27,7 +27,7 @@ export async function startBehindEntrances({
   const entry = await TcpBalancer.start();
   const stop = () =>
     Promise.all([cluster, entry, ...entrances].map((it) => it[Symbol.asyncDispose]()));
-  /** Lets each door lead to a port, or hang up, and ends its connections. */
+  /** Lets each entrance lead to a port, or hang up, and ends its connections. */
   const leadTo = async (portOf: (id: number) => number | undefined): Promise<void> => {
     for (const [at, entrance] of entrances.entries()) {
       const port = portOf(at + 1);

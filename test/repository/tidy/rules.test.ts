@@ -170,7 +170,7 @@ describe("the core rule", () => {
   });
 });
 
-describe("the doors rule", () => {
+describe("the effects rule", () => {
   const check = (path: string, text: string): readonly string[] =>
     problems(checkEffects(repository({ [path]: text })));
 

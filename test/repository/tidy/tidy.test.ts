@@ -70,7 +70,7 @@ describe("the repository", () => {
     expect(report(checkCores(tree, new Set(packages.map(npmNameOf))))).toBe("");
   });
 
-  it("causes effects only through the doors made for them", () => {
+  it("causes effects only in the places that are allowed to", () => {
     expect(report(checkEffects(tree))).toBe("");
   });
 

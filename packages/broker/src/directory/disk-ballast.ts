@@ -59,9 +59,9 @@ export class DiskBallast {
   #checking: Promise<void> = Promise.resolve();
   /** Serializes the checks for room. */
   #reservations: Promise<unknown> = Promise.resolve();
-  /** Bytes that `room` has granted and that are not written yet. */
+  /** Bytes that `reserve` has granted and that are not written yet. */
   #promisedBytes = 0;
-  /** One function per waiting call of `room`, which ends its wait early. */
+  /** One function per waiting call of `reserve`, which ends its wait early. */
   readonly #wakes = new Set<() => void>();
 
   constructor(options: DiskBallastOptions) {

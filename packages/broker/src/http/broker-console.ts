@@ -50,7 +50,7 @@ export class BrokerConsole {
       demandRead: (request, topic) => authenticator.demand(request, "fetch", topic),
       admit: async (request, operation) => {
         const principal = await authenticator.admit(request, operation);
-        const relay = present(this.#relay, "the console opens before the door");
+        const relay = present(this.#relay, "the console opens before the authenticator");
         return (broker, call) => relay.call(principal, broker, call);
       },
     });

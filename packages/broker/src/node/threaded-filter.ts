@@ -9,7 +9,7 @@ import type {
 } from "@stratalog/log-store";
 import { TaskThread, threadModule } from "./task-thread.ts";
 
-/** A call of the sieve in the thread. */
+/** A call of the filter in the thread. */
 export type CompactionFilterTask =
   | { readonly method: "begin"; readonly rules: CompactionFilterRules }
   | { readonly method: "apply"; readonly blocks: readonly Block[] }
@@ -22,7 +22,7 @@ export interface CompactionFilterAnswer {
   readonly failure?: { readonly code: ErrorCode; readonly message: string };
 }
 
-/** Runs the sieve of compaction in a worker thread. */
+/** Runs the compaction filter in a worker thread. */
 export class ThreadedFilter implements CompactionFilter {
   readonly #thread: TaskThread<CompactionFilterTask, CompactionFilterAnswer>;
 
@@ -41,7 +41,7 @@ export class ThreadedFilter implements CompactionFilter {
 
   async apply(blocks: readonly Block[]): Promise<readonly FilteredBlock[]> {
     const { filtered } = await this.#call({ method: "apply", blocks });
-    return present(filtered, "sifted blocks");
+    return present(filtered, "filtered blocks");
   }
 
   async end(): Promise<RoundOutcome> {

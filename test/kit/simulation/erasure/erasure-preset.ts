@@ -36,7 +36,7 @@ const WAITS = {
 const ASK_PAUSE_MS = 120;
 /** A confirmation waits for a minute after an upload that a change of leader has interrupted. */
 const CONFIRMATION = { pauseMs: 500, triesMax: 200 };
-/** Two keys of this size fill the sieve's memory. */
+/** Two keys of this size fill the compaction filter's memory. */
 const LONG_KEY_BYTES = 300;
 
 /** No record outlives the confirmation of its erasure, no other is lost, and each erasure ends. */

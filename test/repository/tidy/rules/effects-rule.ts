@@ -117,7 +117,7 @@ const EFFECTS: readonly Effect[] = [
   },
 ];
 
-/** Effects pass only through the doors made for them. */
+/** Each effect is caused only in the places that are allowed to. */
 export function checkEffects(tree: SourceTree): readonly Violation[] {
   return productionFiles(tree).flatMap((file) => {
     const effects = EFFECTS.filter(

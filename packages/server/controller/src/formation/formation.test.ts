@@ -145,7 +145,7 @@ describe("Formation", () => {
 
   it("logs seeds that do not answer, but not those that refuse this broker", async () => {
     start(new FakeDirectory(3));
-    // Its connections are not there yet at the first look.
+    // Its connections are not there yet at the first check.
     await settle();
     expect(waits).toEqual([]);
     await time.advanceAsync(1_000);

@@ -60,7 +60,7 @@ describe("a large group", () => {
     expect(new Set(await Promise.all(answers)).size).toBeLessThan(10);
   });
 
-  it("sends members whose commands still wait to the next coordinator", async () => {
+  it("sends members with queued commands to the next coordinator", async () => {
     members[0].leave();
     await cluster.run(10);
     const late = new FakeMember(cluster, "billing", COUNT);

@@ -146,18 +146,18 @@ async function commit(
 function inChunks(offsets: readonly GroupOffset[]): readonly (readonly GroupOffset[])[] {
   const chunks: GroupOffset[][] = [];
   let chunk: GroupOffset[] = [];
-  let partBytes = 0;
+  let chunkBytes = 0;
   for (const one of offsets) {
     const sizeBytes = encodeUtf8(one.metadata).length;
     if (
       chunk.length === OFFSETS_PER_COMMIT_MAX ||
-      partBytes + sizeBytes > COMMIT_METADATA_BYTES_MAX
+      chunkBytes + sizeBytes > COMMIT_METADATA_BYTES_MAX
     ) {
       chunks.push(chunk);
-      [chunk, partBytes] = [[], 0];
+      [chunk, chunkBytes] = [[], 0];
     }
     chunk.push(one);
-    partBytes += sizeBytes;
+    chunkBytes += sizeBytes;
   }
   return chunk.length === 0 ? chunks : [...chunks, chunk];
 }

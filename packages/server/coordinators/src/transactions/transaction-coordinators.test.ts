@@ -269,7 +269,7 @@ describe("an open transaction", () => {
 });
 
 describe("a coordinator", () => {
-  it("that was deposed without knowing it refuses nothing, repeats nothing, answers no question", async () => {
+  it("that was deposed without knowing it refuses nothing, repeats nothing, answers no query", async () => {
     const rig = await Rig.start();
     const writer = await rig.open();
     await rig.commit(writer);
@@ -300,7 +300,7 @@ describe("a coordinator", () => {
   });
 });
 
-describe("a participant's question", () => {
+describe("a participant's query", () => {
   it("adds the asker for the current instance alone, and never waits", async () => {
     const rig = await Rig.start();
     const writer = await rig.open();

@@ -54,7 +54,7 @@ export interface HttpListenerOptions {
   /** 0: any free port. */
   readonly port: number;
   readonly pages: Pages;
-  /** Without a door, pages that need a right fail. */
+  /** Without an authenticator, pages that need a right fail. */
   readonly authenticator?: Pick<HttpAuthenticator, "demand">;
   /** Default: other paths are not found. */
   readonly site?: Site | undefined;
@@ -232,7 +232,7 @@ export class HttpListener {
     const operation = PATH_OPERATIONS[path];
     try {
       if (!NEEDS[operation].isPublic)
-        await present(authenticator, "there is a door").demand(request, operation);
+        await present(authenticator, "there is an authenticator").demand(request, operation);
     } catch (error) {
       if (!CodedError.is(error)) throw error;
       const failure = failureStatus(error);

@@ -114,7 +114,7 @@ export class KafkaConnection {
     socket.on("data", (chunk) => this.#read(chunk));
     socket.on("drain", () => this.#pump());
     // A producer with acks=0 may leave while its last requests wait for a quota.
-    socket.once("end", () => this.#hurry());
+    socket.once("end", () => this.#expediteAll());
     socket.once("close", () => this.#close());
   }
 
@@ -134,11 +134,11 @@ export class KafkaConnection {
   drain(): void {
     this.#isDraining = true;
     this.#closedOrDraining.abort();
-    this.#hurry();
+    this.#expediteAll();
   }
 
-  #hurry(): void {
-    this.#gate.hurry();
+  #expediteAll(): void {
+    this.#gate.expediteAll();
     this.#pump();
   }
 

@@ -200,11 +200,11 @@ describe("a connection", () => {
     await expect.poll(() => guards.mock.lastCall?.[0].isCrowded).toBe(true);
     expect(guards.mock.lastCall?.[0].stalledMs).toBe(0);
     expect(replica.describe().pendingAppendCount).toBe(2);
-    const commitAndLook = () => {
+    const commitAndCheck = () => {
       raft.commit();
       return client.answered;
     };
-    await expect.poll(commitAndLook, BEFORE_TIMEOUTS).toEqual([1, 2, 3, 4]);
+    await expect.poll(commitAndCheck, BEFORE_TIMEOUTS).toEqual([1, 2, 3, 4]);
   });
 
   it("makes no answer while the one before waits for its reader", async () => {

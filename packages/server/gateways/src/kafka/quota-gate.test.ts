@@ -57,9 +57,9 @@ it("a fetch over the quota is empty and holds up no heartbeat, whatever the debt
   await port.untilSlowed();
   port.time.advance(500);
   expect(await alone).toMatchObject({ responses: [], throttleTimeMs: 500 });
-  const hurried = port.client.call(fetchApi, 11, fetchOfOrders());
+  const expedited = port.client.call(fetchApi, 11, fetchOfOrders());
   await port.client.call(heartbeatApi, 4, MEMBER);
-  expect(await hurried).toMatchObject({ responses: [], throttleTimeMs: 1 });
+  expect(await expedited).toMatchObject({ responses: [], throttleTimeMs: 1 });
   // Another connection keeps the user in debt, which must not starve this one.
   port.services.quotas.charge(port.principal, "fetch", 30 * BATCH_BYTES);
   port.time.advance(30_000);

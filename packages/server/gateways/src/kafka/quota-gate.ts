@@ -8,8 +8,8 @@ const WAIT_MS_MAX = 15_000;
 const FETCH_WAIT_MS_MAX = 500;
 /** A waiting request is checked this often, so that a raised quota reaches it. */
 const RECHECK_MS = 500;
-/** A user with more debt is not hurried. Otherwise a heartbeat after each batch would void a quota. */
-const HURRIED_DEBT_MS_MAX = 15_000;
+/** A user with more debt still waits. Otherwise a heartbeat after each batch would void a quota. */
+const EXPEDITED_DEBT_MS_MAX = 15_000;
 /** Bytes that are read while a request waits, to notice a first heartbeat or commit behind it. */
 const READ_AHEAD_BYTES = 64 * 1024;
 /** The same on a member's connection: more than five batches of the usual largest size. */
@@ -21,8 +21,8 @@ const MEMBER_READ_AHEAD_BYTES = 8 * 1024 * 1024;
  * behind it.
  *
  * Answers leave in order, so that wait would also delay an urgent request: one that is never
- * slowed, such as a heartbeat or a commit. An urgent request therefore hurries the requests before
- * it, and the user pays the debt later.
+ * slowed, such as a heartbeat or a commit. An urgent request therefore expedites the requests
+ * before it, and the user pays the debt later.
  */
 export class QuotaGate {
   readonly #quotas: Services["quotas"];
@@ -52,8 +52,8 @@ export class QuotaGate {
     if (operation === "joinGroup" || operation === "commitOffsets") this.#servesMember = true;
   }
 
-  /** Hurries all requests, because the connection is about to end. */
-  hurry(): void {
+  /** Expedites all requests, because the connection is about to end. */
+  expediteAll(): void {
     this.#isEnding = true;
   }
 
@@ -106,8 +106,8 @@ export class QuotaGate {
 
   /** How much longer the first request may be held. */
   #allowedWaitMs(operation: Operation, debtMs: number): number {
-    const isHurried = this.#urgentCount > 0 || this.#isEnding;
-    if (isHurried && (isFetch(operation) || debtMs <= HURRIED_DEBT_MS_MAX)) return 0;
+    const isExpedited = this.#urgentCount > 0 || this.#isEnding;
+    if (isExpedited && (isFetch(operation) || debtMs <= EXPEDITED_DEBT_MS_MAX)) return 0;
     const nowMs = this.#time.clock.monotonicMs();
     this.#waitingSinceMs ??= nowMs;
     return this.#waitingSinceMs + longestWaitMs(operation) - nowMs;

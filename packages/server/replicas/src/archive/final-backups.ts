@@ -44,7 +44,7 @@ const count = shape.integer(0);
 const text = shape.optional(shape.text);
 
 /** Makes a group's leader upload now. Without a target, the leader chooses its present state. */
-const HURRY = declareCall({
+const UPLOAD_NOW = declareCall({
   method: "archive.hurry",
   callers: "members",
   request: jsonBody(shape.object({ group: groupShape, target: shape.optional(count) })),
@@ -73,7 +73,7 @@ export class FinalBackups implements DeletionBackups {
   constructor(local: LocalBroker, options: Options, backups?: ClusterBackups) {
     this.#local = local;
     this.#options = options;
-    HURRY.serve(local.calls, async ({ group, target }) => {
+    UPLOAD_NOW.serve(local.calls, async ({ group, target }) => {
       if (group === CONTROLLER_GROUP) return backups?.uploadNow(target) ?? throwNotLeader();
       const running = options.progress.replica(group) ?? throwNotLeader();
       // A deposed leader would leave out the records that its successor has acknowledged.
@@ -153,7 +153,7 @@ export class FinalBackups implements DeletionBackups {
     const leader = leaders.leaderOf(group)?.leader ?? throwNotLeader();
     const leftMs = goal.deadlineMs - steadyTime.clock.monotonicMs();
     const request = { group, ...(target !== undefined && { target }) };
-    return HURRY.ask(calls, leader, request, { timeoutMs: Math.ceil(Math.min(ANSWER_MS, leftMs)) });
+    return UPLOAD_NOW.ask(calls, leader, request, { timeoutMs: Math.ceil(Math.min(ANSWER_MS, leftMs)) });
   }
 }
 

@@ -5,7 +5,7 @@ import type { Load } from "../copy/load-watch.ts";
 const KIB = 1024;
 const MIB = 1024 * KIB;
 const IDLE_SIZES = { blockBytes: MIB, stepBytes: 4 * MIB, syncBytes: 8 * MIB };
-/** The sieve's thread leaves its core at each read, so a block bounds how long producers wait. */
+/** The filter's thread leaves its core at each read, so a block bounds how long producers wait. */
 const BUSY_SIZES = { blockBytes: 512 * KIB, stepBytes: 4 * MIB, syncBytes: 384 * KIB };
 /** While producers are held up, compaction gets this part of its usual share. It never stops. */
 const HELD_UP_FACTOR = 1 / 4;

@@ -82,7 +82,7 @@ test("failed hand-overs are retried with growing pauses until the disk works aga
   disk.isFull = true;
   disk.notTaken = 3;
   await time.advanceAsync(10 * 60_000);
-  // Of 2,400 looks: after 2, 4, 8 seconds and so on, and once a minute in the end.
+  // Of 2,400 checks: after 2, 4, 8 seconds and so on, and once a minute in the end.
   expect(disk.handOvers).toBeGreaterThan(10);
   expect(disk.handOvers).toBeLessThan(20);
   disk.isFull = false;
@@ -95,7 +95,7 @@ test("failed hand-overs are retried with growing pauses until the disk works aga
   expect(disk.handOvers).toBe(before + 2);
 });
 
-test("as soon as others take what they are asked to, they are asked at each look", async () => {
+test("as soon as others take what they are asked to, they are asked at each check", async () => {
   const { time, disk } = watched();
   disk.isFull = true;
   await time.advanceAsync(10_000);

@@ -37,7 +37,7 @@ it("lets a limited number of unary calls wait for their partition, until their t
   expect(time.pendingCount).toBe(0);
 });
 
-it("sets the bytes of stuck partitions aside, up to a limit, until they are answered", () => {
+it("exempts the bytes of stuck partitions, up to a limit, until they are answered", () => {
   const time = new ManualTime();
   const backpressure = new ProduceBackpressure(new ByteBudget(64 * MIB), time);
   const replicas = Array.from({ length: 10 }, () => ({ isStuck: false }));

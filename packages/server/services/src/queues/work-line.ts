@@ -4,9 +4,9 @@ import type { ClusterMetadata } from "../ports/cluster.ts";
 import { deletedQueue, type QueueFinder } from "./queue-finder.ts";
 import type { QueueRef } from "./queue-info.ts";
 
-/** No callback says that a replica has opened or closed, so a line looks at this interval. */
+/** No callback says that a replica has opened or closed, so a line checks at this interval. */
 const REFRESH_MS = 500;
-/** A line outlives its last worker by this many looks: workers come back after each answer. */
+/** A line outlives its last worker by this many refreshes: workers come back after each answer. */
 const IDLE_REFRESHES_MAX = 20;
 /** A woken watcher has this long to take the jobs before the line wakes the next one. */
 const TELL_PAUSE_MS = 25;
@@ -44,7 +44,7 @@ export class WorkLine {
   readonly #replicas = new Map<number, { readonly queues: PartitionQueues; stop(): void }>();
   /** Partitions that have not refused since they last answered. */
   readonly #serving = new Set<number>();
-  readonly #takers = new Set<Waiter>();
+  readonly #takingWorkers = new Set<Waiter>();
   readonly #watchers = new Set<Waiter>();
   readonly #stopListening: () => void;
   #refreshTimer: Timer | undefined;
@@ -70,15 +70,15 @@ export class WorkLine {
       if (this.#hasJobsFor(waiter)) waiter.tell();
       return;
     }
-    this.#takers.add(waiter);
-    // Earlier takers want none of the ready partitions, or they would have been served.
+    this.#takingWorkers.add(waiter);
+    // Earlier workers want none of the ready partitions, or they would have been served.
     waiter.serve();
     this.#endTellPause();
     this.#tellWatcher();
   }
 
   leave(waiter: Waiter): void {
-    this.#takers.delete(waiter);
+    this.#takingWorkers.delete(waiter);
     this.#watchers.delete(waiter);
   }
 
@@ -99,7 +99,7 @@ export class WorkLine {
   take(partition: number, request: TakeRequest): Promise<TakenJobs | undefined> | undefined {
     this.ready.delete(partition);
     try {
-      const shared = { ...request, takerCount: Math.max(1, this.#takers.size) };
+      const shared = { ...request, takerCount: Math.max(1, this.#takingWorkers.size) };
       const taking = this.#replicas.get(partition)?.queues.take(this.queue.number, shared);
       this.#serving.add(partition);
       if (taking !== undefined) this.ready.add(partition);
@@ -112,9 +112,9 @@ export class WorkLine {
   }
 
   #dispatch(): void {
-    for (const taker of this.#takers) {
+    for (const waiter of this.#takingWorkers) {
       if (this.ready.size === 0) return;
-      taker.serve?.();
+      waiter.serve?.();
     }
     this.#tellWatcher();
   }
@@ -149,7 +149,7 @@ export class WorkLine {
   }
 
   #fail(error: CodedError, partition?: number): void {
-    for (const waiter of this.#takers) waiter.fail(error, partition);
+    for (const waiter of this.#takingWorkers) waiter.fail(error, partition);
     for (const waiter of this.#watchers) waiter.fail(error, partition);
   }
 
@@ -187,7 +187,7 @@ export class WorkLine {
     this.#ledCount = ledCount;
     this.#dispatch();
     this.#refreshTimer = afterPeriod(timers, REFRESH_MS, () => {
-      this.#idleCount = this.#takers.size + this.#watchers.size > 0 ? 0 : this.#idleCount + 1;
+      this.#idleCount = this.#takingWorkers.size + this.#watchers.size > 0 ? 0 : this.#idleCount + 1;
       if (this.#idleCount < IDLE_REFRESHES_MAX) this.#refresh();
       else this.#close();
     });

@@ -22,7 +22,7 @@ export interface JobSource {
 /** A wait for jobs. */
 export interface WorkRequest {
   readonly sources: readonly JobSource[];
-  /** 0: one look. */
+  /** With 0, the partitions are tried once, without a wait. */
   readonly maxWaitMs: number;
   /** Ends the wait. Jobs whose lock is on its way are still returned. */
   readonly signal: AbortSignal;

@@ -9,7 +9,7 @@ export interface PartOutcome {
   readonly errorMessage: string | null;
 }
 
-/** The outcome of a item that succeeded. */
+/** The outcome of an item that succeeded. */
 export const DONE: PartOutcome = { errorCode: KAFKA_ERRORS.NONE, errorMessage: null };
 
 /** Changes of one request that are made at the same time. */
@@ -30,7 +30,7 @@ const REFUSALS: ReadonlySet<ErrorCode> = new Set([
   "LAST_ADMINISTRATOR",
 ]);
 
-/** The outcome of a item that failed. A refusal is logged. */
+/** The outcome of an item that failed. A refusal is logged. */
 export function failure(error: unknown, call: KafkaCall): PartOutcome {
   const isRefusal = CodedError.is(error) && REFUSALS.has(error.code);
   if (isRefusal && !call.services.topicRefusals.hasSeen(error)) call.logRefusal(error.message);
