@@ -15,7 +15,7 @@ import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { comparedKafkaJars, STRATALOG_SETTINGS, startKafka, targetsOf } from "../kafka/clusters.ts";
 import { LoadClient } from "../kafka/load-client.ts";
 import { PAUSE_SETTINGS, type Side, whilePaused } from "../versus-kafka/sides.ts";
-import { compareAlternately, runSides } from "../versus-kafka/turns.ts";
+import { compareAlternately, runSides } from "../versus-kafka/run-sides.ts";
 import { measure, type Prepared, prepare } from "./workload.ts";
 
 const options = toolOptions({ minutes: 4, runs: 5, "warm-seconds": 45, quick: false });
@@ -52,4 +52,6 @@ if (!options.quick) {
   while (process.uptime() < warmSeconds) await runSides(0, [kafkaSide]);
   await runSides(0, ownSides);
 }
-console.log(await compareAlternately(sides, { ...options, runs: options.quick ? 1 : options.runs }));
+console.log(
+  await compareAlternately(sides, { ...options, runs: options.quick ? 1 : options.runs }),
+);

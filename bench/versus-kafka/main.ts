@@ -50,7 +50,7 @@ import { Contestant } from "./contestant.ts";
 import { ROW_NAMES, type RowName, WORKS } from "./rows.ts";
 import { PAUSE_SETTINGS, whilePaused } from "./sides.ts";
 import { tablesOf } from "./tables.ts";
-import { runAlternately } from "./turns.ts";
+import { runAlternately } from "./run-sides.ts";
 import { warmUp } from "./warm-up.ts";
 
 const WARM_PERIOD_SECONDS = 20;

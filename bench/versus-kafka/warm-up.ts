@@ -2,7 +2,7 @@ import process from "node:process";
 import { median } from "../../test/kit/observers/statistics.ts";
 import { CPU_FIGURES, type Measured } from "../kafka/workload.ts";
 import type { Side } from "./sides.ts";
-import { runSides } from "./turns.ts";
+import { runSides } from "./run-sides.ts";
 
 /** The runs of a period, whose medians even out the noise of single runs. */
 type Period = readonly Measured[];

@@ -15,7 +15,7 @@ import { type LockLedger, offsetsOf } from "./lock-ledger.ts";
 import type { OptionRules } from "./option-rules.ts";
 import type { OutcomeLedger } from "./outcome-ledger.ts";
 import type { RequestBook, Verdict } from "./request-book.ts";
-import { TakeOrderRules } from "./turn-rules.ts";
+import { TakeOrderRules } from "./take-order-rules.ts";
 
 /** What the rules need of the whole partition. */
 export interface ChangeContext {
@@ -155,7 +155,8 @@ export class ChangeRules {
     this.#takeOrder.checkKeys(this.queue, jobs);
     const seesAll = this.queue.readyInSight(lookAheadMax).length === this.queue.ready().length;
     if (!hasRoom || !seesAll) this.#takeOrder.skipTake(jobs.length);
-    else if (this.queue.definition.isFairByKey === true) this.#takeOrder.checkFair(this.queue, jobs);
+    else if (this.queue.definition.isFairByKey === true)
+      this.#takeOrder.checkFair(this.queue, jobs);
     else this.#takeOrder.checkPriorities(this.queue, jobs, term);
     const attempts = new Map(jobs.map((job) => [job.offset, job.failedCount + 1]));
     const single = jobs.filter((job) => this.queue.retryOf(job).attempts === 1);
