@@ -22,7 +22,7 @@ const STREAM = {
   ...FOLDING,
 };
 
-/** Loads a short and a long entity in round, each time through a new stream, which has no cached state. */
+/** Loads a short and a long entity in turn, each time through a new stream, which has no cached state. */
 export async function longHistory(store: StratalogStore, loadCount: number): Promise<Measured> {
   await store.createTopic(STREAM.topic, { "index.keys": "true" });
   await store.createTopic(STREAM.snapshots.topic, {

@@ -23,7 +23,10 @@ export async function runAlternately(sides: readonly Side[], limits: RunLimits):
 }
 
 /** As `runAlternately`, and resolves with the table. */
-export async function compareAlternately(sides: readonly Side[], limits: RunLimits): Promise<string> {
+export async function compareAlternately(
+  sides: readonly Side[],
+  limits: RunLimits,
+): Promise<string> {
   const samples = await runAlternately(sides, limits);
   const runCount = samples.length / sides.length;
   return `${describeMachine(machine())}, ${runCount} runs\n\n${comparison(samples)}`;

@@ -18,7 +18,14 @@ export function letterHeaders(
   offset: number,
   error: string,
 ): Record<string, string> {
-  const failure = { topic, partition: offset % 3, offset, error, attempts: 1, "failed.at": START_MS };
+  const failure = {
+    topic,
+    partition: offset % 3,
+    offset,
+    error,
+    attempts: 1,
+    "failed.at": START_MS,
+  };
   return Object.fromEntries(
     Object.entries(failure).map(([name, value]) => [`dlq.${name}`, `${value}`]),
   );

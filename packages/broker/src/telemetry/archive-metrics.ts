@@ -42,7 +42,9 @@ export function addArchiveMetrics(
     "oldest_pending_seconds",
     `Age of the oldest record not in the object store, ${here}.`,
     () => {
-      return ledArchives().reduce((oldest, { pendingMs }) => Math.max(oldest, pendingMs), 0) / 1_000;
+      return (
+        ledArchives().reduce((oldest, { pendingMs }) => Math.max(oldest, pendingMs), 0) / 1_000
+      );
     },
   );
   const late = "Partitions that this broker leads whose uploads are more than a minute overdue.";

@@ -4,7 +4,11 @@ import { expect, it, vi } from "vitest";
 import { BrokerMetrics } from "./broker-metrics.ts";
 import { type LeaderQueueStatus, QueueMetrics } from "./queue-metrics.ts";
 
-function leaderStatus(queue: string, oldestMs: number, bounds: QueueBound[] = []): LeaderQueueStatus {
+function leaderStatus(
+  queue: string,
+  oldestMs: number,
+  bounds: QueueBound[] = [],
+): LeaderQueueStatus {
   const counts = { waiting: 1, delayed: 0, locked: 0, retrying: 0, dead: 0 };
   const offsets = { startOffset: 0, doneOffset: 0, endOffset: 1, lostCount: 0 };
   return { queue, topic: "t", status: { counts, oldestMs, bounds, ...offsets } };
@@ -14,7 +18,10 @@ it("the 100 oldest queues and those at a limit have series, and no deleted one",
   const [metrics, queues] = [new BrokerMetrics(), new QueueMetrics()];
   const all = Array.from({ length: 150 }, (_, at) => leaderStatus(`q${at}`, at * 1_000));
   for (const { queue } of all) queues.count(queue, "done", 2);
-  queues.addTo(metrics, { image: emptyImage, ledQueues: () => [...all, leaderStatus("q0", 5, ["locks"])] });
+  queues.addTo(metrics, {
+    image: emptyImage,
+    ledQueues: () => [...all, leaderStatus("q0", 5, ["locks"])],
+  });
   const text = await metrics.registry.metrics();
   expect(text.match(/^stratalog_queue_oldest_job_seconds/gm)).toHaveLength(101);
   expect(text).toContain('stratalog_queue_oldest_job_seconds{queue="q149",topic="t"} 149');
@@ -28,7 +35,10 @@ it("the 100 oldest queues and those at a limit have series, and no deleted one",
 it("only a throttled queue has a series that says why", async () => {
   const [metrics, hooks] = [new BrokerMetrics(), leaderStatus("hooks", 5)];
   const limited = { ...hooks, status: { ...hooks.status, throttle: { reason: "rate" } } } as const;
-  new QueueMetrics().addTo(metrics, { image: emptyImage, ledQueues: () => [leaderStatus("mail", 5), limited] });
+  new QueueMetrics().addTo(metrics, {
+    image: emptyImage,
+    ledQueues: () => [leaderStatus("mail", 5), limited],
+  });
   expect((await metrics.registry.metrics()).match(/^stratalog_queue_throttled.*/gm)).toEqual([
     'stratalog_queue_throttled{queue="hooks",topic="t",reason="rate"} 1',
   ]);
@@ -44,7 +54,9 @@ it("no kind of trouble hides another, and a scrape reads the queues once", async
     leaderStatus(`bound${at}`, 5, ["locks"]),
     changed(leaderStatus(`throttled${at}`, 9_000_000), { throttle: { reason: "rate" } }),
   ]);
-  const failing = changed(leaderStatus("failing", 0), { counts: { ...leaderStatus("", 0).status.counts, dead: 1 } });
+  const failing = changed(leaderStatus("failing", 0), {
+    counts: { ...leaderStatus("", 0).status.counts, dead: 1 },
+  });
   const hung = changed(leaderStatus("hung", 0), { oldestLockMs: 4_000_000 });
   const read = vi.fn(() => [...crowd.flat(), failing, hung, leaderStatus("forgotten", 700_000)]);
   const metrics = new BrokerMetrics();

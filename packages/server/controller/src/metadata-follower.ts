@@ -64,7 +64,8 @@ export class MetadataFollower {
   async #run(): Promise<void> {
     while (this.#isRunning) {
       const { timers } = this.#options;
-      if (!this.#isActive) await new Promise<void>((resolve) => afterPeriod(timers, IDLE_MS, resolve));
+      if (!this.#isActive)
+        await new Promise<void>((resolve) => afterPeriod(timers, IDLE_MS, resolve));
       else if (!(await this.#round()) && this.#isRunning) await sleep(timers, RETRY_MS);
     }
   }

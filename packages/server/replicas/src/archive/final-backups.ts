@@ -153,7 +153,9 @@ export class FinalBackups implements DeletionBackups {
     const leader = leaders.leaderOf(group)?.leader ?? throwNotLeader();
     const leftMs = goal.deadlineMs - steadyTime.clock.monotonicMs();
     const request = { group, ...(target !== undefined && { target }) };
-    return UPLOAD_NOW.ask(calls, leader, request, { timeoutMs: Math.ceil(Math.min(ANSWER_MS, leftMs)) });
+    return UPLOAD_NOW.ask(calls, leader, request, {
+      timeoutMs: Math.ceil(Math.min(ANSWER_MS, leftMs)),
+    });
   }
 }
 

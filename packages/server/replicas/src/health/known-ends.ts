@@ -48,7 +48,10 @@ export class KnownEnds {
     for (const group of this.#reported.keys()) if (!groups.has(group)) this.#reported.delete(group);
     if (view.image.featureLevel < LEVEL.partitionEnds) return;
     const answers: Promise<void>[] = [];
-    for (const [leader, ledGroups] of groupBy([...groups], (group) => leaders.leaderOf(group)?.leader)) {
+    for (const [leader, ledGroups] of groupBy(
+      [...groups],
+      (group) => leaders.leaderOf(group)?.leader,
+    )) {
       if (leader === undefined || leader === brokerId) continue;
       if (isUp(leader) && !this.#asked.has(leader)) answers.push(this.#ask(leader, ledGroups));
     }

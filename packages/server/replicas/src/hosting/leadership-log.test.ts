@@ -19,7 +19,8 @@ function createFixture() {
   const lines: (readonly [string, LogFields])[] = [];
   const log = new LeadershipLog({
     leaders,
-    ledGroups: () => Array.from(leaderships, ([group, term]) => ({ group: groupNumber(group), term })),
+    ledGroups: () =>
+      Array.from(leaderships, ([group, term]) => ({ group: groupNumber(group), term })),
     isHosted: (group) => !deleted.has(group),
     timers: time,
     logger: { ...silentLogger, info: (fields, message) => void lines.push([message, fields]) },

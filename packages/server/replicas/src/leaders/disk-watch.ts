@@ -7,7 +7,7 @@ const CHECKS = 4;
  */
 const PAUSE_CHECKS = 8;
 const PAUSE_CHECKS_MAX = 256;
-/** While nothing is written, the checks share their wake-ups with the heartbeats of an idle host. */
+/** While nothing is written, the checks share wake-ups with the heartbeats of an idle host. */
 const IDLE_CHECK_MS = 250;
 
 /**

@@ -35,7 +35,8 @@ const REST_MS = 5 * 60_000;
 export class LeaderReturns {
   readonly #stableAfterMs: number;
   /** Since when this broker leads a group. */
-  #leaderships: ReadonlyMap<GroupNumber, { readonly term: number; readonly sinceMs: number }> = new Map();
+  #leaderships: ReadonlyMap<GroupNumber, { readonly term: number; readonly sinceMs: number }> =
+    new Map();
   /** The list that `#leaderships` was made from. */
   #followed: readonly AwayGroup[] | undefined;
   /** Which broker was last asked to take a group over, and when. A move may prefer another. */
@@ -74,7 +75,8 @@ export class LeaderReturns {
     const { group, preferred, followers, caughtUp, isCoordinator } = away;
     const readyMs = stableSince(preferred);
     if (readyMs === undefined) return false;
-    if (nowMs - (this.#leaderships.get(group)?.sinceMs ?? nowMs) < this.#stableAfterMs) return false;
+    if (nowMs - (this.#leaderships.get(group)?.sinceMs ?? nowMs) < this.#stableAfterMs)
+      return false;
     // A preferred leader is asked once per `REST_MS`, unless it has been away and returned since.
     const asked = this.#asked.get(group);
     const askedMs = asked?.broker === preferred ? asked.askedMs : undefined;

@@ -144,7 +144,10 @@ export class LeadershipMoves {
   /** Hands over each group that a broker is ready to lead. */
   handOverReady(timeoutMs: number): Promise<TransferOutcome> {
     const groups = (): readonly Leadership[] =>
-      this.#ledGroups().map((leadership) => ({ ...leadership, replicas: this.#readyReplicas(leadership) }));
+      this.#ledGroups().map((leadership) => ({
+        ...leadership,
+        replicas: this.#readyReplicas(leadership),
+      }));
     return this.#transfer(groups, timeoutMs, (broker) => this.mayLead(broker));
   }
 

@@ -80,7 +80,10 @@ function replicasThatCannotRun(
 }
 
 /** The followers that do not keep up with a group that this broker leads. */
-function followersBehind({ view, isUp }: LocalBroker, raft: RaftGroup): readonly UnhealthyReplica[] {
+function followersBehind(
+  { view, isUp }: LocalBroker,
+  raft: RaftGroup,
+): readonly UnhealthyReplica[] {
   // Followers on fenced brokers are left out: the controller knows that those brokers are gone.
   const isUnfenced = (id: BrokerId): boolean => view.image.brokers.get(id)?.isFenced === false;
   const tellsLag = view.image.featureLevel >= LEVEL.followerLags;

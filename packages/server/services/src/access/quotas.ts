@@ -110,7 +110,7 @@ export class Quotas {
       }
       // Bytes are charged by the work, so the wait is computed again: another call may go first.
       if (costsBytes) return after(Math.min(waitMs, RECHECK_MS), attempt);
-      // Other calls pay now and keep their place, because busy streams may never leave the debt at 0.
+      // Other calls pay now and keep their place: busy streams may never leave the debt at 0.
       this.chargeRequest(principal, operation);
       return after(waitMs, (sleptMs) => work(timeoutMs - sleptMs));
     };

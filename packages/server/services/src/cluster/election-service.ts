@@ -47,7 +47,9 @@ export class ElectionService {
       const leader = this.#leaderOf(partition);
       if (leader !== undefined) away.set(leader, (away.get(leader) ?? new Set()).add(partition));
     }
-    const asked = [...away].map(([leader, ledGroups]) => this.#giveBack(leader, [...ledGroups], call));
+    const asked = [...away].map(([leader, ledGroups]) =>
+      this.#giveBack(leader, [...ledGroups], call),
+    );
     const outcomes = new Map((await Promise.all(asked)).flat());
     return partitions.map((partition) => {
       if (CodedError.is(partition)) return { type: "failed", error: partition };

@@ -5,7 +5,10 @@ import { FakeCluster } from "../testing/fake-cluster.ts";
 
 function sources(followers: readonly { lagEntries: number; isInSync: boolean }[]) {
   const cluster = new FakeCluster();
-  const progress = followers.map((follower, index) => ({ brokerId: brokerId(index + 2), ...follower }));
+  const progress = followers.map((follower, index) => ({
+    brokerId: brokerId(index + 2),
+    ...follower,
+  }));
   cluster.led = [
     { topic: "orders", partition: 4, term: 9, commitIndex: 7, lastIndex: 8, followers: progress },
   ];

@@ -155,7 +155,10 @@ export class LongPoll {
     let leftJobs = creditJobs;
     this.#checkDepth++;
     for (const [index, partition] of readyPartitions.entries()) {
-      const shares = Math.min(readyPartitions.length - index, PARTITIONS_PER_ANSWER_MAX - this.#pendingCount);
+      const shares = Math.min(
+        readyPartitions.length - index,
+        PARTITIONS_PER_ANSWER_MAX - this.#pendingCount,
+      );
       if (leftJobs === 0 || this.#isAnswered) break;
       const maxJobs = Math.ceil(leftJobs / shares);
       const maxBytes = Math.floor(wanted.maxBytes * (maxJobs / creditJobs));

@@ -187,7 +187,8 @@ export class WorkLine {
     this.#ledCount = ledCount;
     this.#dispatch();
     this.#refreshTimer = afterPeriod(timers, REFRESH_MS, () => {
-      this.#idleCount = this.#takingWorkers.size + this.#watchers.size > 0 ? 0 : this.#idleCount + 1;
+      this.#idleCount =
+        this.#takingWorkers.size + this.#watchers.size > 0 ? 0 : this.#idleCount + 1;
       if (this.#idleCount < IDLE_REFRESHES_MAX) this.#refresh();
       else this.#close();
     });

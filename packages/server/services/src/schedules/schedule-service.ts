@@ -204,7 +204,9 @@ export class ScheduleService {
       throw new CodedError("CONTROLLER_NOT_AVAILABLE", "this broker's metadata is behind; retry");
     }
     const partitions = new QueuePartitions(this.#options, topic.name, rest());
-    const reports = await partitions.tryAll(images, (leader) => leader.schedules(queue.number, query));
+    const reports = await partitions.tryAll(images, (leader) =>
+      leader.schedules(queue.number, query),
+    );
     return { reports: reports.flat(), failures: partitions.failures };
   }
 

@@ -46,7 +46,7 @@ export class ClientTunnels {
     this.#connection = connection;
     this.#deps = deps;
     this.#client = describeClient(connection.socket, deps.listener);
-    // A target ends the streams of a tunnel that is closing, after it has answered their started work.
+    // A target ends the streams of a closing tunnel after it has answered their started work.
     const end = (): void => this.#open.forEach((tunnel) => tunnel.close());
     const forget = deps.calls.add({ connection, end });
     connection.once("close", () => {

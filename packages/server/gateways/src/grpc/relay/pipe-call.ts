@@ -31,7 +31,7 @@ interface PipeDependencies {
   readonly onRelayed: (sizeBytes: number) => void;
 }
 
-/** Joins a client's stream to the stream that was opened for it on a tunnel, without reading either. */
+/** Joins a client's stream to the one opened for it in a tunnel, without reading either. */
 export function pipeCall(
   client: ServerHttp2Stream,
   target: ClientHttp2Stream,

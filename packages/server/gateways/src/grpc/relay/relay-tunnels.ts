@@ -5,8 +5,8 @@ import type { BrokerId } from "@stratalog/base";
 export type TunnelAdmission = string | ((socket: Socket) => void);
 
 /**
- * Connections between the peer ports of members. A tunnel carries the calls of one client connection
- * to one broker, and is closed when that broker goes down.
+ * Connections between the peer ports of members. A tunnel carries the calls of one client
+ * connection to one broker, and is closed when that broker goes down.
  */
 export interface RelayTunnels {
   readonly isEncrypted: boolean;

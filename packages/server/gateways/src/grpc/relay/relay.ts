@@ -103,7 +103,7 @@ export class Relay {
     const users = this.#options.principals.of(connection);
     const caller = Promise.resolve(users.authenticate(headers.authorization ?? ""));
     const hasTunnel = target !== undefined && this.#byConnection.get(connection)?.has(target);
-    // Only users may make the broker open connections. On an open tunnel, the target refuses others.
+    // Only users may make the broker open connections. On an open tunnel the target refuses others.
     if (hasTunnel) caller.catch(() => {});
     else services.access.refuseStranger(await caller, "connect");
     if (target === undefined) throw notRelayed(named, "the cluster has no such broker");

@@ -3,7 +3,7 @@ import type { ClientPort } from "../../client-port.ts";
 import type { RelayTunnels } from "./relay-tunnels.ts";
 import { relayedClientShape } from "./relayed-client.ts";
 
-/** Hands each tunnel that another broker opens to the listener with the same name as the entry's. */
+/** Hands each tunnel that another broker opens to the listener that is named like the entry's. */
 export function serveTunnels(tunnels: RelayTunnels, ports: ReadonlyMap<string, ClientPort>): void {
   tunnels.serve((json) => {
     const client = decodeJson(encodeJson(json ?? null), relayedClientShape);
