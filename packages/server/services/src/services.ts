@@ -147,16 +147,14 @@ export function createServices(options: ServicesOptions): Services {
   const queues = new QueueService({ ...queueOptions, topics });
   const transactionRights = new TransactionRights(access);
   const produce = new ProduceService({ ...options, finder, transactionRights, quotas, budget });
-  const resultOptions = {
-    ...queueOptions,
-    backpressure: produce.backpressure,
-    partitionClock: options.clock,
-  };
+  const { backpressure } = produce;
+  const resultOptions = { ...queueOptions, backpressure, partitionClock: options.clock };
   const resultWriter = new ResultWriter(resultOptions);
   const work = new WorkService({ ...queueOptions, quotas, queues, resultWriter });
   const groups = new GroupService({ access, metadata, coordinator: options.coordinator });
   const kafkaGroups = new KafkaGroupService({ access, coordinator: options.coordinator });
-  metrics.watchInflightBytes(() => produce.backpressure.usedBytes);
+  const producerIds = new ProducerIds(brokerId, controller);
+  metrics.watchInflightBytes(() => backpressure.usedBytes);
   return {
     ...accessControl,
     brokerId,
@@ -188,12 +186,7 @@ export function createServices(options: ServicesOptions): Services {
     topicConfig,
     topicRefusals: refusals,
     broker: new BrokerService({ ...options, access, info: options.brokerInfo }),
-    cluster: new ClusterService({
-      ...options,
-      clients,
-      access,
-      producerIds: new ProducerIds(brokerId, controller),
-    }),
+    cluster: new ClusterService({ ...options, clients, access, producerIds }),
     archive: new ArchiveService({ ...options, access, finder }),
     drains: new DrainService({ brokerId, access, drains: options.drains }),
     elections: new ElectionService({ ...options, access }),
