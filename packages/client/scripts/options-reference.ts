@@ -170,15 +170,15 @@ function typesOf(place: string): string {
 }
 
 function rowsOf(set: OptionSet, source: string, prefix: string): readonly string[] {
-  return Object.entries(set.rules).flatMap(([name, { kind, isRequired, deps }]) => {
+  return Object.entries(set.rules).flatMap(([name, { kind, isRequired, parts }]) => {
     const { meaning, standard } = docOf(source, name);
     const byDefault = isRequired === true ? "required" : standard;
     const cells = [`\`${prefix}${name}\``, kind.allowed, byDefault, meaning];
     const row = `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
-    if (deps === undefined) return [row];
+    if (parts === undefined) return [row];
     // The call itself may have an option of the same name as one inside this object.
     const ownType = source.search(new RegExp(`interface ${name}Options\\b`, "i"));
-    return [row, ...rowsOf(deps, source.slice(Math.max(0, ownType)) + source, `${name}.`)];
+    return [row, ...rowsOf(parts, source.slice(Math.max(0, ownType)) + source, `${name}.`)];
   });
 }
 

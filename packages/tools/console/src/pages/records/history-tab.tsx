@@ -257,7 +257,7 @@ function Changes({ changes }: { changes: readonly FieldChange[] }) {
   if (changes.length === 0) return <small>No change seen</small>;
   return (
     <>
-      <dl class="facts mono">
+      <dl class="details mono">
         {changes.slice(0, CHANGES_SHOWN).map(({ path, before, after }) => (
           <div key={path}>
             <dt>
