@@ -426,8 +426,8 @@ describe("strata stream", () => {
 
   it("gets a dead letter back as a second event only on request", async () => {
     await run("topic create orders.dlq -p 1");
-    const json = { topic: "orders", partition: 0, offset: 0, attempts: 1, "failed.at": 0 };
-    const origin = Object.entries(json).map(([name, value]) => [`dlq.${name}`, `${value}`]);
+    const fields = { topic: "orders", partition: 0, offset: 0, attempts: 1, "failed.at": 0 };
+    const origin = Object.entries(fields).map(([name, value]) => [`dlq.${name}`, `${value}`]);
     const headers = Object.fromEntries([["message.id", "i"], ...origin]);
     const records = [1, 2].map((value) => ({ key: "e", value, headers }));
     await log.producer().sendBatch({ topic: "orders.dlq", records });
@@ -458,8 +458,8 @@ describe("strata produce", () => {
 });
 
 function letterHeaders(topic: string) {
-  const json = Object.entries({ topic, partition: 0, offset: 0, attempts: 1, "failed.at": 0 });
-  return Object.fromEntries(json.map(([name, value]) => [`dlq.${name}`, `${value}`]));
+  const fields = Object.entries({ topic, partition: 0, offset: 0, attempts: 1, "failed.at": 0 });
+  return Object.fromEntries(fields.map(([name, value]) => [`dlq.${name}`, `${value}`]));
 }
 
 describe("a command that writes a message id again", () => {

@@ -1,18 +1,20 @@
 import { expect, it } from "vitest";
 import { archiveFindings } from "./archive-findings.ts";
 
-const store = (brokerId, json = {}) => {
-  return { brokerId, url: "s3://b", isUsable: true, answerMs: 5, ...json };
+const store = (brokerId, overrides = {}) => {
+  return { brokerId, url: "s3://b", isUsable: true, answerMs: 5, ...overrides };
 };
 const NONE = { url: undefined, isUsable: false };
 const findings = (brokers, ...partitions) =>
   archiveFindings({
     brokers,
     silentBrokers: [],
-    topics: partitions.map((json, at) => ({
+    topics: partitions.map((overrides, at) => ({
       name: `t${at}`,
       partitionCount: 1,
-      partitions: [{ partition: 0, localBytes: 0, pendingBytes: 100, pendingMs: 6e5, ...json }],
+      partitions: [
+        { partition: 0, localBytes: 0, pendingBytes: 100, pendingMs: 6e5, ...overrides },
+      ],
     })),
   });
 

@@ -25,7 +25,7 @@ function stateOf(partitions: readonly PartitionArchive[]): string {
 }
 
 /** The table of a topic's partitions. */
-export function partitionJson(partitions: readonly PartitionArchive[]): CommandOutput {
+export function partitionsOutput(partitions: readonly PartitionArchive[]): CommandOutput {
   return {
     json: partitions,
     headings: ["partition", "archived to", "local from", ...FIGURE_HEADINGS],

@@ -10,7 +10,7 @@ import {
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted, formatDuration } from "../output/figures.ts";
 import { archiveFindings } from "./archive-findings.ts";
-import { FIGURE_HEADINGS, figureCells, partitionJson } from "./archive-text.ts";
+import { FIGURE_HEADINGS, figureCells, partitionsOutput } from "./archive-text.ts";
 
 export const NO_TOPICS =
   "no topic is archived; set remote.storage.enable=true on a topic to archive it";
@@ -44,7 +44,7 @@ export async function runArchiveStatus(
     if (first !== undefined) {
       output.line("");
       const result =
-        topic === undefined ? topicJson(described.topics) : partitionJson(first.partitions);
+        topic === undefined ? topicsOutput(described.topics) : partitionsOutput(first.partitions);
       await printOutput(context, options, result);
     } else if (hasStore) output.line(`\n${NO_TOPICS}`);
     if (problems.length > 0) output.line(`\n${problems.join("\n")}`);
@@ -77,7 +77,7 @@ function storeState({ url, isUsable, trouble, answerMs }: BrokerStore): string {
   return isUsable ? `ok, ${formatDuration(answerMs)}` : "starting";
 }
 
-function topicJson(topics: readonly TopicArchive[]): CommandOutput {
+function topicsOutput(topics: readonly TopicArchive[]): CommandOutput {
   return {
     json: topics,
     headings: ["topic", "partitions", ...FIGURE_HEADINGS],

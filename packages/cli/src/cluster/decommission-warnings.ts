@@ -5,11 +5,11 @@ import { brokerNames } from "./repairs-text.ts";
 /** An idle client of Kafka's protocol looks for new brokers this often, and the SDK every minute. */
 const DISCOVERY_MS = 5 * 60_000;
 
-type Queries = Pick<Admin, "describeArchive" | "describeBroker">;
+type AdminQueries = Pick<Admin, "describeArchive" | "describeBroker">;
 
 /** What stops working once only the brokers `staying` are left. */
 export async function decommissionWarnings(
-  admin: Queries,
+  admin: AdminQueries,
   staying: readonly number[],
   signal: AbortSignal,
 ): Promise<readonly (string | undefined)[]> {
@@ -20,7 +20,7 @@ export async function decommissionWarnings(
 }
 
 async function archiveWarning(
-  admin: Queries,
+  admin: AdminQueries,
   staying: readonly number[],
   signal: AbortSignal,
 ): Promise<string | undefined> {
@@ -51,7 +51,7 @@ function uncheckedWarning(ids: readonly number[]): string {
 }
 
 async function clientWarning(
-  admin: Queries,
+  admin: AdminQueries,
   staying: readonly number[],
   signal: AbortSignal,
 ): Promise<string | undefined> {

@@ -47,7 +47,7 @@ export async function runDlqList(
     return [states, await describeQueues(client, wanted, context)] as const;
   });
   for (const state of found) noteHeldLetters(context, state);
-  const json = found.map((state) => ({
+  const counted = found.map((state) => ({
     topic: state.topic,
     records: state.partitions.reduce((sum, { recordCount }) => sum + recordCount, 0n),
     waiting: waitingCount(state),
@@ -58,13 +58,13 @@ export async function runDlqList(
   if (options.output === "table" && dead.length > 0) {
     const rows = dead.map((each) => [each.queue, each.topic, each.dead]);
     context.output.line(formatTable(["queue", "topic", "dead jobs"], rows));
-    if (json.length === 0) return;
+    if (counted.length === 0) return;
     context.output.line("");
   }
   await printOutput(context, options, {
-    json: [...json, ...dead],
+    json: [...counted, ...dead],
     headings: ["topic", "records", "not redriven"],
-    rows: json.map(({ topic, records, waiting }) => [topic, Number(records), Number(waiting)]),
+    rows: counted.map(({ topic, records, waiting }) => [topic, Number(records), Number(waiting)]),
   });
 }
 

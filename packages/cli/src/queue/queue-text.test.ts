@@ -21,8 +21,14 @@ describe("what a job waits for", () => {
       { state: "dead", failedCount: 5, error },
       "someone to revive it, for 9 min, after 5 attempts; EXIT_1: no route",
     ],
-  ])("is said in words: %#", (json, text) => {
-    const job = { partition: 2, offset: 7n, failedCount: 0, timeMs: NOW_MS - 540_000, ...json };
+  ])("is said in words: %#", (overrides, text) => {
+    const job = {
+      partition: 2,
+      offset: 7n,
+      failedCount: 0,
+      timeMs: NOW_MS - 540_000,
+      ...overrides,
+    };
     expect(jobWaitText(job as QueuedJob, queue, NOW_MS)).toBe(text);
   });
 });

@@ -9,7 +9,7 @@ import type {
   TopicDescription,
 } from "@stratalog/client";
 import type { Command } from "commander";
-import { partitionJson } from "../archive/archive-text.ts";
+import { partitionsOutput } from "../archive/archive-text.ts";
 import { indexText } from "../stream/key-index-text.ts";
 import { printHolds } from "../transaction/hold-text.ts";
 import type { CliContext } from "../shared/cli-context.ts";
@@ -150,7 +150,7 @@ async function printArchive(
 ): Promise<void> {
   if (partitions.length === 0) return;
   context.output.line("");
-  await printOutput(context, { output: "table" }, partitionJson(partitions));
+  await printOutput(context, { output: "table" }, partitionsOutput(partitions));
   const troubles = new Set(partitions.flatMap(({ trouble }) => trouble ?? []));
   for (const trouble of troubles) context.output.line(trouble);
 }

@@ -23,7 +23,7 @@ function releasedCluster() {
   return { admin: new Admin(cluster), access: new AccessAdmin(cluster), changes };
 }
 
-it.each<[string, (deps: ReturnType<typeof releasedCluster>) => Promise<unknown>]>([
+it.each<[string, (released: ReturnType<typeof releasedCluster>) => Promise<unknown>]>([
   ["deleteTopic", ({ admin }) => admin.deleteTopic("a", { dryRun })],
   ["addPartitions", ({ admin }) => admin.addPartitions("a", 2, { dryRun })],
   ["alterConfig", ({ admin }) => admin.alterConfig("a", { reset: ["retention.ms"] }, { dryRun })],
@@ -32,12 +32,12 @@ it.each<[string, (deps: ReturnType<typeof releasedCluster>) => Promise<unknown>]
   ["deleteQueue", ({ admin }) => admin.deleteQueue("a", { dryRun })],
   ["deleteUser", ({ access }) => access.deleteUser("a", { dryRun })],
 ])("refuses a dry run of %s, and sends no change", async (_call, change) => {
-  const deps = releasedCluster();
-  await expect(change(deps)).rejects.toMatchObject({
+  const released = releasedCluster();
+  await expect(change(released)).rejects.toMatchObject({
     code: "UNSUPPORTED_VERSION",
     message: expect.stringContaining("needs brokers of release 0.4.0"),
   });
-  expect(deps.changes).toEqual([]);
+  expect(released.changes).toEqual([]);
 });
 
 it("only validates the end of a decommission, as `strata cluster resize --dry-run` asks", async () => {

@@ -93,6 +93,6 @@ function faultOf(
   }: VerifyArchiveResponse["faults"][number],
 ): ArchiveFault {
   const range = { fromOffset: toPublicOffset(fromOffset), endOffset: toPublicOffset(endOffset) };
-  const json = { object, isMissing: missing, isMark: mark };
-  return publicResult({ topic, partition, ...json, ...range, message });
+  const finding = { object, isMissing: missing, isMark: mark };
+  return publicResult({ topic, partition, ...finding, ...range, message });
 }

@@ -58,7 +58,7 @@ export class BrokerRoute implements Connection {
 
   /** Whether a call would go through an entry at once. */
   get isRelayed(): boolean {
-    return this.#route.state === "relayed" && this.#json().entryLeadsThere;
+    return this.#route.state === "relayed" && this.#routeInputs().entryLeadsThere;
   }
 
   /** Whether the advertised address is known to lead to this broker alone. */
@@ -107,7 +107,7 @@ export class BrokerRoute implements Connection {
   }
 
   handle(event: RouteEvent): void {
-    const [next, ...effects] = stepRoute(this.#route, event, this.#json());
+    const [next, ...effects] = stepRoute(this.#route, event, this.#routeInputs());
     this.#route = next;
     for (const effect of effects) this.#apply(effect);
   }
@@ -117,7 +117,7 @@ export class BrokerRoute implements Connection {
     this.#entries.closeAt(this.address);
   }
 
-  #json(): RouteInputs {
+  #routeInputs(): RouteInputs {
     const { relays, isOnlyWay, time } = this.#entries;
     const { isConfirmed, identity } = this.#entries.at(this.entry ?? this.address).check;
     const other = this.direct.check.isConfirmed ? "some broker" : "unknown";
@@ -156,7 +156,7 @@ export class BrokerRoute implements Connection {
 
   #ready(): Connection | undefined {
     if (this.#route.state === "direct" && this.isDirect) return this.direct;
-    const way = wayOf(this.#route, this.#json());
+    const way = wayOf(this.#route, this.#routeInputs());
     this.handle({ type: "called" });
     return way === "none" ? undefined : way === "entry" ? this.#detour : this.direct;
   }
@@ -196,7 +196,7 @@ export class BrokerRoute implements Connection {
     const { check } = this.direct;
     if (listing !== undefined && this.mayBeDirect && !check.isConfirmed) void check.probeBriefly();
     await listing;
-    if (sparesEntries(this.#route, this.#json())) {
+    if (sparesEntries(this.#route, this.#routeInputs())) {
       await this.direct.confirm(entries.scope.signal);
       if (this.isDirect) return this.direct;
     }
@@ -220,7 +220,7 @@ export class BrokerRoute implements Connection {
     }
     this.handle({ type: result.way === "direct" ? "foundDirect" : "foundNothing" });
     if (result.way === "direct") return this.direct;
-    const error = searchError(this.#route, result, this.#json());
+    const error = searchError(this.#route, result, this.#routeInputs());
     if (error !== undefined) throw error;
     const { brokerId } = await this.direct.confirm(entries.scope.signal);
     if (brokerId !== this.brokerId) entries.noteMisdirection(this, brokerId);

@@ -34,21 +34,21 @@ interface StatusInputs {
 }
 
 /** Derives the status on demand, so that reading records pays nothing for it. */
-export function consumerStatus(json: StatusInputs): ConsumerStatus {
-  const { cluster, owner, feeds, failure } = json;
+export function consumerStatus(inputs: StatusInputs): ConsumerStatus {
+  const { cluster, owner, feeds, failure } = inputs;
   const status = (state: ConsumerStatus["state"], error?: Error): ConsumerStatus =>
     publicResult({ state, error });
-  if (json.isClosing || failure !== undefined) return status("closed", failure);
+  if (inputs.isClosing || failure !== undefined) return status("closed", failure);
   // A paused partition has no subscription, so it tells nothing about its leader.
   const fetching = feeds.filter(({ state }) => state === "unrouted" || state === "subscribed");
   const errors = fetching.map((feed) => feedError(cluster, feed));
   const leaderError = errors.includes(undefined) ? undefined : errors[0];
   const error = owner.groupError ?? leaderError;
   const awaitsLeader =
-    json.hasFixedPartitions && fetching.length > 0 && !feeds.some((feed) => feed.isConfirmed);
+    inputs.hasFixedPartitions && fetching.length > 0 && !feeds.some((feed) => feed.isConfirmed);
   if (!owner.hasStarted || awaitsLeader) return status("connecting", error);
   if (error !== undefined) return status("disconnected", error);
-  return status(json.isPaused ? "paused" : "running");
+  return status(inputs.isPaused ? "paused" : "running");
 }
 
 /** Why a feed is not read. One without a known leader makes no attempt, and has no error itself. */

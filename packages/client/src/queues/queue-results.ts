@@ -125,14 +125,14 @@ export class QueueResults {
     const { partition, offset, attempt, worker, startedMs, finishedMs } = job;
     const address = `${partition}/${offset}`;
     const place = { address, topic, partition, offset: toPublicOffset(offset) };
-    const json = { ...place, attempt, worker, startedMs, finishedMs };
+    const completion = { ...place, attempt, worker, startedMs, finishedMs };
     const stored = requiredPart(job.result);
     try {
       const result = returnedBy(stored, this.#serde);
-      return withOrigin({ ...json, result, problem: stored.problem || undefined }, origin);
+      return withOrigin({ ...completion, result, problem: stored.problem || undefined }, origin);
     } catch (error) {
       // One value in an old format must not hide the rest of the list.
-      return withOrigin({ ...json, result: undefined, problem: messageOf(error) }, origin);
+      return withOrigin({ ...completion, result: undefined, problem: messageOf(error) }, origin);
     }
   }
 }

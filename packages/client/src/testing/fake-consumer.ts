@@ -81,7 +81,7 @@ export class FakeConsumer {
       return;
     }
     const { end: highWatermark, start: logStartOffset, tombstonesRemovedBelow } = log;
-    const json = { highWatermark, logStartOffset, tombstonesRemovedBelow, leaderEpoch: 1 };
+    const logState = { highWatermark, logStartOffset, tombstonesRemovedBelow, leaderEpoch: 1 };
     for (const batch of log.read(subscription.offset)) {
       if (this.#creditBytes <= 0) return;
       this.#creditBytes -= batch.length;
@@ -90,13 +90,13 @@ export class FakeConsumer {
       subscription.isNew = false;
       const nextOffset = subscription.offset;
       this.#call.write({
-        pushes: [{ subscription: id, batches: [batch], nextOffset, ...json }],
+        pushes: [{ subscription: id, batches: [batch], nextOffset, ...logState }],
       });
     }
     if (!subscription.isNew) return;
     subscription.isNew = false;
     const nextOffset = subscription.offset;
-    this.#call.write({ pushes: [{ subscription: id, nextOffset, ...json }] });
+    this.#call.write({ pushes: [{ subscription: id, nextOffset, ...logState }] });
   }
 
   #refusal(subscription: Subscription, log: FakePartition | undefined): CodedError | undefined {

@@ -134,8 +134,8 @@ describe("status mapping", () => {
       maxKeys: 40,
     });
     fc.assert(
-      fc.property(text, details, (message, info) => {
-        const error = new CodedError("INVALID_REQUEST", `${message}\ud800`, { details: info });
+      fc.property(text, details, (message, given) => {
+        const error = new CodedError("INVALID_REQUEST", `${message}\ud800`, { details: given });
         const status = toCallStatus(error);
         expect(() => encodeURI(status.details)).not.toThrow();
         const [bytes] = status.metadata.get(ERROR_METADATA_KEY);

@@ -29,12 +29,12 @@ export async function recordDecoding(
   const warn = { key: warningOnce(note), value: warningOnce(note) };
   const reported = new Set<string>();
   return async ({ keyBytes, valueBytes, partition, offset }) => {
-    const deps = {
+    const decodedParts = {
       key: await reader.decode(keyBytes, undefined, "key"),
       value: await reader.decode(valueBytes, undefined, "value"),
     };
     for (const part of PARTS) {
-      const decoded = deps[part];
+      const decoded = decodedParts[part];
       if (decoded?.problem === undefined || reported.has(decoded.problem)) continue;
       const { json, problem, isLookalike } = decoded;
       // Numbers and random bytes each seem to have another id, so they count as one reason.
@@ -45,6 +45,6 @@ export async function recordDecoding(
         return `the ${part} ${place} ${fate}, as are others like it: ${problem}`;
       });
     }
-    return deps;
+    return decodedParts;
   };
 }

@@ -55,13 +55,13 @@ type Step = readonly [next: Route, ...effects: RouteEffect[]];
 const DOWN_MS = 1_000;
 
 /** Makes every transition of a route. */
-export function stepRoute(route: Route, event: RouteEvent, json: RouteInputs): Step {
+export function stepRoute(route: Route, event: RouteEvent, inputs: RouteInputs): Step {
   switch (event.type) {
     case "called": {
-      const way = wayOf(route, json);
-      if (way === "direct") return stepRoute(route, { type: "foundDirect" }, json);
+      const way = wayOf(route, inputs);
+      if (way === "direct") return stepRoute(route, { type: "foundDirect" }, inputs);
       if (way !== "entry" || route.state !== "redialling") return [route];
-      return stepRoute(route, { type: "foundEntry", entry: route.entry }, json);
+      return stepRoute(route, { type: "foundEntry", entry: route.entry }, inputs);
     }
     case "foundDirect":
       return [{ state: "direct" }, { type: "retire" }, { type: "moveStreams" }];
@@ -76,12 +76,12 @@ export function stepRoute(route: Route, event: RouteEvent, json: RouteInputs): S
       return [{ state: "relayed", entry }, { type: "retire" }, { type: "connect", entry }];
     }
     case "foundNothing":
-      return [wasDirect(route) ? { state: "down", untilMs: json.nowMs + DOWN_MS } : route];
+      return [wasDirect(route) ? { state: "down", untilMs: inputs.nowMs + DOWN_MS } : route];
     case "directProbeFailed": {
       // The broker is probably down, and failover must not wait for the entries to say so.
       const { error } = event;
       const isDown =
-        isUnreachable(error) && !isForeign(error) && json.advertisedLeadsTo === "unknown";
+        isUnreachable(error) && !isForeign(error) && inputs.advertisedLeadsTo === "unknown";
       return wasDirect(route) && isDown ? [route, { type: "failCalls", error }] : [route];
     }
     case "relayedCallFailed":
@@ -89,7 +89,7 @@ export function stepRoute(route: Route, event: RouteEvent, json: RouteInputs): S
       if ("entry" in route && cannotRelay(event.error))
         return [{ ...route, state: "abandoned" }, { type: "retire" }];
       // With probes in between, round robin could give every replacement to the same broker.
-      if ("entry" in route && mayRedial(route, event.error, json))
+      if ("entry" in route && mayRedial(route, event.error, inputs))
         return [{ state: "redialling", entry: route.entry }];
       return [isUnreachable(event.error) ? doubted(route) : route];
     case "brokerSilent":
@@ -103,12 +103,15 @@ export function stepRoute(route: Route, event: RouteEvent, json: RouteInputs): S
 }
 
 /** The way that a call can take without a search. */
-export function wayOf({ state }: Route, json: RouteInputs): "direct" | "shared" | "entry" | "none" {
-  if (state !== "unknown" && json.advertisedLeadsTo === "this broker") return "direct";
-  if (state === "redialling" && (json.entriesRelay || json.entryLeadsThere)) return "entry";
-  if (state === "relayed" && json.entryLeadsThere) return "entry";
-  const isShared = state === "shared" && json.advertisedLeadsTo === "some broker";
-  return isShared && !json.entriesRelay ? "shared" : "none";
+export function wayOf(
+  { state }: Route,
+  inputs: RouteInputs,
+): "direct" | "shared" | "entry" | "none" {
+  if (state !== "unknown" && inputs.advertisedLeadsTo === "this broker") return "direct";
+  if (state === "redialling" && (inputs.entriesRelay || inputs.entryLeadsThere)) return "entry";
+  if (state === "relayed" && inputs.entryLeadsThere) return "entry";
+  const isShared = state === "shared" && inputs.advertisedLeadsTo === "some broker";
+  return isShared && !inputs.entriesRelay ? "shared" : "none";
 }
 
 /** Whether a search leaves the entries alone, because they have just failed to reach the broker. */
@@ -155,13 +158,13 @@ function doubted(route: Route): Route {
 export function searchError(
   route: Route,
   { direct, ofEntries }: SearchFailures,
-  json: RouteInputs,
+  inputs: RouteInputs,
 ): CodedError | undefined {
   // An entry that is down may relay when it is back, so its failure comes before an obstacle.
   const ofEntry = ofEntries.find(({ details }) => details["relayObstacle"] === undefined);
-  if (json.usesOnlyEntries) return ofEntry ?? ofEntries[0];
-  const mayRelay = ofEntry !== undefined && (json.entriesRelay || "entry" in route);
-  if (!mayRelay) return json.advertisedLeadsTo === "unknown" ? direct : undefined;
+  if (inputs.usesOnlyEntries) return ofEntry ?? ofEntries[0];
+  const mayRelay = ofEntry !== undefined && (inputs.entriesRelay || "entry" in route);
+  if (!mayRelay) return inputs.advertisedLeadsTo === "unknown" ? direct : undefined;
   if ("entry" in route || direct === undefined || isAccessError(ofEntry)) return ofEntry;
   // Another cluster at the advertised address is no reason to give up while the entries may help.
   return isForeign(direct) && !direct.retriable ? asOutage(direct) : direct;

@@ -59,7 +59,7 @@ export function withDeadLetterHeaders(
   headers: readonly RecordHeader[],
   letter: DeadLetter,
 ): readonly RecordHeader[] {
-  const json: readonly (readonly [string, string | number])[] = [
+  const added: readonly (readonly [string, string | number])[] = [
     [TOPIC_HEADER, letter.topic],
     ["dlq.partition", letter.partition],
     ["dlq.offset", letter.offset],
@@ -71,7 +71,7 @@ export function withDeadLetterHeaders(
     ...(letter.stack === undefined ? [] : [[STACK_HEADER, letter.stack] as const]),
   ];
   const own = withoutErasure(headers).map(({ key, value }) => ({ key, value }));
-  return [...own, ...json.map(([key, value]) => ({ key, value: encodeUtf8(String(value)) }))];
+  return [...own, ...added.map(([key, value]) => ({ key, value: encodeUtf8(String(value)) }))];
 }
 
 /**

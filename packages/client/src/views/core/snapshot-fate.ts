@@ -30,17 +30,17 @@ export type SnapshotFate =
  * A snapshot of another topic or version is obsolete. Any other that is in doubt is rebuilt if the
  * topic allows it, and is never deleted if it does not.
  */
-export function snapshotFate(json: SnapshotInputs): SnapshotFate {
-  const { header, topic, canRebuild } = json;
+export function snapshotFate(inputs: SnapshotInputs): SnapshotFate {
+  const { header, topic, canRebuild } = inputs;
   const isOfTopic = [topic.topicId, ...topic.formerTopicIds].includes(header.topicId);
-  if (!isOfTopic || header.foldVersion !== json.foldVersion) return { action: "rebuild" };
-  const mismatch = mismatchOf(json);
+  if (!isOfTopic || header.foldVersion !== inputs.foldVersion) return { action: "rebuild" };
+  const mismatch = mismatchOf(inputs);
   if (mismatch === undefined) {
-    const isInDoubt = json.states !== "exact" || header.isInherited;
+    const isInDoubt = inputs.states !== "exact" || header.isInherited;
     return { action: isInDoubt && canRebuild ? "rebuild" : "resume" };
   }
   if (canRebuild) return { action: "rebuild", mismatch };
-  return { action: json.isAccepted ? "resume" : "refuse", mismatch };
+  return { action: inputs.isAccepted ? "resume" : "refuse", mismatch };
 }
 
 /** The partitions of which a snapshot has records. */

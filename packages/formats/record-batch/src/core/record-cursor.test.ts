@@ -21,8 +21,8 @@ function sectionOf(fields: readonly (number | Uint8Array)[], lie = 0): RecordSec
   const bytes = new Uint8Array(1_010);
   const start = writeVarint(bytes, 0, end + lie);
   bytes.set(body.subarray(0, end), start);
-  const info = { baseOffset: 70, baseTimestamp: 1_000, logAppendTimestamp: undefined };
-  return { bytes, start: 0, end: start + end, ...info, recordCount: 1 };
+  const header = { baseOffset: 70, baseTimestamp: 1_000, logAppendTimestamp: undefined };
+  return { bytes, start: 0, end: start + end, ...header, recordCount: 1 };
 }
 
 function isTaken(section: RecordSection): boolean {

@@ -54,8 +54,8 @@ export function ActivityTab({ queue }: { queue: QueueDescription }) {
       ))}
       {overview && sums && (
         <div class="activity">
-          {CHARTS.map(({ outcome, ...variant }) => (
-            <ActivityChart key={outcome} {...variant} series={sums[outcome]} overview={overview} />
+          {CHARTS.map(({ outcome, ...chart }) => (
+            <ActivityChart key={outcome} {...chart} series={sums[outcome]} overview={overview} />
           ))}
         </div>
       )}

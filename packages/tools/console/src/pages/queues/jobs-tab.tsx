@@ -22,17 +22,12 @@ import { useJobColumns } from "./job-columns.tsx";
 import { WaitsFor } from "./job-details.tsx";
 import { JobPanel } from "./job-panel.tsx";
 import { ProgressView } from "./progress-view.tsx";
-import {
-  STATE_VARIANTS,
-  JobStateBadge,
-  partitionChoices,
-  QUEUE_POLL_MS,
-} from "./queue-details.tsx";
+import { STATE_BADGES, JobStateBadge, partitionChoices, QUEUE_POLL_MS } from "./queue-details.tsx";
 import { MissingPartitions } from "./queue-problems.tsx";
 
 const ALL = "All";
 
-const chosenState = () => STATE_VARIANTS.find(({ state }) => state === parameter("state"));
+const chosenState = () => STATE_BADGES.find(({ state }) => state === parameter("state"));
 
 /** Another selection begins at its first page. */
 const select = (changes: RouteParameters): void => setParameters({ ...changes, start: undefined });
@@ -94,10 +89,10 @@ function JobFilterBar({ queue }: { queue: LiveQueue }) {
     <div class="bar job-filter">
       <Segments
         label="State"
-        choices={[ALL, ...STATE_VARIANTS.map(({ label }) => label)]}
+        choices={[ALL, ...STATE_BADGES.map(({ label }) => label)]}
         value={chosenState()?.label ?? ALL}
         onChange={(label) =>
-          select({ state: STATE_VARIANTS.find((each) => each.label === label)?.state })
+          select({ state: STATE_BADGES.find((each) => each.label === label)?.state })
         }
       />
       <Select

@@ -11,7 +11,7 @@ export const QUEUE_POLL_MS = 3_000;
 export const QUEUE_LIST_MS = 10_000;
 
 /** How the states of jobs are shown, in the order of a job's life. */
-export const STATE_VARIANTS = [
+export const STATE_BADGES = [
   { state: "waiting", label: "Waiting", tone: "plain" },
   { state: "delayed", label: "Delayed", tone: "plain" },
   { state: "locked", label: "Locked", tone: "good" },
@@ -38,7 +38,7 @@ export function QueueLink({ queue }: { queue: QueueDescription }) {
 }
 
 export function JobStateBadge({ state }: { state: string }) {
-  const known = STATE_VARIANTS.find((each) => each.state === state);
+  const known = STATE_BADGES.find((each) => each.state === state);
   return <Badge tone={known?.tone ?? "plain"}>{known?.label ?? state}</Badge>;
 }
 

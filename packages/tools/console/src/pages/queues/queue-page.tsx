@@ -22,7 +22,7 @@ import { PauseDialog, ReviveDialog } from "./queue-dialogs.tsx";
 import {
   figureText,
   isTooOld,
-  STATE_VARIANTS,
+  STATE_BADGES,
   QUEUE_LIST_MS,
   QUEUE_POLL_MS,
   QueueBadges,
@@ -106,7 +106,7 @@ function FoundQueue({ listed, tab }: { listed: QueueDescription; tab: string }) 
             effect="Later jobs are counted and delivered after the transaction ends."
           />
           <dl class="card stats job-counts">
-            {STATE_VARIANTS.map(({ state: figure, label }) => (
+            {STATE_BADGES.map(({ state: figure, label }) => (
               <Stat key={figure} label={label}>
                 {figureText(state, figure) ?? "–"}
               </Stat>

@@ -9,7 +9,7 @@ import { DataTable, paged, type TableColumn } from "../../components/data-table.
 import { DetailList } from "../../components/layout.tsx";
 import { Badge, EmptyState } from "../../components/notes.tsx";
 import { PreviewText } from "../../components/texts.tsx";
-import { STATE_VARIANTS, oldestText, queueLink, rateLimitText } from "./queue-details.tsx";
+import { STATE_BADGES, oldestText, queueLink, rateLimitText } from "./queue-details.tsx";
 import { isLeaderless } from "./queue-problems.tsx";
 
 const KEY_BYTES = 100;
@@ -40,7 +40,7 @@ export function PartitionsTab({
       ),
     },
     { title: "Leader", variant: "extra", cell: ({ leader }) => leader && `Broker ${leader}` },
-    ...STATE_VARIANTS.map(
+    ...STATE_BADGES.map(
       ({ state, label }): TableColumn<Row> => ({
         title: label,
         variant: state === "waiting" || state === "dead" ? "number" : "number extra",

@@ -17,7 +17,7 @@ import { NoneVisible } from "../../components/rights.tsx";
 import {
   figureText,
   isTooOld,
-  STATE_VARIANTS,
+  STATE_BADGES,
   QUEUE_LIST_MS,
   QUEUE_POLL_MS,
   QueueBadges,
@@ -51,7 +51,7 @@ const COLUMNS: readonly TableColumn<Row>[] = [
     variant: "extra",
     cell: ({ queue: { topic } }) => <a href={linkTo(["topics", topic])}>{topic}</a>,
   },
-  ...STATE_VARIANTS.map(
+  ...STATE_BADGES.map(
     ({ state: figure, label }): TableColumn<Row> => ({
       title: label,
       variant: figure === "waiting" || figure === "dead" ? "number" : "number extra",

@@ -12,7 +12,7 @@ import { ClientText } from "../../components/texts.tsx";
 
 export const TRANSACTION_POLL_MS = 3_000;
 
-const STATE_VARIANTS: Readonly<Record<string, readonly [label: string, Tone]>> = {
+const STATE_BADGES: Readonly<Record<string, readonly [label: string, Tone]>> = {
   open: ["Open", "warn"],
   committing: ["Committing", "good"],
   aborting: ["Aborting", "bad"],
@@ -20,7 +20,7 @@ const STATE_VARIANTS: Readonly<Record<string, readonly [label: string, Tone]>> =
 };
 
 export function TransactionStateBadge({ state }: { state: string }) {
-  const [label, tone] = STATE_VARIANTS[state] ?? [state, "plain"];
+  const [label, tone] = STATE_BADGES[state] ?? [state, "plain"];
   return <Badge tone={tone}>{label}</Badge>;
 }
 
