@@ -61,14 +61,14 @@ export function applyFile(
   return new Application({ client, file, options, ...context }).run();
 }
 
-interface Parts extends Pick<CliContext, "output" | "signal"> {
+interface ApplicationDependencies extends Pick<CliContext, "output" | "signal"> {
   readonly client: Stratalog;
   readonly file: LoadedFile;
   readonly options: ApplyOptions;
 }
 
 class Application {
-  readonly #parts: Parts;
+  readonly #deps: ApplicationDependencies;
   readonly #told = new Set<string>();
   /** The steps that this run or another has made. Repeating one is no progress. */
   readonly #done = new Set<string>();
@@ -76,12 +76,12 @@ class Application {
   #hasChanged = false;
   #progressMs = machineClock.monotonicMs();
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(deps: ApplicationDependencies) {
+    this.#deps = deps;
   }
 
   async run(): Promise<ApplyOutcome> {
-    const { options, output, signal } = this.#parts;
+    const { options, output, signal } = this.#deps;
     for (;;) {
       try {
         const outcome = await this.#round();
@@ -105,7 +105,7 @@ class Application {
 
   /** "overtaken": another run has made some of the steps, and its file may differ from this one. */
   async #round(): Promise<ApplyOutcome | "overtaken"> {
-    const { client, file, options, output, signal } = this.#parts;
+    const { client, file, options, output, signal } = this.#deps;
     const state = await readState(client, file.content, signal);
     const { steps, notes, problems } = planChanges(file.content, state, machineClock.wallMs());
     const refusals =
@@ -130,14 +130,14 @@ class Application {
   }
 
   async #checkAll(steps: readonly PlanStep[], featureLevel: number): Promise<readonly Problem[]> {
-    const { client, signal } = this.#parts;
+    const { client, signal } = this.#deps;
     const refused = await inGroups(steps, (step) => this.#check(step, featureLevel));
     return [...refused.flat(), ...(await missingPermissions(client, steps, signal))];
   }
 
   /** Reads the step's password, and asks a broker whether it would accept the step. */
   async #check(step: PlanStep, featureLevel: number): Promise<Problem[]> {
-    const { client, file, signal } = this.#parts;
+    const { client, file, signal } = this.#deps;
     const passwordFile = step.call.type === "createUser" ? step.call.passwordFile : undefined;
     if (passwordFile !== undefined && !this.#passwords.has(step.name)) {
       try {
@@ -167,7 +167,7 @@ class Application {
   }
 
   async #execute(steps: readonly PlanStep[]): Promise<"applied" | "overtaken"> {
-    const { output, signal } = this.#parts;
+    const { output, signal } = this.#deps;
     let outcome: "applied" | "overtaken" = "applied";
     for (const [index, step] of steps.entries()) {
       signal.throwIfAborted();
@@ -188,7 +188,7 @@ class Application {
   }
 
   async #perform(step: PlanStep): Promise<void> {
-    const { client, signal } = this.#parts;
+    const { client, signal } = this.#deps;
     const { name, call } = step;
     const describe = () => client.admin().describeKeyIndex(name, { signal });
     if (step.phase === "erasure") {
@@ -204,7 +204,7 @@ class Application {
 
   /** The brokers turn the index off again if they find a key in the wrong partition. */
   async #awaitIndex(name: string, before: KeyIndexDescription): Promise<void> {
-    const { client, output, signal } = this.#parts;
+    const { client, output, signal } = this.#deps;
     const describe = () => client.admin().describeKeyIndex(name, { signal });
     const wait = { describe, output, signal, clock: machineClock, timers: machineTimers };
     if ((await awaitKeyIndex(name, before, wait)) === EXIT.ok) return;
@@ -214,12 +214,12 @@ class Application {
   /** Whether a step was refused because another run has made it already. */
   async #isOvertaken({ name, call }: PlanStep, { code }: CodedError): Promise<boolean> {
     if (code !== "INVALID_PARTITIONS" || call.type !== "addPartitions") return TAKEN.includes(code);
-    const { client, signal } = this.#parts;
+    const { client, signal } = this.#deps;
     return (await client.admin().describeTopic(name, { signal })).partitions.length >= call.total;
   }
 
   #failureOf(step: PlanStep, cause: CodedError): CodedError {
-    const where = `${this.#parts.file.name}:${step.line}: ${subjectOf(step)}`;
+    const where = `${this.#deps.file.name}:${step.line}: ${subjectOf(step)}`;
     const rest = this.#hasChanged ? "; the changes before it were made" : "";
     const { code, details, outcomeUnknown } = cause;
     const message = `${where}: ${cause.message}${rest}`;

@@ -44,7 +44,7 @@ const DATE_IN_DIGITS = /^(?:19|20)\d\d[01]\d[0-3]\d[0-2]\d[0-5]\d[0-5]\d$/;
 const LIKELY_MS_MIN = 315_532_800_000;
 const LIKELY_MS_MAX = 1e13;
 
-type Parts = Readonly<Record<string, string | undefined>>;
+type TimeFields = Readonly<Record<string, string | undefined>>;
 
 /**
  * Reads a time as milliseconds since 1970: `-1h`, such milliseconds, or a date that has one meaning.
@@ -71,7 +71,10 @@ export function parseTime(text: string, nowMs: number): number | undefined {
   return day && timeOf(day, CLOCK.exec(plain)?.groups ?? {});
 }
 
-function timeOf({ year = "", month = "", day = "1" }: Parts, clock: Parts): number | undefined {
+function timeOf(
+  { year = "", month = "", day = "1" }: TimeFields,
+  clock: TimeFields,
+): number | undefined {
   const { hour = "0", minute = "0", second = "0", fraction = "0", half } = clock;
   const monthIndex = /\d/.test(month)
     ? Number(month) - 1
@@ -96,7 +99,7 @@ function timeOf({ year = "", month = "", day = "1" }: Parts, clock: Parts): numb
   return Date.UTC(...date, ...time) - eastMinutes * 60_000;
 }
 
-function zoneMinutesOf({ zone, sign, zoneHour, zoneMinute = "0" }: Parts): number | undefined {
+function zoneMinutesOf({ zone, sign, zoneHour, zoneMinute = "0" }: TimeFields): number | undefined {
   if (sign !== undefined) return Number(`${sign}1`) * (Number(zoneHour) * 60 + Number(zoneMinute));
   return zone === undefined ? undefined : (ZONE_HOURS[zone] ?? 0) * 60;
 }

@@ -12,13 +12,13 @@ export async function gatherActivity(
   signal: AbortSignal | undefined,
 ): Promise<AccessActivity> {
   await cluster.refresh([], signal);
-  const parts = await Promise.all(
+  const reports = await Promise.all(
     cluster.cache.brokerIds().map((id) => activityOf(cluster, id, signal)),
   );
   return {
-    refusals: summed(parts.flatMap(({ refusals }) => refusals)),
-    usage: parts.flatMap(({ usage }) => usage),
-    silentBrokers: parts.flatMap(({ silentBrokers }) => silentBrokers),
+    refusals: summed(reports.flatMap(({ refusals }) => refusals)),
+    usage: reports.flatMap(({ usage }) => usage),
+    silentBrokers: reports.flatMap(({ silentBrokers }) => silentBrokers),
   };
 }
 

@@ -34,7 +34,7 @@ import { QUEUE_OPTIONS, type QueueOptions } from "../queues/queue-options.ts";
 import { Replay } from "../replay/replay.ts";
 import { REPLAY_OPTIONS, type ReplayOptions } from "../replay/replay-options.ts";
 import { Scope } from "../runtime/scope.ts";
-import { type ClientPart, closeChecked, closeInOrder } from "../connection/shutdown.ts";
+import { type Closable, closeChecked, closeInOrder } from "../connection/shutdown.ts";
 import { EventStream } from "../streams/event-stream.ts";
 import { FOLDED_STREAM_OPTIONS, STREAM_OPTIONS } from "../streams/stream-options.ts";
 import type {
@@ -101,10 +101,10 @@ export class Stratalog implements AsyncDisposable {
   readonly #scope: Scope;
   readonly #cluster: Cluster;
   readonly #logger: Logger;
-  /** Weak, because a program may make a part for each request and never close it. */
-  readonly #parts = new WeakMembers<ClientPart>();
+  /** Weak, because a program may make a producer for each request and never close it. */
+  readonly #closables = new WeakMembers<Closable>();
   /** Consumers and projections stay in memory until they are closed. */
-  readonly #consumers = new Set<ClientPart>();
+  readonly #consumers = new Set<Closable>();
   #streamTransactions: StreamTransactions | undefined;
   #closing: Promise<void> | undefined;
 
@@ -381,9 +381,9 @@ export class Stratalog implements AsyncDisposable {
   }
 
   async #close(timeoutMs: number | undefined): Promise<void> {
-    const openParts = (): ClientPart[] =>
-      [...this.#consumers, ...this.#parts].filter(({ isClosed }) => isClosed !== true);
-    const outcomes = await closeInOrder(this.#cluster, openParts, timeoutMs);
+    const listOpen = (): Closable[] =>
+      [...this.#consumers, ...this.#closables].filter(({ isClosed }) => isClosed !== true);
+    const outcomes = await closeInOrder(this.#cluster, listOpen, timeoutMs);
     this.#consumers.clear();
     this.#scope.close();
     this.#cluster.close();
@@ -391,8 +391,8 @@ export class Stratalog implements AsyncDisposable {
     if (failure !== undefined) throw CodedError.from(failure.reason);
   }
 
-  #keep<Part extends ClientPart>(part: Part): Part {
-    this.#parts.add(part);
-    return part;
+  #keep<T extends Closable>(closable: T): T {
+    this.#closables.add(closable);
+    return closable;
   }
 }

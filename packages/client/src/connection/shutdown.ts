@@ -5,8 +5,8 @@ import type { Cluster } from "./cluster.ts";
 import { takeOptions } from "../runtime/take-options.ts";
 
 /** A producer, consumer, queue or stream, as its client closes it. */
-export interface ClientPart {
-  /** A closed part is left alone, because closing it again would repeat its failure. */
+export interface Closable {
+  /** One that is closed is left alone, because closing it again would repeat its failure. */
   readonly isClosed?: boolean;
   /**
    * Takes no more records or jobs. Resolves when the running handlers have finished, or have been
@@ -49,26 +49,26 @@ export function closeChecked(
 }
 
 /**
- * Closes the parts of a client, so that work which has begun can finish: handlers first, then
- * transactions and updates, and last what all of those send with. `openParts` is asked before each
- * step, because running code may make new parts. Resolves with the outcome of each `close`.
+ * Closes what a client has made, so that work which has begun can finish: handlers first, then
+ * transactions and updates, and last what all of those send with. `listOpen` is asked before each
+ * step, because running code may make more. Resolves with the outcome of each `close`.
  */
 export async function closeInOrder(
   cluster: Cluster,
-  openParts: () => readonly ClientPart[],
+  listOpen: () => readonly Closable[],
   timeoutMs: number | undefined,
 ): Promise<readonly PromiseSettledResult<void>[]> {
   const callerLeftMs = timeoutMs === undefined ? undefined : timeLeft(cluster, timeoutMs);
-  const drained = new Set<ClientPart>();
-  for (let parts = openParts(); parts.length > 0; ) {
-    for (const part of parts) drained.add(part);
-    await Promise.allSettled(parts.map(async (part) => await part.drain?.(callerLeftMs?.())));
-    parts = openParts().filter((part) => !drained.has(part));
+  const drained = new Set<Closable>();
+  for (let open = listOpen(); open.length > 0; ) {
+    for (const each of open) drained.add(each);
+    await Promise.allSettled(open.map(async (each) => await each.drain?.(callerLeftMs?.())));
+    open = listOpen().filter((each) => !drained.has(each));
   }
   const leftMs = callerLeftMs ?? timeLeft(cluster, FLUSH_TIMEOUT_MS);
-  const idle = Promise.allSettled(openParts().map(async (part) => await part.idle?.()));
+  const idle = Promise.allSettled(listOpen().map(async (each) => await each.idle?.()));
   await cluster.scope.waitFor(idle, drainShareOf(leftMs()));
-  return await Promise.allSettled(openParts().map((part) => part.close({ timeoutMs: leftMs() })));
+  return await Promise.allSettled(listOpen().map((each) => each.close({ timeoutMs: leftMs() })));
 }
 
 function timeLeft(cluster: Cluster, timeoutMs: number): () => number {

@@ -7,8 +7,8 @@ export function errorChain(thrown: unknown): readonly unknown[] {
   const chain = [thrown];
   for (const error of chain) {
     const errors = fieldOf(error, "errors");
-    const parts: readonly unknown[] = Array.isArray(errors) ? errors.slice(0, ERRORS_MAX) : [];
-    for (const cause of [fieldOf(error, "cause"), ...parts]) {
+    const inner: readonly unknown[] = Array.isArray(errors) ? errors.slice(0, ERRORS_MAX) : [];
+    for (const cause of [fieldOf(error, "cause"), ...inner]) {
       if (cause !== undefined && !chain.includes(cause) && chain.length < ERRORS_MAX)
         chain.push(cause);
     }

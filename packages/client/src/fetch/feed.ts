@@ -8,7 +8,7 @@ import type { FetchStream, FeedSubscription } from "./fetch-stream.ts";
 
 /**
  * One partition that is being read. `Fetcher` subscribes to it on a stream to its leader, which
- * then sends batches in messages called pushes. Only `Fetcher` and its parts change a feed.
+ * then sends batches in messages called pushes. Only `Fetcher` and its helpers change a feed.
  */
 export interface Feed {
   readonly topic: string;

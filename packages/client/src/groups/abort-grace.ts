@@ -7,7 +7,7 @@ import type { PartitionTable } from "./partition-table.ts";
 /** When the program last asked for the promise `closed` of its consumer. */
 export type ClosedAsked = "never" | "before-abort" | "after-abort";
 
-/** The parts of a consumer whose signal has aborted. */
+/** What the grace period needs of a consumer whose signal has aborted. */
 interface AbortedConsumer {
   readonly scope: Scope;
   readonly settings: ConsumerSettings;

@@ -9,7 +9,7 @@ import type { CurrentDelivery } from "./current-delivery.ts";
 import { OffsetClaims } from "./offset-claims.ts";
 import { goneError, type PartitionTable } from "./partition-table.ts";
 
-/** The parts of a consumer that commits use. */
+/** What commits need of their consumer. */
 interface CommitDependencies {
   readonly scope: Scope;
   readonly settings: ConsumerSettings;

@@ -30,7 +30,7 @@ interface DependencyOptions<Key, Value> {
   readonly onOutOfRange: (feed: Feed, error: CodedError) => void;
 }
 
-/** Connects the parts. They call no broker until `owner.begin`. */
+/** Creates and connects the dependencies. They call no broker until `owner.begin`. */
 export function consumerDependencies<Key, Value>(
   cluster: Cluster,
   options: DependencyOptions<Key, Value>,

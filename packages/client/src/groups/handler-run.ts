@@ -27,7 +27,7 @@ import {
   warnOfRunningHandlers,
 } from "./stuck-partitions.ts";
 
-/** The parts that a run uses. */
+/** The dependencies and settings of a run. */
 export interface HandlerRunOptions<Key, Value> {
   readonly cluster: Cluster;
   readonly group: string | undefined;

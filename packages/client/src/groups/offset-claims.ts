@@ -9,7 +9,7 @@ import type { CurrentDelivery } from "./current-delivery.ts";
 import type { PartitionTable } from "./partition-table.ts";
 import { fetchStored } from "./start-offsets.ts";
 
-/** The parts of a consumer that claims use. */
+/** What claims need of their consumer. */
 interface ClaimDependencies {
   readonly table: PartitionTable;
   readonly delivery: CurrentDelivery;

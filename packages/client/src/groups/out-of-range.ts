@@ -8,7 +8,7 @@ import type { ConsumerSettings } from "./consumer-options.ts";
 import type { PartitionTable } from "./partition-table.ts";
 import { isOfNewTopic, resetAfter, resetOffset } from "./start-offsets.ts";
 
-/** The parts of a consumer that a reset uses. */
+/** What a reset needs of its consumer. */
 interface ResetDependencies {
   readonly cluster: Cluster;
   readonly scope: Scope;

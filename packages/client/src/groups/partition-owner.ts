@@ -14,7 +14,7 @@ import type { PartitionTable } from "./partition-table.ts";
 import type { ReadingControls } from "./reading-controls.ts";
 import { findFixedOffsets, findStartOffsets, type StartOffset } from "./start-offsets.ts";
 
-/** The parts that an owner uses. */
+/** What an owner needs of its consumer. */
 export interface PartitionOwnerOptions {
   readonly settings: ConsumerSettings;
   readonly scope: Scope;

@@ -10,7 +10,7 @@ import type { PartitionReader } from "./partition-reader.ts";
 import type { PartitionTable } from "./partition-table.ts";
 import type { StartOffset } from "./start-offsets.ts";
 
-/** The parts of a consumer that the controls use. */
+/** What the controls need of their consumer. */
 interface ControlDependencies {
   readonly settings: ConsumerSettings;
   readonly scope: Scope;

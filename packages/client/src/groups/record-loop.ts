@@ -7,7 +7,7 @@ import type { BatchSource, OwnedBatch } from "./batch-source.ts";
 import type { CurrentDelivery } from "./current-delivery.ts";
 import type { PartitionTable } from "./partition-table.ts";
 
-/** The parts that a loop uses. */
+/** What a loop needs of its consumer. */
 export interface RecordLoopOptions<Key, Value> {
   readonly source: BatchSource<Key, Value>;
   readonly table: PartitionTable;

@@ -16,7 +16,7 @@ import { ProducerTopic } from "./producer-topic.ts";
 import type { Sender } from "./sender.ts";
 import type { TurnClock } from "./turn-clock.ts";
 
-/** The parts of a producer that filling batches needs. */
+/** What the filler needs of its producer. */
 export interface FillerOptions {
   readonly cluster: Cluster;
   readonly settings: ProducerSettings;

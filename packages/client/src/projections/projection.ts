@@ -1,6 +1,6 @@
 import { CodedError, isError } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
-import { type ClientPart, type Closing, closeChecked } from "../connection/shutdown.ts";
+import { type Closable, type Closing, closeChecked } from "../connection/shutdown.ts";
 import { errorFields } from "../core/error-chain.ts";
 import { publicResult } from "../core/public-result.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
@@ -36,7 +36,7 @@ export interface Projection extends AsyncDisposable {
 }
 
 /** A projection from its start to its close. */
-export class RunningProjection<Key, Value> implements Projection, ClientPart {
+export class RunningProjection<Key, Value> implements Projection, Closable {
   readonly finished: Promise<void>;
   readonly started: Promise<void>;
   readonly #cluster: Cluster;

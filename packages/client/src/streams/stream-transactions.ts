@@ -3,7 +3,7 @@ import { backoffMs } from "../connection/core/backoff.ts";
 import { publicResult } from "../core/public-result.ts";
 import { withPlace } from "../core/send-result.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import type { ClientPart } from "../connection/shutdown.ts";
+import type { Closable } from "../connection/shutdown.ts";
 import { takeOptions } from "../runtime/take-options.ts";
 import { endAfter } from "../tracing/end-after.ts";
 import { Tracer } from "../tracing/tracer.ts";
@@ -21,7 +21,7 @@ import { ATTEMPTS, CONFLICT_BACKOFF } from "./update.ts";
 type Work<Result> = (tx: DeletingStreamTransaction) => Result | PromiseLike<Result>;
 
 /** Runs a client's calls of `updateStreams`, each until it is stored or refused. */
-export class StreamTransactions implements ClientPart {
+export class StreamTransactions implements Closable {
   readonly #cluster: Cluster;
   readonly #running = new Set<Promise<unknown>>();
 

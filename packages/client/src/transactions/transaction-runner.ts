@@ -11,7 +11,7 @@ import { RunningTransaction, type RecordWriter } from "./running-transaction.ts"
 import type { InitTransactionsOptions, TransactionOptions } from "./transaction-options.ts";
 import { WriterSession } from "./writer-session.ts";
 
-/** The parts that a runner uses. */
+/** The dependencies and settings of a runner. */
 export interface TransactionRunnerOptions {
   readonly options: ProducerOptions;
   readonly scope: Scope;

@@ -27,7 +27,7 @@ interface Handlers {
   fail(error: unknown): void;
 }
 
-/** The parts that a transform uses. */
+/** The dependencies and settings of a transform. */
 export interface TransformDependencies {
   readonly scope: Scope;
   /** Closes when the consumer begins to close. */

@@ -27,8 +27,8 @@ function throughStatus(error: unknown): CodedError {
   return fromCallError(serviceError(toCallStatus(error)));
 }
 
-function serviceError(parts: { code: Status; details: string; metadata?: Metadata }): Error {
-  return Object.assign(new Error(`${parts.code}: ${parts.details}`), parts);
+function serviceError(fields: { code: Status; details: string; metadata?: Metadata }): Error {
+  return Object.assign(new Error(`${fields.code}: ${fields.details}`), fields);
 }
 
 describe("status mapping", () => {

@@ -116,7 +116,7 @@ const DETAIL_TEXT_BYTES_MAX = 1_024;
 /** Limit for an encoded error: 5.3 KiB in base64. Peers often limit all trailers to 8 KiB. */
 const METADATA_BYTES_MAX = 4_096;
 
-/** The parts of a failed call that grpc-js reads. */
+/** The fields of a failed call that grpc-js reads. */
 interface CallStatus {
   readonly code: Status;
   readonly details: string;
