@@ -17,7 +17,7 @@ export class CallContext implements HandlerContext {
     this.#partitionSignal = partitionSignal;
   }
 
-  /** Aborts when the signal of the record's lane does, but only until `end`. */
+  /** Aborts when the signal of the record's partition does, but only until `end`. */
   get signal(): AbortSignal {
     if (this.#controller === undefined) {
       const controller = new AbortController();

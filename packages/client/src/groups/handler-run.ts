@@ -47,9 +47,9 @@ const DRAIN_TIMEOUT_MS = 10_000;
 
 /**
  * Calls a handler for every record of a consumer's partitions, several at a time, in the configured
- * order. Each partition has a lane, which holds its fetched batches and a window of the records
- * being handled; a "work" is one such record. Invariant: every record before a partition's `passed`
- * offset is done, so that offset may be committed.
+ * order. Each partition has a `PartitionRun`, which holds its fetched batches and a window of the
+ * records being handled; a "work" is one such record. Invariant: every record before a partition's
+ * `passed` offset is done, so that offset may be committed.
  */
 export class HandlerRun<Key, Value> implements PartitionReader {
   readonly #cluster: Cluster;
@@ -222,7 +222,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     if (partitionRun === undefined) return;
     this.#scheduler.unpause(partitionRun.window);
     // The records in work may have finished during the pause, so that no event would continue the
-    // lane.
+    // partition.
     this.#fill(partitionRun);
     this.proceed();
   }
@@ -282,7 +282,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     return partitionRun;
   }
 
-  /** Fills the lane's window with records. A record that cannot be read ends the run. */
+  /** Fills a partition's window with records. A record that cannot be read ends the run. */
   #fill(partitionRun: PartitionRun<Key, Value>, level: FillLevel = "needed"): void {
     if (this.#isStopped || partitionRun.window.isPaused) return;
     try {
@@ -431,7 +431,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     for (const partitionRun of this.#partitionRuns.values()) partitionRun.window.abandon();
   }
 
-  /** Refills the lane and starts further handlers after one has ended. */
+  /** Refills the partition's window and starts further handlers after one has ended. */
   #afterWork(partitionRun: PartitionRun<Key, Value>): void {
     if (!partitionRun.isDiscarded) {
       partitionRun.passDoneRecords();

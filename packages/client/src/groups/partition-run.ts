@@ -199,7 +199,7 @@ export class PartitionRun<Key, Value> {
     this.#idle = undefined;
   }
 
-  /** Resolves when the window has no unfinished record, or the lane is discarded. */
+  /** Resolves when the window has no unfinished record, or the partition's run is discarded. */
   whenIdle(): Promise<void> {
     if (!this.isBusy) return Promise.resolve();
     this.#idle ??= deferred<void>();

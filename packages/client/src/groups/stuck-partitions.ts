@@ -9,7 +9,7 @@ export const STUCK_MS = 1_000;
 
 /**
  * Pauses stuck partitions and drops their waiting batches, to free fetch buffer for others. `fill`
- * moves as many of a lane's records into its window as fit; those need no second fetch.
+ * moves as many of a partition's records into its window as fit; those need no second fetch.
  */
 export function pauseStuckPartitions<Key, Value>(
   partitionRuns: Iterable<PartitionRun<Key, Value>>,
@@ -46,7 +46,7 @@ export function resumeIfUnstuck<Key, Value>(
   table.resume(partitionRun.position, "run");
 }
 
-/** Warns about the lanes whose handlers have not finished within `drainMs`. */
+/** Warns about the partitions whose handlers have not finished within `drainMs`. */
 export function warnOfRunningHandlers<Key, Value>(
   logger: Logger,
   partitionRuns: readonly PartitionRun<Key, Value>[],

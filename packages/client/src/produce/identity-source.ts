@@ -4,8 +4,8 @@ import type { ProducerIdentity } from "./core/produce-batch.ts";
 import type { Cluster } from "../connection/cluster.ts";
 
 /**
- * Requests producer ids. A lane is a send queue of one partition. Lanes of the same kind share one
- * id. A lane that has to restart its sequence numbers gets an id of its own.
+ * Requests producer ids. Partition queues of the same kind share one id. A queue that has to
+ * restart its sequence numbers gets an id of its own.
  */
 export class IdentitySource {
   /** Why the latest attempt got no id. A batch may time out before the request does. */
@@ -19,8 +19,8 @@ export class IdentitySource {
   }
 
   /**
-   * Gives a queue's lane the identity that it needs, and then calls `onEnd`. Does nothing while an
-   * earlier request for the queue runs.
+   * Gives a queue's sequencer the identity that it needs, and then calls `onEnd`. Does nothing
+   * while an earlier request for the queue runs.
    */
   provide(queue: PartitionQueue, onEnd: (failure?: CodedError) => void): void {
     if (this.#awaiting.has(queue)) return;
@@ -40,12 +40,12 @@ export class IdentitySource {
     );
   }
 
-  /** Makes new lanes take ids that no earlier lane has used. */
+  /** Makes new queues take ids that no earlier queue has used. */
   renew(): void {
     this.#shared.clear();
   }
 
-  /** The first identity of all lanes of a kind. */
+  /** The first identity of all queues of a kind. */
   #first(kind: string): Promise<ProducerIdentity> {
     let identity = this.#shared.get(kind);
     if (identity === undefined) {

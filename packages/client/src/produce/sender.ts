@@ -33,7 +33,7 @@ const UNKNOWN_TOPIC_MS = 5_000;
 
 /**
  * Sends the batches of the partition queues to their leaders, and retries failed ones. A queue has
- * one open batch, which still takes records, and a lane, which orders and numbers the closed
+ * one open batch, which still takes records, and a sequencer, which orders and numbers the closed
  * batches. An identity is a producer id with its epoch.
  */
 export class Sender implements ScheduledSender {
@@ -221,7 +221,7 @@ export class Sender implements ScheduledSender {
   }
 
   /**
-   * Whether the open batch may leave before it is full. The lane must allow that. So must the
+   * Whether the open batch may leave before it is full. The sequencer must allow that. So must the
    * round, `lingerMs` and the window, unless `drain` waits.
    */
   #mayClose(queue: PartitionQueue, nowMs: number): boolean {
@@ -407,7 +407,7 @@ export class Sender implements ScheduledSender {
     this.#reportGivenUp(queue, batch, error);
   }
 
-  /** Reports a batch that its lane has given up. */
+  /** Reports a batch that its sequencer has given up. */
   #reportGivenUp(queue: PartitionQueue, batch: ProduceBatch, reason: CodedError): void {
     const error = givenUpError(batch, reason);
     this.#cluster.telemetry.givenUp(queue, batch, error);

@@ -138,7 +138,7 @@ export class RunningTransaction {
     }
     if (isListed !== true) return false;
     if (!queue.sequencer.needsIdentity) return true;
-    // The leader has refused the lane's numbers, and other numbers could store a record twice.
+    // The leader has refused the sequencer's numbers, and other numbers could store a record twice.
     const refusal = queue.sequencer.batches().find(({ lastError }) => lastError)?.lastError;
     this.fail(refusal ?? new CodedError("OUT_OF_ORDER_SEQUENCE", "a batch is out of order"));
     return false;
@@ -211,7 +211,7 @@ export class RunningTransaction {
     else await session.add(participants, this.#limits());
     const { identity } = session;
     for (const queue of wanted.queues) {
-      // The lane has sent nothing in this transaction yet.
+      // The sequencer has sent nothing in this transaction yet.
       if (identity !== undefined && queue.sequencer.identity !== identity) {
         queue.sequencer.setIdentity(identity);
       }

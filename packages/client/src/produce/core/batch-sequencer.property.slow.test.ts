@@ -349,7 +349,7 @@ function batchOf(sequencer: BatchSequencer, value: number): ProduceBatch {
   };
 }
 
-test("a lane without idempotence retries, and respects maxInFlight", () => {
+test("a sequencer without idempotence retries, and respects maxInFlight", () => {
   const sequencer = new BatchSequencer({ isIdempotent: false, maxInFlight: 2 });
   const batches = [0, 1, 2].map((value) => batchOf(sequencer, value));
   for (const batch of batches) sequencer.add(batch);
@@ -364,7 +364,7 @@ test("a lane without idempotence retries, and respects maxInFlight", () => {
   expect(batches[0]?.sequence).toBe(-1);
 });
 
-describe("a lane that its broker has forgotten", () => {
+describe("a sequencer that its broker has forgotten", () => {
   const dayMs = 24 * 60 * 60 * 1000;
   const changes = [
     { what: "after a day", nowMs: dayMs, topicId: "a" },

@@ -9,7 +9,7 @@ import { refusedRecordCount } from "./refused-records.ts";
  */
 export type RefusalVerdict = "retry" | "follow" | "give-up" | "split";
 
-/** How a lane sends. */
+/** How a sequencer sends. */
 export interface SequencerOptions {
   readonly isIdempotent: boolean;
   /** Batches in flight at once; the broker remembers the last five of a producer. */
@@ -43,8 +43,9 @@ const KNOWN_MS = 60 * 60 * 1000;
  *    a batch that may be stored is first sent again with its old number, because a new number would
  *    store it twice.
  * 4. When the broker refuses the numbers although none is missing, or a batch that may be stored is
- *    given up, the lane requests a new identity and starts at 0. So it does in place of rule 3 when
- *    a later batch had a send without an answer: that may yet arrive, when its old number is due.
+ *    given up, the sequencer requests a new identity and starts at 0. So it does in place of rule 3
+ *    when a later batch had a send without an answer: that may yet arrive, when its old number is
+ *    due.
  *
  * What is known of a batch follows from the broker's answers:
  *
@@ -100,7 +101,7 @@ export class BatchSequencer {
     return this.#inFlight;
   }
 
-  /** Whether the lane needs `setIdentity` before it can send. */
+  /** Whether the sequencer needs `setIdentity` before it can send. */
   get needsIdentity(): boolean {
     if (!this.#options.isIdempotent) return false;
     if (this.#identity === undefined) return true;
@@ -373,7 +374,9 @@ export class BatchSequencer {
   }
 }
 
-/** Compares sequence numbers, which wrap at 2^31. Those of one lane are less than 2^30 apart. */
+/**
+ * Compares sequence numbers, which wrap at 2^31. Those of one sequencer are less than 2^30 apart.
+ */
 function isLater(sequence: number, than: number): boolean {
   const distance = sequence - than;
   return distance > 0 ? distance < 2 ** 30 : distance < -(2 ** 30);

@@ -72,8 +72,7 @@ export class OpenBatch {
   }
 
   /**
-   * Seals the batch with the next sequence number of `lane`, the partition's send queue, and adds
-   * it to that queue.
+   * Seals the batch with the next sequence number of `sequencer`, and adds it there.
    */
   close(sequencer: BatchSequencer, condition?: AppendCondition): ProduceBatch {
     const sequence = sequencer.takeSequence(this.#builder.recordCount);
@@ -82,7 +81,7 @@ export class OpenBatch {
     return batch;
   }
 
-  /** Builds the finished batch without queueing it. A lane may change its sequence number later. */
+  /** Builds the finished batch without queueing it. Its sequence number may change later. */
   seal(place: {
     readonly sequence: number;
     readonly identity: ProducerIdentity | undefined;

@@ -38,13 +38,16 @@ test("a batch grows behind another, and reports each step as a full batch", () =
 test.each([
   [4, false],
   [5, true],
-])("after %i records the open batch is overdue once the lane is empty: %s", (count, isOverdue) => {
-  const queue = newQueue();
-  add(queue, count);
-  expect(queue.isOverdue).toBe(false);
-  queue.sequencer.onStored(present(queue.sequencer.nextToSend(0), "batch"));
-  expect(queue.isOverdue).toBe(isOverdue);
-});
+])(
+  "after %i records the open batch is overdue once the sequencer is empty: %s",
+  (count, isOverdue) => {
+    const queue = newQueue();
+    add(queue, count);
+    expect(queue.isOverdue).toBe(false);
+    queue.sequencer.onStored(present(queue.sequencer.nextToSend(0), "batch"));
+    expect(queue.isOverdue).toBe(isOverdue);
+  },
+);
 
 test("no batch grows for a minute after a pause for a quota", () => {
   const queue = newQueue();

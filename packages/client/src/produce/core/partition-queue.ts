@@ -57,7 +57,7 @@ const LASTING_REFUSALS: readonly ErrorCode[] = [
 
 /**
  * The unsent and unacknowledged records of one partition. The open batch collects new records; the
- * lane queues closed batches until they are stored.
+ * sequencer queues closed batches until they are stored.
  */
 export class PartitionQueue {
   readonly topic: string;
@@ -114,8 +114,8 @@ export class PartitionQueue {
   }
 
   /**
-   * From when the lane takes a batch that is not full: at once if it is empty, and on a long link
-   * half a round trip after its only batch. Undefined while it has to wait for an answer.
+   * From when the sequencer takes a batch that is not full: at once if it is empty, and on a long
+   * link half a round trip after its only batch. Undefined while it has to wait for an answer.
    */
   partialDueMs(roundTripMs: number): number | undefined {
     const { sequencer } = this;
@@ -177,12 +177,12 @@ export class PartitionQueue {
     return batches.length + (this.#open === undefined ? 0 : 1);
   }
 
-  /** Moves all records into the lane, where they can be given up. */
+  /** Moves all records into the sequencer, where they can be given up. */
   closeAll(): void {
     while (this.open !== undefined) this.closeOpen();
   }
 
-  /** Closes the open batch into the lane, if there is one. */
+  /** Closes the open batch into the sequencer, if there is one. */
   closeOpen(condition?: AppendCondition): ProduceBatch | undefined {
     const open = this.#open;
     if (open === undefined) return undefined;

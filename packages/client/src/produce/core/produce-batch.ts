@@ -28,7 +28,7 @@ export interface AppendCondition {
   readonly keys?: readonly ExpectedKey[];
 }
 
-/** A closed batch that is not stored yet. Only its lane (its partition's send queue) changes it. */
+/** A closed batch that is not stored yet. Only its `BatchSequencer` changes it. */
 export interface ProduceBatch {
   bytes: Uint8Array;
   readonly recordCount: number;

@@ -29,7 +29,7 @@ export class SimProducer {
   readonly #random: Random;
   readonly #sequencer = new BatchSequencer({ isIdempotent: true, maxInFlight: 5 });
   readonly #connections = new Map<PartitionMember, ClientConnection>();
-  /** Adds batches one by one with pauses, instead of keeping the lane full. */
+  /** Adds batches one by one with pauses, instead of keeping the sequencer full. */
   readonly #isSparse: boolean;
   #batchCount = 0;
   #identityCount = 0;
@@ -93,7 +93,7 @@ export class SimProducer {
     for (const connection of this.#connections.values()) connection.break();
   }
 
-  /** Refills the lane and sends every batch that it releases. */
+  /** Refills the sequencer and sends every batch that it releases. */
   #pump(): void {
     const { kernel, leader } = this.#cluster;
     if (kernel.monotonicMs() < this.#cutOffUntilMs) return;
