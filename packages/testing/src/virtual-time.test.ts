@@ -38,16 +38,16 @@ describe("VirtualTime", () => {
   it("runs a periodic task late on the way, and within one step of the end", async () => {
     const time = new VirtualTime();
     const startMs = time.clock.monotonicMs();
-    const turnsMs: number[] = [];
-    const turn = (): void => {
+    const runsMs: number[] = [];
+    const task = (): void => {
       const nowMs = time.clock.monotonicMs() - startMs;
-      turnsMs.push(nowMs);
-      if (nowMs < 8 * DAY_MS) time.timers.after(1_000, turn);
+      runsMs.push(nowMs);
+      if (nowMs < 8 * DAY_MS) time.timers.after(1_000, task);
     };
-    turn();
+    task();
     await time.advance(8 * DAY_MS);
-    expect(turnsMs.at(-1)).toBeGreaterThan(8 * DAY_MS - 2_000);
-    expect(turnsMs.length).toBeLessThan(200);
+    expect(runsMs.at(-1)).toBeGreaterThan(8 * DAY_MS - 2_000);
+    expect(runsMs.length).toBeLessThan(200);
   });
 
   it("refuses negative times and more than a century", async () => {

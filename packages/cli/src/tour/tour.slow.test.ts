@@ -138,7 +138,7 @@ describe("the tour", () => {
     expect(await failures(stepStream)).toHaveLength(1);
   });
 
-  it("notices jobs that run out of turn, early, twice or never", () => {
+  it("notices jobs that run out of order, early, twice or never", () => {
     const runs = ["a", "refund", "reminder", "a", "no-address"].map((job) => ({ job, wallMs: 9 }));
     expect(runDifferences(runs, { receipts: ["a", "b"], dueMs: 10 })).toEqual([
       "a went first",

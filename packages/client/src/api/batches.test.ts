@@ -118,7 +118,7 @@ test("records that wait for their batch are neither delivered nor committed", as
   expect([await reading, orders.storedOf(0)]).toEqual([[5], 5]);
 });
 
-test("a loop gives each partition its turn", async () => {
+test("a loop reads the partitions in turn", async () => {
   await orders.fill(2_000, 1, 0);
   await sendSingly(1, 2);
   const consumer = orders.member();

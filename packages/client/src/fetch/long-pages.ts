@@ -21,7 +21,7 @@ const PAGES_IN_FLIGHT_MAX = 4;
 const queues = new WeakMap<Cluster, Map<number, Queue>>();
 
 /**
- * Calls `ask` when it is a long page's turn at its leader. `excusedMs` is the part of the wait
+ * Calls `ask` when a long page gets a slot at its leader. `excusedMs` is the part of the wait
  * during which that broker kept answering, and does not count against a timeout. The rest does, so
  * that a silent broker ends all waits.
  */
@@ -36,7 +36,7 @@ export function askInTurn<T>(
   const { clock } = cluster.environment;
   const queue = queueAt(cluster, brokerId);
   const queuedMs = clock.monotonicMs();
-  const turn = queue.semaphore.run(async (): Promise<Outcome<T>> => {
+  const asked = queue.semaphore.run(async (): Promise<Outcome<T>> => {
     cluster.scope.check(signal);
     if (leaderOf(cluster, page) !== brokerId) {
       // A wait for a new leader must not hold up this broker's other partitions.
@@ -47,7 +47,7 @@ export function askInTurn<T>(
     if (outcome.ok) queue.answeredMs = clock.monotonicMs();
     return outcome;
   });
-  return cluster.scope.race(turn, signal);
+  return cluster.scope.race(asked, signal);
 }
 
 function leaderOf({ cache }: Cluster, { topic, key }: Page): number | undefined {

@@ -16,7 +16,7 @@ export interface KeyQuery<Key, Value> {
   readonly key: Uint8Array;
   readonly backwards?: boolean;
   readonly fromOffset?: number | undefined;
-  /** A request for more than `FIRST_PAGE_RECORDS` waits for its turn. */
+  /** A request for more than `FIRST_PAGE_RECORDS` waits for a slot at the leader. */
   readonly maxRecords?: number;
   readonly maxBytes?: number;
   /** Asks for `liveOffset`. */
@@ -63,7 +63,7 @@ export function streamKey(key: string | Uint8Array): Uint8Array {
   );
 }
 
-/** Asks the leader of a key's partition, for at most the client's request timeout after its turn. */
+/** Asks the leader of a key's partition, for at most the request timeout once it has a slot. */
 export async function readKey<Key, Value>(
   cluster: Cluster,
   query: KeyQuery<Key, Value>,

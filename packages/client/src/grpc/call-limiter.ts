@@ -9,7 +9,7 @@ export const CALLS_IN_FLIGHT_MAX = 100;
 const BACKLOG_TIMEOUT_MS = 5_000;
 
 interface Waiting {
-  /** `wasAnswered`: the broker has answered the call whose turn this was. */
+  /** `wasAnswered`: the broker has answered the call that held this slot. */
   go(wasAnswered: boolean): void;
 }
 
@@ -18,7 +18,7 @@ interface Waiting {
  * together would otherwise use up their short timeouts behind each other, and their retries would
  * keep the broker too busy to answer any of them in time.
  *
- * An attempt's timeout begins with its turn. It waits for that only while the broker keeps
+ * An attempt's timeout begins when it gets a slot. It waits for one only while the broker keeps
  * answering, so that a broker that is down does not hold up the attempts at other brokers.
  */
 export class CallLimiter {
@@ -33,7 +33,7 @@ export class CallLimiter {
     this.#timers = time.timers;
   }
 
-  /** Runs `call` in its turn, and passes it the timeout that it then has. */
+  /** Runs `call` once it has a slot, and passes it the timeout that it then has. */
   async run<T>(
     limits: CallLimits & { readonly totalMs: number },
     call: (timeoutMs: number) => Promise<T>,

@@ -16,7 +16,7 @@ const FROZEN_MS = 5_000;
 /**
  * Closes a new socket that has not received a byte although a later one has. A load balancer has
  * then given it to a frozen broker. The next sockets to that address need no probe, which would
- * take the turn of a working broker each time.
+ * use up the balancer's choice of a working broker each time.
  */
 export class GreetingWatch {
   readonly #time: Time;

@@ -246,7 +246,7 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
     }
   }
 
-  /** The broker may have left its address while a call waited for a login, its turn or a ping. */
+  /** The broker may have left its address while a call waited for a login, a slot or a ping. */
   #readmit(method: PropertyKey, limits: CallLimits, dials = false): Promise<void> | undefined {
     return method === "getMetadata" ? undefined : this.#guard.admit?.(limits, dials);
   }

@@ -92,7 +92,7 @@ async function awaitBytes(
   if (typeof serialized === "string") return encodeUtf8(serialized);
   const bytes = bytesOrNull(serialized);
   if (bytes === undefined) throw noBytes();
-  // The serde may use its buffer again while the record waits for its turn.
+  // The serde may use its buffer again while the record waits to be admitted.
   return bytes === null ? checkNull(null, serde) : new Uint8Array(bytes);
 }
 

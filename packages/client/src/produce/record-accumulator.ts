@@ -277,7 +277,7 @@ export class RecordAccumulator {
     return input instanceof Promise ? input : copyRecord(input);
   }
 
-  /** Calls `take` in its turn, once the content is there, the topic is found and there is room. */
+  /** Calls `take` in order, once the content is there, the topic is found and there is room. */
   #admit<Content>(
     queueName: string,
     place: Destination,

@@ -4,7 +4,7 @@ import type { Scope } from "../runtime/scope.ts";
 import { keyName, KeyedMutex } from "./keyed-mutex.ts";
 
 /** A slow command holds up the others for no longer than this at a time. */
-const TURN_MS_MAX = 500;
+const HOLD_MS_MAX = 500;
 const mutexByCluster = new WeakMap<Cluster, KeyedMutex>();
 
 /**
@@ -18,7 +18,7 @@ export class Precedence {
   readonly #signal: AbortSignal | undefined;
   /** The entities on which the command has lost. */
   #names: readonly string[] = [];
-  #turn: { resolve(): void } | undefined;
+  #lock: { resolve(): void } | undefined;
 
   /** Call `release` when the command has ended. */
   constructor(cluster: Cluster, signal: AbortSignal | undefined) {
@@ -35,32 +35,32 @@ export class Precedence {
     return ended && this.#scope.race(ended, this.#signal);
   }
 
-  /** Notes a lost conflict, and resolves when it is the command's turn. */
+  /** Notes a lost conflict, and resolves when the command may go. */
   async claim(topic: string, keys: readonly Uint8Array[]): Promise<void> {
     const names = new Set([...this.#names, ...keys.map((key) => nameOf(topic, key))]);
-    if (this.#turn !== undefined && names.size === this.#names.length) return;
+    if (this.#lock !== undefined && names.size === this.#names.length) return;
     // Queueing for all entities at once keeps two commands from waiting for each other.
     this.release();
     this.#names = [...names];
-    const turn = (this.#turn = deferred<void>());
+    const lock = (this.#lock = deferred<void>());
     const starts = this.#names.map((name) => {
       const start = deferred<void>();
       const hold = (): Promise<void> => {
         start.resolve();
-        return turn.promise;
+        return lock.promise;
       };
       void this.#mutex.run(name, hold);
       return start.promise;
     });
     await this.#scope.race(Promise.all(starts), this.#signal);
-    void this.#scope.waitFor(turn.promise, TURN_MS_MAX).then(() => {
-      if (this.#turn === turn) this.release();
+    void this.#scope.waitFor(lock.promise, HOLD_MS_MAX).then(() => {
+      if (this.#lock === lock) this.release();
     });
   }
 
   release(): void {
-    this.#turn?.resolve();
-    this.#turn = undefined;
+    this.#lock?.resolve();
+    this.#lock = undefined;
   }
 }
 

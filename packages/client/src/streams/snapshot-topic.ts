@@ -89,14 +89,14 @@ export class SnapshotTopic {
     const name = keyName(key);
     if (this.#isPaused || this.#writes.has(name) || this.#writes.count >= SAVES_MAX) return false;
     // The caller may use the key's buffer again.
-    void this.#inTurn(name, "stored", () => this.#save(new Uint8Array(key), make()));
+    void this.#queueWrite(name, "stored", () => this.#save(new Uint8Array(key), make()));
     return true;
   }
 
   /** Removes an entity's snapshot, of whichever version. It never rejects. */
   remove(key: Uint8Array, isWanted: Promise<boolean>): Promise<void> {
     const own = new Uint8Array(key);
-    return this.#inTurn(keyName(own), "removed", async () => {
+    return this.#queueWrite(keyName(own), "removed", async () => {
       if (!(await isWanted)) return;
       // The condition saves a tombstone where there is no snapshot, but only a reader may set one.
       await this.#write(own, null, "some").catch(async (error: unknown) => {
@@ -118,7 +118,7 @@ export class SnapshotTopic {
 
   /** Erases an entity's snapshots after `marked`, the entity's own mark. Returns the mark's place. */
   erase(key: Uint8Array, marked: Promise<unknown>): Promise<SendResult> {
-    // The turn is taken at once, so that `close` waits for it.
+    // The write is queued at once, so that `close` waits for it.
     return this.#writes.run(keyName(key), async () => {
       await marked;
       return await this.#mark(key, undefined).catch((thrown: unknown) => {
@@ -135,7 +135,7 @@ export class SnapshotTopic {
   discard(key: Uint8Array, snapshot: EntitySnapshot): void {
     const [own, name] = [new Uint8Array(key), keyName(key)];
     if (this.#writes.has(name)) return;
-    void this.#inTurn(name, "removed", () => this.#discard(own, snapshot));
+    void this.#queueWrite(name, "removed", () => this.#discard(own, snapshot));
   }
 
   /** Waits for the writes that have begun. */
@@ -225,7 +225,7 @@ export class SnapshotTopic {
     );
   }
 
-  #inTurn(name: string, verb: string, write: () => Promise<void>): Promise<void> {
+  #queueWrite(name: string, verb: string, write: () => Promise<void>): Promise<void> {
     return this.#writes.run(name, write).catch((error: unknown) => {
       // A conflict means that another process was faster, or that there is nothing to remove.
       if (CodedError.from(error).code !== "WRONG_EXPECTED_REVISION") this.#warn(verb, error);

@@ -120,7 +120,7 @@ export class TransactionDraft {
     const call = this.#begin(stream, key);
     if (options.id !== undefined) call.ids = [options.id];
     this.#runningUpdates++;
-    const decided = this.#inTurn(call, () => this.#decide(call, expected, options));
+    const decided = this.#queueStep(call, () => this.#decide(call, expected, options));
     return decided.finally(() => this.#runningUpdates--);
   }
 
@@ -136,7 +136,7 @@ export class TransactionDraft {
     call.ids = idsIn(options);
     const encode = async () => await call.stream.appender.encode(call.entity.key, events, options);
     const encoding = handled(encode());
-    void this.#inTurn(call, async () => {
+    void this.#queueStep(call, async () => {
       requireForWrite(call.entity, expected);
       addRecords(call, (await encoding).records);
     });
@@ -151,7 +151,7 @@ export class TransactionDraft {
     const records = options.erase === true ? tombstones.map(asErasureMark) : tombstones;
     if (options.erase === true) entity.mark = records[0];
     call.ids = idsIn(options);
-    void this.#inTurn(call, () => {
+    void this.#queueStep(call, () => {
       requireForWrite(entity, expected);
       addRecords(call, records);
       entity.deletedCount = entity.records.length;
@@ -162,7 +162,7 @@ export class TransactionDraft {
   #expect(stream: unknown, key: StreamKey, revision: bigint | number | "none" | "some"): void {
     const expected = expectedOf({ expected: revision });
     const call = this.#begin(stream, key);
-    void this.#inTurn(call, () => addCondition(call.entity, expected));
+    void this.#queueStep(call, () => addCondition(call.entity, expected));
   }
 
   async #decide(call: DraftCall, expected: Expected, options: CommandOptions<unknown, unknown>) {
@@ -240,7 +240,7 @@ export class TransactionDraft {
     return call;
   }
 
-  #inTurn<Result>(call: DraftCall, step: () => Result | Promise<Result>): Promise<Result> {
+  #queueStep<Result>(call: DraftCall, step: () => Result | Promise<Result>): Promise<Result> {
     return this.#mutex.run(keyName(call.entity.key), async () => {
       try {
         const known = await this.#cluster.topicWith(call.stream.topic, NEEDS, this.#options.signal);

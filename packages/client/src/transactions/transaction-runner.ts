@@ -28,7 +28,7 @@ const WAITING_MAX = 100_000;
 /** Share of the request timeout after which a call that has waited in an outage is given up. */
 const WAITED_SHARE_MAX = 0.9;
 
-/** A call whose turn has come. */
+/** A call that may run, because the earlier ones have ended. */
 interface AdmittedCall {
   /** Aborts at the caller's signal and when the producer closes. */
   readonly cancelled: AbortSignal;
@@ -84,7 +84,7 @@ export class TransactionRunner {
   ): Promise<T> {
     const { signal, timeoutMs } = options;
     let isBegun = false;
-    const running = this.#inTurn(options, async (call) => {
+    const running = this.#afterEarlierCalls(options, async (call) => {
       await this.#begin(call, timeoutMs);
       this.#scope.check(signal);
       isBegun = true;
@@ -100,7 +100,7 @@ export class TransactionRunner {
 
   /** Takes the transactional id, once the earlier calls have ended. */
   init(options: InitTransactionsOptions): Promise<void> {
-    return this.#inTurn(options, async ({ interrupted }) => {
+    return this.#afterEarlierCalls(options, async ({ interrupted }) => {
       try {
         await this.#cluster.contact(interrupted);
         const leftMs = this.#cluster.timeLeft(options.timeoutMs);
@@ -127,7 +127,7 @@ export class TransactionRunner {
   }
 
   /** Calls `step` when the earlier calls have ended. */
-  async #inTurn<T>(
+  async #afterEarlierCalls<T>(
     { signal, timeoutMs }: TransactionOptions,
     step: (call: AdmittedCall) => Promise<T>,
   ): Promise<T> {
@@ -280,7 +280,7 @@ export class TransactionRunner {
     }
   }
 
-  /** The likely reason why the call whose turn it is has timed out. */
+  /** The likely reason why the running call has timed out. */
   #hint(): string | undefined {
     if (this.#open === undefined) return TIMEOUT_HINTS.beginning;
     if (this.#open.isWriting) return TIMEOUT_HINTS.writing;

@@ -81,9 +81,9 @@ export class Transaction<Key = unknown, Value = unknown> {
   add<Job>(queue: JobQueue<Job>, job: Uninferred<Job>, options?: JobTiming): Promise<SendResult> {
     return this.#open.write(async (writer) => {
       if (typeof queue?.recordFor !== "function") throw notGiven("add", "log.queue");
-      const turn = Promise.all([queue.recordFor(job, options), this.#lastJob]);
-      this.#lastJob = turn;
-      const [record] = await turn;
+      const prepared = Promise.all([queue.recordFor(job, options), this.#lastJob]);
+      this.#lastJob = prepared;
+      const [record] = await prepared;
       return await writer.send(record);
     });
   }

@@ -215,7 +215,7 @@ export class Transform implements ResultSink {
       const writing = outputs.write(this.#buffer.take());
       open.listGroup(committer.groupId);
       if (isLast) this.#claimOffsets(open);
-      // After the sender's turn, so that the handlers work while the brokers do.
+      // After the sender has dispatched, so that the handlers work while the brokers do.
       timers.endOfTurn(() => handlers.proceed());
       await writing;
       const isIdle = this.#buffer.sizeBytes === 0 && !table.isCaughtUp();

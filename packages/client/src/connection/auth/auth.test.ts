@@ -131,10 +131,10 @@ describe("a login", () => {
   ])("repeats its proof behind a proxy that rotates over %d brokers", async (count, outcome) => {
     const { connection } = await scramBroker();
     const unknown = new CodedError("AUTHENTICATION_FAILED", "", { details: { isExpired: true } });
-    let turn = 0;
+    let callCount = 0;
     const call = (service, method, request) => {
-      if (method === "beginLogIn") turn = 0;
-      if (turn++ % count !== 0) return Promise.reject(unknown);
+      if (method === "beginLogIn") callCount = 0;
+      if (callCount++ % count !== 0) return Promise.reject(unknown);
       return connection.call(service, method, request);
     };
     const loggingIn = logInBy(adm, new ManualTime())({ call });

@@ -36,7 +36,7 @@ export const AS_STORED: BatchSize = { max: 1, isExact: false, isWhole: false, ma
 
 /**
  * For a reader of single records. It is enough to make the cost of a batch negligible, and lets
- * the next partition have its turn soon.
+ * the reader move on to the next partition soon.
  */
 export const ANY_SIZE: BatchSize = { ...AS_STORED, max: 256 };
 

@@ -106,8 +106,8 @@ test("every size gives each record of a range once, and frees all bytes", async 
         const left = wanted.flat();
         const { inbox, counts } = inboxOf(arrays, from, end);
         let position = from;
-        for (let turn = 0, first; (first = inbox.take(sizes[turn % sizes.length], to)); turn++) {
-          const { max, isExact, isWhole } = sizes[turn % sizes.length];
+        for (let round = 0, first; (first = inbox.take(sizes[round % sizes.length], to)); round++) {
+          const { max, isExact, isWhole } = sizes[round % sizes.length];
           const offsets = offsetsOf(first);
           let count = 0;
           for (let run = first; run; run = run.next)

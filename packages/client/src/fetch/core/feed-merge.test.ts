@@ -40,8 +40,8 @@ test("a chain of writes comes out in order, however pushes and answers are delay
       answer: () => round?.ends.includes(null) === false && (round = round.end(round.ends)),
     };
     for (const [name, at] of steps) actions[name](at);
-    for (let turn = 0; turn < 1_000; turn++) {
-      for (const name of ["push", "take", "ask", "answer"]) actions[name](turn % 3);
+    for (let step = 0; step < 1_000; step++) {
+      for (const name of ["push", "take", "ask", "answer"]) actions[name](step % 3);
     }
     expect(taken).toEqual(written);
     expect([merge.awaited, round]).toEqual([undefined, undefined]);

@@ -18,9 +18,9 @@ interface Move extends TopicPartition {
 const MOVES_MAX = 10_000;
 
 /**
- * Guards a loop that gathers records over several turns and commits them in one transaction. When a
- * partition moves away and back, the coordinator accepts the member's offsets again, although the
- * gathered records were handled by another member, or were delivered a second time.
+ * Guards a loop that gathers records over several iterations and commits them in one transaction.
+ * When a partition moves away and back, the coordinator accepts the member's offsets again,
+ * although the gathered records were handled by another member, or were delivered a second time.
  */
 export class MovedPartitions {
   readonly #moves = new Map<string, Move>();

@@ -21,7 +21,7 @@ export class PartialWindow<Queue> {
     return this.#usedBytes < QUIET_BYTES;
   }
 
-  /** Whether a queue may close its open batch now. If not, `next` returns it in its turn. */
+  /** Whether a queue may close its open batch now. If not, `next` returns it later. */
   admit(queue: Queue, sizeBytes: number): boolean {
     this.release(queue);
     if (this.#usedBytes >= PARTIAL_WINDOW_BYTES) {

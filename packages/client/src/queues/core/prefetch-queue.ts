@@ -36,8 +36,8 @@ export class PrefetchQueue<Job extends Piled> {
 
   take(): Job | undefined {
     if (this.#size === 0) return undefined;
-    const isOldestsTurn = ++this.#pickCount % OLDEST_EVERY === 0;
-    const line = isOldestsTurn
+    const takesOldest = ++this.#pickCount % OLDEST_EVERY === 0;
+    const line = takesOldest
       ? this.#oldestLine()
       : this.#lines.find(({ jobs, head }) => head < jobs.length);
     return line === undefined ? undefined : this.#shift(line);

@@ -20,7 +20,7 @@ const LEAVING_MS = 1_000;
 /** A loop may just skip a job whose signal has aborted, so a cancelled one is held only this long. */
 const CANCELLED_MS_MAX = 30_000;
 
-/** Locks one job for each turn of a `for await` loop, and none ahead. */
+/** Locks one job for each iteration of a `for await` loop, and none ahead. */
 export class JobLoop implements JobExecutor {
   readonly fetcher: JobFetcher;
   readonly #cluster: Cluster;
@@ -31,7 +31,7 @@ export class JobLoop implements JobExecutor {
   readonly #left = deferred<void>();
   /** Jobs that the loop has got; settled ones are removed now and then. */
   #given: HeldJob[] = [];
-  #turn: Deferred<HeldJob | undefined> | undefined;
+  #nextJob: Deferred<HeldJob | undefined> | undefined;
   #isOver = false;
   /** `next` has returned the end of the jobs, so the loop was not left by a `break` or a throw. */
   #isExhausted = false;
@@ -50,7 +50,7 @@ export class JobLoop implements JobExecutor {
   }
 
   get freeCount(): number {
-    return this.#turn === undefined ? 0 : 1;
+    return this.#nextJob === undefined ? 0 : 1;
   }
 
   aheadCount(): number {
@@ -65,19 +65,19 @@ export class JobLoop implements JobExecutor {
   }
 
   onJobs(): void {
-    if (this.#turn === undefined) return;
+    if (this.#nextJob === undefined) return;
     const job = this.fetcher.next(this.#cluster.environment.clock.monotonicMs());
     if (job === undefined) return;
-    this.#turn.resolve(job);
-    this.#turn = undefined;
+    this.#nextJob.resolve(job);
+    this.#nextJob = undefined;
   }
 
   /** The next job; undefined after `close`. Rejects with ABORTED when the signal aborts. */
   async next(signal: AbortSignal | undefined): Promise<Job<unknown, unknown> | undefined> {
     let job: HeldJob | undefined;
     if (!this.#isOver) {
-      this.#turn = deferred();
-      const { promise } = this.#turn;
+      this.#nextJob = deferred();
+      const { promise } = this.#nextJob;
       this.onJobs();
       this.fetcher.flushSoon();
       job = await this.#cluster.scope.race(promise, signal);
@@ -175,8 +175,8 @@ export class JobLoop implements JobExecutor {
   #stop(): void {
     this.#isOver = true;
     this.fetcher.stop();
-    this.#turn?.resolve(undefined);
-    this.#turn = undefined;
+    this.#nextJob?.resolve(undefined);
+    this.#nextJob = undefined;
   }
 
   #keep(job: HeldJob): void {

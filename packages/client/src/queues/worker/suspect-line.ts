@@ -18,8 +18,8 @@ export interface SuspectHost {
 /** Ordinary jobs wait no longer than this for a series of suspects, and a suspect for them. */
 const HOLD_MS = 30_000;
 
-/** A crash ends all workers of a client, so their suspects share one turn. */
-const lastTurns = new WeakMap<Cluster, Promise<void>>();
+/** A crash ends all workers of a client, so their suspects run one at a time. */
+const lastRuns = new WeakMap<Cluster, Promise<void>>();
 
 /**
  * Runs suspects: jobs that were held by workers which died. They run one at a time, and each is
@@ -61,8 +61,8 @@ export class SuspectLine {
         this.#host.onChange();
       });
     }
-    const before = lastTurns.get(this.#cluster) ?? Promise.resolve();
-    lastTurns.set(
+    const before = lastRuns.get(this.#cluster) ?? Promise.resolve();
+    lastRuns.set(
       this.#cluster,
       before.then(() => this.#runAlone(job)),
     );

@@ -87,7 +87,7 @@ describe("suspects", () => {
     expect(events).toEqual(["+0", "+2"]);
   });
 
-  it("of two workers of a client share one turn", async () => {
+  it("of two workers of a client run one at a time", async () => {
     const { script, time, events, handler } = await withSuspects([0, 1], () => 5_000);
     script.add(1);
     await time.advanceAsync(100);

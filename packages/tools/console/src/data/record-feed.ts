@@ -129,7 +129,7 @@ export class RecordFeed {
     while ((this.state.value.progress?.lost.size ?? 0) > 0) {
       await pauseInView(RESUME_MS);
       if (this.#isClosed) return;
-      // After a failure the warning about the partitions stays, and the next turn asks again.
+      // After a failure the warning about the partitions stays, and the next round asks again.
       const step = await inWorker("resume", await this.#open()).catch(() => undefined);
       if (step?.hasResumed !== true || this.#isClosed) continue;
       this.#update({ progress: step.progress });

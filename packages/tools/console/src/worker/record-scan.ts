@@ -19,7 +19,7 @@ import { SchemaDecoding } from "./schema-decoding.ts";
 
 /** A browser has six connections to an origin, and the page needs some. */
 const PARALLEL_READS = 4;
-/** A live view takes about this much at each turn, whatever the topic receives. */
+/** A live view takes about this much at each poll, whatever the topic receives. */
 const TAIL_BYTES = BLOCK_BYTES_MAX;
 const TAIL_BACKLOG_MAX = 10_000;
 const TAIL_KEPT_RECORDS = 200;
@@ -148,7 +148,7 @@ export class RecordScan {
         { ...span, start },
         Math.ceil(TAIL_BYTES / spans.length),
       );
-      // After a failure the position stays, so the next turn reads the same records.
+      // After a failure the position stays, so the next poll reads the same records.
       const block = await read.catch(() => undefined);
       if (block === undefined) continue;
       const next = Math.min(end, block.end);

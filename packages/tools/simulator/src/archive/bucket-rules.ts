@@ -83,7 +83,8 @@ export class BucketRules implements StoreWatcher {
     return names.find((name) => {
       const [clusterId = "", second] = name.split("/");
       if (second !== TOPIC_ID || !topic.mayDeleteUnder(clusterId)) return false;
-      // Where the objects of its earlier turns lay, a partition forgets when it begins the next.
+      // Where the objects of its earlier generations lay, a partition forgets when it begins the
+      // next.
       if (!state.homes.some((home) => home.clusterId === clusterId)) return false;
       const folder = folderOf(clusterId, state.turn);
       if (!state.isOn || !name.startsWith(folder)) return true;

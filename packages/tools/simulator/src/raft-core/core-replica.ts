@@ -43,9 +43,9 @@ export interface ReplicaWorld {
 }
 
 /**
- * One machine with a core, its disk and its state machine. In a turn it takes the core's Ready: a
- * batch of things to store, send and apply. The turn follows an input after a short delay, so one
- * Ready may contain the work of several inputs.
+ * One machine with a core, its disk and its state machine. A short delay after an input, it takes
+ * the core's Ready: a batch of things to store, send and apply. So one Ready may contain the work
+ * of several inputs.
  */
 export class CoreReplica implements ObservedReplica {
   readonly id: ReplicaId;
@@ -59,7 +59,7 @@ export class CoreReplica implements ObservedReplica {
   application: CoreApplication;
   raft: RaftNode;
   #storage: CoreStorage;
-  #isTurnDue = false;
+  #isReadyDue = false;
   /** Synchronous storage: the Ready that is being carried out. */
   #openReady: Ready | undefined;
 
@@ -94,7 +94,7 @@ export class CoreReplica implements ObservedReplica {
     if (this.isUp) return;
     this.#group.note("boot", "", [this.id]);
     this.node.boot();
-    this.#isTurnDue = false;
+    this.#isReadyDue = false;
     this.#openReady = undefined;
     this.#storage = this.#createStorage();
     this.application = this.#createApplication();
@@ -114,7 +114,7 @@ export class CoreReplica implements ObservedReplica {
   input(act: (raft: RaftNode) => void): void {
     if (this.node.state !== "running") return;
     act(this.raft);
-    this.#checkAndScheduleTurn();
+    this.#checkAndScheduleReady();
   }
 
   /** Receives a message; a paused process takes it later. */
@@ -122,15 +122,17 @@ export class CoreReplica implements ObservedReplica {
     this.node.scheduleNow(() => this.input((raft) => raft.step(message)));
   }
 
-  #checkAndScheduleTurn(): void {
+  #checkAndScheduleReady(): void {
     this.#group.rules.observe(this);
-    if (this.#isTurnDue || this.#openReady !== undefined || !this.raft.hasReady()) return;
-    this.#isTurnDue = true;
-    this.node.schedule(this.#random.fraction() * this.#group.shape.turnMs, () => this.#takeTurn());
+    if (this.#isReadyDue || this.#openReady !== undefined || !this.raft.hasReady()) return;
+    this.#isReadyDue = true;
+    this.node.schedule(this.#random.fraction() * this.#group.shape.readyDelayMs, () =>
+      this.#takeReady(),
+    );
   }
 
-  #takeTurn(): void {
-    this.#isTurnDue = false;
+  #takeReady(): void {
+    this.#isReadyDue = false;
     const { rules } = this.#group;
     if (!this.raft.hasReady()) return;
     const ready = this.raft.ready();
@@ -146,7 +148,7 @@ export class CoreReplica implements ObservedReplica {
     }
     for (const read of ready.readStates) rules.answerRead(read);
     rules.settle(this);
-    this.#checkAndScheduleTurn();
+    this.#checkAndScheduleReady();
   }
 
   get #isSynchronous(): boolean {
@@ -201,7 +203,7 @@ export class CoreReplica implements ObservedReplica {
     const ready = this.#openReady;
     this.#openReady = undefined;
     if (ready !== undefined) this.raft.advance(ready);
-    this.#checkAndScheduleTurn();
+    this.#checkAndScheduleReady();
   }
 
   /** Delivers responses of the disk to this replica and to others. */
@@ -243,7 +245,7 @@ export class CoreReplica implements ObservedReplica {
       onAnswer: (work) => {
         this.#deliver(work.responses);
         if (this.#isSynchronous) this.#advance();
-        else this.#checkAndScheduleTurn();
+        else this.#checkAndScheduleReady();
       },
     });
   }

@@ -30,7 +30,7 @@ export interface CoreShape {
   readonly raft: Omit<RaftOptions, "id" | "storage" | "random" | "applied" | "asyncStorageWrites">;
   readonly tickMs: number;
   /** Longest time between an input to a replica and the call of `ready()` that takes its output. */
-  readonly turnMs: number;
+  readonly readyDelayMs: number;
   /** Entries at the log's end that are in memory. */
   readonly residentCount: number;
   readonly network: BagOptions;
@@ -101,7 +101,7 @@ export function drawShape(random: Random): CoreShape {
       maxCommittedBytesPerReady: pick(1, 60, 1000),
     },
     tickMs: 10,
-    turnMs: pick(0.1, 1, 3),
+    readyDelayMs: pick(0.1, 1, 3),
     residentCount: pick(0, 5, 20, 1_000_000),
     network: {
       latencyMs: pick([0.2, 2], [1, 8], [0.2, 25]),
