@@ -49,10 +49,10 @@ async function printTopic(
   const described = await client.admin().describeTopic(name, { signal });
   // Offsets cannot be looked up in an internal topic or without a leader. Such partitions are
   // shown without them.
-  const led = described.partitions.filter(
+  const withOffsets = described.partitions.filter(
     ({ leader }) => leader !== undefined && !described.isInternal,
   );
-  const lookup = { topic: name, partitions: led.map(({ partition }) => partition) };
+  const lookup = { topic: name, partitions: withOffsets.map(({ partition }) => partition) };
   const starts = await offsetsOf(client, { ...lookup, at: "earliest" }, signal);
   const asked = { partitions: lookup.partitions, signal };
   const ends = await client.admin().describeEnds(name, asked);

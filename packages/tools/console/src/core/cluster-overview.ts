@@ -12,7 +12,7 @@ export interface PartitionOverview {
   readonly partition: number;
   readonly replicas: readonly { readonly brokerId: number; readonly role: ReplicaRole }[];
   /** The leader's own report; undefined while no broker claims to lead. */
-  readonly led: (LedPartition & { readonly brokerId: number }) | undefined;
+  readonly leaderState: (LedPartition & { readonly brokerId: number }) | undefined;
 }
 
 export interface TopicOverview {
@@ -66,26 +66,26 @@ export function clusterOverview(
   const reportOf = new Map(reports.map((report) => [report.answeringBrokerId, report]));
   const claims = new Map(
     [...reportOf]
-      .flatMap(([brokerId, { partitions }]) => partitions.map((led) => ({ ...led, brokerId })))
+      .flatMap(([brokerId, { partitions }]) => partitions.map((each) => ({ ...each, brokerId })))
       .sort((a, b) => a.leaderEpoch - b.leaderEpoch)
-      .map((led) => [partitionLabel(led), led]),
+      .map((claim) => [partitionLabel(claim), claim]),
   );
   const topics = metadata.topics.map(({ name, partitions }) => ({
     name,
     partitions: partitions.map(({ partition, replicaIds }): PartitionOverview => {
       const place = { topic: name, partition };
-      const led = claims.get(partitionLabel(place));
+      const leaderState = claims.get(partitionLabel(place));
       const replicas = replicaIds.map((brokerId) => {
-        return { brokerId, role: reportOf.has(brokerId) ? roleOf(brokerId, led) : "away" };
+        return { brokerId, role: reportOf.has(brokerId) ? roleOf(brokerId, leaderState) : "away" };
       });
-      return { ...place, led, replicas };
+      return { ...place, leaderState, replicas };
     }),
   }));
   const all = topics.flatMap((topic) => topic.partitions);
   const brokers = metadata.brokers.map(({ brokerId }) => ({
     brokerId,
     isUp: reportOf.has(brokerId),
-    leaderCount: all.filter(({ led }) => led?.brokerId === brokerId).length,
+    leaderCount: all.filter(({ leaderState }) => leaderState?.brokerId === brokerId).length,
     damagedCount: reportOf.get(brokerId)?.damagedReplicaCount ?? 0,
     isDiskFull: reportOf.get(brokerId)?.diskFull ?? false,
     failingCompactionCount: reportOf.get(brokerId)?.failingCompactionCount ?? 0,
@@ -97,10 +97,10 @@ export function clusterOverview(
   return { atMs, controllerId: metadata.controllerId, brokers, warnings, topics, partitions };
 }
 
-function roleOf(brokerId: number, led: PartitionOverview["led"]): ReplicaRole {
-  if (led === undefined) return "electing";
-  if (led.brokerId === brokerId) return "leader";
-  const isInSync = led.followers.some((each) => each.brokerId === brokerId && each.inSync);
+function roleOf(brokerId: number, leaderState: PartitionOverview["leaderState"]): ReplicaRole {
+  if (leaderState === undefined) return "electing";
+  if (leaderState.brokerId === brokerId) return "leader";
+  const isInSync = leaderState.followers.some((each) => each.brokerId === brokerId && each.inSync);
   return isInSync ? "follower" : "behind";
 }
 
@@ -116,13 +116,13 @@ interface Kept {
 
 /** What the partitions keep. Undefined while one has no leader: a smaller sum would look like a loss. */
 export function keptBy(partitions: readonly PartitionOverview[]): Kept | undefined {
-  const reports = partitions.flatMap(({ led }) => led ?? []);
+  const reports = partitions.flatMap(({ leaderState }) => leaderState ?? []);
   if (reports.length < partitions.length) return undefined;
   return {
-    recordCount: totalOf(reports, (led) => led.highWatermark - led.logStartOffset),
-    countPrefix: reports.some((led) => led.compacted) ? "≤ " : "",
+    recordCount: totalOf(reports, (each) => each.highWatermark - each.logStartOffset),
+    countPrefix: reports.some((each) => each.compacted) ? "≤ " : "",
     sizeBytes: totalOf(reports, historyBytes),
-    localBytes: totalOf(reports, (led) => led.sizeBytes),
+    localBytes: totalOf(reports, (each) => each.sizeBytes),
   };
 }
 
@@ -138,8 +138,8 @@ export function recordRate(
   atMs: number,
 ): number {
   const count = totalOf(partitions, (now) => {
-    const old = before.partitions.get(partitionLabel(now))?.led;
-    return old && now.led && Math.max(0, now.led.highWatermark - old.highWatermark);
+    const old = before.partitions.get(partitionLabel(now))?.leaderState;
+    return old && now.leaderState && Math.max(0, now.leaderState.highWatermark - old.highWatermark);
   });
   return (1_000 * count) / Math.max(1, atMs - before.atMs);
 }
@@ -159,12 +159,12 @@ export function clusterEvents(
   if (now.controllerId !== undefined && now.controllerId !== before.controllerId) {
     note("plain", `Broker ${now.controllerId} became the controller`);
   }
-  const changed = [...now.partitions].filter(([label, { led }]) => {
-    return led?.leaderEpoch !== before.partitions.get(label)?.led?.leaderEpoch;
+  const changed = [...now.partitions].filter(([label, { leaderState }]) => {
+    return leaderState?.leaderEpoch !== before.partitions.get(label)?.leaderState?.leaderEpoch;
   });
-  for (const leader of new Set(changed.map(([, { led }]) => led?.brokerId))) {
+  for (const leader of new Set(changed.map(([, { leaderState }]) => leaderState?.brokerId))) {
     const labels = changed
-      .filter(([, { led }]) => led?.brokerId === leader)
+      .filter(([, { leaderState }]) => leaderState?.brokerId === leader)
       .map(([label]) => label);
     const which = labels.length > 4 ? plural(labels.length, "partition") : labels.join(", ");
     if (leader === undefined) note("bad", `No leader for ${which}`);

@@ -96,7 +96,9 @@ class Round {
     });
     const byLeader = [...groupBy(readings, ({ place }) => place.leaderId)];
     const maxBytes = Math.max(MIB, Math.floor(ANSWERS_BYTES / byLeader.length));
-    await Promise.all(byLeader.map(([id, led]) => this.#readLeader(id, new Set(led), maxBytes)));
+    await Promise.all(
+      byLeader.map(([id, ofLeader]) => this.#readLeader(id, new Set(ofLeader), maxBytes)),
+    );
     if (this.#fatal !== undefined) throw this.#fatal;
     const failure = this.#retriable ?? (await resolveStalls(this.#session, this.#stalled));
     return { failure, hasAdvanced: reads.some(({ offset }, at) => offset !== offsetsBefore[at]) };

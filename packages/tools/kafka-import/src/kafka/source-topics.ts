@@ -148,7 +148,9 @@ async function atLeaders(
   const orphan = partitions.find(({ leaderId }) => leaderId < 0);
   if (orphan !== undefined) throw leaderless(orphan);
   const byLeader = [...groupBy(partitions, ({ leaderId }) => leaderId)];
-  await Promise.all(byLeader.map(([id, led]) => ask(id, [...groupBy(led, ({ topic }) => topic)])));
+  await Promise.all(
+    byLeader.map(([id, ofLeader]) => ask(id, [...groupBy(ofLeader, ({ topic }) => topic)])),
+  );
 }
 
 function numbersOf(partitions: readonly SourcePartition[]): readonly number[] {

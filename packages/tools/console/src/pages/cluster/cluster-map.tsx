@@ -195,7 +195,8 @@ function ReplicaCell({
   const role = partition.replicas.find((each) => each.brokerId === brokerId)?.role;
   if (role === undefined) return null;
   const label = partitionLabel(partition);
-  const isElected = role === "leader" && before.partitions.get(label)?.led?.brokerId !== brokerId;
+  const isElected =
+    role === "leader" && before.partitions.get(label)?.leaderState?.brokerId !== brokerId;
   const name = `${partition.topic} partition ${partition.partition} on broker ${brokerId}: ${ROLE_NAMES[role]}`;
   return (
     <a

@@ -84,7 +84,12 @@ function Health({ overview }: { overview: ClusterOverview }) {
   const partitions = [...overview.partitions.values()];
   const troubles = [
     ["bad", overview.brokers.filter(({ isUp }) => !isUp).length, "broker", "down"],
-    ["bad", partitions.filter(({ led }) => !led).length, "partition", "without a leader"],
+    [
+      "bad",
+      partitions.filter(({ leaderState }) => !leaderState).length,
+      "partition",
+      "without a leader",
+    ],
     ["bad", totalOf(overview.brokers, (broker) => broker.damagedCount), "replica", "damaged"],
     ["bad", overview.brokers.filter(({ isDiskFull }) => isDiskFull).length, "disk", "full"],
     [
@@ -95,11 +100,16 @@ function Health({ overview }: { overview: ClusterOverview }) {
     ],
     [
       "bad",
-      partitions.filter(({ led }) => led?.archive?.trouble !== undefined).length,
+      partitions.filter(({ leaderState }) => leaderState?.archive?.trouble !== undefined).length,
       "archive",
       "in trouble",
     ],
-    ["warn", partitions.filter(({ led }) => led?.archive?.overdue).length, "archive", "overdue"],
+    [
+      "warn",
+      partitions.filter(({ leaderState }) => leaderState?.archive?.overdue).length,
+      "archive",
+      "overdue",
+    ],
     [
       "warn",
       totalOf(overview.brokers, (each) => each.failingCompactionCount),
@@ -114,7 +124,7 @@ function Health({ overview }: { overview: ClusterOverview }) {
     ],
     [
       "warn",
-      partitions.filter((each) => each.led && !isFullyReplicated(each)).length,
+      partitions.filter((each) => each.leaderState && !isFullyReplicated(each)).length,
       "partition",
       "under-replicated",
     ],

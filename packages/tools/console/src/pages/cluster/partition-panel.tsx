@@ -9,13 +9,13 @@ import { ROLE_NAMES } from "./cluster-map.tsx";
 
 /** The Raft state of a partition, as its leader reports it. */
 export function PartitionPanel(props: { partition: PartitionOverview }) {
-  const { topic, partition, led, replicas } = props.partition;
+  const { topic, partition, leaderState, replicas } = props.partition;
   return (
     <SidePanel
       title={`${topic}, partition ${partition}`}
       onClose={() => setParameters({ partition: undefined })}
     >
-      {led === undefined ? (
+      {leaderState === undefined ? (
         <Callout tone="warn">
           No broker leads this partition, so it cannot be read or written. An election needs{" "}
           {Math.floor(replicas.length / 2) + 1} of its {replicas.length} replicas.
@@ -23,22 +23,22 @@ export function PartitionPanel(props: { partition: PartitionOverview }) {
       ) : (
         <DetailList
           details={{
-            Leader: <b>Broker {led.brokerId}</b>,
-            "Raft term": led.leaderEpoch,
-            "Commit index": countText(led.commitIndex),
-            "Last index": countText(led.lastIndex),
-            "First offset": led.logStartOffset,
-            "Next offset": led.highWatermark,
-            ...(led.archive
+            Leader: <b>Broker {leaderState.brokerId}</b>,
+            "Raft term": leaderState.leaderEpoch,
+            "Commit index": countText(leaderState.commitIndex),
+            "Last index": countText(leaderState.lastIndex),
+            "First offset": leaderState.logStartOffset,
+            "Next offset": leaderState.highWatermark,
+            ...(leaderState.archive
               ? {
-                  "Archived to": led.archive.endOffset,
-                  "Local size": formatBytes(led.sizeBytes),
+                  "Archived to": leaderState.archive.endOffset,
+                  "Local size": formatBytes(leaderState.sizeBytes),
                   "Archived size":
-                    led.archive.archivedBytes === undefined
+                    leaderState.archive.archivedBytes === undefined
                       ? "–"
-                      : formatBytes(led.archive.archivedBytes),
+                      : formatBytes(leaderState.archive.archivedBytes),
                 }
-              : { Size: formatBytes(led.sizeBytes) }),
+              : { Size: formatBytes(leaderState.sizeBytes) }),
           }}
         />
       )}
@@ -52,7 +52,7 @@ export function PartitionPanel(props: { partition: PartitionOverview }) {
             title: "Entries behind",
             variant: "number",
             cell: ({ brokerId }) =>
-              led?.followers.find((each) => each.brokerId === brokerId)?.lagBatches,
+              leaderState?.followers.find((each) => each.brokerId === brokerId)?.lagBatches,
           },
         ]}
       />

@@ -145,7 +145,9 @@ function useColumns<Topic extends Named>(
         <div class="bar">
           <a href={linkTo(["topics", name])}>{name}</a>
           <ProtectedBadge topic={descriptionOf(name)} />
-          {partitions?.some(({ led }) => !led) && <Badge tone="bad">Leader missing</Badge>}
+          {partitions?.some(({ leaderState }) => !leaderState) && (
+            <Badge tone="bad">Leader missing</Badge>
+          )}
         </div>
       ),
     },
