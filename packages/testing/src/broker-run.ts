@@ -35,7 +35,7 @@ export class BrokerRun {
       clock: { ...time.clock, isSetOnPurpose: true },
       timers,
       steadyTime: { clock: machineTime.clock, timers: steadyTimers },
-      // An erasure takes several looks, and a test should not wait 15 seconds for each.
+      // An erasure takes several checks, and a test should not wait 15 seconds for each.
       erasureBackoffMs: 200,
       fileSystem: disk.fileSystem,
       openKeyValueStore: (directory) => disk.openKeyValueStore(directory),

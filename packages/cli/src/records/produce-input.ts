@@ -94,12 +94,12 @@ export async function highestPartitionIn(
   return highest;
 }
 
-/** The same chunks; `look` sees the first. It waits for no more, since lines may come slowly. */
+/** The same chunks; `check` sees the first. It waits for no more, since lines may come slowly. */
 async function* withStart(chunks: Chunks, check: (start: Uint8Array) => void): Chunks {
-  let hasLooked = false;
+  let hasChecked = false;
   for await (const chunk of chunks) {
-    if (!hasLooked && chunk.length > 0) {
-      hasLooked = true;
+    if (!hasChecked && chunk.length > 0) {
+      hasChecked = true;
       check(chunk);
     }
     yield chunk;

@@ -70,7 +70,7 @@ export interface Wait {
   readonly state?: () => string | Promise<string>;
 }
 
-/** Polls `look` until it returns a value. Errors: REQUEST_TIMED_OUT, which names the condition. */
+/** Polls `check` until it returns a value. Errors: REQUEST_TIMED_OUT, which names the condition. */
 export async function until<T>(
   { signal }: Pick<TourContext, "signal">,
   wait: Wait,

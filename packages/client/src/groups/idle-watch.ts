@@ -28,7 +28,7 @@ export async function watchIdleness(cluster: Cluster, options: IdleWatchOptions)
   let idleCount = 0;
   for (let pauseMs = CHECK_MS; ; pauseMs = Math.min(2 * pauseMs, CHECK_MS_MAX)) {
     try {
-      const lookedMs = cluster.environment.clock.monotonicMs();
+      const checkedMs = cluster.environment.clock.monotonicMs();
       await scope.sleep(pauseMs);
       const topics = new Set(owned().map(({ topic }) => topic));
       // `refresh` logs topics that do not exist, or are being restored.
@@ -36,8 +36,8 @@ export async function watchIdleness(cluster: Cluster, options: IdleWatchOptions)
       if (missing.length > 0) await cluster.refresh(missing, scope.signal);
       const isExplained = missing.some((topic) => cluster.cache.topic(topic)?.isRestoring ?? true);
       idleCount = topics.size === 0 && !isExplained ? idleCount + 1 : 0;
-      // Most waits are over by the second look, and then cost the coordinator nothing.
-      if (idleCount > 1) await explain(cluster, options, idleCount === 2 ? lookedMs : undefined);
+      // Most waits are over by the second check, and then cost the coordinator nothing.
+      if (idleCount > 1) await explain(cluster, options, idleCount === 2 ? checkedMs : undefined);
     } catch (error) {
       if (scope.isClosed) return;
       // The call itself logs brokers that do not answer.

@@ -24,7 +24,7 @@ export interface FillerOptions {
   readonly sender: Pick<Sender, "prepare" | "markDirty" | "identities">;
 }
 
-/** A topic is forgotten when it has got no record between two looks that are this far apart. */
+/** A topic is forgotten when it has got no record between two checks that are this far apart. */
 export const UNUSED_TOPIC_MS = 10 * 60_000;
 
 type AtomicCall = Omit<AtomicAppend<unknown, unknown>, "records">;
@@ -38,7 +38,7 @@ export class BatchFiller {
   readonly #time: TurnClock;
   readonly #topics = new Map<string, ProducerTopic>();
   readonly #withCopies = new WeakSet<OpenBatch>();
-  #lookedMs = Number.NEGATIVE_INFINITY;
+  #checkedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: FillerOptions, time: TurnClock) {
     this.#cluster = options.cluster;
@@ -218,8 +218,8 @@ export class BatchFiller {
   #forgetUnusedTopics(): void {
     const nowMs = this.#cluster.environment.clock.monotonicMs();
     // Transactions keep their producer id, so their sequence numbers must go on.
-    if (this.#settings.gate !== undefined || nowMs - this.#lookedMs < UNUSED_TOPIC_MS) return;
-    this.#lookedMs = nowMs;
+    if (this.#settings.gate !== undefined || nowMs - this.#checkedMs < UNUSED_TOPIC_MS) return;
+    this.#checkedMs = nowMs;
     for (const topic of this.#topics.values()) {
       if (!topic.wasUsed && topic.isEmpty) {
         this.#topics.delete(topic.name);

@@ -54,7 +54,7 @@ export class QueueResults {
   readonly #name: QueueName;
   readonly #serde: Serde<unknown>;
   readonly #scope: Scope;
-  /** Calls that begin together share one look at the settings. */
+  /** Calls that begin together share one read of the settings. */
   #finding: Promise<LocatedQueue> | undefined;
 
   constructor(cluster: Cluster, scope: Scope, name: QueueName, serde: Serde<unknown>) {

@@ -18,9 +18,9 @@ import { homesOf, rangesOf, resolveBounds } from "./replay-ranges.ts";
 
 /** How often a reader that waits for stored records checks that its topic still exists. */
 const STORED_CHECK_MS = 500;
-/** How often a reader of new records looks whether its topic has more partitions, or is gone. */
+/** How often a reader of new records checks whether its topic has more partitions, or is gone. */
 const LIVE_CHECK_MS = 2_000;
-/** A look for more partitions visits every feed, so a busy reader does not look at each batch. */
+/** A check for more partitions visits every feed, so a busy reader does not check at each batch. */
 const CHECK_PAUSE_MS = 100;
 
 interface ReaderOwner {
@@ -56,7 +56,7 @@ export class TopicReader<Key, Value> {
   /** Where fetching ends, by partition. It is empty while new records are read. */
   readonly #ends = new Map<number, number>();
   #positions: (number | undefined)[] = [];
-  #lookedMs = -Infinity;
+  #checkedMs = -Infinity;
   /** Whether a push has arrived since the last look for new partitions. */
   #hasNews = false;
   #topic: KnownTopic | undefined;
@@ -239,8 +239,8 @@ export class TopicReader<Key, Value> {
   /** Polls the metadata, but rarely while the brokers confirm the number of partitions. */
   #lookForPartitions(known: KnownTopic): void {
     const nowMs = this.#cluster.environment.clock.monotonicMs();
-    if (nowMs - this.#lookedMs < CHECK_PAUSE_MS) return;
-    this.#lookedMs = nowMs;
+    if (nowMs - this.#checkedMs < CHECK_PAUSE_MS) return;
+    this.#checkedMs = nowMs;
     const confirms = ({ state, partitionCount }: Feed): boolean =>
       state === "subscribed" && partitionCount === known.leaders.length;
     const isConfirmed = this.feeds.size > 0 && [...this.feeds.values()].every(confirms);

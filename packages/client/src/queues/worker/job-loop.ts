@@ -13,7 +13,7 @@ import { CLOSE_TIMEOUT_MS } from "./worker.ts";
 
 /** A loop that holds so many jobs has probably forgotten to settle them. */
 const UNSETTLED_WARNED = 1_000;
-/** How often a loop that has ended looks whether its last jobs are settled. */
+/** How often a loop that has ended checks whether its last jobs are settled. */
 const LINGER_MS = 50;
 /** After its signal has aborted, a loop has this long to end by itself. */
 const LEAVING_MS = 1_000;

@@ -41,7 +41,7 @@ export function Button({
     <button
       type="button"
       class="button"
-      data-look={variant}
+      data-variant={variant}
       title={missing ? `Needs ${rightText(...missing)}` : name}
       aria-label={name}
       aria-pressed={isPressed}

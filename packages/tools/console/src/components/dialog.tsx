@@ -93,7 +93,7 @@ export function FormDialog({
           <button
             type="submit"
             class="button"
-            data-look={isDangerous ? "danger" : "primary"}
+            data-variant={isDangerous ? "danger" : "primary"}
             disabled={!isReady || action.isBusy}
           >
             {verb}

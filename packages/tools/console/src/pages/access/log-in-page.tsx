@@ -133,7 +133,7 @@ function LogInForm({ way }: { way: Way }) {
           <p class="sentence">{action.error.message}.</p>
         </Callout>
       )}
-      <button type="submit" class="button" data-look="primary" disabled={action.isBusy}>
+      <button type="submit" class="button" data-variant="primary" disabled={action.isBusy}>
         Log in
       </button>
     </form>

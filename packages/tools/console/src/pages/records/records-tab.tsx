@@ -115,7 +115,7 @@ function RecordActions(props: { topic: string; record: PlacedRecord; onSent: () 
       ) : (
         <a
           class="button"
-          data-look="primary"
+          data-variant="primary"
           href={linkTo(["dead-letters", topic], { record: placeText(record) })}
         >
           Open in dead letters
