@@ -21,7 +21,7 @@ import type { Entity } from "./entity.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { readInput } from "../records/produce-input.ts";
 
-/** Each question goes to all brokers, and a wait may last for days, so the pause grows. */
+/** Each query goes to all brokers, and a wait may last for days, so the pause grows. */
 const PAUSE_MS = { first: 250, max: 30_000 };
 /** Ctrl-C is noticed within this time. */
 const STEP_MS = 100;

@@ -6,7 +6,7 @@ import type { Connection } from "../ports/transport.ts";
 import type { Cluster } from "./cluster.ts";
 import { answerTimeoutMs, retryUntil } from "./retry-until.ts";
 
-/** A question about one partition, which only its leader answers. */
+/** A query about one partition, which only its leader answers. */
 export interface LeaderQuery {
   readonly topic: string;
   readonly partition: number;
@@ -38,7 +38,7 @@ interface RequestLimits {
   readonly signal: AbortSignal | undefined;
 }
 
-/** Sends questions to the leader of their partitions. One answer per question, in their order. */
+/** Sends queries to the leader of their partitions. One answer per query, in their order. */
 type Ask<Query> = (
   connection: Connection,
   queries: readonly Query[],
@@ -48,8 +48,8 @@ type Ask<Query> = (
 const QUERIES_PER_REQUEST = 1_000;
 
 /**
- * Asks each partition's leader for an offset. Repeats the questions that fail with a retriable
- * error, for at most the client's request timeout. The results are in the order of the questions.
+ * Asks each partition's leader for an offset. Repeats the queries that fail with a retriable
+ * error, for at most the client's request timeout. The results are in the order of the queries.
  */
 export async function askLeaders<Query extends LeaderQuery>(
   cluster: Cluster,
@@ -108,7 +108,7 @@ interface Failure<Query> {
   readonly error: CodedError;
 }
 
-/** Writes each offset into `work.found` at the index of its question. Returns the failures. */
+/** Writes each offset into `work.found` at the index of its query. Returns the failures. */
 async function takeAnswers<Query extends LeaderQuery>(
   answering: Promise<readonly OffsetAnswer[]>,
   group: readonly Indexed<Query>[],

@@ -27,7 +27,7 @@ const PLACE = placeOf(["earliest", "latest"], ["timestamp"]);
 
 /**
  * Looks offsets up at the partitions' leaders, within the client's request timeout. The results are
- * in the order of the questions.
+ * in the order of the queries.
  */
 export async function listOffsets(
   cluster: Cluster,
@@ -40,7 +40,7 @@ export async function listOffsets(
     ask: async (connection, group, limits) => {
       const queries = group.map(({ topic, partition, at }) => {
         if (at === "earliest") return { topic, partition, earliest: {} };
-        // Released brokers refuse a question for the stable offset.
+        // Released brokers refuse a query for the stable offset.
         if (at === "latest" || at === "stable") return { topic, partition, latest: {} };
         return { topic, partition, timestampMs: at.timestampMs };
       });

@@ -112,7 +112,7 @@ export function subscriptionOf(feed: Feed, rack: string | undefined): FeedSubscr
   return { subscription, topic, partition, offset, topicId, readerChecks: !feed.isSuspect, rack };
 }
 
-/** Takes the partition's facts from a push, before the feed's position passes its batches. */
+/** Takes the partition's state from a push, before the feed's position passes its batches. */
 export function notePush(feed: Feed, push: ConsumePush): void {
   const isFromFollower = feed.follower !== undefined;
   if (isFromFollower && push.nextOffset > feed.position) feed.followerFailures = 0;

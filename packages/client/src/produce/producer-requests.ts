@@ -36,7 +36,7 @@ export interface AtomicAppend<Key, Value> {
   readonly condition: AppendCondition;
   /** The topic in which the revisions were read. In any other, the condition does not hold. */
   readonly topicId?: string | undefined;
-  /** The append only asks a question and is meant to be refused, so it goes alone and untraced. */
+  /** The append is only a query and is meant to be refused, so it goes alone and untraced. */
   readonly isProbe?: boolean;
   /** The append has an erasure mark. It goes alone, because it needs a permission of its own. */
   readonly erases?: boolean;

@@ -239,7 +239,7 @@ export class Queue<
     const { logger, timers } = cluster.environment;
     const taken = takeOptions(WORK_OPTIONS, options, logger);
     const { concurrency = 1, timeoutMs, drainTimeoutMs, signal } = taken;
-    // The supply reads the jobs with this queue's serdes.
+    // The fetcher reads the jobs with this queue's serdes.
     const handler = taken.handler as JobHandler<unknown, unknown>;
     const onError = taken.onError as JobErrorHandler<unknown, unknown> | undefined;
     const fetcherOptions = await this.#fetcherOptions(taken);

@@ -1,7 +1,7 @@
 import { ERROR_CODES, type ErrorCode, isErrorCode } from "./error-codes.ts";
 import { isError, messageOf } from "./is-error.ts";
 
-/** Structured facts for programs: numbers, names and addresses. */
+/** Structured data for programs: numbers, names and addresses. */
 export type ErrorDetails = Readonly<Record<string, string | number | boolean>>;
 
 /** Optional fields of an error. */
@@ -25,7 +25,7 @@ export class CodedError extends Error {
   override readonly name = "CodedError";
   /** Identifies the kind of failure. Unlike the message, it is stable across releases. */
   readonly code: ErrorCode;
-  /** Facts about the failure for programs to read, such as the topic, partition and offset. */
+  /** Data about the failure for programs to read, such as the topic, partition and offset. */
   readonly details: ErrorDetails;
   readonly #outcomeUnknown: boolean;
 

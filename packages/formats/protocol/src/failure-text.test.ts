@@ -24,7 +24,7 @@ it("says that a deadline passed, without the steps of the call", () => {
   expect(failureText("Connection dropped")).toBe("Connection dropped");
 });
 
-it("has a subcode for the failures that a client's options can mend", () => {
+it("has a subcode for the failures that a client's options can fix", () => {
   const subcodes = ["self-signed certificate", "Failed to connect", "no route"].map(
     (said) => failureDetails(`No connection established. Last error: ${said}`).subcode,
   );

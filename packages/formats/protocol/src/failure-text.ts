@@ -4,7 +4,7 @@ import { SUBCODE } from "@stratalog/base";
 const NO_CONNECTION =
   /^No connection established\. Last error: ([^]*?)(?: \(\d{4}-[^)]*\))?(?:\.? Resolution note: [^]*)?$/;
 
-/** The `details` of an error, for a failure that a client's options can mend. */
+/** The `details` of an error, for a failure that a client's options can fix. */
 export interface FailureDetails {
   readonly subcode?: string;
   readonly certificateProblem?: string;

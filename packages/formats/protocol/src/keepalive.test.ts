@@ -54,7 +54,7 @@ describe("keepAlive", () => {
     expect([pingCount, endedAtMs]).toEqual([10, undefined]);
   });
 
-  it("waits until a slow line has carried what was written before the question", () => {
+  it("waits until a slow line has carried what was written before the ping", () => {
     socket.bytesWritten += 2 * MIB;
     time.advance(SILENT_MS + 20_000 + 30_000);
     expect(endedAtMs).toBeUndefined();

@@ -52,7 +52,7 @@ export class WorkScheduler<Item> {
     this.offer(work.window.finish(work));
   }
 
-  /** Sets a running work aside until `resume`, which frees its slot. Its followers keep waiting. */
+  /** Suspends a running work until `resume`, and frees its slot. Its followers keep waiting. */
   suspend(work: Work<Item>): void {
     this.#freeSlot(work);
     work.state = "suspended";

@@ -1,7 +1,7 @@
 import { PRIORITY_MAX } from "@stratalog/record-batch";
 
-/** What the pile needs to know of a job. */
-interface Piled {
+/** What the queue needs to know of a job. */
+interface Prefetched {
   readonly priority: number;
   readonly arrivedMs: number;
 }
@@ -17,7 +17,7 @@ const OLDEST_EVERY = 16;
 const COMPACT_AT = 1_024;
 
 /** Jobs that a worker has locked and not begun: the most urgent first, then by arrival. */
-export class PrefetchQueue<Job extends Piled> {
+export class PrefetchQueue<Job extends Prefetched> {
   /** The most urgent first. */
   readonly #lines = Array.from({ length: PRIORITY_MAX + 1 }, (): Line<Job> => {
     return { jobs: [], head: 0 };
@@ -68,6 +68,6 @@ export class PrefetchQueue<Job extends Piled> {
   }
 }
 
-function arrivalOf({ jobs, head }: Line<Piled>): number {
+function arrivalOf({ jobs, head }: Line<Prefetched>): number {
   return jobs[head]?.arrivedMs ?? Number.POSITIVE_INFINITY;
 }

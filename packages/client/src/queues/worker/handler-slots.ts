@@ -31,7 +31,7 @@ export interface SlotOptions {
 /** Handlers run back to back for this long. Then sockets and timers get a turn, for renewals. */
 const SLICE_MS = 5;
 
-/** Runs a handler for the jobs of a supply, `concurrency` at a time. */
+/** Runs a handler for the jobs of a fetcher, `concurrency` at a time. */
 export class HandlerSlots implements JobExecutor {
   readonly fetcher: JobFetcher;
   readonly suspects: SuspectLine;
@@ -161,7 +161,7 @@ export class HandlerSlots implements JobExecutor {
         ? undefined
         : limitJob(job, { timers, timeoutMs, failures }, () => this.#onTimeout(job));
     this.#running.set(job, timer);
-    // Only jobs with a record reach the pile.
+    // Only jobs with a record reach the prefetch queue.
     const record = job.record as Job<unknown, unknown>;
     // An outcome on its way must not keep the batch, unless `onError` may still need the record.
     if (this.errors === undefined) job.record = undefined;

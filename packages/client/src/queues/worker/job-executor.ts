@@ -1,7 +1,7 @@
 import type { ErrorReports } from "./error-reports.ts";
 import type { HeldJob } from "./held-job.ts";
 
-/** Who runs the jobs of a supply. */
+/** Who runs the jobs of a fetcher. */
 export interface JobExecutor {
   /** Jobs that it could begin now. */
   readonly freeCount: number;

@@ -21,7 +21,7 @@ import { doneWith } from "../result-value.ts";
 import { releasesOfUnreceived } from "./unreceived-jobs.ts";
 import type { OpenAsk } from "./work-link.ts";
 
-/** Which jobs a supply locks, and in whose name. */
+/** Which jobs a fetcher locks, and in whose name. */
 export interface JobFetcherOptions {
   readonly cluster: Cluster;
   readonly queue: QueueDescription;

@@ -50,7 +50,7 @@ const OUTCOMES_MAX = 50_000;
 const UNANSWERED_RESULT_BYTES = 8 * 1024 * 1024;
 /** For each broker. */
 const SENT_RESULT_BYTES = 2 * 1024 * 1024;
-/** Stands for the facts that a broker stores beside each value, or for the text of a problem. */
+/** Stands for the metadata that a broker stores beside each value, or for the text of a problem. */
 const RESULT_OVERHEAD_BYTES = 500;
 const ITEMS_MAX = 5_000;
 /** Unanswered reports; brokers take twice as many. */

@@ -148,7 +148,7 @@ describe("a worker takes ahead", () => {
     expect(count).toBeGreaterThan(20);
   });
 
-  it("for quick ones, lets an urgent job pass the pile, and gives back what waits", async () => {
+  it("for quick ones, lets an urgent job pass prefetched ones, and gives back what waits", async () => {
     const order: number[] = [];
     let durationMs = 1;
     const { script, time } = await start({

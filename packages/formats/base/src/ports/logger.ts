@@ -1,5 +1,5 @@
 /**
- * Facts of a log line: small, flat, no secrets. A broker's lines already have the keys `level`,
+ * Fields of a log line: small, flat, no secrets. A broker's lines already have the keys `level`,
  * `time`, `msg` and `broker`, which a field of the same name would overwrite.
  */
 export type LogFields = Readonly<Record<string, unknown>>;

@@ -12,7 +12,7 @@ const BLOCK_SIZE_BYTES = 4;
 const LAST_LITERAL_BYTES = 5;
 const LAST_MATCH_BYTES = 12;
 const HASH_BITS = 13;
-/** The search takes longer steps for every 2^this misses, and so hurries over random bytes. */
+/** The search takes longer steps for every 2^this misses, and so skips over random bytes. */
 const SKIP_BITS = 5;
 
 /** One block of the input, and the whole output. */

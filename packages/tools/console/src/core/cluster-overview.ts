@@ -42,7 +42,7 @@ export interface ClusterOverview {
   readonly partitions: ReadonlyMap<string, PartitionOverview>;
 }
 
-/** A difference between two pictures. */
+/** A difference between two overviews. */
 export interface ClusterEvent {
   readonly atMs: number;
   readonly tone: "good" | "bad" | "plain";
@@ -131,7 +131,7 @@ function historyBytes({ sizeBytes, archive }: LedPartition): number {
   return Math.max(sizeBytes, (archive.archivedBytes ?? 0) + archive.pendingBytes);
 }
 
-/** Records per second that the partitions have taken between an earlier picture and `atMs`. */
+/** Records per second that the partitions have taken between an earlier overview and `atMs`. */
 export function recordRate(
   before: ClusterOverview,
   partitions: readonly PartitionOverview[],
@@ -144,7 +144,7 @@ export function recordRate(
   return (1_000 * count) / Math.max(1, atMs - before.atMs);
 }
 
-/** What happened between two pictures, causes first. */
+/** What happened between two overviews, causes first. */
 export function clusterEvents(
   before: ClusterOverview,
   now: ClusterOverview,

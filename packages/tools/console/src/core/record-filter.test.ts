@@ -60,7 +60,7 @@ describe("a filter", () => {
     ['"open', "closing quote is missing"],
     ["key:", "Add a value"],
     ["time > soon", "Write a time"],
-  ])("%j says how to mend it", (filter, advice) => expect(finds(filter)).toContain(advice));
+  ])("%j says how to fix it", (filter, advice) => expect(finds(filter)).toContain(advice));
 
   it.each([
     ["value.status = failed", '\0\0\0\0\f{"status":"failed"}'],

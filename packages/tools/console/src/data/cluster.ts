@@ -102,11 +102,13 @@ export async function watchCluster(): Promise<ClusterWatch> {
 
 let electionMark = 0;
 
-/** Waits until another picture is worth its cost: some seconds in a calm cluster, or an election. */
+/**
+ * Waits until another overview is worth its cost: some seconds in a calm cluster, or an election.
+ */
 export async function untilOverviewDue(): Promise<void> {
   if (isAttended() || browserClock.wallMs() - (watch?.events[0]?.atMs ?? 0) < UNREST_MS) return;
   const waiting = callApi("describeCluster", { electionMark, maxWaitMs: CALM_WAIT_MS });
-  // The next picture meets the same error, and reports it.
+  // The next overview meets the same error, and reports it.
   const answer = await waiting.catch(() => undefined);
   electionMark = answer?.electionMark ?? 0;
 }

@@ -60,7 +60,7 @@ export function may(...[operation, name]: RequiredPermission): boolean {
     : index.allows(right, resource, name);
 }
 
-/** The right that a wish needs, such as "read on topic orders". */
+/** A required permission in words, such as "read on topic orders". */
 export function rightText(...[operation, name]: RequiredPermission): string {
   const { right, resource } = NEEDS[operation];
   if (resource === "cluster") return `${right} on the cluster`;

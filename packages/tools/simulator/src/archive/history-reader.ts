@@ -35,7 +35,7 @@ export class HistoryReader {
     this.#dice = new Dice(run.kernel.random.fork(`reader ${way}`));
   }
 
-  /** Reads stretches and searches by time, until faults end. */
+  /** Reads ranges and searches by time, until faults end. */
   async browse(): Promise<void> {
     const [run, dice] = [this.#run, this.#dice];
     const { history } = run;
