@@ -150,8 +150,9 @@ export class Cluster {
   }
 
   /**
-   * Refreshes the metadata of topics; calls within a short time share one request. Pass the signal
-   * of whatever needs the answer: retries and warnings go on until that aborts.
+   * Refreshes the metadata of topics; calls within a short time share one request. Retries and
+   * warnings continue until `signal` aborts, so pass the signal of the caller that needs the
+   * answer.
    */
   refresh(topics: readonly string[], signal?: AbortSignal): Promise<void> {
     return this.scope.race(this.#refresher.refresh(topics, signal ?? this.scope.signal), signal);

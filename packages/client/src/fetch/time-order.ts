@@ -54,7 +54,7 @@ export class TimeOrder {
     if (awaited === "ends" && !this.#isAsking) {
       this.#askForEnds().catch((error: unknown) => this.#listener.fail(CodedError.from(error)));
     }
-    // A single partition keeps its own order, whatever its timestamps are.
+    // A single partition is read in offset order, so its timestamps do not matter.
     if (feed !== undefined && this.merge.feedCount > 1) this.#warnOfDisorder(feed);
     return feed;
   }

@@ -28,13 +28,16 @@ type State =
   | "loading-positions"
   /** The instance reads the topics and applies their records, until it finds a position moved. */
   | "leading"
-  /** Another instance may be at work. This one reads only the store, until that stands still. */
+  /**
+   * Another instance may be active. This one only polls the stored positions, until they stop
+   * changing.
+   */
   | "standing-by";
 
 /** "moved": the store had other offsets than this instance expected, so nothing was applied. */
 type Outcome = "applied" | "moved" | "failed";
 
-/** An instance takes over once the stored positions have stood still for this long. */
+/** An instance takes over once the stored positions have not changed for this long. */
 const STANDBY_MS = 1_000;
 
 /**
