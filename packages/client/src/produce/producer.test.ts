@@ -104,7 +104,7 @@ describe("a producer", () => {
   });
 
   test("compresses a batch that was closed while the producer waited for its id", async () => {
-    const provide = vi.spyOn(IdentitySource.prototype, "supply").mockImplementation(() => {});
+    const provide = vi.spyOn(IdentitySource.prototype, "provide").mockImplementation(() => {});
     onTestFinished(() => provide.mockRestore());
     const records = Array(300).fill({ partition: 0, value: new Uint8Array(1_000) });
     const sent = log.producer({ compression: "lz4" }).sendBatch({ topic: "orders", records });
