@@ -60,8 +60,8 @@ async function measure(
       );
       continue;
     }
-    const room = producer.enqueue(record);
-    if (room !== undefined) await room;
+    const backpressure = producer.enqueue(record);
+    if (backpressure !== undefined) await backpressure;
     if (sent % PROGRESS_EVERY === 0) context.output.progress(progressBar(sent, records));
   }
   await producer.flush();

@@ -197,8 +197,8 @@ class ProduceRun {
           const timed = this.#checkTime(line, sent);
           if (timed !== undefined) await timed;
           this.#sent.send(line, sent);
-          const room = this.#sent.room();
-          if (room !== undefined) await room;
+          const backpressure = this.#sent.backpressure();
+          if (backpressure !== undefined) await backpressure;
         }
         readBytes += sizeBytes + 1;
         if (line % PROGRESS_LINES === 0) output.progress(progressOf(line, readBytes, totalBytes));

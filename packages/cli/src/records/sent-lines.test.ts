@@ -70,14 +70,14 @@ describe("SentLines", () => {
     const producer = { bufferedBytes: 0, enqueue };
     const lines = new SentLines(producer);
     lines.send(1, { topic: "t", value: "1" });
-    const room = lines.room();
-    expect(room).toBeInstanceOf(Promise);
+    const backpressure = lines.backpressure();
+    expect(backpressure).toBeInstanceOf(Promise);
     stored[0]?.();
-    await room;
+    await backpressure;
     lines.send(2, { topic: "t", value: "2" });
-    expect(lines.room()).toBeUndefined();
+    expect(lines.backpressure()).toBeUndefined();
     producer.bufferedBytes = 32 * 1024 * 1024;
-    expect(lines.room()).toBeInstanceOf(Promise);
+    expect(lines.backpressure()).toBeInstanceOf(Promise);
   });
 });
 

@@ -75,7 +75,7 @@ export class SentLines {
     return this.#storedCount + this.#unsureCount > 0;
   }
 
-  /** Sends the record of a line. `room` tells when to send the next one. */
+  /** Sends the record of a line. `backpressure` tells when to send the next one. */
   send(line: number, record: ProducerRecord): void {
     this.#pendingCount++;
     const onFailed = (error: unknown): void => this.#onFailed(line, CodedError.from(error));
@@ -93,7 +93,7 @@ export class SentLines {
    * Returns nothing while there is room for another line, else a promise that resolves when there
    * is.
    */
-  room(): void | Promise<void> {
+  backpressure(): void | Promise<void> {
     if (!this.#hasRoom) return this.#until(() => this.#hasRoom);
   }
 

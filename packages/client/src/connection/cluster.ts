@@ -151,8 +151,7 @@ export class Cluster {
 
   /**
    * Refreshes the metadata of topics; calls within a short time share one request. Retries and
-   * warnings continue until `signal` aborts, so pass the signal of the caller that needs the
-   * answer.
+   * warnings continue until `signal` aborts, so pass that of the caller who needs the answer.
    */
   refresh(topics: readonly string[], signal?: AbortSignal): Promise<void> {
     return this.scope.race(this.#refresher.refresh(topics, signal ?? this.scope.signal), signal);

@@ -261,13 +261,13 @@ describe("a producer", () => {
     const value = new Uint8Array(1000);
     await producer.enqueue({ topic: "orders", partition: 0, value });
     await new Promise((resolve) => setImmediate(resolve));
-    let room: void | Promise<void> = undefined;
+    let backpressure: void | Promise<void> = undefined;
     let count = 0;
-    for (; room === undefined && count < 100; count++) {
-      room = producer.enqueue({ topic: "orders", partition: 0, value });
+    for (; backpressure === undefined && count < 100; count++) {
+      backpressure = producer.enqueue({ topic: "orders", partition: 0, value });
     }
     expect(count).toBeLessThan(12);
-    await expect(room).rejects.toMatchObject({ code: "BUFFER_FULL" });
+    await expect(backpressure).rejects.toMatchObject({ code: "BUFFER_FULL" });
     expect(producer.bufferedBytes).toBeLessThan(12_000);
   });
 
