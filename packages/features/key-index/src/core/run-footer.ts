@@ -1,5 +1,6 @@
-// After a run's blocks come its fences, its filter, its facts as JSON, and a trailer of four 32-bit
-// numbers: the number of blocks, the bytes of the filter and of the facts, and the footer's checksum.
+// After a run's blocks come its fences, its filter, its `RunInfo` as JSON, and a trailer of four
+// 32-bit numbers: the number of blocks, the bytes of the filter and of the JSON, and the footer's
+// checksum.
 import { decodeJson, encodeJson, shape } from "@stratalog/base";
 import { crc32c } from "@stratalog/record-batch";
 import type { RunContent } from "./index-settings.ts";

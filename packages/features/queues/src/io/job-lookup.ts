@@ -25,7 +25,7 @@ export async function lookUpJob(
   const isGone = run === undefined && (offset < state.scannedTo || state.cancelled.has(offset));
   // A folded run has neither the due time nor the priority of each of its jobs.
   const isExact = run !== undefined && run.state !== "folded";
-  const [known] = isExact ? viewsOf(state, sliceOf(run, offset, offset + 1), queue.info) : [];
+  const [known] = isExact ? viewsOf(state, sliceOf(run, offset, offset + 1), queue.jobInfo) : [];
   const needsBatch = isGone
     ? transactions.aborted.firstOffsetFrom(offset) <= offset
     : hasRecord || known === undefined;

@@ -145,7 +145,7 @@ export class LeaderQueue {
     return { ...this.status, oldestMs: Math.max(0, this.#leader.context.clock.wallMs() - sinceMs) };
   }
 
-  get info(): LeaderJobInfo {
+  get jobInfo(): LeaderJobInfo {
     const { keyOrder, progress } = this.dispatcher;
     return {
       lockLeftMs: (token) => Math.round(this.#locks.leftMs(token) ?? 0),

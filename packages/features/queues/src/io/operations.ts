@@ -47,14 +47,14 @@ export class Operations {
   async peek(request: PeekRequest): Promise<PeekedJobs> {
     checkSelection(request);
     await this.#catchUp();
-    const { draft, info } = this.#queue;
+    const { draft, jobInfo } = this.#queue;
     const maxJobs = Math.min(request.maxJobs, draft.limits.stepJobsMax);
     const filter = { ...request, endOffset: this.#endOffsetOf(request) };
     const jobs: JobView[] = [];
     let nextOffset: number | undefined = request.fromOffset ?? 0;
     for (;;) {
       const step = select(draft, { ...filter, fromOffset: nextOffset }, maxJobs - jobs.length);
-      for (const run of step.runs) jobs.push(...viewsOf(draft.state, run, info));
+      for (const run of step.runs) jobs.push(...viewsOf(draft.state, run, jobInfo));
       nextOffset = step.nextOffset;
       if (nextOffset === undefined || jobs.length >= maxJobs) break;
       await this.#commit();

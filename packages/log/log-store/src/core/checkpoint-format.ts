@@ -97,7 +97,7 @@ export function copyKey(group: number): string {
   return `${PREFIX}copy/${String(group).padStart(GROUP_DIGITS, "0")}`;
 }
 
-/** Key of a segment's facts. */
+/** Key of a segment's checkpoint. */
 export function segmentKey(group: number, baseIndex: number): string {
   const digits = String(baseIndex).padStart(INDEX_DIGITS, "0");
   return `${PREFIX}segment/${String(group).padStart(GROUP_DIGITS, "0")}/${digits}`;

@@ -6,7 +6,7 @@ export interface Placement {
   readonly segments: readonly SegmentInfo[];
   /** First index of the log. */
   readonly firstIndex: number;
-  /** Older facts hold up to this index. A truncation has lowered it; after a reset it is −1. */
+  /** Segments recorded earlier hold up to this index. A truncation lowers it, a reset to −1. */
   readonly keptIndex: number;
 }
 
@@ -20,7 +20,7 @@ export function placeSegments(
   for (const { segments, firstIndex, keptIndex } of placements) {
     list.length = list.findLastIndex(({ lastIndex }) => lastIndex <= keptIndex) + 1;
     for (const info of segments) {
-      // A checkpoint can be newer than a record's older facts, for example after retention.
+      // A checkpoint can be newer than a record's older segments, for example after retention.
       if (info.lastIndex <= (list.at(-1)?.lastIndex ?? firstIndex - 1)) continue;
       if (list.at(-1)?.baseIndex === info.baseIndex) list.pop();
       list.push(info);

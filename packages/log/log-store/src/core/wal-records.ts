@@ -23,7 +23,7 @@ import type { StoredMembership } from "./membership.ts";
 //   5 DROP        8   8  replica epoch
 //   6 MEMBERSHIP  8   4  length   12  the membership as JSON
 //   7 PLACED      8  40  the header of a frame whose payload is in its segment only
-//   8 SEGMENTS    8   4  count    12  for each synced segment: length u32, its facts as JSON
+//   8 SEGMENTS    8   4  count    12  for each synced segment: length u32, SegmentInfo as JSON
 const ENTRY = 1;
 const HARD_STATE = 2;
 const TRUNCATE = 3;

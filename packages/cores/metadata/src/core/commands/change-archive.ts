@@ -9,7 +9,7 @@ import type { CommandResult } from "./command-result.ts";
 
 const ENABLE = "remote.storage.enable";
 
-/** Changes the given facts of the cluster's archive. */
+/** Changes the given fields of the cluster's archive. */
 export const changeArchiveShape = shape.object({
   isConfigured: shape.optional(shape.flag),
   isDefault: shape.optional(shape.flag),

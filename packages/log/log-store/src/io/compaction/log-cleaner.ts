@@ -251,14 +251,14 @@ export class LogCleaner {
   }
 
   /**
-   * Recovery may take facts about newer segments from the WAL, which knows of no rewrite. Resolves
+   * Recovery may take the bounds of newer segments from the WAL, which knows of no rewrite. Resolves
    * with the commit index of the last checkpoint.
    */
   async #checkpointThrough({ segments }: RoundPlan): Promise<number> {
     const { writer } = this.#entry;
     const checkpointedIndex = (): number => writer.durableCheckpoint?.hardState.commit ?? 0;
     if ((segments.at(-1)?.lastIndex ?? 0) > checkpointedIndex()) {
-      writer.infoChanged();
+      writer.markForCheckpoint();
       await this.#store.checkpoint();
     }
     return checkpointedIndex();
@@ -343,6 +343,6 @@ export class LogCleaner {
     const { state, writer } = this.#entry;
     if (cleaning === state.cleaning) return;
     state.cleaning = cleaning;
-    writer.infoChanged();
+    writer.markForCheckpoint();
   }
 }

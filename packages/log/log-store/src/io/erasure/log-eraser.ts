@@ -75,7 +75,7 @@ export class LogEraser {
       const erasedOffset = Math.min(filteredOffset, state.filteredOffset);
       const cleanedMs = Math.floor(this.#store.settings.clock.wallMs());
       state.cleaning = { ...state.cleaning, erasedOffset, cleanedMs };
-      writer.infoChanged();
+      writer.markForCheckpoint();
     });
   }
 

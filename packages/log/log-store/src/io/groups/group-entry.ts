@@ -62,7 +62,7 @@ export function openGroupEntry(
     if (state.damage !== undefined) return;
     state.damage = reason;
     // The next checkpoint must store the damage, so that it survives a restart.
-    writer.infoChanged();
+    writer.markForCheckpoint();
     deps.handleDamage(descriptor.group, reason);
   };
   const writer = new GroupWriter({ descriptor, state, segments, durable: deps.durable, onDamage });

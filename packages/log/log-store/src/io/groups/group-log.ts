@@ -277,7 +277,7 @@ export class GroupLog {
     this.#isStartSet = true;
     if (offset <= this.#state.logStartOffset) return;
     this.#state.logStartOffset = offset;
-    this.#writer.infoChanged();
+    this.#writer.markForCheckpoint();
     this.removeDroppable();
   }
 
@@ -288,7 +288,7 @@ export class GroupLog {
   dropPrefix(index: number): void {
     if (index <= this.#state.droppableIndex) return;
     this.#state.droppableIndex = Math.min(index, this.lastIndex);
-    this.#writer.infoChanged();
+    this.#writer.markForCheckpoint();
     this.removeDroppable();
   }
 
@@ -330,7 +330,7 @@ export class GroupLog {
     this.#writer.detachPrefix(last.lastIndex + 1, last.nextOffset);
   }
 
-  /** Facts about each segment, oldest first, for retention by time and size. */
+  /** A summary of each segment, oldest first, for retention by time and size. */
   segments(): readonly SegmentInfo[] {
     return this.#segments.list.map((segment) => segment.info);
   }

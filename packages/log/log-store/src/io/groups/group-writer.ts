@@ -57,7 +57,7 @@ export class GroupWriter {
   /** Replaces `#dirtyFrom` once the checkpoint in progress is durable. */
   #dirtyAfter: number | undefined;
   /** State that only checkpoints store, such as the log start, changed since the last one. */
-  #hasNewInfo = false;
+  #isMarkedForCheckpoint = false;
   #unsyncedBytes = 0;
   /** A flush failed on a full disk: the segments may hold frames above `#flushedShape`. */
   #hasLeftovers = false;
@@ -103,7 +103,7 @@ export class GroupWriter {
   }
 
   get needsCheckpoint(): boolean {
-    return this.#dirtyFrom !== undefined || this.#hasNewInfo;
+    return this.#dirtyFrom !== undefined || this.#isMarkedForCheckpoint;
   }
 
   /** Whether the next checkpoint removes files, or seals one so that it can be removed. */
@@ -117,9 +117,9 @@ export class GroupWriter {
     this.#dirtyAfter ??= batch;
   }
 
-  /** Facts that are not in the WAL changed: log start, damage. */
-  infoChanged(): void {
-    this.#hasNewInfo = true;
+  /** Call it when state that only a checkpoint stores has changed, such as log start or damage. */
+  markForCheckpoint(): void {
+    this.#isMarkedForCheckpoint = true;
   }
 
   /** Writes all changes that are durable in the WAL to the segments, without a sync. */
@@ -269,7 +269,7 @@ export class GroupWriter {
       const outcome = await this.#flush(batch);
       if (outcome === "full") return "full";
       this.#dirtyAfter = this.#state.oldestPendingBatch ?? this.#dirtyAfter;
-      this.#hasNewInfo = false;
+      this.#isMarkedForCheckpoint = false;
       this.#awaitingRemoval = this.#detached;
       this.#detached = [];
       const checkpoint = this.#checkpoint(batch, hardState);
@@ -322,7 +322,7 @@ export class GroupWriter {
     this.#detached.push(...this.#segments.detachPrefix(first));
     this.#flushedShape.truncatePrefix(first, firstOffset);
     this.#state.truncatePrefix(first, firstOffset);
-    this.#hasNewInfo = true;
+    this.#isMarkedForCheckpoint = true;
   }
 
   /** Ends the newest file at its last frame, so that the next start goes on writing to it. */
@@ -339,14 +339,14 @@ export class GroupWriter {
 
   /** Seals the newest segment with the next flush or checkpoint, before it takes more frames. */
   sealSoon(): void {
-    this.#isSealDue = this.#hasNewInfo = true;
+    this.#isSealDue = this.#isMarkedForCheckpoint = true;
   }
 
   async #seal(): Promise<void> {
     this.#isSealDue = this.#staged !== undefined;
     if (this.#isSealDue) return;
     if (this.#hasLeftovers || this.#segments.list.at(-1)?.isEmpty !== false) return;
-    this.#hasNewInfo = true;
+    this.#isMarkedForCheckpoint = true;
     await this.#segments.sealNewest();
   }
 
@@ -358,7 +358,7 @@ export class GroupWriter {
     return this.#run(() => {
       const replaced = replace();
       this.#detached.push(...replaced);
-      this.#hasNewInfo = true;
+      this.#isMarkedForCheckpoint = true;
       return Promise.resolve(replaced.length > 0);
     });
   }

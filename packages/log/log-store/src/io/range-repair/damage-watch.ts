@@ -153,7 +153,7 @@ export class DamageWatch {
     while (!this.#isGone(segment)) {
       const { generation } = state;
       const [result] = await Promise.allSettled([this.#scan(segment, this.whileOpen)]);
-      // A cut changes the file first, and the facts only when it ends.
+      // A cut changes the file first, and `segment.info` only when it ends.
       await writer.drained();
       if (this.#isGone(segment)) break;
       if (result.status === "rejected") {
@@ -209,7 +209,7 @@ export class DamageWatch {
     const isCovered = (): boolean => index <= (writer.durableCheckpoint?.hardState.commit ?? 0);
     if (!isCovered() && index <= state.hardState.commit) {
       await this.whileOpen(0);
-      writer.infoChanged();
+      writer.markForCheckpoint();
       await store.checkpoint();
     }
     return isCovered();
@@ -220,14 +220,14 @@ export class DamageWatch {
     const isNew = salvageIndex?.holes.length !== segment.salvageIndex?.holes.length;
     segment.salvageIndex = salvageIndex;
     if (salvageIndex === undefined) {
-      if (state.damagedSegments.delete(segment.info.baseIndex)) writer.infoChanged();
+      if (state.damagedSegments.delete(segment.info.baseIndex)) writer.markForCheckpoint();
       return "intact";
     }
     this.#scannedMs = segments.context.clock.monotonicMs();
     state.damagedSegments.add(segment.info.baseIndex);
     if (isNew) {
       this.#isStuck = false;
-      writer.infoChanged();
+      writer.markForCheckpoint();
       if (isPartition) store.onHoles(state.group);
       else store.settings.logger.warn({ file: segment.path }, REPLACED_BY_SNAPSHOT);
     }

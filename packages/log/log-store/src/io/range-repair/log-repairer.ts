@@ -212,7 +212,7 @@ export class LogRepairer {
   /** Why a segment cannot be rewritten now. */
   async #obstacleTo({ info }: SalvageIndex, patches: readonly Patch[]) {
     const { damage, segments } = this.#entry;
-    // Recovery may take facts about newer segments from the WAL, which knows of no rewrite.
+    // Recovery may take the bounds of newer segments from the WAL, which knows of no rewrite.
     if (!(await damage.checkpointThrough(info.lastIndex))) {
       return "the segment's last entries are not committed yet";
     }
@@ -235,7 +235,7 @@ export class LogRepairer {
       state.erasureSetbacks++;
     }
     if (state.cleaning.erasedOffset === undefined) return undefined;
-    writer.infoChanged();
+    writer.markForCheckpoint();
     await this.#store.checkpoint();
     const stored = writer.durableCheckpoint?.cleaning?.erasedOffset ?? 0;
     return stored <= erasedOffset ? undefined : NO_ROOM;

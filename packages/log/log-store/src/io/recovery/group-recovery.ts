@@ -71,7 +71,7 @@ export async function cutGroup(
     hardState: plan.hardState,
   };
   const entry = openGroupEntry(deps, start, segments, context);
-  entry.writer.infoChanged();
+  entry.writer.markForCheckpoint();
   return { entry, runs: plan.runs };
 }
 

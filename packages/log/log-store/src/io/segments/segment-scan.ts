@@ -64,7 +64,7 @@ export function lacksTime(frame: Frame): boolean {
   return frame.kind === "data" && lacksMaxTimestamp(frame.payload);
 }
 
-/** The facts of a segment after an append. `visit` gets each frame with its byte position. */
+/** A segment's `info` after an append. `visit` gets each frame with its byte position. */
 export function infoWith(
   info: SegmentInfo,
   frames: readonly Frame[],

@@ -18,7 +18,7 @@ const WRITE_BYTES_MAX = 8 * 1024 * 1024;
 export class SegmentSet {
   readonly #context: SegmentContext;
   #segments: Segment[];
-  /** Segments whose facts (bounds and size) changed since the last `takeChanges`. */
+  /** Segments whose bounds or size changed since the last `takeChanges`. */
   readonly #changed = new Set<Segment>();
   /** Base indexes of the segments that were removed since the last `takeChanges`. */
   readonly #removed = new Set<number>();
@@ -323,7 +323,7 @@ export class SegmentSet {
     }
   }
 
-  /** Has the next checkpoint replace `stored`, the facts of the last one, where they differ. */
+  /** Has the next checkpoint replace `stored`, the segments of the last one, where they differ. */
   supersede(stored: readonly SegmentInfo[]): void {
     const outdated = new Set(stored);
     for (const segment of this.#segments) {
@@ -333,7 +333,7 @@ export class SegmentSet {
   }
 
   /**
-   * Changes since the last call, for the key-value store: facts to put and base indexes to delete.
+   * Changes since the last call, for the key-value store: segments to put and base indexes to delete.
    */
   takeChanges(): { readonly put: readonly SegmentInfo[]; readonly removed: readonly number[] } {
     const put = [...this.#changed].map((segment) => segment.info);

@@ -36,7 +36,7 @@ const SCAN_BLOCK_BYTES = 256 * 1024;
 export type Caching = "cached" | "uncached";
 
 interface Reading extends Pick<ScanRange, "blockBytes" | "kept" | "readerChecks" | "isLookup"> {
-  /** The file's real size, which after a crash may be below `facts.sizeBytes`. */
+  /** The file's real size, which after a crash may be below `info.sizeBytes`. */
   readonly fileBytes?: number;
 }
 
@@ -49,7 +49,7 @@ interface ScanStart {
 /**
  * One file of frames (Raft entries), with a sparse index whose rows give their positions. Only the
  * newest segment grows, at its end. A cut seals a segment against appends, so a row stays right
- * while it points inside the file. `facts` is what a checkpoint stores about the segment.
+ * while it points inside the file. `info` is what a checkpoint stores about the segment.
  *
  * Invariants: frames [baseIndex, lastIndex] are in [SEGMENT_HEADER_BYTES, sizeBytes). Bytes above
  * that are not part of the segment.
@@ -126,7 +126,7 @@ export class Segment {
   }
 
   /**
-   * Verifies the file's header against `facts`; returns the file's size. Rejects with
+   * Verifies the file's header against `info`; returns the file's size. Rejects with
    * STORAGE_DAMAGED, or with UNSUPPORTED_VERSION when a later release wrote it.
    */
   async verify(): Promise<number> {
@@ -166,7 +166,7 @@ export class Segment {
     );
   }
 
-  /** Adds the staged frames to facts and index. */
+  /** Adds the staged frames to `info` and the index. */
   extend(frames: readonly Frame[]): void {
     this.#info = infoWith(this.#info, frames, (frame, position, maxTimestampBefore) =>
       this.#index.noteFrame(frame, position, maxTimestampBefore),
@@ -188,7 +188,7 @@ export class Segment {
   /**
    * Removes the frames at `from` and above from the file and seals the segment; returns the offset
    * at which `from` began. Rejects with STORAGE_DAMAGED when earlier frames are missing.
-   * `fileBytes` is the file's real size, which after a crash may differ from `facts.sizeBytes`.
+   * `fileBytes` is the file's real size, which after a crash may differ from `info.sizeBytes`.
    */
   async cut(from: number, fileBytes: number): Promise<number> {
     const info = this.#info;

@@ -31,7 +31,7 @@ export interface StoredCheckpoints {
    * Partial copies: logs that are still being copied from another broker, and are not in `groups`.
    */
   readonly copies: ReadonlyMap<number, GroupCheckpoint>;
-  /** The checkpoints ("facts") of each group's segments, ascending by base index. */
+  /** The checkpoints of each group's segments, ascending by base index. */
   readonly segments: ReadonlyMap<number, readonly SegmentInfo[]>;
 }
 
@@ -112,7 +112,7 @@ export function putCopy(checkpoint: GroupCheckpoint): KeyValueChange {
   return { type: "put", key, value: encodeCheckpoint(checkpoint) };
 }
 
-/** The change that stores a segment's facts. */
+/** The change that stores a segment's checkpoint. */
 export function putSegment(group: number, info: SegmentInfo): KeyValueChange {
   return { type: "put", key: segmentKey(group, info.baseIndex), value: encodeCheckpoint(info) };
 }
