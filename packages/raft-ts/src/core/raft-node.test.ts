@@ -50,7 +50,7 @@ describe("proposals", () => {
     expect(leader.propose(small).accepted).toBe(true);
   });
 
-  it("of one turn leave in one message per follower", () => {
+  it("of one Ready leave in one message per follower", () => {
     const group = new TestGroup(3);
     const leader = group.elect(1);
     for (let i = 0; i < 5; i++) leader.propose(small);

@@ -90,7 +90,7 @@ export class ClassicHarness {
     this.#held = [];
   }
 
-  /** Lets time pass, with every deadline in its turn. */
+  /** Lets time pass, and handles the deadlines in their order. */
   advance(durationMs: number): void {
     const endMs = this.nowMs + durationMs;
     for (;;) {

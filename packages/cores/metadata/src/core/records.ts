@@ -129,9 +129,9 @@ export const metadataRecordShape = shape.tagged({
   }),
   "key-index-build-changed": shape.exact({ topicId: topicIdShape, build: keyIndexBuildShape }),
   "archive-changed": shape.exact({ archive: clusterArchiveShape }),
-  /** `turn` is the number of the topic's next archive. */
+  /** `turn` is the generation of the topic's next archive. */
   "topic-archive-ended": shape.exact({ topicId: topicIdShape, turn: shape.integer(1) }),
-  /** The topic's archive continues in another store, with the number `turn`. */
+  /** The topic's archive continues in another store, as generation `turn`. */
   "topic-archive-lost": shape.exact({ topicId: topicIdShape, turn: shape.integer(1) }),
   "deleted-archive-noted": shape.exact({ deleted: deletedArchiveShape }),
   "deleted-archive-emptied": shape.exact({ topicId: topicIdShape }),

@@ -54,7 +54,7 @@ export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
 
 function* topicRecordsOf(image: TopicImage): Iterable<MetadataRecord> {
   const {
-    archiveGeneration: turn,
+    archiveGeneration,
     firstArchiveGeneration: first,
     keyIndexBuild: build,
     ...withQueues
@@ -66,7 +66,9 @@ function* topicRecordsOf(image: TopicImage): Iterable<MetadataRecord> {
   yield* scheduleRecordsOf(image);
   if (build !== undefined) yield { type: "key-index-build-changed", topicId, build };
   if (first !== undefined) yield { type: "topic-archive-lost", topicId, turn: first };
-  if (turn !== undefined) yield { type: "topic-archive-ended", topicId, turn };
+  if (archiveGeneration !== undefined) {
+    yield { type: "topic-archive-ended", topicId, turn: archiveGeneration };
+  }
 }
 
 /** The stored forms of metadata records and images. */

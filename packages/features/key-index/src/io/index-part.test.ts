@@ -148,7 +148,7 @@ describe("reading a key", () => {
 
     let shorter: unknown;
     void index.read("b").then(({ offsets }) => (shorter = offsets));
-    for (let turn = 0; turn < 4; turn++) {
+    for (let round = 0; round < 4; round++) {
       await index.settle();
       stalled.shift()?.();
     }

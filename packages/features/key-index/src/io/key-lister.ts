@@ -75,7 +75,7 @@ export class KeyLister {
     const countMax = this.#options.limits?.listedOffsets ?? INDEX_LIMITS.listedOffsets;
     const query = { span: { fromOffset: log.logStartOffset, endOffset }, beforeOffset, countMax };
     const isInUse = (): boolean => !this.#index.isClosing;
-    // The index may have closed while the pass waited for its turn, and no longer holds its runs.
+    // The index may have closed while the pass waited for another, and no longer holds its runs.
     if (!isInUse()) throw indexNotReady(name);
     const offsets = await this.#index.store
       .findRevisions(query, isInUse)
@@ -92,7 +92,7 @@ export class KeyLister {
     while (count < offsets.length && this.#readBytes < READ_BYTES_MAX) {
       const wantedCount = prefix.length === 0 ? maxKeys - this.#keys.length : Infinity;
       const rest = offsets.subarray(count, count + wantedCount);
-      const read = await this.#readInTurn(rest);
+      const read = await this.#readStep(rest);
       if (read === undefined) break;
       this.#readBytes += read.sizeBytes;
       // A record that was deleted or erased since the pass is missing here.
@@ -107,7 +107,7 @@ export class KeyLister {
     return count;
   }
 
-  #readInTurn(rest: Float64Array) {
+  #readStep(rest: Float64Array) {
     const { readScheduler, inflate } = this.#options;
     const { state, clock } = this.#context;
     const offsets = Array.from(rest.subarray(0, STEP_OFFSETS_MAX));

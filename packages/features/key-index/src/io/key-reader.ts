@@ -10,7 +10,7 @@ import type { ReplicaIndex } from "./replica-index.ts";
 
 /** Most keys have fewer records than this, so one search of all runs finds all of them. */
 const RECENT_POSTINGS_MAX = 256;
-/** A read of so few records needs no turn. */
+/** A read of so few records needs no slot of the `ReadScheduler`. */
 const SHORT_RECORDS_MAX = 16;
 
 /** One read of a key's records. Its end offset must be committed and indexed. */
@@ -53,9 +53,9 @@ export class KeyReader {
     const hasNewest = span.endOffset === endOffset && recent.length > 0;
     const [newest] = hasNewest ? recent : await this.#find(this.#readableSpan, 1);
     const isLong = recent.length === RECENT_POSTINGS_MAX && maxRecords > SHORT_RECORDS_MAX;
-    // A read that gets no turn returns one record.
+    // A read that gets no slot returns one record.
     const { offsets, tombstone } =
-      (isLong ? await this.#inTurn(maxRecords, () => this.#search(span, maxRecords)) : undefined) ??
+      (isLong ? await this.#inSlot(maxRecords, () => this.#search(span, maxRecords)) : undefined) ??
       (await this.#search(span, isLong ? 1 : maxRecords));
     const { records, count } = await this.#readRecords(offsets.page);
     const nextOffset = offsets.page[count] ?? offsets.next;
@@ -111,8 +111,8 @@ export class KeyReader {
     while (count < offsets.length && sizeBytes < maxBytes && (count === 0 || !this.#isOver())) {
       const leftCount = offsets.length - count;
       if (leftCount <= SHORT_RECORDS_MAX) await step();
-      else if ((await this.#inTurn(leftCount, step)) === undefined) {
-        // A reader that gets no turn must still advance, or it would ask for this page for ever.
+      else if ((await this.#inSlot(leftCount, step)) === undefined) {
+        // A reader that gets no slot must still advance, or it would ask for this page for ever.
         if (count === 0) return await this.#readRecords(offsets.slice(0, 1));
         break;
       }
@@ -120,8 +120,8 @@ export class KeyReader {
     return { records, count };
   }
 
-  /** Resolves with undefined, and does not run `step`, if the read is over before its turn. */
-  async #inTurn<T>(recordCount: number, step: () => Promise<T>): Promise<T | undefined> {
+  /** Resolves with undefined, and does not run `step`, if the read is over before it gets a slot. */
+  async #inSlot<T>(recordCount: number, step: () => Promise<T>): Promise<T | undefined> {
     if (this.#isOver()) return undefined;
     const waitMs = this.#deadlineMs - this.#clock.monotonicMs();
     return await this.#options.readScheduler.run(recordCount, waitMs, async () =>

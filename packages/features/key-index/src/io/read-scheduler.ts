@@ -10,7 +10,7 @@ interface Waiter {
 }
 
 /**
- * Lets a few long reads of a broker work at a time, each for one step. A free turn goes alternately
+ * Lets a few long reads of a broker work at a time, each for one step. A free slot goes alternately
  * to the read with the fewest records left, and to the one that has waited longest. So a shorter
  * read overtakes any number of longer ones, and those still advance.
  */
@@ -25,7 +25,7 @@ export class ReadScheduler {
     this.#timers = timers;
   }
 
-  /** Resolves with undefined, and does not run `step`, if no turn is free within `waitMs`. */
+  /** Resolves with undefined, and does not run `step`, if no slot is free within `waitMs`. */
   async run<T>(
     recordCount: number,
     waitMs: number,

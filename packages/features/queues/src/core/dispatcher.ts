@@ -234,7 +234,7 @@ export class Dispatcher {
   }
 
   #pickWithYielded(maxJobs: number): readonly JobRun[] {
-    this.#yielded.admitInTurn(maxJobs);
+    this.#yielded.admitByCredit(maxJobs);
     let picked = this.#pick(maxJobs);
     if (picked.length === 0 && this.#yielded.admit(maxJobs)) picked = this.#pick(maxJobs);
     this.#yielded.noteTaken(countOf(picked));

@@ -213,7 +213,7 @@ class ModelRun {
   #take({ maxJobs, start }: Extract<Step, { type: "take" }>): void {
     const yielded = [...this.#model].filter(([, { state }]) => state === "yielded");
     const lock = this.#dispatcher.take({ worker: "ann", maxJobs, lockMs: 100, start }, this.#nowMs);
-    // Whose turn it is among the yielded jobs is the leader's choice.
+    // Which of the yielded jobs goes next is the leader's choice.
     for (const [offset, job] of yielded) {
       if (this.#draft.state.jobs.runOf(offset)?.state !== "yielded") job.state = "waiting";
     }

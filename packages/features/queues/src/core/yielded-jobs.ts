@@ -19,7 +19,7 @@ export class YieldedJobs {
   }
 
   /** Makes as many yielded jobs waiting again as the credit allows. */
-  admitInTurn(maxJobs: number): void {
+  admitByCredit(maxJobs: number): void {
     this.admit(Math.min(maxJobs, this.#credit));
   }
 

@@ -171,7 +171,7 @@ describe("a log store", () => {
     await fixture.appendData(group, 12, 200);
     expect(fixture.store.isOverloaded).toBe(true);
     isSlow = false;
-    for (let turn = 0; turn < 10; turn++) await fixture.time.advanceAsync(250);
+    for (let round = 0; round < 10; round++) await fixture.time.advanceAsync(250);
     expect(fixture.store.isOverloaded).toBe(false);
     const { pinnedBytes, tailCacheBytes } = fixture.store.stats();
     expect(pinnedBytes).toBe(0);

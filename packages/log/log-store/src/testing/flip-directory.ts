@@ -7,8 +7,8 @@ import { dataFrame, nextPlace, plainFrame } from "./frames.ts";
 import { MemoryFileSystem } from "./memory-file-system.ts";
 
 const GROUPS = [groupNumber(1), groupNumber(2)];
-const TURNS = 40;
-const CHECKPOINT_TURN = 15;
+const ROUNDS = 40;
+const CHECKPOINT_ROUND = 15;
 /** The mark of the last batch is written within this time. */
 const MARK_MS_MAX = 20;
 
@@ -42,17 +42,17 @@ export function openFlipStore(
 }
 
 /** Writes the next frame of both groups. */
-export async function writeFlipTurn(store: LogStore, turn: number): Promise<void> {
+export async function writeFlipRound(store: LogStore, round: number): Promise<void> {
   const writes = GROUPS.map((group) => {
     const log = store.view(group);
-    const place = nextPlace(log, 1 + Math.floor(turn / 20));
+    const place = nextPlace(log, 1 + Math.floor(round / 20));
     // Every third frame of the first group bypasses the WAL, its last one among them.
-    const isLarge = group === GROUPS[0] && turn % 3 === 0;
-    const value = new Uint8Array(isLarge ? 150 : 100).fill(turn);
-    const isPlain = turn % 10 === 0;
-    const frame: Frame = isPlain ? plainFrame(place, "noop") : dataFrame(place, value, [turn]);
+    const isLarge = group === GROUPS[0] && round % 3 === 0;
+    const value = new Uint8Array(isLarge ? 150 : 100).fill(round);
+    const isPlain = round % 10 === 0;
+    const frame: Frame = isPlain ? plainFrame(place, "noop") : dataFrame(place, value, [round]);
     // The commit hint lags behind the acknowledged frames, as usual.
-    const commit = Math.max(0, turn - 3);
+    const commit = Math.max(0, round - 3);
     return { group, frames: [frame], hardState: { term: place.term, vote: 3, commit } };
   });
   await new Promise<void>((resolve) => store.write(writes, resolve));
@@ -96,9 +96,9 @@ export async function makeFlipDirectory(
   for (const group of GROUPS) {
     await store.createGroup({ group, kind: "partition", replicaEpoch: 1 });
   }
-  for (let turn = 0; turn < TURNS; turn++) {
-    await writeFlipTurn(store, turn);
-    if (turn === CHECKPOINT_TURN) await store.checkpoint();
+  for (let round = 0; round < ROUNDS; round++) {
+    await writeFlipRound(store, round);
+    if (round === CHECKPOINT_ROUND) await store.checkpoint();
   }
   const expected = await flipContents(store);
   if (ending === "closed") await store.close();

@@ -10,7 +10,7 @@ export class CallSlots {
   /** An abort removes a call that waits. One that runs keeps its slot until it ends. */
   async run<T>(signal: AbortSignal, call: () => Promise<T>): Promise<T> {
     if (this.#freeCount > 0) this.#freeCount--;
-    else await this.#turn(signal);
+    else await this.#waitForSlot(signal);
     try {
       return await call();
     } finally {
@@ -20,7 +20,7 @@ export class CallSlots {
     }
   }
 
-  #turn(signal: AbortSignal): Promise<void> {
+  #waitForSlot(signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       const begin = (): void => {
         this.#waiting.delete(begin);

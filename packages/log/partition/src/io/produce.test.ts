@@ -395,7 +395,7 @@ describe("a call that waits for room", () => {
     ]);
   });
 
-  it("has its condition checked when its turn comes", async () => {
+  it("has its condition checked when it is next in line", async () => {
     const { replica, raft, time } = await openLeader();
     raft.refusal = "overloaded";
     const calls = [0, 0].map((expectedOffset) =>

@@ -13,7 +13,7 @@ function addRead(queue: FetchQueue, group: number, begun: number[]): void {
   queue.add({ group: groupNumber(group), view: view as LogView, want, ...ignore });
 }
 
-test("the controller's log is read while partitions wait for their turn", () => {
+test("the controller's log is read while partitions wait in the queue", () => {
   const queue = new FetchQueue(1, NO_TIMERS);
   const begun: number[] = [];
   for (const group of [1, 2, 0]) addRead(queue, group, begun);

@@ -59,7 +59,7 @@ export class HostedGroup implements RaftGroup {
   readonly #applier: Applier;
   #steps: MemberSteps | undefined;
   #collected: CollectedWork | undefined;
-  /** The listener is storing a leader's snapshot; `#turn` waits until it is done. */
+  /** The listener is storing a leader's snapshot; `#collected` waits until it is done. */
   #isInstalling = false;
   #failure: string | undefined;
   #role: RoleName = "follower";

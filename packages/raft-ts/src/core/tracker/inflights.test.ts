@@ -42,7 +42,7 @@ describe("the window of messages in flight", () => {
     expect(window.isFull).toBe(true);
   });
 
-  it("behaves like a list, however often its ring turns", () => {
+  it("behaves like a list, however often its ring wraps around", () => {
     const command = fc.oneof(
       fc.record({ add: fc.integer({ min: 1, max: 3 }), bytes: fc.nat({ max: 40 }) }),
       fc.record({ free: fc.nat({ max: 6 }) }),

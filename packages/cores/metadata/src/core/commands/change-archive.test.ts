@@ -29,7 +29,7 @@ test("the default is written into new topics", () => {
   expect(clusterWith({ isDefault: false }).orders().config).toEqual({});
 });
 
-test("turning it off needs consent, and begins a turn that a snapshot keeps", () => {
+test("turning it off needs consent, and begins a generation that a snapshot keeps", () => {
   const { cluster, alter, orders } = clusterWith({ isDefault: true });
   expect(() => alter({ "remote.storage.enable": "false" })).toThrow("deletes all its archived");
   alter(OFF);

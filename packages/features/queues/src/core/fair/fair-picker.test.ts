@@ -58,7 +58,7 @@ class ModelKey {
 class Model {
   keys: ModelKey[] = [];
   /** Changes while the index is being built decide in which order it meets the keys. */
-  knowsTurns = true;
+  knowsOrder = true;
   #lastServed: ModelKey | undefined;
 
   see(jobs: readonly JobRun[]) {
@@ -74,7 +74,7 @@ class Model {
     this.keys.sort((a, b) => Number(a === this.#lastServed) - Number(b === this.#lastServed));
     const ready = this.keys.filter((key) => key.next !== undefined && key.locked < limit);
     const fewest = ready.filter((key) => ready.every(({ locked }) => key.locked <= locked));
-    return this.knowsTurns ? fewest.slice(0, 1) : fewest;
+    return this.knowsOrder ? fewest.slice(0, 1) : fewest;
   }
 
   serve(offset: number, limit?: number) {
@@ -105,7 +105,7 @@ class World {
   step() {
     const roll = this.#below(200);
     const { set, state } = this.#draft;
-    if (!this.#picker.isIndexed) this.#model.knowsTurns = false;
+    if (!this.#picker.isIndexed) this.#model.knowsOrder = false;
     if (roll < 16) this.#add();
     else if (roll < 70) this.#take(1 + this.#below(8));
     else if (roll < 175) this.#settle();

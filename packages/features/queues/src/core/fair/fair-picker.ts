@@ -4,7 +4,7 @@ import { isAtLastAttempt, OVERTAKINGS_MAX } from "../job-picker.ts";
 import { ascending, endOf, type JobRun, sliceOf } from "../job-run.ts";
 import { isFullOfFailures, type QueueDraft } from "../queue-draft.ts";
 import { KeyBacklogs } from "./key-backlogs.ts";
-import { type KeyLoad, type KeyTurn, KeyRotation } from "./key-rotation.ts";
+import { type KeyLoad, type KeyPlace, KeyRotation } from "./key-rotation.ts";
 
 /** What decides between the lanes of a key. */
 interface BacklogHistory {
@@ -26,12 +26,12 @@ export interface SampledKey extends KeyLoad {
 /**
  * Chooses the jobs of a queue that is fair by key. Only the leader has this index. It is built from
  * the table, whose locks are replicated, so a key's limit holds across elections. Keys are 32-bit
- * hashes, and two keys that collide share their turns and their limit.
+ * hashes, and two keys that collide share their place in the rotation and their limit.
  */
 export class FairPicker {
   readonly #draft: QueueDraft;
   #backlogs = new KeyBacklogs();
-  #turns = new KeyRotation();
+  #rotation = new KeyRotation();
   /** Only keys with several priorities or with yielded jobs have an entry. */
   readonly #histories = new Map<number, BacklogHistory>();
   /** The keys whose next job gets a take of its own. */
@@ -61,7 +61,7 @@ export class FairPicker {
 
   /** The keys whose jobs wait because of the limit. */
   get limitedKeys(): ReadonlySet<number> {
-    return this.#turns.withLocked(this.#limit);
+    return this.#rotation.withLocked(this.#limit);
   }
 
   /** Builds the index in steps, because blocking for a large table could cost the leadership. */
@@ -80,7 +80,7 @@ export class FairPicker {
   postponeBelow(offset: number): void {
     this.#postponedBelow = offset;
     this.#backlogs = new KeyBacklogs();
-    this.#turns = new KeyRotation();
+    this.#rotation = new KeyRotation();
     this.#histories.clear();
     this.#crowdedOut.clear();
     this.#indexedTo = 0;
@@ -92,7 +92,7 @@ export class FairPicker {
     const draft = this.#draft;
     const maySplit = !isFullOfFailures(draft);
     const picked: JobRun[] = [];
-    let skipped: KeyTurn | undefined;
+    let skipped: KeyPlace | undefined;
     for (let left = maxJobs, key; left > 0 && (key = this.#nextKey(skipped)) !== undefined; ) {
       const next = this.#nextOf(key.keyHash, maySplit);
       if (next === undefined) {
@@ -134,7 +134,7 @@ export class FairPicker {
     for (const run of this.#draft.state.jobs.runs(["locked"])) {
       if (!locked.has(run.keyHash)) locked.set(run.keyHash, run.offset);
     }
-    return this.#turns.busiest(maxKeys).map((load) => {
+    return this.#rotation.busiest(maxKeys).map((load) => {
       const { keyHash } = load;
       const offset = locked.get(keyHash) ?? this.#nextOf(keyHash, true)?.offset;
       const isAtLimit = load.locked >= this.#limit;
@@ -146,8 +146,8 @@ export class FairPicker {
     return this.#draft.definition.maxRunningPerKey ?? Infinity;
   }
 
-  #nextKey(after?: KeyTurn): KeyTurn | undefined {
-    const [key, limit] = [this.#turns.next(after), this.#limit];
+  #nextKey(after?: KeyPlace): KeyPlace | undefined {
+    const [key, limit] = [this.#rotation.next(after), this.#limit];
     return key !== undefined && key.lockedCount < limit ? key : undefined;
   }
 
@@ -174,7 +174,7 @@ export class FairPicker {
   #serve(job: JobRun, history: BacklogHistory): void {
     const { keyHash } = job;
     this.#backlogs.remove(job);
-    this.#turns.serve(keyHash);
+    this.#rotation.serve(keyHash);
     this.#crowdedOut.delete(keyHash);
     if (history.overtakingCount + history.nextYielded === 0) this.#histories.delete(keyHash);
     else this.#histories.set(keyHash, history);
@@ -191,7 +191,7 @@ export class FairPicker {
 
   #count({ keyHash, state }: JobRun, jobCount: number): void {
     const lockedCount = state === "locked" ? jobCount : 0;
-    if (this.#turns.count(keyHash, jobCount - lockedCount, lockedCount)) return;
+    if (this.#rotation.count(keyHash, jobCount - lockedCount, lockedCount)) return;
     this.#histories.delete(keyHash);
     this.#crowdedOut.delete(keyHash);
   }

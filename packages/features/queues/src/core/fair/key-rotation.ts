@@ -1,15 +1,16 @@
 import { PagedRows } from "./paged-rows.ts";
 
-const KEY = { hash: 0, waiting: 1, locked: 2, turn: 3 };
-const LINE = { locked: 0, turn: 1, hash: 2 };
-/** The turn of the key that was served last, so that keys which arrive after that go before it. */
-const LAST_TURN = 2 ** 52;
+const KEY = { hash: 0, waiting: 1, locked: 2, ticket: 3 };
+const LINE = { locked: 0, ticket: 1, hash: 2 };
+/** The ticket of the key that was served last, so that keys which arrive later go before it. */
+const LAST_TICKET = 2 ** 52;
 
 /** A key's place among those that have waiting jobs. */
-export interface KeyTurn {
+export interface KeyPlace {
   readonly keyHash: number;
   readonly lockedCount: number;
-  readonly turn: number;
+  /** Among keys with equally many locked jobs, the lowest ticket goes first. */
+  readonly ticket: number;
 }
 
 /** How many jobs a key has. */
@@ -28,42 +29,42 @@ export class KeyRotation {
   readonly #keys = new PagedRows(4);
   /** The keys that have waiting jobs, in their order. */
   readonly #line = new PagedRows(3);
-  #turnCount = 0;
+  #ticketCount = 0;
   #lastServed: number | undefined;
 
-  /** The key whose turn it is, or the one that follows `after`. */
-  next(after?: KeyTurn): KeyTurn | undefined {
+  /** The first key in line, or the one that follows `after`. */
+  next(after?: KeyPlace): KeyPlace | undefined {
     const line = this.#line;
-    if (!line.seek(after?.lockedCount ?? 0, (after?.turn ?? 0) + 1)) return undefined;
-    const [lockedCount, turn] = [line.get(LINE.locked), line.get(LINE.turn)];
-    return { keyHash: line.get(LINE.hash), lockedCount, turn };
+    if (!line.seek(after?.lockedCount ?? 0, (after?.ticket ?? 0) + 1)) return undefined;
+    const [lockedCount, ticket] = [line.get(LINE.locked), line.get(LINE.ticket)];
+    return { keyHash: line.get(LINE.hash), lockedCount, ticket };
   }
 
   /** Counts one of the key's waiting jobs as locked, and sends the key to the back. */
   serve(keyHash: number): void {
     const last = this.#lastServed;
-    if (last !== undefined && last !== keyHash) this.count(last, 0, 0, ++this.#turnCount);
+    if (last !== undefined && last !== keyHash) this.count(last, 0, 0, ++this.#ticketCount);
     this.#lastServed = keyHash;
-    this.count(keyHash, -1, 1, LAST_TURN);
+    this.count(keyHash, -1, 1, LAST_TICKET);
   }
 
   /** Adds to a key's counts. Returns whether it still has jobs. */
-  count(keyHash: number, addedWaiting: number, addedLocked: number, newTurn?: number): boolean {
+  count(keyHash: number, addedWaiting: number, addedLocked: number, newTicket?: number): boolean {
     const [keys, line] = [this.#keys, this.#line];
     const isKnown = keys.seek(keyHash, 0) && keys.get(KEY.hash) === keyHash;
-    if (!isKnown) keys.insert([keyHash, 0, 0, ++this.#turnCount]);
+    if (!isKnown) keys.insert([keyHash, 0, 0, ++this.#ticketCount]);
     const waiting = keys.get(KEY.waiting) + addedWaiting;
     const locked = keys.get(KEY.locked) + addedLocked;
-    const turn = newTurn ?? keys.get(KEY.turn);
+    const ticket = newTicket ?? keys.get(KEY.ticket);
     const wasInLine = keys.get(KEY.waiting) > 0;
-    const keepsPlace = wasInLine && waiting > 0 && addedLocked === 0 && newTurn === undefined;
+    const keepsPlace = wasInLine && waiting > 0 && addedLocked === 0 && newTicket === undefined;
     if (!keepsPlace) {
-      if (wasInLine && line.seek(keys.get(KEY.locked), keys.get(KEY.turn))) line.remove();
-      if (waiting > 0) line.insert([locked, turn, keyHash]);
+      if (wasInLine && line.seek(keys.get(KEY.locked), keys.get(KEY.ticket))) line.remove();
+      if (waiting > 0) line.insert([locked, ticket, keyHash]);
     }
     keys.set(KEY.waiting, waiting);
     keys.set(KEY.locked, locked);
-    keys.set(KEY.turn, turn);
+    keys.set(KEY.ticket, ticket);
     if (waiting + locked > 0) return true;
     keys.remove();
     if (keyHash === this.#lastServed) this.#lastServed = undefined;

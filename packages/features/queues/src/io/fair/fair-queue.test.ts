@@ -74,7 +74,7 @@ it("holds all keys when a worker holds the queue", async () => {
   expect(offsetsOf(await queue.take())).toEqual([2, 0]);
 });
 
-it("gives no turn to the jobs of an aborted transaction", async () => {
+it("does not count the jobs of an aborted transaction in the rotation", async () => {
   const queue = await QueueHarness.open(ONE_EACH);
   await queue.addIn(0, jobs("ac"));
   await queue.addIn(1, jobs("aab"));

@@ -60,7 +60,7 @@ async function openSchedule() {
   };
   const committed = async <T>(call?: Promise<T>) => {
     call?.catch(() => {});
-    for (let turn = 0; turn < 4; turn++) {
+    for (let round = 0; round < 4; round++) {
       await time.advanceAsync(0);
       raft.commit();
     }

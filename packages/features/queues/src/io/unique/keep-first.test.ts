@@ -10,7 +10,7 @@ it.each<[string, (nowMs: number) => number]>([
   ["at the next full period", (nowMs) => (Math.floor(nowMs / 4_000) + 1) * 4_000],
   ["after a delay", (nowMs) => nowMs + 3_000],
   ["at once", (nowMs) => nowMs],
-])("every busy key gets its turn if its jobs are due %s", async (_when, dueMsAt) => {
+])("every busy key is served if its jobs are due %s", async (_when, dueMsAt) => {
   const queue = await openUnique({}, KEEP_FIRST);
   const runs = KEYS.map(() => 0);
   for (let step = 0; step < 60; step++) {
@@ -37,7 +37,7 @@ it("a job is dropped only if its key has one that is still to start", async () =
   expect(await drain(queue)).toEqual([2, 3, 5, 6]);
 });
 
-it("an unscanned record does not take the turn of a job", async () => {
+it("an unscanned record does not take the place of a job", async () => {
   const queue = await openUnique({}, KEEP_FIRST);
   await queue.add(keyed("a"));
   await queue.addIn(0, keyed("b"));

@@ -196,7 +196,7 @@ async function searchFirst(segment: Segment, offsets: readonly number[]): Promis
   return found;
 }
 
-/** Runs the steps, some ahead of their turn, until the request's limits are reached. */
+/** Runs the steps, some of them in advance, until the request's limits are reached. */
 async function gather(steps: readonly Step[], request: RecordRequest): Promise<RecordRead> {
   const { offsets, maxBytes, inflate, isOver } = request;
   const inOrder = <T>(items: readonly T[]) => (isDescending(offsets) ? items.toReversed() : items);

@@ -12,7 +12,7 @@ import {
   judgeFlip,
   makeFlipDirectory,
   openFlipStore,
-  writeFlipTurn,
+  writeFlipRound,
 } from "../../testing/flip-directory.ts";
 import type { MemoryFileSystem } from "../../testing/memory-file-system.ts";
 
@@ -20,7 +20,6 @@ const GROUPS = [groupNumber(1), groupNumber(2)];
 const BYTE_STRIDE = 151;
 
 const open = openFlipStore;
-const write = writeFlipTurn;
 const contents = flipContents;
 
 async function makeDirectory(ending: FlipEnding) {
@@ -88,7 +87,7 @@ describe("the end of the WAL", () => {
         image.damage(path, end - 60, new Uint8Array(30));
       }
     };
-    await write(store, 40);
+    await writeFlipRound(store, 40);
     if (image === undefined) throw new Error("no sync was seen");
     const recovered = await open(image, keyValue.image());
     expect(recovered.groups().map(({ state }) => state)).toEqual(["ready", "ready"]);

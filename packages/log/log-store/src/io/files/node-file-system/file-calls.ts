@@ -16,7 +16,7 @@ const KNOWN_CODES: readonly string[] = [
 
 /** A blocking call that took longer has waited for the disk. Such calls are faster in parallel. */
 const CACHED_CALL_MS_MAX = 0.25;
-/** Signals, and other brokers in the same process, wait at most this long for their turn. */
+/** Signals, and other brokers in the same process, wait at most this long for the event loop. */
 const BLOCKING_TURN_MS = 50;
 
 /** Maps Node's errors to the port's error codes. */
