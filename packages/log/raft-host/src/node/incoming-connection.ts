@@ -35,7 +35,7 @@ export interface HelloAnswer {
 export interface IncomingEvents {
   /** Returns the answer to a hello. `refusal` is the reason why the connection ends. */
   onHello(connection: IncomingConnection, lane: Lane, hello: PeerHello): HelloAnswer;
-  /** Takes the socket of a relay lane over, and answers its hello. `onClosed` is called first. */
+  /** Takes the socket of a relay tunnel over, and answers its hello. `onClosed` is called first. */
   onRelay(socket: Socket, hello: PeerHello, client: unknown): void;
   onMessage(from: BrokerId, lane: Lane, kind: PeerMessageKind, payload: Uint8Array): void;
   onClosed(connection: IncomingConnection): void;

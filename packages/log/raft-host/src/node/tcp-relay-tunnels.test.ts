@@ -31,7 +31,7 @@ async function startPair(isMember = true) {
   return [first!.link, second!.link] as const;
 }
 
-test("a lane carries the description of its client, and then any bytes", async () => {
+test("a tunnel carries the description of its client, and then any bytes", async () => {
   const [entry, target] = await startPair();
   target.relayTunnels.serve((client) => (socket: Socket) => {
     socket.write(JSON.stringify(client));
@@ -55,14 +55,14 @@ test("a refusal has the target's reason", async () => {
   await expect(entry.relayTunnels.open(SECOND, {})).rejects.toThrow("its listener is closed");
 });
 
-test("only members open and get lanes", async () => {
+test("only members open and get tunnels", async () => {
   const [stranger, member] = await startPair(false);
   for (const link of [stranger, member]) link.relayTunnels.serve(() => () => {});
   await expect(stranger.relayTunnels.open(SECOND, {})).rejects.toThrow(/not connected to broker 1/);
   await expect(member.relayTunnels.open(FIRST, {})).rejects.toThrow(/it is down/);
 });
 
-test("many lanes at once stay within the target's limit on handshakes", async () => {
+test("many tunnels at once stay within the target's limit on handshakes", async () => {
   const [entry, target] = await startPair();
   target.relayTunnels.serve(() => () => {});
   const opening = Array.from({ length: 100 }, () => entry.relayTunnels.open(SECOND, {}));

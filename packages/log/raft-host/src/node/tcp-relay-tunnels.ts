@@ -6,7 +6,7 @@ import { dialPeer } from "./dial-peer.ts";
 import { type ReadHandshake, readHandshake } from "./read-handshake.ts";
 import type { PeerTls, TcpLimits } from "./tcp-options.ts";
 
-/** Why a broker refuses a lane, or the function that takes its socket. */
+/** Why a broker refuses a tunnel, or the function that takes its socket. */
 type Admission = string | ((socket: Socket) => void);
 
 /** A member of the cluster whose control and bulk lanes are open. */
@@ -29,8 +29,8 @@ const DIALS_MAX = 8;
 
 /**
  * Connections between members that each carry the calls of one client, in the client's protocol.
- * Brokers below feature level 6 do not know them. A lane belongs to one run of a peer that is up,
- * so the checks of that peer's hello, and the pings on its control lane, cover the lane too.
+ * Brokers below feature level 6 do not know them. A tunnel belongs to one run of a peer that is up,
+ * so the checks of that peer's hello, and the pings on its control lane, cover the tunnel too.
  */
 export class TcpRelayTunnels {
   readonly #options: RelayTunnelsOptions;
@@ -46,12 +46,12 @@ export class TcpRelayTunnels {
     return this.#options.tls !== undefined;
   }
 
-  /** Sets what decides about the lanes that other brokers open. */
+  /** Sets what decides about the tunnels that other brokers open. */
   serve(admit: (client: unknown) => Admission): void {
     this.#admit = admit;
   }
 
-  /** Opens a lane, and describes its `client` as JSON. Rejects with BROKER_NOT_AVAILABLE. */
+  /** Opens a tunnel, and describes its `client` as JSON. Rejects with BROKER_NOT_AVAILABLE. */
   async open(to: BrokerId, client: object): Promise<Socket> {
     try {
       this.#livePeer(to);
@@ -61,7 +61,7 @@ export class TcpRelayTunnels {
     }
   }
 
-  /** Answers the hello of a lane that another broker has opened. */
+  /** Answers the hello of a tunnel that another broker has opened. */
   accept(socket: Socket, { brokerId, incarnation }: PeerHello, client: unknown): void {
     const isLive = this.#options.livePeer(brokerId)?.hello.incarnation === incarnation;
     const admission = isLive ? this.#admit(client) : `it is not connected to broker ${brokerId}`;
@@ -74,7 +74,7 @@ export class TcpRelayTunnels {
     afterWrites(socket, () => admission(socket));
   }
 
-  /** Closes the lanes to and from a broker that is down. */
+  /** Closes the tunnels to and from a broker that is down. */
   drop(peer: BrokerId): void {
     for (const socket of this.#sockets.get(peer) ?? []) socket.destroy();
     this.#sockets.delete(peer);
@@ -88,7 +88,7 @@ export class TcpRelayTunnels {
   }
 
   /**
-   * A broker cannot tell the kind of a lane before its handshake. So the dialling brokers together
+   * A broker cannot tell the kind of a connection before its handshake. So the dialling brokers together
    * keep to half of its handshakes, and clients that reconnect at once cannot crowd out Raft.
    */
   #dialsTo(peer: BrokerId): Semaphore {

@@ -6,7 +6,7 @@ import { isFullOfFailures, type QueueDraft } from "../queue-draft.ts";
 import { KeyBacklogs } from "./key-backlogs.ts";
 import { type KeyLoad, type KeyPlace, KeyRotation } from "./key-rotation.ts";
 
-/** What decides between the lanes of a key. */
+/** What decides between the backlogs of a key. */
 interface BacklogHistory {
   /** How many more urgent jobs have gone before the key's oldest one. */
   readonly overtakingCount: number;
@@ -205,6 +205,6 @@ export class FairPicker {
   }
 
   #runOf(offset: number): JobRun {
-    return present(this.#draft.state.jobs.runOf(offset), "a job in a lane");
+    return present(this.#draft.state.jobs.runOf(offset), "a job in a backlog");
   }
 }

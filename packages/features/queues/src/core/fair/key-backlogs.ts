@@ -8,7 +8,7 @@ const BACKLOGS_PER_KEY = YIELDED_BACKLOG + 1;
 const [BACKLOG, END, START] = [0, 1, 2];
 
 /**
- * The offsets of each key's waiting jobs, as ranges. A key has a lane for each priority, and one
+ * The offsets of each key's waiting jobs, as ranges. A key has a backlog for each priority, and one
  * for its yielded jobs. Each run of the table lies within one range.
  */
 export class KeyBacklogs {
@@ -24,7 +24,7 @@ export class KeyBacklogs {
   /** The jobs must be a run of the table, or a part of one. */
   remove(run: JobRun): void {
     const [ranges, backlog] = [this.#ranges, backlogOf(run)];
-    assert(this.#seek(backlog, endOf(run)), "a waiting job is in its lane");
+    assert(this.#seek(backlog, endOf(run)), "a waiting job is in its backlog");
     const start = ranges.get(START);
     if (ranges.get(END) === endOf(run)) ranges.remove();
     else ranges.set(START, endOf(run));
