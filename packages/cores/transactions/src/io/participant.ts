@@ -55,7 +55,7 @@ interface Producer {
   isAsking: boolean;
   askedAtMs: number;
   readonly held: { readonly writer: TransactionWriter; readonly proceed: Proceed }[];
-  /** Callers of `endTransaction` that the question in flight is too old for. */
+  /** Callers of `endTransaction` that the query in flight is too old for. */
   nextSettled: Deferred<void> | undefined;
   /** The decision that the last `settle` brought. It may be that of an earlier transaction. */
   told: TransactionStatus | undefined;
@@ -70,7 +70,7 @@ interface Answer {
   readonly coveredCount: number;
 }
 
-/** Interval of the questions about a transaction that nothing has ended. */
+/** Interval of the queries about a transaction that nothing has ended. */
 const ASK_EVERY_MS = 10_000;
 /** With more producers than this, none is remembered between its transactions. */
 const REMEMBERED_MAX = 1_000;
@@ -79,14 +79,14 @@ const REMEMBERED_MAX = 1_000;
  * A participant's side of transactions. It asks the coordinator before it opens a transaction,
  * unless that was announced in time. It believes the decision in a `settle` only for the very
  * transaction that it has admitted, and asks otherwise. So a late or doubled message causes another
- * question at most.
+ * query at most.
  *
  * The coordinator keeps a decision, and begins no next transaction, until every listed participant
  * has answered `settle`. So its answer is about the transaction that is open here. If another leader
  * has ended that one meanwhile, nothing that this one proposes can commit.
  *
  * Invariants: one answer per producer is awaited at a time; an answer counts only for calls that
- * came before its question, and only in the leadership in which it was asked.
+ * came before its query, and only in the leadership in which it was asked.
  */
 export class Participant {
   readonly #host: ParticipantHost;
@@ -263,7 +263,7 @@ export class Participant {
     }
   }
 
-  /** Lets held writes pass in order. A refusal holds only for those that the question was for. */
+  /** Lets held writes pass in order. A refusal holds only for those that the query was for. */
   #release(producer: Producer, coveredCount: number): void {
     const refusals = producer.held.map(({ writer }) => refusalOf(writer, producer.status));
     const firstToAsk = refusals.findIndex((one, at) => at >= coveredCount && one !== undefined);
@@ -291,7 +291,7 @@ function refuseHeld(producer: Producer, error: CodedError): void {
 
 /**
  * What is open here belongs to the admitted transaction, and a stored decision never changes. So
- * one with that number needs neither a question nor a quorum, however late it comes.
+ * one with that number needs neither a query nor a quorum, however late it comes.
  */
 function decisionOfAdmitted({ isAdmitted, status, told }: Producer): TransactionStatus | undefined {
   return isAdmitted && told?.number === status?.number ? told : undefined;

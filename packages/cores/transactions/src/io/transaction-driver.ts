@@ -95,7 +95,7 @@ export class TransactionDriver {
     await this.#carryOut({ ...request, type: "forget" });
   }
 
-  /** Answers a participant's question. With a `joiner` it first adds the participant, if it can. */
+  /** Answers a participant's query. With a `joiner` it first adds the participant, if it can. */
   async status(
     producerId: number,
     participant: number,
@@ -145,7 +145,7 @@ export class TransactionDriver {
 
   /**
    * Does not wait for the last transaction: that may need the asker to settle, which it does only
-   * after this question. An outdated joiner is no failure, which would refuse all held writes.
+   * after this query. An outdated joiner is no failure, which would refuse all held writes.
    */
   async #join(request: AddRequest): Promise<void> {
     const response = await this.#submit({ ...request, type: "add" }).catch((error: unknown) => {

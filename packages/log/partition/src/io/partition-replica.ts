@@ -225,7 +225,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     return importRecords(this.#importing, range);
   }
 
-  /** Lets a transaction that its coordinator has announced write without a question. */
+  /** Lets a transaction that its coordinator has announced write without a query. */
   admitTransaction(producerId: number, opened: TransactionStatus): void {
     this.#parts.transactions.admitTransaction(producerId, opened);
   }

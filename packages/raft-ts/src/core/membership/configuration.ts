@@ -2,7 +2,7 @@ import { assert } from "../assert.ts";
 import type { ConfChange, ConfState, ReplicaId } from "../types.ts";
 
 /*
- * Questions about a configuration. While a change of several replicas is under way, the
+ * Queries about a configuration. While a change of several replicas is under way, the
  * configuration is joint: it has two halves, `voters` (new) and `votersOutgoing` (old), and every
  * decision needs a majority of each. `learnersNext` are old voters that become learners when the
  * change ends.

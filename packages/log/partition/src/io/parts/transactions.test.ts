@@ -128,7 +128,7 @@ describe("readers", () => {
 });
 
 describe("a transactional batch", () => {
-  it("waits for one question, and keeps its order", async () => {
+  it("waits for one query, and keeps its order", async () => {
     const { send, commit, coordinator, delayAnswers, log } = await setUp();
     const gate = delayAnswers();
     const sent = [0, 1, 2].map((sequence) => send(from(A, sequence)));
@@ -273,7 +273,7 @@ describe("the end of a transaction", () => {
     await expect(replica.endTransaction(A)).rejects.toMatchObject({ code: "NOT_LEADER" });
   });
 
-  it("is not taken from a question that was asked before", async () => {
+  it("is not taken from a query that was sent before", async () => {
     const { replica, store, commit, statuses, delayAnswers } = await setUp();
     await store(from(A, 0));
     const gate = delayAnswers();
@@ -445,7 +445,7 @@ describe("a batch that joins by itself", () => {
 describe("the decision that a settle brings", () => {
   const COMMITTED = { ...OPEN, phase: "committing" } as const;
 
-  it("ends the admitted transaction without a question", async () => {
+  it("ends the admitted transaction without a query", async () => {
     const { replica, store, commit, offsets, coordinator } = await setUp();
     await store(from(A, 0));
     await Promise.all([replica.endTransaction(A, COMMITTED), commit()]);
@@ -474,7 +474,7 @@ describe("an announced transaction", () => {
   const NEXT = { ...OPEN, number: 2 };
   const IDLE = { ...NEXT, phase: "idle", isListed: false } as const;
 
-  /** The first transaction has committed, and a question would now get a batch refused. */
+  /** The first transaction has committed, and a query would now get a batch refused. */
   async function setUpCommitted() {
     const rig = await setUp();
     await rig.store(from(A, 0));
@@ -484,7 +484,7 @@ describe("an announced transaction", () => {
     return rig;
   }
 
-  it("is written and ended without a question", async () => {
+  it("is written and ended without a query", async () => {
     const { replica, store, commit, offsets, coordinator } = await setUpCommitted();
     replica.admitTransaction(A, NEXT);
     await store(from(A, 1));
@@ -512,7 +512,7 @@ describe("an announced transaction", () => {
     expect(await store(from(A, 0))).toBe("INVALID_TRANSACTION_STATE");
   });
 
-  it("is not aborted by the answer to an earlier question", async () => {
+  it("is not aborted by the answer to an earlier query", async () => {
     const { replica, send, commit, end, offsets, statuses, delayAnswers } = await setUpCommitted();
     const gate = delayAnswers();
     void replica.endTransaction(A);
@@ -585,7 +585,7 @@ describe("an announced transaction", () => {
     expect([replica.stableOffset, await offsets()]).toEqual([2, [0]]);
   });
 
-  it("needs a question again once its idle producer is forgotten", async () => {
+  it("needs a query again once its idle producer is forgotten", async () => {
     const { replica, store, time, statuses, coordinator } = await setUpCommitted();
     await time.advanceAsync(10_000);
     replica.maintain();

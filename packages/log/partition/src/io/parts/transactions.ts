@@ -164,7 +164,7 @@ export class Transactions implements KeyedPart {
     throw new CodedError("INVALID_TRANSACTION_STATE", message, { details: { producerId } });
   }
 
-  /** Lets a transaction that its coordinator has announced write without a question. */
+  /** Lets a transaction that its coordinator has announced write without a query. */
   admitTransaction(producerId: number, opened: TransactionStatus): void {
     this.#participant.admitTransaction(producerId, opened);
   }
