@@ -71,7 +71,7 @@ describe("replicas are on different machines", () => {
         const expectSpread = (factor: number): void => {
           for (const layout of layouts(model)) expect(new Set(layout).size).toBe(factor);
         };
-        // Each change must be right by itself, without a later move that mends it.
+        // Each change must be right by itself, without a later move that corrects it.
         const settle = (factor: number): void => {
           for (const { placed, brokers } of model.heal().changes) {
             const used = brokers.map((id) => machineOf(model.image.brokers.get(id)!));

@@ -45,7 +45,7 @@ export interface LogStoreOptions {
   mayMarkTimes?(): boolean;
   /**
    * Whether a partition goes on with damage in its applied history, which the owner then repairs
-   * through `menders`. Default no: any damage ends the replica.
+   * through `repairers`. Default no: any damage ends the replica.
    */
   mayRepair?(): boolean;
   /** Maximum time between checkpoints while there are changes. Default 30,000. */

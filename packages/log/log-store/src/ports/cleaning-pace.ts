@@ -3,7 +3,7 @@ export interface CleaningPace {
   sizes(): {
     /** Read at once. */
     readonly blockBytes: number;
-    /** Given to the sieve in one call. */
+    /** Given to the compaction filter in one call. */
     readonly stepBytes: number;
     /** Written between two syncs. */
     readonly syncBytes: number;

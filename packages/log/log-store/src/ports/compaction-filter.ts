@@ -8,7 +8,7 @@ import type { RoundOutcome, RoundPlan } from "../core/compaction/round-plan.ts";
 export interface CompactionFilter {
   begin(rules: CompactionFilterRules): Promise<void>;
   /**
-   * Sifts blocks, each of which directly precedes the one before it in the log. The bytes of the
+   * Filters blocks, each of which directly precedes the one before it in the log. The bytes of the
    * results are valid until the next call. Rejects with STORAGE_DAMAGED.
    */
   apply(blocks: readonly Block[]): Promise<readonly FilteredBlock[]>;

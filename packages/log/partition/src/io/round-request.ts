@@ -7,7 +7,7 @@ import type { PartitionReplica } from "./partition-replica.ts";
 export interface RoundTools {
   readonly filter: CompactionFilter;
   readonly pace: CleaningPace;
-  /** Has one place, because the sieve serves one round at a time. */
+  /** Has one place, because the compaction filter serves one round at a time. */
   readonly semaphore: Semaphore;
 }
 

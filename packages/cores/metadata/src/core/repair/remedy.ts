@@ -13,7 +13,7 @@ type Obstacle = Pick<DeferredChange, "state" | "detail">;
 const LISTED_MAX = 5;
 
 /**
- * The change that mends a finding (a fault in a Raft group's replicas), or why there is none.
+ * The change that repairs a finding (a fault in a Raft group's replicas), or why there is none.
  *
  * The group's present replicas are `set.replicas`. Its intended replicas are those that it is
  * changing to, or the present ones when no change is under way. A present replica leaves only when

@@ -51,7 +51,7 @@ interface Replacement {
 }
 
 /**
- * Sifts segments from the newest to the oldest, and replaces them by what stays: large ones are
+ * Filters segments from the newest to the oldest, and replaces them by what stays: large ones are
  * split, small neighbours merged, and unchanged ones left alone. The log is valid after each
  * replacement, so a round may end anywhere.
  */
@@ -165,7 +165,7 @@ export class CleaningRound {
       await pace.admit(sizeBytes);
       for (const block of await filter.apply(blocks)) {
         if (block.lastIndex + 1 !== endIndex) throw misplaced(path, endIndex - 1);
-        endIndex = present(block.intervals[0], "stretch").index;
+        endIndex = present(block.intervals[0], "interval").index;
         yield block;
       }
       this.#readBytes += sizeBytes;
@@ -272,7 +272,7 @@ function misplaced(path: string, index: number): CodedError {
   return new CodedError("STORAGE_DAMAGED", `${path} has another frame in the place of ${index}`);
 }
 
-/** The sieve may run in another thread, from which an error arrives without its details. */
+/** The filter may run in another thread, from which an error arrives without its details. */
 function withFile(error: unknown, { path }: Segment): unknown {
   if (!CodedError.is(error) || error.code !== "STORAGE_DAMAGED") return error;
   return new CodedError(error.code, error.message, { details: { file: path } });

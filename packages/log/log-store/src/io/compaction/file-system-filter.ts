@@ -3,8 +3,8 @@ import type { CompactionFilter } from "../../ports/compaction-filter.ts";
 import { FrameFilter, type CompactionFilterOptions } from "./frame-filter.ts";
 
 /**
- * A sieve in the caller's thread, for files that no other thread can reach, such as those in
- * memory.
+ * A compaction filter in the caller's thread, for files that no other thread can reach, such as
+ * those in memory.
  */
 export function compactionFilterOn(
   fileSystem: FileSystem,

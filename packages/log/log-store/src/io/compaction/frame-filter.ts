@@ -38,7 +38,7 @@ export interface CompactionFilterOptions {
   readonly seed: number;
 }
 
-/** The sieve, in the caller's thread. */
+/** The compaction filter, in the caller's thread. */
 export class FrameFilter implements CompactionFilter {
   readonly #options: CompactionFilterOptions;
   readonly #read: BlockReader;

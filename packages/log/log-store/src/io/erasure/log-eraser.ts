@@ -5,7 +5,7 @@ import type { OpenStoreDependencies } from "../store-dependencies.ts";
 import { syncRemovals } from "./sync-removals.ts";
 
 /**
- * The steps of an erasure in one log: `seal`, `sift`, a purge of the store's write-ahead log, and
+ * The steps of an erasure in one log: `seal`, `filter`, a purge of the store's write-ahead log, and
  * `confirm`. Only the last stores any progress, so after a crash all of them are repeated.
  */
 export class LogEraser {
@@ -64,7 +64,7 @@ export class LogEraser {
 
   /**
    * Raises `erasedOffset`, which the next checkpoint stores. Call it after a purge of the write-ahead
-   * log that began when `siftedOffset` had this value. Does nothing while a replaced file exists.
+   * log that began when `filteredOffset` had this value. Does nothing while a replaced file exists.
    */
   confirm(filteredOffset: number): Promise<void> {
     const { state, writer, rewrites, segments } = this.#entry;

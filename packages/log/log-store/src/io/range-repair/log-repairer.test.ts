@@ -58,7 +58,7 @@ class Replica {
   }
 
   get repairer() {
-    return present(this.fixture.store.repairers.of(group), "mender");
+    return present(this.fixture.store.repairers.of(group), "repairer");
   }
 
   get holes() {

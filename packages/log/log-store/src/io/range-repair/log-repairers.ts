@@ -2,7 +2,7 @@ import type { GroupNumber } from "@stratalog/base";
 import type { GroupEntry, StoreDependencies } from "../groups/group-entry.ts";
 import { LogRepairer } from "./log-repairer.ts";
 
-/** The menders of a store's logs. */
+/** The repairers of a store's logs. */
 export class LogRepairers {
   readonly #store: StoreDependencies;
   readonly #groups: ReadonlyMap<number, GroupEntry>;
