@@ -9,11 +9,11 @@ import {
 import { readUint64 } from "./bytes.ts";
 import { FRAME_HEADER_BYTES, type Frame } from "./frame.ts";
 
-// Piece file: a header, and a table for each large stretch of the segment; big-endian. A stretch is
-// the frames from one index row to the next, and only its last frame can be large. The table divides
-// that frame's batch into pieces of whole records, each with a checksum of its own.
+// Piece file: a header, and a table for each large interval of the segment; big-endian. An interval
+// is the frames from one index row to the next, and only its last frame can be large. The table
+// divides that frame's batch into pieces of whole records, each with a checksum of its own.
 //
-// The file is a scale model of its segment, so it needs no directory: the table of a stretch that
+// The file is a scale model of its segment, so it needs no directory: the table of an interval that
 // ends at byte n of the segment ends at byte 12 + floor(n / 200). The bytes between tables are unused.
 //
 //   header   0  8  bytes of the segment whose tables were written
@@ -26,11 +26,11 @@ import { FRAME_HEADER_BYTES, type Frame } from "./frame.ts";
 //   trailer  0  8  base offset of the batch        20  4  1 if the broker set the time, else 0
 //            8  8  its time, as a double           24  4  rows; 0 for a batch without pieces
 //           16  4  span                            28  4  CRC-32C of the rows and [0, 28), seeded with
-//                                                         the identity and the stretch's end
+//                                                         the identity and the interval's end
 export const PIECE_HEADER_BYTES = 12;
 const ROW_BYTES = 12;
 const TRAILER_BYTES = 32;
-/** The table of a large stretch fits into this fraction of its bytes. */
+/** The table of a large interval fits into this fraction of its bytes. */
 const SCALE = 200;
 const PIECE_BYTES = 4 * 1024;
 
@@ -107,7 +107,7 @@ export class PieceTable {
 
   /**
    * A view of the table with which `bytes` end. Undefined unless it is intact, and belongs to the
-   * stretch that ends at `endPosition`.
+   * interval that ends at `endPosition`.
    */
   static decode(identity: number, endPosition: number, bytes: Uint8Array): PieceTable | undefined {
     const at = bytes.length - TRAILER_BYTES;

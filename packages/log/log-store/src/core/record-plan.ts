@@ -20,13 +20,13 @@ export interface PlannedScan<Segment> {
   /** The size of its first read of the disk. */
   blockBytes: number;
   offsets: number[];
-  /** Whether it is for one large stretch. */
+  /** Whether it is for one large interval. */
   readonly isLarge: boolean;
 }
 
 /** Reading and verifying this many unwanted bytes costs about as much as another read. */
 const GAP_BYTES_MAX = 8 * 1024;
-/** A larger stretch ends with a large frame, which is not read for the small ones before it. */
+/** A larger interval ends with a large frame, which is not read for the small ones before it. */
 const SMALL_INTERVAL_BYTES_MAX = 32 * 1024;
 const SMALL_FRAMES_BYTES = 8 * 1024;
 const JOINED_BYTES_MAX = 256 * 1024;
@@ -34,8 +34,8 @@ const JOINED_BYTES_MAX = 256 * 1024;
 const PLAN_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * Plans the reads for ascending or descending offsets, in their order. `stretches` are those of the
- * first offsets. Later offsets are included as long as they lie in the last stretch.
+ * Plans the reads for ascending or descending offsets, in their order. `intervals` are those of the
+ * first offsets. Later offsets are included as long as they lie in the last interval.
  */
 export function joinIntervals<Segment>(
   offsets: readonly number[],
@@ -77,7 +77,7 @@ function holds({ baseOffset, endOffset }: IndexInterval<unknown>, offset: number
   return baseOffset <= offset && offset < endOffset;
 }
 
-/** Whether a stretch is worth reading in pieces. */
+/** Whether an interval is worth reading in pieces. */
 export function isLarge({ position, endPosition }: PositionRange): boolean {
   return endPosition - position > SMALL_INTERVAL_BYTES_MAX;
 }

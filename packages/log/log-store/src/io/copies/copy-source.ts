@@ -63,7 +63,7 @@ export class CopySource {
       // A whole log in the page cache would push out what consumers read.
       return readBytes(context.handles, { path: segment.path, position }, piece, "readUncached");
     };
-    // A read that meets damage waits for a survey, which needs the same permits.
+    // A read that meets damage waits for a scan, which needs the same permits.
     return reader.untilSteady(() => context.copyReadSemaphore.run(read));
   }
 

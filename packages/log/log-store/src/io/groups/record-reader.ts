@@ -145,7 +145,7 @@ export class RecordReader {
     return (segment?.info.baseOffset ?? Infinity) <= offset ? segment : undefined;
   }
 
-  /** Reads only the needed pieces of the batch that ends a large stretch, if it has a table. */
+  /** Reads only the needed pieces of the batch that ends a large interval, if it has a table. */
   async #readLarge(read: PlannedScan<Segment>): Promise<readonly Found[]> {
     const { path, pieces } = read.segment;
     const table = await pieces.tableOf(read);

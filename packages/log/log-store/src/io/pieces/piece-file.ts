@@ -15,7 +15,7 @@ import type { SegmentContext } from "../segments/segment-context.ts";
 import type { FrameRange, SegmentIndex } from "../segments/segment-index.ts";
 import { SegmentScanner } from "../segments/segment-scan.ts";
 
-/** One step of a build ends with the stretch that reaches this size. */
+/** One step of a build ends with the interval that reaches this size. */
 const STEP_BYTES = 2 * 1024 * 1024;
 
 interface PiecedSegment {
@@ -32,7 +32,7 @@ export class PieceFile {
   readonly #context: SegmentContext;
   readonly #segment: PiecedSegment;
   readonly #index: SegmentIndex;
-  /** The stretches below this byte of the segment are believed to have their tables. */
+  /** The intervals below this byte of the segment are believed to have their tables. */
   #coveredBytes = Infinity;
   #hasReadHeader = false;
   #isClosed = false;
@@ -51,7 +51,7 @@ export class PieceFile {
     return !this.#isClosed && isLarge({ position, endPosition: sizeBytes });
   }
 
-  /** The table of a large stretch. Without a valid one, the build returns to that stretch. */
+  /** The table of a large interval. Without a valid one, the build returns to that interval. */
   async tableOf(range: PositionRange): Promise<PieceTable | undefined> {
     const table = await this.#readTable(range);
     if (table === undefined) this.#coveredBytes = Math.min(this.#coveredBytes, range.position);

@@ -10,7 +10,7 @@ import { describeRange, rangeDamage, SalvageIndex } from "./salvage-index.ts";
 
 /** How long a read waits for a repair before its caller has to try again. */
 const REPAIR_WAIT_MS = 3_000;
-/** Reads that keep failing have a segment with known holes surveyed at most this often. */
+/** Reads that keep failing have a segment with known holes scanned at most this often. */
 const SCAN_INTERVAL_MS = 10_000;
 const SEAL_RETRY_MS = 50;
 const REPLACED_BY_SNAPSHOT = "old entries are damaged, and a snapshot takes their place";
@@ -59,7 +59,7 @@ export class DamageWatch {
     this.#deps = deps;
   }
 
-  /** The segments that have to be rewritten, oldest first. After a start they have no survey. */
+  /** The segments that have to be rewritten, oldest first. After a start they have no salvage index. */
   get damagedSegments(): readonly Segment[] {
     const { state, segments } = this.#deps;
     if (state.damagedSegments.size === 0) return [];
@@ -100,7 +100,7 @@ export class DamageWatch {
       if (state.damage !== undefined) throw error;
       if (verdict === "gone" || !(isKnown || isRepeated)) return;
       const hole = segment.salvageIndex?.holes[0];
-      // The survey has found nothing that explains why this read fails again.
+      // The scan has found nothing that explains why this read fails again.
       if (verdict === "intact") onDamage(error.message);
       if (hole === undefined) throw error;
       reported = rangeDamage(segment.path, hole);
@@ -130,11 +130,11 @@ export class DamageWatch {
       if (this.#isGone(segment)) return "gone";
       if (!CodedError.is(error) || error.code !== "STORAGE_DAMAGED") throw error;
     }
-    // The segment may have been cut meanwhile, so only a second, undisturbed survey counts.
+    // The segment may have been cut meanwhile, so only a second, undisturbed scan counts.
     return this.examine(segment);
   }
 
-  /** Surveys a segment and acts on the result, or joins the survey in progress. */
+  /** Scans a segment and acts on the result, or joins the scan in progress. */
   examine(segment: Segment): Promise<SegmentVerdict> {
     const running =
       this.#scans.get(segment) ?? this.#examine(segment).finally(() => this.#scans.delete(segment));

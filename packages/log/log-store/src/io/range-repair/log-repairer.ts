@@ -151,7 +151,7 @@ export class LogRepairer {
     try {
       const repaired = await writeRepairedSegment(segments.context, repair);
       if (repaired === undefined) {
-        // Either the new file went bad, or more of the old one has since its survey.
+        // Either the new file went bad, or more of the old one has since it was scanned.
         await damage.examine(segment);
         if (segment.salvageIndex?.holes.length === salvageIndex.holes.length)
           result.badWriteCount++;

@@ -29,8 +29,8 @@ export interface SegmentRepair {
 
 /**
  * Rewrites a segment with patches in its holes, syncs it and reads it back. The result is not
- * part of the log yet, and has its `survey` if holes are left. Resolves with undefined when the new
- * file lacks entries that it should have. A failure leaves no file.
+ * part of the log yet, and has its `salvageIndex` if holes are left. Resolves with undefined when
+ * the new file lacks entries that it should have. A failure leaves no file.
  */
 export async function writeRepairedSegment(
   context: SegmentContext,

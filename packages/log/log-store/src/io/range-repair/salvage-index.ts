@@ -31,12 +31,12 @@ interface SalvagedFile {
 }
 
 /**
- * Which entries of a segment file are intact, and where they are. While a segment has holes, its
- * survey takes the place of its index, which may be lost too and cannot be built from the file.
+ * Which entries of a segment file are intact, and where they are. While a segment has holes, this
+ * takes the place of its index, which may be lost too and cannot be built from the file.
  */
 export class SalvageIndex {
   readonly path: string;
-  /** The segment as it was when the survey began. */
+  /** The segment as it was when the scan began. */
   readonly info: SegmentInfo;
   parts: readonly SegmentPart[] = [];
   maxTimestampMs = -1;
