@@ -6,7 +6,7 @@ export function identityOf({ memberId, generation }: ClassicJoined) {
   return { memberId, generation };
 }
 
-/** Steps of the members of a classic group. `desk` returns the desk of the running test. */
+/** Steps of the members of a classic group. `harness` returns the harness of the running test. */
 export function classicSteps(harness: () => ClassicHarness) {
   function join(changes: Partial<JoinClassic> = {}): Ticket {
     return harness().join(joinRequest(changes));

@@ -130,7 +130,7 @@ export class ArchiveLeader {
     const waitedMs = this.#backlog.waitedMs(fromOffset, bucket.options.clock.monotonicMs());
     if (waitedMs >= uploadIntervalMs * INTERVAL_SHARE) return true;
     const segments = replica.log.segments();
-    // A replica can only drop whole segments, so hurry only for records in a sealed one.
+    // A replica can only drop whole segments, so upload early only for records in a sealed one.
     if (this.#isDiskShort() && fromOffset < (segments.at(-1)?.baseOffset ?? 0)) return true;
     return bytesBetween(segments, fromOffset, stableOffset) >= bucket.limits.objectBytes;
   }

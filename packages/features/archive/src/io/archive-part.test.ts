@@ -271,10 +271,11 @@ test("under a new id it reads the old objects, and deletes them only after a tak
   expect(harness.ranges("cluster")).toEqual(["8-12"]);
 });
 
-// The giver forgets the aborted transactions below its log, and no command moves the taker's start.
-test.each(["copy", "snapshot"])("a replica drops what the giver of its %s had", async (way) => {
-  const giver = (await archived(12)).partition;
-  const data = giver.replica.snapshotAt({ index: 0, nextOffset: 0 });
+// The sender forgets the aborted transactions below its log, and no command moves the receiver's
+// start.
+test.each(["copy", "snapshot"])("a replica drops what the sender of its %s had", async (way) => {
+  const sender = (await archived(12)).partition;
+  const data = sender.replica.snapshotAt({ index: 0, nextOffset: 0 });
   const snapshots = { store: new MemoryKeyValueStore(), key: "partition/1" };
   if (way === "copy")
     await snapshots.store.write([{ type: "put", key: snapshots.key, value: data }], { sync: true });
@@ -282,8 +283,8 @@ test.each(["copy", "snapshot"])("a replica drops what the giver of its %s had", 
   const archive = { create: (context) => new ArchivePart(context, options) };
   const { replica, log, raft } = await openReplica({ snapshots }, { archive });
   if (way === "snapshot") await replica.onSnapshot({ index: 0, nextOffset: 0, data });
-  log.frames.push(...giver.log.frames);
-  raft.commit(giver.log.frames.find(({ baseOffset }) => baseOffset === 3).index);
+  log.frames.push(...sender.log.frames);
+  raft.commit(sender.log.frames.find(({ baseOffset }) => baseOffset === 3).index);
   expect(log.logStartOffset).toBe(4);
   raft.commit();
   expect(log.logStartOffset).toBe(8);

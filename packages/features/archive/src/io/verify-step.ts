@@ -35,18 +35,18 @@ export async function verifyStep(
   if (offset >= endOffset) return result();
   if (offset === startOffset) faults.push(...(await restorePointFaults(stored, state)));
   const deadlineMs = clock.monotonicMs() + DOWNLOADS_MS;
-  const wanted = folderRangeAt(stored.place, state, offset);
-  const page = await stored.page(wanted.folder, offset, LISTED_OBJECTS);
-  const objects = page.filter((object) => object.endOffset <= wanted.endOffset);
+  const folderRange = folderRangeAt(stored.place, state, offset);
+  const page = await stored.page(folderRange.folder, offset, LISTED_OBJECTS);
+  const objects = page.filter((object) => object.endOffset <= folderRange.endOffset);
   const hasMore = objects.length === LISTED_OBJECTS;
   const listedAt = offset;
   const has = (one: StoredObject): boolean => one.firstOffset <= offset && offset < one.endOffset;
-  while ((offset = skipGap(state, offset)) < wanted.endOffset) {
+  while ((offset = skipGap(state, offset)) < folderRange.endOffset) {
     const object = objects.find(has);
     if (object === undefined) {
       // The object may be on the next page of the listing.
       if (hasMore && offset > listedAt) break;
-      const gap = gapAt(offset, wanted, objects);
+      const gap = gapAt(offset, folderRange, objects);
       faults.push(gap);
       offset = gap.endOffset;
       continue;

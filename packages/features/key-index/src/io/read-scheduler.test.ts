@@ -18,6 +18,6 @@ it("lets the event loop run between steps that never wait for the disk", async (
   }
   await reads;
 
-  // Four steps may run on either side of the look in one iteration.
+  // Four steps may run on either side of the measurement in one iteration.
   expect(Math.max(...stepsPerIteration)).toBeLessThanOrEqual(8);
 });

@@ -76,9 +76,9 @@ export function select(draft: QueueDraft, filter: JobFilter, maxJobs: number): S
   const { state, limits } = draft;
   const states = RUN_STATES.filter((each) => filter.states.includes(shownState(each)));
   const runs: JobRun[] = [];
-  let [jobsLeft, checksLeft] = [maxJobs, limits.stepJobsMax];
+  let [jobsLeft, runsLeft] = [maxJobs, limits.stepJobsMax];
   for (const whole of state.jobs.runs(states, filter.fromOffset, filter.endOffset)) {
-    if (jobsLeft === 0 || checksLeft-- === 0) return { runs, nextOffset: whole.offset };
+    if (jobsLeft === 0 || runsLeft-- === 0) return { runs, nextOffset: whole.offset };
     if (!fits(state, whole, filter)) continue;
     const run = sliceOf(whole, 0, whole.offset + jobsLeft);
     runs.push(run);

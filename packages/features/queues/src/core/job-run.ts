@@ -135,17 +135,17 @@ export function countOf(ranges: readonly JobRange[]): number {
 export function sharesOf(ranges: readonly JobRange[], shareCount: number): readonly JobRange[][] {
   const size = Math.ceil(countOf(ranges) / shareCount);
   const shares: JobRange[][] = [];
-  let room = 0;
+  let jobsLeft = 0;
   for (const range of ranges) {
     for (let { offset } = range; offset < endOf(range); ) {
-      if (room === 0) {
+      if (jobsLeft === 0) {
         shares.push([]);
-        room = size;
+        jobsLeft = size;
       }
-      const count = Math.min(room, endOf(range) - offset);
+      const count = Math.min(jobsLeft, endOf(range) - offset);
       shares.at(-1)?.push({ offset, count });
       offset += count;
-      room -= count;
+      jobsLeft -= count;
     }
   }
   return shares;

@@ -261,7 +261,7 @@ export class LeaderQueue {
       return { token, lockMs, jobs: delivered, batches, bytes };
     } catch (error) {
       this.#release(token, ranges, 0);
-      // The jobs are ready again, so their taker would lock and release them without a pause.
+      // The jobs are ready again, so the same call would lock and release them without a pause.
       if (isRepairableDamage(error)) await sleep(this.#leader.timers, DAMAGE_PAUSE_MS);
       throw error;
     } finally {

@@ -196,16 +196,16 @@ export function decodeWalRecords(table: Uint8Array): readonly WalRecord[] | "lat
 type DecodedRecord = { readonly record: WalRecord; readonly end: number } | "later" | undefined;
 
 function decodeRecord(table: Uint8Array, at: number, payloadPosition: number): DecodedRecord {
-  const room = table.length - at;
+  const leftBytes = table.length - at;
   // DROP is the smallest record.
-  if (room < DROP_BYTES) return undefined;
+  if (leftBytes < DROP_BYTES) return undefined;
   const group = readUint32(table, at + 4);
   switch (readUint32(table, at)) {
     case ENTRY:
     case PLACED:
       return decodeEntryRecord(table, at, group, payloadPosition);
     case HARD_STATE: {
-      if (room < HARD_STATE_BYTES) return undefined;
+      if (leftBytes < HARD_STATE_BYTES) return undefined;
       const hardState = {
         term: readUint32(table, at + 8),
         vote: readUint64(table, at + 16),
@@ -214,13 +214,13 @@ function decodeRecord(table: Uint8Array, at: number, payloadPosition: number): D
       return { record: { type: "hard-state", group, hardState }, end: at + HARD_STATE_BYTES };
     }
     case TRUNCATE: {
-      if (room < TRUNCATE_BYTES) return undefined;
+      if (leftBytes < TRUNCATE_BYTES) return undefined;
       const from = readUint64(table, at + 8);
       const nextOffset = readUint64(table, at + 16);
       return { record: { type: "truncate", group, from, nextOffset }, end: at + TRUNCATE_BYTES };
     }
     case RESET: {
-      if (room < RESET_BYTES) return undefined;
+      if (leftBytes < RESET_BYTES) return undefined;
       const reset = {
         index: readUint64(table, at + 8),
         term: readUint32(table, at + 16),

@@ -53,7 +53,7 @@ export class DurableProgress implements DurablePoint, RecoveryPoint {
   }
 }
 
-/** The shared parts while a store is open. */
+/** What all groups share while their store is open. */
 export interface OpenStoreDependencies extends StoreDependencies {
   readonly point: DurableProgress;
   /** Called when the WAL has synced another batch. */

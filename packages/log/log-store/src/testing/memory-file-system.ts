@@ -131,7 +131,7 @@ export class MemoryFileSystem implements FileSystem {
   async makeDirectory(directory: string): Promise<void> {
     await this.call("makeDirectory", directory);
     let at = this.#root;
-    const names = parts(directory);
+    const names = pathNames(directory);
     for (const [depth, name] of names.entries()) {
       const existing = at.names.get(name);
       if (existing instanceof MemoryFile) {
@@ -206,7 +206,7 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   #find(path: string, operation: string): MemoryNode | undefined {
-    const names = parts(path);
+    const names = pathNames(path);
     let at: MemoryNode | undefined = this.#root;
     for (const name of names) {
       if (at === undefined) return undefined;
@@ -227,7 +227,7 @@ export class MemoryFileSystem implements FileSystem {
     path: string,
     operation: string,
   ): { readonly parent: MemoryDirectory; readonly name: string } {
-    const names = parts(path);
+    const names = pathNames(path);
     const name = names.at(-1);
     assert(name !== undefined, `path ${path}`);
     return { parent: this.#directory(`/${names.slice(0, -1).join("/")}`, operation), name };
@@ -342,7 +342,7 @@ function removeAll(directory: MemoryDirectory): void {
 }
 
 /** Callers build paths with `node:path`, which joins them with backslashes on Windows. */
-function parts(path: string): readonly string[] {
+function pathNames(path: string): readonly string[] {
   return path.split(/[/\\]/).filter((name) => name !== "");
 }
 

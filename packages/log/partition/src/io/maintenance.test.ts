@@ -28,7 +28,10 @@ function segmentsOf2011(...createdMs: readonly number[]): readonly RetentionSegm
 }
 
 /** Checks retention every second, as the broker does, and commits all proposals. */
-async function lookFor({ replica, raft, time }: ReplicaHarness, seconds: number): Promise<void> {
+async function maintainFor(
+  { replica, raft, time }: ReplicaHarness,
+  seconds: number,
+): Promise<void> {
   for (let second = 0; second < seconds; second++) {
     await time.advanceAsync(1_000);
     replica.maintain();
@@ -88,13 +91,13 @@ describe("retention", () => {
     // The import took six days; the first segment was created on the first of them.
     harness.log.files = segmentsOf2011(start, start + 3 * DAY_MS, start + 6 * DAY_MS, start);
     await time.advanceAsync(9.9 * DAY_MS);
-    await lookFor(harness, 600);
+    await maintainFor(harness, 600);
     expect(replica.logStartOffset).toBe(0);
     await time.advanceAsync(0.2 * DAY_MS);
-    await lookFor(harness, 600);
+    await maintainFor(harness, 600);
     expect(replica.logStartOffset).toBe(1);
     await time.advanceAsync(3 * DAY_MS);
-    await lookFor(harness, 600);
+    await maintainFor(harness, 600);
     expect(replica.logStartOffset).toBe(3);
   });
 
@@ -104,11 +107,11 @@ describe("retention", () => {
     await store(harness, 3);
     const now = time.wallMs();
     harness.log.files = segmentsOf2011(now, now, now);
-    await lookFor(harness, 10);
+    await maintainFor(harness, 10);
     time.jumpMs = 365 * DAY_MS;
-    await lookFor(harness, 4 * 60);
+    await maintainFor(harness, 4 * 60);
     time.jumpMs = 0;
-    await lookFor(harness, 3_600);
+    await maintainFor(harness, 3_600);
     expect(harness.replica.logStartOffset).toBe(0);
   });
 
@@ -120,10 +123,10 @@ describe("retention", () => {
     harness.log.files = segmentsOf2011(now, now, now);
     for (let jump = 1; jump < 6; jump++) {
       time.jumpMs = jump * 30 * DAY_MS;
-      await lookFor(harness, 4 * 60);
+      await maintainFor(harness, 4 * 60);
       expect(harness.replica.logStartOffset, `after ${jump} jumps`).toBe(0);
     }
-    await lookFor(harness, 2 * 60);
+    await maintainFor(harness, 2 * 60);
     expect(harness.replica.logStartOffset).toBe(2);
   });
 
@@ -131,13 +134,13 @@ describe("retention", () => {
     const harness = await openLeader({ config: { retentionMs: 7 * DAY_MS } });
     await store(harness, 3);
     harness.log.files = segmentsOf2011(0, 0, 0);
-    await lookFor(harness, 4 * 60);
+    await maintainFor(harness, 4 * 60);
     harness.raft.becomeFollower({ leader: 2, truncate: false });
     harness.raft.becomeLeader();
     harness.raft.commit();
-    await lookFor(harness, 4 * 60);
+    await maintainFor(harness, 4 * 60);
     expect(harness.replica.logStartOffset).toBe(0);
-    await lookFor(harness, 2 * 60);
+    await maintainFor(harness, 2 * 60);
     expect(harness.replica.logStartOffset).toBe(2);
   });
 });

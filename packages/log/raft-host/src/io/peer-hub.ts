@@ -30,7 +30,7 @@ export interface PeerHubOptions {
   readonly isMember?: (broker: BrokerId) => boolean;
 }
 
-/** The part of a Raft host that peers use. A lane is one of the connections to a peer. */
+/** The methods of a Raft host that peers use. A lane is one of the connections to a peer. */
 export interface RaftEndpoint {
   handlePeerMessage(from: BrokerId, lane: Lane, payload: Uint8Array): void;
   onPeerUp(peer: BrokerId): void;

@@ -107,10 +107,10 @@ describe("the uniform assignor", () => {
         const targets = assign("uniform", { members, topics });
         for (const giver of members) {
           const given = targets.get(giver.memberId) ?? new Set();
-          for (const taker of members) {
-            const takenSize = targets.get(taker.memberId)?.size ?? 0;
+          for (const receiver of members) {
+            const takenSize = targets.get(receiver.memberId)?.size ?? 0;
             const canTake = [...given].some((key) =>
-              taker.topics.has(parsePartitionKey(key).topicId),
+              receiver.topics.has(parsePartitionKey(key).topicId),
             );
             if (canTake) expect(given.size - takenSize).toBeLessThanOrEqual(1);
           }

@@ -62,7 +62,7 @@ function initNew(
   context: TransactionContext,
 ): TransactionDecision {
   const { nowMs, slowestMs = () => nowMs, limits } = context;
-  const room: TransactionRecord[] = [];
+  const evictions: TransactionRecord[] = [];
   if (state.producers.size >= limits.idsMax) {
     const oldest = longestIdle(state);
     const keptMs = limits.crowdedRetentionMs;
@@ -72,9 +72,9 @@ function initNew(
         "in use; reuse ids, and close unnamed producers";
       return refuse("TRANSACTION_LIMIT", message, { transactionalId });
     }
-    room.push({ type: "forgotten", transactionalId: oldest.transactionalId });
+    evictions.push({ type: "forgotten", transactionalId: oldest.transactionalId });
   }
-  return initialized(room, {
+  return initialized(evictions, {
     transactionalId,
     producerId: nextProducerId(state.lastProducerId, context),
     epoch: 0,

@@ -19,7 +19,7 @@ const STATE_MACHINE_SEGMENT_BYTES = 16 * 1024 * 1024;
 /** A segment is sealed when its index has this many rows: 6 MiB at 24 bytes a row. */
 const INDEX_ROWS_MAX = 262_144;
 
-/** All parts of one Raft group's open log. */
+/** The objects that make up one Raft group's open log. */
 export interface GroupEntry {
   readonly descriptor: GroupDescriptor;
   readonly directory: string;
@@ -49,7 +49,7 @@ export function groupDirectory(settings: LogStoreSettings, descriptor: GroupDesc
   return `${settings.directory}/groups/${name}`;
 }
 
-/** Creates the parts of a group; does no I/O. */
+/** Creates a group's entry; does no I/O. */
 export function openGroupEntry(
   deps: StoreDependencies,
   checkpoint: GroupCheckpoint,

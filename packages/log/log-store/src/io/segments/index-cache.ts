@@ -8,10 +8,10 @@ const LASTING_IDLE_MS = 24 * 3_600_000;
 /** An estimate for the objects around an entry's bytes. */
 const ENTRY_BYTES = 512;
 /** More pages than a segment can have. */
-const PARTS_MAX = 2 ** 20;
+const KEYS_PER_INDEX = 2 ** 20;
 
 /**
- * The indexes of sealed segments that are in memory, limited by bytes. It has two parts, so that
+ * The indexes of sealed segments that are in memory, limited by bytes. It has two shelves, so that
  * the pages of a replay cannot displace the directories.
  */
 export class IndexCache {
@@ -32,7 +32,7 @@ export class IndexCache {
 
   /** A new key. The numbers behind it are free for the pages of the same index. */
   newKey(): number {
-    return this.#keyCount++ * PARTS_MAX;
+    return this.#keyCount++ * KEYS_PER_INDEX;
   }
 
   /** Evicts the recent entries that were not used for `idleMs`, and the lasting ones after a day. */

@@ -20,7 +20,7 @@ const FRAME_BYTES = FRAMES[0].byteLength;
 /** A page of 256 rows, with the headers of the blocks in it. */
 const PAGE_BYTES_MAX = 6500;
 
-/** The parts of a store that has just started. Every second frame gets a row. */
+/** The dependencies of a store that has just started. Every second frame gets a row. */
 function start(fileSystem: MemoryFileSystem, options = {}) {
   const time = new ManualTime();
   const read = { idx: 0, seg: 0, calls: 0 };

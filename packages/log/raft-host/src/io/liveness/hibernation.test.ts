@@ -238,11 +238,11 @@ describe("idle groups", () => {
     for (let group = 1; group <= groupCount; group++) cluster.addGroup(group);
     await cluster.time.advanceAsync(1000);
     for (const id of [2, 3]) cluster.network.cut(cluster.broker(1).id, cluster.broker(id).id);
-    const ledCount = (id: number): number => cluster.broker(id).host.stats().leaderCount;
+    const leaderCount = (id: number): number => cluster.broker(id).host.stats().leaderCount;
     await cluster.time.advanceAsync(1200);
-    expect(ledCount(2) + ledCount(3)).toBe(0);
+    expect(leaderCount(2) + leaderCount(3)).toBe(0);
     await cluster.time.advanceAsync(2100);
-    expect(ledCount(2) + ledCount(3)).toBe(groupCount);
+    expect(leaderCount(2) + leaderCount(3)).toBe(groupCount);
     cluster.crash(1);
     await cluster.time.advanceAsync(1000);
     const { host } = cluster.broker(2);

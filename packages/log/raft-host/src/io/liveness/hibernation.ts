@@ -31,13 +31,13 @@ export interface HibernationOptions {
 /** The hibernating groups on the link to one broker. */
 interface Link {
   /** Groups that this host leads, with a follower on that broker. */
-  readonly led: Set<HostedGroup>;
+  readonly ledGroups: Set<HostedGroup>;
   /** Groups in which this host follows a leader on that broker. */
-  readonly followed: Set<HostedGroup>;
+  readonly followedGroups: Set<HostedGroup>;
   /** The ticks at which the peer's last link heartbeat and its last response arrived. */
   heartbeatTick: number;
   responseTick: number;
-  /** The peer does not respond. The groups that are still in `led` have a majority without it. */
+  /** The peer does not respond. The groups that are still in `ledGroups` have a majority without it. */
   isSilent: boolean;
   /** A response waits for this host's next link heartbeat, so that both wake the peer once. */
   owesResponse: boolean;
@@ -79,8 +79,8 @@ export class Hibernation {
   /** Groups that hibernate here, as leader or follower. */
   get hibernatingCount(): number {
     const hibernating = new Set<HostedGroup>(this.#alone);
-    for (const { led, followed } of this.#links.values()) {
-      for (const group of [...led, ...followed]) hibernating.add(group);
+    for (const { ledGroups, followedGroups } of this.#links.values()) {
+      for (const group of [...ledGroups, ...followedGroups]) hibernating.add(group);
     }
     return hibernating.size;
   }
@@ -116,7 +116,7 @@ export class Hibernation {
     for (const [broker, link] of this.#links) {
       if (!followers.some((id) => replicaIdentity(id).brokerId === broker)) continue;
       link.isReset = true;
-      this.#wakeAll(link.led);
+      this.#wakeAll(link.ledGroups);
     }
     this.wake(group);
     this.#awake.delete(group);
@@ -126,8 +126,8 @@ export class Hibernation {
   /** A replica here agreed to hibernate under its leader. */
   follow(group: HostedGroup): void {
     const link = this.#link(replicaIdentity(present(group.leader, "leader")).brokerId);
-    if (link.followed.size === 0) link.heartbeatTick = this.#tickCount;
-    link.followed.add(group);
+    if (link.followedGroups.size === 0) link.heartbeatTick = this.#tickCount;
+    link.followedGroups.add(group);
     this.#hibernate(group);
   }
 
@@ -138,7 +138,7 @@ export class Hibernation {
     for (const id of followers) {
       const link = this.#link(replicaIdentity(id).brokerId);
       this.#noteResponse(link);
-      link.led.add(group);
+      link.ledGroups.add(group);
     }
     this.#hibernate(group);
   }
@@ -150,9 +150,9 @@ export class Hibernation {
     this.#toWake.delete(group);
     this.add(group);
     if (this.#alone.delete(group)) return;
-    for (const { led, followed } of this.#links.values()) {
-      led.delete(group);
-      followed.delete(group);
+    for (const { ledGroups, followedGroups } of this.#links.values()) {
+      ledGroups.delete(group);
+      followedGroups.delete(group);
     }
   }
 
@@ -161,14 +161,14 @@ export class Hibernation {
     const link = this.#link(from);
     if (type === "link-heartbeat") {
       link.heartbeatTick = this.#tickCount;
-      if (isReset) this.#wakeAll(link.followed);
+      if (isReset) this.#wakeAll(link.followedGroups);
       // If no follower hibernates here, as after a restart, the response carries a reset.
-      const hasFollowers = link.followed.size > 0;
-      link.owesResponse = hasFollowers && link.led.size > 0 && this.#mayDelayHeartbeats;
+      const hasFollowers = link.followedGroups.size > 0;
+      link.owesResponse = hasFollowers && link.ledGroups.size > 0 && this.#mayDelayHeartbeats;
       if (!link.owesResponse) this.#send(from, "link-heartbeat-response", !hasFollowers);
     } else {
       this.#noteResponse(link);
-      if (isReset) this.#wakeAll(link.led);
+      if (isReset) this.#wakeAll(link.ledGroups);
     }
   }
 
@@ -180,15 +180,15 @@ export class Hibernation {
   /** Wakes the groups that began to hibernate while `peer` was down, so its replicas catch up. */
   handlePeerUp(peer: BrokerId): void {
     const waiting = new Set<HostedGroup>();
-    for (const [broker, { led }] of this.#links) {
+    for (const [broker, { ledGroups }] of this.#links) {
       if (broker === peer) continue;
-      for (const group of led) {
+      for (const group of ledGroups) {
         if (group.members.others.some((id) => replicaIdentity(id).brokerId === peer)) {
           waiting.add(group);
         }
       }
     }
-    const there = this.#link(peer).led;
+    const there = this.#link(peer).ledGroups;
     for (const group of waiting) if (!there.has(group)) this.#toWake.add(group);
     this.#wakeNext();
   }
@@ -206,8 +206,8 @@ export class Hibernation {
     const link = this.#link(peer);
     this.#noteSilence(link);
     const isThere = (id: number): boolean => replicaIdentity(id).brokerId === peer;
-    for (const group of link.led) group.hibernation.forget(isThere);
-    link.led.clear();
+    for (const group of link.ledGroups) group.hibernation.forget(isThere);
+    link.ledGroups.clear();
     this.#wakeSilent(link);
   }
 
@@ -233,7 +233,7 @@ export class Hibernation {
       if (!isHeartbeatDue) continue;
       if (link.owesResponse) this.#send(broker, "link-heartbeat-response", false);
       link.owesResponse = false;
-      if (link.led.size === 0 && !link.isReset) continue;
+      if (link.ledGroups.size === 0 && !link.isReset) continue;
       const { isReset } = link;
       link.isReset = false;
       this.#send(broker, "link-heartbeat", isReset);
@@ -264,7 +264,8 @@ export class Hibernation {
     if (link.isSilent) return;
     link.isSilent = true;
     const responds = (id: number): boolean => !this.#link(replicaIdentity(id).brokerId).isSilent;
-    for (const group of link.led) if (!group.hibernation.keepsQuorum(responds)) this.wake(group);
+    for (const group of link.ledGroups)
+      if (!group.hibernation.keepsQuorum(responds)) this.wake(group);
   }
 
   /** Leaders on a crowded host get every second tick. Election timeouts stay exact. */
@@ -301,10 +302,10 @@ export class Hibernation {
   /**
    * Wakes the followers of a silent host. The silence so far counts towards their election timeout.
    */
-  #wakeSilent({ followed, heartbeatTick }: Link): void {
+  #wakeSilent({ followedGroups, heartbeatTick }: Link): void {
     // The current tick follows for all groups that are awake.
     const silentTicks = this.#tickCount - heartbeatTick - 1;
-    for (const group of followed) {
+    for (const group of followedGroups) {
       this.wake(group);
       for (let i = 0; i < silentTicks; i++) group.node.tick();
       this.#options.markDirty(group);
@@ -320,8 +321,8 @@ export class Hibernation {
     const known = this.#links.get(broker);
     if (known !== undefined) return known;
     const link: Link = {
-      led: new Set(),
-      followed: new Set(),
+      ledGroups: new Set(),
+      followedGroups: new Set(),
       heartbeatTick: this.#tickCount,
       responseTick: this.#tickCount,
       isSilent: false,
