@@ -120,7 +120,7 @@ export class KeyReader {
     return { records, count };
   }
 
-  /** Resolves with undefined, and does not run `step`, if the read is over before it gets a slot. */
+  /** Resolves with undefined, and does not run `step`, if the read ends before it has a slot. */
   async #inSlot<T>(recordCount: number, step: () => Promise<T>): Promise<T | undefined> {
     if (this.#isOver()) return undefined;
     const waitMs = this.#deadlineMs - this.#clock.monotonicMs();

@@ -135,17 +135,17 @@ export function countOf(ranges: readonly JobRange[]): number {
 export function sharesOf(ranges: readonly JobRange[], shareCount: number): readonly JobRange[][] {
   const size = Math.ceil(countOf(ranges) / shareCount);
   const shares: JobRange[][] = [];
-  let jobsLeft = 0;
+  let freeCount = 0;
   for (const range of ranges) {
     for (let { offset } = range; offset < endOf(range); ) {
-      if (jobsLeft === 0) {
+      if (freeCount === 0) {
         shares.push([]);
-        jobsLeft = size;
+        freeCount = size;
       }
-      const count = Math.min(jobsLeft, endOf(range) - offset);
+      const count = Math.min(freeCount, endOf(range) - offset);
       shares.at(-1)?.push({ offset, count });
       offset += count;
-      jobsLeft -= count;
+      freeCount -= count;
     }
   }
   return shares;

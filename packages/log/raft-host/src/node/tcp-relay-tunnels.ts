@@ -88,8 +88,9 @@ export class TcpRelayTunnels {
   }
 
   /**
-   * A broker cannot tell the kind of a connection before its handshake. So the dialling brokers together
-   * keep to half of its handshakes, and clients that reconnect at once cannot crowd out Raft.
+   * A broker cannot tell the kind of a connection before its handshake. So the dialling brokers
+   * together keep to half of its handshakes, and clients that reconnect at once cannot crowd out
+   * Raft.
    */
   #dialsTo(peer: BrokerId): Semaphore {
     const { limits, memberCount } = this.#options;

@@ -108,11 +108,11 @@ describe("the uniform assignor", () => {
         for (const giver of members) {
           const given = targets.get(giver.memberId) ?? new Set();
           for (const receiver of members) {
-            const takenSize = targets.get(receiver.memberId)?.size ?? 0;
+            const receiverSize = targets.get(receiver.memberId)?.size ?? 0;
             const canTake = [...given].some((key) =>
               receiver.topics.has(parsePartitionKey(key).topicId),
             );
-            if (canTake) expect(given.size - takenSize).toBeLessThanOrEqual(1);
+            if (canTake) expect(given.size - receiverSize).toBeLessThanOrEqual(1);
           }
         }
       }),

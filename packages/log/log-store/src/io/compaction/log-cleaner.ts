@@ -251,7 +251,7 @@ export class LogCleaner {
   }
 
   /**
-   * Recovery may take the bounds of newer segments from the WAL, which knows of no rewrite. Resolves
+   * Recovery may take newer segments' bounds from the WAL, which knows of no rewrite. Resolves
    * with the commit index of the last checkpoint.
    */
   async #checkpointThrough({ segments }: RoundPlan): Promise<number> {

@@ -59,7 +59,7 @@ export class DamageWatch {
     this.#deps = deps;
   }
 
-  /** The segments that have to be rewritten, oldest first. After a start they have no salvage index. */
+  /** The segments to be rewritten, oldest first. After a start they have no salvage index. */
   get damagedSegments(): readonly Segment[] {
     const { state, segments } = this.#deps;
     if (state.damagedSegments.size === 0) return [];

@@ -333,7 +333,7 @@ export class SegmentSet {
   }
 
   /**
-   * Changes since the last call, for the key-value store: segments to put and base indexes to delete.
+   * Changes since the last call, for the key-value store: segments to put, base indexes to delete.
    */
   takeChanges(): { readonly put: readonly SegmentInfo[]; readonly removed: readonly number[] } {
     const put = [...this.#changed].map((segment) => segment.info);

@@ -37,7 +37,7 @@ interface Link {
   /** The ticks at which the peer's last link heartbeat and its last response arrived. */
   heartbeatTick: number;
   responseTick: number;
-  /** The peer does not respond. The groups that are still in `ledGroups` have a majority without it. */
+  /** The peer does not respond. The groups still in `ledGroups` have a majority without it. */
   isSilent: boolean;
   /** A response waits for this host's next link heartbeat, so that both wake the peer once. */
   owesResponse: boolean;
