@@ -38,7 +38,8 @@ describe("reading a key", () => {
       const all = [...model.keys()].filter(
         (at) => model[at].key === key && at >= log.logStartOffset,
       );
-      const [fromOffset, maxRecords] = [random.below(model.length), 1 + random.below(20)];
+      const fromOffset = random.below(model.length);
+      const maxRecords = 1 + random.below(20);
       const direction = random.below(2) === 0 ? "forwards" : "backwards";
       const wanted =
         direction === "forwards"
@@ -138,7 +139,8 @@ describe("reading a key", () => {
       if (request.offsets.length >= 100) await new Promise<void>((go) => stalled.push(go));
       return await readRecords(request);
     };
-    let [isCancelled, endedCount] = [false, 0];
+    let isCancelled = false;
+    let endedCount = 0;
     const long = Array.from({ length: 30 }, () =>
       index.read("a", { isCancelled: () => isCancelled }).finally(() => endedCount++),
     );

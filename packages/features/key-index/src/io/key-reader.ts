@@ -99,7 +99,8 @@ export class KeyReader {
     const { maxBytes } = this.#request;
     const { inflate } = this.#options;
     const records: PickedRecord[] = [];
-    let [count, sizeBytes] = [0, 0];
+    let count = 0;
+    let sizeBytes = 0;
     const step = async (): Promise<true> => {
       const rest = { offsets: offsets.slice(count), maxBytes: maxBytes - sizeBytes };
       const read = await this.#state.log.readRecords({ ...rest, inflate, isOver: this.#isOver });

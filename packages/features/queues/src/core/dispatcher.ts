@@ -135,7 +135,8 @@ export class Dispatcher {
     const { maxJobs } = request;
     const picked = this.fairPicker?.pick(maxJobs) ?? this.#pickWithYielded(maxJobs);
     if (picked.length === 0) return undefined;
-    const [token, ranges] = [draft.set.lastToken + 1, ascending(picked)];
+    const token = draft.set.lastToken + 1;
+    const ranges = ascending(picked);
     const { lockMs, workerId } = request;
     const worker = truncateUtf8(request.worker, WORKER_BYTES_MAX);
     const start = draft.allowsExtendedFormat ? request.start : undefined;
@@ -193,7 +194,8 @@ export class Dispatcher {
     if (lock === undefined) return [];
     const message = `${lock.worker} neither settled its jobs nor renewed its lock within ${lock.lockMs} ms`;
     this.#draft.count("expired", lock.jobCount);
-    const [{ start }, { attempts }] = [lock, this.#draft.definition];
+    const { start } = lock;
+    const { attempts } = this.#draft.definition;
     const isCrash = start !== undefined;
     const fails = (run: JobRun): boolean =>
       !isCrash || isBlamed(run, start, attemptsOf(run, attempts));
@@ -352,7 +354,8 @@ export class Dispatcher {
     const draft = this.#draft;
     const settings = retrySettings(draft.definition, runs[0]?.retry);
     const { attempts, backoffMs } = settings;
-    const [ranges, failedCount] = [ascending(runs), runs[0]?.failedCount ?? 0];
+    const ranges = ascending(runs);
+    const failedCount = runs[0]?.failedCount ?? 0;
     if (delay === "never" || failedCount + 1 >= attempts) {
       const dead = { state: "dead", timeMs: nowMs, isCounted: true, ...how } as const;
       draft.decide({ type: "back", ranges, ...dead });

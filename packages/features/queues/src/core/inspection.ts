@@ -61,7 +61,8 @@ export function queueStatus(draft: QueueDraft, backlog: Backlog, nowMs: number):
 export function unscannedCount(state: QueueState, from: number, backlog: Backlog): number {
   const cancelled = [...state.cancelled].map((offset) => ({ offset, count: 1 }));
   const gone = [...backlog.aborted, ...cancelled].toSorted((a, b) => a.offset - b.offset);
-  let [count, next] = [0, Math.max(from, state.scannedTo)];
+  let count = 0;
+  let next = Math.max(from, state.scannedTo);
   for (const range of gone) {
     count += Math.max(0, Math.min(range.offset, backlog.endOffset) - next);
     next = Math.max(next, endOf(range));
@@ -76,7 +77,8 @@ export function select(draft: QueueDraft, filter: JobFilter, maxJobs: number): S
   const { state, limits } = draft;
   const states = RUN_STATES.filter((each) => filter.states.includes(shownState(each)));
   const runs: JobRun[] = [];
-  let [jobsLeft, runsLeft] = [maxJobs, limits.stepJobsMax];
+  let jobsLeft = maxJobs;
+  let runsLeft = limits.stepJobsMax;
   for (const whole of state.jobs.runs(states, filter.fromOffset, filter.endOffset)) {
     if (jobsLeft === 0 || runsLeft-- === 0) return { runs, nextOffset: whole.offset };
     if (!fits(state, whole, filter)) continue;

@@ -181,7 +181,8 @@ class ModelRun {
   #add({ jobs, times }: Extract<Step, { type: "add" }>): void {
     const added = Array.from({ length: times }, () => jobs).flat();
     const found = added.map(({ count, priority, delayMs, keyHash }) => {
-      const [offset, dueMs] = [this.#endOffset, this.#nowMs + delayMs];
+      const offset = this.#endOffset;
+      const dueMs = this.#nowMs + delayMs;
       const state = delayMs > 0 ? "delayed" : "waiting";
       for (; this.#endOffset < offset + count; this.#endOffset++) {
         this.#model.set(this.#endOffset, {
@@ -220,7 +221,8 @@ class ModelRun {
     const ready = new Set(this.#ready());
     expect(lock === undefined).toBe(ready.size + yielded.length === 0);
     if (lock === undefined) return;
-    const [offsets, { token }] = [offsetsIn(lock.jobs), lock];
+    const offsets = offsetsIn(lock.jobs);
+    const { token } = lock;
     expect(offsets.length).toBeLessThanOrEqual(maxJobs);
     expect(offsets.filter((offset) => !ready.delete(offset))).toEqual([]);
     expect(token).toBeGreaterThan(this.#locks.at(-1)?.token ?? 0);

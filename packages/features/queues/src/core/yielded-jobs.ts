@@ -49,7 +49,8 @@ export class YieldedJobs {
   }
 
   *#round(): Generator<JobRun> {
-    const [{ jobs }, from] = [this.#draft.state, this.#nextOffset];
+    const { jobs } = this.#draft.state;
+    const from = this.#nextOffset;
     yield* jobs.runs(["yielded"], from);
     yield* jobs.runs(["yielded"], 0, from);
   }

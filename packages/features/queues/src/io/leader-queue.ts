@@ -230,7 +230,8 @@ export class LeaderQueue {
     maxBytes: number,
   ): Promise<TakenJobs | undefined> {
     const { context } = this.#leader;
-    let [jobs, ranges] = [locked, ascending(locked)];
+    let jobs = locked;
+    let ranges = ascending(locked);
     this.#undelivered.add(token);
     const reservedCount = this.throttle.reserve(countOf(ranges));
     let deliveredCount = 0;

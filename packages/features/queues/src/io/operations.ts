@@ -153,7 +153,8 @@ export class Operations {
     await this.#catchUp();
     const endOffset = this.#endOffsetOf(selection);
     const { maxJobs = Infinity } = selection;
-    let [count, fromOffset] = [0, selection.fromOffset ?? 0];
+    let count = 0;
+    let fromOffset = selection.fromOffset ?? 0;
     while (count < maxJobs) {
       const stepJobs = Math.min(maxJobs - count, draft.limits.stepJobsMax);
       const step = select(draft, { ...selection, fromOffset, endOffset }, stepJobs);
@@ -181,7 +182,8 @@ export class Operations {
     const { state, clock } = this.#leader.context;
     const { scanner, unscannedAborts, dispatcher } = this.#queue;
     await this.#commit();
-    const [endOffset, untilMs] = [state.stableOffset, clock.monotonicMs() + SCAN_WAIT_MS_MAX];
+    const endOffset = state.stableOffset;
+    const untilMs = clock.monotonicMs() + SCAN_WAIT_MS_MAX;
     const isIndexing = () => !this.#queue.isClosed && dispatcher.fairPicker?.isIndexed === false;
     while ((!scanner.hasReached(endOffset) || isIndexing()) && clock.monotonicMs() < untilMs) {
       await scanner.nextRound();

@@ -134,7 +134,8 @@ export class PieceTable {
       if (row < 0 || offset >= this.#endOffset) return undefined;
       if (row === before) pieces.at(-1)?.offsets.push(offset);
       else {
-        const [position, crc] = [this.#field(row, 4), this.#field(row, 8)];
+        const position = this.#field(row, 4);
+        const crc = this.#field(row, 8);
         const endPosition = row + 1 < this.#count ? this.#field(row + 1, 4) : this.#endPosition;
         pieces.push({ position, endPosition, crc, offsets: [offset] });
       }

@@ -43,7 +43,8 @@ export function joinIntervals<Segment>(
 ): readonly PlannedScan<Segment>[] {
   const reads: PlannedScan<Segment>[] = [];
   let previous: IndexInterval<Segment> | undefined;
-  let [plannedBytes, at] = [0, 0];
+  let plannedBytes = 0;
+  let at = 0;
   for (const offset of offsets) {
     const last = reads.at(-1);
     if (last && previous && holds(previous, offset)) {

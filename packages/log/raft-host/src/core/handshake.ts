@@ -112,7 +112,9 @@ export function decodeHandshake(bytes: Uint8Array): HandshakeDecoding {
     if (position >= bytes.length) return { kind: "incomplete" };
     if (bytes[position] !== expected) return malformed("not a Stratalog peer");
   }
-  const [block, high, low] = [bytes[4], bytes[5], bytes[6]];
+  const block = bytes[4];
+  const high = bytes[5];
+  const low = bytes[6];
   if (block === undefined || high === undefined || low === undefined) return { kind: "incomplete" };
   const length = high * 256 + low;
   if (length > HANDSHAKE_TEXT_BYTES_MAX) return malformed(`handshake of ${length} bytes`);

@@ -37,7 +37,8 @@ class ModelKey {
   }
 
   get next(): JobRun | undefined {
-    const [waiting, yielded] = [this.#in("waiting"), this.#in("yielded")];
+    const waiting = this.#in("waiting");
+    const yielded = this.#in("yielded");
     const inRound = yielded.find(({ offset }) => offset > this.#lastYielded) ?? yielded[0];
     if (this.#overtakingCount < 15) waiting.sort((a, b) => b.priority - a.priority);
     return this.#wasYielded ? (waiting[0] ?? inRound) : (inRound ?? waiting[0]);
@@ -152,8 +153,10 @@ class World {
   }
 
   #add() {
-    const [offset, count] = [this.#draft.state.scannedTo, this.#oneOf([1, 1, 1, 2, 3, 20])];
-    const [priority, keyHash] = [this.#oneOf([0, 4, 4, 9]), this.#oneOf(HASHES)];
+    const offset = this.#draft.state.scannedTo;
+    const count = this.#oneOf([1, 1, 1, 2, 3, 20]);
+    const priority = this.#oneOf([0, 4, 4, 9]);
+    const keyHash = this.#oneOf(HASHES);
     const dueMs = this.#oneOf([0, 0, 0, this.#nowMs + 15]);
     const found = [{ offset, count, priority, dueMs, keyHash }];
     admit(this.#draft, { found, endOffset: offset + count }, this.#nowMs);

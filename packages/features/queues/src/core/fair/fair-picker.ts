@@ -147,7 +147,8 @@ export class FairPicker {
   }
 
   #nextKey(after?: KeyPlace): KeyPlace | undefined {
-    const [key, limit] = [this.#rotation.next(after), this.#limit];
+    const key = this.#rotation.next(after);
+    const limit = this.#limit;
     return key !== undefined && key.lockedCount < limit ? key : undefined;
   }
 
@@ -181,7 +182,8 @@ export class FairPicker {
   }
 
   #onChange(before: JobRun | undefined, after: JobRun | undefined): void {
-    const [removed, added] = [this.#indexedPart(before), this.#indexedPart(after)];
+    const removed = this.#indexedPart(before);
+    const added = this.#indexedPart(after);
     if (removed !== undefined && removed.state !== "locked") this.#backlogs.remove(removed);
     if (added !== undefined && added.state !== "locked") this.#backlogs.add(added);
     // Adding comes first, so that a key is not forgotten when its only job is released.

@@ -15,7 +15,8 @@ export class KeyBacklogs {
   readonly #ranges = new PagedRows(3);
 
   add(run: JobRun): void {
-    const [ranges, backlog] = [this.#ranges, backlogOf(run)];
+    const ranges = this.#ranges;
+    const backlog = backlogOf(run);
     if (this.#seek(backlog, run.offset) && ranges.get(END) === run.offset)
       ranges.set(END, endOf(run));
     else ranges.insert([backlog, endOf(run), run.offset]);
@@ -23,7 +24,8 @@ export class KeyBacklogs {
 
   /** The jobs must be a run of the table, or a part of one. */
   remove(run: JobRun): void {
-    const [ranges, backlog] = [this.#ranges, backlogOf(run)];
+    const ranges = this.#ranges;
+    const backlog = backlogOf(run);
     assert(this.#seek(backlog, endOf(run)), "a waiting job is in its backlog");
     const start = ranges.get(START);
     if (ranges.get(END) === endOf(run)) ranges.remove();
@@ -33,7 +35,8 @@ export class KeyBacklogs {
 
   /** The offset of the key's first job of each priority that has one, the most urgent last. */
   heads(keyHash: number): readonly number[] {
-    const [ranges, first] = [this.#ranges, keyHash * BACKLOGS_PER_KEY];
+    const ranges = this.#ranges;
+    const first = keyHash * BACKLOGS_PER_KEY;
     const offsets: number[] = [];
     for (let backlog = first; ranges.seek(backlog, 0); backlog = ranges.get(BACKLOG) + 1) {
       if (ranges.get(BACKLOG) >= first + YIELDED_BACKLOG) break;

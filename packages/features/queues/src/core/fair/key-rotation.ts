@@ -36,7 +36,8 @@ export class KeyRotation {
   next(after?: KeyPlace): KeyPlace | undefined {
     const line = this.#line;
     if (!line.seek(after?.lockedCount ?? 0, (after?.ticket ?? 0) + 1)) return undefined;
-    const [lockedCount, ticket] = [line.get(LINE.locked), line.get(LINE.ticket)];
+    const lockedCount = line.get(LINE.locked);
+    const ticket = line.get(LINE.ticket);
     return { keyHash: line.get(LINE.hash), lockedCount, ticket };
   }
 
@@ -50,7 +51,8 @@ export class KeyRotation {
 
   /** Adds to a key's counts. Returns whether it still has jobs. */
   count(keyHash: number, addedWaiting: number, addedLocked: number, newTicket?: number): boolean {
-    const [keys, line] = [this.#keys, this.#line];
+    const keys = this.#keys;
+    const line = this.#line;
     const isKnown = keys.seek(keyHash, 0) && keys.get(KEY.hash) === keyHash;
     if (!isKnown) keys.insert([keyHash, 0, 0, ++this.#ticketCount]);
     const waiting = keys.get(KEY.waiting) + addedWaiting;
@@ -73,7 +75,8 @@ export class KeyRotation {
 
   /** The keys that have waiting jobs and at least so many locked ones. */
   withLocked(lockedCount: number): ReadonlySet<number> {
-    const [line, hashes] = [this.#line, new Set<number>()];
+    const line = this.#line;
+    const hashes = new Set<number>();
     for (let has = line.seek(lockedCount, 0); has; has = line.next()) {
       hashes.add(line.get(LINE.hash));
     }

@@ -111,7 +111,8 @@ async function writeFile(
 ): Promise<number> {
   const file = await fileSystem.open(path, "exclusive");
   try {
-    let [position, syncedPosition] = [0, 0];
+    let position = 0;
+    let syncedPosition = 0;
     for await (const parts of pieces) {
       await file.appendUncached(parts, position);
       for (const { length } of parts) position += length;
