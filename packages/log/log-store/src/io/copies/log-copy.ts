@@ -12,7 +12,7 @@ import type { StoredMembership } from "../../core/membership.ts";
 import { SEGMENT_BYTES_MAX, SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
 import { isDiskFull } from "../../ports/file-system.ts";
 import { putCopy, putSegment, readCopy } from "../wal/checkpoint-store.ts";
-import { DirectWriter } from "../segments/direct-writer.ts";
+import { DirectWriter } from "./direct-writer.ts";
 import { firstCheckpoint, makeGroupDirectory } from "../groups/group-creator.ts";
 import { cutGroup, finishDrop } from "../recovery/group-recovery.ts";
 import type { GroupTable } from "../groups/group-table.ts";

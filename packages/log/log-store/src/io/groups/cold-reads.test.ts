@@ -4,7 +4,7 @@ import { baseOffsetOf } from "@stratalog/record-batch";
 import { expect, test } from "vitest";
 import { StoreFixture } from "../../testing/store-fixture.ts";
 import type { GroupLog } from "./group-log.ts";
-import type { BatchRead } from "../segments/batch-collector.ts";
+import type { BatchRead } from "./batch-collector.ts";
 
 async function coldLog(frameCount: number, valueBytes: number): Promise<GroupLog> {
   const before = await StoreFixture.open();

@@ -6,7 +6,7 @@ import type { GroupState } from "../../core/group-state.ts";
 import type { StoredHardState } from "../../core/hard-state.ts";
 import type { StoredMembership } from "../../core/membership.ts";
 import { isMostlyDeleted } from "../../core/roll-policy.ts";
-import type { BatchRange, BatchRead } from "../segments/batch-collector.ts";
+import type { BatchRange, BatchRead } from "./batch-collector.ts";
 import { CopySource } from "../copies/copy-source.ts";
 import { GroupReader, type Patience } from "./group-reader.ts";
 import type { GroupWriter } from "./group-writer.ts";

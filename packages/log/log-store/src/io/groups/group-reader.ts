@@ -7,7 +7,7 @@ import {
   type BatchRange,
   type BatchRead,
   PooledBlocks,
-} from "../segments/batch-collector.ts";
+} from "./batch-collector.ts";
 import type { BufferPool } from "../files/buffer-pool.ts";
 import type { DamageWatch } from "../range-repair/damage-watch.ts";
 import type { KeptBlocks } from "../segments/segment-scan.ts";

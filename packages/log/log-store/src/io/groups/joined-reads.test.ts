@@ -8,7 +8,7 @@ import { createFrame } from "../../core/frame-codec.ts";
 import { SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
 import { dataFrame, nextPlace, plainFrame } from "../../testing/frames.ts";
 import { StoreFixture } from "../../testing/store-fixture.ts";
-import type { BatchRange } from "../segments/batch-collector.ts";
+import type { BatchRange } from "./batch-collector.ts";
 import type { GroupLog } from "./group-log.ts";
 
 /** A number is a batch of two records with values of that size. */

@@ -1,7 +1,7 @@
 import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import type { Frame } from "../../core/frame.ts";
 import type { LogBounds, LogShape } from "../../core/log-shape.ts";
-import type { SegmentSet } from "./segment-set.ts";
+import type { SegmentSet } from "../segments/segment-set.ts";
 
 /** The progress of a copy, or "place": the log's synced bounds and the changed segments. */
 export interface SyncedPlace {

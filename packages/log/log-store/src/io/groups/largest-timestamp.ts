@@ -1,9 +1,14 @@
 import { compressionTypeOf, loadCodec } from "@stratalog/record-batch";
 import type { Frame } from "../../core/frame.ts";
 import type { GroupState } from "../../core/group-state.ts";
-import { loadCodecsOfTail, newestRecordMs, newestTimeOf, timesOf } from "./record-times.ts";
-import type { Segment } from "./segment.ts";
-import type { SegmentSet } from "./segment-set.ts";
+import {
+  loadCodecsOfTail,
+  newestRecordMs,
+  newestTimeOf,
+  timesOf,
+} from "../segments/record-times.ts";
+import type { Segment } from "../segments/segment.ts";
+import type { SegmentSet } from "../segments/segment-set.ts";
 
 const SCAN_BLOCK_BYTES = 512 * 1024;
 

@@ -3,7 +3,7 @@ import { FRAME_HEADER_BYTES, type Frame } from "../../core/frame.ts";
 import { FrameCursor } from "../../core/frame-cursor.ts";
 import { joinFollowing, MOVED_BYTES_MAX } from "../../core/join-frames.ts";
 import type { BufferPool } from "../files/buffer-pool.ts";
-import type { KeptBlocks } from "./segment-scan.ts";
+import type { KeptBlocks } from "../segments/segment-scan.ts";
 
 /** A read by offset. */
 export interface BatchRange {
