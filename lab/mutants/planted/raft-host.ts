@@ -177,8 +177,8 @@ const HOST: readonly Row[] = [
   [
     "followers are not told that their leader was taken off its host",
     "io/liveness/hibernation.ts",
-    "      link.isReset = true;\n      this.#wakeAll(link.led);\n",
-    "      this.#wakeAll(link.led);\n",
+    "      link.isReset = true;\n      this.#wakeAll(link.ledGroups);\n",
+    "      this.#wakeAll(link.ledGroups);\n",
   ],
   [
     "a replica whose host is back is not brought up to date",
