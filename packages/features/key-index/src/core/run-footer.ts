@@ -64,7 +64,7 @@ export function encodeRunFooter({ info, fences, filter }: RunFooter): Uint8Array
 
 /** Where the footer begins in a file of this size that ends with this trailer. */
 export function runFooterPosition(trailer: Uint8Array, fileBytes: number): number {
-  const { blockCount, filterBytes, infoBytes: infoBytes } = readTrailer(trailer);
+  const { blockCount, filterBytes, infoBytes } = readTrailer(trailer);
   const position = blockCount * RUN_BLOCK_BYTES;
   const expected = position + 4 * blockCount + filterBytes + infoBytes + RUN_TRAILER_BYTES;
   if (expected !== fileBytes) throw new IndexDamage(`${fileBytes} bytes in place of ${expected}`);
