@@ -11,7 +11,7 @@ type Row = readonly [id: string, file: string, find: string, replace: string];
 const HOST: readonly Row[] = [
   [
     "what waits for a write leaves before the write is durable",
-    "io/turns.ts",
+    "io/ready-loop.ts",
     "this.#batches.add(group, work.write, work.responses);",
     "void (this.#batches.add(group, work.write, []), unblocked.push({ group, responses: work.responses }));",
   ],
@@ -194,7 +194,7 @@ const HOST: readonly Row[] = [
   ],
   [
     "a full slab of small messages is used again",
-    "../../base/src/slab-memory.ts",
+    "../../../formats/base/src/slab-memory.ts",
     "this.#slab = new ArrayBuffer(SLAB_BYTES);",
     "if (this.#slab.byteLength === 0) this.#slab = new ArrayBuffer(SLAB_BYTES);",
   ],
