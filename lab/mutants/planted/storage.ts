@@ -94,7 +94,7 @@ const ROWS: readonly Row[] = [
   [
     "recovery forgets the segments that a bypass recorded",
     `${STORE}/io/recovery/group-recovery.ts`,
-    "segments.supersede(facts);",
+    "segments.supersede(segmentInfos);",
     "",
   ],
   [

@@ -28,12 +28,12 @@ class Watched {
 
   check(
     atMs: number,
-    info: readonly RetentionSegment[] = ONE_OLD,
+    segmentInfos: readonly RetentionSegment[] = ONE_OLD,
     policy: RetentionPolicy = POLICY,
   ): RetentionFinding {
     const wallMs = BEGIN_MS + atMs + this.clockMovedMs;
     const now = { wallMs, monotonicMs: 77 + atMs, highWatermark: 1_000 };
-    return this.#watch.check(info, policy, now);
+    return this.#watch.check(segmentInfos, policy, now);
   }
 
   startAt(...input: Parameters<Watched["check"]>): number | undefined {
@@ -51,17 +51,17 @@ describe("old records", () => {
   it("are deleted after five minutes, however long the retention time is", () => {
     const watched = new Watched();
     const long = { ...POLICY, retentionMs: 100 * HOUR_MS };
-    const info = segments(-100 * HOUR_MS, 0, 0);
-    const checks = [0, 299_999, 300_000].map((atMs) => watched.startAt(atMs, info, long));
+    const segmentInfos = segments(-100 * HOUR_MS, 0, 0);
+    const checks = [0, 299_999, 300_000].map((atMs) => watched.startAt(atMs, segmentInfos, long));
     expect(checks).toEqual([undefined, undefined, 100]);
   });
 
   it("need two checks of their own when they expired after the first one", () => {
     const watched = new Watched();
-    const info = segments(0, 10, HOUR_MS);
-    expect(watched.startAt(0, info)).toBeUndefined();
-    expect(watched.startAt(CONFIRM_MS, info)).toBe(100);
-    const rest = info.slice(1);
+    const segmentInfos = segments(0, 10, HOUR_MS);
+    expect(watched.startAt(0, segmentInfos)).toBeUndefined();
+    expect(watched.startAt(CONFIRM_MS, segmentInfos)).toBe(100);
+    const rest = segmentInfos.slice(1);
     expect(watched.startAt(CONFIRM_MS + 1, rest)).toBeUndefined();
     expect(watched.startAt(2 * CONFIRM_MS, rest)).toBeUndefined();
     expect(watched.startAt(2 * CONFIRM_MS + 1, rest)).toBe(200);
@@ -104,8 +104,8 @@ describe("records beyond the size that is kept", () => {
   const bySize = { ...POLICY, retentionBytes: 2_000 };
 
   it("are deleted at the first check, including expired ones", () => {
-    const info = segments(0, HOUR_MS, HOUR_MS);
-    expect(new Watched().startAt(0, info, bySize)).toBe(100);
+    const segmentInfos = segments(0, HOUR_MS, HOUR_MS);
+    expect(new Watched().startAt(0, segmentInfos, bySize)).toBe(100);
   });
 
   it("are deleted while expired ones behind them wait", () => {

@@ -187,9 +187,9 @@ export class LogCopy {
     await this.#changeDisk(async () => {
       await writer.commit();
       await this.#closeFiles();
-      const info = segments.list.map((segment) => segment.info);
+      const segmentInfos = segments.list.map((segment) => segment.info);
       const noCopy = { type: "delete", key: copyKey(shape.group) } as const;
-      await this.#deps.table.adopt(checkpoint, info, [...alongWith, noCopy]);
+      await this.#deps.table.adopt(checkpoint, segmentInfos, [...alongWith, noCopy]);
       this.#deps.partial.delete(shape.group);
     });
   }
@@ -226,9 +226,9 @@ export class LogCopy {
     const { store } = this.#deps;
     const { keyValue } = store.settings;
     const { group } = this.#descriptor;
-    const { checkpoint, info } = await readCopy(keyValue, group);
+    const { checkpoint, segmentInfos } = await readCopy(keyValue, group);
     // Recovery with no WAL records to replay: cuts off what was written after the checkpoint.
-    const { entry } = await cutGroup(store, new GroupReplay(checkpoint).finish(), info);
+    const { entry } = await cutGroup(store, new GroupReplay(checkpoint).finish(), segmentInfos);
     const { segments, log } = entry;
     // The source decides where segments end.
     log.segmentBytes = SEGMENT_BYTES_MAX;
@@ -246,7 +246,7 @@ export class LogCopy {
       },
     });
     this.#files = { segments, shape, writer };
-    this.#sizeBytes = log.sizeBytes - info.length * SEGMENT_HEADER_BYTES;
+    this.#sizeBytes = log.sizeBytes - segmentInfos.length * SEGMENT_HEADER_BYTES;
   }
 
   async #closeFiles(): Promise<void> {

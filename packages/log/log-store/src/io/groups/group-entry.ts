@@ -106,8 +106,8 @@ export function segmentContext(
 export function newGroupEntry(
   deps: StoreDependencies,
   checkpoint: GroupCheckpoint,
-  info: readonly SegmentInfo[] = [],
+  segmentInfos: readonly SegmentInfo[] = [],
 ): GroupEntry {
   const context = segmentContext(deps, checkpoint.descriptor);
-  return openGroupEntry(deps, checkpoint, new SegmentSet(context, info), context);
+  return openGroupEntry(deps, checkpoint, new SegmentSet(context, segmentInfos), context);
 }

@@ -94,7 +94,7 @@ export class GroupTable {
    */
   async adopt(
     copied: GroupCheckpoint,
-    info: readonly SegmentInfo[],
+    segmentInfos: readonly SegmentInfo[],
     alongWith: readonly KeyValueChange[],
   ): Promise<void> {
     const { group } = copied.descriptor;
@@ -102,7 +102,7 @@ export class GroupTable {
     // same group.
     const checkpoint = { ...copied, batch: this.#wal.currentBatch.batch - 1 };
     await this.#deps.settings.keyValue.write([...alongWith, putGroup(checkpoint)], { sync: true });
-    this.#groups.set(group, newGroupEntry(this.#deps, checkpoint, info));
+    this.#groups.set(group, newGroupEntry(this.#deps, checkpoint, segmentInfos));
     this.#wal.addGroup(group, checkpoint.hardState);
   }
 

@@ -33,12 +33,12 @@ export interface RecoveringGroup {
 export async function cutGroup(
   deps: StoreDependencies,
   plan: GroupPlan,
-  info: readonly SegmentInfo[],
+  segmentInfos: readonly SegmentInfo[],
 ): Promise<RecoveringGroup> {
   const { synced: checkpoint } = plan;
   const context = segmentContext(deps, checkpoint.descriptor);
-  const segments = new SegmentSet(context, placeSegments(info, plan.placements));
-  segments.supersede(info);
+  const segments = new SegmentSet(context, placeSegments(segmentInfos, plan.placements));
+  segments.supersede(segmentInfos);
   // After a reset (a snapshot replaced the log) no segment is kept.
   const cutFrom = plan.reset === undefined ? plan.cutIndex + 1 : 0;
   const kept = segments.list.filter((segment) => segment.info.baseIndex < cutFrom);

@@ -73,13 +73,13 @@ export async function inspectLogs(options: InspectOptions): Promise<LogReport> {
     if (synced.damage !== undefined) {
       problems.push({ path: folder, position: 0, message: synced.damage });
     }
-    const info = placeSegments(stored.segments.get(group) ?? [], placements);
+    const segmentInfos = placeSegments(stored.segments.get(group) ?? [], placements);
     const inspector = new SegmentInspector({ ...options, folder, descriptor, problems });
     const segments: SegmentReport[] = [];
     let nextIndex = firstIndex;
     // A truncation or reset in the WAL may have cut or removed files already.
     const keptIndex = reset === undefined ? cutIndex : -1;
-    for (const each of info.filter(({ baseIndex }) => baseIndex <= keptIndex)) {
+    for (const each of segmentInfos.filter(({ baseIndex }) => baseIndex <= keptIndex)) {
       if (each.baseIndex !== nextIndex) {
         const path = `${folder}/${segmentFileName(each.baseIndex, "seg", each.generation)}`;
         problems.push({ path, position: 0, message: `no segment holds index ${nextIndex}` });
@@ -87,7 +87,7 @@ export async function inspectLogs(options: InspectOptions): Promise<LogReport> {
       nextIndex = each.lastIndex + 1;
       segments.push(await inspector.inspect(each, keptIndex));
     }
-    await checkFolder({ fileSystem, folder, info, problems });
+    await checkFolder({ fileSystem, folder, segmentInfos, problems });
     groups.push({ descriptor, firstIndex, lastIndex, logStartOffset, segments });
   }
   // A seal has no records to replay.
@@ -103,15 +103,16 @@ export async function inspectLogs(options: InspectOptions): Promise<LogReport> {
 async function checkFolder(work: {
   readonly fileSystem: FileSystem;
   readonly folder: string;
-  readonly info: readonly SegmentInfo[];
+  readonly segmentInfos: readonly SegmentInfo[];
   readonly problems: LogProblem[];
 }): Promise<void> {
-  const { fileSystem, folder, info, problems } = work;
+  const { fileSystem, folder, segmentInfos, problems } = work;
   if (!(await fileSystem.exists(folder))) {
-    if (info.length > 0) problems.push({ path: folder, position: 0, message: "is missing" });
+    if (segmentInfos.length > 0)
+      problems.push({ path: folder, position: 0, message: "is missing" });
     return;
   }
-  if (info.length > 0) return;
+  if (segmentInfos.length > 0) return;
   const names = await fileSystem.list(folder);
   if (!names.some((name) => parseSegmentFileName(name) !== undefined)) return;
   const message = "has segments that no checkpoint knows; a start takes their frames from the WAL";

@@ -279,8 +279,8 @@ export class Recovery {
   ): Promise<RecoveringGroup | string> {
     if (plan.damage !== undefined) return plan.damage;
     try {
-      const info = stored.segments.get(plan.checkpoint.descriptor.group) ?? [];
-      return await cutGroup(this.#deps, plan, info);
+      const segmentInfos = stored.segments.get(plan.checkpoint.descriptor.group) ?? [];
+      return await cutGroup(this.#deps, plan, segmentInfos);
     } catch (error) {
       if (CodedError.is(error) && error.code === "STORAGE_DAMAGED") return error.message;
       throw error;

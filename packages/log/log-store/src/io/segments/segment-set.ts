@@ -25,9 +25,9 @@ export class SegmentSet {
   readonly #unsynced = new Set<Segment>();
   #isDirectoryDirty = false;
 
-  constructor(context: SegmentContext, info: readonly SegmentInfo[]) {
+  constructor(context: SegmentContext, segmentInfos: readonly SegmentInfo[]) {
     this.#context = context;
-    this.#segments = info.map((each) => new Segment(context, each));
+    this.#segments = segmentInfos.map((info) => new Segment(context, info));
   }
 
   get context(): SegmentContext {

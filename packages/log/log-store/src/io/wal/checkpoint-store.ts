@@ -67,14 +67,17 @@ export async function readCheckpoints(keyValue: KeyValueStore): Promise<StoredCh
 export async function readCopy(
   keyValue: KeyValueStore,
   group: number,
-): Promise<{ readonly checkpoint: GroupCheckpoint; readonly info: readonly SegmentInfo[] }> {
+): Promise<{
+  readonly checkpoint: GroupCheckpoint;
+  readonly segmentInfos: readonly SegmentInfo[];
+}> {
   const stored = await keyValue.get(copyKey(group));
   const checkpoint = checked(copyKey(group), stored && decodeGroupCheckpoint(stored));
-  const info: SegmentInfo[] = [];
+  const segmentInfos: SegmentInfo[] = [];
   for await (const [key, value] of keyValue.entries(segmentKeys(group))) {
-    info.push(checked(key, decodeSegmentInfo(value)));
+    segmentInfos.push(checked(key, decodeSegmentInfo(value)));
   }
-  return { checkpoint, info };
+  return { checkpoint, segmentInfos };
 }
 
 function segmentKeys(group: number): KeyRange {
