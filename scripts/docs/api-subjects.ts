@@ -25,7 +25,7 @@ export const API_SUBJECTS: readonly ApiSubject[] = [
     title: "Producing",
     summary: "Producers, the records that they send, and their results.",
     guide: "guides/producing.md",
-    declarations: /\/produce\/(?!core\/)|#Producer$|\/send-result|^record-batch\/|#Acks$/,
+    declarations: /\/produce\/(?!core\/)|#Producer$|\/send-result|^formats\/record-batch\/|#Acks$/,
   },
   {
     name: "consuming",
@@ -75,7 +75,7 @@ export const API_SUBJECTS: readonly ApiSubject[] = [
     title: "Access control",
     summary: "Users, permissions, tokens and quotas.",
     guide: "operations/access-control.md",
-    declarations: /\/src\/access\/|^access\//,
+    declarations: /\/src\/access\/|^cores\/access\//,
   },
   {
     name: "admin",

@@ -102,7 +102,7 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
     ["queues/queue-types.ts", "admin/topic-change-types.ts", DRY_RUN],
   ],
   ["log.queue(options)", QUEUE_OPTIONS, ["queues/queue-options.ts"]],
-  ["queue.work(options)", WORK_OPTIONS, ["queues/work-options.ts"]],
+  ["queue.work(options)", WORK_OPTIONS, ["queues/worker/work-options.ts"]],
   ["queue.peek(options)", PEEK_OPTIONS, [`${FILTER}#PeekOptions`, `${FILTER}#JobFilter`]],
   [
     "queue.purge(options), queue.revive(options)",
