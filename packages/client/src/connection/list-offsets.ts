@@ -19,7 +19,7 @@ export function offsetSpecOf(
 }
 
 /** One offset to look up. */
-export interface OffsetQuery extends LeaderQuery {
+export interface OffsetLookUp extends LeaderQuery {
   readonly at: OffsetSpec;
 }
 
@@ -31,7 +31,7 @@ const PLACE = placeOf(["earliest", "latest"], ["timestamp"]);
  */
 export async function listOffsets(
   cluster: Cluster,
-  leaderQueries: readonly OffsetQuery[],
+  leaderQueries: readonly OffsetLookUp[],
   signal?: AbortSignal,
 ): Promise<readonly FoundOffset[]> {
   for (const { at } of leaderQueries) if (typeof at === "object") checkTime(at.timestampMs);

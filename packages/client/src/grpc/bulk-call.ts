@@ -15,7 +15,7 @@ import { endOfStream } from "../connection/core/end-of-stream.ts";
 import { wasTurnedAway } from "../connection/core/unreachable-error.ts";
 import type { OutgoingStream, StreamListener } from "../ports/transport.ts";
 import type { BulkMethod } from "./bulk-methods.ts";
-import { transportError } from "./unary-helpers.ts";
+import { transportError } from "./unary-call.ts";
 
 /** The call's connection and listener. */
 export interface BulkCallOptions<Request, Response> {

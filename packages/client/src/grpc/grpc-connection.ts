@@ -46,7 +46,7 @@ import { isEarlyHangUp } from "./refused-certificate.ts";
 import { lateTlsError } from "./renewed-tls.ts";
 import { reportSocket } from "./report-socket.ts";
 import { isOutOfStreamIds } from "./stream-ids.ts";
-import { definitionOf, metadataOf, transportError } from "./unary-helpers.ts";
+import { definitionOf, metadataOf, transportError } from "./unary-call.ts";
 
 type CallOptions = CallLimits & { readonly token?: string };
 

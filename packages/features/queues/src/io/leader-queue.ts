@@ -192,7 +192,7 @@ export class LeaderQueue {
     checkStorable({ lockMs, workerId }, 1);
     checkStorableLimits({ maxJobs: request.maxJobs });
     const fitting = Math.max(1, Math.floor(maxBytes / records.jobBytes));
-    const share = Math.ceil(this.throttle.allowance / (request.takerCount ?? 1));
+    const share = Math.ceil(this.throttle.allowance / (request.waitingWorkerCount ?? 1));
     const maxJobs = Math.min(request.maxJobs, fitting, share, TAKE_JOBS_MAX);
     const wanted = { worker, workerId, maxJobs, lockMs, start };
     const lock = this.dispatcher.take(wanted, context.clock.wallMs());

@@ -100,7 +100,7 @@ describe("a rate", () => {
 
 it("maxRunning counts the locks of every leader, until they are settled or expire", async () => {
   const queue = await backlog({ maxRunning: 3 });
-  const first = await queue.take(100, { takerCount: 3 });
+  const first = await queue.take(100, { waitingWorkerCount: 3 });
   await queue.failOver();
   expect(await takenAfter(queue, 0)).toBe(2);
   expect(queue.queues.status(1)?.throttle).toEqual({ reason: "maxRunning" });

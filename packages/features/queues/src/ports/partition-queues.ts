@@ -109,7 +109,7 @@ export interface TakeRequest {
    */
   readonly start?: JobStart | undefined;
   /** How many requests wait, this one included. They share what the queue's limits allow. */
-  readonly takerCount?: number | undefined;
+  readonly waitingWorkerCount?: number | undefined;
 }
 
 /** Jobs under one lock. */

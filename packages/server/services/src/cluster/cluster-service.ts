@@ -78,7 +78,7 @@ export interface BrokerLoad {
 }
 
 /** The cluster and its brokers. */
-export interface ClusterOverview {
+export interface ClusterSummary {
   readonly clusterId: ClusterId | undefined;
   readonly controllerId: BrokerId | undefined;
   readonly brokers: readonly BrokerLoad[];
@@ -137,7 +137,7 @@ export class ClusterService {
     };
   }
 
-  describe({ principal }: Pick<Call, "principal">): ClusterOverview {
+  describe({ principal }: Pick<Call, "principal">): ClusterSummary {
     const { access, metadata, leaders, drains } = this.#options;
     checkFormed(metadata);
     access.demand(principal, "findBrokers");

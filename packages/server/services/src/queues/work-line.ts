@@ -99,7 +99,7 @@ export class WorkLine {
   take(partition: number, request: TakeRequest): Promise<TakenJobs | undefined> | undefined {
     this.ready.delete(partition);
     try {
-      const shared = { ...request, takerCount: Math.max(1, this.#takingWorkers.size) };
+      const shared = { ...request, waitingWorkerCount: Math.max(1, this.#takingWorkers.size) };
       const taking = this.#replicas.get(partition)?.queues.take(this.queue.number, shared);
       this.#serving.add(partition);
       if (taking !== undefined) this.ready.add(partition);
