@@ -172,7 +172,7 @@ export interface LimitsConfig {
 /** A web console that is on. */
 export interface ConsoleConfig {
   /** Whether it is served only while the cluster is in mode `enforce`. */
-  readonly needsEnforce: boolean;
+  readonly requiresAccessControl: boolean;
   readonly isReadOnly: boolean;
   readonly clusterName: string | undefined;
   readonly url: string | undefined;

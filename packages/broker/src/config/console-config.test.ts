@@ -25,9 +25,9 @@ describe("the console's configuration", () => {
 
   it("waits for mode enforce beyond loopback", () => {
     const exposed = ["listeners.http.host=0.0.0.0", ...mutualTls("http").slice(0, 2)];
-    expect(consoleOf()?.needsEnforce).toBe(false);
-    expect(consoleOf(...exposed)?.needsEnforce).toBe(true);
-    expect(consoleOf(...exposed, "console.mode=on")?.needsEnforce).toBe(false);
+    expect(consoleOf()?.requiresAccessControl).toBe(false);
+    expect(consoleOf(...exposed)?.requiresAccessControl).toBe(true);
+    expect(consoleOf(...exposed, "console.mode=on")?.requiresAccessControl).toBe(false);
     expect(consoleOf(...exposed, "listeners.kafka.port=1", ...mutualTls("kafka"))).toBeUndefined();
   });
 

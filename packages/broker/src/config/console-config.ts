@@ -16,7 +16,7 @@ export function consoleConfigOf(values: SettingValues): ConsoleConfig | undefine
     url === undefined ? "" : new URL(url).hostname,
   ];
   return {
-    needsEnforce: mode === "auto" && !isLoopback(listeners.http.host),
+    requiresAccessControl: mode === "auto" && !isLoopback(listeners.http.host),
     isReadOnly: mode === "read-only",
     clusterName: values["console.cluster.name"],
     url,

@@ -5,7 +5,7 @@ import type { SettingName, SettingValues } from "./settings.ts";
 const MIB = 1024 * 1024;
 /** From this limit on, every cache and buffer has its full default. */
 const AMPLE_BYTES = 2048 * MIB;
-/** The smallest limit with which three brokers take and replay a load. test/operations/compose checks it. */
+/** The smallest limit with which three brokers take and replay a load. */
 const LIMIT_BYTES_MIN = 256 * MIB;
 /** Uploads and downloads take buffers of their own, in a thread with its own heap. */
 const ARCHIVING_LIMIT_BYTES_MIN = 512 * MIB;
@@ -38,24 +38,26 @@ export interface MemoryFit {
 
 /**
  * Shrinks the defaults of caches and buffers in proportion to a limit below {@link AMPLE_BYTES}.
- * A setting that `isGiven` keeps its value.
+ * `configured` has every setting, including the defaults. Those that the user has set keep their
+ * values.
  */
 export function fitToMemory(
-  given: SettingValues,
-  isGiven: (name: SettingName) => boolean,
+  configured: SettingValues,
+  isSetByUser: (name: SettingName) => boolean,
   { memoryLimitBytes = Infinity, machineMemoryBytes = Infinity }: AvailableMemory,
 ): MemoryFit {
   const limitBytes = Math.min(memoryLimitBytes, machineMemoryBytes);
   const limitName = limitBytes < memoryLimitBytes ? "the machine's memory" : "the memory limit";
   const share = Math.min(1, Math.max(limitBytes, LIMIT_BYTES_MIN) / AMPLE_BYTES);
   const shrunk = (bytes: number): number => Math.floor((bytes * share) / MIB) * MIB;
-  const values = { ...given };
+  const values = { ...configured };
   for (const name of MEMORY_SETTINGS) {
-    if (isGiven(name)) continue;
+    if (isSetByUser(name)) continue;
     // One connection at its own limit must leave room for the others.
-    const floor = name === "connections.max.bytes" ? 2 * given["connection.max.bytes"] : 0;
-    values[name] = Math.min(given[name], Math.max(shrunk(given[name]), floor));
+    const floor = name === "connections.max.bytes" ? 2 * configured["connection.max.bytes"] : 0;
+    values[name] = Math.min(configured[name], Math.max(shrunk(configured[name]), floor));
   }
+  // These sizes have no setting. `BrokerConfig` says what each is for.
   const buffers = {
     segmentIndexBytes: shrunk(64 * MIB),
     keyIndexBlockBytes: shrunk(32 * MIB),
@@ -65,7 +67,7 @@ export function fitToMemory(
   return {
     values,
     buffers,
-    warnings: warningsOf(given, MEMORY_SETTINGS.filter(isGiven), limitBytes, limitName),
+    warnings: warningsOf(configured, MEMORY_SETTINGS.filter(isSetByUser), limitBytes, limitName),
   };
 }
 

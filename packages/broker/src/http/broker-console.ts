@@ -14,7 +14,7 @@ import type { BrokerConfig, ConsoleConfig } from "../config/broker-config.ts";
 import type { Environment } from "../environment.ts";
 import type { Peers } from "../lifecycle/peers.ts";
 
-/** Peer call that carries a call of the console to another broker. `ConsoleRelay` codes it. */
+/** Peer call that carries a call of the console to another broker. `ConsoleRelay` encodes it. */
 const CONSOLE_CALL = declareCall({
   method: "console.call",
   callers: "members",
@@ -50,15 +50,15 @@ export class BrokerConsole {
       demandRead: (request, topic) => authenticator.demand(request, "fetch", topic),
       admit: async (request, operation) => {
         const principal = await authenticator.admit(request, operation);
-        const relay = present(this.#relay, "the console opens before the authenticator");
+        const relay = present(this.#relay, "a request is admitted only after `open`");
         return (broker, call) => relay.call(principal, broker, call);
       },
     });
-    this.site = webConsole.needsEnforce ? this.#whileEnforced(site) : site;
+    this.site = webConsole.requiresAccessControl ? this.#whileEnforced(site) : site;
   }
 
   /** Answers calls from now on. A broker answers for the consoles of others even without its own. */
-  open(services: Services, { hub, claims }: Peers): void {
+  open(services: Services, { hub, claims: peerBuilds }: Peers): void {
     const { clock, timers, logger } = this.#environment;
     const relay = new ConsoleRelay({
       listener: "client",
@@ -67,7 +67,8 @@ export class BrokerConsole {
       services,
       logger: logger.child({ part: "console" }),
       send: async (peer, message, timeoutMs) => {
-        if (claims.get(peer)?.featureLevels.max === FIRST_FEATURE_LEVELS.max) {
+        // Brokers of the first release do not have this call.
+        if (peerBuilds.get(peer)?.featureLevels.max === FIRST_FEATURE_LEVELS.max) {
           throw new CodedError("UNSUPPORTED_VERSION", `broker ${peer} runs an earlier release`);
         }
         return await CONSOLE_CALL.ask(hub.calls, peer, message, { timeoutMs });

@@ -63,6 +63,7 @@ function withGroup(command: Command, options: readonly Option[]): Command {
   return command;
 }
 
+/** Reads a subject such as `orders-value`, a version such as `orders-value@3`, or an id such as `17`. */
 function schemaQuery(text: string): SchemaQuery {
   const [, subject, digits] = /^(?:(.+)@)?(\d+|latest)$/.exec(text) ?? [];
   if (text !== "" && (digits === undefined || digits === "latest")) {

@@ -15,7 +15,10 @@ export interface SendResult {
    * partition and offset are those of the original.
    */
   readonly duplicate?: boolean;
-  /** The ids of the cluster and the topic that the offset belongs to. JSON keeps it; `...` does not. */
+  /**
+   * The ids of the cluster and the topic that the offset belongs to. `JSON.stringify` keeps them, but
+   * a copy such as `{ ...result }` does not.
+   */
   readonly origin?: string | undefined;
 }
 
@@ -32,7 +35,7 @@ export class StoredPlace extends ResultWithOrigin implements SendResult {
     this.offset = toPublicOffset(offset);
   }
 
-  /** No field, so that the result of a plain record keeps its three. */
+  /** A getter, so that comparing or copying a result sees only its topic, partition and offset. */
   get duplicate(): boolean {
     return false;
   }
@@ -62,7 +65,10 @@ export function duplicateAt(
   );
 }
 
-/** The place is in getters, so that comparing or copying a result still sees only its fields. */
+/**
+ * The base of a stream write's result. It adds where the last record was stored as getters, so that
+ * comparing or copying the result sees only the write's own fields, such as its revision.
+ */
 class PlacedResult extends ResultWithOrigin {
   readonly #place: SendResult;
 

@@ -28,12 +28,13 @@ export async function resetFeed(
   deps: ResetDependencies,
 ): Promise<void> {
   const { cluster, scope, settings, table, queue } = deps;
-  const { topic, partition, position: gone } = feed;
-  const reset = resetAfter(error, gone, settings.reset);
+  const { topic, partition, position: missingOffset } = feed;
+  const reset = resetAfter(error, missingOffset, settings.reset);
   const isRecreated = isOfNewTopic(error);
   const isWanted = (): boolean => table.positionOf(feed) !== undefined && feed.state === "stopped";
   try {
     const isMember = settings.assign === undefined;
+    // The group may take the partition away meanwhile, and then there is nothing to reset.
     if (isMember && isRecreated) await scope.sleep(REASSIGNMENT_MS);
     if (!isWanted()) return;
     const place = reset === "earliest" ? "its first record" : "its end";
@@ -46,9 +47,12 @@ export async function resetFeed(
       isWanted,
     });
     if (offset === undefined) return;
-    // `skip` keeps fetched records that are not done yet: the broker may have deleted them.
-    const isBehind = (table.positionOf(feed)?.passed ?? gone) < gone;
-    if (isBehind && offset >= gone && !isRecreated) queue.fetcher.skip(feed, offset);
+    // The fetcher is ahead of the application. `moveTo` would drop the records between the two,
+    // which the broker may have deleted by now. `skip` keeps them, and moves only the fetcher.
+    const processedOffset = table.positionOf(feed)?.passed ?? missingOffset;
+    const hasUnprocessedRecords = processedOffset < missingOffset;
+    const continuesLater = offset >= missingOffset && !isRecreated;
+    if (hasUnprocessedRecords && continuesLater) queue.fetcher.skip(feed, offset);
     else deps.moveTo(feed, offset);
   } catch (failure) {
     if (scope.isClosed) return;

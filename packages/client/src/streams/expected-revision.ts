@@ -2,7 +2,10 @@ import { CodedError, decodeUtf8 } from "@stratalog/base";
 import { fromPublicOffset } from "../core/public-offset.ts";
 import type { Revision } from "./stream-types.ts";
 
-/** A condition on an entity's revision; undefined for none. */
+/**
+ * A condition on an entity. A number is the revision that it must have. With "none" it must have no
+ * events, and with "some" at least one. Undefined allows any state.
+ */
 export type Expected = number | "none" | "some" | undefined;
 
 /** The offset of the last event at a revision, or -1. Throws INVALID_REQUEST, which names `what`. */
@@ -18,8 +21,10 @@ export function meets(revision: Revision | number, expected: Expected): boolean 
 }
 
 /** The stricter of two conditions. Throws WRONG_EXPECTED_REVISION if they exclude each other. */
-export function bothOf(one: Expected, other: Expected, key: Uint8Array): Expected {
-  if (one === undefined || (one === "some" && other !== "none")) return other ?? one;
+export function stricterOf(one: Expected, other: Expected, key: Uint8Array): Expected {
+  if (one === undefined) return other;
+  if (other === undefined) return one;
+  if (one === "some" && other !== "none") return other;
   if (one !== "some" && meets(one, other)) return one;
   throw conflictError(one, other, key);
 }

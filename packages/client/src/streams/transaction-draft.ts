@@ -5,7 +5,7 @@ import { takeOptions } from "../runtime/take-options.ts";
 import { appendOf, expectedOf } from "./append-request.ts";
 import { asErasureMark } from "./erasure-mark.ts";
 import type { EncodedEvents } from "./event-codec.ts";
-import { bothOf, conflictError, type Expected } from "./expected-revision.ts";
+import { stricterOf, conflictError, type Expected } from "./expected-revision.ts";
 import type { Precedence } from "./precedence.ts";
 import { streamKey } from "../fetch/read-key.ts";
 import {
@@ -293,7 +293,7 @@ function addCondition(entity: DraftEntity, expected: Expected): void {
 
 /** The one condition that stands for all of an entity. */
 export function conditionOf({ conditions, key }: DraftEntity): Expected {
-  return [...conditions].reduce((one, other) => bothOf(one, other, key), undefined);
+  return [...conditions].reduce((one, other) => stricterOf(one, other, key), undefined);
 }
 
 function refusal(problem: string): CodedError {

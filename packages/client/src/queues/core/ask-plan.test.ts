@@ -6,7 +6,7 @@ const IDLE = { hasJobs: false, openCount: 0, askedCount: 0, isWaiting: false, la
 
 function plan(room: number, ...brokers: Partial<AskSource>[]) {
   const sources = brokers.map((fields, id) => ({ ...IDLE, ...fields, id }));
-  const { recalls, asks } = planAsks(sources, { room, slack: 0 });
+  const { recalls, asks } = planAsks(sources, { room, prefetchCount: 0 });
   return [
     ...recalls.map(({ id }) => `recall ${id}`),
     ...asks.map(
@@ -52,7 +52,7 @@ describe("the plan of a worker's asks", () => {
           openCount: Math.sign(one.askedCount),
         }));
         const before = sources.reduce((sum, { askedCount }) => sum + askedCount, 0);
-        const { asks } = planAsks(sources, { room, slack: 0 });
+        const { asks } = planAsks(sources, { room, prefetchCount: 0 });
         const asked = asks.reduce((sum, { maxJobs }) => sum + maxJobs, 0);
         expect(asked).toBeLessThanOrEqual(Math.max(0, room - before));
         expect(before + asked > 0 || room === 0).toBe(true);

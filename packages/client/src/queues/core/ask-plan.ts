@@ -29,17 +29,18 @@ const WAITING_ASKS = 2;
  * the room goes there. Otherwise it waits at all of them, so that a new job needs no further
  * message. A broker that gets no ask says when it has jobs.
  *
- * `room` counts the jobs of open asks too. These may exceed it by `slack` before they are recalled.
+ * `room` counts the jobs of open asks too. These may exceed it by `prefetchCount` before they are
+ * recalled.
  */
 export function planAsks<Source extends AskSource>(
   sources: readonly Source[],
-  { room, slack }: { readonly room: number; readonly slack: number },
+  { room, prefetchCount }: { readonly room: number; readonly prefetchCount: number },
 ): AskPlan<Source> {
   let free = sources.reduce((left, source) => left - source.askedCount, room);
   const busy = sources.filter((source) => source.hasJobs);
   const waits = busy.length === 0;
   const recalls = sources.filter(
-    (source) => source.isWaiting && (free < -slack || (!waits && !source.hasJobs)),
+    (source) => source.isWaiting && (free < -prefetchCount || (!waits && !source.hasJobs)),
   );
   const asks: AskPlan<Source>["asks"][number][] = [];
   const candidates = waits ? sources : busy;

@@ -4,6 +4,7 @@ import { JOB_RELEASED } from "../core/settlement.ts";
 import type { HeldJob } from "./held-job.ts";
 import type { JobExecutor } from "./job-executor.ts";
 import type { LeaderLinks } from "./leader-links.ts";
+import type { WorkLink } from "./work-link.ts";
 
 /** After a job that must not be prefetched, the worker asks only for free slots for this long. */
 const PREFETCH_PAUSE_MS = 500;
@@ -22,24 +23,21 @@ export class JobAsks {
     this.#executor = executor;
   }
 
-  /** `unstartedCount` is the number of jobs that have arrived and wait in the worker. */
+  /**
+   * Sends and recalls asks, until they match the worker's free slots plus the jobs that it may
+   * prefetch. `isTaking` is false while the worker wants no more jobs. `unstartedCount` is the number
+   * of jobs that have arrived and wait in the worker.
+   */
   send(isTaking: boolean, unstartedCount: number, nowMs: number): void {
-    const { all } = this.#links;
-    const serving = this.#links.serving.filter(({ hasBetterRoute }) => !hasBetterRoute);
-    const prefetches =
-      isTaking &&
-      nowMs >= this.#prefetchesFromMs &&
-      !serving.some(({ layout }) => layout?.forbidsPrefetch === true);
-    const slack = prefetches ? this.#executor.aheadCount(nowMs, this.jobBytes) : 0;
-    let room = isTaking ? this.#executor.freeCount + slack - unstartedCount : 0;
-    for (const link of all) {
-      if (serving.includes(link)) continue;
-      room -= link.askedCount;
-      if (link.isWaiting) link.recall();
-    }
-    const { recalls, asks } = planAsks(serving, { room, slack });
+    // A link with a better route is about to be replaced, so it gets no new asks.
+    const usable = this.#links.serving.filter(({ hasBetterRoute }) => !hasBetterRoute);
+    const prefetchCount = isTaking ? this.#prefetchCount(usable, nowMs) : 0;
+    const wantedCount = isTaking ? this.#executor.freeCount + prefetchCount - unstartedCount : 0;
+    const room = wantedCount - this.#recallAllBut(usable);
+    const { recalls, asks } = planAsks(usable, { room, prefetchCount });
     for (const link of recalls) link.recall();
-    let freeSlots = serving.reduce((left, link) => left - link.askedCount, room - slack);
+    // The slots that no open ask will fill.
+    let freeSlots = usable.reduce((left, link) => left - link.askedCount, room - prefetchCount);
     for (const { source, maxJobs, waits } of asks) {
       freeSlots -= maxJobs;
       this.#lastId = (this.#lastId + 1) >>> 0;
@@ -49,8 +47,8 @@ export class JobAsks {
 
   /**
    * Gives back the prefetched jobs that have a single attempt, to get them again for a free slot.
-   * A crash costs prefetched jobs no attempt, so they could start twice. A suspect cannot, because
-   * it is announced.
+   * A crash costs prefetched jobs no attempt, so they could start twice. A suspect, which is a job
+   * that was held by a worker that died, may stay: its leader is notified before it starts.
    */
   screenPrefetched(jobs: readonly HeldJob[], nowMs: number): void {
     for (const job of jobs) {
@@ -60,7 +58,28 @@ export class JobAsks {
     }
   }
 
-  /** `freeSlots` is what is left when the ask is filled; below 0 its jobs may have to wait. */
+  #prefetchCount(usable: readonly WorkLink[], nowMs: number): number {
+    if (nowMs < this.#prefetchesFromMs) return 0;
+    if (usable.some(({ layout }) => layout?.forbidsPrefetch === true)) return 0;
+    return this.#executor.aheadCount(nowMs, this.jobBytes);
+  }
+
+  /** Recalls the waiting asks of the other links. Returns how many jobs these may still bring. */
+  #recallAllBut(usable: readonly WorkLink[]): number {
+    let askedCount = 0;
+    for (const link of this.#links.all) {
+      if (usable.includes(link)) continue;
+      askedCount += link.askedCount;
+      if (link.isWaiting) link.recall();
+    }
+    return askedCount;
+  }
+
+  /**
+   * Says whether the jobs of an ask will start at once, so that the leader knows which jobs a crash
+   * has interrupted. Only an executor that runs suspects alone takes part in that. `freeSlots` is
+   * what is left when the ask is filled; below 0 its jobs may have to wait.
+   */
   #startOf(freeSlots: number): JobStart {
     if (this.#executor.suspects === undefined) return "JOB_START_UNSPECIFIED";
     return freeSlots >= 0 ? "JOB_START_AT_ONCE" : "JOB_START_AHEAD";

@@ -1,8 +1,13 @@
+// A read by key needs only a few records of a batch. So a large batch is divided into pieces,
+// which can be read from the disk and decoded without the rest.
 import { BATCH_HEADER_BYTES, compressionTypeOf } from "./header.ts";
 import { type PickedRecord, pickedAt } from "./picked-records.ts";
 import { plainSection, RecordCursor } from "./record-cursor.ts";
 
-/** A record of this many times the size of a piece begins one, so that earlier ones are read without it. */
+/**
+ * A record that is this many times as large as a piece starts a new piece. A read of the records
+ * before it then need not load it.
+ */
 const LARGE_RECORD_FACTOR = 4;
 
 /** What a piece's records need of their batch's header. */
@@ -13,7 +18,7 @@ export interface PieceBase {
   readonly isLogAppendTime: boolean;
 }
 
-/** Whole records in [start, end) of a batch. The piece has its offsets from `offset` on. */
+/** Whole records in [start, end) of a batch. None has an offset below `offset`. */
 export interface BatchPiece {
   readonly offset: number;
   readonly start: number;
@@ -34,11 +39,12 @@ export function batchPiecesOf(
   const cursor = new RecordCursor(section);
   let piece = { offset: baseOffset, start: BATCH_HEADER_BYTES, end: BATCH_HEADER_BYTES };
   const pieces = [piece];
-  for (let reached = baseOffset - 1; cursor.next(); reached = cursor.offset) {
+  for (let previousOffset = baseOffset - 1; cursor.next(); previousOffset = cursor.offset) {
     const { offset, recordEnd } = cursor;
-    if (offset <= reached) return undefined;
-    const isLarge = recordEnd - piece.end >= LARGE_RECORD_FACTOR * sizeBytes;
-    if (piece.end - piece.start >= (isLarge ? 1 : sizeBytes)) {
+    if (offset <= previousOffset) return undefined;
+    const pieceBytes = piece.end - piece.start;
+    const isLargeRecord = recordEnd - piece.end >= LARGE_RECORD_FACTOR * sizeBytes;
+    if (pieceBytes >= sizeBytes || (isLargeRecord && pieceBytes > 0)) {
       piece = { offset, start: piece.end, end: recordEnd };
       pieces.push(piece);
     } else piece.end = recordEnd;

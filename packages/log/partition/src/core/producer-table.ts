@@ -24,7 +24,8 @@ export interface ProducerEntry {
  * leadership drops the upper layer, so nothing committed is rolled back.
  *
  * Invariants: a producer's proposed batches follow its committed ones. The committed layer has at
- * most `producersMax` producers besides the pinned ones, which are neither evicted nor expired.
+ * most `producersMax` producers besides the pinned ones. Those have an open transaction, and are
+ * neither evicted nor expired.
  */
 export class ProducerTable {
   readonly #producersMax: number;

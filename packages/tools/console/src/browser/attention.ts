@@ -8,6 +8,6 @@ for (const type of ["pointerdown", "pointermove", "keydown"]) {
 }
 
 /** Whether a person has just used this page. One that is merely open asks less of the cluster. */
-export function isAttended(): boolean {
+export function isUserActive(): boolean {
   return browserClock.monotonicMs() - usedMs < ATTENTION_MS;
 }

@@ -1,6 +1,6 @@
 import { CodedError, sleep } from "@stratalog/base";
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
-import { isAttended } from "./attention.ts";
+import { isUserActive } from "./attention.ts";
 import { browserClock, browserTimers } from "./browser-time.ts";
 import { Observable, useObserved } from "./observable.ts";
 
@@ -52,7 +52,7 @@ export function useLoaded<T>(
         );
         if (isOver) return;
         state.set(next);
-        const factor = isAttended() || untilDue !== undefined ? 1 : UNATTENDED_FACTOR;
+        const factor = isUserActive() || untilDue !== undefined ? 1 : UNATTENDED_FACTOR;
         const pauseMs = next.error?.retriable === true ? RETRY_MS : everyMs && factor * everyMs;
         if (pauseMs === undefined) return;
         const restMs = PAUSE_FACTOR * (browserClock.monotonicMs() - startMs);

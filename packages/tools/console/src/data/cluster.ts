@@ -6,7 +6,7 @@ import type {
   TopicDescription,
   TopicSummary,
 } from "@stratalog/protocol";
-import { isAttended } from "../browser/attention.ts";
+import { isUserActive } from "../browser/attention.ts";
 import { browserClock } from "../browser/browser-time.ts";
 import { Observable } from "../browser/observable.ts";
 import {
@@ -23,9 +23,10 @@ import { may } from "./session.ts";
 const EVENTS_MAX = 100;
 /** A broker that takes longer counts as down. */
 const TIMEOUT_MS = 2_000;
+/** The longest wait for an election between two overviews. */
 const CALM_WAIT_MS = 8_000;
 /** Replicas catch up and brokers return for a while after an event, without an election. */
-const UNREST_MS = 15_000;
+const AFTER_EVENT_MS = 15_000;
 
 /** What changes slowly, and what every page may need. */
 export interface BrokerRoster {
@@ -100,13 +101,16 @@ export async function watchCluster(): Promise<ClusterWatch> {
   return watch;
 }
 
+/** From the last long poll. A broker answers the next one as soon as its own mark differs. */
 let electionMark = 0;
 
 /**
- * Waits until another overview is worth its cost: some seconds in a calm cluster, or an election.
+ * Delays the next overview, which costs every broker a report. It returns at once while the user is
+ * active, and shortly after an event. Otherwise it waits for an election, for up to `CALM_WAIT_MS`.
  */
 export async function untilOverviewDue(): Promise<void> {
-  if (isAttended() || browserClock.wallMs() - (watch?.events[0]?.atMs ?? 0) < UNREST_MS) return;
+  const sinceEventMs = browserClock.wallMs() - (watch?.events[0]?.atMs ?? 0);
+  if (isUserActive() || sinceEventMs < AFTER_EVENT_MS) return;
   const waiting = callApi("describeCluster", { electionMark, maxWaitMs: CALM_WAIT_MS });
   // The next overview meets the same error, and reports it.
   const answer = await waiting.catch(() => undefined);
