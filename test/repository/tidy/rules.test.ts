@@ -188,7 +188,9 @@ describe("the effects rule", () => {
   });
 
   it("lets the adapters through", () => {
-    expect(check("packages/formats/base/src/node/machine-timers.ts", "setTimeout(f, 1);\n")).toEqual([]);
+    expect(
+      check("packages/formats/base/src/node/machine-timers.ts", "setTimeout(f, 1);\n"),
+    ).toEqual([]);
   });
 });
 

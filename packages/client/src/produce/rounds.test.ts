@@ -192,10 +192,10 @@ describe("a batch behind an unanswered round", () => {
     const other = new Producer(rig.cluster, { maxInFlight: 2 });
     void rig.send(0);
     const sendAll = () => ALL.slice(1).map((partition) => rig.send(partition, { by: other }));
-    sendAll();
+    void sendAll();
     await rig.time.advanceAsync(100);
     delaysMs.fill(NEVER, 1);
-    sendAll();
+    void sendAll();
     await rig.time.advanceAsync(1);
     void rig.send(0);
     void other.close({ timeoutMs: 2 }).catch(() => {});

@@ -5,7 +5,7 @@
  * | bytes | field                                            |
  * | ----- | ------------------------------------------------ |
  * | 4     | magic "STLP"                                     |
- * | 1     | block: 1, 2, 5, 6 hello (control, bulk, copy lane; relay tunnel); 3 welcome; 4 refusal |
+ * | 1     | block: 1, 2, 5, 6 hello (control, bulk, copy, tunnel); 3 welcome; 4 refusal |
  * | 2     | length of the text, big-endian                   |
  * | n     | JSON: a PeerHello; { client, hello } in block 6; { reason, hello } in block 4 |
  *
