@@ -1,8 +1,9 @@
 // Lists the names that are part of a stored or sent format. The compiler supplies them, so spread
 // fields count, and so do shapes inside functions, which loading a module would not build.
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { basename, join, relative, resolve } from "node:path";
 import ts from "typescript";
+import { packageFolders } from "../packages.mjs";
 
 const HEADING = `The keys, tags and values of every JSON shape, and the methods of the calls between brokers.
 Each line is one shape or call; a nested shape has its own line, and "?" marks an optional key.
@@ -28,7 +29,8 @@ const TEST_CODE = /\.test\.tsx?$|(?:^|[\\/])testing[\\/]/;
 
 /** The list for the packages below `root`. Throws if the names of a shape or call are unknown. */
 export function formatKeys(root: string): string {
-  const packages = packageFolders(join(root, "packages")).map((folder) => ({
+  const folders = packageFolders().map((folder) => join(root, folder));
+  const packages = folders.map((folder) => ({
     name: (JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) as { name: string }).name,
     paths: sourcePaths(join(folder, "src")),
   }));
@@ -62,13 +64,6 @@ function compile(root: string, paths: readonly string[]): ts.Program {
       return isLeftOut ? { resolvedModule: undefined } : found;
     });
   return ts.createProgram(paths, options, host);
-}
-
-function packageFolders(folder: string): string[] {
-  if (existsSync(join(folder, "package.json"))) return [folder];
-  return readdirSync(folder, { withFileTypes: true })
-    .filter((entry) => entry.isDirectory() && entry.name !== "node_modules")
-    .flatMap((entry) => packageFolders(join(folder, entry.name)));
 }
 
 function sourcePaths(folder: string): string[] {

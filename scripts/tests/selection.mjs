@@ -100,7 +100,7 @@ export function selectChecks(changed) {
 export function affectsTestToolTypes(changed) {
   const sources = changed.filter((path) => /(?<!\.test)\.(?:ts|mjs|json)$/.test(path));
   const starts = ["packages/", "test/kit/", "lab/", "bench/", "scripts/", "tsconfig"];
-  return sources.some((path) => starts.some((start) => path.startsWith(start)));
+  return sources.some((path) => isIn(path, starts));
 }
 
 /**
