@@ -24,7 +24,7 @@ export class DispatchScheduler {
   /** The senders of the queues that wait for the next round. */
   readonly #senders = new WeakMap<PartitionQueue, ScheduledSender>();
   #isScheduled = false;
-  #alarm: { readonly dueMs: number; readonly timer: Timer } | undefined;
+  #wakeUp: { readonly dueMs: number; readonly timer: Timer } | undefined;
 
   static of(cluster: Cluster): DispatchScheduler {
     const scheduler = BY_CLUSTER.get(cluster) ?? new DispatchScheduler(cluster.environment);
@@ -63,7 +63,7 @@ export class DispatchScheduler {
   forget(queue: PartitionQueue): void {
     const nowMs = this.#environment.clock.monotonicMs();
     this.#rounds.forget(queue, nowMs);
-    this.#setAlarm(nowMs);
+    this.#scheduleWakeUp(nowMs);
   }
 
   #runAtEndOfTurn(): void {
@@ -80,19 +80,19 @@ export class DispatchScheduler {
     this.#isScheduled = false;
     for (const sender of senders) sender.dispatch();
     this.#rounds.startIfBusy(nowMs);
-    this.#setAlarm(nowMs);
+    this.#scheduleWakeUp(nowMs);
   }
 
-  #setAlarm(nowMs: number): void {
+  #scheduleWakeUp(nowMs: number): void {
     const dueMs = this.#rounds.releaseMs;
-    if (dueMs === this.#alarm?.dueMs) return;
-    this.#alarm?.timer.cancel();
-    this.#alarm = undefined;
+    if (dueMs === this.#wakeUp?.dueMs) return;
+    this.#wakeUp?.timer.cancel();
+    this.#wakeUp = undefined;
     if (dueMs === undefined) return;
     const timer = this.#environment.timers.after(Math.max(0, Math.ceil(dueMs - nowMs)), () => {
-      this.#alarm = undefined;
+      this.#wakeUp = undefined;
       this.#runAtEndOfTurn();
     });
-    this.#alarm = { dueMs, timer };
+    this.#wakeUp = { dueMs, timer };
   }
 }

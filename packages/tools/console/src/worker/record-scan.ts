@@ -19,7 +19,7 @@ import { SchemaDecoding } from "./schema-decoding.ts";
 
 /** A browser has six connections to an origin, and the page needs some. */
 const PARALLEL_READS = 4;
-/** A live view takes about this much at each poll, whatever the topic receives. */
+/** A live view reads at most about this many bytes in one poll, even on a busy topic. */
 const TAIL_BYTES = BLOCK_BYTES_MAX;
 const TAIL_BACKLOG_MAX = 10_000;
 const TAIL_KEPT_RECORDS = 200;
