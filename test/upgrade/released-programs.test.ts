@@ -88,7 +88,10 @@ function expectedOutput(code: string): readonly string[] {
 
 const hasHistory = RELEASES.every((release) => isInHistory(release, "released programs"));
 
-describe.skipIf(!hasHistory)("the examples and guide programs of the releases", () => {
+/** Each test runs dozens of programs. `UserProject.run` ends one that hangs long before this. */
+const PATIENT = { skip: !hasHistory, timeout: 900_000 };
+
+describe("the examples and guide programs of the releases", PATIENT, () => {
   let project: UserProject;
   let programs: readonly GuideProgram[];
   let compileErrors: readonly string[];
@@ -130,7 +133,9 @@ describe.skipIf(!hasHistory)("the examples and guide programs of the releases", 
       `${version}/`,
       "--reporter=verbose",
     );
-    expect(code === 0 ? "" : `${stdout}${stderr}`).toBe("");
+    // The failure comes first, because a long report is cut.
+    const failures = stdout.replaceAll(/^ *✓.*\n/gm, "");
+    expect(code === 0 ? "" : `exit code ${code}\n${stderr}${failures}`).toBe("");
     expect(stdout).toContain(`${version}/examples/orders`);
   });
 

@@ -31,8 +31,8 @@ const DEPENDENCIES: Readonly<Record<string, string>> = {
   ),
 };
 
-/** Less than the timeout of a test, so that the test can show what the program printed. */
-const RUN_MS_MAX = 240_000;
+/** A program that prints nothing for this long hangs. One that is only slow goes on printing. */
+const SILENCE_MS_MAX = 240_000;
 
 const COMPILER_OPTIONS = {
   strict: true,
@@ -88,7 +88,11 @@ export class UserProject implements AsyncDisposable {
       cwd: this.folder,
       env: { NO_COLOR: "1" },
     });
-    const timer = setTimeout(() => program.child.kill("SIGKILL"), RUN_MS_MAX);
+    const timer = setTimeout(() => {
+      program.stderr += `\nKilled: the program printed nothing for ${SILENCE_MS_MAX / 1000} s.\n`;
+      program.child.kill("SIGKILL");
+    }, SILENCE_MS_MAX);
+    program.child.stdout?.on("data", () => timer.refresh());
     return await program.finished.finally(() => clearTimeout(timer));
   }
 
