@@ -4,6 +4,7 @@ import { openBatch, partitionOfKey, validateBatch } from "@stratalog/record-batc
 import { LEADER_BACKOFF } from "../connection/core/backoff.ts";
 import { BatchReader } from "./core/batch-reader.ts";
 import type { ConsumedRecord, ConsumerSerdes, RecordOrigin } from "../core/consumed-record.ts";
+import type { Origin } from "../core/origin.ts";
 import { awaitLeader, forgetLeader } from "../connection/ask-leaders.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { pooledUtf8 } from "../produce/field-encoding.ts";
@@ -18,7 +19,7 @@ export interface KeyQuery<Key, Value> {
   readonly fromOffset?: number | undefined;
   /** A request for more than `FIRST_PAGE_RECORDS` waits for a slot at the leader. */
   readonly maxRecords?: number;
-  readonly maxBytes?: number;
+  readonly maxBytes?: number | undefined;
   /** Asks for `liveOffset`. */
   readonly findsDeletion?: boolean;
   /** Asks to begin at the newest tombstone. Brokers before 0.6.0 do not. */
@@ -38,6 +39,7 @@ export interface KeyPage<Key, Value> {
   readonly endOffset: number;
   /** The page's records below it are deleted. Undefined from brokers before 0.4.0. */
   readonly liveOffset?: number | undefined;
+  readonly origin?: Origin | undefined;
 }
 
 /** A read begins with a page of this size, so that a short history never waits for long ones. */
@@ -72,9 +74,12 @@ export async function readKey<Key, Value>(
   const maxRecords = Math.min(query.maxRecords ?? Infinity, PAGE_RECORDS_MAX);
   const timeLeft = cluster.timeLeft();
   let queuedMs = 0;
+  let origin: Origin | undefined;
   const limits = { backoff: LEADER_BACKOFF, leftMs: () => timeLeft() + queuedMs, signal };
   const send = async (attempt: number): Promise<Outcome<ReadStreamResponse>> => {
-    const { leaders, topicId } = await cluster.topicWith(topic, { keyIndex: true }, signal);
+    const known = await cluster.topicWith(topic, { keyIndex: true }, signal);
+    const { leaders, topicId } = known;
+    origin = known.origin;
     const partition = partitionOfKey(key, leaders.length);
     const leader = await cluster.leader(topic, partition, limits);
     const request = {
@@ -119,7 +124,7 @@ export async function readKey<Key, Value>(
     const ascending = recordsIn(batch, { topic, partition, serdes });
     return backwards === true ? ascending.toReversed() : ascending;
   });
-  return { records, revision: revision ?? "none", nextOffset, endOffset, liveOffset };
+  return { records, revision: revision ?? "none", nextOffset, endOffset, liveOffset, origin };
 }
 
 function recordsIn<Key, Value>(batch: Uint8Array, origin: RecordOrigin<Key, Value>) {

@@ -125,7 +125,7 @@ export class BatchFiller {
     const key = present(records[0]?.key, "the key of an append");
     const options = {
       topic: known.name,
-      topicId: call.topicId,
+      origin: call.origin,
       conditions: keys ?? (expected === undefined ? [] : [{ key, expected }]),
       hasSeveralKeys: keys !== undefined,
     };

@@ -34,8 +34,8 @@ export interface AtomicAppend<Key, Value> {
   readonly partition?: number;
   readonly records: readonly RecordContent<Key, Value>[];
   readonly condition: AppendCondition;
-  /** The topic in which the revisions were read. In any other, the condition does not hold. */
-  readonly topicId?: string | undefined;
+  /** The origin of the expected revisions. In a topic with another, the condition fails. */
+  readonly origin?: string | undefined;
   /** The append is only a query and is meant to be refused, so it goes alone and untraced. */
   readonly isProbe?: boolean;
   /** The append has an erasure mark. It goes alone, because it needs a permission of its own. */

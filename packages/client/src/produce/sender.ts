@@ -208,12 +208,12 @@ export class Sender implements ScheduledSender {
       this.#alarms.wakeAfter(queue, stream.throttledUntilMs - nowMs);
       return;
     }
-    const topicId = this.#cluster.cache.topic(queue.topic)?.topicId;
-    if (topicId !== undefined) sequencer.follow(topicId);
+    const known = this.#cluster.cache.topic(queue.topic);
+    if (known !== undefined) sequencer.follow(known.topicId);
     while (!stream.isCongested) {
       const batch = sequencer.nextToSend(nowMs);
       if (batch === undefined) return;
-      const cut = topicId === undefined ? undefined : queue.dropOutdated?.(batch, topicId);
+      const cut = known && queue.dropOutdated?.(batch, known.origin);
       if (cut !== undefined) return this.#onCut(queue, batch, cut);
       this.#send({ queue, batch, brokerId: leader.brokerId }, stream);
     }

@@ -23,8 +23,8 @@ interface AppenderOptions<Event> {
 /** A serialized event with its key, or a tombstone. */
 export type EncodedEvent = RecordContent<Uint8Array, Uint8Array | null>;
 
-/** The topic in which the expected revisions were read. In any other, the append is a conflict. */
-type ReadIn = Pick<AtomicAppend<never, never>, "topicId">;
+/** The origin of the expected revisions. In a topic with another, the append is a conflict. */
+type ReadIn = Pick<AtomicAppend<never, never>, "origin">;
 
 /** Records of any keys, and the revisions that keys must have before them. */
 interface KeysAppend extends ReadIn {
@@ -55,7 +55,7 @@ export class EventAppender<Event, Input = Event> {
 
   async append(key: Uint8Array, events: readonly Input[], options: AppendOptions<Input>) {
     const { records, condition } = this.#prepare(key, events, options);
-    const place = await this.#send({ records, condition }, options);
+    const place = await this.#send({ records, condition, origin: options.expectedOrigin }, options);
     return { revision: place.offset, duplicate: place.duplicate === true, place };
   }
 
@@ -99,11 +99,11 @@ export class EventAppender<Event, Input = Event> {
 
   /** Appends serialized events of one key. Resolves with the place of the last. */
   appendEncoded(
-    append: Pick<AtomicAppend<Uint8Array, Uint8Array | null>, "records" | "condition" | "topicId">,
+    append: Pick<AtomicAppend<Uint8Array, Uint8Array | null>, "records" | "condition" | "origin">,
     wait: WaitOptions,
   ): Promise<SendResult> {
-    const { records, condition, topicId } = append;
-    return this.#send({ records: records.map(withWriter), condition, topicId }, wait);
+    const { records, condition, origin } = append;
+    return this.#send({ records: records.map(withWriter), condition, origin }, wait);
   }
 
   /**
@@ -111,14 +111,14 @@ export class EventAppender<Event, Input = Event> {
    * a duplicate. Its records without a known id then get the highest offset of those with one.
    */
   async appendToKeys(append: KeysAppend, wait: WaitOptions) {
-    const { records: encoded, conditions, topicId, erases = false } = append;
+    const { records: encoded, conditions, origin, erases = false } = append;
     const { topic, producer } = this.#options;
     const keys = conditions.map(({ key, expected }) => {
       return { key: Buffer.from(key), expected: present(expectedOf({ expected }), "a revision") };
     });
     const records = encoded.map(withWriter);
     const places = await producer.appendAtomically(
-      { topic, topicId, records, condition: { keys }, erases },
+      { topic, origin, records, condition: { keys }, erases },
       wait,
     );
     return { duplicate: places[0]?.duplicate === true, places };
@@ -149,7 +149,7 @@ export class EventAppender<Event, Input = Event> {
   /** Appends a tombstone. */
   async delete(key: Uint8Array, options: AppendOptions<null>) {
     const append = appendOf(key, [null], options, () => null);
-    const place = await this.#send(append, options);
+    const place = await this.#send({ ...append, origin: options.expectedOrigin }, options);
     return { duplicate: place.duplicate === true, place };
   }
 
@@ -162,7 +162,8 @@ export class EventAppender<Event, Input = Event> {
     const { records, condition } = appendOf(key, [null], options, () =>
       value ? () => value : null,
     );
-    const append = { records: records.map(asErasureMark), condition, erases: true };
+    const origin = options.expectedOrigin;
+    const append = { records: records.map(asErasureMark), condition, origin, erases: true };
     const place = await this.#send(append, options);
     return { duplicate: place.duplicate === true, place };
   }
@@ -192,9 +193,9 @@ export class EventAppender<Event, Input = Event> {
     wait: WaitOptions,
   ) {
     const { topic, producer } = this.#options;
-    const { records, condition, topicId, isProbe = false, erases = false } = append;
+    const { records, condition, origin, isProbe = false, erases = false } = append;
     return producer
-      .appendAtomically({ topic, records, condition, topicId, isProbe, erases }, wait)
+      .appendAtomically({ topic, records, condition, origin, isProbe, erases }, wait)
       .then((results) => present(results.at(-1), "a result"));
   }
 

@@ -1,6 +1,6 @@
 import { bytesInPlace } from "../core/consumed-record.ts";
 import { fromPublicOffset, toPublicOffset } from "../core/public-offset.ts";
-import { publicResult } from "../core/public-result.ts";
+import { withOrigin } from "../core/public-result.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { decodeEvents } from "./event-codec.ts";
 import { FIRST_PAGE_RECORDS, type KeyPage, type KeyQuery } from "../fetch/read-key.ts";
@@ -43,11 +43,12 @@ export class EventReader<Event> {
     options: ReadOptions,
     mode: DeletionMode = "all",
   ): Promise<ReadResult<Event>> {
-    const { direction, from, max = Infinity, signal } = options;
+    const { direction, from, max = Infinity, pageBytes, signal } = options;
     const backwards = direction === "backwards";
     let fromOffset = from === undefined ? undefined : fromPublicOffset(from, "from");
     const records: EventRecord<Event>[] = [];
     let newest: KeyPage<string, Event> | undefined;
+    let maxBytes = pageBytes;
     do {
       this.#scope.check(signal);
       const isFirst = newest === undefined && mode !== "continues";
@@ -55,16 +56,16 @@ export class EventReader<Event> {
       const maxRecords = isFirst ? Math.min(leftCount, FIRST_PAGE_RECORDS) : leftCount;
       const skipsDeleted = isFirst && mode === "skips";
       // Only a read that leaves the newest records out can miss the deletion of its events.
-      const mayMiss = backwards
-        ? isFirst && from !== undefined
-        : mode !== "continues" && maxRecords === leftCount && max < Infinity;
+      const mayBeLast = maxBytes !== undefined || (maxRecords === leftCount && max < Infinity);
+      const mayMiss = backwards ? isFirst && from !== undefined : mode !== "continues" && mayBeLast;
       const findsDeletion = mayMiss || skipsDeleted;
       const query = { key, backwards, fromOffset, maxRecords, findsDeletion, skipsDeleted, signal };
-      const page: KeyPage<string, Event> = await this.#readPage(query);
+      const page: KeyPage<string, Event> = await this.#readPage({ ...query, maxBytes });
       for (const record of page.records) records.push(record);
+      if (maxBytes !== undefined) maxBytes -= valueBytesOf(page.records);
       if (!backwards || newest === undefined) newest = page;
       fromOffset = skipsDeleted ? fromTombstone(page.nextOffset, page.liveOffset) : page.nextOffset;
-    } while (fromOffset !== undefined && records.length < max);
+    } while (fromOffset !== undefined && records.length < max && (maxBytes ?? 1) > 0);
     const { revision } = newest;
     const ascending = backwards ? records.toReversed() : records;
     const last = mode === "continues" ? undefined : ascending.at(-1);
@@ -74,12 +75,13 @@ export class EventReader<Event> {
       .slice(ascending.findLastIndex(isTombstone) + 1)
       .filter(({ position }) => position >= liveOffset);
     const decoding = decodeEvents(backwards ? live.toReversed() : live);
-    return publicResult({
+    const result = {
       events: await this.#scope.race(decoding, signal),
       records,
       revision: revision === "none" ? revision : toPublicOffset(revision),
       next: fromOffset === undefined ? undefined : toPublicOffset(fromOffset),
-    });
+    };
+    return withOrigin(result, newest.origin);
   }
 
   /** Whether the log has a record of a key at an offset. */
@@ -121,6 +123,10 @@ export class EventReader<Event> {
 /** Moves a forward read on to the tombstone before `liveOffset`, for brokers that do not skip. */
 function fromTombstone(nextOffset: number | undefined, liveOffset = 0): number | undefined {
   return nextOffset === undefined ? undefined : Math.max(nextOffset, liveOffset - 1);
+}
+
+function valueBytesOf(records: readonly EventRecord<unknown>[]): number {
+  return records.reduce((sum, record) => sum + (bytesInPlace(record, "value")?.length ?? 0), 0);
 }
 
 function isTombstone(record: EventRecord<unknown>): boolean {

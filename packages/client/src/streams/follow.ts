@@ -11,6 +11,7 @@ import { isInterruption, TopicReader } from "../replay/topic-reader.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
 import { interruptible } from "../runtime/interruptible.ts";
 import type { Scope } from "../runtime/scope.ts";
+import { BUFFER_BYTES_DEFAULT } from "../fetch/buffer-bytes.ts";
 import { streamKey } from "../fetch/read-key.ts";
 import type { EventRecord, Following, FollowItem, FollowOptions } from "./stream-types.ts";
 
@@ -27,8 +28,8 @@ export function follow<Event>(
   { topic, serdes, parent }: Source<Event>,
   options: FollowOptions,
 ): Following<Event> {
-  const { keys, from = "earliest", signal } = options;
-  const reading = { topic, ...serdes, ...(keys && { keys }), from, signal };
+  const { keys, from = "earliest", bufferBytes = BUFFER_BYTES_DEFAULT, signal } = options;
+  const reading = { topic, ...serdes, ...(keys && { keys }), from, bufferBytes, signal };
   const reader = new TopicReader(cluster, reading, { scope: parent });
   const [key] = keys?.length === 1 ? keys.map(streamKey) : [];
   const shared = key && new KeyFollower(cluster, reading, key, reader);

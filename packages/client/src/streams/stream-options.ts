@@ -12,6 +12,7 @@ import {
   signal,
   wholeNumberFrom,
 } from "../core/options/option-kind.ts";
+import { BUFFER_BYTES } from "../fetch/buffer-bytes.ts";
 import { REPLAY_START } from "../replay/replay-options.ts";
 import { conditionWords, idWords, wordsWith } from "../core/options/write-words.ts";
 import type {
@@ -104,6 +105,7 @@ export const READ_OPTIONS: OptionSetOf<ReadOptions> = {
     direction: { kind: oneOf("forwards", "backwards") },
     from: { kind: checkedLater("a revision") },
     max: { kind: wholeNumberFrom(1) },
+    pageBytes: { kind: wholeNumberFrom(1, 2 ** 30) },
     signal: { kind: signal },
   },
   mistakes: {
@@ -152,6 +154,7 @@ export const APPEND_OPTIONS: OptionSetOf<AppendOptions<unknown>> = {
   code: "INVALID_REQUEST",
   rules: {
     expected: { kind: checkedLater('a revision, "none", "some" or "any"') },
+    expectedOrigin: { kind: aText },
     ids: { kind: listOf(checkedLater("a string"), "a list of strings") },
     timestamp: { kind: checkedLater("milliseconds, a Date, or a function") },
     ...WRITE_RULES,
@@ -235,6 +238,7 @@ export const FOLLOW_OPTIONS: OptionSetOf<FollowOptions> = {
     keys: { kind: listOf(either(aText, objectWith("bytes")), "a list of strings or bytes") },
     prefix: { kind: aText },
     from: { kind: REPLAY_START },
+    bufferBytes: { kind: BUFFER_BYTES },
     signal: { kind: signal },
   },
   mistakes: guardSpelling("keys", "prefix", "from", "signal"),
@@ -257,11 +261,16 @@ export const UPDATE_STREAMS_OPTIONS: OptionSet = {
   },
 };
 
+const NOT_IN_TX = {
+  signal: FOR_ALL_CALLS,
+  expectedOrigin: "leave it out, or call append on the stream itself",
+};
+
 /** The rules of `tx.append` in `updateStreams`. */
-export const TX_APPEND_OPTIONS = without(APPEND_OPTIONS, "tx.append", { signal: FOR_ALL_CALLS });
+export const TX_APPEND_OPTIONS = without(APPEND_OPTIONS, "tx.append", NOT_IN_TX);
 
 /** The rules of `tx.delete`. */
-export const TX_DELETE_OPTIONS = without(DELETE_OPTIONS, "tx.delete", { signal: FOR_ALL_CALLS });
+export const TX_DELETE_OPTIONS = without(DELETE_OPTIONS, "tx.delete", NOT_IN_TX);
 
 /** The rules of `tx.update`. */
 export const TX_UPDATE_OPTIONS = without(UPDATE_OPTIONS, "tx.update", {

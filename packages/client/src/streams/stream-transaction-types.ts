@@ -42,7 +42,7 @@ export interface StreamTransaction {
     stream: EventStream<Event, Input, State>,
     key: StreamKey,
     events: readonly Uninferred<Input>[],
-    options?: Omit<AppendOptions<Uninferred<Input>>, "signal">,
+    options?: Omit<AppendOptions<Uninferred<Input>>, "signal" | "expectedOrigin">,
   ): void;
   /** Requires an entity to be at a revision when the transaction is stored. */
   expect<Event, Input, State>(
@@ -64,7 +64,7 @@ export interface DeletingStreamTransaction extends StreamTransaction {
   delete<Event, Input, State>(
     stream: EventStream<Event, Input, State>,
     key: StreamKey,
-    options?: Omit<DeleteOptions, "signal">,
+    options?: Omit<DeleteOptions, "signal" | "expectedOrigin">,
   ): void;
 }
 

@@ -123,6 +123,11 @@ export interface ReadOptions extends WaitOptions {
   readonly from?: bigint | number | undefined;
   /** The maximum number of records to read. Default: all. */
   readonly max?: number | undefined;
+  /**
+   * Ends the read once its values have this many bytes, so that `next` says where to go on. Default:
+   * no limit.
+   */
+  readonly pageBytes?: number | undefined;
 }
 
 /** The result of `read`. */
@@ -138,6 +143,8 @@ export interface ReadResult<Event> {
   readonly revision: Revision;
   /** The `from` for the next page, or undefined if this is the last page. */
   readonly next: bigint | undefined;
+  /** The ids of the cluster and the topic that the revision belongs to. A spread does not copy it. */
+  readonly origin?: string | undefined;
 }
 
 /** The result of `last`. */
@@ -172,6 +179,11 @@ export interface AppendOptions<Event> extends WriteOptions<Event> {
    * the check. Default: "any".
    */
   readonly expected?: Revision | number | "some" | "any";
+  /**
+   * The `origin` of the result that `expected` comes from. If the topic has been restored or created
+   * again since, the call rejects with WRONG_EXPECTED_REVISION. Default: it is not checked.
+   */
+  readonly expectedOrigin?: string | undefined;
   /**
    * One message id for each event, instead of `id`. If only some of them are duplicates, the call
    * rejects with MESSAGE_ID_CONFLICT. Default: none.
@@ -320,6 +332,8 @@ export interface FollowOptions extends WaitOptions {
   readonly prefix?: string | undefined;
   /** Where to start, as in `replay`. "latest" skips the history. Default: "earliest". */
   readonly from?: "earliest" | "latest" | ReplayPoint | undefined;
+  /** How many bytes may be buffered for each broker, as in `replay`. Default: 8 MiB. */
+  readonly bufferBytes?: number | undefined;
 }
 
 /**

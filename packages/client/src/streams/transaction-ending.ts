@@ -123,7 +123,7 @@ class TransactionEnding {
       [...streams].flatMap(({ states }) => states?.snapshots?.checkErasable(key) ?? []),
     );
     if (checks.length > 0) await Promise.all(checks);
-    const append = { records, conditions, topicId: readIn?.topicId, erases: erased.length > 0 };
+    const append = { records, conditions, origin: readIn?.origin, erases: erased.length > 0 };
     const storing = appender.appendToKeys(append, { signal: this.#signal });
     const [{ duplicate, places }, ofSnapshots] = await Promise.all([
       storing,

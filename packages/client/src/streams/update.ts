@@ -140,7 +140,7 @@ export class Update<Event, Input, State> {
   async #append({ events, encoded, commit }: Decided<Event, Input>) {
     const { revision, readIn } = this.#entity;
     const condition = { revision: revision === "none" ? revision : Number(revision) };
-    const append = { records: encoded.records, condition, topicId: readIn?.topicId };
+    const append = { records: encoded.records, condition, origin: readIn?.origin };
     const { signal } = this.#command.options;
     const stored = await this.#stream.appender.appendEncoded(append, { signal });
     this.#isDuplicate = stored.duplicate === true;

@@ -49,10 +49,10 @@ export function isLasting(appends: readonly KeyAppend[], { known, failed }: Obje
 }
 
 /** Fails an append whose revisions are those of an earlier topic with the same name. */
-export function judgeTopic({ options }: KeyAppend, topicId: string): AppendVerdict {
-  if ((options.topicId ?? topicId) === topicId) return undefined;
+export function judgeTopic({ options }: KeyAppend, origin: string): AppendVerdict {
+  if ((options.origin ?? origin) === origin) return undefined;
   const { topic } = options;
-  const message = `topic ${topic} was deleted and created again after the read; nothing was stored`;
+  const message = `topic ${topic} was restored or created again after the read; nothing was stored`;
   return { error: new CodedError("WRONG_EXPECTED_REVISION", message, { details: { topic } }) };
 }
 

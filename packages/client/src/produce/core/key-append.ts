@@ -12,8 +12,8 @@ export interface ExpectedKey {
 /** What the caller of an append asks for, besides its records. */
 export interface KeyAppendOptions {
   readonly topic: string;
-  /** The topic in which the expected revisions were read. Undefined: whichever has the name. */
-  readonly topicId: string | undefined;
+  /** The origin of the expected revisions. Undefined: that of whichever topic has the name. */
+  readonly origin: string | undefined;
   readonly conditions: readonly ExpectedKey[];
   /** The records and conditions may be of any keys, and one known id makes all a duplicate. */
   readonly hasSeveralKeys: boolean;

@@ -116,8 +116,8 @@ export class KeyQueue extends PartitionQueue {
     return this.#cut(batch, judgeAppends(appends, objections), isInDoubt);
   }
 
-  override dropOutdated(batch: ProduceBatch, topicId: string): Cut | undefined {
-    const verdicts = batch.appends?.map((append) => judgeTopic(append, topicId));
+  override dropOutdated(batch: ProduceBatch, origin: string): Cut | undefined {
+    const verdicts = batch.appends?.map((append) => judgeTopic(append, origin));
     // An earlier send went to the deleted topic.
     return this.#cut(batch, verdicts ?? [], false);
   }

@@ -23,7 +23,7 @@ function keyQueues() {
   });
   /** Appends one record for each letter. */
   const add = (letters: string, options = {}): void => {
-    const { expected = 1, id, size = 1, reads, topicId, mayShare = true, nowMs = 0 } = options;
+    const { expected = 1, id, size = 1, reads, origin, mayShare = true, nowMs = 0 } = options;
     for (const letter of letters) {
       const key = encodeUtf8(letter);
       const records = [
@@ -34,7 +34,7 @@ function keyQueues() {
         records,
         {
           topic: "t",
-          topicId,
+          origin,
           conditions,
           hasSeveralKeys: Boolean(reads),
         },
@@ -163,8 +163,8 @@ describe("a refused batch of appends", () => {
 
   it("loses the appends whose revisions are those of a deleted topic", () => {
     const { queues, add, send, layout } = keyQueues();
-    add("a", { topicId: "old" });
-    add("b", { topicId: "new" });
+    add("a", { origin: "old" });
+    add("b", { origin: "new" });
     add("c");
     const { failures } = queues[0].dropOutdated(send(), "new");
     expect(failures).toMatchObject([{ error: { code: "WRONG_EXPECTED_REVISION" } }]);

@@ -247,7 +247,7 @@ export class PartitionQueue {
   }
 
   /** Takes out of a batch what must not be sent to a topic that was created again. */
-  dropOutdated?(batch: ProduceBatch, topicId: string): Cut | undefined;
+  dropOutdated?(batch: ProduceBatch, origin: string): Cut | undefined;
 
   /**
    * Brokers pay for each batch, so one that would only queue behind others grows instead. It grows
