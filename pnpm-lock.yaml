@@ -471,32 +471,6 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
 
-  packages/cores/access:
-    dependencies:
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../../formats/base
-
-  packages/features/archive:
-    dependencies:
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../../formats/base
-      '@stratalog/log-store':
-        specifier: workspace:*
-        version: link:../../log/log-store
-      '@stratalog/object-store':
-        specifier: workspace:*
-        version: link:../../log/object-store
-      '@stratalog/partition':
-        specifier: workspace:*
-        version: link:../../log/partition
-      '@stratalog/record-batch':
-        specifier: workspace:*
-        version: link:../../formats/record-batch
-
-  packages/formats/base: {}
-
   packages/broker:
     dependencies:
       '@stratalog/access':
@@ -680,35 +654,224 @@ importers:
         specifier: 1.10.8
         version: 1.10.8
 
-  packages/tools/console:
+  packages/cores/access:
     dependencies:
-      '@stratalog/access':
-        specifier: workspace:*
-        version: link:../../cores/access
       '@stratalog/base':
         specifier: workspace:*
         version: link:../../formats/base
-      '@stratalog/client':
+
+  packages/cores/groups:
+    dependencies:
+      '@stratalog/base':
         specifier: workspace:*
-        version: link:../../client
-      '@stratalog/metadata':
+        version: link:../../formats/base
+
+  packages/cores/metadata:
+    dependencies:
+      '@stratalog/access':
         specifier: workspace:*
-        version: link:../../cores/metadata
-      '@stratalog/protocol':
+        version: link:../access
+      '@stratalog/base':
         specifier: workspace:*
-        version: link:../../formats/protocol
+        version: link:../../formats/base
+
+  packages/cores/transactions:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../../formats/base
+
+  packages/features/archive:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../../formats/base
+      '@stratalog/log-store':
+        specifier: workspace:*
+        version: link:../../log/log-store
+      '@stratalog/object-store':
+        specifier: workspace:*
+        version: link:../../log/object-store
+      '@stratalog/partition':
+        specifier: workspace:*
+        version: link:../../log/partition
       '@stratalog/record-batch':
         specifier: workspace:*
         version: link:../../formats/record-batch
-      '@stratalog/schemas':
+
+  packages/features/key-index:
+    dependencies:
+      '@stratalog/base':
         specifier: workspace:*
-        version: link:../../formats/schemas
-      fzstd:
+        version: link:../../formats/base
+      '@stratalog/log-store':
+        specifier: workspace:*
+        version: link:../../log/log-store
+      '@stratalog/partition':
+        specifier: workspace:*
+        version: link:../../log/partition
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../../formats/record-batch
+
+  packages/features/queues:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../../formats/base
+      '@stratalog/partition':
+        specifier: workspace:*
+        version: link:../../log/partition
+      '@stratalog/raft-host':
+        specifier: workspace:*
+        version: link:../../log/raft-host
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../../formats/record-batch
+      croner:
         specifier: 'catalog:'
-        version: 0.1.1
-      preact:
+        version: 11.2.0
+
+  packages/formats/base: {}
+
+  packages/formats/kafka-protocol:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+    devDependencies:
+      kafkajs:
         specifier: 'catalog:'
-        version: 11.3.0
+        version: 2.2.4
+
+  packages/formats/protocol:
+    dependencies:
+      '@grpc/grpc-js':
+        specifier: 'catalog:'
+        version: 1.14.7
+      '@grpc/proto-loader':
+        specifier: 'catalog:'
+        version: 0.8.1
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+    devDependencies:
+      protobufjs:
+        specifier: 'catalog:'
+        version: 7.6.6
+
+  packages/formats/record-batch:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+    devDependencies:
+      kafkajs:
+        specifier: 'catalog:'
+        version: 2.2.4
+      kafkajs-snappy:
+        specifier: 'catalog:'
+        version: 1.1.0
+      lz4-napi:
+        specifier: 'catalog:'
+        version: 2.10.0
+    optionalDependencies:
+      '@bokuweb/zstd-wasm':
+        specifier: 'catalog:'
+        version: 0.0.27
+      '@node-rs/crc32':
+        specifier: 'catalog:'
+        version: 1.10.8
+
+  packages/formats/schemas:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@cfworker/json-schema':
+        specifier: 'catalog:'
+        version: 4.1.8
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../base
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../record-batch
+    devDependencies:
+      avsc:
+        specifier: 'catalog:'
+        version: 5.7.9
+      protobufjs:
+        specifier: 'catalog:'
+        version: 7.6.6
+
+  packages/log/level-store:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../../formats/base
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../../formats/record-batch
+      level:
+        specifier: 'catalog:'
+        version: 10.0.0
+
+  packages/log/log-store:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../../formats/base
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../../formats/record-batch
+
+  packages/log/object-store:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../../formats/base
+      aws4fetch:
+        specifier: 'catalog:'
+        version: 1.0.20
+
+  packages/log/partition:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../../formats/base
+      '@stratalog/log-store':
+        specifier: workspace:*
+        version: link:../log-store
+      '@stratalog/raft-host':
+        specifier: workspace:*
+        version: link:../raft-host
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../../formats/record-batch
+      '@stratalog/transactions':
+        specifier: workspace:*
+        version: link:../../cores/transactions
+
+  packages/log/raft-host:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../../formats/base
+      raft-ts:
+        specifier: workspace:*
+        version: link:../../raft-ts
+
+  packages/log/state-machine:
+    dependencies:
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../../formats/base
+      '@stratalog/raft-host':
+        specifier: workspace:*
+        version: link:../raft-host
+
+  packages/raft-ts: {}
 
   packages/server/controller:
     dependencies:
@@ -848,186 +1011,6 @@ importers:
         specifier: 'catalog:'
         version: 2.1.0
 
-  packages/cores/groups:
-    dependencies:
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../../formats/base
-
-  packages/tools/kafka-import:
-    dependencies:
-      '@stratalog/access':
-        specifier: workspace:*
-        version: link:../../cores/access
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../../formats/base
-      '@stratalog/client':
-        specifier: workspace:*
-        version: link:../../client
-      '@stratalog/gateways':
-        specifier: workspace:*
-        version: link:../../server/gateways
-      '@stratalog/kafka-protocol':
-        specifier: workspace:*
-        version: link:../../formats/kafka-protocol
-      '@stratalog/metadata':
-        specifier: workspace:*
-        version: link:../../cores/metadata
-      '@stratalog/record-batch':
-        specifier: workspace:*
-        version: link:../../formats/record-batch
-
-  packages/formats/kafka-protocol:
-    dependencies:
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../base
-    devDependencies:
-      kafkajs:
-        specifier: 'catalog:'
-        version: 2.2.4
-
-  packages/features/key-index:
-    dependencies:
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../../formats/base
-      '@stratalog/log-store':
-        specifier: workspace:*
-        version: link:../../log/log-store
-      '@stratalog/partition':
-        specifier: workspace:*
-        version: link:../../log/partition
-      '@stratalog/record-batch':
-        specifier: workspace:*
-        version: link:../../formats/record-batch
-
-  packages/log/level-store:
-    dependencies:
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../../formats/base
-      '@stratalog/record-batch':
-        specifier: workspace:*
-        version: link:../../formats/record-batch
-      level:
-        specifier: 'catalog:'
-        version: 10.0.0
-
-  packages/log/log-store:
-    dependencies:
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../../formats/base
-      '@stratalog/record-batch':
-        specifier: workspace:*
-        version: link:../../formats/record-batch
-
-  packages/cores/metadata:
-    dependencies:
-      '@stratalog/access':
-        specifier: workspace:*
-        version: link:../access
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../../formats/base
-
-  packages/log/object-store:
-    dependencies:
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../../formats/base
-      aws4fetch:
-        specifier: 'catalog:'
-        version: 1.0.20
-
-  packages/log/partition:
-    dependencies:
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../../formats/base
-      '@stratalog/log-store':
-        specifier: workspace:*
-        version: link:../log-store
-      '@stratalog/raft-host':
-        specifier: workspace:*
-        version: link:../raft-host
-      '@stratalog/record-batch':
-        specifier: workspace:*
-        version: link:../../formats/record-batch
-      '@stratalog/transactions':
-        specifier: workspace:*
-        version: link:../../cores/transactions
-
-  packages/formats/protocol:
-    dependencies:
-      '@grpc/grpc-js':
-        specifier: 'catalog:'
-        version: 1.14.7
-      '@grpc/proto-loader':
-        specifier: 'catalog:'
-        version: 0.8.1
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../base
-    devDependencies:
-      protobufjs:
-        specifier: 'catalog:'
-        version: 7.6.6
-
-  packages/features/queues:
-    dependencies:
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../../formats/base
-      '@stratalog/partition':
-        specifier: workspace:*
-        version: link:../../log/partition
-      '@stratalog/raft-host':
-        specifier: workspace:*
-        version: link:../../log/raft-host
-      '@stratalog/record-batch':
-        specifier: workspace:*
-        version: link:../../formats/record-batch
-      croner:
-        specifier: 'catalog:'
-        version: 11.2.0
-
-  packages/log/raft-host:
-    dependencies:
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../../formats/base
-      raft-ts:
-        specifier: workspace:*
-        version: link:../../raft-ts
-
-  packages/raft-ts: {}
-
-  packages/formats/record-batch:
-    dependencies:
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../base
-    devDependencies:
-      kafkajs:
-        specifier: 'catalog:'
-        version: 2.2.4
-      kafkajs-snappy:
-        specifier: 'catalog:'
-        version: 1.1.0
-      lz4-napi:
-        specifier: 'catalog:'
-        version: 2.10.0
-    optionalDependencies:
-      '@bokuweb/zstd-wasm':
-        specifier: 'catalog:'
-        version: 0.0.27
-      '@node-rs/crc32':
-        specifier: 'catalog:'
-        version: 1.10.8
-
   packages/server/replicas:
     dependencies:
       '@stratalog/archive':
@@ -1067,28 +1050,6 @@ importers:
         specifier: workspace:*
         version: link:../../cores/transactions
 
-  packages/formats/schemas:
-    dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@cfworker/json-schema':
-        specifier: 'catalog:'
-        version: 4.1.8
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../base
-      '@stratalog/record-batch':
-        specifier: workspace:*
-        version: link:../record-batch
-    devDependencies:
-      avsc:
-        specifier: 'catalog:'
-        version: 5.7.9
-      protobufjs:
-        specifier: 'catalog:'
-        version: 7.6.6
-
   packages/server/services:
     dependencies:
       '@stratalog/access':
@@ -1118,48 +1079,6 @@ importers:
       '@stratalog/transactions':
         specifier: workspace:*
         version: link:../../cores/transactions
-
-  packages/tools/simulator:
-    dependencies:
-      '@stratalog/archive':
-        specifier: workspace:*
-        version: link:../../features/archive
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../../formats/base
-      '@stratalog/client':
-        specifier: workspace:*
-        version: link:../../client
-      '@stratalog/log-store':
-        specifier: workspace:*
-        version: link:../../log/log-store
-      '@stratalog/object-store':
-        specifier: workspace:*
-        version: link:../../log/object-store
-      '@stratalog/partition':
-        specifier: workspace:*
-        version: link:../../log/partition
-      '@stratalog/raft-host':
-        specifier: workspace:*
-        version: link:../../log/raft-host
-      '@stratalog/record-batch':
-        specifier: workspace:*
-        version: link:../../formats/record-batch
-      '@stratalog/transactions':
-        specifier: workspace:*
-        version: link:../../cores/transactions
-      raft-ts:
-        specifier: workspace:*
-        version: link:../../raft-ts
-
-  packages/log/state-machine:
-    dependencies:
-      '@stratalog/base':
-        specifier: workspace:*
-        version: link:../../formats/base
-      '@stratalog/raft-host':
-        specifier: workspace:*
-        version: link:../raft-host
 
   packages/testing:
     dependencies:
@@ -1210,11 +1129,113 @@ importers:
         specifier: 1.10.8
         version: 1.10.8
 
-  packages/cores/transactions:
+  packages/tools/console:
+    dependencies:
+      '@stratalog/access':
+        specifier: workspace:*
+        version: link:../../cores/access
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../../formats/base
+      '@stratalog/client':
+        specifier: workspace:*
+        version: link:../../client
+      '@stratalog/metadata':
+        specifier: workspace:*
+        version: link:../../cores/metadata
+      '@stratalog/protocol':
+        specifier: workspace:*
+        version: link:../../formats/protocol
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../../formats/record-batch
+      '@stratalog/schemas':
+        specifier: workspace:*
+        version: link:../../formats/schemas
+      fzstd:
+        specifier: 'catalog:'
+        version: 0.1.1
+      preact:
+        specifier: 'catalog:'
+        version: 11.3.0
+
+  packages/tools/http-api:
     dependencies:
       '@stratalog/base':
         specifier: workspace:*
         version: link:../../formats/base
+      '@stratalog/client':
+        specifier: workspace:*
+        version: link:../../client
+      '@stratalog/gateways':
+        specifier: workspace:*
+        version: link:../../server/gateways
+      '@stratalog/schemas':
+        specifier: workspace:*
+        version: link:../../formats/schemas
+      prom-client:
+        specifier: 'catalog:'
+        version: 15.1.3
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+
+  packages/tools/kafka-import:
+    dependencies:
+      '@stratalog/access':
+        specifier: workspace:*
+        version: link:../../cores/access
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../../formats/base
+      '@stratalog/client':
+        specifier: workspace:*
+        version: link:../../client
+      '@stratalog/gateways':
+        specifier: workspace:*
+        version: link:../../server/gateways
+      '@stratalog/kafka-protocol':
+        specifier: workspace:*
+        version: link:../../formats/kafka-protocol
+      '@stratalog/metadata':
+        specifier: workspace:*
+        version: link:../../cores/metadata
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../../formats/record-batch
+
+  packages/tools/simulator:
+    dependencies:
+      '@stratalog/archive':
+        specifier: workspace:*
+        version: link:../../features/archive
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../../formats/base
+      '@stratalog/client':
+        specifier: workspace:*
+        version: link:../../client
+      '@stratalog/log-store':
+        specifier: workspace:*
+        version: link:../../log/log-store
+      '@stratalog/object-store':
+        specifier: workspace:*
+        version: link:../../log/object-store
+      '@stratalog/partition':
+        specifier: workspace:*
+        version: link:../../log/partition
+      '@stratalog/raft-host':
+        specifier: workspace:*
+        version: link:../../log/raft-host
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../../formats/record-batch
+      '@stratalog/transactions':
+        specifier: workspace:*
+        version: link:../../cores/transactions
+      raft-ts:
+        specifier: workspace:*
+        version: link:../../raft-ts
 
   scripts:
     devDependencies:
@@ -1314,6 +1335,9 @@ importers:
       '@stratalog/groups':
         specifier: workspace:*
         version: link:../packages/cores/groups
+      '@stratalog/http-api':
+        specifier: workspace:*
+        version: link:../packages/tools/http-api
       '@stratalog/kafka-import':
         specifier: workspace:*
         version: link:../packages/tools/kafka-import

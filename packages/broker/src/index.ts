@@ -1,6 +1,7 @@
 export type { BrokerConfig } from "./config/broker-config.ts";
 export { configReference } from "./config/config-reference.ts";
 export { readConfigFile, valuesOfFlags } from "./config/config-sources.ts";
+export { isLoopback } from "./config/listener-config.ts";
 export { loadBrokerConfig } from "./config/load-broker-config.ts";
 export { type Broker, startBroker } from "./broker.ts";
 export {
@@ -12,6 +13,8 @@ export { exportDataDirectory, inspectDataDirectory } from "./node/inspect-data-d
 export { readConsoleFile } from "./node/console-files.ts";
 export { download } from "./node/download.ts";
 export { checkCertificates } from "./node/check-certificates.ts";
+export { createPinoLogger } from "./node/pino-logger.ts";
+export { TlsFiles } from "./node/tls-files.ts";
 export { readMemoryLimit } from "./node/memory-limit.ts";
 export {
   type ArchivedRange,

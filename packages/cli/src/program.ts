@@ -13,6 +13,7 @@ import { addDevCommand } from "./dev/dev-command.ts";
 import { addDlqCommand } from "./dlq/dlq-command.ts";
 import { EnvironmentCommand } from "./shared/environment-command.ts";
 import { addGroupCommand } from "./group/group-command.ts";
+import { addHttpCommand } from "./http/http-command.ts";
 import { addImportCommand } from "./import/import-command.ts";
 import { addInitCommand } from "./init/init-command.ts";
 import { addLogCommand } from "./log/log-command.ts";
@@ -31,7 +32,13 @@ const VERSION = "0.9.0";
 
 /** The commands in the order of the help, under its headings. */
 const COMMAND_GROUPS = {
-  "Run Stratalog": [addDevCommand, addInitCommand, addBrokerCommand, addConsoleCommand],
+  "Run Stratalog": [
+    addDevCommand,
+    addInitCommand,
+    addBrokerCommand,
+    addHttpCommand,
+    addConsoleCommand,
+  ],
   "Topics and records": [
     addTopicCommand,
     addProduceCommand,

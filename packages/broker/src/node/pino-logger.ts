@@ -5,7 +5,8 @@ import { LogOutput } from "./log-output.ts";
 /** Structured log lines on standard output, or on another output. */
 export function createPinoLogger(options: {
   readonly level: "debug" | "info" | "warn" | "error" | "silent";
-  readonly brokerId: number;
+  /** Left out by a process that is no broker. */
+  readonly brokerId?: number;
   readonly output?: LogOutput | undefined;
 }): Logger {
   const { level, brokerId, output = new LogOutput() } = options;

@@ -15,6 +15,7 @@ import {
   startBroker,
 } from "@stratalog/broker";
 import type { CliContext } from "../shared/cli-context.ts";
+import { whenStopAsked } from "../shared/when-aborted.ts";
 import { clientWarnings } from "../output/client-warnings.ts";
 import { errorLine } from "../output/error-line.ts";
 import { EXIT } from "../output/exit-codes.ts";
@@ -112,17 +113,4 @@ async function stopWithin(
   if (isStopped) return EXIT.ok;
   context.output.note("the broker was killed before it had stopped gracefully");
   return EXIT.error;
-}
-
-/** Resolves at a stop signal, or when the IPC channel to the supervisor closes. */
-function whenStopAsked(context: CliContext): Promise<undefined> {
-  return new Promise((resolve) => {
-    const done = (): void => resolve(undefined);
-    if (context.signal.aborted) done();
-    context.signal.addEventListener("abort", done, { once: true });
-    if (process.send === undefined) return;
-    // The channel may have closed while this program was loading.
-    if (process.connected) process.once("disconnect", done);
-    else done();
-  });
 }

@@ -9,6 +9,12 @@ export interface AuthOptions {
   readonly authInsecure?: boolean;
 }
 
+/** The flag `--auth-insecure`. */
+export function authInsecureOption(): Option {
+  const help = "allow authentication without TLS to hosts other than loopback";
+  return new Option("--auth-insecure", help);
+}
+
 /** Adds the flags for a login. */
 export function withAuthOptions(command: Command): Command {
   const options = [
@@ -18,7 +24,7 @@ export function withAuthOptions(command: Command): Command {
       "read the password from this file instead of prompting for it",
     ),
     new Option("--token-file <file>", "authenticate with the token in this file"),
-    new Option("--auth-insecure", "allow authentication without TLS to hosts other than loopback"),
+    authInsecureOption(),
   ];
   for (const option of options) command.addOption(option.helpGroup(CLUSTER_GROUP));
   return command;

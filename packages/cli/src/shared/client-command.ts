@@ -41,11 +41,18 @@ export function routeOption(): Option {
   return new Option("--route <route>", help).choices(["auto", "direct", "entry"]);
 }
 
+/** The flags that select a cluster. */
+export function addressOptions(): readonly Option[] {
+  return [
+    new Option("--brokers <list>", "broker addresses, as a comma-separated list of host:port"),
+    new Option("--profile <name>", "connect with this profile (see `strata profile list`)"),
+  ];
+}
+
 /** Adds the flags that say where the cluster is, and those for TLS and authentication. */
 export function withClusterOption(command: Command): Command {
   const options = [
-    new Option("--brokers <list>", "broker addresses, as a comma-separated list of host:port"),
-    new Option("--profile <name>", "connect with this profile (see `strata profile list`)"),
+    ...addressOptions(),
     new Option(
       "--request-timeout <duration>",
       "how long a request may take, including the wait for a cluster that is not up yet",

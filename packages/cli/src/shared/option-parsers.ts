@@ -1,4 +1,4 @@
-import { CodedError, measureOf, unitAdvice, withoutUnit } from "@stratalog/base";
+import { CodedError, measureOf, parseAmount, unitAdvice, withoutUnit } from "@stratalog/base";
 import { InvalidArgumentError } from "commander";
 import { durationAsFlag, parseDuration } from "./duration-text.ts";
 import { isEncodingName } from "./encoding-name.ts";
@@ -27,6 +27,13 @@ export function duration(maxMs: number, minMs = 1_000): (text: string) => number
     const range = `from ${durationAsFlag(minMs)} to ${durationAsFlag(maxMs)}`;
     throw new InvalidArgumentError(`It must be a duration such as 90s, 30m or 2h, ${range}.`);
   };
+}
+
+/** Parses a size with its unit, such as 512MiB, in bytes. */
+export function byteSize(text: string): number {
+  const bytes = parseAmount("size", text);
+  if (bytes !== undefined) return bytes;
+  throw new InvalidArgumentError("It must be a size with its unit, such as 512MiB or 2GiB.");
 }
 
 /** Parses bytes per second, such as 10MB/s or 512KiB. A small b would be bits, and is refused. */

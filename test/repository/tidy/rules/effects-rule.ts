@@ -70,6 +70,7 @@ const EFFECTS: readonly Effect[] = [
       "packages/client/src/grpc/",
       "packages/formats/protocol/src/reused-reads.ts",
       "packages/formats/protocol/src/read-trial.ts",
+      "packages/tools/http-api/src/io/",
       "packages/tools/kafka-import/src/kafka/",
       "packages/cli/",
     ],

@@ -23,7 +23,7 @@ const CLI_LAYERS: Layers = {
   "access and safety": ["profile", "access", "safety"],
   data: ["records", "transaction", "stream", "queue", "group", "dlq"],
   administration: ["archive", "cluster", "restore", "topic", "apply"],
-  tools: ["broker", "init", "console", "import", "bench", "log", "completion"],
+  tools: ["broker", "init", "http", "console", "import", "bench", "log", "completion"],
   development: ["orders", "history", "tour", "dev"],
 };
 

@@ -1,8 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
+import { foreignHostIn } from "../http/foreign-host.ts";
 import { type Page, refused } from "../http/http-listener.ts";
-
-const LOOPBACK_NAMES = ["localhost", "127.0.0.1", "[::1]"];
-const HOST = /^(\[[\da-f:.]+\]|[\w.-]+)(?::\d{1,5})?$/;
 
 /** Headers of every answer. The page may load its own files and call its own origin, nothing else. */
 export const GUARD_HEADERS = {
@@ -20,16 +18,13 @@ export const GUARD_HEADERS = {
   "referrer-policy": "no-referrer",
 } as const;
 
-/**
- * Refuses a request for a host that is not in `hosts` or a name of loopback. This stops DNS
- * rebinding, where the browser takes a foreign page for the same origin.
- */
+/** Refuses a request for a host that is not in `hosts` or a name of loopback. */
 export function refuseHost(
   headers: IncomingHttpHeaders,
   hosts: readonly string[],
 ): Page | undefined {
-  const name = HOST.exec(headers.host?.toLowerCase() ?? "")?.[1] ?? "";
-  if (LOOPBACK_NAMES.includes(name) || hosts.includes(name)) return undefined;
+  const name = foreignHostIn(headers.host, hosts);
+  if (name === undefined) return undefined;
   const remedy = "see the setting console.hosts";
   return refused(421, `the console is not served under the name ${shown(name)}; ${remedy}`);
 }

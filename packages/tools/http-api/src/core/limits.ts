@@ -1,0 +1,30 @@
+const MIB = 1024 * 1024;
+
+/** The port that the gateway listens on by default. */
+export const GATEWAY_PORT = 9640;
+
+/** The limits that callers can meet. The reference page of the HTTP API lists them. */
+export const GATEWAY_LIMITS = {
+  /** The body of a request. */
+  bodyBytes: 4 * MIB,
+  /** The URL and the headers of a request. */
+  headerBytes: 32 * 1024,
+  /** The records of a batch or a page. */
+  recordCount: 1_000,
+  /** A page ends with the record that takes it to this size. */
+  pageBytes: MIB,
+  /** A cursor that is an event's id, and so comes back in a header. */
+  eventIdLength: 4_096,
+  /** A wait, a read or a write. Many proxies give up after 30 s. */
+  waitMs: 25_000,
+  /** A caller that sends or takes nothing for this long loses its connection. */
+  stalledMs: 30_000,
+  /** The tokens in use. Each has a client of the cluster. */
+  tokenCount: 256,
+  /** The tokens that the cluster is checking at one time. */
+  logInCount: 32,
+  /** The default size of the memory budget. */
+  memoryBytes: 512 * MIB,
+  /** The smallest budget, which still has room for the largest request and a few readers. */
+  memoryBytesMin: 32 * MIB,
+} as const;

@@ -1,0 +1,78 @@
+import { nearestName } from "@stratalog/base";
+import type { z } from "zod";
+import { badRequest, quotedInput } from "./problem.ts";
+import { API_ROUTES, type RouteName } from "./routes.ts";
+
+const PATTERNS = Object.entries(API_ROUTES).map(([name, { method, path }]) => {
+  const source = path.replaceAll(".", String.raw`\.`).replaceAll(/\{(\w+)\}/g, "(?<$1>[^/]+)");
+  return { name: name as RouteName, method, pattern: new RegExp(`^${source}$`) };
+});
+
+/** The route of a request. Throws for a path or a method that has none. */
+export function routeOf(method: string, path: string): RouteName {
+  // Some health checks ask only for the headers.
+  const wanted = method === "HEAD" && path === API_ROUTES.health.path ? "GET" : method;
+  const found = PATTERNS.find((route) => route.method === wanted && route.pattern.test(path));
+  if (found !== undefined) return found.name;
+  const allowed = methodsOf(path);
+  if (allowed !== "") throw badRequest(`this path takes only ${allowed}`, 405);
+  const advice = `${API_ROUTES.openApi.path} lists the routes`;
+  throw badRequest(`there is no route ${quotedInput(path)}: ${advice}`, 404);
+}
+
+/** The methods that a path has, as a value for the header `Allow`. */
+export function methodsOf(path: string): string {
+  const routes = PATTERNS.filter(({ pattern }) => pattern.test(path));
+  return routes.map(({ method }) => method).join(", ");
+}
+
+/** The checked parameters of a request, from its path and its query. */
+export function parametersOf(name: RouteName, path: string, query: string): unknown {
+  const inPath = PATTERNS.find((route) => route.name === name)?.pattern.exec(path)?.groups ?? {};
+  const schema: z.ZodObject = API_ROUTES[name].parameters;
+  const given: Record<string, string> = {};
+  for (const parameter in inPath) given[parameter] = decoded(inPath[parameter] ?? "");
+  for (const pair of query.split("&")) {
+    if (pair === "") continue;
+    const end = pair.includes("=") ? pair.indexOf("=") : pair.length;
+    const parameter = decoded(pair.slice(0, end));
+    if (parameter in inPath || !Object.hasOwn(schema.shape, parameter)) {
+      const known = Object.keys(schema.shape).filter((each) => !(each in inPath));
+      throw badRequest(unknownName("parameter", parameter, known));
+    }
+    if (parameter in given) throw badRequest(`the parameter ${parameter} is given twice`);
+    given[parameter] = decoded(pair.slice(end + 1).replaceAll("+", " "));
+  }
+  return checkedInput(schema, given, "the parameter");
+}
+
+/** Parses an input. The error names the first field that is wrong, as "the parameter max". */
+export function checkedInput<Schema extends z.ZodObject>(
+  schema: Schema,
+  given: unknown,
+  what: string,
+): z.infer<Schema> {
+  const parsed = schema.safeParse(given);
+  if (parsed.success) return parsed.data;
+  const [issue] = parsed.error.issues;
+  if (issue?.code !== "unrecognized_keys") {
+    throw badRequest(`${what} ${String(issue?.path[0])}: ${issue?.message}`);
+  }
+  throw badRequest(unknownName("field", issue.keys[0] ?? "", Object.keys(schema.shape)));
+}
+
+function unknownName(what: string, name: string, known: readonly string[]): string {
+  const nearest = nearestName(name.slice(0, 100), known);
+  const list = known.length === 0 ? "this route has none" : `there are ${known.join(", ")}`;
+  return `unknown ${what} ${quotedInput(name)}: ${nearest ? `did you mean ${nearest}?` : list}`;
+}
+
+/** `URLSearchParams` would replace bytes that are not UTF-8, and so make two keys into one. */
+function decoded(text: string): string {
+  try {
+    return text.includes("%") ? decodeURIComponent(text) : text;
+  } catch {
+    // `decodeURIComponent` throws only for malformed text.
+    throw badRequest(`${quotedInput(text)} in the URL is not percent-encoded UTF-8`);
+  }
+}

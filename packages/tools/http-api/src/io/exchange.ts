@@ -1,0 +1,180 @@
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
+import { CodedError, type Timer, type Timers } from "@stratalog/base";
+import { GATEWAY_LIMITS } from "../core/limits.ts";
+import { badRequest, type RequestKind } from "../core/problem.ts";
+import type { MemoryLease } from "./memory-budget.ts";
+
+/** A body is in memory as its chunks, as one buffer, and in the producer's batch. */
+const BODY_COPIES = 3;
+
+/** Caches must not keep records that are erased later, and browsers must not embed them. */
+export const ANSWER_HEADERS = {
+  "cache-control": "no-store, no-transform",
+  "x-content-type-options": "nosniff",
+  "cross-origin-resource-policy": "same-origin",
+} as const;
+
+/** One request and its answer. */
+export class Exchange {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly timers: Timers;
+  /** It is "read" for as long as nothing has been given to the cluster. */
+  kind: RequestKind = "read";
+  readonly #expectsContinue: boolean;
+  /** Made on demand, because writes need none. */
+  #controller: AbortController | undefined;
+  #interruption: CodedError | undefined;
+  #timer: Timer | undefined;
+  #isClosed = false;
+  #onClosed: (() => void) | undefined;
+  /** Ends a wait for the body, or for the caller to take what was written. */
+  #endWait: (() => void) | undefined;
+
+  constructor(
+    request: IncomingMessage,
+    response: ServerResponse,
+    options: { readonly timers: Timers; readonly expectsContinue: boolean },
+  ) {
+    this.request = request;
+    this.response = response;
+    this.timers = options.timers;
+    this.#expectsContinue = options.expectsContinue;
+  }
+
+  /** Aborts when the caller has gone, the gateway stops, or the time is up. Only reads heed it. */
+  get signal(): AbortSignal {
+    this.#controller ??= new AbortController();
+    if (this.#interruption !== undefined) this.#controller.abort();
+    return this.#controller.signal;
+  }
+
+  /** Why the signal has aborted. */
+  get interruption(): CodedError | undefined {
+    return this.#interruption;
+  }
+
+  interrupt(reason: CodedError): void {
+    this.#interruption ??= reason;
+    this.#controller?.abort();
+  }
+
+  /** Sets the time limit of a read, in place of the previous one. */
+  limitTime(limitMs: number): void {
+    this.#setTimer(limitMs, () => {
+      const message = "the cluster has not answered in time: are its brokers running?";
+      this.interrupt(new CodedError("REQUEST_TIMED_OUT", message));
+    });
+  }
+
+  liftTimeLimit(): void {
+    this.#timer?.cancel();
+  }
+
+  /** Refuses an oversized body before the caller sends it, if it has said its size. */
+  checkBody(): void {
+    const { "content-length": length, "content-encoding": encoding } = this.request.headers;
+    if (Number(length) > GATEWAY_LIMITS.bodyBytes) throw bodyTooLarge();
+    if (encoding === undefined || encoding === "identity") return;
+    throw badRequest("the gateway does not unpack bodies: leave Content-Encoding out", 415);
+  }
+
+  /** Memory is taken as the bytes arrive, so that a caller cannot hold it by sending nothing. */
+  readBody(lease: MemoryLease): Promise<Buffer> {
+    if (this.#isClosed) return Promise.reject(callerGone());
+    if (this.#expectsContinue) this.response.writeContinue();
+    return new Promise((resolve, reject) => {
+      const chunks: Buffer[] = [];
+      let sizeBytes = 0;
+      const fail = (error: unknown): void => {
+        // The request goes on flowing, because closing with unread bytes would discard the answer.
+        this.request.off("data", take).off("end", finish);
+        reject(error);
+      };
+      const take = (chunk: Buffer): void => {
+        sizeBytes += chunk.length;
+        if (sizeBytes > GATEWAY_LIMITS.bodyBytes) return fail(bodyTooLarge());
+        try {
+          lease.growTo(sizeBytes * BODY_COPIES);
+          chunks.push(chunk);
+        } catch (error) {
+          fail(error);
+        }
+      };
+      const finish = (): void => {
+        this.#endWait = undefined;
+        resolve((chunks.length === 1 && chunks[0]) || Buffer.concat(chunks));
+      };
+      this.#endWait = () => fail(callerGone());
+      this.request.on("data", take).on("end", finish);
+    });
+  }
+
+  /** Sends a whole answer. */
+  answer(status: number, contentType: string, body: string, headers?: OutgoingHttpHeaders): void {
+    this.response.writeHead(status, {
+      "content-type": contentType,
+      "content-length": Buffer.byteLength(body),
+      ...ANSWER_HEADERS,
+      ...headers,
+    });
+    this.end(body);
+  }
+
+  /** Ends the answer. A caller that does not take it loses its connection. */
+  end(text: string): void {
+    const { response } = this;
+    response.end(text);
+    if (!response.writableFinished)
+      this.#setTimer(GATEWAY_LIMITS.stalledMs, () => response.destroy());
+  }
+
+  /** Resolves with whether the caller has taken what was written, within a time. */
+  drained(withinMs: number): Promise<boolean> {
+    const { response, signal } = this;
+    if (signal.aborted || !response.writableNeedDrain) return Promise.resolve(!signal.aborted);
+    return new Promise((resolve) => {
+      const settle = (hasDrained: boolean): void => {
+        timer.cancel();
+        response.off("drain", onDrain);
+        signal.removeEventListener("abort", giveUp);
+        resolve(hasDrained);
+      };
+      const onDrain = (): void => settle(true);
+      const giveUp = (): void => settle(false);
+      const timer = this.timers.after(withinMs, giveUp);
+      response.on("drain", onDrain);
+      signal.addEventListener("abort", giveUp);
+    });
+  }
+
+  /** Calls back when the answer is sent or the connection is lost. */
+  whenClosed(callback: () => void): void {
+    if (this.#isClosed) callback();
+    else this.#onClosed = callback;
+  }
+
+  /** The answer is sent, or the connection is lost. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    if (this.#controller !== undefined || !this.response.writableEnded)
+      this.interrupt(callerGone());
+    this.#endWait?.();
+    this.#onClosed?.();
+  }
+
+  #setTimer(delayMs: number, task: () => void): void {
+    this.#timer?.cancel();
+    if (!this.#isClosed) this.#timer = this.timers.after(delayMs, task);
+  }
+}
+
+function bodyTooLarge(): CodedError {
+  return badRequest(`a body may have at most ${GATEWAY_LIMITS.bodyBytes} bytes`, 413);
+}
+
+function callerGone(): CodedError {
+  return badRequest("the caller has closed the connection", 408);
+}

@@ -1,0 +1,183 @@
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import { createServer as createTlsServer } from "node:https";
+import type { Socket } from "node:net";
+import { type CodedError, type Logger, RefusalLog, type Time } from "@stratalog/base";
+import {
+  bindListener,
+  clientAddress,
+  followCertificates,
+  HttpConnections,
+  type ListenerTls,
+  logRefusedConnection,
+  tlsServerOptions,
+} from "@stratalog/gateways";
+import { GATEWAY_LIMITS } from "../core/limits.ts";
+import { badRequest, problemOf } from "../core/problem.ts";
+import { Exchange } from "./exchange.ts";
+
+const HEADERS_MS = 10_000;
+/** Time for a caller to finish sending a request that is refused, and to read the answer. */
+const LINGER_MS = 2_000;
+
+const SERVER_LIMITS = {
+  maxHeaderSize: GATEWAY_LIMITS.headerBytes,
+  headersTimeout: HEADERS_MS,
+  requestTimeout: GATEWAY_LIMITS.stalledMs,
+  connectionsCheckingInterval: 2_000,
+  // Load balancers reuse a connection for up to a minute, and answer 502 if the server closes it.
+  keepAliveTimeout: 75_000,
+};
+
+/** Where to listen, and what answers. */
+export interface GatewayListenerOptions {
+  readonly host: string;
+  readonly port: number;
+  readonly tls: ListenerTls | undefined;
+  readonly connectionsMax: number;
+  readonly handle: (exchange: Exchange) => Promise<void>;
+  readonly logger: Logger;
+  readonly time: Time;
+}
+
+/** The gateway's port: its connections, and the exchanges that are open on them. */
+export class GatewayListener {
+  readonly #options: GatewayListenerOptions;
+  readonly #server: Server;
+  readonly #connections: HttpConnections;
+  readonly #refusals: RefusalLog;
+  /** By connection, because a request that was sent ahead is not told when that is lost. */
+  readonly #exchanges = new Map<Socket, Set<Exchange>>();
+  #stopReason: CodedError | undefined;
+  #stopFollowingCertificates: () => void = () => {};
+
+  constructor(options: GatewayListenerOptions) {
+    this.#options = options;
+    this.#connections = new HttpConnections(options.connectionsMax);
+    this.#refusals = new RefusalLog(options.logger, options.time.clock);
+    this.#server = this.#createServer()
+      .on("connection", (socket: Socket) => this.#admit(socket))
+      .on("request", (request, response) => this.#begin(request, response, "nothing"))
+      .on("checkContinue", (request, response) => this.#begin(request, response, "continue"))
+      .on("checkExpectation", (request, response) => this.#begin(request, response, "other"))
+      // The sockets of a server that listens on a port are TCP sockets.
+      .on("clientError", (error, socket) => this.#endBroken(error, socket as Socket));
+  }
+
+  get openCount(): number {
+    return [...this.#exchanges.values()].reduce((count, { size }) => count + size, 0);
+  }
+
+  /** Binds and resolves with the port. Rejects with ADDRESS_IN_USE or INVALID_CONFIG. */
+  start(): Promise<number> {
+    return bindListener(this.#server, this.#options);
+  }
+
+  /** Ends reads at once, and lets writes finish. Resolves when all connections have closed. */
+  drain(reason: CodedError): Promise<void> {
+    this.#stopReason = reason;
+    this.#stopFollowingCertificates();
+    // The only possible error is that the server was not listening.
+    const closed = new Promise<void>((resolve) => void this.#server.close(() => resolve()));
+    for (const [socket, exchanges] of this.#exchanges) {
+      for (const exchange of exchanges) this.#wrapUp(exchange, reason);
+      if (exchanges.size === 0) socket.end();
+    }
+    return closed;
+  }
+
+  closeConnections(): void {
+    this.#server.closeAllConnections();
+  }
+
+  #createServer(): Server {
+    const { tls } = this.#options;
+    if (tls === undefined) return createServer(SERVER_LIMITS);
+    const server = createTlsServer({ ...SERVER_LIMITS, ...tlsServerOptions(tls, HEADERS_MS) });
+    this.#stopFollowingCertificates = followCertificates(server, tls, (address, reason) =>
+      logRefusedConnection(this.#refusals, address, reason),
+    );
+    return server;
+  }
+
+  #admit(socket: Socket): void {
+    if (this.#connections.admit(socket)) return;
+    const reason = `the gateway has ${this.#options.connectionsMax} connections; raise its --memory`;
+    logRefusedConnection(this.#refusals, clientAddress(socket), reason);
+    socket.destroy();
+  }
+
+  #begin(
+    request: IncomingMessage,
+    response: ServerResponse,
+    expects: "nothing" | "continue" | "other",
+  ): void {
+    const { socket } = request;
+    const { timers } = this.#options.time;
+    const exchange = new Exchange(request, response, {
+      timers,
+      expectsContinue: expects === "continue",
+    });
+    const exchanges = this.#exchangesOn(socket).add(exchange);
+    this.#connections.onRequest(socket, response);
+    response.on("close", () => {
+      exchanges.delete(exchange);
+      exchange.close();
+      if (this.#stopReason !== undefined && exchanges.size === 0) socket.destroySoon();
+    });
+    if (this.#stopReason !== undefined) this.#wrapUp(exchange, this.#stopReason);
+    if (expects === "other") exchange.interrupt(badRequest("Expect must be 100-continue", 417));
+    void this.#options.handle(exchange);
+  }
+
+  #exchangesOn(socket: Socket): Set<Exchange> {
+    const known = this.#exchanges.get(socket);
+    if (known !== undefined) return known;
+    const exchanges = new Set<Exchange>();
+    this.#exchanges.set(socket, exchanges);
+    socket.once("close", () => {
+      this.#exchanges.delete(socket);
+      for (const exchange of exchanges) exchange.close();
+    });
+    return exchanges;
+  }
+
+  #wrapUp(exchange: Exchange, reason: CodedError): void {
+    if (!exchange.response.headersSent) exchange.response.setHeader("connection", "close");
+    exchange.interrupt(reason);
+  }
+
+  /** A proxy takes a connection that closes without an answer for a sign of a broken server. */
+  #endBroken({ code = "" }: NodeJS.ErrnoException, socket: Socket): void {
+    // Node reports each further chunk of a request that has been refused already.
+    if (socket.writableEnded) return;
+    const error = errorOfBroken(code);
+    const isAnswerable = socket.bytesRead > 0 && socket.writable && !this.#hasBegunWork(socket);
+    if (error === undefined || !isAnswerable) return void socket.destroy();
+    const problem = problemOf(error, "read");
+    const body = JSON.stringify(problem);
+    const head = [
+      `HTTP/1.1 ${problem.status} ${problem.title}`,
+      "connection: close",
+      "content-type: application/problem+json",
+      `content-length: ${body.length}`,
+    ];
+    socket.end(`${head.join("\r\n")}\r\n\r\n${body}`);
+    // Closing with unread bytes would discard the answer.
+    this.#options.time.timers.after(LINGER_MS, () => socket.destroy());
+  }
+
+  /** A refusal would become part of an earlier request's answer, or be taken for it. */
+  #hasBegunWork(socket: Socket): boolean {
+    const exchanges = [...(this.#exchanges.get(socket) ?? [])];
+    return exchanges.some(({ request, response }) => request.complete || response.headersSent);
+  }
+}
+
+function errorOfBroken(code: string): CodedError | undefined {
+  if (code === "ERR_HTTP_REQUEST_TIMEOUT") return badRequest("the request took too long", 408);
+  if (code === "HPE_HEADER_OVERFLOW") {
+    return badRequest(`the URL and headers may have ${GATEWAY_LIMITS.headerBytes} bytes`, 431);
+  }
+  if (!code.startsWith("HPE_")) return undefined;
+  return badRequest(`this is not HTTP/1 (${code}): check the scheme, and percent-encode the URL`);
+}

@@ -1,0 +1,107 @@
+import { CodedError } from "@stratalog/base";
+import type { JobLocation, JobStatus, SendResult } from "@stratalog/client";
+import type { AnswerBody } from "../core/answers.ts";
+import { GATEWAY_LIMITS } from "../core/limits.ts";
+import { jobText, parseJob } from "../core/positions.ts";
+import { badRequest } from "../core/problem.ts";
+import { valueMember, withMembers } from "../core/record-json.ts";
+import {
+  batchAnswer,
+  failureOf,
+  lineIdOf,
+  readLines,
+  readValue,
+  type RouteCall,
+  storedOf,
+} from "./route-call.ts";
+
+/** A result of the largest size, as bytes and as JSON. */
+const RESULT_BYTES = 3 * 1024 * 1024;
+/** These say that a job has no result to give, which does not change that it is done. */
+const LACKS_RESULT = new Set(["RESULT_NOT_AVAILABLE", "INVALID_REQUEST", "ACCESS_DENIED"]);
+
+/** Adds the body as one job. */
+export async function addJob(call: RouteCall<"addJob">): Promise<string> {
+  const { queue, topic, at, ...fields } = call.parameters;
+  const job = { ...fields, ...(await readValue(call)), at: timeOf(at) };
+  return JSON.stringify(addedOf(await call.client.queue(queue, topic).add(job)));
+}
+
+/** Adds each line of the body as a job. */
+export async function addJobs(call: RouteCall<"addJobs">): Promise<string> {
+  const { queue, topic } = call.parameters;
+  const { id, lines } = await readLines("job", call);
+  const jobs = lines.map(({ partition, ...line }, index) => ({
+    ...lineIdOf(id, index),
+    ...line,
+    at: timeOf(line.at),
+    ...(partition !== undefined && { partition }),
+  }));
+  return await batchAnswer(call.client.queue(queue, topic).addBatch(jobs), addedOf);
+}
+
+/** Answers with a job's state, after waiting for its end. A job that is done has its result. */
+export async function getJob(call: RouteCall<"getJob">): Promise<string> {
+  const { client, exchange, lease, parameters } = call;
+  const { waitMs = 0, format = "json" } = parameters;
+  const queue = client.queue(parameters.queue, parameters.topic);
+  const place = parseJob(parameters.job);
+  await lease.awaitRoom(0);
+  let status = await statusOf(call);
+  if (status.outcome === undefined && waitMs > 0) {
+    exchange.limitTime(waitMs);
+    await queue.wait(place, { signal: exchange.signal }).catch((error: unknown) => {
+      if (!exchange.signal.aborted) throw error;
+    });
+    status = await statusOf(call);
+  }
+  const answer = jobAnswerOf(status);
+  if (status.outcome !== "done") return JSON.stringify(answer);
+  await lease.awaitRoom(RESULT_BYTES);
+  try {
+    const result: Uint8Array | null | undefined = await queue.result(place, lookUpLimit());
+    if (result === undefined) return JSON.stringify(answer);
+    const member = result === null ? '"value":null' : valueMember(result, format);
+    return withMembers(answer, `"result":{${member}}`);
+  } catch (error) {
+    if (!LACKS_RESULT.has(CodedError.from(error).code)) throw timeoutFor(error);
+    return JSON.stringify({ ...answer, resultError: failureOf(error) });
+  }
+}
+
+async function statusOf({ client, parameters }: RouteCall<"getJob">): Promise<JobStatus> {
+  const { queue, topic, job } = parameters;
+  const options = { records: false, ...lookUpLimit() };
+  const looking = client.queue(queue, topic).get(parseJob(job), options);
+  const status = await looking.catch((error: unknown) => {
+    throw timeoutFor(error);
+  });
+  if (status !== undefined) return status;
+  throw badRequest(`queue ${queue} has no job ${job}`, 404);
+}
+
+/** The exchange's own signal ends the wait, after which the job must still be looked up. */
+function lookUpLimit(): { readonly signal: AbortSignal } {
+  return { signal: AbortSignal.timeout(GATEWAY_LIMITS.waitMs) };
+}
+
+function timeoutFor(error: unknown): unknown {
+  if (CodedError.from(error).code !== "ABORTED") return error;
+  return new CodedError("REQUEST_TIMED_OUT", "the job's partition has not answered in time");
+}
+
+function jobAnswerOf(status: JobStatus & JobLocation): AnswerBody<"Job"> {
+  const { topic, partition, offset, origin, state, outcome } = status;
+  const { attempts, maxAttempts, dueMs, progress, error } = status;
+  const place = { job: jobText(status), topic, partition, offset: String(offset), origin };
+  return { ...place, state, outcome, attempts, maxAttempts, dueMs, progress, error };
+}
+
+function addedOf(result: SendResult): AnswerBody<"Added"> {
+  return { job: jobText(result), ...storedOf(result) };
+}
+
+/** A query has milliseconds as text. */
+function timeOf(at: string | number | undefined): string | number | undefined {
+  return typeof at === "string" && /^\d+$/.test(at) ? Number(at) : at;
+}

@@ -1,0 +1,102 @@
+import { ByteBudget, type Timers } from "@stratalog/base";
+import { unavailable } from "../core/problem.ts";
+
+/** What a request in progress costs besides its records: its connection, headers and promises. */
+export const REQUEST_BYTES = 64 * 1024;
+/** Readers leave the rest to writers, so that a crowd of them cannot stop the writes. */
+const READERS_SHARE = 3 / 4;
+/** Room for readers comes and goes within milliseconds, so a short wait avoids most refusals. */
+const ROOM_WAIT_MS = 2_000;
+
+/** The memory that all requests of a gateway share. */
+export class MemoryBudget {
+  readonly #all: ByteBudget;
+  readonly #readers: ByteBudget;
+  readonly #timers: Timers;
+
+  constructor(limitBytes: number, timers: Timers) {
+    this.#all = new ByteBudget(limitBytes);
+    this.#readers = new ByteBudget(limitBytes * READERS_SHARE);
+    this.#timers = timers;
+  }
+
+  get usedBytes(): number {
+    return this.#all.usedBytes;
+  }
+
+  /** Admits a request. Throws if the budget is used up. */
+  lease(kind: "read" | "write"): MemoryLease {
+    const lease = new MemoryLease(
+      this.#all,
+      kind === "read" ? this.#readers : undefined,
+      this.#timers,
+    );
+    lease.growTo(0);
+    return lease;
+  }
+}
+
+/** One request's part of the budget. Its sizes are in addition to `REQUEST_BYTES`. */
+export class MemoryLease {
+  readonly #all: ByteBudget;
+  readonly #readers: ByteBudget | undefined;
+  readonly #timers: Timers;
+  #heldBytes = 0;
+  #isReleased = false;
+
+  constructor(all: ByteBudget, readers: ByteBudget | undefined, timers: Timers) {
+    this.#all = all;
+    this.#readers = readers;
+    this.#timers = timers;
+  }
+
+  /** Counts memory that is in use already, whether there is room or not. */
+  resize(bytes: number): void {
+    if (!this.#isReleased) this.#hold(REQUEST_BYTES + bytes);
+  }
+
+  /** Takes more memory. Throws if the budget is used up. */
+  growTo(bytes: number): void {
+    if (this.#all.isExhausted) throw outOfMemory();
+    this.resize(bytes);
+  }
+
+  /** Takes memory for a reader once readers have room. Rejects if that does not happen soon. */
+  async awaitRoom(bytes: number): Promise<void> {
+    const readers = this.#readers;
+    if (readers?.isExhausted !== true) return this.growTo(bytes);
+    await new Promise<void>((resolve, reject) => {
+      const timer = this.#timers.after(ROOM_WAIT_MS, () => {
+        forget();
+        reject(outOfMemory());
+      });
+      // The room is taken at once, or every waiting reader would find it.
+      const forget = readers.onRoom(() => {
+        timer.cancel();
+        this.resize(bytes);
+        resolve();
+      });
+    });
+  }
+
+  release(): void {
+    this.#isReleased = true;
+    this.#hold(0);
+  }
+
+  #hold(bytes: number): void {
+    const change = bytes - this.#heldBytes;
+    this.#heldBytes = bytes;
+    if (change >= 0) {
+      this.#all.take(change);
+      this.#readers?.take(change);
+    } else {
+      this.#all.release(-change);
+      this.#readers?.release(-change);
+    }
+  }
+}
+
+function outOfMemory(): Error {
+  return unavailable("the gateway's memory budget is used up: try again, or raise its --memory");
+}

@@ -1,0 +1,109 @@
+import { CodedError } from "@stratalog/base";
+import type { ReplayOptions } from "@stratalog/client";
+import type { RecordToWrite } from "../core/record-json.ts";
+import type { RouteCall } from "./route-call.ts";
+
+/** What each broker may send ahead. */
+const BUFFER_BYTES = 64 * 1024;
+/** Brokers send whole batches, so a reader that is behind can hold a large one from each. */
+const BEHIND_BYTES = 4 * 1024 * 1024;
+/** A reader that has caught up passes each batch on as it arrives. */
+const CAUGHT_UP_BYTES = 64 * 1024;
+
+/** Takes a record, and says whether to go on. */
+export type RecordTaker = (record: RecordToWrite) => boolean | Promise<boolean>;
+
+/** What to read. */
+export interface ReadSubject {
+  readonly topic: string;
+  readonly key: string | undefined;
+  readonly from: NonNullable<ReplayOptions["from"]>;
+}
+
+/**
+ * Reads a topic or one key for a request. Between its calls it holds only a cursor, so a caller that
+ * is slow costs no buffers. A call that is interrupted after its start ends without an error.
+ */
+export class RecordReader {
+  readonly #call: RouteCall;
+  readonly #subject: ReadSubject;
+  #position: { readonly cursor: string | undefined } | undefined;
+
+  constructor(call: RouteCall, subject: ReadSubject) {
+    this.#call = call;
+    this.#subject = subject;
+  }
+
+  /** The position after the last record that was taken. It is empty before the start. */
+  get cursor(): string {
+    return this.#position?.cursor ?? "";
+  }
+
+  /** Reads the records that exist, and resolves with whether it has reached their end. */
+  async readStored(take: RecordTaker, onStart?: () => void): Promise<boolean> {
+    const { client, exchange, lease } = this.#call;
+    const { key } = this.#subject;
+    await lease.awaitRoom(BEHIND_BYTES);
+    const keys = key === undefined ? {} : { keys: [key] };
+    // A read does not wait for open transactions, whose records come after its cursor.
+    const replay = client.log.replay({ ...this.#options(), ...keys, to: "stable" });
+    await replay.start().catch((error: unknown) => {
+      throw exchange.interruption ?? error;
+    });
+    this.#position = replay;
+    onStart?.();
+    return await this.#read(replay, take);
+  }
+
+  /** Waits for new records. Resolves with false if `take` has ended that, and else with true. */
+  async readNew(take: RecordTaker): Promise<boolean> {
+    const { client, exchange, lease } = this.#call;
+    const { key } = this.#subject;
+    lease.resize(CAUGHT_UP_BYTES);
+    let isTaking = true;
+    const watched: RecordTaker = async (record) => (isTaking = await take(record));
+    if (key === undefined) {
+      const replay = client.log.replay({ ...this.#options(), follow: true });
+      this.#position = replay;
+      await this.#read(replay, watched);
+    } else {
+      // Unlike replays, the followers of single keys share one fetch.
+      const { topic, ...options } = this.#options();
+      const items = client.stream(topic).follow({ ...options, keys: [key] });
+      this.#position = items;
+      await this.#read(recordsIn(items), watched);
+    }
+    // `follow` ends without an error when its client closes.
+    if (isTaking && !exchange.signal.aborted)
+      throw new CodedError("CLOSED", "the client is closed");
+    return isTaking;
+  }
+
+  #options() {
+    const { topic, from } = this.#subject;
+    const start = this.#position === undefined ? from : { cursor: this.cursor };
+    return { topic, from: start, bufferBytes: BUFFER_BYTES, signal: this.#call.exchange.signal };
+  }
+
+  async #read(records: AsyncIterable<RecordToWrite>, take: RecordTaker): Promise<boolean> {
+    try {
+      for await (const record of records) {
+        const goesOn = take(record);
+        if (goesOn !== true && !(await goesOn)) return false;
+      }
+      return true;
+    } catch (error) {
+      if (this.#call.exchange.signal.aborted) return false;
+      throw error;
+    } finally {
+      // The SDK's reader still refers to its last batch.
+      this.#position = { cursor: this.cursor };
+    }
+  }
+}
+
+async function* recordsIn(
+  items: AsyncIterable<{ readonly kind: string; readonly record?: RecordToWrite }>,
+): AsyncGenerator<RecordToWrite> {
+  for await (const { record } of items) if (record !== undefined) yield record;
+}

@@ -1,0 +1,70 @@
+import { GATEWAY_LIMITS } from "../core/limits.ts";
+import { recordJson, type RecordToWrite } from "../core/record-json.ts";
+import { RecordPage } from "./record-page.ts";
+import { type ReadSubject, RecordReader } from "./record-reader.ts";
+import { cursorOf, streamRecords, wantsStream } from "./record-stream.ts";
+import {
+  batchAnswer,
+  lineIdOf,
+  readLines,
+  readValue,
+  type RouteCall,
+  storedOf,
+} from "./route-call.ts";
+
+/** After the first new record, a page waits this long for those that were written with it. */
+const GATHER_MS = 5;
+
+/** Sends the body as one record. */
+export async function sendRecord(call: RouteCall<"sendRecord">): Promise<string> {
+  const { topic, key, partition } = call.parameters;
+  const content = await readValue(call);
+  const record = { topic, key, ...content, ...(partition !== undefined && { partition }) };
+  return JSON.stringify(storedOf(await call.client.producer.send(record)));
+}
+
+/** Sends each line of the body as a record. */
+export async function sendRecords(call: RouteCall<"sendRecords">): Promise<string> {
+  const { id, lines } = await readLines("record", call);
+  const records = lines.map(({ partition, timestamp, ...line }, index) => ({
+    ...lineIdOf(id, index),
+    ...line,
+    ...(partition !== undefined && { partition }),
+    ...(timestamp !== undefined && { timestamp }),
+  }));
+  const { topic } = call.parameters;
+  return await batchAnswer(call.client.producer.sendBatch({ topic, records }), storedOf);
+}
+
+/** Answers with a page of a topic's records, or with a stream of them. */
+export async function readRecords(call: RouteCall<"readRecords">): Promise<string | undefined> {
+  const { exchange, lease, parameters } = call;
+  const { topic, key, max, waitMs, format = "json" } = parameters;
+  const subject = { topic, key, from: startOf(call) };
+  const jsonOf = (record: RecordToWrite): string => recordJson(record, format);
+  exchange.limitTime(GATEWAY_LIMITS.waitMs);
+  if (wantsStream(exchange, { max, waitMs })) return await streamRecords(call, subject, jsonOf);
+
+  const reader = new RecordReader(call, subject);
+  const page = new RecordPage(max);
+  const take = (record: RecordToWrite): boolean => {
+    page.add(jsonOf(record));
+    return !page.isFull;
+  };
+  let isAtEnd = await reader.readStored(take);
+  if (isAtEnd && page.count === 0 && waitMs) {
+    exchange.limitTime(waitMs);
+    isAtEnd = await reader.readNew((record) => {
+      if (page.count === 0) exchange.limitTime(GATHER_MS);
+      return take(record);
+    });
+  }
+  return page.finish({ cursor: reader.cursor, hasMore: !isAtEnd }, lease);
+}
+
+function startOf({ exchange, parameters }: RouteCall<"readRecords">): ReadSubject["from"] {
+  const { from = "earliest" } = parameters;
+  const cursor = cursorOf(exchange, parameters.cursor);
+  if (cursor !== undefined) return { cursor };
+  return from === "earliest" || from === "latest" ? from : { timestamp: Date.parse(from) };
+}

@@ -1,0 +1,96 @@
+import { CodedError } from "@stratalog/base";
+import { PartialBatchError, type SendResult } from "@stratalog/client";
+import type { AnswerBody, Problem } from "../core/answers.ts";
+import { type BatchLine, parseBatch } from "../core/batch-lines.ts";
+import type { BATCH_LINES } from "../core/inputs.ts";
+import { withProblem } from "../core/problem.ts";
+import { type HeaderToSend, messageIdOf, recordHeadersOf } from "../core/request-headers.ts";
+import type { ParametersOf, RouteName } from "../core/routes.ts";
+import type { Exchange } from "./exchange.ts";
+import type { MemoryLease } from "./memory-budget.ts";
+import type { TokenClient } from "./token-client.ts";
+
+/** What the handler of a route gets. */
+export interface RouteCall<Name extends RouteName = RouteName> {
+  readonly parameters: ParametersOf<Name>;
+  readonly client: TokenClient;
+  readonly exchange: Exchange;
+  readonly lease: MemoryLease;
+}
+
+/** Resolves with the answer's JSON, or with undefined after it has answered with a stream. */
+export type RouteHandler<Name extends RouteName> = (
+  call: RouteCall<Name>,
+) => Promise<string | undefined>;
+
+/** A write of one record, whose value is the body. The caller must send it at once. */
+export async function readValue({ exchange, lease }: RouteCall): Promise<{
+  readonly value: Uint8Array;
+  readonly headers: readonly HeaderToSend[];
+  readonly id?: string;
+}> {
+  const { id, headers } = sharedFieldsOf(exchange);
+  const value = await exchange.readBody(lease);
+  exchange.kind = id === undefined ? "write" : "writeWithIds";
+  // The SDK warns of an id that is undefined, because a program may have lost it.
+  return id === undefined ? { value, headers } : { value, headers, id };
+}
+
+/** A write of a batch. The caller must send it at once. */
+export async function readLines<Kind extends keyof typeof BATCH_LINES>(
+  kind: Kind,
+  { exchange, lease }: RouteCall,
+): Promise<{ readonly id: string | undefined; readonly lines: readonly BatchLine<Kind>[] }> {
+  const { id, headers } = sharedFieldsOf(exchange);
+  const body = await exchange.readBody(lease);
+  const lines = parseBatch(kind, body).map((line) => ({
+    ...line,
+    headers: [...headers, ...line.headers],
+  }));
+  const hasIds = id !== undefined || lines.every((line) => "id" in line);
+  exchange.kind = hasIds ? "writeWithIds" : "write";
+  return { id, lines };
+}
+
+/** The records of a batch are stored one by one, so each needs an id of its own. */
+export function lineIdOf(requestId: string | undefined, index: number): { readonly id?: string } {
+  return requestId === undefined ? {} : { id: `${requestId}/${index}` };
+}
+
+/** Where a record was stored. */
+export function storedOf(result: SendResult): AnswerBody<"Stored"> {
+  const { topic, partition, offset, origin, duplicate = false } = result;
+  return { topic, partition, offset: String(offset), origin, duplicate };
+}
+
+/** The answer to a batch. If the batch has failed in part, the error lists each outcome. */
+export async function batchAnswer(
+  sending: Promise<readonly SendResult[]>,
+  resultOf: (result: SendResult) => AnswerBody<"Stored">,
+): Promise<string> {
+  try {
+    return JSON.stringify({ results: (await sending).map(resultOf) });
+  } catch (error) {
+    if (!(error instanceof PartialBatchError)) throw error;
+    const outcomes: Problem["outcomes"] = error.outcomes.map((outcome) => {
+      const { status } = outcome;
+      if (status === "stored") return { status, result: resultOf(outcome.result) };
+      return { status, error: failureOf(outcome.error) };
+    });
+    throw withProblem(error, { outcomes });
+  }
+}
+
+/** An error inside an answer. */
+export function failureOf(error: unknown): { code: string; message: string } {
+  const { code, message } = CodedError.from(error);
+  return { code, message };
+}
+
+function sharedFieldsOf({ request }: Exchange): {
+  readonly id: string | undefined;
+  readonly headers: readonly HeaderToSend[];
+} {
+  const id = messageIdOf(request.headers["idempotency-key"]);
+  return { id, headers: recordHeadersOf(request.rawHeaders) };
+}

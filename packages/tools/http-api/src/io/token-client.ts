@@ -1,0 +1,95 @@
+import { type Clock, type CodedError, SUBCODE } from "@stratalog/base";
+import {
+  bytes,
+  type EventStream,
+  type Producer,
+  type Queue,
+  type Stratalog,
+} from "@stratalog/client";
+import { GATEWAY_LIMITS } from "../core/limits.ts";
+import { blamedOn, unavailable } from "../core/problem.ts";
+
+/** A write fails before its caller gives up, and a full buffer is a quick refusal. */
+const SENDING = { deliveryTimeoutMs: GATEWAY_LIMITS.waitMs, maxBlockMs: 1_000 };
+/** Callers choose the names. The SDK lets go of a stream or a queue that is dropped. */
+const NAMES_MAX = 256;
+/** How long the cluster's access mode counts as known. */
+const MODE_MS = 5_000;
+
+/** A queue whose keys, values and results are bytes. */
+export type ByteQueue = Queue<Uint8Array, Uint8Array, null, Uint8Array, Uint8Array, Uint8Array>;
+
+/** The client of the cluster that all requests with one token share, and so share its batches. */
+export class TokenClient {
+  readonly log: Stratalog;
+  readonly producer: Producer;
+  /** The requests that use it now. */
+  useCount = 0;
+  /** When the last of them ended. */
+  usedMs: number;
+  readonly #clock: Clock;
+  readonly #streams = new Map<string, EventStream<Uint8Array>>();
+  readonly #queues = new Map<string, ByteQueue>();
+  #mode: { readonly askedMs: number; readonly isEnforced: Promise<boolean> } | undefined;
+  #failure: CodedError | undefined;
+
+  constructor(log: Stratalog, clock: Clock) {
+    this.log = log;
+    this.producer = log.producer(SENDING);
+    this.#clock = clock;
+    this.usedMs = clock.monotonicMs();
+  }
+
+  stream(topic: string): EventStream<Uint8Array> {
+    return cached(this.#streams, topic, () =>
+      this.log.stream({ topic, value: bytes, readBack: false, producer: SENDING }),
+    );
+  }
+
+  queue(name: string, topic: string | undefined): ByteQueue {
+    return cached(this.#queues, `${name}/${topic ?? ""}`, () =>
+      this.log.queue({ name, topic, result: bytes, producer: SENDING }),
+    );
+  }
+
+  /** Whether the brokers enforce permissions. The first call also has them check the token. */
+  hasAccessControl(): Promise<boolean> {
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#mode === undefined || nowMs - this.#mode.askedMs > MODE_MS) {
+      const isEnforced = this.log
+        .access()
+        .describe()
+        .then(({ mode }) => mode === "enforce");
+      this.#mode = { askedMs: nowMs, isEnforced };
+    }
+    return this.#mode.isEnforced;
+  }
+
+  /** What to tell a caller whose call has failed, perhaps only because the client was closed. */
+  explain(error: CodedError): CodedError {
+    if (error.code !== "CLOSED" && !isOtherCluster(error)) return error;
+    const failure = this.#failure ?? unavailable("the gateway has lost its cluster: try again");
+    return blamedOn(failure, error);
+  }
+
+  /** Ends all calls. Those that are running fail with `failure`. */
+  async close(failure?: CodedError): Promise<void> {
+    this.#failure ??= failure;
+    // Each failed write is reported to its own caller.
+    await this.log.close({ timeoutMs: 1_000 }).catch(() => {});
+  }
+}
+
+/** A client stays with the cluster that it first reached, so a restored one needs a new client. */
+export function isOtherCluster({ code, details }: CodedError): boolean {
+  return code === "CLUSTER_ID_MISMATCH" || details["subcode"] === SUBCODE.otherCluster;
+}
+
+function cached<T>(map: Map<string, T>, name: string, make: () => T): T {
+  const known = map.get(name);
+  if (known !== undefined) return known;
+  if (map.size >= NAMES_MAX) map.clear();
+  const made = make();
+  map.set(name, made);
+  return made;
+}
