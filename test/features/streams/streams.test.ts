@@ -36,6 +36,27 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
 }
 
 describe("a stream", { timeout: 60_000 }, () => {
+  it("refuses a revision of another cluster, although the topic's id is the same", async () => {
+    await using stream = await newStream("origins");
+    await stream.append("a", [1]);
+    const { revision: expected, origin } = await stream.read("a");
+    const restored = { expected, expectedOrigin: origin.replace(/^[^/]+/, crypto.randomUUID()) };
+    const refused = { code: "WRONG_EXPECTED_REVISION", outcomeUnknown: false };
+    await expect(stream.append("a", [2], restored)).rejects.toMatchObject(refused);
+    await expect(stream.delete("a", restored)).rejects.toMatchObject(refused);
+    await stream.append("a", [3], { expected, expectedOrigin: origin });
+    expect((await stream.read("a")).events).toEqual([1, 3]);
+  });
+
+  it("ends a read at pageBytes, and leaves out events that are deleted later", async () => {
+    await using stream = await newStream("sizes");
+    for (const event of [1, 2, 3]) await stream.append("a", [event]);
+    expect(await stream.read("a", { pageBytes: 1 })).toMatchObject({ events: [1], next: 1n });
+    await stream.delete("a");
+    await stream.append("a", [4]);
+    expect(await stream.read("a", { pageBytes: 1 })).toMatchObject({ events: [], revision: 4n });
+  });
+
   it("takes an append at the expected revision only, and names the actual one", async () => {
     await using stream = await newStream("orders");
     expect(await stream.read("a")).toMatchObject({ events: [], revision: "none" });

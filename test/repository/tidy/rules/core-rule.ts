@@ -9,6 +9,9 @@ import {
 /** A package has one core, but the SDK has one in each feature's folder too. */
 const IN_CORE = /\/src\/(?:[^/]+\/)?core\//;
 
+/** Libraries that only compute. */
+const PURE_LIBRARIES = new Set(["zod"]);
+
 /** What a pure core may not mention, and what to use instead. */
 const BANNED_IN_CORE: readonly (readonly [RegExp, string])[] = [
   [/\bDate\b/, "time enters as an argument or through the Clock port"],
@@ -23,7 +26,7 @@ const BANNED_IN_CORE: readonly (readonly [RegExp, string])[] = [
 
 /**
  * Files under `core/` are pure: no clock, randomness, waiting, I/O, and no imports but cores,
- * ports and packages.
+ * ports, packages and pure libraries.
  */
 export function checkCores(
   tree: SourceTree,
@@ -51,7 +54,9 @@ function isAllowedInCore(
   specifier: string,
   workspaceNames: ReadonlySet<string>,
 ): boolean {
-  if (!specifier.startsWith(".")) return workspaceNames.has(specifier);
+  if (!specifier.startsWith(".")) {
+    return workspaceNames.has(specifier) || PURE_LIBRARIES.has(specifier);
+  }
   const target = new URL(specifier, `file:///${path}`).pathname;
   return IN_CORE.test(target) || target.includes("/src/ports/");
 }

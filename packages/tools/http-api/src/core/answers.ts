@@ -101,4 +101,4 @@ export const ANSWERS = {
 export type AnswerBody<Name extends keyof typeof ANSWERS> = z.infer<(typeof ANSWERS)[Name]>;
 
 /** The body of a failure, as RFC 9457 describes it. */
-export type Problem = AnswerBody<"Problem">;
+export type ProblemBody = AnswerBody<"Problem">;

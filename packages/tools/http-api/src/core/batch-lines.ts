@@ -1,4 +1,5 @@
 import {
+  assert,
   CodedError,
   decodeBase64,
   decodeUtf8Strict,
@@ -6,7 +7,7 @@ import {
   messageOf,
   present,
 } from "@stratalog/base";
-import { jsonMember } from "@stratalog/schemas";
+import { isJsonObject, jsonMember } from "@stratalog/schemas";
 import type { z } from "zod";
 import { BATCH_LINES } from "./inputs.ts";
 import { GATEWAY_LIMITS } from "./limits.ts";
@@ -74,14 +75,15 @@ function objectOn(line: string): object {
   } catch {
     // The check below reports it. The parser's own message would quote the line.
   }
-  if (typeof parsed === "object" && parsed !== null && !Array.isArray(parsed)) return parsed;
-  throw badRequest('it must be one JSON object, such as {"value":{"cents":500}}');
+  if (!isJsonObject(parsed)) throw badRequest('it must be one JSON object, such as {"value":17}');
+  const { headers } = parsed;
+  if (!isJsonObject(headers)) return parsed;
+  // The schema would drop a header with the name "__proto__" from an object.
+  return { ...parsed, headers: Object.entries(headers).map(([key, value]) => ({ key, value })) };
 }
 
 function headerListOf(headers: AnyLine["headers"] = []): HeaderToSend[] {
-  if (!Array.isArray(headers)) {
-    return Object.entries(headers).map(([key, value]) => ({ key, value }));
-  }
+  assert(Array.isArray(headers), "the headers are a list by now");
   return headers.map((header) =>
     "base64" in header ? { key: header.key, value: bytesOf(header.base64) } : header,
   );

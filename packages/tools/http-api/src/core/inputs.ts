@@ -42,13 +42,20 @@ const timestamp = integer(
   "The record's time in milliseconds since 1970. Default: now.",
 );
 
-const time = z.union([z.iso.datetime({ offset: true }), z.string().regex(/^\d{1,15}$/)], {
-  error: "it must be milliseconds since 1970, or ISO 8601 with a zone (write + as %2B)",
-});
+/** A time in ISO 8601, or another form. */
+function timeOr<Other extends z.ZodType>(other: Other, allowed: string) {
+  const error = `it must be ${allowed}, or ISO 8601 with a zone (in a query, write + as %2B)`;
+  return z.union([z.iso.datetime({ offset: true, error }), other], { error });
+}
+
+const MILLISECONDS = "milliseconds since 1970";
+const DUE_TIME = "Delays the job until this time.";
 
 const timing = {
   delayMs: integer(0, 1e13, "Delays the job by this many milliseconds."),
-  at: time.optional().describe("Delays the job until this time."),
+  at: timeOr(matching(/^\d{1,15}$/, MILLISECONDS), MILLISECONDS)
+    .optional()
+    .describe(DUE_TIME),
   priority: integer(0, 9, "Jobs with a higher priority run first. Default: 4."),
   attempts: integer(1, 10_000, "How many attempts the job gets. Default: the queue's."),
   backoffMs: integer(0, 366 * 86_400_000, "The delay after the first failure."),
@@ -68,10 +75,10 @@ const waitMs = (what: string) => integer(0, GATEWAY_LIMITS.waitMs, `${what} Defa
 const append = z.strictObject({
   topic,
   key: entity,
-  expected: z
-    .union([z.enum(["none", "some", "any"]), z.string().regex(REVISION_TEXT)], {
-      error: 'it must be the revision of an earlier answer, "none", "some" or "any"',
-    })
+  expected: matching(
+    new RegExp(`^(?:none|some|any)$|${REVISION_TEXT.source}`),
+    'the revision of an earlier answer, "none", "some" or "any"',
+  )
     .optional()
     .describe("The revision that the entity must have. Default: any."),
 });
@@ -84,10 +91,7 @@ export const PARAMETERS = {
   records: z.strictObject({
     topic,
     key: key.optional().describe("Reads only the records with this key."),
-    from: z
-      .union([z.enum(["earliest", "latest"]), z.iso.datetime({ offset: true })], {
-        error: 'it must be "earliest", "latest", or ISO 8601 with a zone (write + as %2B)',
-      })
+    from: timeOr(z.enum(["earliest", "latest"]), '"earliest", "latest"')
       .optional()
       .describe("Where to start if there is no cursor. Default: earliest."),
     cursor,
@@ -157,9 +161,6 @@ export const BATCH_LINES = {
     ...keyed,
     ...content,
     ...timing,
-    at: z
-      .union([time, z.int().min(0)])
-      .optional()
-      .describe("Delays the job until this time."),
+    at: timeOr(z.int().min(0), MILLISECONDS).optional().describe(DUE_TIME),
   }),
 };

@@ -1,5 +1,5 @@
 import { CodedError, type ErrorCode, SUBCODE, withoutTokens } from "@stratalog/base";
-import type { Problem } from "./answers.ts";
+import type { ProblemBody } from "./answers.ts";
 
 /** The statuses of failures, each with its title and its meaning in this API. */
 export const FAILURE_STATUSES = {
@@ -51,7 +51,7 @@ const STATUS_OF_CODE: Partial<Record<ErrorCode, FailureStatus>> = {
 interface ProblemFields {
   /** Default: the status of the error's code. */
   readonly status?: FailureStatus;
-  readonly outcomes?: Problem["outcomes"];
+  readonly outcomes?: ProblemBody["outcomes"];
 }
 
 interface HasProblem {
@@ -99,7 +99,7 @@ export type RequestKind = "read" | "writeWithIds" | "write";
 export function problemOf(
   error: CodedError & HasProblem,
   kind: RequestKind,
-): Problem & { readonly status: FailureStatus } {
+): ProblemBody & { readonly status: FailureStatus } {
   const { code, retriable, details, problem = {} } = error;
   const outcomeUnknown = kind !== "read" && error.outcomeUnknown;
   const usual = problem.status ?? statusOf(error);

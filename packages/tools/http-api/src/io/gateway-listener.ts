@@ -45,7 +45,7 @@ export class GatewayListener {
   readonly #server: Server;
   readonly #connections: HttpConnections;
   readonly #refusals: RefusalLog;
-  /** By connection, because a request that was sent ahead is not told when that is lost. */
+  /** By connection, because Node emits no `close` for a response that waits behind another. */
   readonly #exchanges = new Map<Socket, Set<Exchange>>();
   #stopReason: CodedError | undefined;
   #stopFollowingCertificates: () => void = () => {};

@@ -7,7 +7,7 @@ import { badRequest } from "../core/problem.ts";
 import { valueMember, withMembers } from "../core/record-json.ts";
 import {
   batchAnswer,
-  failureOf,
+  briefErrorOf,
   lineIdOf,
   readLines,
   readValue,
@@ -22,8 +22,8 @@ const LACKS_RESULT = new Set(["RESULT_NOT_AVAILABLE", "INVALID_REQUEST", "ACCESS
 
 /** Adds the body as one job. */
 export async function addJob(call: RouteCall<"addJob">): Promise<string> {
-  const { queue, topic, at, ...fields } = call.parameters;
-  const job = { ...fields, ...(await readValue(call)), at: timeOf(at) };
+  const { queue, topic, key = null, at, ...timing } = call.parameters;
+  const job = { key, ...timing, ...(await readValue(call)), at: timeOf(at) };
   return JSON.stringify(addedOf(await call.client.queue(queue, topic).add(job)));
 }
 
@@ -65,7 +65,7 @@ export async function getJob(call: RouteCall<"getJob">): Promise<string> {
     return withMembers(answer, `"result":{${member}}`);
   } catch (error) {
     if (!LACKS_RESULT.has(CodedError.from(error).code)) throw timeoutFor(error);
-    return JSON.stringify({ ...answer, resultError: failureOf(error) });
+    return JSON.stringify({ ...answer, resultError: briefErrorOf(error) });
   }
 }
 

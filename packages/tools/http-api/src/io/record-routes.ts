@@ -1,7 +1,7 @@
 import { GATEWAY_LIMITS } from "../core/limits.ts";
 import { recordJson, type RecordToWrite } from "../core/record-json.ts";
 import { RecordPage } from "./record-page.ts";
-import { type ReadSubject, RecordReader } from "./record-reader.ts";
+import { type ReadSubject, CursorReader } from "./cursor-reader.ts";
 import { cursorOf, streamRecords, wantsStream } from "./record-stream.ts";
 import {
   batchAnswer,
@@ -17,7 +17,7 @@ const GATHER_MS = 5;
 
 /** Sends the body as one record. */
 export async function sendRecord(call: RouteCall<"sendRecord">): Promise<string> {
-  const { topic, key, partition } = call.parameters;
+  const { topic, key = null, partition } = call.parameters;
   const content = await readValue(call);
   const record = { topic, key, ...content, ...(partition !== undefined && { partition }) };
   return JSON.stringify(storedOf(await call.client.producer.send(record)));
@@ -45,7 +45,7 @@ export async function readRecords(call: RouteCall<"readRecords">): Promise<strin
   exchange.limitTime(GATEWAY_LIMITS.waitMs);
   if (wantsStream(exchange, { max, waitMs })) return await streamRecords(call, subject, jsonOf);
 
-  const reader = new RecordReader(call, subject);
+  const reader = new CursorReader(call, subject);
   const page = new RecordPage(max);
   const take = (record: RecordToWrite): boolean => {
     page.add(jsonOf(record));

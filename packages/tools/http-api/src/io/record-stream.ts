@@ -3,7 +3,7 @@ import { GATEWAY_LIMITS } from "../core/limits.ts";
 import { badRequest } from "../core/problem.ts";
 import { type RecordToWrite, serverEvent } from "../core/record-json.ts";
 import { ANSWER_HEADERS, type Exchange } from "./exchange.ts";
-import { type ReadSubject, RecordReader, type RecordTaker } from "./record-reader.ts";
+import { type ReadSubject, CursorReader, type RecordTaker } from "./cursor-reader.ts";
 import type { RouteCall } from "./route-call.ts";
 
 /** Proxies close a connection that is silent for a minute, and some after 30 s. */
@@ -32,7 +32,7 @@ export async function streamRecords(
 ): Promise<undefined> {
   const { exchange, lease } = call;
   const { response, signal } = exchange;
-  const reader = new RecordReader(call, subject);
+  const reader = new CursorReader(call, subject);
   const events = new EventWriter(exchange, reader);
   const takeWithin =
     (patienceMs: number): RecordTaker =>
@@ -59,12 +59,12 @@ export async function streamRecords(
 /** Writes events whose id is the reader's cursor, so that a caller can resume after any of them. */
 class EventWriter {
   readonly #exchange: Exchange;
-  readonly #reader: RecordReader;
+  readonly #reader: CursorReader;
   #sentCursor: string | undefined;
   #wasCaughtUp = false;
   #heartbeat: Timer | undefined;
 
-  constructor(exchange: Exchange, reader: RecordReader) {
+  constructor(exchange: Exchange, reader: CursorReader) {
     this.#exchange = exchange;
     this.#reader = reader;
   }

@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { PartialBatchError, type SendResult } from "@stratalog/client";
-import type { AnswerBody, Problem } from "../core/answers.ts";
+import type { AnswerBody, ProblemBody } from "../core/answers.ts";
 import { type BatchLine, parseBatch } from "../core/batch-lines.ts";
 import type { BATCH_LINES } from "../core/inputs.ts";
 import { withProblem } from "../core/problem.ts";
@@ -72,17 +72,17 @@ export async function batchAnswer(
     return JSON.stringify({ results: (await sending).map(resultOf) });
   } catch (error) {
     if (!(error instanceof PartialBatchError)) throw error;
-    const outcomes: Problem["outcomes"] = error.outcomes.map((outcome) => {
+    const outcomes: ProblemBody["outcomes"] = error.outcomes.map((outcome) => {
       const { status } = outcome;
       if (status === "stored") return { status, result: resultOf(outcome.result) };
-      return { status, error: failureOf(outcome.error) };
+      return { status, error: briefErrorOf(outcome.error) };
     });
     throw withProblem(error, { outcomes });
   }
 }
 
 /** An error inside an answer. */
-export function failureOf(error: unknown): { code: string; message: string } {
+export function briefErrorOf(error: unknown): { code: string; message: string } {
   const { code, message } = CodedError.from(error);
   return { code, message };
 }

@@ -8,7 +8,7 @@ const SWEEP_MS = 10_000;
 
 /**
  * The gateway's clients of the cluster: one for each token, and one for requests without a token.
- * A token gets a place only after the brokers have accepted it, so wrong ones displace nobody.
+ * A token gets a place only after the brokers have accepted it, so a wrong one displaces none.
  */
 export class TokenClients {
   readonly #connect: (token: string | undefined) => Stratalog;

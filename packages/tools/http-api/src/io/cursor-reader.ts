@@ -21,10 +21,10 @@ export interface ReadSubject {
 }
 
 /**
- * Reads a topic or one key for a request. Between its calls it holds only a cursor, so a caller that
- * is slow costs no buffers. A call that is interrupted after its start ends without an error.
+ * Reads a topic or one key for a request. Between its calls it holds only a cursor, so a slow
+ * caller costs no buffers. A call that is interrupted after its start ends without an error.
  */
-export class RecordReader {
+export class CursorReader {
   readonly #call: RouteCall;
   readonly #subject: ReadSubject;
   #position: { readonly cursor: string | undefined } | undefined;

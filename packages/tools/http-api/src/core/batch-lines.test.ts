@@ -1,0 +1,44 @@
+import { expect, it } from "vitest";
+import { parseBatch } from "./batch-lines.ts";
+
+const parse = (text: string, kind = "record") => parseBatch(kind, Buffer.from(text));
+const valuesOf = (text: string) =>
+  parse(text).map(({ value }) => value && Buffer.from(value).toString());
+
+it("stores a JSON value as it is written", () => {
+  const values = ['{"n": 12345678901234567890, "value": 1.10}', "null", '"\\u00e9"', "1e400"];
+  expect(valuesOf(values.map((value) => `{"value":${value},"key":"k"}`).join("\n"))).toEqual(
+    values,
+  );
+});
+
+it("takes a file as Windows saves it", () => {
+  expect(valuesOf('\uFEFF{"text":"a"}\r\n\r\n{"deleted":true}\r\n')).toEqual(["a", null]);
+});
+
+it.each([
+  ['{"value":1}\n\n{"value":', "line 3: it must be one JSON object"],
+  ["[1]", "line 1: it must be one JSON object"],
+  ['{"key":"a"}', "exactly one of"],
+  ['{"value":1,"text":"1"}', "exactly one of"],
+  ['{"value":1,"key":"a","keyBase64":"YQ=="}', "key and keyBase64"],
+  ['{"vlue":1}', "did you mean value?"],
+  ['{"text":"\\ud800"}', "not valid Unicode"],
+  ['{"base64":"a b"}', "base64"],
+  [" \n", "empty"],
+  ['{"value":1}\n'.repeat(1_001), "at most 1000 lines"],
+])("refuses batch %#", (text, message) => {
+  expect(() => parse(text)).toThrow(message);
+});
+
+it("keeps a header of any name", () => {
+  const [line] = parse('{"value":1,"headers":{"__proto__":"a","b":null}}');
+  expect(line.headers).toEqual([
+    { key: "__proto__", value: "a" },
+    { key: "b", value: null },
+  ]);
+});
+
+it("refuses the fields of records in a batch of events", () => {
+  expect(() => parse('{"value":1,"key":"other"}', "event")).toThrow('unknown field "key"');
+});
