@@ -177,6 +177,9 @@ catalogs:
     rxjs:
       specifier: 7.8.2
       version: 7.8.2
+    standardwebhooks:
+      specifier: 1.4.2
+      version: 1.4.2
     tsx:
       specifier: 4.23.15
       version: 4.23.15
@@ -389,6 +392,9 @@ importers:
       rxjs:
         specifier: 'catalog:'
         version: 7.8.2
+      standardwebhooks:
+        specifier: 'catalog:'
+        version: 1.4.2
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -1416,6 +1422,9 @@ importers:
       raft-ts:
         specifier: workspace:*
         version: link:../packages/raft-ts
+      standardwebhooks:
+        specifier: 'catalog:'
+        version: 1.4.2
       valibot:
         specifier: 'catalog:'
         version: 1.6.0(typescript@7.0.2)
@@ -4199,6 +4208,9 @@ packages:
   standard-as-callback@2.1.0:
     resolution: {integrity: sha512-qoRRSyROncaz1z0mvYqIE4lCd9p2R90i6GxW3uZv5ucSu8tU7B5HXUP1gG8pVZsYNVaXjk8ClXHPttLyxAL48A==}
 
+  standardwebhooks@1.4.2:
+    resolution: {integrity: sha512-o+vfJtMhDfyEYh9d8qdPcr4OWN7uhru7CARM+sGaGtvc4c8+Sc/tCCFIsixuZK+lGFexM1TRXY4rAKUe7QUHbA==}
+
   statuses@2.0.2:
     resolution: {integrity: sha512-DvEy55V3DB7uknRo+4iOGT5fP1slR8wQohVdknigZPMpMstaKJQWhwiYBACJE3Ul2pTnATihhBYnRhZQHGBiRw==}
     engines: {node: '>= 0.8'}
@@ -6799,6 +6811,8 @@ snapshots:
   stackback@0.0.2: {}
 
   standard-as-callback@2.1.0: {}
+
+  standardwebhooks@1.4.2: {}
 
   statuses@2.0.2: {}
 

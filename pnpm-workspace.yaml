@@ -102,6 +102,7 @@ catalog:
   rolldown: 1.2.19
   rolldown-plugin-dts: 0.20.0
   rxjs: 7.8.2
+  standardwebhooks: 1.4.2
   tsx: 4.23.15
   typedoc: 0.28.20
   typedoc-plugin-markdown: 4.14.1

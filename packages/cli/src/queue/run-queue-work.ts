@@ -1,21 +1,21 @@
 import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
-import { type Deferred, deferred, machineTimers } from "@stratalog/base";
-import type { Queue, QueueSummary } from "@stratalog/client";
+import { type Deferred, deferred, machineClock, machineTimers } from "@stratalog/base";
+import type { Job, Queue, QueueSummary } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
 import { useClient } from "../shared/client-command.ts";
 import { whenAborted } from "../shared/when-aborted.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCount } from "../output/figures.ts";
-import { type AttemptEnd, type AttemptPlan, attemptJob } from "./job-attempt.ts";
-import { COMMAND_RESULT, requireKeptResults } from "./kept-results.ts";
+import { attemptLimits } from "./attempt-limits.ts";
+import { type AttemptEnd, type AttemptPlan, attemptJob, type JobRunner } from "./job-attempt.ts";
+import { requireKeptResults } from "./kept-results.ts";
 import type { QueueNameOptions } from "./queue-options.ts";
-import { singleAttempts } from "./single-attempts.ts";
 
 /** What `strata queue work` was asked. */
 interface WorkCommandLine {
   readonly name: string;
-  readonly command: readonly string[];
+  readonly runner: JobRunner;
   readonly options: QueueWorkOptions;
 }
 
@@ -41,15 +41,15 @@ export interface QueueWorkOptions extends QueueNameOptions {
 
 /** Runs `strata queue work` until `max` attempts or Ctrl-C; resolves to its exit code. */
 export async function runQueueWork(request: WorkCommandLine, context: CliContext): Promise<number> {
-  const { name, options } = request;
+  const { name, runner, options } = request;
   const { output, signal } = context;
   await useClient(options, async (client) => {
-    const result = options.result === true ? COMMAND_RESULT : undefined;
+    const result = options.result === true ? runner.result : undefined;
     const queue: Queue = client.queue({ name, topic: options.topic, result });
     const settings = await queue.settings({ signal });
     if (options.result === true) requireKeptResults(settings);
     output.note(`Waiting for jobs of ${name}${settings.isPaused ? ", which is paused" : ""}.`);
-    const worker = new CommandWorker(queue, settings, request, context);
+    const worker = new JobWorker(queue, settings, request, context);
     await worker.run();
     output.note(worker.summary());
   });
@@ -57,9 +57,10 @@ export async function runQueueWork(request: WorkCommandLine, context: CliContext
   return signal.aborted && options.max !== undefined ? EXIT.interrupted : EXIT.ok;
 }
 
-/** Locks a job only when a command can start for it, and keeps its lock until that has ended. */
-class CommandWorker {
+/** Locks a job only when an attempt can start, and keeps its lock until that has ended. */
+class JobWorker {
   readonly #queue: Queue;
+  readonly #runner: JobRunner;
   readonly #options: QueueWorkOptions;
   readonly #signal: AbortSignal;
   readonly #plan: AttemptPlan;
@@ -67,40 +68,32 @@ class CommandWorker {
   readonly #counts = new Map<AttemptEnd, number>();
   #startedCount = 0;
   #runningCount = 0;
-  /** Resolves when the next attempt ends. */
+  /** Resolves when the next attempt ends, or a pause does. */
   #change: Deferred<void> | undefined;
-  /** Present from the moment at which no further command may start. */
+  /** Present from the moment at which no further attempt may start. */
   #ending: Promise<void> | undefined;
   #failure: { readonly error: unknown } | undefined;
 
   constructor(
     queue: Queue,
     settings: QueueSummary,
-    { name, command, options }: WorkCommandLine,
+    { name, runner, options }: WorkCommandLine,
     context: CliContext,
   ) {
     const { output, signal, force } = context;
     const stop = this.#stop.signal;
     this.#queue = queue;
+    this.#runner = runner;
     this.#options = options;
     this.#signal = signal;
     const { timeout: timeoutMs, result: hasResult = false } = options;
-    const hasSingleAttempt = singleAttempts(queue, settings);
-    this.#plan = {
-      queue: name,
-      command,
-      timeoutMs,
-      hasResult,
-      hasSingleAttempt,
-      output,
-      stop,
-      force,
-    };
-    // Each running command listens to both.
+    const attemptsOf = attemptLimits(queue, settings);
+    this.#plan = { queue: name, timeoutMs, hasResult, attemptsOf, output, stop, force };
+    // Each running attempt listens to both.
     setMaxListeners(0, stop, force);
   }
 
-  /** Resolves when it has ended, and no command runs. */
+  /** Resolves when it has ended, and no attempt runs. */
   async run(): Promise<void> {
     const forget = whenAborted(this.#signal, () => void this.#end(this.#options.drain));
     try {
@@ -119,19 +112,46 @@ class CommandWorker {
   }
 
   async #takeJobs(): Promise<void> {
-    const { concurrency, max, lock: lockMs } = this.#options;
+    const { max, lock: lockMs } = this.#options;
     const { name = `${hostname()}:${process.pid}` } = this.#options;
     for await (const job of this.#queue.jobs({ name, lockMs })) {
-      if (this.#ending === undefined) {
-        this.#start(attemptJob(job, this.#plan));
-        await this.#untilRunning(this.#startedCount === max ? 0 : concurrency - 1);
-      } else {
+      if (this.#ending !== undefined) {
         // Closing the queue would count this job as started. The SDK logs a refusal.
         job.release().catch(() => {});
-      }
-      // Leaving the loop ends the renewal of locks, so the commands have to end first.
+      } else if (this.#mayStart(job)) this.#start(attemptJob(job, this.#runner, this.#plan));
+      else await job.release().catch(() => {});
+      await (this.#startedCount === max ? this.#untilRunning(0) : this.#untilFree());
+      // Leaving the loop ends the renewal of locks, so the attempts have to end first.
       if (this.#ending !== undefined || this.#startedCount === max) return await this.#end(0);
     }
+  }
+
+  /** An endpoint may have gone down while the worker waited for this job. */
+  #mayStart(job: Job): boolean {
+    const { pace } = this.#runner;
+    return this.#waitMs() === 0 && (pace?.accepts(job, machineClock.monotonicMs()) ?? true);
+  }
+
+  /** The time until another attempt may start, or Infinity if one has to end first. */
+  #waitMs(): number {
+    if (this.#runningCount >= this.#options.concurrency) return Infinity;
+    return this.#runner.pace?.waitMs(this.#runningCount, machineClock.monotonicMs()) ?? 0;
+  }
+
+  async #untilFree(): Promise<void> {
+    while (this.#ending === undefined) {
+      const waitMs = this.#waitMs();
+      if (waitMs === 0) return;
+      const timer =
+        waitMs === Infinity ? undefined : machineTimers.after(waitMs, () => this.#wake());
+      await (this.#change ??= deferred()).promise;
+      timer?.cancel();
+    }
+  }
+
+  #wake(): void {
+    this.#change?.resolve();
+    this.#change = undefined;
   }
 
   #start(attempt: Promise<AttemptEnd>): void {
@@ -147,12 +167,11 @@ class CommandWorker {
       )
       .finally(() => {
         this.#runningCount--;
-        this.#change?.resolve();
-        this.#change = undefined;
+        this.#wake();
       });
   }
 
-  /** Gives running commands `drainMs`, ends them, and closes the queue. The first call counts. */
+  /** Gives running attempts `drainMs`, ends them, and closes the queue. The first call counts. */
   #end(drainMs: number): Promise<void> {
     this.#ending ??= (async () => {
       const timer = machineTimers.after(drainMs, () => this.#stop.abort());
@@ -160,6 +179,7 @@ class CommandWorker {
       timer.cancel();
       await this.#queue.close();
     })();
+    this.#wake();
     return this.#ending;
   }
 

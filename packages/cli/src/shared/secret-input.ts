@@ -8,10 +8,15 @@ import { CodedError, decodeTextFile } from "@stratalog/base";
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /**
- * The one line of a file, without byte order mark and line ends. Errors: INVALID_CONFIG. They name
- * `flag` and not the path, because people give the secret in its place.
+ * The one line of a file, or all its lines, without byte order mark and last line end.
+ * Errors: INVALID_CONFIG. They name `flag` and not the path, because people give the secret in its
+ * place.
  */
-export async function readSecret(path: string, flag: string): Promise<string> {
+export async function readSecret(
+  path: string,
+  flag: string,
+  lines: "one line" | "any lines" = "one line",
+): Promise<string> {
   const refuse = (problem: string): never => {
     throw new CodedError("INVALID_CONFIG", `the file given to ${flag} ${problem}`);
   };
@@ -20,7 +25,7 @@ export async function readSecret(path: string, flag: string): Promise<string> {
   );
   const secret = decodeTextFile(bytes).replace(/[\r\n]+$/, "");
   if (secret === "") refuse("is empty");
-  if (/[\r\n]/.test(secret)) refuse("has more than one line");
+  if (lines === "one line" && /[\r\n]/.test(secret)) refuse("has more than one line");
   if (secret.includes("\uFFFD")) refuse("is not UTF-8: save it as UTF-8");
   return secret;
 }

@@ -1,0 +1,23 @@
+import { Webhook } from "standardwebhooks";
+
+/** Does one job. `id` is the same in every attempt, so use it to recognize a repeat. */
+export type RunJob = (value: unknown, id: string) => Promise<void>;
+
+/** Returns a handler for a route of Next.js, Hono or a Cloudflare Worker. */
+export function jobReceiver(secret: string, runJob: RunJob) {
+  const webhook = new Webhook(secret);
+  return async (request: Request): Promise<Response> => {
+    const body = new Uint8Array(await request.arrayBuffer());
+    let value: unknown;
+    try {
+      value = webhook.verify(body, Object.fromEntries(request.headers));
+    } catch (error) {
+      // Another attempt would not help a value that is not JSON.
+      if (error instanceof SyntaxError) return new Response("not JSON", { status: 422 });
+      return new Response("wrong signature", { status: 401 });
+    }
+    // If this throws, the server responds with 500, and the queue retries the job.
+    await runJob(value, request.headers.get("webhook-id") ?? "");
+    return new Response(null, { status: 204 });
+  };
+}

@@ -1,0 +1,74 @@
+import { expect, it } from "vitest";
+import { EndpointPace } from "./endpoint-pace.ts";
+import type { PushOutcome } from "./push-outcome.ts";
+
+function paceAfter(...outcomes: PushOutcome[]): EndpointPace {
+  const pace = new EndpointPace();
+  for (const outcome of outcomes) pace.onEnded({ outcome, isProbe: false, retryAfterMs: 0 }, 0);
+  return pace;
+}
+
+const FOUR: PushOutcome[] = ["failed", "unsent", "unavailable", "failed"];
+
+/** The index of the job that becomes the probe, of offers such as "a2" for job a at attempt 2. */
+function probeAmong(offers: readonly string[], stepMs = 0): number {
+  const pace = paceAfter(...FOUR, "failed");
+  return offers.findIndex((offer, at) =>
+    pace.accepts({ address: offer.slice(0, -1), attempt: Number(offer.at(-1)) }, at * stepMs),
+  );
+}
+
+it("five failures of any kind in a row allow one request at a time", () => {
+  expect(paceAfter(...FOUR).waitMs(9, 0)).toBe(0);
+  expect(paceAfter(...FOUR, "done", ...FOUR).isDown).toBe(false);
+  expect(paceAfter(...FOUR, "dead", ...FOUR).isDown).toBe(false);
+  const pace = paceAfter(...FOUR, "unsent");
+  expect([pace.waitMs(0, 0), pace.waitMs(0, 1_000)]).toEqual([1_000, 0]);
+  expect(pace.waitMs(1, 1_000)).toBe(Infinity);
+});
+
+it("only failed probes double the pause, up to 30 seconds, and a success starts over", () => {
+  const pace = paceAfter(...FOUR, ...FOUR, ...FOUR);
+  const pauses: number[] = [];
+  for (let nowMs = 0; pauses.length < 7; ) {
+    pauses.push(pace.waitMs(0, nowMs));
+    nowMs += pauses.at(-1)!;
+    pace.onEnded({ outcome: "unavailable", isProbe: true, retryAfterMs: undefined }, nowMs);
+  }
+  expect(pauses).toEqual([1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000]);
+  pace.onEnded({ outcome: "done", isProbe: true, retryAfterMs: undefined }, 0);
+  expect(pace.waitMs(9, 0)).toBe(0);
+  for (const outcome of [...FOUR, "failed"] as const) {
+    pace.onEnded({ outcome, isProbe: false, retryAfterMs: undefined }, 0);
+  }
+  expect(pace.waitMs(0, 0)).toBe(1_000);
+});
+
+it("Retry-After extends the pause of an endpoint that is down, up to five minutes", () => {
+  const waitAfter = (pace: EndpointPace, retryAfterMs: number): number => {
+    pace.onEnded({ outcome: "failed", isProbe: false, retryAfterMs }, 0);
+    return pace.waitMs(0, 0);
+  };
+  expect(waitAfter(paceAfter(), 60_000)).toBe(0);
+  expect(waitAfter(paceAfter(...FOUR), 60_000)).toBe(60_000);
+  expect(waitAfter(paceAfter(...FOUR), 3_600_000)).toBe(300_000);
+});
+
+it("an endpoint works only if its last request has succeeded", () => {
+  const paces = [paceAfter(), paceAfter("done", "unsent"), paceAfter("failed", "done")];
+  expect(paces.map(({ works }) => works)).toEqual([false, false, true]);
+});
+
+it("the probe is a job that has used few attempts", () => {
+  expect(paceAfter().accepts({ address: "a", attempt: 4 }, 0)).toBe(true);
+  expect(probeAmong(["a2", "a2", "b2", "a2", "c1"])).toBe(4);
+  expect(probeAmong(["a3", "b2", "a3", "a3", "b2"])).toBe(4);
+  expect(probeAmong(["a3", "a3", "a3"])).toBe(2);
+});
+
+it("the search for a probe has limits", () => {
+  const many = Array.from({ length: 50 }, (_, at) => `${at}-3`);
+  expect(probeAmong(many)).toBe(16);
+  expect(probeAmong(["gone2", ...many])).toBe(32);
+  expect(probeAmong(many, 60_000)).toBe(1);
+});

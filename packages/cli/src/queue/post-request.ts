@@ -1,0 +1,73 @@
+import http from "node:http";
+import https from "node:https";
+import { RESULT_BYTES_MAX } from "@stratalog/record-batch";
+
+/** A server that closes an idle connection as a request leaves would cost that job an attempt. */
+const AGENT_OPTIONS = { keepAlive: true, timeout: 1_000 };
+const HTTP = { request: http.request, agent: new http.Agent(AGENT_OPTIONS), ready: "connect" };
+const HTTPS = {
+  request: https.request,
+  agent: new https.Agent(AGENT_OPTIONS),
+  ready: "secureConnect",
+};
+
+/** A response, of which little more is read than a result may have. */
+export interface PostResponse {
+  readonly status: number;
+  readonly retryAfter: string | undefined;
+  readonly body: Uint8Array;
+  readonly isComplete: boolean;
+}
+
+/** Why there is no response. */
+export interface PostFailure {
+  /** Node's code, such as ECONNREFUSED. Its message may quote the URL. */
+  readonly code: string;
+  /** A connection was established, so the endpoint may have the request. */
+  readonly isSent: boolean;
+}
+
+/** Makes one POST. It does not use `fetch`, which does not tell whether a request was sent. */
+export function post(
+  url: URL,
+  { body, ...options }: { headers: Record<string, string>; body: Uint8Array; signal: AbortSignal },
+): Promise<PostResponse | PostFailure> {
+  const { request, agent, ready } = url.protocol === "https:" ? HTTPS : HTTP;
+  return new Promise((resolve) => {
+    let [isSent, hasResponse, code] = [false, false, "ECONNRESET"];
+    const call = request(url, { ...options, method: "POST", agent });
+    call.once("socket", (socket) => {
+      if (call.reusedSocket) isSent = true;
+      else socket.once(ready, () => void (isSent = true));
+    });
+    call.once("response", (response) => {
+      hasResponse = true;
+      void readResponse(response).then((read) => {
+        // A server may respond without ever reading the body.
+        if (!call.writableFinished) call.destroy();
+        resolve(read);
+      });
+    });
+    call.on("error", (error: NodeJS.ErrnoException) => void (code = error.code ?? code));
+    call.once("close", () => {
+      if (!hasResponse) resolve({ code, isSent });
+    });
+    call.end(body);
+  });
+}
+
+async function readResponse(response: http.IncomingMessage): Promise<PostResponse> {
+  const chunks: Buffer[] = [];
+  let sizeBytes = 0;
+  try {
+    for await (const chunk of response as AsyncIterable<Buffer>) {
+      chunks.push(chunk);
+      sizeBytes += chunk.length;
+      if (sizeBytes > RESULT_BYTES_MAX) break;
+    }
+  } catch {
+    // The status stands, although the body is incomplete.
+  }
+  const { statusCode: status = 0, headers, complete: isComplete } = response;
+  return { status, retryAfter: headers["retry-after"], body: Buffer.concat(chunks), isComplete };
+}

@@ -1,0 +1,91 @@
+import { unescape } from "node:querystring";
+import { CodedError } from "@stratalog/base";
+import { readSecret } from "../shared/secret-input.ts";
+
+const SECRET_VARIABLE = "STRATA_QUEUE_WORK_SECRET";
+const SECRET = /^(?:whsec_)?((?:[A-Za-z0-9+/]{4})+(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?)$/;
+/** The least that Standard Webhooks allows. */
+const SECRET_BYTES_MIN = 24;
+const LOOPBACK = /^(?:localhost|\[::1\]|127(?:\.\d{1,3}){3})$/;
+/** Hiding a shorter value of a query, such as "1", would garble every message. */
+const HIDDEN_LENGTH_MIN = 4;
+
+/** The options of `strata queue work` for pushing jobs. */
+export interface PushOptions {
+  readonly url?: string;
+  readonly secretFile?: string;
+  readonly insecure?: boolean;
+}
+
+/** Where jobs are pushed to. */
+export interface PushTarget {
+  /** Without a user and a password. Only its origin may be shown. */
+  readonly url: URL;
+  /** The header for the user and the password that the URL had. */
+  readonly authorization: string | undefined;
+  /** Each of them signs every request. */
+  readonly keys: readonly Uint8Array[];
+  /** Texts that must not be shown or stored. */
+  readonly secrets: readonly string[];
+}
+
+/** Checks the URL, and reads the secrets. Errors: INVALID_CONFIG, which never quote either. */
+export async function readPushTarget(
+  options: PushOptions,
+  environment: Readonly<Record<string, string | undefined>>,
+): Promise<PushTarget> {
+  const url = checkedUrl(options);
+  const keys = await readKeys(options.secretFile, environment[SECRET_VARIABLE]);
+  const { username, password } = url;
+  const logIn = Buffer.from(unescape(`${username}:${password}`)).toString("base64");
+  const hasLogIn = username !== "" || password !== "";
+  [url.username, url.password] = ["", ""];
+  const query = url.search.slice(1);
+  const values = query.split("&").map((pair) => pair.slice(pair.indexOf("=") + 1));
+  const parts = [username, query, ...values, ...url.searchParams.values()];
+  const secrets = [password, ...parts.filter(({ length }) => length >= HIDDEN_LENGTH_MIN)]
+    .flatMap((part) => [part, unescape(part)])
+    .concat(
+      hasLogIn ? [logIn] : [],
+      keys.map((key) => key.toString("base64")),
+    );
+  return { url, authorization: hasLogIn ? `Basic ${logIn}` : undefined, keys, secrets };
+}
+
+function checkedUrl({ url: text = "", insecure = false }: PushOptions): URL {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (url?.protocol !== "https:" && url?.protocol !== "http:") {
+    refuse("--url must be a URL that begins with https:// or http://");
+  }
+  if (url.protocol === "https:" && insecure) {
+    refuse("--insecure is only for http:// URLs; to trust a private CA, set NODE_EXTRA_CA_CERTS");
+  }
+  if (url.protocol === "http:" && !insecure && !LOOPBACK.test(url.hostname)) {
+    refuse(
+      `jobs would travel to ${url.host} unencrypted: use https://, or allow it with --insecure`,
+    );
+  }
+  return url;
+}
+
+async function readKeys(file: string | undefined, variable = ""): Promise<Buffer[]> {
+  const text = file === undefined ? variable : await readSecret(file, "--secret-file", "any lines");
+  if (text === "") refuse(`--url needs a secret: give --secret-file, or set ${SECRET_VARIABLE}`);
+  const source = file === undefined ? SECRET_VARIABLE : "the file given to --secret-file";
+  const keys = text
+    .trim()
+    .split(/\s+/)
+    .map((word) => Buffer.from(SECRET.exec(word)?.[1] ?? "", "base64"));
+  if (keys.some(({ length }) => length < SECRET_BYTES_MIN)) {
+    refuse(
+      `${source} has a malformed secret: it must be "whsec_" and at least ${SECRET_BYTES_MIN} ` +
+        'bytes in base64, as from `echo "whsec_$(openssl rand -base64 32)"`',
+    );
+  }
+  if (keys.length > 2) refuse(`${source} has more than two secrets`);
+  return keys;
+}
+
+function refuse(message: string): never {
+  throw new CodedError("INVALID_CONFIG", message);
+}

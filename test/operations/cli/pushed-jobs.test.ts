@@ -1,0 +1,374 @@
+// `strata queue work --url` in a real process, against a real cluster and local HTTP servers.
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { createServer, type ServerResponse } from "node:http";
+import { createServer as createTlsServer } from "node:https";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { bytes, type NewQueue, type Stratalog } from "@stratalog/client";
+import { startTestCluster, type TestCluster } from "@stratalog/testing";
+import { Webhook } from "standardwebhooks";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { jobReceiver } from "../../../examples/job-receiver.ts";
+import { canMakeCertificates, makeCertificates, pemOf } from "../../kit/clusters/certificates.ts";
+import { freePorts } from "../../kit/clusters/free-ports.ts";
+import { startStrata } from "../../kit/strata/strata-process.ts";
+import { eventually } from "../../kit/waits/eventually.ts";
+
+const newSecret = (): string => `whsec_${randomBytes(32).toString("base64")}`;
+const SECRET = newSecret();
+const QUICK = { backoffMs: 1, maxBackoffMs: 1 };
+
+let cluster: TestCluster;
+let log: Stratalog;
+let folder: string;
+const cleanUps: (() => unknown)[] = [];
+
+beforeAll(async () => {
+  cluster = await startTestCluster();
+  log = cluster.connect();
+  folder = await mkdtemp(join(tmpdir(), "stratalog-push-"));
+});
+
+afterAll(async () => {
+  for (const cleanUp of cleanUps) cleanUp();
+  await cluster.stop();
+  await rm(folder, { recursive: true });
+});
+
+interface Push {
+  readonly url: string;
+  readonly headers: Record<string, string>;
+  readonly body: Buffer;
+  readonly text: string;
+  readonly response: ServerResponse;
+}
+
+/** An endpoint. `respond` returns a status, or nothing if it takes care of the response. */
+async function serve(respond: (push: Push) => unknown, port = 0) {
+  const pushes: Push[] = [];
+  const server = createServer(async (request, response) => {
+    const { url, headers } = request;
+    const body = await buffer(request);
+    const push = { url, headers, body, text: body.toString(), response } as Push;
+    pushes.push(push);
+    const status = await respond(push);
+    if (typeof status === "number") response.writeHead(status).end();
+  });
+  await once(server.listen(port, "127.0.0.1"), "listening");
+  cleanUps.push(() => server.close().closeAllConnections());
+  const host = `127.0.0.1:${(server.address() as { port: number }).port}`;
+  const received = (count: number) => eventually(`${count} requests`, () => pushes.length >= count);
+  return { host, url: `http://${host}/jobs`, pushes, received };
+}
+
+async function queueOf(name: string, values: readonly unknown[], settings?: Partial<NewQueue>) {
+  await log.admin().createQueue({ name, partitions: 1, ...settings });
+  const queue = log.queue({ name, result: bytes });
+  await queue.addBatch(values.map((value) => ({ value })));
+  return queue;
+}
+
+function work(line: string, secret = SECRET, variables = {}) {
+  const env = {
+    STRATALOG_BROKERS: cluster.addresses.join(","),
+    STRATALOG_REQUEST_TIMEOUT: "2m",
+    STRATA_QUEUE_WORK_SECRET: secret,
+  };
+  const worker = startStrata(["queue", "work", ...line.split(" ")], { ...env, ...variables });
+  cleanUps.push(() => worker.child.kill("SIGKILL"));
+  const logged = (text: string, count: number) =>
+    eventually(
+      () => `${count} times "${text}" in ${worker.stderr}`,
+      () => worker.stderr.split(text).length > count,
+    );
+  const stop = () => (worker.child.kill("SIGTERM"), worker.finished);
+  return Object.assign(worker, { logged, stop });
+}
+
+const numbered = (count: number) => Array.from({ length: count }, (_, at) => String(at));
+const deadOf = async (name: string) =>
+  (await log.queue({ name }).peek({ state: "dead" })).map(({ error }) => error);
+
+/** Responds to the first request at once, and to later ones only when ten have been open together. */
+function needingTenAtOnce() {
+  let count = 0;
+  let open = (): void => {};
+  const opened = new Promise<void>((resolve) => (open = resolve));
+  return async () => {
+    if (++count === 11) open();
+    if (count > 1) await opened;
+    return 200;
+  };
+}
+
+describe("an outage", { timeout: 180_000 }, () => {
+  test("of refused connections costs no attempt, and full concurrency returns", async () => {
+    await queueOf("refused", numbered(200), { retry: { attempts: 1 } });
+    const [port] = await freePorts(1);
+    const worker = work(`refused --url http://127.0.0.1:${port} --concurrency 10`);
+    await worker.says("one job at a time");
+    await worker.logged("given back after ECONNREFUSED", worker.stderr.split("ECONNREF").length);
+    const { pushes } = await serve(needingTenAtOnce(), port);
+    await worker.logged(": done", 200);
+    expect(new Set(pushes.map(({ text }) => text)).size).toBe(200);
+    expect((await worker.stop()).stderr).toContain("works again");
+  });
+
+  test("behind a proxy leaves a backlog alive, and full concurrency returns", async () => {
+    await queueOf("proxied", numbered(200), { partitions: 3 });
+    let respond = (): unknown => 502;
+    const worker = work(`proxied --url ${(await serve(() => respond())).url} --concurrency 10`);
+    await worker.says("one job at a time");
+    await worker.logged("HTTP_502", worker.stderr.split("HTTP_502").length + 1);
+    respond = needingTenAtOnce();
+    await worker.logged(": done", 200);
+    expect(await deadOf("proxied")).toEqual([]);
+    await worker.stop();
+  });
+
+  test("is probed with another job each time, although the queue offers the same", async () => {
+    await queueOf("probed", numbered(20), { retry: { attempts: 10, backoffMs: 0 } });
+    const { url, pushes } = await serve(() => 500);
+    await work(`probed --url ${url} --max 8`).finished;
+    const probes = pushes.slice(5).map(({ headers }) => headers["stratalog-attempt"]);
+    expect(probes).toEqual(["1", "1", "1"]);
+  });
+
+  test("that outlasts all attempts and a restart of the worker leaves the jobs alive", async () => {
+    await queueOf("long", numbered(2), { retry: { attempts: 2, ...QUICK } });
+    let isUp = false;
+    const { url, pushes } = await serve(({ response }) => {
+      if (isUp) return 200;
+      return pushes.length % 4 === 0 ? response.destroy() : 501 + (pushes.length % 4);
+    });
+    const first = await work(`long --url ${url} --max 7`).finished;
+    expect(first.stderr).toContain("2 failed, 5 given back");
+    expect((await work(`long --url ${url} --max 4`).finished).stderr).toContain("4 given back");
+    isUp = true;
+    expect((await work(`long --url ${url} --max 2`).finished).stderr).toContain("2 done");
+  });
+
+  test("does not send a job with one attempt twice", async () => {
+    await queueOf("once", ["a"], { retry: { attempts: 1 } });
+    await work(`once --url ${(await serve(() => 502)).url} --max 1`).finished;
+    expect(await deadOf("once")).toMatchObject([{ code: "HTTP_502" }]);
+  });
+
+  test("is not assumed for a job that always gets 500", async () => {
+    await queueOf("poison", numbered(20), { retry: QUICK });
+    const { url } = await serve(({ text }) => (text === "3" ? 500 : 200));
+    await work(`poison --url ${url} --concurrency 4 --max 24`).finished;
+    expect(await deadOf("poison")).toMatchObject([{ code: "HTTP_500" }]);
+  });
+
+  test("is no longer assumed for a job that gets 502 once another one succeeds", async () => {
+    const queue = await queueOf("crash", ["bad"], { retry: { attempts: 2, ...QUICK } });
+    const worker = work(
+      `crash --url ${(await serve(({ text }) => (text === "bad" ? 502 : 200))).url}`,
+    );
+    await worker.says("given back after HTTP_502");
+    await queue.add({ value: "good" });
+    await eventually("a dead job", async () => (await deadOf("crash")).length === 1);
+    await worker.stop();
+  });
+
+  test("does not delay Ctrl-C by its pause", async () => {
+    await queueOf("paused", numbered(9));
+    const { url } = await serve(({ response }) =>
+      response.writeHead(503, { "retry-after": 300 }).end(),
+    );
+    const worker = work(`paused --url ${url}`);
+    await worker.logged("HTTP_503", 5);
+    expect(await worker.stop()).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining("5 failed"),
+    });
+  });
+});
+
+describe("a request", { timeout: 180_000 }, () => {
+  test("has the exact value, headers as text, and a signature for each of two secrets", async () => {
+    const values = [Buffer.from('{"n": 12345678901234567890123}'), Buffer.of(0, 255, 192, 10)];
+    const queue = await queueOf("exact", values);
+    const headers = { "X y\r\n:é": Buffer.of(255, 13, 10, 37), "webhook-id": " forged" };
+    await queue.add({ key: "a\r\nx-evil: 1\u001B[2J", value: null, headers });
+    const secrets = [newSecret(), newSecret()];
+    await writeFile(join(folder, "two"), `${secrets.join("\r\n")}\r\n`);
+    const { url, pushes } = await serve(() => 204);
+    const { stderr } = await work(`exact --url ${url} --secret-file ${folder}/two --max 3`)
+      .finished;
+
+    expect(pushes.map(({ body }) => body)).toEqual([...values, Buffer.of()]);
+    for (const push of pushes) {
+      const verify = (secret: string) =>
+        new Webhook(secret).verify(push.body, push.headers, { jsonParse: false });
+      secrets.forEach(verify);
+      expect(() => verify(SECRET)).toThrow("No matching signature");
+    }
+    expect(pushes[0]?.headers["content-type"]).toBe("application/json");
+    expect(pushes[2]?.headers).toMatchObject({
+      "content-type": "application/octet-stream",
+      "stratalog-address": "0/2",
+      "stratalog-key": "a%0D%0Ax-evil: 1%1B[2J",
+      "stratalog-header-%58%20y%0d%0a%3a%c3%a9": "%FF%0D%0A%25",
+      "stratalog-header-webhook-id": "%20forged",
+    });
+    expect(stderr).not.toMatch(/evil/);
+  });
+
+  test("is accepted by the guide's receiver", async () => {
+    await queueOf("guide", ['{"to":"ann"}', "not JSON", "1"]);
+    const values: unknown[] = [];
+    const receive = jobReceiver(SECRET, async (value) => void values.push(value));
+    const { url } = await serve(async ({ headers, body }) => {
+      return (await receive(new Request(url, { method: "POST", headers, body }))).status;
+    });
+    expect((await work(`guide --url ${url} --max 2`).finished).stderr).toContain("1 done, 1 dead");
+    const forged = await work(`guide --url ${url} --max 1`, newSecret()).finished;
+    expect(forged.stderr).toContain("failed with HTTP_401");
+    expect(values).toEqual([{ to: "ann" }]);
+  });
+
+  test("has the same id in each attempt, and another for the address in a new topic", async () => {
+    const { url, pushes } = await serve(({ headers }) =>
+      headers["stratalog-attempt"] === "1" ? 500 : 200,
+    );
+    await queueOf("ids", ["a", "a"], { retry: QUICK });
+    await work(`ids --url ${url} --max 4`).finished;
+    await log.admin().deleteTopic("ids");
+    await queueOf("ids", ["a"], { retry: QUICK });
+    await work(`ids --url ${url} --max 2`).finished;
+    const ids = pushes.map(({ headers }) => headers["webhook-id"]);
+    expect([...new Set(ids)].map((id) => ids.filter((each) => each === id).length)).toEqual([
+      2, 2, 2,
+    ]);
+  });
+
+  test("fails with an inert reason that has no secret, and follows no redirect", async () => {
+    const queue = await queueOf("reasons", ["echo", "moved", "422"], { retry: { attempts: 1 } });
+    await queue.add({ key: "k".repeat(70_000), value: "large" });
+    const { host, pushes } = await serve(({ text, url, headers, response }) => {
+      if (text === "moved") return response.writeHead(307, { location: "/other" }).end();
+      if (text === "422") return 422;
+      return response
+        .writeHead(500)
+        .end(`\u001B[2J\r\n${url} ${headers.authorization} p@ss t+ken ${SECRET}`);
+    });
+    const url = `http://anna:p%40ss@${host}/jobs?key=t%2Bken`;
+    const { stderr } = await work(`reasons --url ${url} --max 4`).finished;
+    expect(pushes.map((push) => push.url)).toEqual(Array(3).fill("/jobs?key=t%2Bken"));
+    expect(pushes[0]?.headers.authorization).toBe(`Basic ${btoa("anna:p@ss")}`);
+    expect(await deadOf("reasons")).toMatchObject([
+      { code: "HTTP_500", message: "\\u001b[2J /jobs?*** Basic *** *** *** whsec_***" },
+      { code: "HTTP_307" },
+      { code: "HTTP_422" },
+      { code: "HEADERS_TOO_LARGE" },
+    ]);
+    expect(stderr).not.toMatch(/anna|p%40ss|key=|whsec/);
+  });
+
+  test("is repeated after Retry-After instead of the backoff", async () => {
+    await queueOf("later", ["a"], { retry: { backoffMs: 3_600_000 } });
+    const { url } = await serve(({ response }) =>
+      response.writeHead(429, { "retry-after": 1 }).end(),
+    );
+    expect((await work(`later --url ${url} --max 2`).finished).stderr).toContain("attempt 2");
+  });
+
+  test("ends at --timeout", async () => {
+    await queueOf("slow", ["a"], { retry: { attempts: 1 } });
+    const worker = work(`slow --url ${(await serve(() => {})).url} --timeout 1s`);
+    await worker.says("failed with HANDLER_TIMED_OUT");
+    await worker.stop();
+    expect(await deadOf("slow")).toMatchObject([
+      { message: "the endpoint did not respond within 1s" },
+    ]);
+  });
+
+  test.runIf(canMakeCertificates("pushing jobs over TLS"))(
+    "is sent only to a trusted certificate",
+    async () => {
+      await queueOf("tls", ["a"], { retry: { attempts: 1 } });
+      const certificates = join(folder, "certificates");
+      makeCertificates(certificates);
+      const [cert, key] = [pemOf(certificates, "broker.crt"), pemOf(certificates, "broker.key")];
+      const server = createTlsServer({ cert, key }, (request) => request.socket.destroy());
+      await once(server.listen(0, "127.0.0.1"), "listening");
+      cleanUps.push(() => server.close());
+      const line = `tls --url https://127.0.0.1:${server.address().port} --max 1`;
+      expect((await work(line).finished).stderr).toContain("1 given back");
+      await work(line, SECRET, { NODE_EXTRA_CA_CERTS: join(certificates, "ca.crt") }).finished;
+      expect(await deadOf("tls")).toMatchObject([{ code: "ECONNRESET" }]);
+    },
+  );
+
+  test("is closed when its job is cancelled with abort", async () => {
+    const queue = await queueOf("cancelled", ["a"]);
+    const { url, pushes, received } = await serve(() => {});
+    const worker = work(`cancelled --url ${url} --timeout 1h`);
+    await received(1);
+    await Promise.all([once(pushes[0]!.response, "close"), queue.cancel("0/0", { abort: true })]);
+    expect((await worker.stop()).stderr).toContain("1 aborted");
+  });
+
+  test("finishes after SIGTERM, unless --drain is shorter", async () => {
+    await queueOf("stopped", ["a", "b"]);
+    const { url, pushes, received } = await serve(() => {});
+    const patient = work(`stopped --url ${url} --timeout 1h`);
+    await received(1);
+    void patient.stop();
+    // The second worker's drain outlasts the one second that commands get by default.
+    const hasty = work(`stopped --url ${url} --timeout 1h --drain 2s`);
+    await received(2);
+    expect((await hasty.stop()).stderr).toContain("1 given back");
+    pushes[0]?.response.end();
+    expect(await patient.finished).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/1 done\n$/),
+    });
+  });
+
+  test("gives its response to --result, and is done even if that is too large or cut off", async () => {
+    const queue = await queueOf("results", ["bytes", "empty", "large", "cut"], {
+      keepResultsMs: 3_600_000,
+    });
+    const { url } = await serve(({ text, response }) => {
+      if (text === "cut") return response.write("half", () => response.destroy());
+      if (text === "large") return response.write(Buffer.alloc(3_000_000));
+      return response.end(text === "bytes" ? Buffer.of(0, 255) : "");
+    });
+    expect((await work(`results --url ${url} --result --max 4`).finished).stderr).toContain(
+      "4 done",
+    );
+    expect([...(await queue.result("0/0"))]).toEqual([0, 255]);
+    expect(await queue.result("0/1")).toBeUndefined();
+    await expect(queue.result("0/2")).rejects.toThrow("more than 1048576 bytes");
+    await expect(queue.result("0/3")).rejects.toThrow("cut off");
+  });
+});
+
+// The queue does not exist, so no request is made even if a check is missing.
+test.each([
+  ["", SECRET, 2, "missing required argument 'command', or --url"],
+  [" --url http://127.0.0.1 -- true", SECRET, 2, "not both"],
+  [" --secret-file x -- true", SECRET, 2, "--secret-file needs --url"],
+  [" --insecure -- true", SECRET, 2, "--insecure needs --url"],
+  [" --url ftp://u:hidden@127.0.0.1", SECRET, 1, "begins with https://"],
+  [" --url http://u:hidden@app.invalid/?hidden", SECRET, 1, "allow it with --insecure"],
+  [" --url http://app.invalid --insecure", SECRET, 3, "QUEUE_NOT_FOUND"],
+  [" --url https://127.0.0.1 --insecure", SECRET, 1, "NODE_EXTRA_CA_CERTS"],
+  [" --url http://127.0.0.1", "", 1, "--url needs a secret"],
+  [" --url http://127.0.0.1 --secret-file hidden", SECRET, 1, "does not exist"],
+  [" --url http://127.0.0.1", `whsec_${"hidden!".repeat(8)}`, 1, "malformed secret"],
+  [" --url http://127.0.0.1", "whsec_hiddenAA", 1, "at least 24 bytes"],
+  [" --url http://127.0.0.1", `${SECRET} ${SECRET} ${SECRET}`, 1, "more than two"],
+  [" --help", SECRET, 0, "STRATA_QUEUE_WORK_SECRET"],
+])("queue work%s, case %#", async (flags, secret, code, reason) => {
+  const result = await work(`missing${flags}`, secret).finished;
+  expect(result.stdout + result.stderr).toContain(reason);
+  expect(result.stdout + result.stderr).not.toContain("hidden");
+  expect(result.code).toBe(code);
+});
