@@ -15,6 +15,8 @@ export async function sendEvents(
   response.on("close", () => visit.abort());
   response.setHeader("Content-Type", "text/event-stream");
   response.setHeader("Cache-Control", "no-cache, no-transform");
+  // Without this header, nginx holds the events back until its buffer is full.
+  response.setHeader("X-Accel-Buffering", "no");
 
   const send = async (event: string, id: string | undefined, data: unknown): Promise<void> => {
     // JSON has no raw line breaks, so a user's text cannot end the event or forge another one.
@@ -31,7 +33,9 @@ export async function sendEvents(
   const heartbeat = setInterval(() => response.writableNeedDrain || response.write(":\n"), 15_000);
 
   try {
-    const cursor = String(request.headers["last-event-id"] ?? "");
+    // The header wins, because a browser that reconnects by itself repeats its old URL.
+    const query = new URLSearchParams(/\?.*/.exec(request.url ?? "")?.[0]);
+    const cursor = String(request.headers["last-event-id"] ?? "") || (query.get("cursor") ?? "");
     await follow("start", cursor === "" ? "latest" : { cursor }).catch((error: unknown) => {
       if (CodedError.from(error).code !== "OFFSET_OUT_OF_RANGE") throw error;
       return follow("reset", "latest");

@@ -24,15 +24,14 @@ beforeAll(async () => {
   cluster = await ProcessCluster.start({ brokers: 3 });
   log = connect({ brokers: cluster.addresses });
   writer = connect({ brokers: cluster.addresses });
-  for (const name of ["visits", "expiring", "large", "news"]) {
+  for (const name of ["visits", "expiring", "large", "news", "resumed"]) {
     await writer.admin().createTopic({ name, partitions: 2, replicationFactor: 3 });
   }
   streams = await watchOpenStreams(log, [1, 2, 3]);
   server = createServer((request, response) => {
     responses.add(response);
-    void sendEvents(log, request.url.slice(1), request, response).then(() =>
-      responses.delete(response),
-    );
+    const [topic] = request.url.slice(1).split("?");
+    void sendEvents(log, topic, request, response).then(() => responses.delete(response));
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
 });
@@ -83,6 +82,17 @@ it("refuses a malformed cursor, and resets an expired or foreign one", async () 
   await writer.producer().send({ topic: "expiring", value: "old" });
   await writer.admin().deleteRecords("expiring", { before: "latest" });
   await visit("expiring", await visit("expiring", cursor, "event: reset"), "event: start");
+  await allReleased();
+});
+
+it("takes the cursor from the URL, unless the header has one", async () => {
+  const old = await visit("resumed", "", "event: start");
+  await writer.producer().send({ topic: "resumed", value: "missed" });
+  const latest = await visit("resumed", "", "event: start");
+  expect(latest).not.toBe(old);
+  expect(await visit(`resumed?cursor=${old}`, "", "missed")).toBe(old);
+  expect(await visit(`resumed?cursor=${old}`, latest, "event: start")).toBe(latest);
+  expect((await open("resumed?cursor=17")).resume().statusCode).toBe(400);
   await allReleased();
 });
 
