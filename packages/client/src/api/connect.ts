@@ -26,6 +26,7 @@ import {
 import { authTransport } from "../connection/auth/auth-transport.ts";
 import { AUTH_OPTIONS, checkAuth, type ClientAuth } from "../connection/auth/client-auth.ts";
 import { logInBy } from "../connection/auth/log-in.ts";
+import { checkRuntime } from "./check-runtime.ts";
 import { type ClientOptions, Stratalog } from "./stratalog.ts";
 import { takeOptions } from "../runtime/take-options.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
@@ -113,12 +114,13 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
  *
  * This function returns immediately, and the first call on the client opens the connections. If no
  * broker responds, that call rejects with BROKER_NOT_AVAILABLE. Invalid options throw
- * INVALID_CONFIG.
+ * INVALID_CONFIG, and so does a call in Cloudflare Workers, which have no gRPC.
  */
 export function connect(options: ConnectOptions<PemSource>): Stratalog;
 /** The same without functions in `tls`. Types such as `Parameters<typeof connect>` see this form. */
 export function connect(options: ConnectOptions): Stratalog;
 export function connect(options: ConnectOptions<PemSource>): Stratalog {
+  checkRuntime();
   const logger = wholeLogger((options as Partial<ConnectOptions> | undefined)?.logger);
   const checked = takeOptions(CONNECT_OPTIONS, options, logger);
   const { tls, now, auth } = checked;

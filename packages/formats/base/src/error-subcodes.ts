@@ -22,6 +22,8 @@ export const SUBCODE = {
   notRelayed: "not-relayed",
   /** A client has as many streams of one kind to a broker as it may open. */
   tooManyStreams: "too-many-streams",
+  /** The JavaScript runtime lacks what the SDK needs for gRPC. */
+  unsupportedRuntime: "unsupported-runtime",
   /** The client refuses to send its token without TLS. */
   unencryptedLogIn: "unencrypted-log-in",
   /** The cluster requires a login, and the client gave none. */
