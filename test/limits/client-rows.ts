@@ -1,6 +1,7 @@
 import type { OtherLimit } from "./limit.ts";
 
 const STREAMS = "test/features/lifecycle/stream-limits.test.ts";
+const POLLS = "packages/client/src/grpc/long-polls.test.ts";
 const PER_BROKER = "4,096, which is 32 times `connection.max.streams`";
 const REFUSED = "INVALID_REQUEST at once, with the subcode `too-many-streams`";
 
@@ -23,6 +24,12 @@ export const CLIENT_ROWS: readonly OtherLimit[] = [
     bound: PER_BROKER,
     beyond: REFUSED,
     proof: { file: STREAMS, claim: "serves group members up to the limit, and refuses one more" },
+  },
+  {
+    what: "long polls to one broker; all waits for jobs in one partition of a queue share one",
+    bound: PER_BROKER,
+    beyond: "further ones take turns on the connection for other calls, and may answer later",
+    proof: { file: POLLS, claim: "are answered beyond the limit of their connections" },
   },
   {
     what: "produce streams to one broker",

@@ -25,6 +25,9 @@ connection whenever one kind of stream reaches \`connection.max.streams\`, so a 
 of the connections that \`max.connections.per.ip\` allows. If a broker refuses a connection because of
 that limit, the client keeps trying. Its errors, its log and the broker's log name the limit.
 
+The long polls of \`queue.wait\` and \`queue.result\` have connections of their own too, so they delay
+no other call. If a broker refuses such a connection, they take turns as they do beyond their limit.
+
 Memory is limited for each producer by \`maxBufferBytes\`, and for each reader by \`bufferBytes\`. There
 is no limit for the client as a whole, so lower these options if many producers or readers may have
 a backlog at the same time.

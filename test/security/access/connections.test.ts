@@ -99,6 +99,17 @@ it("a connection beyond the quota is refused and closed, until another one ends"
   expect(await waiting).toMatchObject({ user: "many" });
 });
 
+it("a wait for a job works although the quota leaves it no connection of its own", async () => {
+  const rights = grants("write topic mail", "describe group mail");
+  await rig.access.createUser({ name: "waiter", grants: rights });
+  const { token } = await rig.access.createToken({ user: "waiter" });
+  await rig.root.admin().createQueue({ name: "mail", partitions: 1 });
+  const queue = rig.connect({ token }).queue({ name: "mail" });
+  await queue.settings();
+  await rig.access.setQuota("waiter", { connections: 1 });
+  expect(await queue.wait("0/7")).toMatchObject({ outcome: "not-found" });
+});
+
 it.skipIf(!canMakeCertificates("certificates as users"))(
   "a certificate names a user, and a login goes before it",
   async () => {

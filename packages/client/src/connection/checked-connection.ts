@@ -104,7 +104,7 @@ export class CheckedConnection implements Connection {
 }
 
 /** Returns a function for what is left of limits that begin now. */
-export function leftAfter(clock: Clock, limits: CallLimits): () => CallLimits {
+export function leftAfter<Limits extends CallLimits>(clock: Clock, limits: Limits): () => Limits {
   const deadlineMs = clock.monotonicMs() + limits.timeoutMs;
   return () => ({ ...limits, timeoutMs: Math.max(1, deadlineMs - clock.monotonicMs()) });
 }

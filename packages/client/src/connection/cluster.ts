@@ -328,7 +328,8 @@ export class Cluster {
     const { clock } = this.environment;
     const adaptive = call.isLookUp === true ? this.#lookUpTimeout : undefined;
     const firstMs = call.attemptTimeoutMs ?? adaptive?.ms(clock.monotonicMs()) ?? READ_TIMEOUT_MS;
-    const attemptMs = Math.min(READ_TIMEOUT_MS_MAX, firstMs * 2 ** (attempt - 1));
+    const longestMs = READ_TIMEOUT_MS_MAX + (call.maxWaitMs ?? 0);
+    const attemptMs = Math.min(longestMs, firstMs * 2 ** (attempt - 1));
     let refusal: CodedError | undefined;
     let slowest: { readonly candidate: Candidate; readonly waitedMs: number } | undefined;
     const preference = { brokerId: call.brokerId, rotates: call.order === "rotate" };

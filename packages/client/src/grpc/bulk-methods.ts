@@ -11,11 +11,13 @@ import {
   PROTOBUF_PACKAGE,
   type ProduceStreamRequest,
   type ProduceStreamResponse,
+  type WaitJobsRequest,
+  type WaitJobsResponse,
   type WorkRequest,
   type WorkResponse,
 } from "@stratalog/protocol";
 
-/** A streaming method, whose streams have connections of their own. */
+/** A streaming method or a long poll, whose streams have connections of their own. */
 export interface BulkMethod<Request, Response> {
   readonly path: string;
   /** Whether a stream that ends early leaves in doubt what the broker has stored. */
@@ -38,6 +40,8 @@ const groupRequests = messageCodec<GroupSessionRequest>("GroupSessionRequest");
 const groupResponses = messageCodec<GroupSessionResponse>("GroupSessionResponse");
 const workRequests = messageCodec<WorkRequest>("WorkRequest");
 const workResponses = messageCodec<WorkResponse>("WorkResponse");
+const waitRequests = messageCodec<WaitJobsRequest>("WaitJobsRequest");
+const waitResponses = messageCodec<WaitJobsResponse>("WaitJobsResponse");
 const callsRequests = messageCodec<CallsRequest>("CallsRequest");
 const callsResponses = messageCodec<CallsResponse>("CallsResponse");
 
@@ -81,6 +85,16 @@ export const WORK: BulkMethod<Input<WorkRequest>, WorkResponse> = {
   idleMs: 60_000,
   encode: (request) => [workRequests.encode(request)],
   decode: (message) => workResponses.decode(message),
+};
+
+/** A long poll for the outcomes of jobs. */
+export const WAIT_JOBS: BulkMethod<Input<WaitJobsRequest>, WaitJobsResponse> = {
+  path: `/${PROTOBUF_PACKAGE}.QueueService/WaitJobs`,
+  isWrite: false,
+  openedBy: "waits for jobs",
+  idleMs: 60_000,
+  encode: (request) => [waitRequests.encode(request)],
+  decode: (message) => waitResponses.decode(message),
 };
 
 /** Small unary calls, and their answers. */

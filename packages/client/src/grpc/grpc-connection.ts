@@ -18,6 +18,7 @@ import {
   type UnaryInvoke,
 } from "@stratalog/protocol";
 import { onAbort } from "../runtime/abort-watch.ts";
+import { leftAfter } from "../connection/checked-connection.ts";
 import { askIdentity, useOnce } from "../connection/probe-calls.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
 import type { CheckableConnection, ConnectionGuard } from "../ports/checkable-connection.ts";
@@ -42,12 +43,14 @@ import type { ChannelSecurity, SecurityOf } from "./client-tls.ts";
 import type { DropWatch } from "./drop-watch.ts";
 import { GreetingWatch } from "./greeting-watch.ts";
 import { callIdentity } from "./identity-call.ts";
+import { LongPolls } from "./long-polls.ts";
 import { isEarlyHangUp } from "./refused-certificate.ts";
 import { lateTlsError } from "./renewed-tls.ts";
 import { reportSocket } from "./report-socket.ts";
 import { isOutOfStreamIds } from "./stream-ids.ts";
 import { definitionOf, metadataOf, transportError } from "./unary-call.ts";
 
+type Poll = MethodRequest<"QueueService", "waitJobs">;
 type CallOptions = CallLimits & { readonly token?: string };
 
 /** A connection without a response for this long is checked before it carries a change. */
@@ -64,7 +67,7 @@ const NO_STREAM: OutgoingStream<unknown> = {
 };
 
 /**
- * A broker over gRPC. Each kind of stream has sockets of its own, apart from those for calls. So
+ * A broker over gRPC. Each kind of stream has sockets of its own, and so have long polls. So
  * heartbeats of a group never queue behind bulk data, and no call waits for a stream to end.
  */
 class GrpcConnection implements TokenConnection, CheckableConnection {
@@ -79,6 +82,7 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
   readonly #callChannels = new Map<ServiceName, CallChannel>();
   /** By service and method. */
   readonly #bulk: ReadonlyMap<string, BulkChannel<unknown, unknown>>;
+  readonly #longPolls: LongPolls;
   readonly #clients = new Map<ServiceName, Client>();
   readonly #sockets = new Map<ServiceName, ClientSockets>();
   readonly #probe: BrokerProbe;
@@ -112,6 +116,7 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
     this.#probe = new BrokerProbe({ address, tls, guard, clock: options.clock, ...watches });
     const channel = { address, timers, logger, tls, explainHangUp, guard, probe: this.#probe };
     this.#channelOptions = channel;
+    this.#longPolls = new LongPolls(options.clock, channel, this.#scope);
     this.#bulk = new Map<string, BulkChannel<unknown, unknown>>([
       ["ProduceService.produceStream", new BulkChannel(PRODUCE_STREAM, channel)],
       ["FetchService.consume", new BulkChannel(CONSUME, channel)],
@@ -131,6 +136,24 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
       const loaded = this.#scope.within(loading, options, lateTlsError);
       return loaded.then(() => this.call(service, method, request, options));
     }
+    if (method !== "waitJobs") return this.#callInTurn(service, method, request, options);
+    return this.#poll(request as Poll, options) as Promise<MethodResponse<S, M>>;
+  }
+
+  async #poll(request: Poll, options: CallOptions): Promise<unknown> {
+    const left = leftAfter(this.#clock, options);
+    await this.#readmit("waitJobs", options);
+    return await this.#longPolls.call(request, left(), (poll) =>
+      this.#callInTurn("QueueService", "waitJobs", poll, left()),
+    );
+  }
+
+  #callInTurn<S extends ServiceName, M extends UnaryName<S>>(
+    service: S,
+    method: M,
+    request: MethodRequest<S, M>,
+    options: CallOptions,
+  ): Promise<MethodResponse<S, M>> {
     const { totalMs } = options;
     if (totalMs === undefined) return this.#call(service, method, request, options);
     const limiter =
@@ -312,6 +335,7 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
     for (const client of clients) client.close();
     for (const channel of this.#bulk.values()) channel.close();
     for (const channel of this.#callChannels.values()) channel.close();
+    this.#longPolls.close();
   }
 
   /** Each service has its own, so that a commit never waits behind a long read. */

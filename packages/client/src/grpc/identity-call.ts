@@ -10,6 +10,7 @@ import type { CallLimits } from "../ports/transport.ts";
 import { Scope } from "../runtime/scope.ts";
 import { BulkChannel, type BulkChannelOptions } from "./bulk-channel.ts";
 import type { BulkMethod } from "./bulk-methods.ts";
+import { singleCall } from "./single-call.ts";
 
 const requests = messageCodec<GetMetadataRequest>("GetMetadataRequest");
 const responses = messageCodec<GetMetadataResponse>("GetMetadataResponse");
@@ -46,18 +47,10 @@ export async function callIdentity(
     guard,
     timers,
   });
-  const asking = new Promise<GetMetadataResponse>((resolve, reject) => {
-    let response: GetMetadataResponse | undefined;
-    const onMessage = (message: GetMetadataResponse): void => void (response = message);
-    const onEnd = (error: CodedError): void =>
-      response === undefined ? reject(failureOf(error)) : resolve(response);
-    const call = channel.open({ onMessage, onEnd }, limits.token);
-    call.write({ identityOnly: true });
-    call.end();
-  });
   try {
-    const late = (): CodedError => new CodedError("REQUEST_TIMED_OUT", "no answer in time");
-    return await scope.within(asking, limits, late);
+    return await singleCall(channel, { identityOnly: true }, limits, scope);
+  } catch (error) {
+    throw CodedError.is(error) ? failureOf(error) : error;
   } finally {
     scope.close();
     channel.close();

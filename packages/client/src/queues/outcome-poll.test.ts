@@ -3,14 +3,16 @@ import { ManualTime } from "@stratalog/base/testing";
 import type { WaitJobsRequest } from "@stratalog/protocol";
 import { describe, expect, it } from "vitest";
 import { Stratalog } from "../api/stratalog.ts";
-import type { Connection } from "../ports/transport.ts";
+import type { CallLimits, Connection } from "../ports/transport.ts";
 
 /** A client whose broker knows the queue "exports", and never answers a wait. */
 function start() {
   const time = new ManualTime();
   const polls: WaitJobsRequest[] = [];
-  const call = async (_service: string, method: string, request: WaitJobsRequest) => {
+  const spareTimes: number[] = [];
+  const call = async (_: string, method: string, request: WaitJobsRequest, limits: CallLimits) => {
     if (method === "getMetadata") return { clusterId: "c", brokers: [], topics: [] };
+    if (method === "waitJobs") spareTimes.push(limits.timeoutMs - request.maxWaitMs);
     if (method === "waitJobs") return await new Promise(() => polls.push(request));
     return { queue: { name: "exports", topic: "exports", queueId: "t/1" } };
   };
@@ -18,7 +20,7 @@ function start() {
   const random = new SeededRandom(1);
   const environment = { clock: time, timers: time, random, transport, logger: silentLogger };
   const log = new Stratalog(environment, { brokers: ["broker:1"] });
-  return { time, polls, open: () => log.queue({ name: "exports" }) };
+  return { time, polls, spareTimes, open: () => log.queue({ name: "exports" }) };
 }
 
 describe("waits for jobs", () => {
@@ -45,13 +47,21 @@ describe("waits for jobs", () => {
     expect(polls.at(-1)?.ranges).toEqual([{ offset: 1, count: 2 }]);
   });
 
-  it.each([
-    [50, 3_000],
-    [150, 200],
-  ])("in %i partitions of one broker each hold a call for %i ms", async (count, maxWaitMs) => {
-    const { time, polls, open } = start();
-    for (let partition = 0; partition < count; partition++) void open().wait(`${partition}/0`);
+  it("in few partitions hold a call for 3 seconds", async () => {
+    const { time, polls, spareTimes, open } = start();
+    for (let partition = 0; partition < 100; partition++) void open().wait(`${partition}/0`);
     await time.advanceAsync(100);
-    expect([polls.length, polls.at(-1)?.maxWaitMs]).toEqual([count, maxWaitMs]);
+    expect(polls.map(({ maxWaitMs }) => maxWaitMs)).toEqual(Array(100).fill(3_000));
+    expect(new Set(spareTimes)).toEqual(new Set([2_000]));
+  });
+
+  it("in many partitions hold longer calls, which end apart and have time to spare", async () => {
+    const { time, polls, spareTimes, open } = start();
+    const queue = open();
+    for (let partition = 0; partition < 1_000; partition++) void queue.wait(`${partition}/0`);
+    await time.advanceAsync(100);
+    const seconds = new Set(polls.map(({ maxWaitMs }) => Math.floor(maxWaitMs / 1_000)));
+    expect([Math.min(...seconds), Math.max(...seconds), seconds.size]).toEqual([3, 14, 12]);
+    expect(new Set(spareTimes)).toEqual(new Set([8_000]));
   });
 });

@@ -10,10 +10,12 @@ const JOBS_MAX = 10_000;
 const POLL_MS = 3_000;
 /** Each call names all jobs, so a poll pauses a millisecond for this many before it calls again. */
 const JOBS_PER_PAUSE_MS = 200;
-/** A client has 100 calls of one kind in flight to a broker, and further ones wait in line. */
-const LONG_POLLS_MAX = 90;
-/** With more polls than that, each ends this soon, so that the line keeps moving. */
-const SHORT_POLL_MS = 200;
+/** A client with more polls lets them last longer, so that they cost the brokers few calls. */
+const FEW_POLLS_MAX = 100;
+const EXTRA_MS_PER_POLL = 20;
+const EXTRA_MS_MAX = 12_000;
+/** Many polls may begin together, and a broker needs this long to work through such a burst. */
+const BURST_MS = 8_000;
 
 const pollsByClient = new WeakMap<Cluster, Set<OutcomePoll>>();
 
@@ -90,10 +92,15 @@ export class OutcomePoll {
     else timers.after(pauseMs, () => void this.#call());
   }
 
-  #pollMs(): number {
-    let count = 0;
-    for (const poll of this.#polls) if (poll.#leader === this.#leader) count++;
-    return count > LONG_POLLS_MAX ? SHORT_POLL_MS : POLL_MS;
+  /** The extra time is random, so that polls that began together do not keep ending together. */
+  #times(): { readonly maxWaitMs: number; readonly attemptTimeoutMs?: number } {
+    const { environment, options } = this.#cluster;
+    const limitMs = Math.ceil(options.requestTimeoutMs / 2);
+    const furtherCount = this.#polls.size - FEW_POLLS_MAX;
+    if (furtherCount <= 0) return { maxWaitMs: Math.min(POLL_MS, limitMs) };
+    const extraMs = Math.min(furtherCount * EXTRA_MS_PER_POLL, EXTRA_MS_MAX);
+    const maxWaitMs = Math.min(POLL_MS + environment.random.below(extraMs), limitMs);
+    return { maxWaitMs, attemptTimeoutMs: maxWaitMs + BURST_MS };
   }
 
   async #call(): Promise<void> {
@@ -103,8 +110,8 @@ export class OutcomePoll {
     const waits = [...this.#waits].toSorted((a, b) => a.offset - b.offset);
     const number = ++this.#lastCallNumber;
     const [cluster, { signal }] = [this.#cluster, this.#ended];
-    const maxWaitMs = Math.min(this.#pollMs(), Math.ceil(cluster.options.requestTimeoutMs / 2));
-    const poll = { signal, brokerId: this.#leader, maxWaitMs };
+    const poll = { signal, brokerId: this.#leader, ...this.#times() };
+    const { maxWaitMs } = poll;
     const asked = { ranges: rangesOf(waits), maxWaitMs, waiter: this.#waiter };
     this.#openCallCount++;
     try {

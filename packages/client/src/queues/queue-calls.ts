@@ -17,6 +17,7 @@ import type { Scope } from "../runtime/scope.ts";
 import type { QueueCounts, QueueName } from "./queue-types.ts";
 
 type Method = UnaryName<"QueueService">;
+type PollOption = "signal" | "brokerId" | "maxWaitMs" | "attemptTimeoutMs";
 
 /** The methods that may be sent again when a broker does not answer. */
 const REPEATABLE: readonly Method[] = [
@@ -63,7 +64,7 @@ export async function callQueueWith<M extends Method>(
   cluster: Cluster,
   method: M,
   request: MethodRequest<"QueueService", M>,
-  { signal, ...poll }: Pick<AnyCall<"QueueService", M>, "signal" | "brokerId" | "maxWaitMs">,
+  { signal, ...poll }: Pick<AnyCall<"QueueService", M>, PollOption>,
 ): Promise<MethodResponse<"QueueService", M>> {
   const isPlan = method === "cancelJobs" && Reflect.get(request, "dryRun") === true;
   const effect = REPEATABLE.includes(method) || isPlan ? "read" : "change";
@@ -77,7 +78,7 @@ export async function callQueueWith<M extends Method>(
     // A broker that is cut off never hears of a new queue. A refresh moves on to the next broker.
     if (attempt > 1) await cluster.refresh([], signal);
     try {
-      const value = await cluster.callAny({ ...call, attemptTimeoutMs: READ_TIMEOUT_MS });
+      const value = await cluster.callAny({ attemptTimeoutMs: READ_TIMEOUT_MS, ...call });
       return { ok: true, value };
     } catch (thrown) {
       const error = CodedError.from(thrown);
