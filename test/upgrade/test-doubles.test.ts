@@ -69,10 +69,26 @@ const PROGRAMS = {
   `,
 };
 
-it("calls and test doubles of follow, progress and workers compile as in each release since 0.4.0", async () => {
+const CLUSTERS = `
+  import { expectTypeOf as of } from "vitest";
+  import { startTestCluster, type TestCluster, type TestClusterOptions } from "@stratalog/testing";
+  declare const released: Pick<TestCluster,
+    | "addresses" | "kafkaAddresses" | "consoleUrls" | "brokerIds" | "connect" | "now" | "advance"
+    | "startBroker" | "stopBroker" | "killBroker" | "startAll" | "stop" | typeof Symbol.asyncDispose
+  >;
+  const double: TestCluster = released;
+  const start: typeof startTestCluster = async () => double;
+  of<Parameters<typeof startTestCluster>>()
+    .toEqualTypeOf<[options?: TestClusterOptions | undefined]>();
+  of(await startTestCluster({ brokers: 3 })).toEqualTypeOf<TestCluster>();
+  of((await startTestCluster({ brokers: 3, http: true })).httpUrl).toEqualTypeOf<string>();
+`;
+
+it("calls and test doubles of follow, progress, workers and clusters compile as in each release since 0.4.0", async () => {
   await using project = await UserProject.create();
   for (const [version, program] of Object.entries(PROGRAMS)) {
     await project.write(`${version}.ts`, GIVEN + program);
   }
+  await project.write("clusters.ts", CLUSTERS);
   expect((await project.compile({ noEmit: true })).join("\n")).toBe("");
 });

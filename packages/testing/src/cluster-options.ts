@@ -26,6 +26,11 @@ export interface TestClusterOptions {
    * kept when the cluster stops.
    */
   readonly archive?: string;
+  /**
+   * Also starts an HTTP gateway on a free port, at {@link TestCluster.httpUrl}. It follows the
+   * cluster's clock and access control, and needs a client listener without TLS. Default: false.
+   */
+  readonly http?: boolean;
   /** Additional broker settings by name, such as `{ "num.partitions": 4 }`. */
   readonly settings?: Readonly<Record<string, string | number>>;
 }
@@ -42,6 +47,7 @@ const RULES: Readonly<Record<keyof TestClusterOptions, Rule>> = {
   // `startTimeOf` refuses a bad value.
   startAt: { allowed: "a time", accepts: () => true },
   archive: { allowed: "the path of a directory", accepts: (value) => typeof value === "string" },
+  http: oneOf(true, false),
   settings: { allowed: "an object", accepts: (value) => typeof value === "object" },
 };
 const EDITS_MAX = 2;

@@ -12,6 +12,7 @@ import {
   startBroker,
 } from "@stratalog/broker";
 import { type ConnectOptions, connect, type PemSource, type Stratalog } from "@stratalog/client";
+import type { HttpGateway } from "@stratalog/http-api";
 import { BrokerRun } from "./broker-run.ts";
 import {
   checkClusterOptions,
@@ -62,6 +63,12 @@ interface RunningBroker {
  * {@link startTestCluster}. Stop it with `stop()` or `await using`.
  */
 export class TestCluster implements AsyncDisposable {
+  // Optional, and so not a getter of the class, because test doubles of earlier releases lack it.
+  /**
+   * The address of the HTTP gateway, such as "http://127.0.0.1:40123". Throws a RangeError unless
+   * the cluster has `http: true`.
+   */
+  declare readonly httpUrl?: string;
   readonly #directory: string;
   readonly #storage: "memory" | "directory";
   readonly #flags: readonly (readonly string[])[];
@@ -72,6 +79,8 @@ export class TestCluster implements AsyncDisposable {
   readonly #ports = new Map<number, Broker["ports"]>();
   readonly #time: Time | VirtualTime;
   readonly #pacer: SchedulePacer;
+  readonly #hasGateway: boolean;
+  #gateway: HttpGateway | undefined;
 
   /** @internal Use {@link startTestCluster}. */
   constructor(options: {
@@ -80,12 +89,15 @@ export class TestCluster implements AsyncDisposable {
     readonly flags: readonly (readonly string[])[];
     readonly clock: "real" | "virtual";
     readonly startMs?: number | undefined;
+    readonly http?: boolean | undefined;
   }) {
+    this.#hasGateway = options.http === true;
     this.#directory = options.directory;
     this.#storage = options.storage;
     this.#flags = options.flags;
     this.#time = options.clock === "virtual" ? new VirtualTime(options.startMs) : machineTime;
     this.#pacer = new SchedulePacer(this.#time.clock, () => this.#probeSchedules());
+    Object.defineProperty(this, "httpUrl", { get: () => this.#httpUrl(), configurable: true });
   }
 
   /** The "host:port" addresses of the running brokers, for the SDK and other gRPC clients. */
@@ -182,10 +194,13 @@ export class TestCluster implements AsyncDisposable {
     const failure = starts.find((start) => start.status === "rejected");
     if (failure !== undefined) throw failure.reason;
     await Promise.all([...this.#running.values()].map(({ broker }) => broker.ready));
+    if (this.#hasGateway) await this.#startGateway();
   }
 
-  /** Stops all brokers and removes their data. */
+  /** Stops the HTTP gateway and all brokers, and removes their data. */
   async stop(): Promise<void> {
+    // The gateway's last writes need the brokers.
+    if (this.#gateway !== undefined) await this.#gateway.stop();
     const running = [...this.#running.values()];
     this.#running.clear();
     await Promise.allSettled([...running.map(stop), ...this.#stopping.values()]);
@@ -195,6 +210,22 @@ export class TestCluster implements AsyncDisposable {
   /** Calls `stop` at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
+  }
+
+  /** Only clusters with a gateway load its code. */
+  async #startGateway(): Promise<void> {
+    const { startHttpGateway } = await import("@stratalog/http-api");
+    this.#gateway = await startHttpGateway({
+      cluster: { brokers: this.addresses, now: () => this.now() },
+      host: LOOPBACK,
+      port: 0,
+      logger: silentLogger,
+    });
+  }
+
+  #httpUrl(): string {
+    if (this.#gateway !== undefined) return this.#gateway.url;
+    throw new RangeError("only a cluster with `http: true` has an httpUrl");
   }
 
   async #probeSchedules(): Promise<readonly ScheduleProbe[]> {
@@ -249,15 +280,27 @@ export class TestCluster implements AsyncDisposable {
   }
 }
 
+/** A test cluster that was started with `http: true`. */
+export interface HttpTestCluster extends TestCluster {
+  /** The address of the HTTP gateway, such as "http://127.0.0.1:40123". */
+  readonly httpUrl: string;
+}
+
 async function stop({ broker, run }: RunningBroker): Promise<void> {
   await broker.stop();
   run.stopTimers();
 }
 
+// Test doubles of this function still fit, because the compiler takes `any` for an overload's `Http`.
+/** Starts a cluster with an HTTP gateway. */
+export function startTestCluster<Http extends true>(
+  options: TestClusterOptions & { readonly http: Http },
+): Promise<Http extends true ? HttpTestCluster : TestCluster>;
 /**
  * Starts a cluster in the current process, and resolves when it is ready. One in-memory broker
  * starts in a few tenths of a second. Rejects with INVALID_CONFIG if a setting is invalid.
  */
+export function startTestCluster(options?: TestClusterOptions): Promise<TestCluster>;
 export async function startTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   checkClusterOptions(options);
   for (let attempt = 1; ; attempt++) {
@@ -271,20 +314,31 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
 }
 
 async function startOnce(options: TestClusterOptions): Promise<TestCluster> {
-  const { brokers: count = 1, storage = "memory", clock = "real", archive } = options;
+  const { brokers: count = 1, storage = "memory", clock = "real", archive, http } = options;
   const startMs = startTimeOf(options);
   const settings = { ...(await archiveSettingsOf(archive)), ...options.settings };
   const directory =
     storage === "memory" ? "/data" : await mkdtemp(join(tmpdir(), "stratalog-test-"));
   const flags = await flagsOf(directory, count, settings);
-  const cluster = new TestCluster({ directory, storage, flags, clock, startMs });
+  const cluster = new TestCluster({ directory, storage, flags, clock, startMs, http });
   try {
+    if (http === true) refuseClientTls(flags);
     await cluster.startAll();
   } catch (error) {
     await cluster.stop();
     throw error;
   }
   return cluster;
+}
+
+/** The settings do not say which CA a client should trust. */
+function refuseClientTls([flags = []]: readonly (readonly string[])[]): void {
+  if (loadBrokerConfig({ flags }).listeners.client.tls === undefined) return;
+  throw new CodedError(
+    "INVALID_CONFIG",
+    "`http: true` needs a client listener without TLS: leave out listeners.client.tls.*, or run " +
+      "`strata http --tls-ca FILE` against this cluster",
+  );
 }
 
 async function archiveSettingsOf(directory: string | undefined): Promise<Record<string, string>> {

@@ -19,7 +19,7 @@ const TIME: Time = { clock: machineClock, timers: backgroundTimers };
 /** The options of `startHttpGateway`. */
 export interface HttpGatewayOptions {
   /** How to reach the cluster. There is no login, because each request brings its own. */
-  readonly cluster: Pick<ConnectOptions<PemSource>, "brokers" | "tls" | "route" | "rack">;
+  readonly cluster: Pick<ConnectOptions<PemSource>, "brokers" | "tls" | "route" | "rack" | "now">;
   /** Allows callers' tokens to go without TLS to brokers on other hosts. Default: false. */
   readonly sendsPlainTokens?: boolean | undefined;
   readonly host: string;
