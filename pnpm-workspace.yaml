@@ -74,6 +74,7 @@ catalog:
   croner: 11.2.0
   csv-parse: 7.0.3
   drizzle-orm: 0.45.4
+  eventsource-parser: 3.1.2
   express: 5.3.0
   fast-check: 4.10.2
   fzstd: 0.1.1

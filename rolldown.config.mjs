@@ -72,6 +72,33 @@ function bundle({ name, entries, format, below = "", plugins = [] }) {
   ];
 }
 
+/**
+ * `@stratalog/client/fetch` shares no chunk with the SDK, so that it loads where Node's modules do not. It takes pure parts of
+ * packages that also have parts for Node, which must all fall away.
+ */
+function fetchClientBuilds() {
+  const [code, types] = bundle({ name: "client", entries: { fetch: "http/index" }, format: "cjs" });
+  const parser = `${import.meta.dirname}/packages/client/node_modules/eventsource-parser`;
+  const license = readFileSync(`${parser}/LICENSE`, "utf8");
+  const postBanner = `/*! This file contains eventsource-parser.\n\n${license}*/`;
+  return [
+    {
+      ...code,
+      treeshake: { moduleSideEffects: false },
+      plugins: [withoutImports],
+      output: { ...code.output, cleanDir: false, postBanner },
+    },
+    types,
+  ];
+}
+
+const withoutImports = {
+  name: "without-imports",
+  renderChunk(_code, { imports, fileName }) {
+    if (imports.length > 0) this.error(`${fileName} needs ${imports.join(", ")}`);
+  },
+};
+
 export default [
   // CommonJS alone: `import` and `require`, jest and every bundler get the same classes from it.
   ...bundle({
@@ -86,6 +113,7 @@ export default [
     format: "cjs",
     plugins: [protoFiles],
   }),
+  ...fetchClientBuilds(),
   ...bundle({ name: "testing", entries: { index: "index", ...THREADS }, format: "cjs" }),
   // As deep as the modules in `src`, which find `data` and `bin` from where they are.
   ...bundle({

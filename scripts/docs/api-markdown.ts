@@ -68,8 +68,8 @@ ${rows.join("\n")}
 
 Import the names on the testing page from \`@stratalog/testing\`, the LevelDB snapshot store from
 \`@stratalog/client/level\`, \`openTelemetry\` and its types from \`@stratalog/client/opentelemetry\`,
-\`postgresOffsets\` and its types from \`@stratalog/client/postgres\`, and everything else from
-\`@stratalog/client\`.
+\`postgresOffsets\` and its types from \`@stratalog/client/postgres\`, the HTTP client from
+\`@stratalog/client/fetch\`, and everything else from \`@stratalog/client\`.
 
 [Client options](../client-options.md) lists the values that each option accepts, and
 [the list of error codes](../../../packages/client/ERRORS.md) says what each code means.

@@ -17,6 +17,7 @@ import { API_SUBJECTS } from "./api-subjects.ts";
 
 const ENTRY_POINTS = [
   "client/src/index.ts",
+  "client/src/http/index.ts",
   "client/src/level/index.ts",
   "client/src/opentelemetry/index.ts",
   "client/src/postgres/index.ts",
@@ -109,6 +110,8 @@ function sortBySubject(project: ProjectReflection, packages: string): void {
     for (const child of children) {
       // Typedoc removes internal exports only after this has run.
       if (child.comment?.hasModifier("@internal") === true) continue;
+      // A second entry point exports it too.
+      if (child.kindOf(ReflectionKind.Reference)) continue;
       const file = relative(packages, project.getSymbolIdFromReflection(child)?.fileName ?? "");
       const place = `${file.replaceAll("\\", "/")}#${child.name}`;
       const subject = modules.find(({ declarations }) => declarations.test(place));

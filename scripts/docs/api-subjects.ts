@@ -92,6 +92,13 @@ export const API_SUBJECTS: readonly ApiSubject[] = [
     declarations: /\/admin\/|\/core\/(?:offset-reset|options\/)/,
   },
   {
+    name: "fetch",
+    title: "HTTP client",
+    summary: "`@stratalog/client/fetch`, the client of the HTTP gateway for Workers and functions.",
+    guide: "guides/http.md",
+    declarations: /^client\/src\/http\//,
+  },
+  {
     name: "errors",
     title: "Errors",
     summary: "The error classes and their codes.",

@@ -25,6 +25,7 @@ export const FEATURES = {
     calls: /\.(?:transaction|transform)[(<]/,
   },
   projections: { sources: [`${SDK}projections/`, `${SDK}postgres/`], calls: /\.project[(<]/ },
+  http: { sources: [`${SDK}http/`], calls: /@stratalog\/client\/fetch/ },
   tracing: { sources: [`${SDK}tracing/`, `${SDK}opentelemetry/`], calls: /telemetry/i },
 };
 
@@ -39,6 +40,7 @@ export const FEATURE_TEST_FOLDERS = [
   "test/features/admin/",
   "test/features/erasure/",
   "test/features/groups/",
+  "test/features/http/",
   "test/features/lifecycle/",
   "test/features/produce/",
   "test/features/projections/",

@@ -20,6 +20,7 @@ export interface Declarations {
 /** Each specifier with its file in a bundled release, and in 0.1.0, which had no bundles. */
 const ENTRY_POINTS = [
   ["@stratalog/client", "client/lib/index.d.cts", "client/dist/index.d.ts"],
+  ["@stratalog/client/fetch", "client/lib/fetch.d.cts", ""],
   ["@stratalog/client/level", "client/lib/level.d.cts", "client/dist/level/index.d.ts"],
   ["@stratalog/client/opentelemetry", "client/lib/opentelemetry.d.cts", ""],
   ["@stratalog/client/postgres", "client/lib/postgres.d.cts", ""],

@@ -58,6 +58,14 @@ async function main(connectionString: string, group: string): Promise<void> {
 void main(process.argv[2], process.argv[3]);
 `;
 
+/** It is compiled without Node's types, as in a Worker's project. */
+const OVER_HTTP = `import { connect } from "@stratalog/client/fetch";
+
+const fetch = async () => Response.json({ results: [{ offset: "7" }] });
+const producer = connect({ url: "http://127.0.0.1", fetch }).producer();
+void producer.send({ topic: "payments", value: 12 }).then(({ offset }) => console.log(offset + 1n));
+`;
+
 /** Both runners allow a test five seconds, which a busy machine can exceed. */
 const BUSY_MACHINE = "--testTimeout=120000";
 
@@ -148,6 +156,15 @@ describe.skipIf(!hasRegistry)("a project with the archives", () => {
 
   it("has a program that type-checks and runs", async () => {
     expect(await printed(project)).toBe("12\n");
+  });
+
+  it("has the HTTP client, with import and with require", async () => {
+    const files = ["over-http.mts", "over-http.cts"];
+    for (const file of files) await writeFile(join(project, file), OVER_HTTP);
+    await compile(project, ["--types", "", ...files]);
+    for (const file of ["over-http.mjs", "over-http.cjs"]) {
+      expect((await run(process.execPath, [file], { cwd: project })).stdout).toBe("8n\n");
+    }
   });
 
   const skip = !hasPostgres("a projection from the archives");

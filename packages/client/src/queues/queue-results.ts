@@ -1,4 +1,4 @@
-import { CodedError, type ErrorCode, messageOf } from "@stratalog/base";
+import { CodedError, messageOf } from "@stratalog/base";
 import type { CompletedJob as WireJob } from "@stratalog/protocol";
 import { warn } from "../core/options/mistakes.ts";
 import { wholeNumberFrom } from "../core/options/option-kind.ts";
@@ -13,6 +13,7 @@ import type { Scope } from "../runtime/scope.ts";
 import { takeOptions } from "../runtime/take-options.ts";
 import { type LocatedQueue, locateQueue } from "./job-origin.ts";
 import type { EndedJob, JobLocation } from "./job-status.ts";
+import { jobError, notDone } from "./core/missing-result.ts";
 import { callQueue, requiredPart } from "./queue-calls.ts";
 import type { QueueName } from "./queue-types.ts";
 import { returnedBy } from "./result-value.ts";
@@ -135,25 +136,4 @@ export class QueueResults {
       return withOrigin({ ...completion, result: undefined, problem: messageOf(error) }, origin);
     }
   }
-}
-
-function notDone(queue: string, job: EndedJob): CodedError {
-  const { outcome, error } = job;
-  if (outcome === "not-found") return jobError("JOB_FAILED", queue, job, "does not exist");
-  if (outcome === "unknown") {
-    return jobError("RESULT_NOT_AVAILABLE", queue, job, "has ended, but it is not known how");
-  }
-  const why = error?.message ? `: ${error.message}` : "";
-  return jobError(
-    "JOB_FAILED",
-    queue,
-    job,
-    outcome === "dead" ? `is dead${why}` : `was ${outcome}`,
-  );
-}
-
-function jobError(code: ErrorCode, queue: string, job: EndedJob, what: string): CodedError {
-  const { address, outcome, error } = job;
-  const details = { queue, address, outcome, ...(error && { errorCode: error.code }) };
-  return new CodedError(code, `job ${address} of queue ${queue} ${what}`, { details });
 }

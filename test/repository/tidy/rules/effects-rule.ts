@@ -17,20 +17,21 @@ interface Effect {
 }
 
 const BROWSER_TIME = "packages/tools/console/src/browser/browser-time.ts";
+const WEB_TIME = "packages/client/src/http/web-time.ts";
 
 const EFFECTS: readonly Effect[] = [
   {
     what: "the machine's timers",
     pattern: /\b(?:setTimeout|setInterval|setImmediate)\s*\(/,
     in: "code",
-    allowed: ["packages/formats/base/src/node/machine-timers.ts", BROWSER_TIME],
+    allowed: ["packages/formats/base/src/node/machine-timers.ts", BROWSER_TIME, WEB_TIME],
     instead: "take the Timers port",
   },
   {
     what: "the machine's clock",
     pattern: /\bDate\.now\s*\(|\bnew Date\(\)|\bperformance\.now\s*\(|\bprocess\.hrtime/,
     in: "code",
-    allowed: ["packages/formats/base/src/node/machine-clock.ts", BROWSER_TIME],
+    allowed: ["packages/formats/base/src/node/machine-clock.ts", BROWSER_TIME, WEB_TIME],
     instead: "take the Clock port",
   },
   {

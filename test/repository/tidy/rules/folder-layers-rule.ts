@@ -15,7 +15,7 @@ const SDK_LAYERS: Layers = {
   "producing and fetching": ["produce", "fetch", "tracing", "handlers", "admin", "access"],
   "groups and replays": ["replay", "groups"],
   features: ["states", "queues", "streams", "views", "transactions", "projections"],
-  "public classes": ["api", "level", "opentelemetry", "postgres"],
+  "public classes": ["api", "http", "level", "opentelemetry", "postgres"],
 };
 
 const CLI_LAYERS: Layers = {

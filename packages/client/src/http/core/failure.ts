@@ -1,0 +1,124 @@
+import { CodedError, type ErrorCode, type ErrorDetails, isErrorCode } from "@stratalog/base";
+import { PartialBatchError, type SendOutcome } from "../../produce/core/partial-batch-error.ts";
+import { withOffset } from "./http-record.ts";
+
+interface ErrorAnswer {
+  readonly code: string;
+  readonly message: string;
+}
+
+/** The gateway's problem+json. */
+interface Problem {
+  readonly status: number;
+  readonly code: string;
+  readonly detail: string;
+  readonly details: ErrorDetails;
+  readonly retriable: boolean;
+  readonly outcomeUnknown: boolean;
+  readonly outcomes?: readonly (
+    | { readonly status: "stored"; readonly result: unknown; readonly error?: undefined }
+    | { readonly status: "failed" | "unknown"; readonly error: ErrorAnswer }
+  )[];
+}
+
+const CODE_OF_STATUS: Readonly<Record<number, ErrorCode>> = {
+  401: "AUTHENTICATION_FAILED",
+  403: "ACCESS_DENIED",
+  408: "REQUEST_TIMED_OUT",
+  413: "MESSAGE_TOO_LARGE",
+  429: "THROTTLED",
+  504: "REQUEST_TIMED_OUT",
+};
+
+/** How one attempt has failed. Its error says nothing of the outcome, which concerns the call. */
+export class Failure {
+  readonly error: CodedError;
+  /** Missing if the answer was lost or came from a proxy. */
+  readonly problem: Problem | undefined;
+  retryAfterMs = 0;
+
+  constructor(error: CodedError, problem?: Problem) {
+    this.error = error;
+    this.problem = problem;
+  }
+
+  /** A missing topic is not, because the gateway has waited for it already. */
+  get isTransient(): boolean {
+    const { problem, error } = this;
+    if (problem === undefined) return error.retriable;
+    return problem.retriable && problem.status !== 404;
+  }
+
+  /** Whether the attempt may have stored something, if it was a write. */
+  get mayHaveStored(): boolean {
+    return this.problem?.outcomeUnknown ?? true;
+  }
+}
+
+/** A failure of which the gateway has said nothing. */
+export function unanswered(code: ErrorCode, message: string, cause?: unknown): Failure {
+  return new Failure(new CodedError(code, message, { cause, outcomeUnknown: false }));
+}
+
+/** The failure for an answer that is not the expected one. `body` is its JSON, if it has any. */
+export function answeredFailure(status: number, body: unknown): Failure {
+  if (isProblem(body)) {
+    const { code, detail, details, outcomes } = body;
+    // The detail of a batch also counts its outcomes, which later attempts can change.
+    const message = outcomes?.find(({ error }) => error?.code === code)?.error?.message ?? detail;
+    return new Failure(errorOf({ code, message }, details), body);
+  }
+  const code = CODE_OF_STATUS[status] ?? (status >= 500 ? "BROKER_NOT_AVAILABLE" : undefined);
+  const message =
+    status >= 300 && status < 400
+      ? `the url redirects with status ${status}, which is not followed: use the final address`
+      : `the answer with status ${status} is not the gateway's: check the url and the proxy`;
+  const options = { details: { status }, outcomeUnknown: false };
+  return new Failure(new CodedError(code ?? "INVALID_CONFIG", message, options));
+}
+
+/** An error of the gateway. A newer one may have codes that this client does not know. */
+export function errorOf({ code, message }: ErrorAnswer, details: ErrorDetails = {}): CodedError {
+  if (!isErrorCode(code)) return errorOf({ code: "INTERNAL", message }, { ...details, code });
+  return new CodedError(code, message, { details, outcomeUnknown: false });
+}
+
+function isProblem(body: unknown): body is Problem {
+  const { code, detail, outcomeUnknown } = (body ?? {}) as Partial<Problem>;
+  const hasTexts = typeof code === "string" && typeof detail === "string";
+  return hasTexts && typeof outcomeUnknown === "boolean";
+}
+
+/** What the failed attempts of a write have stored, or may have. No later refusal undoes that. */
+export class WriteOutcomes {
+  readonly #lineCount: number;
+  #outcomes: readonly SendOutcome[] = [];
+
+  constructor(lineCount: number) {
+    this.#lineCount = lineCount;
+  }
+
+  get isNothingStored(): boolean {
+    return this.#outcomes.every(({ status }) => status === "failed");
+  }
+
+  note({ error, problem, mayHaveStored }: Failure): void {
+    this.#outcomes = Array.from({ length: this.#lineCount }, (_, line): SendOutcome => {
+      const before = this.#outcomes[line];
+      const now = problem?.outcomes?.[line];
+      if (before?.status === "stored") return before;
+      if (now?.status === "stored") return { status: "stored", result: withOffset(now.result) };
+      const cause = now === undefined ? error : errorOf(now.error);
+      const isUnknown = now === undefined ? mayHaveStored : now.status === "unknown";
+      return isUnknown || before?.status === "unknown"
+        ? { status: "unknown", error: cause.withOutcomeUnknown() }
+        : { status: "failed", error: cause };
+    });
+  }
+
+  /** The error of the whole call, which has ended with `last`. */
+  errorFor(last: CodedError, isBatch: boolean): CodedError {
+    if (this.isNothingStored) return last;
+    return isBatch ? new PartialBatchError(last, this.#outcomes) : last.withOutcomeUnknown();
+  }
+}

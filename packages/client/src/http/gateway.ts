@@ -1,0 +1,148 @@
+import { CodedError, SUBCODE } from "@stratalog/base";
+import { aFunction, aText, flag, numberFrom } from "../core/options/option-kind.ts";
+import { abortedBy, HttpAttempt, Retries, SILENCE_MS } from "./attempts.ts";
+import { Failure, answeredFailure, WriteOutcomes } from "./core/failure.ts";
+import { checkStrictly, textMatching } from "./core/strict-options.ts";
+import type { HttpConnectOptions } from "./http-types.ts";
+import { webTime } from "./web-time.ts";
+
+const TIMEOUT_MS = 60_000;
+const LOOPBACK = /^(?:localhost|\[::1\]|127(?:\.\d{1,3}){3})$/;
+const CONNECT_OPTIONS = {
+  url: aText,
+  token: textMatching(/^\s*[!-~]+\s*$/, "a token of the cluster, or left out"),
+  insecure: flag,
+  timeoutMs: numberFrom(1),
+  fetch: aFunction,
+};
+
+/** A request to a route. */
+export interface GatewayRequest {
+  /** Below `/v1`. */
+  readonly path: string;
+  readonly query?: Readonly<Record<string, string | number | bigint | undefined>>;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly write?: {
+    readonly lines: readonly string[];
+    readonly hasIds: boolean;
+    /** The error lists the outcome of each line. */
+    readonly isBatch: boolean;
+  };
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Makes requests, and repeats them where that is safe. */
+export class Gateway {
+  readonly timeoutMs: number;
+  readonly #base: string;
+  readonly #login: Readonly<Record<string, string>>;
+  readonly #fetch: HttpConnectOptions["fetch"];
+
+  constructor(options: HttpConnectOptions) {
+    checkStrictly("connect", options, CONNECT_OPTIONS, "INVALID_CONFIG");
+    const { token, timeoutMs = TIMEOUT_MS } = options;
+    this.timeoutMs = timeoutMs;
+    this.#base = baseOf(options);
+    this.#login = token === undefined ? {} : { authorization: `Bearer ${token.trim()}` };
+    this.#fetch = options.fetch;
+  }
+
+  /** Resolves with the answer's JSON. Without `field`, that is from another server. */
+  async call<Answer>(
+    request: GatewayRequest,
+    field: keyof Answer & string,
+    limitMs = this.timeoutMs,
+  ): Promise<Answer> {
+    const { write, signal } = request;
+    const retries = new Retries(limitMs, signal);
+    const outcomes = new WriteOutcomes(write?.lines.length ?? 0);
+    const errorFor = (last: CodedError) => outcomes.errorFor(last, write?.isBatch === true);
+    while (!signal?.aborted) {
+      const startMs = webTime.monotonicMs();
+      const attempt = new HttpAttempt(signal);
+      const asking = this.#ask<Answer>(request, field, attempt);
+      const answer = await attempt.within(Math.min(retries.leftMs, SILENCE_MS), asking);
+      attempt.end();
+      if (!(answer instanceof Failure)) return answer;
+      outcomes.note(answer);
+      if (signal?.aborted) break;
+      const isSafe = outcomes.isNothingStored || write?.hasIds === true;
+      // If the time limit cut the next attempt short, a clear refusal would become a doubt.
+      const neededMs = write && outcomes.isNothingStored ? webTime.monotonicMs() - startMs : 0;
+      if (!isSafe || !(await retries.pause(answer, neededMs))) throw errorFor(answer.error);
+    }
+    throw errorFor(abortedBy(signal));
+  }
+
+  /** Makes one attempt to open a stream of server-sent events. */
+  async open(request: GatewayRequest, attempt: HttpAttempt) {
+    const headers = { accept: "text/event-stream" };
+    const response = await this.#send({ ...request, headers }, attempt);
+    const isStream = response.headers.get("content-type")?.startsWith(headers.accept) === true;
+    if (!response.ok || !isStream || response.body === null) {
+      return refusalIn(response, parsedOrNothing(await response.text()));
+    }
+    return (response.body as ReadableStream<Uint8Array>).getReader();
+  }
+
+  async #ask<Answer>(request: GatewayRequest, field: string, attempt: HttpAttempt) {
+    const response = await this.#send(request, attempt);
+    const body = parsedOrNothing(await response.text());
+    const isAnswer = response.ok && typeof body === "object" && body !== null && field in body;
+    return isAnswer ? (body as Answer) : refusalIn(response, body);
+  }
+
+  #send({ path, query = {}, headers, write }: GatewayRequest, { signal }: HttpAttempt) {
+    const search = new URLSearchParams();
+    for (const [name, value] of Object.entries(query)) {
+      if (value !== undefined) search.set(name, String(value));
+    }
+    // Workers refuse a `fetch` that is called as a method of another object.
+    const send = this.#fetch ?? fetch;
+    const type = write && { "content-type": "application/x-ndjson" };
+    return send(`${this.#base}/v1${path}?${search.toString()}`.replace(/\?$/, ""), {
+      ...(write && { method: "POST", body: write.lines.join("\n") }),
+      headers: { ...this.#login, ...type, ...headers },
+      // A redirect could take the token elsewhere, or turn a write into a read.
+      redirect: "manual",
+      signal,
+    });
+  }
+}
+
+/** The JSON in a text, which from a proxy is often a page. */
+export function parsedOrNothing(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    // `JSON.parse` throws only for malformed text.
+    return undefined;
+  }
+}
+
+function refusalIn({ status, headers }: Response, body: unknown): Failure {
+  const failure = answeredFailure(status, body);
+  // It has seconds or a date. The answer's own date spares us a comparison of two clocks.
+  const after = headers.get("retry-after") ?? "";
+  const afterMs = /^\d+$/.test(after)
+    ? Number(after) * 1000
+    : Date.parse(after) - Date.parse(headers.get("date") ?? "");
+  if (afterMs > 0) failure.retryAfterMs = afterMs;
+  return failure;
+}
+
+function baseOf({ url, token, insecure }: HttpConnectOptions): string {
+  const parsed = URL.canParse(url) ? new URL(url) : undefined;
+  const base = `${parsed?.origin}${parsed?.pathname}`;
+  if (parsed?.href !== base || !/^https?:/.test(base)) {
+    const form = 'such as "https://log.example.com", without a password or a query';
+    throw new CodedError("INVALID_CONFIG", `connect: url must be the gateway's address, ${form}`);
+  }
+  const isPlain = parsed.protocol === "http:" && !LOOPBACK.test(parsed.hostname);
+  if (token !== undefined && isPlain && insecure !== true) {
+    const message = `connect: ${parsed.origin} would get the token unencrypted: use https, or set insecure`;
+    const details = { subcode: SUBCODE.unencryptedLogIn };
+    throw new CodedError("INVALID_CONFIG", message, { details });
+  }
+  return base.replace(/\/+$/, "");
+}

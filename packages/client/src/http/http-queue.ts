@@ -1,0 +1,88 @@
+import { CodedError, present } from "@stratalog/base";
+import { aText } from "../core/options/option-kind.ts";
+import { notDone } from "../queues/core/missing-result.ts";
+import { errorOf } from "./core/failure.ts";
+import { storedJsonOf, withOffset } from "./core/http-record.ts";
+import { checkStrictly, pathSegment } from "./core/strict-options.ts";
+import type { Gateway } from "./gateway.ts";
+import type {
+  HttpAddedJob,
+  HttpCallOptions,
+  HttpEndedJob,
+  HttpJobStatus,
+  HttpQueue,
+} from "./http-types.ts";
+import { CALL_OPTIONS, writeRecords } from "./write-records.ts";
+
+/** One request of a wait. The gateway allows 25 s. */
+const WAIT_MS = 20_000;
+
+interface JobAnswer extends Omit<HttpJobStatus, "offset"> {
+  readonly offset: string;
+  readonly result?: { readonly text?: string; readonly base64?: string };
+  readonly resultError?: { readonly code: string; readonly message: string };
+}
+
+/** A queue, through a gateway. */
+export function httpQueue<Value, Result>(
+  gateway: Gateway,
+  queueOptions: { readonly name: string; readonly topic?: string | undefined },
+): HttpQueue<Value, Result> {
+  checkStrictly("queue", queueOptions, { name: aText, topic: aText });
+  const { name, topic } = queueOptions;
+  const path = `/queues/${pathSegment("queue", name)}/jobs`;
+  const route = { path: `${path}/batch`, query: { topic } };
+
+  async function look(job: string, options: HttpCallOptions = {}, waitMs?: number) {
+    checkStrictly("a call about a job", options, CALL_OPTIONS);
+    const query = { topic, waitMs, format: "text" };
+    const request = { path: `${path}/${pathSegment("job", job)}`, query, signal: options.signal };
+    const limitMs = waitMs === undefined ? gateway.timeoutMs : Infinity;
+    return await gateway.call<JobAnswer>(request, "state", limitMs).catch((error: unknown) => {
+      if (!isMissingJob(error)) throw error;
+    });
+  }
+
+  /** The first request has a time limit, so that a wrong address is an error and no endless wait. */
+  async function end(job: string, options?: HttpCallOptions) {
+    let answer = await look(job, options);
+    while (answer && answer.outcome === undefined) answer = await look(job, options, WAIT_MS);
+    const ended: HttpEndedJob = { job, outcome: answer?.outcome ?? "not-found" };
+    return { answer, ended: answer?.error ? { ...ended, error: answer.error } : ended };
+  }
+
+  return {
+    async add(job, options) {
+      const single = { ...route, call: "add" } as const;
+      const [added] = await writeRecords<HttpAddedJob>(gateway, single, [job], options);
+      return present(added, "a job has a result");
+    },
+    addBatch: (jobs, options) =>
+      writeRecords(gateway, { ...route, call: "addBatch" }, jobs, options),
+    async get(job, options) {
+      const answer = await look(nameOf(job), options);
+      if (answer === undefined) return undefined;
+      const { result: _result, resultError: _error, ...status } = answer;
+      return withOffset<HttpJobStatus>(status);
+    },
+    wait: async (job, options) => (await end(nameOf(job), options)).ended,
+    async result(job, options) {
+      const { answer, ended } = await end(nameOf(job), options);
+      const address = answer ? `${answer.partition}/${answer.offset}` : ended.job;
+      if (answer?.outcome !== "done") throw notDone(name, { ...ended, address });
+      const { result, resultError } = answer;
+      if (resultError === undefined) return (result && storedJsonOf(result)) as Result;
+      throw errorOf(resultError, { queue: name, address, outcome: ended.outcome });
+    },
+  };
+}
+
+function nameOf(job: string | { readonly job: string }): string {
+  // `pathSegment` refuses what a program without types may pass.
+  return typeof job === "string" ? job : job?.job;
+}
+
+/** A missing route has the same status and code, so only the message tells the two apart. */
+function isMissingJob(error: unknown): boolean {
+  return CodedError.is(error) && /^queue \S+ has no job /.test(error.message);
+}
