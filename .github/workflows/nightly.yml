@@ -27,6 +27,7 @@ jobs:
           - kafka-tools
           - kafka-import
           - proxies
+          - worker
           - containers
           - helm
           - minio

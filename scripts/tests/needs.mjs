@@ -31,6 +31,7 @@ export const NEEDS = /** @type {const} */ ([
   "site",
   "slow",
   "vectors",
+  "workerd",
 ]);
 
 /** @param {string | undefined} value of STRATALOG_REQUIRE */

@@ -56,6 +56,10 @@ const INSTALLERS = {
     script: "install-runtimes.mjs",
     advice: "run `node scripts/install-runtimes.mjs` to see why it fails",
   },
+  workerd: {
+    script: "install-miniflare.mjs",
+    advice: "run `node scripts/install-miniflare.mjs` to see why it fails",
+  },
   s3: { script: "install-seaweedfs.mjs", advice: "install micromamba, or SeaweedFS as `weed`" },
   postgres: { script: "install-postgres.mjs", advice: "install micromamba, or PostgreSQL" },
   minio: { script: "install-minio.mjs", advice: "install micromamba, or MinIO as `minio`" },

@@ -59,6 +59,12 @@ export function allStages() {
     optIn("kafka-import", "kafka-clients", "an import from Apache Kafka", imports),
     optIn("proxies", "proxies", "the manual's configurations of nginx, Traefik and Caddy"),
     {
+      name: "worker",
+      about: "the guide's Cloudflare Worker in workerd, and its page in a browser behind nginx",
+      needs: ["workerd", "browser", "proxies"],
+      args: filesThatNeed("workerd"),
+    },
+    {
       name: "containers",
       about: "the image, the Compose files and the guide to production on a container engine",
       needs: ["docker", "compose-plugin"],

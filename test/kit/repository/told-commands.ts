@@ -34,7 +34,7 @@ export const OPERATIONS_PAGES = [
 const SHELLS = new Set(["sh", "console", "bash", "shell", "powershell"]);
 const PROGRAMS = "npm|npx|node|strata|docker|docker-compose|git|helm|kubectl|kcat|grpcurl";
 const LINE = new RegExp(
-  `^(?:[A-Z_]+=\\S+ )*(?:${PROGRAMS}|echo|printf|openssl|python|go|protoc|pnpm|kafka-\\w+|cd|mkdir|rm|cp|grep|diff|ssh|alias|(?:\\.|\\.\\./[\\w-]+)/cluster\\.sh)\\b`,
+  `^(?:[A-Z_]+=\\S+ )*(?:${PROGRAMS}|curl|echo|printf|openssl|python|go|protoc|pnpm|kafka-\\w+|cd|mkdir|rm|cp|grep|diff|ssh|alias|(?:\\.|\\.\\./[\\w-]+)/cluster\\.sh)\\b`,
 );
 /** A sentence names a command, with a program that is run and something to do. */
 const INLINE = new RegExp(`(?<!\`)\`((?:[A-Z_]+=\\S+ )*(?:${PROGRAMS}) [^\`\\n]+)\`(?!\`)`, "g");
