@@ -13,6 +13,7 @@ export { exportDataDirectory, inspectDataDirectory } from "./node/inspect-data-d
 export { readConsoleFile } from "./node/console-files.ts";
 export { download } from "./node/download.ts";
 export { checkCertificates } from "./node/check-certificates.ts";
+export { LogOutput } from "./node/log-output.ts";
 export { createPinoLogger } from "./node/pino-logger.ts";
 export { TlsFiles } from "./node/tls-files.ts";
 export { readMemoryLimit } from "./node/memory-limit.ts";

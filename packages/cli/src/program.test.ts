@@ -108,6 +108,7 @@ describe("the command line", () => {
     [["fly"], "unknown command"],
     [["dev", "--brokers", "0"], "integer from 1 to 9"],
     [["dev", "--exit"], "need --tour"],
+    [["dev", "--no-http", "--http-port", "1"], "cannot be used with --no-http"],
     [["cluster", "move", "orders", "--to", "1"], "as in orders/3"],
     [["cluster", "move", "orders/0", "--from", "1,2", "--to", "4"], "the same number"],
     [["cluster", "decommission", "4", "--cancel", "--dry-run"], "cannot be used with"],

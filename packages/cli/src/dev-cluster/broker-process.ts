@@ -176,7 +176,8 @@ function environmentOfBrokers(): NodeJS.ProcessEnv {
   return { UV_THREADPOOL_SIZE: "16", ...Object.fromEntries(own) };
 }
 
-async function rotateLog(path: string): Promise<void> {
+/** Moves a large log aside. */
+export async function rotateLog(path: string): Promise<void> {
   try {
     if ((await stat(path)).size > LOG_BYTES_MAX) await rename(path, `${path}.1`);
   } catch (error) {

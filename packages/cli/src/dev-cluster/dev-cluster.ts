@@ -18,6 +18,8 @@ export interface DevClusterOptions {
   readonly avoidsUsualPorts?: boolean;
   /** Aborts a start; brokers that already run are stopped. */
   readonly signal: AbortSignal;
+  /** Called once the brokers' processes exist. This process then only waits for them. */
+  readonly onSpawned?: () => void;
   /** Called when a broker ends that this cluster did not stop or kill. */
   readonly onUnexpectedEnd: (id: number, end: ProcessEnd) => void;
   /** Called when a broker was decommissioned and has been removed from the plan. */
@@ -80,6 +82,17 @@ export class DevCluster {
     return process?.isRunning === true ? process.pid : undefined;
   }
 
+  /** Stores where the HTTP gateway listens, or that there is none. */
+  recordGateway(gateway: ClusterPlan["gateway"]): Promise<void> {
+    return (this.#ends = this.#ends.then(() => {
+      const { gateway: _before, ...rest } = this.#plan;
+      this.#plan = { ...rest, ...(gateway && { gateway }) };
+      return this.directory.writePlan(this.#plan).catch(() => {
+        // The gateway works without that. Only a second `strata dev` cannot print its address.
+      });
+    }));
+  }
+
   /** `kill -9` of one broker. */
   async kill(id: number): Promise<void> {
     this.#stopping.add(id);
@@ -118,6 +131,7 @@ export class DevCluster {
     try {
       for (const { id } of this.plan.brokers) await this.#spawn(id);
       await this.#writeRun();
+      this.#options.onSpawned?.();
       await Promise.all(
         [...this.#processes.values()].map((process) => this.#readyOrRemoved(process)),
       );
@@ -150,9 +164,9 @@ export class DevCluster {
   async #onEnd(process: BrokerProcess, end: ProcessEnd): Promise<void> {
     const { id } = process.plan;
     if (!(await process.wasDecommissioned())) return this.#options.onUnexpectedEnd(id, end);
-    const { version, brokers, removedIds = [] } = this.#plan;
+    const { brokers, removedIds = [] } = this.#plan;
     const staying = brokers.filter((broker) => broker.id !== id);
-    this.#plan = { version, brokers: staying, removedIds: [...removedIds, id] };
+    this.#plan = { ...this.#plan, brokers: staying, removedIds: [...removedIds, id] };
     await this.directory.writePlan(this.#plan).catch(() => {
       // The next start finds the broker decommissioned again.
     });

@@ -17,6 +17,8 @@ const clusterPlan = shape.object({
   brokers: shape.list(brokerPlan),
   /** Decommissioned brokers, whose numbers stay taken. */
   removedIds: shape.optional(shape.list(shape.integer(1, 65_535))),
+  /** Where the HTTP gateway of the last start listens, if it had one. */
+  gateway: shape.optional(shape.object({ host: shape.text, port })),
 });
 const brokerRun = shape.object({ id: shape.integer(1, 65_535), pid: shape.integer(1) });
 const clusterRun = shape.object({
@@ -34,6 +36,13 @@ export type ClusterRun = Shaped<typeof clusterRun>;
 
 /** Address on which the supervisor's brokers listen. */
 export const LOOPBACK = "127.0.0.1";
+
+/** The address of a cluster's HTTP gateway; undefined when it has none. */
+export function gatewayUrlOf({ gateway }: ClusterPlan): string | undefined {
+  if (gateway === undefined) return undefined;
+  const { host } = gateway;
+  return `http://${host.includes(":") ? `[${host}]` : host}:${gateway.port}`;
+}
 
 /** The files of a `strata dev` cluster, all in one directory. */
 export class DevDirectory {
@@ -63,6 +72,10 @@ export class DevDirectory {
 
   logPath(id: number): string {
     return join(this.path, `broker-${id}.log`);
+  }
+
+  get gatewayLogPath(): string {
+    return join(this.path, "http-gateway.log");
   }
 
   /** Makes the directory. Errors: DIRECTORY_UNUSABLE. */

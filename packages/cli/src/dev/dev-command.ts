@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { DEV_DIRECTORY_NAME } from "../dev-cluster/dev-directory-name.ts";
+import { allowHostOption } from "../http/http-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { collect, wholeNumber } from "../shared/option-parsers.ts";
 import type { DevCommandOptions } from "./dev-options.ts";
@@ -21,9 +22,9 @@ export function addDevCommand(program: Command, context: CliContext): void {
     .command("dev")
     .summary("run a development cluster on this machine")
     .description(
-      "Runs a development cluster on loopback, without TLS, until you press Ctrl-C. All " +
-        "data is kept in one directory, so starting again with the same directory resumes the " +
-        "cluster.",
+      "Runs a development cluster and its HTTP API on loopback, without TLS, until you press " +
+        "Ctrl-C. All data is kept in one directory, so starting again with the same directory " +
+        "resumes the cluster.",
     )
     .option(
       "--brokers <count>",
@@ -36,6 +37,13 @@ export function addDevCommand(program: Command, context: CliContext): void {
       "use this directory as tiered storage for new topics; pass it on every start",
     )
     .option("--set <key=value>", "override a setting on every broker (repeatable)", collect, [])
+    .option(
+      "--http-port <number>",
+      "port of the HTTP API (default: 9640); if it is taken, a free one is used",
+      wholeNumber(0, 65_535),
+    )
+    .addOption(allowHostOption("serve the HTTP API under this name too (repeatable)"))
+    .option("--no-http", "do not serve the HTTP API")
     .option("--apply <file>", "once the cluster is up, apply this file as `strata apply` does")
     .option("--yes", "with --apply, confirm changes that delete records or move keys")
     .option("--tour", "run a guided demonstration and check its results")
@@ -51,6 +59,9 @@ export function addDevCommand(program: Command, context: CliContext): void {
       }
       if (options.yes === true && options.apply === undefined) {
         command.error("error: --yes needs --apply");
+      }
+      if (!options.http && (options.httpPort !== undefined || options.allowHost.length > 0)) {
+        command.error("error: --http-port and --allow-host cannot be used with --no-http");
       }
       const { runDev } = await import("./run-dev.ts");
       context.setExitCode(await runDev(options, context));

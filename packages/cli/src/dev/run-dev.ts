@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { machineClock, machineTimers } from "@stratalog/base";
 import { loadBrokerConfig } from "@stratalog/broker";
+import type { HttpGateway } from "@stratalog/http-api";
 import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { noteWait } from "../output/note-wait.ts";
@@ -13,7 +14,12 @@ import { chosenPorts } from "../dev-cluster/chosen-ports.ts";
 import { prepareApply } from "./dev-apply.ts";
 import { archiveFlags, createArchiveDirectory } from "./dev-archive.ts";
 import { DevCluster } from "../dev-cluster/dev-cluster.ts";
-import { type ClusterPlan, DevDirectory, LOOPBACK } from "../dev-cluster/dev-directory.ts";
+import {
+  type ClusterPlan,
+  DevDirectory,
+  gatewayUrlOf,
+  LOOPBACK,
+} from "../dev-cluster/dev-directory.ts";
 import { DEV_DIRECTORY_NAME } from "../dev-cluster/dev-directory-name.ts";
 import { claimUsualPorts, describeMovedPorts } from "../dev-cluster/port-plan.ts";
 import { findRunning } from "../dev-cluster/run-claim.ts";
@@ -40,19 +46,25 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
   const settings = [...archiveFlags(options), ...options.set];
   // Validates the input before the cluster starts, with the listeners that its brokers will have.
   const flags = ["node.id=1", `data.dir=${options.data}`, "listeners.kafka.port=0", ...settings];
-  const { webConsole, warnings } = loadBrokerConfig({ flags });
+  const { webConsole, warnings, listeners } = loadBrokerConfig({ flags });
   for (const warning of warnings) output.note(warning);
   const tour = options.tour === true ? await import("../tour/run-tour.ts") : undefined;
   const history = await tour?.loadHistory(options.events);
   if (options.archive !== undefined) await createArchiveDirectory(options.archive);
   let isUp = false;
   const endWait = noteWait(output, { text }, machineTimers);
+  const avoidsUsualPorts = !(await claimUsualPorts());
+  const loadGateway = () => import("./dev-gateway.ts");
   const cluster = await DevCluster.start({
     directory,
     brokerCount: options.brokers,
-    avoidsUsualPorts: !(await claimUsualPorts()),
+    avoidsUsualPorts,
     program: { args: [STRATA, "broker"], settings },
     signal: context.signal,
+    // The gateway's code loads while the brokers start. The second call reports a failure.
+    onSpawned: () => {
+      if (options.http) loadGateway().catch(() => {});
+    },
     onUnexpectedEnd: (id, end) => {
       // Until the cluster is up, `DevCluster.start` reports the failure by rejecting.
       if (!isUp) return;
@@ -70,7 +82,15 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
   if (movedPorts !== undefined) output.note(movedPorts);
   const onForce = (): void => void cluster.killAll();
   context.force.addEventListener("abort", onForce, { once: true });
+  let gateway: HttpGateway | undefined;
   try {
+    // It listens only now, so that it cannot take a port that --set has chosen for a broker.
+    if (options.http) {
+      const input = { cluster, options, listener: listeners.client, avoidsUsualPorts };
+      gateway = await (await loadGateway()).startDevGateway(input, output);
+    }
+    if (gateway === undefined) await cluster.recordGateway(undefined);
+    printGateway(output, cluster.plan);
     let exitCode = await apply(cluster.plan);
     if (exitCode !== EXIT.ok) return exitCode;
     if (tour !== undefined && history !== undefined) {
@@ -92,7 +112,7 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
     } else if (context.signal.aborted) exitCode = EXIT.interrupted;
     return exitCode;
   } finally {
-    await stopCluster(cluster, output);
+    await stopCluster(cluster, gateway, output);
   }
 }
 
@@ -102,13 +122,25 @@ function printRunning(
   { plan, run }: NonNullable<Awaited<ReturnType<typeof findRunning>>>,
 ): void {
   output.note(consoleLine(plan));
+  printGateway(output, plan);
   output.note(`A cluster is running in ${directory.path} (process ${run.supervisorPid}).`);
   output.note(planTable(plan, (id) => run.brokers.find((broker) => broker.id === id)?.pid));
   printAddresses(output, directory, plan);
 }
 
-async function stopCluster(cluster: DevCluster, output: Output): Promise<void> {
+function printGateway(output: Output, plan: ClusterPlan): void {
+  const url = gatewayUrlOf(plan);
+  if (url !== undefined) output.note(`HTTP API: ${url}`);
+}
+
+async function stopCluster(
+  cluster: DevCluster,
+  gateway: HttpGateway | undefined,
+  output: Output,
+): Promise<void> {
   output.note("Stopping the brokers ...");
+  // The gateway's last writes need the brokers.
+  await gateway?.stop();
   await cluster.stop();
   for (const { id } of await cluster.startedByHand()) {
     output.note(

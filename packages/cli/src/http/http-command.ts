@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { authInsecureOption } from "../shared/auth-options.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { addressOptions, routeOption } from "../shared/client-command.ts";
@@ -15,6 +15,16 @@ Examples:
 Each request brings its own token, so the gateway has no login. It takes the addresses and the CA
 of a profile, but never the credentials of a profile or a variable. /v1/openapi.json lists the routes.`;
 
+/** The flag for the names that a gateway accepts in `Host`. */
+export function allowHostOption(description: string): Option {
+  return new Option("--allow-host <name>", description)
+    .argParser((text, previous: readonly string[]) => [
+      ...previous,
+      ...valuesOf(text).map(hostName),
+    ])
+    .default([]);
+}
+
 /** Adds `strata http`. */
 export function addHttpCommand(program: Command, context: CliContext): void {
   const command = program
@@ -26,11 +36,8 @@ export function addHttpCommand(program: Command, context: CliContext): void {
     .option("--listen-cert <file>", "serve HTTPS with this certificate, in PEM format")
     .option("--listen-key <file>", "private key of that certificate")
     .option("--insecure", "allow listening without TLS on addresses other than loopback")
-    .option(
-      "--allow-host <name>",
-      "serve a cluster without access control under this name too (repeatable)",
-      (text, previous: readonly string[]) => [...previous, ...valuesOf(text).map(hostName)],
-      [],
+    .addOption(
+      allowHostOption("serve a cluster without access control under this name too (repeatable)"),
     )
     .option("--memory <size>", "memory for requests in progress (default: 512MiB)", byteSize);
   for (const option of [...addressOptions(), routeOption(), authInsecureOption()]) {

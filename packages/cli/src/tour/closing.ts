@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import type { DevCluster } from "../dev-cluster/dev-cluster.ts";
-import { LOOPBACK } from "../dev-cluster/dev-directory.ts";
+import { gatewayUrlOf, LOOPBACK } from "../dev-cluster/dev-directory.ts";
 import { DEV_DIRECTORY_NAME } from "../dev-cluster/dev-directory-name.ts";
 import type { Output } from "../output/output.ts";
 import { shellArgument } from "../output/shell-argument.ts";
@@ -23,10 +23,11 @@ export function printClosing(output: Output, cluster: DevCluster, plan: TourPlan
     `console.log(await log.producer().send(${record}));`,
     "await log.close();",
   ];
+  const api = gatewayUrlOf(cluster.plan);
   const text = `
 The cluster is still running. Its data and logs are in ${directory.path}
 See its records, groups and brokers at http://${LOOPBACK}:${cluster.plan.brokers[0]?.httpPort}/
-In another terminal, in this directory:
+${api === undefined ? "" : `Its HTTP API is at ${api}\n`}In another terminal, in this directory:
 
 ${strata} topic list${brokers}
 ${strata} replay ${plan.ordersTopic} --max 5 --json${brokers}

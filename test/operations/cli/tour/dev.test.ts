@@ -1,8 +1,12 @@
 // The life of a development cluster, as its user sees it: start, second start, Ctrl-C, resume.
+import { once } from "node:events";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { get } from "node:http";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { freePorts } from "../../../kit/clusters/free-ports.ts";
 import { canRun, isRequired, outsideFolder } from "../../../kit/skips.ts";
 import { type RunningProgram, startStrata, strata } from "../../../kit/strata/strata-process.ts";
 
@@ -79,6 +83,63 @@ describe("strata dev", () => {
     killed.child.kill("SIGKILL");
     await killed.finished;
     await expect.poll(() => pids.filter(isAlive)).toEqual([]);
+  });
+});
+
+describe("the HTTP API of strata dev", () => {
+  const urlIn = ({ stderr }: { readonly stderr: string }) => /^HTTP API: (.+)/m.exec(stderr)?.[1];
+
+  /** `fetch` cannot set Host. */
+  async function statusUnder(host: string, url: string): Promise<number> {
+    const [response] = await once(get(url, { headers: { host }, agent: false }), "response");
+    return response.resume().statusCode;
+  }
+
+  it("serves the cluster, and ends its streams at Ctrl-C", async () => {
+    const [port] = await freePorts(1);
+    const flags = ["--brokers", "1", "--http-port", `${port}`, "--allow-host", "dev.test"];
+    const dev = await startDev(...flags);
+    expect(urlIn(dev)).toBe(`http://127.0.0.1:${port}`);
+    expect(urlIn(await strata(["dev", "--data", folder]))).toBe(urlIn(dev));
+    await strata(["topic", "create", "orders", "--brokers", clientAddresses(dev)]);
+    const records = `${urlIn(dev)}/v1/topics/orders/records`;
+    expect((await fetch(records, { method: "POST", body: "paid" })).status).toBe(200);
+    expect(await statusUnder("dev.test", records)).toBe(200);
+    expect(await statusUnder("other.test", records)).toBe(421);
+
+    const printed = dev.stderr;
+    const stream = await fetch(records, { headers: { accept: "text/event-stream" } });
+    dev.child.kill("SIGINT");
+    expect(await stream.text()).toContain("event: cursor");
+    const stderr = `${printed}Stopping the brokers ...\n`;
+    expect(await dev.finished).toEqual({ code: 0, stdout: "", stderr });
+  });
+
+  it("moves to a free port when its own is taken, keeps that, and can be turned off", async () => {
+    const [port] = await freePorts(1);
+    await using other = createServer().listen(port, "127.0.0.1");
+    await once(other, "listening");
+    const restart = async (...flags: readonly string[]) => {
+      running?.child.kill("SIGINT");
+      await running?.finished;
+      return await startDev("--brokers", "1", ...flags);
+    };
+    const moved = await restart("--http-port", `${port}`);
+    expect(moved.stderr).toContain(`The HTTP API is not on port ${port}`);
+    expect((await fetch(`${urlIn(moved)}/healthz`)).status).toBe(200);
+    expect(urlIn(await restart("--http-port", `${port}`))).toBe(urlIn(moved));
+
+    expect((await restart("--no-http")).stderr).not.toContain("HTTP API");
+    expect((await strata(["dev", "--data", folder])).stderr).not.toContain("HTTP API");
+  });
+
+  it("listens on the host of the brokers' client listener", async () => {
+    const host = ["--set", "listeners.client.host=127.0.0.2"];
+    const dev = await startDev("--brokers", "1", "--http-port", "0", ...host);
+    expect(urlIn(dev)).toMatch(/^http:\/\/127\.0\.0\.2:/);
+    const brokers = clientAddresses(dev).replace("127.0.0.1", "127.0.0.2");
+    await strata(["topic", "create", "orders", "--brokers", brokers]);
+    expect((await fetch(`${urlIn(dev)}/v1/topics/orders/records`)).status).toBe(200);
   });
 });
 
