@@ -38,7 +38,8 @@ RUN groupadd --system --gid 10001 strata \
 COPY --from=aws-roles /aws-roles/node_modules /node_modules
 COPY --from=build /app /app
 RUN ln -s /app/bin/strata.js /usr/local/bin/strata
-# The broker tells the health check its address through /dev/shm, which a read-only root leaves writable.
+# The broker or the HTTP gateway tells the health check its address through /dev/shm, which a read-only
+# root leaves writable.
 ENV NODE_ENV=production STRATALOG_HEALTH_FILE=/dev/shm/stratalog-health.json
 # The image's defaults. Without IMAGE_ in their names, they would override the user's YAML file.
 ENV STRATALOG_IMAGE_DATA_DIR=/var/lib/stratalog STRATALOG_IMAGE_LISTENERS_HTTP_PORT=9644

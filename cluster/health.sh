@@ -1,5 +1,5 @@
 #!/bin/sh
-# The image's health check: exits with code 0 if the broker in this container returns status 200.
+# The image's health check: exits with code 0 if this container's broker or gateway answers 200.
 #   health.sh [PATH]
 # The default path, /healthz, only tests that the process is alive. A supervisor such as Swarm
 # replaces unhealthy containers, and must not replace a broker that is just waiting for the others.

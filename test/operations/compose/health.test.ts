@@ -11,6 +11,7 @@ import { startTestCluster } from "@stratalog/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { freePorts } from "../../kit/clusters/free-ports.ts";
 import { canRun, repositoryRoot } from "../../kit/skips.ts";
+import { startStrata } from "../../kit/strata/strata-process.ts";
 import { STRATA } from "../../kit/strata/strata-program.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 import {
@@ -77,6 +78,25 @@ async function startReporting(folder: string, settings: Settings) {
 }
 
 describe("the health check", () => {
+  it("finds a gateway, unless that runs in a broker's container", async () => {
+    const report = join(await temporaryFolder(), "health.json");
+    const startGateway = async () => {
+      const args = ["http", "--port", "0", "--brokers", "127.0.0.1:1"];
+      const gateway = startStrata(args, { STRATALOG_HEALTH_FILE: report });
+      onTestFinished(async () => {
+        gateway.child.kill("SIGKILL");
+        await gateway.finished;
+      });
+      await gateway.says("the gateway is listening");
+    };
+    await startGateway();
+    expect(await check({ "health.file": report })).toBe("0 ok");
+    const ofBroker = JSON.stringify({ host: "127.0.0.1", port: 1, hasTls: false });
+    await writeFile(report, ofBroker);
+    await startGateway();
+    expect(readFileSync(report, "utf8")).toBe(ofBroker);
+  });
+
   it("leaves a broker alone that waits for others, and says to those who ask that it is not ready", async () => {
     const [port = 0, ...seeds] = await freePorts(4);
     const directory = await mkdtemp(join(tmpdir(), "stratalog-health-"));

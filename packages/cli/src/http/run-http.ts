@@ -7,6 +7,7 @@ import {
   type HttpGatewayOptions,
   startHttpGateway,
 } from "@stratalog/http-api";
+import { informHealthCheckOfGateway } from "../broker/inform-health-check.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { type ConnectionOptions, selectedCluster } from "../shared/client-command.ts";
 import { followTls } from "../shared/tls-options.ts";
@@ -48,6 +49,7 @@ export async function runHttp(
     memoryBytes: memory,
     logger,
   });
+  await informHealthCheckOfGateway({ host, port: gateway.port, hasTls: tls !== undefined }, logger);
   if (tls === undefined && !isLoopback(host)) {
     logger.warn({ host }, "the gateway has no TLS, so the network can read tokens and records");
   }
