@@ -27,6 +27,7 @@ case "$*" in
   *--force-recreate*) step=recreate && cat broker/admin.json ;;
   *readyz*) step=wait && printf %s "$ANSWER" ;;
   *--no-recreate*) step=start ;;
+  *http-gateway) cat http-gateway/tls.key > /dev/null && echo gateway >> "$STEPS"; exit ;;
   *) exit ;;
 esac
 step="$step \${HOST:-$(echo "$*" | grep -o 'broker-[0-9]' | head -1)}"
@@ -70,6 +71,14 @@ describe.each([
   it("checks the cluster and the settings before it restarts each broker", async () => {
     const { run } = await deploy(flags);
     expect(await run("restart")).toMatchObject({ code: 0, steps: [...RESTART, "health broker-3"] });
+  });
+
+  it("starts the gateway after the brokers", async () => {
+    const { run } = await deploy(`${flags} --http`);
+    const gateways = BROKERS.map(() => "gateway");
+    const steps = [...RESTART, "health broker-3", ...gateways];
+    expect(await run("restart")).toMatchObject({ code: 0, steps });
+    expect((await run("start broker-2")).steps.slice(-2)).toEqual(["wait broker-2", "gateway"]);
   });
 
   it.each(RESTART.slice(4, 8))("stops when '%s' fails", async (failing) => {

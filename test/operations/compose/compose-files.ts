@@ -8,6 +8,8 @@ export interface ComposeService {
   readonly environment?: Readonly<Record<string, string>>;
   readonly ports?: readonly string[];
   readonly volumes?: readonly string[];
+  readonly command?: string | readonly string[];
+  readonly profiles?: readonly string[];
   readonly image?: string;
   readonly build?: object;
   readonly pull_policy?: string;

@@ -1,5 +1,6 @@
 // The files of `strata init compose`, without an engine: production.test.ts runs them.
 import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
 import {
   appendFileSync,
   cpSync,
@@ -12,14 +13,16 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
+import { get } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseEnv } from "node:util";
 import { loadBrokerConfig } from "@stratalog/broker";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { parse } from "yaml";
 import { textOf } from "../../kit/repository/told-commands.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
+import { startStrata } from "../../kit/strata/strata-process.ts";
 import { type ComposeService, composeServices, imageVariables } from "./compose-files.ts";
 
 const HOSTS = "--hosts log-1,10.0.0.2,fd00::3";
@@ -224,6 +227,7 @@ describe("a new deployment", () => {
     ["--hosts a,b,c --address d", "cannot be used with"],
     ["--address 0.0.0.0", "is not a host name"],
     ["--name My$Cluster", "lower-case letters"],
+    ["--http --image stratalog:0.8.0", "needs an image of 0.9.0"],
     ["--renew", "no deployment to renew"],
     ["--backup-region eu", "need --backup"],
     ["--backup s3://logs", "needs --backup-keys-file"],
@@ -323,4 +327,80 @@ describe("a second run", () => {
     expect(changedSince(before)).toEqual(["broker/tls.crt", "broker/tls.key", "hosts/a.env"]);
     expect(await checked(services("a")["broker"])).toMatchObject({ nodeId: 4 });
   });
+});
+
+describe("--http", () => {
+  const GATEWAY = "http-gateway";
+  const KEYS = [`${GATEWAY}/tls.crt`, `${GATEWAY}/tls.key`];
+  const ownCertificate = () => new X509Certificate(text(KEYS[0]!));
+
+  it.each([
+    ["", undefined, GATEWAY],
+    [HOSTS, "log-1", "log-1"],
+  ])("with '%s' adds a gateway that serves TLS with its own key", async (flags, host, name) => {
+    await init(`${flags} --http`.trim());
+    const { [GATEWAY]: gateway, broker, "broker-1": first = broker } = services(host);
+    expect(gateway).toMatchObject({
+      image: first?.image,
+      volumes: [`./${GATEWAY}:/etc/stratalog:ro,z`],
+      ...(host === undefined ? { ports: ["127.0.0.1:9640:9640"] } : { network_mode: "host" }),
+    });
+    expect(gateway?.environment).toBeUndefined();
+    expect(readdirSync(at(GATEWAY))).toEqual([".gitignore", "ca.crt", "tls.crt", "tls.key"]);
+    const { uid } = statSync(at("broker"));
+    expect(statSync(at(KEYS[1]!))).toMatchObject({ uid, mode: 0o100600 });
+    // Without the usage clientAuth and the brokers' name, it cannot open the peer port.
+    expect(ownCertificate()).toMatchObject({
+      subject: "CN=stratalog-http-gateway",
+      keyUsage: ["1.3.6.1.5.5.7.3.1"],
+    });
+
+    const args = [...(gateway?.command ?? [])].map((each) =>
+      each.replace("/etc/stratalog", at(GATEWAY)),
+    );
+    const local = ["--host=127.0.0.1", "--port=0", "--brokers=127.0.0.1:1"];
+    const running = startStrata([...args, ...local]);
+    onTestFinished(async () => {
+      running.child.kill("SIGKILL");
+      await running.finished;
+    });
+    await running.says("the gateway is listening");
+    const url = /"url":"(.*?)"/.exec(running.stdout)?.[1];
+    const request = get(`${url}/healthz`, { ca: text("ca.crt"), servername: name, agent: false });
+    expect((await once(request, "response"))[0].resume().statusCode).toBe(200);
+  });
+
+  it("is kept by later runs, which renew its certificate unless that is the user's", async () => {
+    await init("--hosts a,b,c --http");
+    const before = allFiles();
+    expect(await init("--http")).toMatchObject({ code: 0, stderr: "" });
+    expect(changedSince(before)).toEqual([]);
+    await init("--hosts a,b,c,d");
+    expect(ownCertificate().checkHost("d")).toBe("d");
+    rmSync(at("ca"), { recursive: true });
+    await init("--new-ca");
+    expect(text(`${GATEWAY}/ca.crt`)).toBe(text("broker/ca.crt"));
+
+    const old = allFiles();
+    await init("--renew");
+    expect(changedSince(old)).toEqual(["broker/tls.crt", "broker/tls.key", ...KEYS]);
+    cpSync(at("ca.crt"), at(KEYS[0]!));
+    const replaced = allFiles();
+    await init("--renew");
+    expect(changedSince(replaced)).toEqual(["broker/tls.crt", "broker/tls.key"]);
+  });
+
+  it.each(["--address log.example", HOSTS])(
+    "prints the service for a deployment that was made with %s",
+    async (flags) => {
+      await init(flags);
+      const before = allFiles();
+      const { stderr } = await init("--http");
+      expect(changedSince(before)).toEqual([`${GATEWAY}/.gitignore`, `${GATEWAY}/ca.crt`, ...KEYS]);
+      await init(`${flags} --http`, { directory: "new" });
+      const service = stderr.match(/^ {2}.*\n/gm)?.join("");
+      expect(readFileSync(join(folder, "new/compose.yaml"), "utf8")).toContain(service);
+      expect(stderr.includes("Write `&image`")).toBe(flags === HOSTS);
+    },
+  );
 });

@@ -4,7 +4,7 @@ import { createPrivateKey, KeyObject, webcrypto, X509Certificate } from "node:cr
 import { isIP } from "node:net";
 import * as x509 from "@peculiar/x509";
 import { CodedError, messageOf } from "@stratalog/base";
-import { BROKER_NAME, FILES } from "./deployment.ts";
+import { BROKER_NAME, FILES, GATEWAY_NAME } from "./deployment.ts";
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 const DAY_MS = 86_400_000;
@@ -39,11 +39,12 @@ export async function createCa(name: string, nowMs: number): Promise<KeyPair> {
 }
 
 /**
- * Issues the brokers' certificate with a new key. It is valid for a year, or until the CA expires.
+ * Issues a certificate with a new key. It is valid for a year, or until the CA expires.
  * Errors: INVALID_CONFIG when the CA is unusable.
  */
-export async function issueBrokerCertificate(
+export async function issueCertificate(
   ca: KeyPair,
+  holder: "broker" | "gateway",
   names: readonly string[],
   nowMs: number,
 ): Promise<KeyPair & { readonly expires: Date; readonly endsWithCa: boolean }> {
@@ -53,7 +54,7 @@ export async function issueBrokerCertificate(
   const expires = endsWithCa ? issuer.notAfter : new Date(nowMs + LIFETIME_MS);
   const { serverAuth, clientAuth } = x509.ExtendedKeyUsage;
   const certificate = await x509.X509CertificateGenerator.create({
-    subject: [{ CN: [BROKER_NAME] }],
+    subject: [{ CN: [holder === "broker" ? BROKER_NAME : GATEWAY_NAME] }],
     issuer: issuer.subjectName,
     notBefore: new Date(nowMs - BACKDATE_MS),
     notAfter: expires,
@@ -64,7 +65,10 @@ export async function issueBrokerCertificate(
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
       // Brokers connect to each other, so each is also a client.
-      new x509.ExtendedKeyUsageExtension([serverAuth, clientAuth]),
+      new x509.ExtendedKeyUsageExtension([
+        serverAuth,
+        ...(holder === "broker" ? [clientAuth] : []),
+      ]),
       new x509.SubjectAlternativeNameExtension(
         names.map((value) => ({ type: isIP(value) === 0 ? "dns" : "ip", value })),
       ),

@@ -1,5 +1,13 @@
 import { bracketed } from "../cluster/host-address.ts";
-import { ADMINISTRATOR, FILES, IMAGE_USER, mounted, PORTS, SERVICES } from "./deployment.ts";
+import {
+  ADMINISTRATOR,
+  FILES,
+  GATEWAY,
+  IMAGE_USER,
+  mounted,
+  PORTS,
+  SERVICES,
+} from "./deployment.ts";
 
 /** The part of the script that depends on where the brokers run. `onHosts` defines the same names. */
 const ON_ONE_MACHINE = `brokers=$(docker compose config --services | grep '^broker-' | sort)
@@ -25,9 +33,9 @@ compose() (
 # Unpacks the files on a host, in the directory where the command $2 ends.
 # The broker runs as the owner of its files, so root hands them to the image's user.
 send() {
-  tar -cf - ${FILES.compose} broker "hosts/$1.env" > "$scratch/files" && ssh "$1" "
+  tar -cf - ${FILES.compose} broker $gateway "hosts/$1.env" > "$scratch/files" && ssh "$1" "
     mkdir -p $directory/broker && $2 && tar -xof - &&
-    if [ \\$(id -u) = 0 ]; then chown -R ${IMAGE_USER} broker; fi &&
+    if [ \\$(id -u) = 0 ]; then chown -R ${IMAGE_USER} broker $gateway; fi &&
     { stat -c BROKER_UID=%u broker && cat hosts/$1.env; } > .env" < "$scratch/files" ||
     fail "Cannot copy the files to $1. To skip it, name the other hosts."
 }
@@ -40,7 +48,7 @@ copy() {
   next="$directory\\$(mkdir -p $directory.next 2> /dev/null || echo /).next"
   send "$1" "rm -rf $next && mkdir -p $next && real=\\$(cd $directory && pwd) && cd $next &&"'
     ls -A "$real/" | while read -r file; do ln -s "$real/$file" .; done &&
-    rm -f .env broker ${FILES.compose} hosts && cp -Rp "$real/broker/." broker'
+    rm -f .env broker ${GATEWAY} ${FILES.compose} hosts && cp -Rp "$real/broker/." broker'
   (directory=$next && check "$1")
   send "$1" "rm -rf $next && cd $directory"
 }`;
@@ -92,6 +100,14 @@ recreate() {
   echo "$1: restarting"
   up "$1" --force-recreate
   await "$1"
+}
+
+# Starts the HTTP gateway beside each broker, or recreates it if ${FILES.compose} has changed.
+gateways() {
+  for broker in \${gateway:+$brokers}; do
+    compose "$broker" up -d --no-deps --wait "$gateway" < /dev/null ||
+      fail "The brokers are running, but $gateway did not start beside $broker. See there: docker compose logs $gateway"
+  done
 }
 
 password() {
@@ -170,6 +186,7 @@ case "$command/$#" in
     # Brokers need each other to become healthy, so start them all before waiting.
     for broker in $brokers; do up "$broker" --no-recreate; done
     for broker in $brokers; do await "$broker"; done
+    gateways
     ;;
   restart/*)
     for broker in $brokers; do
@@ -177,6 +194,7 @@ case "$command/$#" in
       recreate "$broker"
     done
     healthy "$broker"
+    gateways
     ;;
   stop/*) for broker in $brokers; do compose "$broker" stop "$(service "$broker")"; done ;;
   save-data/1) save_data "$1" ;;
@@ -218,6 +236,8 @@ cd "$(dirname "$0")"
 wait=\${WAIT_SECONDS:-300}
 # Where a broker's container finds the cluster. One address that answers is enough.
 addresses='${addresses.join(",")}'
+# The service and the folder of the HTTP gateway, if there is one.
+gateway=$([ -d ${GATEWAY} ] && sed -n 's/^ *\\(${GATEWAY}\\):.*/\\1/p' ${FILES.compose} | head -n 1 || true)
 
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT

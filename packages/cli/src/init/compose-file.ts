@@ -4,6 +4,7 @@ import {
   type Deployment,
   EXTERNAL_PORTS,
   FILES,
+  GATEWAY,
   mounted,
   type OneMachine,
   PORTS,
@@ -15,20 +16,24 @@ import {
 const AFTER_A_CHANGE = `# After a change, run: ./cluster.sh restart
 # The brokers' settings are in ${FILES.settings}.`;
 
-/** What a broker's service has in either kind of deployment. */
-const BROKER = `command: [broker, --config, ${mounted(FILES.settings)}]
-restart: unless-stopped
+const CONTAINER = `restart: unless-stopped
 stop_grace_period: 30s
 init: true
 read_only: true
 tmpfs: [/tmp]
 cap_drop: [ALL]
-security_opt: ["no-new-privileges:true"]
+security_opt: ["no-new-privileges:true"]`;
+
+const LOGGING = `logging:
+  driver: json-file
+  options: { max-size: 20m, max-file: "5" }`;
+
+/** What a broker's service has in either kind of deployment. */
+const BROKER = `command: [broker, --config, ${mounted(FILES.settings)}]
+${CONTAINER}
 # The broker sizes its caches to fit this limit.
 mem_limit: 1g
-logging:
-  driver: json-file
-  options: { max-size: 20m, max-file: "5" }
+${LOGGING}
 # Passes once the broker has caught up, so that it is safe to restart the next one.
 healthcheck:
   # Images before 0.7.0 have only health.mjs.
@@ -75,14 +80,48 @@ export function projectNameOf(text: string): string | undefined {
   return /^name: ["']?([\w-]+)(?:["']|-\$|$)/m.exec(text)?.[1];
 }
 
-function forEachHost({ name, image }: SeveralHosts): string {
+/** Where a gateway runs: on each host, or on one machine as the user `uid`. */
+export type GatewayPlace =
+  | { readonly hosts: readonly string[] }
+  | { readonly address: string; readonly uid: number };
+
+/** The gateway's entry below `services`. It refers to the brokers' image by the anchor `image`. */
+export function gatewayService(place: GatewayPlace): string {
+  const isOnHosts = "hosts" in place;
+  const hosts = isOnHosts ? place.hosts : SERVICES;
+  const brokers = hosts.map((host) => `${bracketed(host)}:${PORTS.client}`).join(",");
+  const network = isOnHosts
+    ? "network_mode: host"
+    : `ports: ["${bracketed(listenAddress(place.address))}:${PORTS.gateway}:${PORTS.gateway}"]`;
+  return `  # The HTTP API. Each request brings its own token, so the gateway has no user.
+  ${GATEWAY}:
+    image: *image
+    user: "${isOnHosts ? "${BROKER_UID}" : place.uid}:0" # the owner of ${GATEWAY}/
+    ${network}
+    volumes: ["./${GATEWAY}:${mounted(GATEWAY)}:ro,z"]
+    command:
+      - http
+      - --host
+      - ${isOnHosts ? "${LISTEN_ADDRESS}" : "0.0.0.0"}
+      - --listen-cert=${mounted(FILES.gatewayCertificate)}
+      - --listen-key=${mounted(FILES.gatewayKey)}
+      - --brokers=${brokers}
+      - --tls-ca=${mounted(FILES.gatewayTrusted)}
+      - --memory=256MiB
+    mem_limit: 512m # twice --memory
+${indented(CONTAINER, 4)}
+${indented(LOGGING, 4)}
+`;
+}
+
+function forEachHost({ name, image, hosts, hasGateway }: SeveralHosts): string {
   return `# One broker. Every host runs this file, with its own file of hosts/ as .env.
 ${AFTER_A_CHANGE}
 name: "${name}-\${BROKER_ID:?this file runs on the hosts, so use ./cluster.sh}"
 
 services:
   broker:
-    image: ${JSON.stringify(image)}
+    image: ${hasGateway ? "&image " : ""}${JSON.stringify(image)}
     # The owner of broker/, who alone can read the key.
     user: "\${BROKER_UID:?set it in .env to the id of the user who owns broker/}:0"
     # The host's firewall applies to the ports, and the broker sees its clients' addresses.
@@ -103,14 +142,14 @@ services:
       STRATALOG_LISTENERS_PEER_HOST: \${LISTEN_ADDRESS}
       STRATALOG_LISTENERS_HTTP_HOST: \${LISTEN_ADDRESS}
 ${indented(BROKER, 4)}
-
+${hasGateway ? `\n${gatewayService({ hosts })}` : ""}
 volumes:
   data:
 `;
 }
 
 function forOneMachine(deployment: OneMachine): string {
-  const { name, image, owners } = deployment;
+  const { name, image, address, owners, hasGateway } = deployment;
   return `# Three brokers on this machine. Start them with: docker compose up -d --wait
 ${AFTER_A_CHANGE}
 # \`docker compose up\` would apply a change by stopping all brokers at once.
@@ -124,7 +163,7 @@ ${indented(BROKER, 2)}
 
 services:
 ${SERVICES.map((_, index) => brokerService(deployment, index)).join("\n")}
-
+${hasGateway ? `\n${gatewayService({ address, uid: owners.broker.uid })}` : ""}
   # An application, which can have any user id. To make it wait for \`apply\`, delete that service's
   # line \`profiles\`, and add: depends_on: { apply: { condition: service_completed_successfully } }
   # shop:

@@ -2,11 +2,12 @@ import { randomBytes } from "node:crypto";
 import { verifiersOf } from "@stratalog/access/scram-client";
 import { CodedError, machineClock } from "@stratalog/base";
 import { readSecret } from "../shared/secret-input.ts";
-import { createCa, issueBrokerCertificate, type KeyPair } from "./certificates.ts";
+import { createCa, issueCertificate, type KeyPair } from "./certificates.ts";
 import { clusterScript } from "./cluster-script.ts";
 import { composeFile, hostFile } from "./compose-file.ts";
 import { ADMINISTRATOR, type Deployment, FILES, mayHaveOldImage, peerHosts } from "./deployment.ts";
 import { type DeploymentDirectory, type DeploymentFile, MODE } from "./deployment-directory.ts";
+import { newGatewayFiles } from "./gateway-files.ts";
 import { settingsFile } from "./settings-file.ts";
 
 /**
@@ -61,6 +62,7 @@ export async function addCa(directory: DeploymentDirectory): Promise<void> {
     throw new CodedError("INVALID_CONFIG", message);
   }
   const ofClients = (await directory.read(FILES.caCertificate)) ?? trusted;
+  const ofGateway = await directory.read(FILES.gatewayTrusted);
   const nowMs = machineClock.wallMs();
   // Some clients find a CA by its name alone, so the new one needs another name.
   const ca = await createCa(new Date(nowMs).toISOString(), nowMs);
@@ -69,6 +71,9 @@ export async function addCa(directory: DeploymentDirectory): Promise<void> {
     open("ca/.gitignore", `${IGNORED.ca}\n`),
     open(FILES.trusted, `${trusted.trimEnd()}\n${ca.certificate}`),
     open(FILES.caCertificate, `${ofClients.trimEnd()}\n${ca.certificate}`),
+    ...(ofGateway === undefined
+      ? []
+      : [open(FILES.gatewayTrusted, `${ofGateway.trimEnd()}\n${ca.certificate}`)]),
     secret(FILES.caKey, ca.key),
   ]);
 }
@@ -93,7 +98,8 @@ async function certificateFiles(
     secret(FILES.caKey, ca.key),
     open(FILES.caCertificate, ca.certificate),
     open(FILES.trusted, ca.certificate),
-    ...brokerKeyFiles(await issueBrokerCertificate(ca, [...new Set(names)], nowMs)),
+    ...brokerKeyFiles(await issueCertificate(ca, "broker", [...new Set(names)], nowMs)),
+    ...(deployment.hasGateway ? await newGatewayFiles(ca, ca.certificate, names) : []),
   ];
 }
 

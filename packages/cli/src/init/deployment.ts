@@ -9,6 +9,8 @@ interface Common {
   readonly image: string;
   /** The brokers' `remote.storage.*` settings; empty without a backup. */
   readonly backup: Readonly<Record<string, string | boolean>>;
+  /** Whether an HTTP gateway runs beside the brokers. */
+  readonly hasGateway: boolean;
 }
 
 /** Three brokers in one Compose project. */
@@ -31,6 +33,9 @@ export interface SeveralHosts extends Common {
   readonly hosts: readonly string[];
 }
 
+/** The name of the HTTP gateway's service, and of the folder that it mounts. */
+export const GATEWAY = "http-gateway";
+
 /** The files of a deployment. Only `broker/` is mounted into the brokers. */
 export const FILES = {
   compose: "compose.yaml",
@@ -46,15 +51,18 @@ export const FILES = {
   key: "broker/tls.key",
   admin: "broker/admin.json",
   backupKeys: "broker/s3-keys",
+  gatewayTrusted: `${GATEWAY}/ca.crt`,
+  gatewayCertificate: `${GATEWAY}/tls.crt`,
+  gatewayKey: `${GATEWAY}/tls.key`,
 } as const;
 
-/** Where a file of `broker/` is in a broker's container. */
+/** Where a file of `broker/` or of the gateway's folder is in its container. */
 export function mounted(path: string): string {
-  return path.replace(/^broker/, "/etc/stratalog");
+  return path.replace(/^[^/]+/, "/etc/stratalog");
 }
 
 /** On one machine, each further broker publishes the next higher port. */
-export const PORTS = { client: 9095, kafka: 9092, peer: 9093, http: 9644 } as const;
+export const PORTS = { client: 9095, kafka: 9092, peer: 9093, http: 9644, gateway: 9640 } as const;
 
 /** On one machine, the containers' ports behind the published ones. */
 export const EXTERNAL_PORTS = { client: 19_095, kafka: 19_092 } as const;
@@ -63,6 +71,9 @@ export const ADMINISTRATOR = "admin";
 
 /** The common name of the brokers' certificate, which alone opens the peer port. */
 export const BROKER_NAME = "stratalog-broker";
+
+/** The common name of the gateway's certificate. */
+export const GATEWAY_NAME = "stratalog-http-gateway";
 
 /** The user id of the image. */
 export const IMAGE_USER = 10_001;
@@ -87,6 +98,11 @@ export function publicAddresses(deployment: Deployment, port: number): readonly 
  * or a team's own `2.1` does not rule that out.
  */
 export function mayHaveOldImage({ image }: Deployment): boolean {
-  const minorVersion = /:v?0\.(\d+)[^/]*$/.exec(image)?.[1];
-  return minorVersion === undefined || Number(minorVersion) < 7;
+  return (minorVersionOf(image) ?? 0) < 7;
+}
+
+/** The 8 of a tag such as 0.8.1; undefined if the tag names no release. */
+export function minorVersionOf(image: string): number | undefined {
+  const digits = /:v?0\.(\d+)[^/]*$/.exec(image)?.[1];
+  return digits === undefined ? undefined : Number(digits);
 }

@@ -48,17 +48,18 @@ export function addInitCommand(program: Command, context: CliContext): void {
       projectName,
     )
     .option("--image <image>", `the container image (default: ${defaultImage})`, imageName)
+    .option("--http", "also serve the HTTP API, with TLS, on port 9640")
     .option(
       "--cert-name <list>",
       "more names for the brokers' certificate, such as a load balancer's, separated by commas",
       hostList,
     )
-    .option("--renew", "replace the brokers' certificate and key, keeping the CA")
+    .option("--renew", "replace the certificates and keys of brokers and gateway, keeping the CA")
     .addOption(
       new Option(
         "--new-ca",
         "create a CA in place of one whose key is lost, and trust both",
-      ).conflicts(["renew", "hosts", "address", "certName"]),
+      ).conflicts(["renew", "hosts", "address", "certName", "http"]),
     )
     .optionsGroup("Backup:")
     .option("--backup <url>", "back up continuously to this bucket: s3://bucket/prefix")

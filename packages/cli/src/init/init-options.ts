@@ -4,6 +4,7 @@ export interface InitComposeOptions {
   readonly address?: string;
   readonly name?: string;
   readonly image?: string;
+  readonly http?: boolean;
   readonly certName?: readonly string[];
   readonly renew?: boolean;
   readonly newCa?: boolean;

@@ -1,5 +1,6 @@
 import { basename, join, resolve } from "node:path";
 import { CodedError, messageOf } from "@stratalog/base";
+import { bracketed } from "../cluster/host-address.ts";
 import { settingsYaml } from "../output/settings-yaml.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import type { Output } from "../output/output.ts";
@@ -13,8 +14,10 @@ import {
   ADMINISTRATOR,
   type Deployment,
   FILES,
+  GATEWAY,
   IMAGE_USER,
   mayHaveOldImage,
+  minorVersionOf,
   PORTS,
   publicAddresses,
 } from "./deployment.ts";
@@ -58,8 +61,12 @@ async function create(
     );
   }
   checkHosts(hosts ?? []);
+  const hasGateway = options.http === true;
+  if (hasGateway && (minorVersionOf(image) ?? Infinity) < 9) {
+    throw refusal(`--http needs an image of 0.9.0 or later, and not ${image}`);
+  }
   const name = options.name ?? nameOf(directory.path);
-  const common = { name, image, backup: await backupSettings(options) };
+  const common = { name, image, hasGateway, backup: await backupSettings(options) };
   const keys = await backupKeys(options.backupKeysFile);
   await checkNameIsFree(name, directory);
 
@@ -69,6 +76,7 @@ async function create(
     // Brokers run as the owner of their files, and should not run as root.
     broker: await directory.makePrivateFolder("broker", hosts === undefined ? IMAGE_USER : 0),
   };
+  if (hasGateway) await directory.makePrivateFolder(GATEWAY, owners.broker.uid);
   const deployment: Deployment =
     hosts === undefined
       ? { ...common, kind: "machine", address, owners }
@@ -77,6 +85,10 @@ async function create(
   const kept = await createDeployment(directory, deployment, { names, backupKeys: keys });
   const where = hosts === undefined ? "three brokers on this machine" : hosts.join(", ");
   output.line(`wrote a deployment for ${where} to ${directory.path}`);
+  if (hasGateway) {
+    const urls = (hosts ?? [address]).map((host) => `https://${bracketed(host)}:${PORTS.gateway}`);
+    output.line(`HTTP API: ${urls.join(", ")}`);
+  }
   if (kept.length > 0) output.note(`These files were there, and are unchanged: ${kept.join(", ")}`);
   if (mayHaveOldImage(deployment)) {
     output.note(

@@ -1,15 +1,19 @@
 import { CodedError, machineClock } from "@stratalog/base";
 import { isLocalOnly } from "../cluster/host-address.ts";
 import type { Output } from "../output/output.ts";
-import { isSignedBy, issueBrokerCertificate, namesOf } from "./certificates.ts";
+import { isSignedBy, issueCertificate, namesOf } from "./certificates.ts";
 import { clusterScript } from "./cluster-script.ts";
-import { brokerIdOf, hostFile, projectNameOf } from "./compose-file.ts";
+import { brokerIdOf, gatewayService, hostFile, projectNameOf } from "./compose-file.ts";
 import { addCa, brokerKeyFiles, readCa } from "./create-deployment.ts";
-import { FILES } from "./deployment.ts";
+import { FILES, GATEWAY } from "./deployment.ts";
 import { type DeploymentDirectory, MODE } from "./deployment-directory.ts";
+import { gatewayKeyFiles, hasOwnGatewayCertificate, newGatewayFiles } from "./gateway-files.ts";
 import type { InitComposeOptions } from "./init-options.ts";
 
-/** Adds hosts, a CA or a missing script, and issues a certificate on request or for a new name. */
+/**
+ * Adds hosts, a gateway, a CA or a missing script, and issues certificates on request or for a new
+ * name.
+ */
 export async function updateDeployment(
   directory: DeploymentDirectory,
   options: InitComposeOptions,
@@ -48,10 +52,13 @@ export async function updateDeployment(
   for (const [index, host] of added.entries()) {
     output.line(`added ${host} as broker ${firstId + index}`);
   }
+  const hosts = [...ids].toSorted(([, a], [, b]) => a - b).map(([host]) => host);
+  const addsGateway =
+    options.http === true && (await addGateway(directory, [...hosts, ...added], output));
   if (added.length > 0) output.note(`To start, run: ./cluster.sh start ${added.join(" ")}`);
   else if (isAsked && ids.size > 0) output.note("To send it to the hosts, run: ./cluster.sh copy");
   else if (isAsked) output.note("Running brokers load it within seconds, without a restart.");
-  else if (!hasNewScript) {
+  else if (!hasNewScript && !addsGateway) {
     output.line(`${directory.path} has a deployment already; nothing was changed`);
   }
 }
@@ -69,25 +76,63 @@ async function addMissingScript(
   return true;
 }
 
+/**
+ * Writes the gateway's missing files, and prints the service that compose.yaml lacks, because a
+ * second run edits no file. Resolves to whether anything was missing.
+ */
+async function addGateway(
+  directory: DeploymentDirectory,
+  hosts: readonly string[],
+  output: Output,
+): Promise<boolean> {
+  const textOf = async (path: string) => (await directory.read(path)) ?? "";
+  const lacksFiles = (await directory.read(FILES.gatewayCertificate)) === undefined;
+  const ca = lacksFiles ? await readCa(directory) : undefined;
+  const brokers = await directory.makePrivateFolder("broker");
+  const { uid } = await directory.makePrivateFolder(GATEWAY, brokers.uid);
+  if (ca !== undefined) {
+    const names = namesOf(await textOf(FILES.certificate));
+    await directory.write(await newGatewayFiles(ca, await textOf(FILES.trusted), names));
+    output.line(`wrote ${GATEWAY}/`);
+  }
+  const compose = await textOf(FILES.compose);
+  if (new RegExp(`^ +${GATEWAY}:`, "m").test(compose)) return lacksFiles;
+  const address = /^machine: ["']?([^"'\s]+)/m.exec(await textOf(FILES.settings))?.[1];
+  const place = hosts.length > 0 ? { hosts } : { address: address ?? "127.0.0.1", uid };
+  const steps = [
+    `warning: --http does not change the existing ${FILES.compose}. Add this to its services:`,
+    gatewayService(place),
+    ...(compose.includes("&image")
+      ? []
+      : ["Write `&image` after `image:` in the broker's service."]),
+    ...((await textOf(FILES.script)).includes(GATEWAY)
+      ? []
+      : [`Delete ${FILES.script}, and run this command again to get one that starts the gateway.`]),
+    `With an image of 0.9.0 or later, then run: ./${FILES.script} start`,
+  ];
+  output.note(steps.join("\n"));
+  return true;
+}
+
 async function reissue(
   directory: DeploymentDirectory,
   names: readonly string[],
   output: Output,
 ): Promise<void> {
-  const issued = await issueBrokerCertificate(
-    await readCa(directory),
-    names,
-    machineClock.wallMs(),
-  );
+  const ca = await readCa(directory);
+  const issued = await issueCertificate(ca, "broker", names, machineClock.wallMs());
   if (!isSignedBy(issued.certificate, (await directory.read(FILES.trusted)) ?? "")) {
     throw refusal(
       `the brokers would refuse each other's new certificate, because ${FILES.trusted} lacks ` +
         `the CA of ${FILES.caKey}`,
     );
   }
-  await directory.write(brokerKeyFiles(issued));
+  const hasGateway = await hasOwnGatewayCertificate(directory);
+  const ofGateway = hasGateway ? await gatewayKeyFiles(ca, names) : [];
+  await directory.write([...brokerKeyFiles(issued), ...ofGateway]);
   const date = issued.expires.toISOString().slice(0, "YYYY-MM-DD".length);
   output.line(`issued a certificate for ${names.join(", ")}, valid until ${date}`);
+  if (hasGateway) output.line(`issued one for ${GATEWAY} too`);
   if (issued.endsWithCa) output.note("warning: the CA expires on that day too, so replace it");
 }
 
