@@ -44,6 +44,17 @@ kafka:
   # Opens the ports for Kafka clients.
   enabled: true
 
+# Gateways that serve the HTTP API, behind the Service NAME-http on port 9640.
+http:
+  enabled: false
+  replicas: 2
+  # The memory for requests in each pod. The pod's limit is twice as much.
+  memoryMiB: 256
+  # With tls.enabled, a Secret with the gateways' tls.crt and tls.key. Defaults to NAME-http-tls.
+  tlsSecretName: ""
+  # The names, besides the Service's, under which a cluster without access control is served.
+  allowHosts: []
+
 # Access from outside of Kubernetes, through the one Service NAME-shared in front of all brokers.
 # It turns relaying on, and serves the SDK and strata from 0.6.0 on, and plain gRPC clients.
 sharedService:

@@ -45,6 +45,21 @@
 {{- toJson $service -}}
 {{- end }}
 
+{{/* The values of the HTTP gateway, with the name of its objects, as a JSON object. Empty if it is off. */}}
+{{- define "stratalog.http" -}}
+{{- $http := dict -}}
+{{- if (.Values.http | default dict).enabled -}}
+  {{- $name := print (include "stratalog.name" .) "-http" -}}
+  {{- if and .Values.http.tlsSecretName (not .Values.tls.enabled) -}}
+    {{- fail "http.tlsSecretName needs tls.enabled" -}}
+  {{- end -}}
+  {{- /* With --reuse-values, a release of an earlier chart has none of the defaults in values.yaml. */ -}}
+  {{- $defaults := dict "name" $name "replicas" 2 "memoryMiB" 256 "tlsSecretName" (print $name "-tls") "allowHosts" list -}}
+  {{- $http = merge (deepCopy .Values.http) $defaults -}}
+{{- end -}}
+{{- toJson $http -}}
+{{- end }}
+
 {{/* The settings that follow from the values. Those that differ between pods are variables of the StatefulSet. */}}
 {{- define "stratalog.ownSettings" -}}
 {{- $host := include "stratalog.host" . -}}

@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -6,6 +6,7 @@ import { parse } from "yaml";
 import { repositoryRoot } from "../../kit/skips.ts";
 import { ApiServer, RELEASE } from "../../kit/outside/kubernetes/api-server.ts";
 import { canRunKubernetes, CHART, Programs } from "../../kit/outside/kubernetes/programs.ts";
+import { startStrata } from "../../kit/strata/strata-process.ts";
 import { IMAGE, type Manifest, Rendered, VALUES } from "./rendered.ts";
 import { issueCertificate } from "../../kit/outside/kubernetes/secrets.ts";
 
@@ -110,6 +111,66 @@ describe.skipIf(!canRunKubernetes("the Helm chart"))("the Helm chart", () => {
     );
   });
 
+  it("adds a gateway without the brokers' credentials, and restarts no broker for it", async () => {
+    const rendered = await render(VALUES.everything);
+    const without = await render({ ...VALUES.everything, http: null });
+    expect(() => without.one("Deployment")).toThrow("there is no Deployment");
+    expect(rendered.one("StatefulSet")).toEqual(without.one("StatefulSet"));
+    const { replicas, template } = rendered.one("Deployment").spec;
+    const probe = { httpGet: { path: "/healthz", scheme: "HTTPS" } };
+    expect([replicas, template.spec]).toMatchObject([
+      3,
+      {
+        containers: [
+          {
+            args: expect.arrayContaining([
+              "--memory=512MiB",
+              "--allow-host=api.example.com",
+              "--tls-cert=/etc/stratalog/tls/tls.crt",
+            ]),
+            resources: { limits: { memory: "1024Mi" } },
+            livenessProbe: probe,
+            readinessProbe: probe,
+          },
+        ],
+        volumes: [
+          { secret: { secretName: "own-http" } },
+          { secret: { secretName: "own-tls", items: [{ key: "ca.crt" }] } },
+        ],
+      },
+    ]);
+    expect(template.spec).not.toHaveProperty("serviceAccountName");
+    expect(template.spec.containers[0]).not.toHaveProperty("env");
+    const selector = { "app.kubernetes.io/component": "http-gateway" };
+    expect(template.metadata).toMatchObject({ labels: selector });
+    expect(rendered.one("Service", `${RELEASE}-http`).spec).toMatchObject({ selector });
+  });
+
+  it("needs no defaults for the gateway either", async () => {
+    const none = { replicas: null, memoryMiB: null, tlsSecretName: null, allowHosts: null };
+    expect((await render({ http: { ...none, enabled: true } })).objects).toEqual(
+      (await render({ http: { enabled: true } })).objects,
+    );
+  });
+
+  it.each([true, false])("gives the gateway valid arguments with TLS %s", async (enabled) => {
+    const rendered = await render({ http: { enabled: true }, tls: { enabled } });
+    const folder = await mkdtemp(join(programs.directory, "gateway-"));
+    for (const [name, text] of Object.entries(await issueCertificate(programs, ["127.0.0.1"]))) {
+      await writeFile(join(folder, name), text);
+    }
+    const { args = [] } = rendered.one("Deployment").spec.template.spec.containers[0] ?? {};
+    const gateway = startStrata([
+      ...args.map((each) => each.replace(/\/etc\/stratalog\/\w+/, folder)),
+      "--host=127.0.0.1",
+      "--port=0",
+      "--brokers=127.0.0.1:1",
+    ]);
+    await gateway.says(`"url":"${enabled ? "https" : "http"}:`);
+    gateway.child.kill("SIGTERM");
+    expect((await gateway.finished).code).toBe(0);
+  });
+
   it("passes settings on as they are given", async () => {
     const config = { ...VALUES.everything.config, "listeners.client.host": "::" };
     expect((await render({ config })).settings).toMatchObject(config);
@@ -133,6 +194,8 @@ describe.skipIf(!canRunKubernetes("the Helm chart"))("the Helm chart", () => {
       { sharedService: { enabled: true }, config: { "listeners.client.relay": false } },
       "config cannot have listeners.client.relay",
     ],
+    [{ http: { memoryMiB: 16 } }, "/http/memoryMiB"],
+    [{ http: { enabled: true, tlsSecretName: "a" }, tls: { enabled: false } }, "needs tls.enabled"],
     [{ archive: { default: true } }, "need archive.url"],
     [{ restore: { clusterId: "a" } }, "needs archive.url"],
     [{ restore: { args: ["--allow-gaps"] } }, "needs restore.clusterId"],
@@ -172,7 +235,8 @@ describe.skipIf(!canRunKubernetes("the Helm chart"))("the Helm chart", () => {
           ["create", "--dry-run=server", "-f", "-"],
           JSON.stringify(rendered.one("Job")),
         );
-        for (const kind of ["StatefulSet", "Job"]) await admit(rendered.one(kind).spec.template);
+        const kinds = ["StatefulSet", "Job", ...("http" in values ? ["Deployment"] : [])];
+        for (const kind of kinds) await admit(rendered.one(kind).spec.template);
         await uninstall();
       },
     );

@@ -18,6 +18,7 @@ export const VALUES = {
     tls: { enabled: false },
     admin: { enabled: false },
     kafka: { enabled: false },
+    http: { enabled: true },
     serviceMonitor: { enabled: true },
   },
   "passwords without TLS": { ...IMAGE, tls: { enabled: false } },
@@ -29,6 +30,13 @@ export const VALUES = {
     storage: { size: "1Ti", className: "fast" },
     tls: { secretName: "own-tls", clientAuth: "required" },
     admin: { name: "ops", secretName: "own-admin" },
+    http: {
+      enabled: true,
+      replicas: 3,
+      memoryMiB: 512,
+      tlsSecretName: "own-http",
+      allowHosts: ["api.example.com"],
+    },
     sharedService: {
       enabled: true,
       port: 443,
