@@ -9,6 +9,9 @@
 #   SDK and strata   broker-1:9095,broker-2:9095,broker-3:9095
 #   Kafka clients    broker-1:9092
 #
+# With `--profile http` after `docker compose`, a gateway serves the HTTP API too: at
+# http://127.0.0.1:9640 from the host, and at http://http-gateway:9640 from a container.
+#
 # Nothing is encrypted, so the ports are published on 127.0.0.1 only. cluster/compose.tls.yml adds TLS.
 x-environment: &environment
   # Lets strata find the cluster: docker compose exec broker-1 strata cluster status
@@ -105,6 +108,18 @@ services:
       - "127.0.0.1:${STRATALOG_KAFKA_PORT_3:-9112}:9097"
       - "127.0.0.1:${STRATALOG_HTTP_PORT_3:-9674}:9644"
     volumes: ["broker-3:/var/lib/stratalog"]
+  http-gateway:
+    <<: *broker
+    profiles: [http]
+    pull_policy: never
+    # Without access control, the gateway answers only under loopback's names and this one.
+    command: http --host 0.0.0.0 --allow-host http-gateway --insecure --auth-insecure
+    environment:
+      STRATALOG_BROKERS: broker-1:9095,broker-2:9095,broker-3:9095
+    healthcheck:
+      test: /app/health.sh /healthz
+    ports:
+      - "127.0.0.1:${STRATALOG_GATEWAY_PORT:-9640}:9640"
 
 volumes:
   broker-1:

@@ -40,7 +40,7 @@ x-tls: &tls
     STRATALOG_TLS_CA: /certs/ca.crt
     STRATALOG_TLS_CERT: /certs/client.crt
     STRATALOG_TLS_KEY: /certs/client.key
-  volumes:
+  volumes: &certificates
     # The whole directory, so that brokers see a renewal. It is not read-only, because Docker must
     # create an empty ca.key to mount over if there is none.
     - ${STRATALOG_CERTS:-./cluster/certs}:/certs
@@ -51,3 +51,10 @@ services:
   broker-1: *tls
   broker-2: *tls
   broker-3: *tls
+  # It has a client certificate, so every request needs a token.
+  http-gateway:
+    command: >-
+      http --host 0.0.0.0 --allow-host http-gateway
+      --listen-cert /certs/broker.crt --listen-key /certs/broker.key
+      --tls-ca /certs/ca.crt --tls-cert /certs/client.crt --tls-key /certs/client.key
+    volumes: *certificates

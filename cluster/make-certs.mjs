@@ -25,7 +25,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
 
-const HOSTS = ["localhost", "127.0.0.1", "::1", "broker-1", "broker-2", "broker-3"];
+const HOSTS = ["localhost", "127.0.0.1", "::1", "broker-1", "broker-2", "broker-3", "http-gateway"];
 const BROKER_NAME = "stratalog-broker";
 const CURVE = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"];
 

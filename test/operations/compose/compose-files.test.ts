@@ -75,11 +75,19 @@ describe.each([
       expect(services[name]?.healthcheck?.test).toContain("/readyz?replicas=caught-up");
   });
 
+  it("has a gateway only on request, which answers under its service's name", () => {
+    const { profiles, command, image, healthcheck } = services["http-gateway"] ?? {};
+    expect([profiles, image]).toEqual([["http"], services["broker-1"]?.image]);
+    expect(command).toContain("--allow-host http-gateway");
+    expect(command).toContain(certFile === undefined ? "--insecure" : `--listen-cert ${certFile}`);
+    expect(healthcheck?.test).toContain("/healthz");
+  });
+
   it("publishes nothing beyond 127.0.0.1 of the host", () => {
     const published = Object.values(services).flatMap(({ ports = [] }) => ports);
-    expect(published).toHaveLength(11);
+    expect(published).toHaveLength(12);
     for (const port of published)
-      expect(port).toMatch(/^127\.0\.0\.1:\d+:(?:9096|9097|9644|9090|3000)$/);
+      expect(port).toMatch(/^127\.0\.0\.1:\d+:(?:9096|9097|9640|9644|9090|3000)$/);
   });
 
   it("mounts files that are there", () => {
@@ -97,7 +105,7 @@ it("no container that has the certificates sees the CA's key", () => {
   const mounts = Object.values(composeServices(...TLS))
     .map(({ volumes = [] }) => volumes)
     .filter((volumes) => volumes.some((mount) => mount.startsWith("./cluster/certs:")));
-  expect(mounts).toHaveLength(4);
+  expect(mounts).toHaveLength(5);
   for (const volumes of mounts) expect(volumes).toContain("/dev/null:/certs/ca.key:ro");
 });
 

@@ -177,6 +177,39 @@ describe.skipIf(!hasEngine)("docker-compose.yml", () => {
   );
 });
 
+describe.skipIf(!hasEngine)("the profile http", () => {
+  it(
+    "adds a healthy gateway for the host and for containers",
+    async () => {
+      await prepare();
+      const names = ["KAFKA", "HTTP"].flatMap((name) =>
+        [1, 2, 3].map((id) => `${name}_PORT_${id}`),
+      );
+      const [port, ...others] = await freePorts(1 + names.length);
+      const cluster = new ComposeCluster(engine!, {
+        project: "stratalog-test-http",
+        environment: {
+          ...environment,
+          ...Object.fromEntries(names.map((name, at) => [`STRATALOG_${name}`, `${others[at]}`])),
+          STRATALOG_GATEWAY_PORT: `${port}`,
+          COMPOSE_PROFILES: "http",
+        },
+      });
+      onTestFinished(() => cluster.down(), MINUTES_MS);
+      await cluster.up(buildFlag);
+      await cluster.healthy(["http-gateway"]);
+      await using client = connect({ brokers });
+      await client.admin().createTopic({ name: TOPIC });
+      const path = `/v1/topics/${TOPIC}/records`;
+      const sent = await fetch(`http://127.0.0.1:${port}${path}`, { method: "POST", body: "paid" });
+      expect(sent.status).toBe(200);
+      const read = `fetch("http://http-gateway:9640${path}").then((it) => it.text()).then(console.log)`;
+      expect(await cluster.compose("exec", "-T", "broker-1", "node", "-e", read)).toContain("paid");
+    },
+    20 * MINUTES_MS,
+  );
+});
+
 describe.skipIf(!hasEngine || !canMakeCertificates("compose over TLS"))(
   "cluster/compose.tls.yml",
   () => {
