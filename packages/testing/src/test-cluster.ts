@@ -281,10 +281,7 @@ export class TestCluster implements AsyncDisposable {
 }
 
 /** A test cluster that was started with `http: true`. */
-export interface HttpTestCluster extends TestCluster {
-  /** The address of the HTTP gateway, such as "http://127.0.0.1:40123". */
-  readonly httpUrl: string;
-}
+export type HttpTestCluster = TestCluster & { readonly httpUrl: string };
 
 async function stop({ broker, run }: RunningBroker): Promise<void> {
   await broker.stop();

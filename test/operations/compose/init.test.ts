@@ -355,9 +355,9 @@ describe("--http", () => {
       keyUsage: ["1.3.6.1.5.5.7.3.1"],
     });
 
-    const args = [...(gateway?.command ?? [])].map((each) =>
-      each.replace("/etc/stratalog", at(GATEWAY)),
-    );
+    const args = [gateway?.command ?? []]
+      .flat()
+      .map((each) => each.replace("/etc/stratalog", at(GATEWAY)));
     const local = ["--host=127.0.0.1", "--port=0", "--brokers=127.0.0.1:1"];
     const running = startStrata([...args, ...local]);
     onTestFinished(async () => {

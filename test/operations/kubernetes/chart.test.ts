@@ -159,7 +159,7 @@ describe.skipIf(!canRunKubernetes("the Helm chart"))("the Helm chart", () => {
     for (const [name, text] of Object.entries(await issueCertificate(programs, ["127.0.0.1"]))) {
       await writeFile(join(folder, name), text);
     }
-    const { args = [] } = rendered.one("Deployment").spec.template.spec.containers[0] ?? {};
+    const { args } = rendered.one("Deployment").spec.template.spec.containers[0]!;
     const gateway = startStrata([
       ...args.map((each) => each.replace(/\/etc\/stratalog\/\w+/, folder)),
       "--host=127.0.0.1",

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { machineClock, machineTimers } from "@stratalog/base";
-import { loadBrokerConfig } from "@stratalog/broker";
+import { type BrokerConfig, loadBrokerConfig } from "@stratalog/broker";
 import type { HttpGateway } from "@stratalog/http-api";
 import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
@@ -9,7 +9,7 @@ import type { Output } from "../output/output.ts";
 import { STRATA } from "../output/strata-command.ts";
 import { formatTable } from "../output/table.ts";
 import { brokerCommandLine } from "../dev-cluster/broker-command-line.ts";
-import { describeEnd } from "../dev-cluster/broker-process.ts";
+import { describeEnd, type ProcessEnd } from "../dev-cluster/broker-process.ts";
 import { chosenPorts } from "../dev-cluster/chosen-ports.ts";
 import { prepareApply } from "./dev-apply.ts";
 import { archiveFlags, createArchiveDirectory } from "./dev-archive.ts";
@@ -44,17 +44,13 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
     return options.exit === true ? EXIT.error : applied;
   }
   const settings = [...archiveFlags(options), ...options.set];
-  // Validates the input before the cluster starts, with the listeners that its brokers will have.
-  const flags = ["node.id=1", `data.dir=${options.data}`, "listeners.kafka.port=0", ...settings];
-  const { webConsole, warnings, listeners } = loadBrokerConfig({ flags });
-  for (const warning of warnings) output.note(warning);
+  const { webConsole, listeners } = checkSettings(options.data, settings, output);
   const tour = options.tour === true ? await import("../tour/run-tour.ts") : undefined;
   const history = await tour?.loadHistory(options.events);
   if (options.archive !== undefined) await createArchiveDirectory(options.archive);
   let isUp = false;
   const endWait = noteWait(output, { text }, machineTimers);
   const avoidsUsualPorts = !(await claimUsualPorts());
-  const loadGateway = () => import("./dev-gateway.ts");
   const cluster = await DevCluster.start({
     directory,
     brokerCount: options.brokers,
@@ -67,11 +63,7 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
     },
     onUnexpectedEnd: (id, end) => {
       // Until the cluster is up, `DevCluster.start` reports the failure by rejecting.
-      if (!isUp) return;
-      const path = directory.logPath(id);
-      output.note(`broker ${id} stopped unexpectedly${describeEnd(end)}; its log: ${path}`);
-      const command = brokerCommandLine(directory, id, settings);
-      output.note(`To start it again, in another terminal, in this directory:\n${command}`);
+      if (isUp) output.note(unexpectedEnd(directory, { id, end, settings }));
     },
     onDecommissioned: (id) =>
       output.note(`broker ${id} was decommissioned; ${directory.dataPath(id)} can be deleted`),
@@ -94,13 +86,8 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
     let exitCode = await apply(cluster.plan);
     if (exitCode !== EXIT.ok) return exitCode;
     if (tour !== undefined && history !== undefined) {
-      exitCode = await tour.runTour({
-        cluster,
-        history,
-        context,
-        startMs,
-        stays: options.exit !== true,
-      });
+      const stays = options.exit !== true;
+      exitCode = await tour.runTour({ cluster, history, context, startMs, stays });
     } else {
       output.note(`Cluster up over ${directory.path}`);
       output.note(planTable(cluster.plan, (id) => cluster.pidOf(id)));
@@ -114,6 +101,29 @@ export async function runDev(options: DevCommandOptions, context: CliContext): P
   } finally {
     await stopCluster(cluster, gateway, output);
   }
+}
+
+function loadGateway() {
+  return import("./dev-gateway.ts");
+}
+
+/** Validates the input before the cluster starts, with the listeners that its brokers will have. */
+function checkSettings(data: string, settings: readonly string[], output: Output): BrokerConfig {
+  const flags = ["node.id=1", `data.dir=${data}`, "listeners.kafka.port=0", ...settings];
+  const config = loadBrokerConfig({ flags });
+  for (const warning of config.warnings) output.note(warning);
+  return config;
+}
+
+function unexpectedEnd(
+  directory: DevDirectory,
+  { id, end, settings }: { id: number; end: ProcessEnd; settings: readonly string[] },
+): string {
+  return (
+    `broker ${id} stopped unexpectedly${describeEnd(end)}; its log: ${directory.logPath(id)}\n` +
+    "To start it again, in another terminal, in this directory:\n" +
+    brokerCommandLine(directory, id, settings)
+  );
 }
 
 function printRunning(
