@@ -1,11 +1,15 @@
-import { nearestName } from "@stratalog/base";
+import { nearestName, present } from "@stratalog/base";
 import type { z } from "zod";
 import { badRequest, quotedInput } from "./problem.ts";
 import { API_ROUTES, type RouteName } from "./routes.ts";
 
-const PATTERNS = Object.entries(API_ROUTES).map(([name, { method, path }]) => {
-  const source = path.replaceAll(".", String.raw`\.`).replaceAll(/\{(\w+)\}/g, "(?<$1>[^/]+)");
-  return { name: name as RouteName, method, pattern: new RegExp(`^${source}$`) };
+const IN_BRACES = /\{(\w+)\}/g;
+
+const PATTERNS = Object.entries(API_ROUTES).map(([name, { method, path, parameters }]) => {
+  const source = path.replaceAll(".", String.raw`\.`).replaceAll(IN_BRACES, "([^/]+)");
+  const inPath = Array.from(path.matchAll(IN_BRACES), ([, parameter = ""]) => parameter);
+  const inQuery = Object.keys(parameters.shape).filter((each) => !inPath.includes(each));
+  return { name: name as RouteName, method, pattern: new RegExp(`^${source}$`), inPath, inQuery };
 });
 
 /** The route of a request. Throws for a path or a method that has none. */
@@ -28,22 +32,23 @@ export function methodsOf(path: string): string {
 
 /** The checked parameters of a request, from its path and its query. */
 export function parametersOf(name: RouteName, path: string, query: string): unknown {
-  const inPath = PATTERNS.find((route) => route.name === name)?.pattern.exec(path)?.groups ?? {};
-  const schema: z.ZodObject = API_ROUTES[name].parameters;
+  const route = PATTERNS.find((each) => each.name === name);
+  const { pattern, inPath, inQuery } = present(route, "every route has a pattern");
+  const segments = pattern.exec(path) ?? [];
   const given: Record<string, string> = {};
-  for (const parameter in inPath) given[parameter] = decoded(inPath[parameter] ?? "");
+  for (const [at, parameter] of inPath.entries())
+    given[parameter] = decoded(segments[at + 1] ?? "");
   for (const pair of query.split("&")) {
     if (pair === "") continue;
     const end = pair.includes("=") ? pair.indexOf("=") : pair.length;
-    const parameter = decoded(pair.slice(0, end));
-    if (parameter in inPath || !Object.hasOwn(schema.shape, parameter)) {
-      const known = Object.keys(schema.shape).filter((each) => !(each in inPath));
-      throw badRequest(unknownName("parameter", parameter, known));
-    }
+    const written = decoded(pair.slice(0, end));
+    // V8 would have to look up the caller's string before it could use that as a field's name.
+    const parameter = inQuery.find((each) => each === written);
+    if (parameter === undefined) throw badRequest(unknownName("parameter", written, inQuery));
     if (parameter in given) throw badRequest(`the parameter ${parameter} is given twice`);
     given[parameter] = decoded(pair.slice(end + 1).replaceAll("+", " "));
   }
-  return checkedInput(schema, given, "the parameter");
+  return checkedInput<z.ZodObject>(API_ROUTES[name].parameters, given, "the parameter");
 }
 
 /** Parses an input. The error names the first field that is wrong, as "the parameter max". */
