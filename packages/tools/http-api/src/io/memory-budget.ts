@@ -5,6 +5,8 @@ import { unavailable } from "../core/problem.ts";
 export const REQUEST_BYTES = 64 * 1024;
 /** Readers leave the rest to writers, so that a crowd of them cannot stop the writes. */
 const READERS_SHARE = 3 / 4;
+/** Reads that wait for room take memory too, and must not take the writers' either. */
+const WAITING_SHARE = 1 / 8;
 /** Room for readers comes and goes within milliseconds, so a short wait avoids most refusals. */
 const ROOM_WAIT_MS = 2_000;
 
@@ -26,6 +28,8 @@ export class MemoryBudget {
 
   /** Admits a request. Throws if the budget is used up. */
   lease(kind: "read" | "write"): MemoryLease {
+    const readersMaxBytes = this.#all.limitBytes * (READERS_SHARE + WAITING_SHARE);
+    if (kind === "read" && this.#readers.usedBytes >= readersMaxBytes) throw outOfMemory();
     const lease = new MemoryLease(
       this.#all,
       kind === "read" ? this.#readers : undefined,
