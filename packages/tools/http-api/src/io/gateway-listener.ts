@@ -61,6 +61,8 @@ export class GatewayListener {
       .on("checkExpectation", (request, response) => this.#begin(request, response, "other"))
       // The sockets of a server that listens on a port are TCP sockets.
       .on("clientError", (error, socket) => this.#endBroken(error, socket as Socket));
+    // Node would drop further headers in silence. Their size has a limit already.
+    this.#server.maxHeadersCount = 0;
   }
 
   get openCount(): number {
