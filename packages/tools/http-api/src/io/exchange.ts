@@ -1,11 +1,14 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
-import { CodedError, type Timer, type Timers } from "@stratalog/base";
+import type { CodedError, Timer, Timers } from "@stratalog/base";
 import { GATEWAY_LIMITS } from "../core/limits.ts";
 import { badRequest, type RequestKind } from "../core/problem.ts";
 import type { MemoryLease } from "./memory-budget.ts";
+import { clusterTimedOut } from "./within-time.ts";
 
 /** A body is in memory as its chunks, as one buffer, and in the producer's batch. */
 const BODY_COPIES = 3;
+/** The producer's own limit comes first, because it knows whether a write may be stored. */
+const WRITE_MS = GATEWAY_LIMITS.waitMs + 2_000;
 
 /** Caches must not keep records that are erased later, and browsers must not embed them. */
 export const ANSWER_HEADERS = {
@@ -30,6 +33,7 @@ export class Exchange {
   #onClosed: (() => void) | undefined;
   /** Ends a wait for the body, or for the caller to take what was written. */
   #endWait: (() => void) | undefined;
+  #onOverdue: ((error: CodedError) => void) | undefined;
 
   constructor(
     request: IncomingMessage,
@@ -61,9 +65,23 @@ export class Exchange {
 
   /** Sets the time limit of a read, in place of the previous one. */
   limitTime(limitMs: number): void {
-    this.#setTimer(limitMs, () => {
-      const message = "the cluster has not answered in time: are its brokers running?";
-      this.interrupt(new CodedError("REQUEST_TIMED_OUT", message));
+    this.#setTimer(limitMs, () => this.interrupt(clusterTimedOut()));
+  }
+
+  /** Starts the time limit of a write, which is given to the cluster now. */
+  beginWrite(kind: Exclude<RequestKind, "read">): void {
+    this.kind = kind;
+    this.#setTimer(WRITE_MS, () => this.#onOverdue?.(clusterTimedOut({ outcomeUnknown: true })));
+  }
+
+  /**
+   * The result of a request's work, unless its write is overdue. The write then goes on. A producer
+   * can take a minute, because its own limit begins only once it has found the topic.
+   */
+  unlessOverdue<T>(work: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.#onOverdue = reject;
+      work.then(resolve, reject);
     });
   }
 
@@ -93,9 +111,8 @@ export class Exchange {
       };
       const take = (chunk: Buffer): void => {
         sizeBytes += chunk.length;
-        if (sizeBytes > GATEWAY_LIMITS.bodyBytes) return fail(bodyTooLarge());
         try {
-          lease.growTo(sizeBytes * BODY_COPIES);
+          holdBody(lease, sizeBytes);
           chunks.push(chunk);
         } catch (error) {
           fail(error);
@@ -171,8 +188,15 @@ export class Exchange {
   }
 }
 
+/** Takes the memory for a body. Throws if it is too large, or the budget is used up. */
+export function holdBody(lease: MemoryLease, sizeBytes: number): void {
+  if (sizeBytes > GATEWAY_LIMITS.bodyBytes) throw bodyTooLarge();
+  lease.growTo(sizeBytes * BODY_COPIES);
+}
+
 function bodyTooLarge(): CodedError {
-  return badRequest(`a body may have at most ${GATEWAY_LIMITS.bodyBytes} bytes`, 413);
+  const batches = "in a batch, the request's record headers count once for each line";
+  return badRequest(`a body may have at most ${GATEWAY_LIMITS.bodyBytes} bytes; ${batches}`, 413);
 }
 
 function callerGone(): CodedError {

@@ -1,7 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { JobLocation, JobStatus, SendResult } from "@stratalog/client";
 import type { AnswerBody } from "../core/answers.ts";
-import { GATEWAY_LIMITS } from "../core/limits.ts";
 import { jobText, parseJob } from "../core/positions.ts";
 import { badRequest } from "../core/problem.ts";
 import { valueMember, withMembers } from "../core/record-json.ts";
@@ -14,9 +13,12 @@ import {
   type RouteCall,
   storedOf,
 } from "./route-call.ts";
+import { withinTime } from "./within-time.ts";
 
 /** A result of the largest size, as bytes and as JSON. */
 const RESULT_BYTES = 3 * 1024 * 1024;
+/** A wait whose time is up must not take as long again to describe its job. */
+const LAST_LOOK_MS = 2_000;
 /** These say that a job has no result to give, which does not change that it is done. */
 const LACKS_RESULT = new Set(["RESULT_NOT_AVAILABLE", "INVALID_REQUEST", "ACCESS_DENIED"]);
 
@@ -53,41 +55,39 @@ export async function getJob(call: RouteCall<"getJob">): Promise<string> {
     await queue.wait(place, { signal: exchange.signal }).catch((error: unknown) => {
       if (!exchange.signal.aborted) throw error;
     });
-    status = await statusOf(call);
+    const before = status;
+    status = await (exchange.signal.aborted
+      ? statusOf(call, LAST_LOOK_MS).catch(() => before)
+      : statusOf(call));
   }
   const answer = jobAnswerOf(status);
   if (status.outcome !== "done") return JSON.stringify(answer);
   await lease.awaitRoom(RESULT_BYTES);
   try {
-    const result: Uint8Array | null | undefined = await queue.result(place, lookUpLimit());
+    const result: Uint8Array | null | undefined = await withinTime((limit) =>
+      queue.result(place, limit),
+    );
     if (result === undefined) return JSON.stringify(answer);
     const member = result === null ? '"value":null' : valueMember(result, format);
     return withMembers(answer, `"result":{${member}}`);
   } catch (error) {
-    if (!LACKS_RESULT.has(CodedError.from(error).code)) throw timeoutFor(error);
+    if (!LACKS_RESULT.has(CodedError.from(error).code)) throw error;
     return JSON.stringify({ ...answer, resultError: briefErrorOf(error) });
   }
 }
 
-async function statusOf({ client, parameters }: RouteCall<"getJob">): Promise<JobStatus> {
+/** It has its own limit, because the exchange's signal ends the wait before the last look. */
+async function statusOf(
+  { client, parameters }: RouteCall<"getJob">,
+  limitMs?: number,
+): Promise<JobStatus> {
   const { queue, topic, job } = parameters;
-  const options = { records: false, ...lookUpLimit() };
-  const looking = client.queue(queue, topic).get(parseJob(job), options);
-  const status = await looking.catch((error: unknown) => {
-    throw timeoutFor(error);
-  });
+  const status = await withinTime(
+    (limit) => client.queue(queue, topic).get(parseJob(job), { records: false, ...limit }),
+    limitMs,
+  );
   if (status !== undefined) return status;
   throw badRequest(`queue ${queue} has no job ${job}`, 404);
-}
-
-/** The exchange's own signal ends the wait, after which the job must still be looked up. */
-function lookUpLimit(): { readonly signal: AbortSignal } {
-  return { signal: AbortSignal.timeout(GATEWAY_LIMITS.waitMs) };
-}
-
-function timeoutFor(error: unknown): unknown {
-  if (CodedError.from(error).code !== "ABORTED") return error;
-  return new CodedError("REQUEST_TIMED_OUT", "the job's partition has not answered in time");
 }
 
 function jobAnswerOf(status: JobStatus & JobLocation): AnswerBody<"Job"> {

@@ -78,24 +78,15 @@ export class RequestHandler {
   }
 
   async #answer(route: RouteName, parameters: unknown, exchange: Exchange): Promise<void> {
-    switch (route) {
-      case "health":
-        return exchange.answer(200, "text/plain; charset=utf-8", "ok\n");
-      case "metrics":
-        return exchange.answer(
-          200,
-          "text/plain; version=0.0.4",
-          await this.#options.metrics.text(),
-        );
-      case "openApi":
-        return exchange.answer(
-          200,
-          JSON_TYPE,
-          (this.#document ??= JSON.stringify(openApiDocument())),
-        );
-      default:
-        return await this.#callCluster(route, parameters, exchange);
+    if (route === "health") return exchange.answer(200, "text/plain; charset=utf-8", "ok\n");
+    if (route === "metrics") {
+      return exchange.answer(200, "text/plain; version=0.0.4", await this.#options.metrics.text());
     }
+    if (route === "openApi") {
+      this.#document ??= JSON.stringify(openApiDocument());
+      return exchange.answer(200, JSON_TYPE, this.#document);
+    }
+    return await this.#callCluster(route, parameters, exchange);
   }
 
   async #callCluster(route: ClusterRoute, parameters: unknown, exchange: Exchange): Promise<void> {
@@ -109,18 +100,17 @@ export class RequestHandler {
     const isWrite = API_ROUTES[route].method === "POST";
     if (isWrite) exchange.checkBody();
     const lease = memory.lease(isWrite ? "write" : "read");
-    try {
-      const body = await clients.use(token, async (client) => {
+    const work = clients
+      .use(token, async (client) => {
         const foreignHost = foreignHostIn(host, hosts);
         if (foreignHost !== undefined) await refuseWithoutAccessControl(client, foreignHost);
         // The route's own schema has checked the parameters.
         const call = { parameters, client, exchange, lease } as RouteCall<never>;
         return await HANDLERS[route](call);
-      });
-      if (body !== undefined) exchange.answer(200, JSON_TYPE, body);
-    } finally {
-      exchange.whenClosed(() => lease.release());
-    }
+      })
+      .finally(() => exchange.whenClosed(() => lease.release()));
+    const body = await exchange.unlessOverdue(work);
+    if (body !== undefined) exchange.answer(200, JSON_TYPE, body);
   }
 
   /** Returns the status. The log gets no query, because keys may be personal data. */
@@ -161,7 +151,7 @@ function refuseWebPage({ origin, "sec-fetch-site": site = "none" }: IncomingHttp
 
 /** After DNS rebinding, a foreign page reads without an `Origin`, but it has no token. */
 async function refuseWithoutAccessControl(client: TokenClient, host: string): Promise<void> {
-  if (await client.hasAccessControl()) return;
+  if ((await client.access()).mode === "enforce") return;
   const message =
     `the gateway is not served under the name ${quotedInput(host)}, because the cluster has no ` +
     "access control: start the gateway with --allow-host and that name";

@@ -4,9 +4,14 @@ import type { AnswerBody, ProblemBody } from "../core/answers.ts";
 import { type BatchLine, parseBatch } from "../core/batch-lines.ts";
 import type { BATCH_LINES } from "../core/inputs.ts";
 import { withProblem } from "../core/problem.ts";
-import { type HeaderToSend, messageIdOf, recordHeadersOf } from "../core/request-headers.ts";
+import {
+  type HeaderToSend,
+  messageIdOf,
+  RECORD_HEADER_PREFIX,
+  recordHeadersOf,
+} from "../core/request-headers.ts";
 import type { ParametersOf, RouteName } from "../core/routes.ts";
-import type { Exchange } from "./exchange.ts";
+import { type Exchange, holdBody } from "./exchange.ts";
 import type { MemoryLease } from "./memory-budget.ts";
 import type { TokenClient } from "./token-client.ts";
 
@@ -31,7 +36,7 @@ export async function readValue({ exchange, lease }: RouteCall): Promise<{
 }> {
   const { id, headers } = sharedFieldsOf(exchange);
   const value = await exchange.readBody(lease);
-  exchange.kind = id === undefined ? "write" : "writeWithIds";
+  exchange.beginWrite(id === undefined ? "write" : "writeWithIds");
   // The SDK warns of an id that is undefined, because a program may have lost it.
   return id === undefined ? { value, headers } : { value, headers, id };
 }
@@ -43,12 +48,16 @@ export async function readLines<Kind extends keyof typeof BATCH_LINES>(
 ): Promise<{ readonly id: string | undefined; readonly lines: readonly BatchLine<Kind>[] }> {
   const { id, headers } = sharedFieldsOf(exchange);
   const body = await exchange.readBody(lease);
-  const lines = parseBatch(kind, body).map((line) => ({
-    ...line,
-    headers: [...headers, ...line.headers],
-  }));
+  const parsed = parseBatch(kind, body);
+  // Each line gets a copy of the request's headers, which can be far more than the body.
+  const sharedBytes = headers.reduce(
+    (sum, { key, value }) => sum + RECORD_HEADER_PREFIX.length + key.length + (value?.length ?? 0),
+    0,
+  );
+  if (sharedBytes > 0) holdBody(lease, body.length + parsed.length * sharedBytes);
+  const lines = parsed.map((line) => ({ ...line, headers: [...headers, ...line.headers] }));
   const hasIds = id !== undefined || lines.every((line) => "id" in line);
-  exchange.kind = hasIds ? "writeWithIds" : "write";
+  exchange.beginWrite(hasIds ? "writeWithIds" : "write");
   return { id, lines };
 }
 

@@ -1,5 +1,6 @@
 import { type Clock, type CodedError, SUBCODE } from "@stratalog/base";
 import {
+  type AccessDescription,
   bytes,
   type EventStream,
   type Producer,
@@ -8,6 +9,7 @@ import {
 } from "@stratalog/client";
 import { GATEWAY_LIMITS } from "../core/limits.ts";
 import { blamedOn, unavailable } from "../core/problem.ts";
+import { withinTime } from "./within-time.ts";
 
 /** A write fails before its caller gives up, and a full buffer is a quick refusal. */
 const SENDING = { deliveryTimeoutMs: GATEWAY_LIMITS.waitMs, maxBlockMs: 1_000 };
@@ -30,7 +32,7 @@ export class TokenClient {
   readonly #clock: Clock;
   readonly #streams = new Map<string, EventStream<Uint8Array>>();
   readonly #queues = new Map<string, ByteQueue>();
-  #mode: { readonly askedMs: number; readonly isEnforced: Promise<boolean> } | undefined;
+  #access: { readonly askedMs: number; readonly answer: Promise<AccessDescription> } | undefined;
   #failure: CodedError | undefined;
 
   constructor(log: Stratalog, clock: Clock) {
@@ -52,17 +54,14 @@ export class TokenClient {
     );
   }
 
-  /** Whether the brokers enforce permissions. The first call also has them check the token. */
-  hasAccessControl(): Promise<boolean> {
+  /** The access mode, and who the client is. The first call has the brokers check the token. */
+  access(): Promise<AccessDescription> {
     const nowMs = this.#clock.monotonicMs();
-    if (this.#mode === undefined || nowMs - this.#mode.askedMs > MODE_MS) {
-      const isEnforced = this.log
-        .access()
-        .describe()
-        .then(({ mode }) => mode === "enforce");
-      this.#mode = { askedMs: nowMs, isEnforced };
+    if (this.#access === undefined || nowMs - this.#access.askedMs > MODE_MS) {
+      const answer = withinTime((limit) => this.log.access().describe(limit));
+      this.#access = { askedMs: nowMs, answer };
     }
-    return this.#mode.isEnforced;
+    return this.#access.answer;
   }
 
   /** What to tell a caller whose call has failed, perhaps only because the client was closed. */

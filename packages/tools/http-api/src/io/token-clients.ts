@@ -70,7 +70,11 @@ export class TokenClients {
 
   async #logIn(token: string, client: TokenClient): Promise<TokenClient> {
     try {
-      await client.hasAccessControl();
+      const { credential } = await client.access();
+      // Brokers ignore a foreign token. The SDK refuses it too, but not while it is throttled.
+      if (credential === "none" || credential === "certificate") {
+        throw new CodedError("AUTHENTICATION_FAILED", "the token was not issued by this cluster");
+      }
       this.#makeRoom();
     } catch (error) {
       void client.close();
