@@ -22,6 +22,7 @@ jobs:
           - upgrades
           - long
           - grpc
+          - openapi
           - runtimes
           - kafka-clients
           - kafka-tools

@@ -28,6 +28,7 @@ export const NEEDS = /** @type {const} */ ([
   "root",
   "runtimes",
   "s3",
+  "schemathesis",
   "site",
   "slow",
   "vectors",

@@ -35,6 +35,7 @@ const PROGRAMS = {
     "cmake --version && c++ --version": "cmake g++ make",
   },
   karapace: { "python3 -c 'import venv, ensurepip'": "python3-venv" },
+  schemathesis: { "python3 -c 'import venv, ensurepip'": "python3-venv" },
   docker: {
     "docker version || command -v dockerd": "docker.io",
     "command -v debootstrap || docker version": "debootstrap",
@@ -71,6 +72,10 @@ const INSTALLERS = {
     advice: "install micromamba, or the plugin `docker compose`",
   },
   kubernetes: { script: "install-kubernetes.mjs", advice: "install micromamba" },
+  schemathesis: {
+    script: "install-schemathesis.mjs",
+    advice: "run `node scripts/install-schemathesis.mjs` to see why it fails",
+  },
   karapace: {
     script: "install-schema-clients.mjs",
     advice: "run `node scripts/install-schema-clients.mjs` to see why it fails",

@@ -53,6 +53,7 @@ export function allStages() {
     },
     optIn("long", "slow", "long installations and waits", long),
     optIn("grpc", "grpc-tools", "grpcurl, and generated gRPC stubs in Python and Go"),
+    optIn("openapi", "schemathesis", "a fuzzer that is driven by the HTTP API's OpenAPI document"),
     optIn("runtimes", "runtimes", "the archives on Node 22 and 24, Bun, Deno, Jest and pnpm"),
     optIn("kafka-clients", "kafka-clients", "Kafka's clients in other languages", clients),
     optIn("kafka-tools", "kafka-clients", "Apache Kafka's tools and share consumers", tools),
