@@ -30,11 +30,15 @@ beforeAll(async () => {
   log = cluster.connect();
   gateway = await startGateway("--memory", `${LIMIT_BYTES / MIB}MiB`);
   for (const name of ["large", "small"]) await log.admin().createTopic({ name, partitions: 3 });
+  await fill("large");
+});
+
+function fill(topic: string) {
   const records = Array.from({ length: RECORD_COUNT }, (_, n) => {
     return { key: `${n}`, value: Buffer.alloc(10_000, "x") };
   });
-  await log.producer().sendBatch({ topic: "large", records });
-});
+  return log.producer().sendBatch({ topic, records });
+}
 
 afterEach(async () => {
   for (const socket of sockets.splice(0)) socket.destroy();
@@ -75,6 +79,24 @@ describe("readers", () => {
     expect(new Set(statuses)).toEqual(new Set(["HTTP/1.1 200", "HTTP/1.1 503"]));
     expect(peak.used).toBeLessThanOrEqual(LIMIT_BYTES);
     expect(peak.resident - idleBytes).toBeLessThan(2 * LIMIT_BYTES + 64 * MIB);
+  });
+
+  it("that have caught up and never read stay within it when large batches arrive", async () => {
+    await log.admin().createTopic({ name: "later", partitions: 3 });
+    const idleBytes = await gateway.gauge("resident_memory_bytes");
+    const follow = requestHead("GET /v1/topics/later/records", "accept: text/event-stream");
+    // They come in small groups, so that the budget fills with those that have caught up.
+    for (let statuses = []; !statuses.includes("HTTP/1.1 503") && sockets.length < READER_COUNT; ) {
+      const group = Array.from({ length: 10 }, () => open(follow));
+      statuses = await Promise.all(
+        group.map((socket) => once(socket, "readable").then(() => `${socket.read(12)}`)),
+      );
+    }
+    expect(sockets.length).toBeLessThan(LIMIT_BYTES / MIB + 10);
+    await fill("later");
+    expect(await gateway.call("/healthz")).toMatchObject({ status: 200 });
+    const residentBytes = await gateway.gauge("resident_memory_bytes");
+    expect(residentBytes - idleBytes).toBeLessThan(2 * LIMIT_BYTES + 64 * MIB);
   });
 
   it("that wait for memory do not take that of writes", async () => {
@@ -124,7 +146,7 @@ describe("readers", () => {
     async (path) => {
       const name = path.slice(0, 6);
       await log.admin().createTopic({ name, partitions: 3, keyIndex: true });
-      await using own = await startGateway();
+      await using own = await startGateway("--memory", "2GiB");
       const streams = [];
       while (streams.length < READER_COUNT) {
         const more = Array.from({ length: 50 }, () => own.follow(`/v1/topics/${name}/${path}`));

@@ -7,8 +7,8 @@ import type { RouteCall } from "./route-call.ts";
 const BUFFER_BYTES = 64 * 1024;
 /** Brokers send whole batches, so a reader that is behind can hold a large one from each. */
 const BEHIND_BYTES = 4 * 1024 * 1024;
-/** A reader that has caught up passes each batch on as it arrives. */
-const CAUGHT_UP_BYTES = 64 * 1024;
+/** One that has caught up passes each batch on as it arrives. Readers of keys share the batches. */
+const CAUGHT_UP_BYTES = { topic: 1024 * 1024, key: 64 * 1024 };
 
 /** Takes a record, and says whether to go on. */
 export type RecordTaker = (record: RecordToWrite) => boolean | Promise<boolean>;
@@ -59,7 +59,7 @@ export class CursorReader {
   async readNew(take: RecordTaker): Promise<boolean> {
     const { client, exchange, lease } = this.#call;
     const { key } = this.#subject;
-    lease.resize(CAUGHT_UP_BYTES);
+    lease.resize(key === undefined ? CAUGHT_UP_BYTES.topic : CAUGHT_UP_BYTES.key);
     let isTaking = true;
     const watched: RecordTaker = async (record) => (isTaking = await take(record));
     if (key === undefined) {
