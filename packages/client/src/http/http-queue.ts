@@ -1,4 +1,4 @@
-import { CodedError, present } from "@stratalog/base";
+import { CodedError, present, SUBCODE } from "@stratalog/base";
 import { aText } from "../core/options/option-kind.ts";
 import { notDone } from "../queues/core/missing-result.ts";
 import { errorOf } from "./core/failure.ts";
@@ -82,7 +82,6 @@ function nameOf(job: string | { readonly job: string }): string {
   return typeof job === "string" ? job : job?.job;
 }
 
-/** A missing route has the same status and code, so only the message tells the two apart. */
 function isMissingJob(error: unknown): boolean {
-  return CodedError.is(error) && /^queue \S+ has no job /.test(error.message);
+  return CodedError.is(error) && error.details["subcode"] === SUBCODE.jobNotFound;
 }

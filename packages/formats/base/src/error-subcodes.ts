@@ -50,6 +50,8 @@ export const SUBCODE = {
   snapshotMismatch: "snapshot-mismatch",
   /** A topic cannot be read until `strata topic restore` has finished. */
   restoreUnfinished: "restore-unfinished",
+  /** The HTTP API was asked for a job that its queue never had. */
+  jobNotFound: "job-not-found",
   /** A running job was cancelled with `abort`. */
   jobCancelled: "job-cancelled",
   /** QUEUE_FULL on a produce stream, where SDKs before 0.3.0 would take that code for INTERNAL. */

@@ -1,8 +1,8 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, SUBCODE } from "@stratalog/base";
 import type { JobLocation, JobStatus, SendResult } from "@stratalog/client";
 import type { AnswerBody } from "../core/answers.ts";
 import { jobText, parseJob } from "../core/positions.ts";
-import { badRequest } from "../core/problem.ts";
+import { withProblem } from "../core/problem.ts";
 import { valueMember, withMembers } from "../core/record-json.ts";
 import {
   batchAnswer,
@@ -87,7 +87,9 @@ async function statusOf(
     limitMs,
   );
   if (status !== undefined) return status;
-  throw badRequest(`queue ${queue} has no job ${job}`, 404);
+  const details = { queue, subcode: SUBCODE.jobNotFound };
+  const error = new CodedError("INVALID_REQUEST", `queue ${queue} has no job ${job}`, { details });
+  throw withProblem(error, { status: 404 });
 }
 
 function jobAnswerOf(status: JobStatus & JobLocation): AnswerBody<"Job"> {
