@@ -65,14 +65,15 @@ async function take(events: AsyncGenerator, count: number) {
 describe("records", () => {
   it("stay byte for byte", async () => {
     await log.admin().createTopic({ name: "exact", partitions: 1 });
-    const values = ['{"n": 12345678901234567890}\n', "not JSON", "", Uint8Array.of(0, 255)];
+    const json = '{"n": 12345678901234567890}\n';
+    const values = [json, "not JSON", "", Uint8Array.of(0, 255)];
     for (const value of values) await post("topics/exact/records?key=..", value);
     const stored = [];
     for await (const record of log.replay({ topic: "exact" }))
       stored.push(Buffer.from(record.value));
     expect(stored).toEqual(values.map((value) => Buffer.from(value)));
     const page = await call("topics/exact/records");
-    expect(page.text).toContain(`"value":${values[0]}`);
+    expect(page.text).toContain(`"value":${json}`);
     expect(page.records.slice(1)).toMatchObject([
       { key: "..", text: "not JSON" },
       { text: "" },
@@ -127,8 +128,8 @@ describe("records", () => {
       );
     while (pages.at(-1).hasMore);
     expect(pages.length).toBeGreaterThan(2);
-    const keys = pages.flatMap((page) => page.records.map(({ key }) => key));
-    expect(keys.toSorted()).toEqual(records.map(({ key }) => key).toSorted());
+    const keys = pages.flatMap((page) => page.records.map(({ key }) => Number(key)));
+    expect(keys.toSorted((a, b) => a - b)).toEqual([...records.keys()]);
   });
 
   it.each(["", "&key=b"])("end a wait, and an empty page keeps the place: %s", async (filter) => {

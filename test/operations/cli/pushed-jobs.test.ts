@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { createServer, type ServerResponse } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -49,14 +49,15 @@ interface Push {
 /** An endpoint. `respond` returns a status, or nothing if it takes care of the response. */
 async function serve(respond: (push: Push) => unknown, port = 0) {
   const pushes: Push[] = [];
-  const server = createServer(async (request, response) => {
+  const receive = async (request: IncomingMessage, response: ServerResponse) => {
     const { url, headers } = request;
     const body = await buffer(request);
     const push = { url, headers, body, text: body.toString(), response } as Push;
     pushes.push(push);
     const status = await respond(push);
     if (typeof status === "number") response.writeHead(status).end();
-  });
+  };
+  const server = createServer((request, response) => void receive(request, response));
   await once(server.listen(port, "127.0.0.1"), "listening");
   cleanUps.push(() => server.close().closeAllConnections());
   const host = `127.0.0.1:${(server.address() as { port: number }).port}`;

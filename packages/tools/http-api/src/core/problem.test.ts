@@ -3,20 +3,17 @@ import { expect, it } from "vitest";
 import { blamedOn, problemOf, unavailable, withProblem } from "./problem.ts";
 
 it.each([
-  ["BROKER_NOT_AVAILABLE", false, "write", 503, true],
-  ["BROKER_NOT_AVAILABLE", true, "write", 504, false],
-  ["THROTTLED", true, "write", 504, false],
-  ["REQUEST_TIMED_OUT", true, "writeWithIds", 504, true],
-  ["REQUEST_TIMED_OUT", true, "read", 503, true],
-  ["MESSAGE_TOO_LARGE", true, "write", 413, false],
-  ["CORRUPT_BATCH", false, "read", 502, true],
-] as const)(
-  "answers %s (outcome unknown: %s) of a %s",
-  (code, outcomeUnknown, kind, status, safeToRetry) => {
-    const problem = problemOf(new CodedError(code, "failed", { outcomeUnknown }), kind);
-    expect(problem).toMatchObject({ code, status, safeToRetry });
-  },
-);
+  ["BROKER_NOT_AVAILABLE", false, "write", { status: 503, safeToRetry: true }],
+  ["BROKER_NOT_AVAILABLE", true, "write", { status: 504, safeToRetry: false }],
+  ["THROTTLED", true, "write", { status: 504, safeToRetry: false }],
+  ["REQUEST_TIMED_OUT", true, "writeWithIds", { status: 504, safeToRetry: true }],
+  ["REQUEST_TIMED_OUT", true, "read", { status: 503, safeToRetry: true }],
+  ["MESSAGE_TOO_LARGE", true, "write", { status: 413, safeToRetry: false }],
+  ["CORRUPT_BATCH", false, "read", { status: 502, safeToRetry: true }],
+] as const)("answers %s (outcome unknown: %s) of a %s", (code, outcomeUnknown, kind, wanted) => {
+  const problem = problemOf(new CodedError(code, "failed", { outcomeUnknown }), kind);
+  expect(problem).toMatchObject({ code, ...wanted });
+});
 
 it("keeps the outcomes of a batch that a stop has ended", () => {
   const outcomes = [{ status: "unknown", error: { code: "CLOSED", message: "closed" } }];

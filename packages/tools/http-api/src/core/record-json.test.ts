@@ -30,7 +30,8 @@ it("keeps every key, header and value exact, in one line of an event", () => {
           name,
           Buffer.from(keyBytes),
         ]);
-        if ("value" in shown) expect(shown.value).toEqual(JSON.parse(`${Buffer.from(valueBytes)}`));
+        if ("value" in shown)
+          expect(shown.value).toEqual(JSON.parse(Buffer.from(valueBytes).toString()));
         else expect(bytesOf(shown.text, shown.base64)).toEqual(Buffer.from(valueBytes));
       }
     }),
