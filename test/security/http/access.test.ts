@@ -2,8 +2,8 @@
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openApiDocument } from "@stratalog/http-api";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { openApiDocument } from "../../../packages/tools/http-api/src/core/openapi.ts";
 import {
   type EnforcedCluster,
   grants,

@@ -1,3 +1,2 @@
 export { GATEWAY_LIMITS, GATEWAY_PORT } from "./core/limits.ts";
-export { openApiDocument } from "./core/openapi.ts";
 export { type HttpGateway, type HttpGatewayOptions, startHttpGateway } from "./io/http-gateway.ts";
