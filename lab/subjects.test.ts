@@ -6,13 +6,13 @@ import { repositoryRoot } from "../test/kit/skips.ts";
 
 const lab = join(repositoryRoot, "lab");
 
-it("every programme has exactly one subject in lab/subjects.json", () => {
+it("every program has exactly one subject in lab/subjects.json", () => {
   const subjects = JSON.parse(readFileSync(join(lab, "subjects.json"), "utf8"));
-  const programmes = readdirSync(lab).filter((name) => existsSync(join(lab, name, "main.ts")));
-  expect(Object.values<string[]>(subjects).flat().toSorted()).toEqual(programmes.toSorted());
+  const programs = readdirSync(lab).filter((name) => existsSync(join(lab, name, "main.ts")));
+  expect(Object.values<string[]>(subjects).flat().toSorted()).toEqual(programs.toSorted());
 });
 
-it("`npm run lab` lists the programmes under their subjects, with their default times", () => {
+it("`npm run lab` lists the programs under their subjects, with their default times", () => {
   const args = [join(repositoryRoot, "scripts", "program.mjs"), "lab"];
   const list = execFileSync(process.execPath, args, { encoding: "utf8" });
   expect(list).toMatch(/\n\nSearching for bugs\n +explore +10 min +Runs the property tests/);

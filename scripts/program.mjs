@@ -1,4 +1,4 @@
-// Runs a programme of `lab/` or `bench/` by its name; without one, `lab` lists what there is and `bench` runs the canonical workload.
+// Runs a program of `lab/` or `bench/` by its name; without one, `lab` lists what there is and `bench` runs the canonical workload.
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -7,7 +7,7 @@ import { root } from "./tools.mjs";
 
 const [folder, ...words] = process.argv.slice(2);
 
-/** Programmes by name: `lab/NAME/main.ts` and `bench/NAME.ts`. */
+/** Programs by name: `lab/NAME/main.ts` and `bench/NAME.ts`. */
 function programs() {
   const entries = readdirSync(join(root, folder), { withFileTypes: true });
   const paths = entries.map((entry) =>
@@ -23,7 +23,7 @@ function programs() {
   );
 }
 
-/** The first sentence of the comment that a programme begins with; undefined for other files. */
+/** The first sentence of the comment that a program begins with; undefined for other files. */
 function aboutOf(path) {
   const source = readFileSync(path, "utf8");
   const comment = /^\/\*\*\n([\s\S]*?)\n \*\/$/m.exec(source)?.[1];
@@ -34,13 +34,13 @@ function aboutOf(path) {
     .split(/[.:](?:\s|$)/)[0];
 }
 
-/** How long a programme runs by default, if it has an option for that. */
+/** How long a program runs by default, if it has an option for that. */
 function timeOf(path) {
   const options = /\{[^}]*\bminutes: (\d+)\b/.exec(readFileSync(path, "utf8"));
   return options === null ? "" : `${options[1]} min`;
 }
 
-/** The lab's programmes under their subjects, each with its time where that is known. */
+/** The lab's programs under their subjects, each with its time where that is known. */
 function labLines(known, width) {
   const subjects = JSON.parse(readFileSync(join(root, "lab", "subjects.json"), "utf8"));
   const listed = Object.values(subjects).flat();
@@ -84,8 +84,8 @@ const conditions = folder === "lab" ? ["-C", "@stratalog/source"] : [];
 const child = spawn(
   process.execPath,
   [
-    // The `tsx` command would kill a programme that is too busy to confirm Ctrl-C within some
-    // milliseconds, and the processes that the programme has started would stay.
+    // The `tsx` command would kill a program that is too busy to confirm Ctrl-C within some
+    // milliseconds, and the processes that the program has started would stay.
     `--import=${import.meta.resolve("tsx")}`,
     ...conditions,
     path,
@@ -93,7 +93,7 @@ const child = spawn(
   ],
   { cwd: root, stdio: "inherit", env: { UV_THREADPOOL_SIZE: "16", ...process.env } },
 );
-// The programme gets the terminal's signals itself; this process waits for its end.
+// The program gets the terminal's signals itself; this process waits for its end.
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => {});
 child.on("close", (code, signal) => {
   process.exitCode = code ?? (signal === "SIGINT" ? 130 : 143);

@@ -2,7 +2,7 @@
  * Runs the property tests and simulations with new seeds until the time is over:
  * `npm run lab -- explore [PATH...] [--minutes 10] [--workers N] [--list]`.
  *
- * The test commands always use the same TEST_SEED. This programme builds the code, and then runs
+ * The test commands always use the same TEST_SEED. This program builds the code, and then runs
  * the same tests in rounds, each with a new seed. It takes every test file that uses fast-check,
  * `testSeed` or `testSeeds`, directly or through test support.
  *

@@ -28,14 +28,14 @@ export function sandboxDirectory(): string | undefined {
 }
 
 /**
- * Runs this programme again with a network, mounts and processes of its own, and resolves with its
+ * Runs this program again with a network, mounts and processes of its own, and resolves with its
  * exit code. When it ends, the kernel ends all that it has started.
  */
 export async function runInSandbox(directory: string): Promise<number> {
   const namespaces = ["--net", "--mount", "--uts", "--pid", "--mount-proc", "--kill-child"];
-  const programme = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
+  const program = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
   const env = { ...process.env, STRATALOG_SANDBOX: directory };
-  const child = spawn("unshare", [...namespaces, ...programme], { env, stdio: "inherit" });
+  const child = spawn("unshare", [...namespaces, ...program], { env, stdio: "inherit" });
   for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => child.kill("SIGKILL"));
   const [code] = (await once(child, "exit")) as [number | null];
   await removeCgroups(directory);

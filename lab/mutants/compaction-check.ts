@@ -1,5 +1,5 @@
 // The check of the suites about compaction: the first seeds of the simulator's level, or with the
-// argument "crashes" of the crash matrix. Unlike those programmes it keeps no ledger.
+// argument "crashes" of the crash matrix. Unlike those programs it keeps no ledger.
 import { assert } from "@stratalog/base";
 import { crashCompactionEverywhere } from "@stratalog/log-store/testing";
 import { runPartitionSimulation } from "@stratalog/simulator";

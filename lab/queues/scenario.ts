@@ -13,7 +13,7 @@ export interface Stage {
   readonly say: (text: string) => void;
 }
 
-/** One part of the programme. `run` rejects when a claim does not hold. */
+/** One part of the program. `run` rejects when a claim does not hold. */
 export interface Scenario {
   readonly jobCount: number;
   run(stage: Stage): Promise<void>;

@@ -1,4 +1,4 @@
-// A real S3 server for tests and programmes: SeaweedFS, on loopback alone.
+// A real S3 server for tests and programs: SeaweedFS, on loopback alone.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";

@@ -30,5 +30,5 @@ export function eventuallyWithin(
   return (what, holds) => eventually(what, holds, { waitMs, pollMs });
 }
 
-/** The wait of lab programmes, in which a broker's start can take minutes on a busy machine. */
+/** The wait of lab programs, in which a broker's start can take minutes on a busy machine. */
 export const patiently = eventuallyWithin(600_000, 200);

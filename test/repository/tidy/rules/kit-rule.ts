@@ -12,7 +12,7 @@ const FOLDERS_OF_SUBJECTS = [
 ];
 
 /**
- * Tests, lab programmes and benchmarks share code only through the kit. No file imports from the
+ * Tests, lab programs and benchmarks share code only through the kit. No file imports from the
  * lab, the benchmarks or a folder of tests unless it is in that same place.
  */
 export function checkKit(tree: SourceTree): readonly Violation[] {

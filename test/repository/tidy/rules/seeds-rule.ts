@@ -5,7 +5,7 @@ import {
   type Violation,
 } from "../../../kit/repository/source-tree.ts";
 
-/** Tests and their support. The programmes of the lab may draw new seeds. */
+/** Tests and their support. The programs of the lab may draw new seeds. */
 const TEST_CODE = /\.test\.ts$|^test\/|^packages\/.*\/src\/testing\/|\/simulator\/src\//;
 
 /** Random names and payloads, from `randomUUID` or `randomBytes`, decide nothing and are allowed. */
