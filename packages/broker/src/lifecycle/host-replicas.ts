@@ -212,7 +212,7 @@ function addGauges(
   });
   metrics.addGauge({
     name: "kept_replicas",
-    help: "Replicas that were set aside because they may have the only copy of acknowledged writes.",
+    help: "Replicas whose files are kept because they may have the only copy of acknowledged writes.",
     read: () => storage.keptFiles.count,
   });
   metrics.addGauge({
