@@ -1,6 +1,7 @@
 // Runs a program of `lab/` or `bench/` by its name; without one, `lab` lists what there is and `bench` runs the canonical workload.
 import { spawn } from "node:child_process";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { root } from "./tools.mjs";
@@ -80,21 +81,30 @@ if (path === undefined) {
 }
 
 // Benchmarks measure the built code; the lab runs from source.
-const conditions = folder === "lab" ? ["-C", "@stratalog/source"] : [];
+const flags =
+  folder === "lab"
+    ? ["-C", "@stratalog/source"]
+    : [`--import=${import.meta.resolve("../bench/stop-at-server-death.ts")}`];
+// A benchmark that stops early would leave gigabytes behind. The lab keeps the files of a failure.
+const scratch = folder === "bench" ? mkdtempSync(join(tmpdir(), "stratalog-bench-")) : undefined;
+// PostgreSQL refuses to run as root, so another user may need to enter the folder.
+if (scratch !== undefined) chmodSync(scratch, 0o711);
+const env = { UV_THREADPOOL_SIZE: "16", ...process.env, ...(scratch && { TMPDIR: scratch }) };
 const child = spawn(
   process.execPath,
   [
     // The `tsx` command would kill a program that is too busy to confirm Ctrl-C within some
     // milliseconds, and the processes that the program has started would stay.
     `--import=${import.meta.resolve("tsx")}`,
-    ...conditions,
+    ...flags,
     path,
     ...words.slice(hasName ? 1 : 0),
   ],
-  { cwd: root, stdio: "inherit", env: { UV_THREADPOOL_SIZE: "16", ...process.env } },
+  { cwd: root, stdio: "inherit", env },
 );
 // The program gets the terminal's signals itself; this process waits for its end.
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => {});
 child.on("close", (code, signal) => {
+  if (scratch !== undefined) rmSync(scratch, { recursive: true, force: true, maxRetries: 10 });
   process.exitCode = code ?? (signal === "SIGINT" ? 130 : 143);
 });

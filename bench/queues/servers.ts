@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { createConnection } from "node:net";
@@ -8,6 +8,7 @@ import { connect } from "@stratalog/client";
 import { eventually } from "../../test/kit/waits/eventually.ts";
 import { freePorts } from "../../test/kit/clusters/free-ports.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
+import { spawnServer } from "../../test/kit/clusters/server-process.ts";
 import { PRODUCTION_SETTINGS } from "../canonical/run.ts";
 import { createWorkQueue } from "./clients/nats.ts";
 import { QUEUE, type Target } from "./queue-client.ts";
@@ -132,11 +133,11 @@ class ServerGroup implements AsyncDisposable {
 
   /** Resolves when the process listens on its port. */
   async start(program: string, args: readonly string[], port = 0): Promise<void> {
-    const child = spawn(program, args, { stdio: "ignore" });
+    const logPath = join(this.directory, `${port}.log`);
+    const child = spawnServer(program, args, { name: program, logPath });
     this.processes.push(child);
     this.#ends.push(once(child, "exit"));
     await eventually(`${program} listens`, async () => {
-      if (child.exitCode !== null) throw new Error(`${program} ${args.join(" ")} has failed`);
       const socket = createConnection(port, LOOPBACK);
       const opened = await once(socket, "connect").catch(() => undefined);
       socket.destroy();

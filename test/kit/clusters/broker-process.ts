@@ -1,13 +1,13 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, openSync } from "node:fs";
-import { readFile, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { get, type IncomingMessage } from "node:http";
 import { get as getSecure, type RequestOptions } from "node:https";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { FileLog, offerBrokerLog } from "./broker-logs.ts";
+import { lastLinesOf, spawnServer } from "./server-process.ts";
 import { INSTALLED_STRATA, localEnvironment, STRATA } from "../strata/strata-program.ts";
 
 const READY_MS_MAX = 60_000;
@@ -81,14 +81,14 @@ export class BrokerProcess {
       ([key, value]) => `${key}: ${JSON.stringify(value)}\n`,
     );
     await writeFile(config, lines.join(""));
-    const log = openSync(this.logPath, "a");
     // A test's broker, a released one too, ends before optimized code repays its compilation.
     const flags = this.#isOptimized ? [] : ["--no-opt"];
-    const child = spawn(process.execPath, [...flags, this.program, "broker", "--config", config], {
-      stdio: ["ignore", log, log],
+    const args = [...flags, this.program, "broker", "--config", config];
+    const child = spawnServer(process.execPath, args, {
+      name: `Stratalog's broker ${id}`,
+      logPath: this.logPath,
       env: { UV_THREADPOOL_SIZE: "8", ...localEnvironment() },
     });
-    closeSync(log);
     offerBrokerLog(this.#log);
     this.#child = child;
     this.#ended = new Promise((resolve) => {
@@ -172,8 +172,7 @@ export class BrokerProcess {
     return join(this.plan.directory, "broker.log");
   }
 
-  async logTail(lineCount = 15): Promise<string> {
-    const log = await readFile(this.logPath, "utf8");
-    return log.trimEnd().split("\n").slice(-lineCount).join("\n");
+  logTail(lineCount?: number): Promise<string> {
+    return Promise.resolve(lastLinesOf(this.logPath, lineCount));
   }
 }

@@ -1,4 +1,4 @@
-import { type ChildProcess, execFile, spawn } from "node:child_process";
+import { type ChildProcess, execFile } from "node:child_process";
 import { once } from "node:events";
 import { chown, mkdtemp, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { findPostgres, POSTGRES_OWNER } from "../../../scripts/tests/postgres-programs.mjs";
 import { freePorts } from "../clusters/free-ports.ts";
+import { lastLinesOf, spawnServer } from "../clusters/server-process.ts";
 import { canRun } from "../skips.ts";
 import { eventually } from "../waits/eventually.ts";
 
@@ -60,14 +61,16 @@ export class PostgresServer implements AsyncDisposable {
 
   async startAgain(): Promise<void> {
     const settings = Object.entries(this.#settings).map(([name, value]) => `--${name}=${value}`);
-    const child = spawn(pathOf("postgres"), ["-D", "data", ...settings], {
+    const logPath = join(this.directory, "postgres.log");
+    const child = spawnServer(pathOf("postgres"), ["-D", "data", ...settings], {
       ...POSTGRES_OWNER,
       cwd: this.directory,
-      stdio: "ignore",
+      name: "PostgreSQL",
+      logPath,
     });
     this.#running = { child, ended: once(child, "exit") };
     const isReady = async (): Promise<boolean> => {
-      if (child.exitCode !== null) throw new Error(`postgres ${settings.join(" ")} has failed`);
+      if (child.exitCode !== null) throw new Error(`postgres has failed:\n${lastLinesOf(logPath)}`);
       return await this.#run("pg_isready", `-d ${this.url}`).then(
         () => true,
         () => false,

@@ -1,11 +1,13 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFile } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { promisify } from "node:util";
 import { freePorts } from "../../clusters/free-ports.ts";
+import { lastLinesOf, spawnServer } from "../../clusters/server-process.ts";
 
 const CLUSTER_ID = "c3RyYXRhbG9nLXRvb2xzMQ";
 /** Flags for a JVM that runs for minutes at most. */
@@ -41,9 +43,8 @@ export class ApacheKafka implements AsyncDisposable {
     const ports = await freePorts(2 * count);
     const [clientPorts, controllerPorts] = [ports.slice(0, count), ports.slice(count)];
     const voters = controllerPorts.map((port, at) => `${at + 1}@127.0.0.1:${port}`);
-    const java = (flags: readonly string[], ...args: readonly string[]): ChildProcess => {
-      return spawn("java", [...flags, "-cp", join(jars, "*"), ...args], { stdio: "ignore" });
-    };
+    const classPath = ["-cp", join(jars, "*")];
+    const logPathOf = (at: number): string => join(directory, `broker-${at + 1}.log`);
     const brokers = clientPorts.map(async (port, at) => {
       const config = join(directory, `broker-${at + 1}.properties`);
       const lines = Object.entries({
@@ -65,16 +66,20 @@ export class ApacheKafka implements AsyncDisposable {
       }).map(([name, value]) => `${name}=${value}\n`);
       await writeFile(config, lines.join(""));
       const format = ["kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", config];
-      await once(java(QUICK_START_JVM, ...format), "exit");
-      return java(jvmFlags, "kafka.Kafka", config);
+      await promisify(execFile)("java", [...QUICK_START_JVM, ...classPath, ...format]);
+      return spawnServer("java", [...jvmFlags, ...classPath, "kafka.Kafka", config], {
+        name: `Kafka's broker ${at + 1}`,
+        logPath: logPathOf(at),
+      });
     });
     const bootstrap = clientPorts.map((port) => `127.0.0.1:${port}`).join(",");
     const cluster = new ApacheKafka(bootstrap, directory, await Promise.all(brokers));
     const untilMs = performance.now() + START_MS_MAX;
     while ((await Promise.all(clientPorts.map(isListening))).includes(false)) {
       if (performance.now() > untilMs) {
+        const logs = clientPorts.map((_, at) => lastLinesOf(logPathOf(at))).join("\n");
         await cluster[Symbol.asyncDispose]();
-        throw new Error("Apache Kafka does not start");
+        throw new Error(`Apache Kafka does not start:\n${logs}`);
       }
       await delay(200);
     }

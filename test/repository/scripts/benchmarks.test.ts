@@ -1,0 +1,41 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { runsOn } from "@stratalog/base/testing";
+import { expect, it, onTestFinished } from "vitest";
+import { killWithDescendants, livingProcesses } from "../../../scripts/process-tree.mjs";
+import { RunningProgram } from "../../kit/strata/strata-process.ts";
+
+const childrenOf = (pid) => livingProcesses().filter(({ parent }) => parent === pid);
+const isBroker = ({ pid }) => readFileSync(`/proc/${pid}/cmdline`, "utf8").includes("broker.yaml");
+
+it.runIf(runsOn("Linux", "the CPU time of other processes"))(
+  "a benchmark stops when one of its servers dies, says why, and leaves nothing behind",
+  async () => {
+    const scratch = mkdtempSync(join(tmpdir(), "stratalog-bench-test-"));
+    const args = ["bench", "callers", "--sides", "stratalog", "--callers", "4", "--seconds", "0.1"];
+    const run = new RunningProgram(
+      process.execPath,
+      ["scripts/program.mjs", ...args, "--runs", "500", "--warm-seconds", "0"],
+      { env: { TMPDIR: scratch } },
+    );
+    onTestFinished(() => {
+      if (run.child.exitCode === null) killWithDescendants(run.child.pid);
+      rmSync(scratch, { recursive: true, force: true });
+    });
+    await run.says('{"run":1,');
+    const started = childrenOf(childrenOf(run.child.pid)[0].pid);
+
+    process.kill(started.find(isBroker).pid, "SIGKILL");
+
+    const { code, stderr } = await run.finished;
+    expect(stderr).toMatch(
+      /because Stratalog's broker \d was killed by SIGKILL. Its last lines:\n\{/,
+    );
+    expect(code).toBe(1);
+    const pids = new Set(started.map(({ pid }) => pid));
+    await expect.poll(() => livingProcesses().filter(({ pid }) => pids.has(pid))).toEqual([]);
+    expect(readdirSync(scratch)).toEqual([]);
+  },
+  180_000,
+);
