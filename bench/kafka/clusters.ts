@@ -20,6 +20,10 @@ const KAFKA_JVM = [
   "-XX:InitiatingHeapOccupancyPercent=35",
 ];
 
+function logLevel(level: "warn" | "error"): string {
+  return `-Dorg.slf4j.simpleLogger.defaultLogLevel=${level}`;
+}
+
 /** The jars of this folder's pom.xml. Each version has its own folder, or Java would mix them. */
 export async function comparedKafkaJars(): Promise<string> {
   const pom = await readFile(join(import.meta.dirname, "pom.xml"), "utf8");
@@ -27,18 +31,18 @@ export async function comparedKafkaJars(): Promise<string> {
   return await kafkaJars(import.meta.dirname, `kafka-${version}-jars`);
 }
 
-export function startKafka(
-  jars: string,
-  more: Readonly<Record<string, number>> = {},
-): Promise<ApacheKafka> {
+export function startKafka(jars: string): Promise<ApacheKafka> {
   // Files that were deleted later would be deleted during another target's run.
   const settings = {
     ...SETTINGS,
     "log.segment.delete.delay.ms": 100,
     "auto.create.topics.enable": "false",
-    ...more,
   };
-  return ApacheKafka.start(jars, { brokers: 3, jvmFlags: KAFKA_JVM, settings });
+  return ApacheKafka.start(jars, {
+    brokers: 3,
+    jvmFlags: [...KAFKA_JVM, logLevel("warn")],
+    settings,
+  });
 }
 
 interface RunningKafka {
@@ -65,10 +69,15 @@ export function targetsOf(
   ];
 }
 
+/** Runs a Java source file with these arguments. */
+export function startJavaClient(jars: string, ...command: readonly string[]): LoadClient {
+  return new LoadClient("java", [logLevel("error"), "-cp", join(jars, "*"), ...command]);
+}
+
 /** The Java client can keep `heapMiB` of objects alive. */
 export function startClient(name: string, jars = "", heapMiB = 0): LoadClient {
   const here = import.meta.dirname;
   return name === "java"
-    ? new LoadClient("java", ["-cp", join(jars, "*"), join(here, "JavaLoad.java"), `${heapMiB}`])
+    ? startJavaClient(jars, join(here, "JavaLoad.java"), `${heapMiB}`)
     : new LoadClient(process.execPath, ["--import", "tsx", join(here, "node-load.ts"), name]);
 }

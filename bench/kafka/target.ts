@@ -1,9 +1,8 @@
-import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { cpus } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import kafkajs, { type Admin } from "kafkajs";
 import type { CpuMeter } from "../process-cpu.ts";
+import { quietMachine } from "../sides/quiet-machine.ts";
 
 /** A cluster with the settings of its topics: one column of the table. */
 export interface Target {
@@ -15,19 +14,6 @@ export interface Target {
 
 export const PARTITION_COUNT = 12;
 const LEADERS_MS_MAX = 120_000;
-
-const QUIET = { windowMs: 200, windowsMax: 15, busyCores: 0.4 };
-
-/** Waits until the step before has stopped writing and compiling, for three seconds at most. */
-export async function quietMachine(): Promise<void> {
-  execFileSync("sync");
-  const busyMs = (): number => cpus().reduce((sum, { times }) => sum + times.user + times.sys, 0);
-  for (let window = 0; window < QUIET.windowsMax; window++) {
-    const beforeMs = busyMs();
-    await delay(QUIET.windowMs);
-    if (busyMs() - beforeMs < QUIET.busyCores * QUIET.windowMs) return;
-  }
-}
 
 /** Creates a topic whose leaders serve. Disposing deletes it. */
 export async function temporaryTopic(

@@ -56,12 +56,6 @@ export async function measureWork(
   return costs;
 }
 
-/** How the names of the figures of processor time end. */
-export const CPU_FIGURES = {
-  client: "client's CPU µs a record",
-  brokers: "brokers' CPU µs a record",
-};
-
 /** The figures of a step, under its title. */
 export function figuresOf(title: string, cost: Cost): Measured {
   const perSecond = (cost.recordCount * 1_000) / cost.elapsedMs;
@@ -70,8 +64,8 @@ export function figuresOf(title: string, cost: Cost): Measured {
 
 function cpuFiguresOf(title: string, { clientUs, brokersUs }: Cost): Measured {
   return {
-    [`${title}, ${CPU_FIGURES.client}`]: clientUs,
-    [`${title}, ${CPU_FIGURES.brokers}`]: brokersUs,
+    [`${title}, client's CPU µs a record`]: clientUs,
+    [`${title}, brokers' CPU µs a record`]: brokersUs,
   };
 }
 

@@ -1,7 +1,7 @@
 import { connect } from "@stratalog/client";
 import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { produceLoad } from "../canonical/produce-load.ts";
-import { quietMachine } from "../kafka/target.ts";
+import { quietMachine } from "../sides/quiet-machine.ts";
 import type { Figure } from "../report/figure.ts";
 import { secondsOf } from "./cost.ts";
 

@@ -1,6 +1,6 @@
 /**
  * The same jobs on Stratalog, BullMQ and NATS JetStream, in turn: `npm run bench -- queues`. It takes
- * about five minutes and needs Linux. A side whose server is not on the PATH is skipped. Progress
+ * about ten minutes and needs Linux. A side whose server is not on the PATH is skipped. Progress
  * goes to standard error, and the table for docs/reference/performance.md to standard output.
  *
  *   stratalog        three brokers; an add, a lock and a done are each synced on a majority
@@ -63,9 +63,9 @@ async function measure(servers: Servers, phase: keyof typeof PHASES): Promise<vo
   const { title, target, processes } = servers;
   await using adder = await startLoad(target, "adder");
   await using worker = await startLoad(target, "worker");
-  const pids = { servers: processes.map(({ pid }) => pid), adder: adder.pid, worker: worker.pid };
-  console.error(JSON.stringify({ side: title, pids }));
-  const rig = { servers: processes, adder, worker };
+  const pids = processes.flatMap(({ pid }) => pid ?? []);
+  console.error(JSON.stringify({ side: title, pids, adder: adder.pid, worker: worker.pid }));
+  const rig = { title, pids, adder, worker };
   for await (const measured of PHASES[phase].measure(rig, options)) {
     samples.push({ target: title, measured });
     console.error(JSON.stringify({ seconds: Math.round(process.uptime()), phase, measured }));

@@ -1,11 +1,14 @@
 import type { Measured } from "../kafka/workload.ts";
 import type { LoadProcess } from "../load-process.ts";
 import { CpuMeter } from "../process-cpu.ts";
+import { warmUpServers } from "../sides/warm-up-servers.ts";
 import type { Roles } from "./roles.ts";
 
 /** The processes of one side. */
 export interface Rig {
-  readonly servers: readonly { readonly pid?: number | undefined }[];
+  readonly title: string;
+  /** Of the servers. */
+  readonly pids: readonly number[];
   readonly adder: LoadProcess<Roles["adder"]>;
   readonly worker: LoadProcess<Roles["worker"]>;
 }
@@ -19,20 +22,20 @@ const ROUND_JOBS = 50_000;
 const ROUNDS_MIN = 3;
 const ROUNDS_MAX = 9;
 const WARM_ROUND_JOBS = 10_000;
-/** Before each phase, so that V8 has compiled what the phase uses. */
-const WARM_SECONDS = 10;
 const LATENCY_SECONDS = 10;
 const PACED_PER_SECOND = 1_000;
 
 /** Yields the figures of each round. */
 export async function* measureRate(rig: Rig, { seconds, scale }: Volume): AsyncGenerator<Measured> {
-  const warmUntilMs = performance.now() + WARM_SECONDS * scale * 1_000;
-  while (performance.now() < warmUntilMs) await round(rig, Math.ceil(WARM_ROUND_JOBS * scale));
+  await warmUpServers(rig, scale, () => round(rig, Math.ceil(WARM_ROUND_JOBS * scale)));
 
   const count = Math.ceil(ROUND_JOBS * scale);
   const untilMs = performance.now() + seconds * scale * 1_000;
   for (let done = 1; done <= ROUNDS_MAX; done++) {
-    const [servers, clients] = [new CpuMeter(rig.servers), new CpuMeter([rig.adder, rig.worker])];
+    const [servers, clients] = [
+      new CpuMeter(rig.pids.map((pid) => ({ pid }))),
+      new CpuMeter([rig.adder, rig.worker]),
+    ];
     const read = async (meter: CpuMeter): Promise<number> => (await meter.read()).brokersSeconds;
     const [serversBefore, clientsBefore] = [await read(servers), await read(clients)];
     const tookMs = await round(rig, count);
@@ -47,7 +50,7 @@ export async function* measureRate(rig: Rig, { seconds, scale }: Volume): AsyncG
 
 /** Yields the percentiles once. */
 export async function* measureLatency(rig: Rig, { scale }: Volume): AsyncGenerator<Measured> {
-  await paced(rig, WARM_SECONDS * scale);
+  await warmUpServers(rig, scale, () => paced(rig, scale));
   const { p50, p99 } = await paced(rig, LATENCY_SECONDS * scale);
   yield { "1,000/s, add to handler p50, ms": p50, "1,000/s, add to handler p99, ms": p99 };
 }

@@ -1,8 +1,8 @@
 import process from "node:process";
 import { median } from "../../test/kit/observers/statistics.ts";
-import { CPU_FIGURES, type Measured } from "../kafka/workload.ts";
-import type { Side } from "./sides.ts";
-import { runSides } from "./run-sides.ts";
+import type { Measured } from "../kafka/workload.ts";
+import { runSide } from "./run-sides.ts";
+import type { Side } from "./side.ts";
 
 /** The runs of a period, whose medians even out the noise of single runs. */
 type Period = readonly Measured[];
@@ -10,14 +10,29 @@ type Period = readonly Measured[];
 /** A JVM gets faster slowly, so a small fall counts. A rise is noise, unless it is large. */
 const STEADY_RATIO = { min: 0.95, max: 1.15 };
 
-interface Limits {
+/** In a figure's name, the part after the row's title that says whose CPU time it is. */
+const CPU_FIGURE = /[^,]*CPU µs.*$/;
+
+export interface WarmLimits {
   readonly periodSeconds: number;
   /** No period begins later. */
   readonly secondsMax: number;
 }
 
-/** Runs a side until its CPU time per record is steady. Resolves with a line for the report. */
-export async function warmUp(side: Side, { periodSeconds, secondsMax }: Limits): Promise<string> {
+/** Warms each side up. The first one comes last, so that it is not idle while the others compile. */
+export async function warmUpAll(sides: readonly Side[], limits: WarmLimits): Promise<string[]> {
+  const notes: string[] = [];
+  for (const side of [...sides.slice(1), ...sides.slice(0, 1)]) {
+    notes.push(await warmUp(side, limits));
+  }
+  return notes;
+}
+
+/** Runs a side until its CPU time per call or record is steady. Resolves with a line for the report. */
+export async function warmUp(
+  side: Side,
+  { periodSeconds, secondsMax }: WarmLimits,
+): Promise<string> {
   const startSeconds = process.uptime();
   const usedSeconds = (): number => Math.floor(process.uptime() - startSeconds);
   const periods: Period[] = [];
@@ -25,23 +40,26 @@ export async function warmUp(side: Side, { periodSeconds, secondsMax }: Limits):
     const endSeconds = process.uptime() + periodSeconds;
     const period: Measured[] = [];
     do {
-      const measured = (await runSides(0, [side]))[0]?.measured ?? {};
+      const { measured } = await runSide(0, side);
       if (Object.keys(measured).length === 0) return `NOT STEADY ${side.name}: every row failed.`;
       period.push(measured);
     } while (process.uptime() < endSeconds);
     periods.push(period);
     if (isSteady(periods)) return `${side.name}: steady after a warm-up of ${usedSeconds()} s.`;
   }
-  const advice = "Its figures may be too poor, so raise --warm-seconds before you publish them.";
+  const advice = "Its figures may be too poor, so do not publish them.";
   return `NOT STEADY ${side.name}: the warm-up reached its limit of ${secondsMax} s. ${advice}`;
 }
 
-/** Whether the last two periods cost what the one before them did, in the client and the brokers. */
+/** Whether the last two periods cost what the one before them did, in the client and the servers. */
 export function isSteady(periods: readonly Period[]): boolean {
   const [base, ...later] = periods.slice(-3);
   if (base === undefined || later.length < 2) return false;
+  const names = base.flatMap((measured) => Object.keys(measured));
+  const endings = [...new Set(names.flatMap((name) => CPU_FIGURE.exec(name) ?? []))];
+  if (endings.length === 0) throw new Error("a side that is warmed up must measure its CPU time");
   return later.every((period) =>
-    Object.values(CPU_FIGURES).every((ending) => {
+    endings.every((ending) => {
       const ratio = costRatio(period, base, ending);
       return ratio >= STEADY_RATIO.min && ratio <= STEADY_RATIO.max;
     }),

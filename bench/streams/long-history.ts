@@ -1,6 +1,7 @@
 import { json } from "@stratalog/client";
 import { percentilesOf } from "../canonical/task.ts";
 import type { Measured } from "../kafka/workload.ts";
+import { warmUpServers } from "../sides/warm-up-servers.ts";
 import { eventOf, FOLDING, type OrderEvent } from "./event-store.ts";
 import type { StratalogStore } from "./stratalog.ts";
 
@@ -23,7 +24,11 @@ const STREAM = {
 };
 
 /** Loads a short and a long entity in turn, each time through a new stream, which has no cached state. */
-export async function longHistory(store: StratalogStore, loadCount: number): Promise<Measured> {
+export async function longHistory(
+  store: StratalogStore,
+  loadCount: number,
+  scale: number,
+): Promise<Measured> {
   await store.createTopic(STREAM.topic, { "index.keys": "true" });
   await store.createTopic(STREAM.snapshots.topic, {
     "index.keys": "true",
@@ -34,20 +39,24 @@ export async function longHistory(store: StratalogStore, loadCount: number): Pro
     await write(store, key, TAIL_EVENTS, 1);
   }
   await store.settle();
-  const timed = ENTITIES.map((entity) => ({ entity, timesMs: [] as number[] }));
-  // The first half does not count.
-  for (let round = -loadCount; round < loadCount; round++) {
-    for (const { entity, timesMs } of timed) {
+  const loadEach = async (): Promise<number[]> => {
+    const timesMs: number[] = [];
+    for (const { key, eventCount } of ENTITIES) {
       await using stream = store.log.stream(STREAM);
       const startMs = performance.now();
-      const { state } = await stream.load(entity.key);
-      if (round >= 0) timesMs.push(performance.now() - startMs);
-      if (state.count !== entity.eventCount)
-        throw new Error(`${entity.key} has ${state.count} events`);
+      const { state } = await stream.load(key);
+      timesMs.push(performance.now() - startMs);
+      if (state.count !== eventCount) throw new Error(`${key} has ${state.count} events`);
     }
-  }
+    return timesMs;
+  };
+  await warmUpServers(store, scale, loadEach);
+  const rounds: number[][] = [];
+  while (rounds.length < loadCount) rounds.push(await loadEach());
   return Object.fromEntries(
-    timed.map(({ entity, timesMs }) => [entity.figure, percentilesOf(timesMs).p50]),
+    ENTITIES.map(({ figure }, at) => {
+      return [figure, percentilesOf(rounds.flatMap((timesMs) => timesMs[at] ?? [])).p50];
+    }),
   );
 }
 

@@ -1,6 +1,6 @@
 /**
  * Streams of entities on Stratalog and on PostgreSQL, in turn: `npm run bench -- streams`. It takes
- * about 15 minutes and needs Linux and 8 GiB of temporary space. PostgreSQL is skipped where it
+ * about 20 minutes and needs Linux and 8 GiB of temporary space. PostgreSQL is skipped where it
  * is not installed. Progress goes to standard error, and the tables for docs/reference/performance.md to
  * standard output.
  *
@@ -91,7 +91,7 @@ function note(samples: Sample[], sample: Sample): void {
 }
 
 async function measure(store: EventStore): Promise<void> {
-  const workload = new Workload(store);
+  const workload = new Workload(store, scale);
   const add = (measured: Measured): void => note(stores, { target: store.title, measured });
   if (phases.includes("read") && !options.quick) {
     await workload.load(Math.round(keyCount / 10));
@@ -128,7 +128,7 @@ for (const system of isCompared ? systems : []) {
 }
 if (systems.includes("stratalog") && phases.includes("history")) {
   await using store = await StratalogStore.start();
-  note(stores, { target: store.title, measured: await longHistory(store, scaled(200, 10)) });
+  note(stores, { target: store.title, measured: await longHistory(store, scaled(200, 10), scale) });
 }
 if (systems.includes("stratalog") && phases.includes("segments")) {
   await using store = await StratalogStore.start();

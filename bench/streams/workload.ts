@@ -1,6 +1,7 @@
 import { partitionOfKey } from "@stratalog/client";
 import { percentilesOf } from "../canonical/task.ts";
 import type { Measured } from "../kafka/workload.ts";
+import { warmUpServers } from "../sides/warm-up-servers.ts";
 import { EVENTS_PER_KEY, type EventStore, eventOf, keyOf, PARTITIONS } from "./event-store.ts";
 import { dropPages } from "./page-cache.ts";
 import { memoryBytesOf, metered } from "./process-usage.ts";
@@ -35,6 +36,7 @@ interface Round {
 /** The same entities and phases for every system. */
 export class Workload {
   readonly #store: EventStore;
+  readonly #scale: number;
   /** Of each entity that is loaded. */
   readonly #revisions: number[] = [];
   /** The events of each entity beyond those that were loaded. */
@@ -42,8 +44,10 @@ export class Workload {
   #appendedCount = 0;
   #pickCount = 0;
 
-  constructor(store: EventStore) {
+  /** `scale` multiplies the times of the warm-ups. */
+  constructor(store: EventStore, scale = 1) {
     this.#store = store;
+    this.#scale = scale;
   }
 
   /** Adds entities up to a number, version by version, so the events of each lie far apart. */
@@ -96,7 +100,7 @@ export class Workload {
     await store.restart();
     // The same few keys open the connections and have the code compiled, and warm little else.
     const warmKeys = this.#keyOfEachPartition(origin);
-    for (let round = 0; round < roundCount; round++) await this.#timeReads(warmKeys);
+    await warmUpServers(store, this.#scale, () => this.#timeReads(warmKeys));
     const timesMs: number[] = [];
     let [serversUs, readBytes, isDropped] = [0, 0, true];
     for (let round = 0; round < roundCount; round++) {

@@ -9,7 +9,8 @@
  */
 import { percentilesOf } from "../canonical/task.ts";
 import type { LoadClient } from "../kafka/load-client.ts";
-import { quietMachine, type Target, temporaryTopic } from "../kafka/target.ts";
+import { type Target, temporaryTopic } from "../kafka/target.ts";
+import { quietMachine } from "../sides/quiet-machine.ts";
 import type { Measured } from "../kafka/workload.ts";
 
 /** A cluster with a filled topic and one to write to. Both go with the cluster. */

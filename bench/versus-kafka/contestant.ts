@@ -1,5 +1,5 @@
 import { CALLERS_PER_PROCESS, type Step } from "../kafka/step.ts";
-import { PARTITION_COUNT, quietMachine, type Target, temporaryTopic } from "../kafka/target.ts";
+import { PARTITION_COUNT, type Target, temporaryTopic } from "../kafka/target.ts";
 import {
   type Cost,
   costOf,
@@ -12,6 +12,7 @@ import {
   type Work,
 } from "../kafka/workload.ts";
 import { whole } from "../report/figure.ts";
+import { quietMachine } from "../sides/quiet-machine.ts";
 import type { ClientProcesses } from "./client-processes.ts";
 import type { Column } from "./columns.ts";
 import {

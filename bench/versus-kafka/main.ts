@@ -27,7 +27,6 @@
  *   --batch-bytes 1000000  the largest batch of Kafka's clients
  *   --scale 1              multiplies the times and the logs' sizes; 0.01 shows whether the program works
  */
-import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
 import { chosen, toolOptions } from "../../scripts/tool-options.ts";
@@ -44,14 +43,13 @@ import { hasConfluent } from "../kafka/confluent.ts";
 import { LoadClient } from "../kafka/load-client.ts";
 import { type Target, temporaryTopic } from "../kafka/target.ts";
 import { describeMachine, machine } from "../report/machine.ts";
+import { runAlternately } from "../sides/run-sides.ts";
+import { warmUpAll } from "../sides/warm-up.ts";
 import { ClientProcesses } from "./client-processes.ts";
 import { COLUMNS, type Column } from "./columns.ts";
 import { Contestant } from "./contestant.ts";
 import { ROW_NAMES, type RowName, WORKS } from "./rows.ts";
-import { PAUSE_SETTINGS, whilePaused } from "./sides.ts";
 import { tablesOf } from "./tables.ts";
-import { runAlternately } from "./run-sides.ts";
-import { warmUp } from "./warm-up.ts";
 
 const WARM_PERIOD_SECONDS = 20;
 
@@ -80,7 +78,7 @@ const columns: readonly Column[] = chosen(
 });
 
 const jars = columns.some(({ client }) => client !== "sdk") ? await comparedKafkaJars() : undefined;
-await using kafka = jars === undefined ? undefined : await startKafka(jars, PAUSE_SETTINGS);
+await using kafka = jars === undefined ? undefined : await startKafka(jars);
 const settings = STRATALOG_SETTINGS;
 await using stratalog = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
 const [ours, synced, notSynced] = targetsOf(stratalog, kafka);
@@ -108,25 +106,18 @@ const contestants = columns.map((column) => {
   return new Contestant(column, { processes, target, batchBytes: options["batch-bytes"], scale });
 });
 
-function pausedFor(one: Contestant): readonly ChildProcess[] {
-  return one.column.cluster === "stratalog" ? (kafka?.brokers ?? []) : [];
-}
-
 const samples: Sample[] = [];
 const warmNotes: string[] = [];
 
 /** Warms up and measures the columns that have some of these rows. */
 async function measure(names: readonly RowName[], topics = new Map<Target, string>()) {
   const able = contestants.filter((one) => one.ownRows(names).length > 0);
-  for (const one of able) await whilePaused(pausedFor(one), () => one.writeLogs(names));
+  for (const one of able) await one.writeLogs(names);
   const sides = able.map((one) => ({
     name: one.column.name,
-    measure: () => whilePaused(pausedFor(one), () => one.measure(names, topics.get(one.target))),
+    measure: () => one.measure(names, topics.get(one.target)),
   }));
-  // Stratalog is the first column and warms up last, so it is not idle while the JVMs compile.
-  for (const side of [...sides.slice(1), ...sides.slice(0, 1)]) {
-    warmNotes.push(await warmUp(side, warmLimits));
-  }
+  warmNotes.push(...(await warmUpAll(sides, warmLimits)));
   samples.push(...(await runAlternately(sides, { runs })));
 }
 
