@@ -171,6 +171,7 @@ function isBlankCell(cell: string): boolean {
   return /^[ \t]*$/.test(cell);
 }
 
+/** The cells arrive with one character for each byte, and are decoded as UTF-8 here. */
 function textsOf({ line, cells }: CsvRow): readonly string[] {
   return cells.map((cell) => {
     const text = /[\x80-\xff]/.test(cell) ? decodeUtf8Strict(Buffer.from(cell, "latin1")) : cell;

@@ -11,17 +11,23 @@ export function isForeign(stored: StoredPosition, origin: Origin): boolean {
   return Number(stored.offset) > 0 && (stored.origin ?? origin) !== origin;
 }
 
-/** Accepts a position of another origin only if the topic is a verified copy up to there. */
+/**
+ * A position that was stored for another topic is valid only if this topic was imported from that
+ * one, and the import has verified the partition up to that offset.
+ */
 export class ForeignPositions {
   readonly #cluster: Cluster;
-  /** The setting `imported.from`, by the origin of each topic that has it. */
+  /** The setting `imported.from`, which says how far an import was verified, by the topic's origin. */
   readonly #imports = new Map<Origin, string>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
   }
 
-  /** Why the projection cannot continue there, if there is a reason. Rejects without an answer. */
+  /**
+   * Returns the error that forbids resuming at `stored`, or undefined if resuming is safe.
+   * Throws if the topic's settings cannot be fetched.
+   */
   async refusal(
     { key, origin }: { readonly key: PositionKey; readonly origin: Origin },
     stored: StoredPosition,
@@ -31,6 +37,7 @@ export class ForeignPositions {
     if (imported === undefined) {
       const { config } = await askForTopic(this.#cluster, key.topic, signal);
       const settings = new Map(config.map(({ name, value }) => [name, value]));
+      // `import.source` is set while a restore or an import runs, and names Kafka for an import.
       if (settings.get("import.source")?.startsWith("kafka ")) return unfinishedImportError(key);
       imported = settings.get("imported.from");
       if (imported === undefined) return originError(key);

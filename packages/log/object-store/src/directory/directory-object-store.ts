@@ -153,6 +153,7 @@ export class DirectoryObjectStore implements ObjectStore {
     throw new StoreFailure("no-bucket", message);
   }
 
+  /** Lists the temporary files that do not grow, and deletes those past their deadline. */
   async #listUnfinished(signal: AbortSignal | undefined): Promise<readonly ListedObject[]> {
     const { clock, timers } = this.#options;
     const before = await this.#call(0, signal, () => removeTemporaries(this.#root, () => false));

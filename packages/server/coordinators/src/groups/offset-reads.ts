@@ -28,7 +28,7 @@ export function offsetsIn(
   });
 }
 
-/** Like `offsetsIn`, with `isPending`. "all" includes partitions whose first offset is pending. */
+/** Like `offsetsIn`, with `isPending`. "all" includes partitions whose only offset is in an open transaction. */
 export function offsetsWithPending(
   group: Group,
   partitions: readonly NamedPartitions[] | "all",

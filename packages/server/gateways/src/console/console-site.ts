@@ -59,6 +59,7 @@ export class ConsoleSite implements Site {
   readonly #options: ConsoleSiteOptions;
   readonly #files: StaticFiles;
   readonly #memory = new ByteBudget(MEMORY_BYTES);
+  /** Names that running requests hold, so that a second request for the same work is refused. */
   readonly #locks = new Set<string>();
 
   constructor(options: ConsoleSiteOptions) {

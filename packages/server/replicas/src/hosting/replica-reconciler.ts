@@ -40,7 +40,7 @@ type Wanted = ReadonlyMap<GroupNumber, WantedReplica>;
 const REMOVALS_MAX = 8;
 /**
  * Replicas opened at the same time. They share their syncs, and the messages of their elections.
- * Each round waits for a turn of the event loop, which the replicas that are open make longer.
+ * Each such set waits for a turn of the event loop, and turns get slower as more replicas run.
  */
 const OPENINGS_MAX = 1_024;
 
@@ -88,7 +88,8 @@ export class ReplicaReconciler {
       if (logs.groups().some(({ descriptor }) => isNewer(descriptor))) return failures;
     } else {
       const wanted = wantedReplicas(image, broker, changed);
-      // `#compareAll` has decided on the replicas that have a revision.
+      // A partition has a `revision` once its replica set has changed. Its replica may need a copy
+      // first, so only `#compareAll` opens it.
       const mayOpen = ({ partition }: WantedReplica): boolean =>
         isCurrent && partition.revision === undefined;
       failures = await this.#runAll(this.#openings(wanted, mayOpen), OPENINGS_MAX);
@@ -148,15 +149,17 @@ export class ReplicaReconciler {
     const placed = placedGroups(image);
     const tasks: Task[] = [];
     const deleted = new Map<string, number>();
-    // After a fork of the controller's log, an unknown topic may be lost rather than deleted.
+    // The controller's log here may contradict the cluster's, as after a broker ran on an old copy
+    // of its disk. An unknown topic may then have been lost rather than deleted.
     const isForked = logs
       .groups()
       .some(
         ({ descriptor, reason }) => descriptor.kind === "controller" && isContradiction(reason),
       );
     for (const { group, descriptor } of logs.groups()) {
-      const isLost = placed.has(group) || (isForked && (isCurrent || group < image.nextGroup));
-      if (isLost && isOfUnknownTopic(image, descriptor)) {
+      const isNumberInUse = placed.has(group);
+      const mayBeLostInFork = isForked && (isCurrent || group < image.nextGroup);
+      if (isOfUnknownTopic(image, descriptor) && (isNumberInUse || mayBeLostInFork)) {
         tasks.push(() => this.#keepLost(descriptor));
       } else if (isDeletedGroup(image, group, placed)) {
         tasks.push(async () => {
@@ -164,7 +167,7 @@ export class ReplicaReconciler {
           const { topic = "without a name" } = descriptor;
           deleted.set(topic, (deleted.get(topic) ?? 0) + 1);
         });
-      } else if (placed.has(group) && isObsoleteReplica(image, descriptor, wanted)) {
+      } else if (isNumberInUse && isObsoleteReplica(image, descriptor, wanted)) {
         tasks.push(() => this.#setAside(descriptor, { keep: isForked }));
       }
     }

@@ -17,7 +17,10 @@ import {
 import { longestIdle } from "./forget.ts";
 import { fenced, invalidState } from "./refusals.ts";
 
-/** Hands out a new epoch, once nothing of the id's last transaction is left. */
+/**
+ * Hands out a new epoch, once nothing of the id's last transaction is left. An instance is a
+ * producer id with an epoch. A running producer names its own in `request.previous`, and a new one none.
+ */
 export function init(
   state: TransactionsState,
   request: InitRequest,
@@ -28,7 +31,8 @@ export function init(
   if (badTimeout !== undefined) return badTimeout;
   const known = state.producers.get(transactionalId);
   if (known === undefined) return initNew(state, request, context);
-  // The caller's epoch was raised for it: by a timeout, or by this very call, whose answer got lost.
+  // The caller's epoch is out of date, but no other producer has taken over: its transaction
+  // timed out, or it repeats a call whose answer was lost.
   const isResuming = isSameInstance(known.previous, previous);
   if (previous !== undefined && !isResuming && !isSameInstance(known, previous)) {
     return fenced(known);
@@ -36,8 +40,8 @@ export function init(
   if (isDecided(known)) return done([], { mustWait: true });
   if (known.phase === "open") {
     if (isResuming) return invalidState(known, "its producer has continued with a later epoch");
-    // The epoch rises with the abort. Otherwise the running instance could take the next
-    // transaction for the rest of this one, and commit half of its work.
+    // The epoch rises with the abort. Otherwise the old producer's remaining writes would open a
+    // new transaction, and it would commit only that half of its work.
     const mayResume = previous !== undefined;
     const abort = { type: "interrupted", transactionalId, reason: "fenced", mayResume } as const;
     return done([abort], { mustWait: true });
