@@ -110,6 +110,24 @@ it("a wait for a job works although the quota leaves it no connection of its own
   expect(await queue.wait("0/7")).toMatchObject({ outcome: "not-found" });
 });
 
+it("a wait for a job gives up its connection when a send needs the last one of a quota", async () => {
+  const permissions = grants("read topic *", "write topic *", "read group *");
+  await rig.access.createUser({ name: "sender", grants: permissions });
+  await rig.access.setQuota("sender", { connections: 3 });
+  await rig.root.admin().createQueue({ name: "reports", partitions: 1 });
+  await rig.root.admin().createTopic({ name: "audit", partitions: 1 });
+  const { address } = await rig.root.queue({ name: "reports" }).add({ value: 1 });
+  const log = rig.connect({ token: (await rig.access.createToken({ user: "sender" })).token });
+  const queue = log.queue({ name: "reports" });
+  await queue.wait("0/7");
+  const outcome = queue.wait(address);
+
+  await log.producer({ deliveryTimeoutMs: 30_000 }).send({ topic: "audit", value: "x" });
+
+  await using _worker = await rig.root.queue({ name: "reports" }).work({ handler: () => {} });
+  expect(await outcome).toMatchObject({ outcome: "done" });
+});
+
 it.skipIf(!canMakeCertificates("certificates as users"))(
   "a certificate names a user, and a login goes before it",
   async () => {

@@ -259,6 +259,7 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
       if (isAborted()) throw abortedError(signal).withOutcomeUnknown();
       if (this.#scope.isClosed) throw this.#scope.closedError().withOutcomeUnknown();
       const failure = transportError(this.address, CodedError.from(error));
+      this.#longPolls.noteFailureOfOtherCall(failure);
       // Behind a load balancer, the next socket may get to a broker that has joined its cluster.
       if (failure.code === "CLUSTER_NOT_FORMED" && this.#sockets.get(owner) === sockets)
         this.#closeClient(owner);
@@ -321,7 +322,14 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
   ): OutgoingStream<MethodRequest<S, M>> {
     this.#scope.check();
     const name = `${service}.${String(method)}`;
-    return present(this.#bulk.get(name), `the channel of ${name}`).open(listener, token);
+    const watched: typeof listener = {
+      onMessage: (message) => listener.onMessage(message),
+      onEnd: (error) => {
+        this.#longPolls.noteFailureOfOtherCall(error);
+        listener.onEnd(error);
+      },
+    };
+    return present(this.#bulk.get(name), `the channel of ${name}`).open(watched, token);
   }
 
   close(): void {

@@ -10,7 +10,7 @@ import { singleCall } from "./single-call.ts";
 
 type Poll = Input<WaitJobsRequest>;
 
-/** How long polls stay on the shared connection after a broker has refused one of their own. */
+/** How long polls stay on the shared connection after a broker has refused a connection. */
 const PAUSE_MS = 30_000;
 /** With more polls than this on the shared connection, some would soon have to wait in line. */
 const SHARED_POLLS_MAX = CALLS_IN_FLIGHT_MAX - 10;
@@ -43,7 +43,8 @@ export class LongPolls {
     limits: CallLimits & { readonly token?: string },
     callShared: (poll: Poll) => Promise<WaitJobsResponse>,
   ): Promise<WaitJobsResponse> {
-    if (this.#clock.monotonicMs() >= this.#pausedUntilMs) {
+    let wasInterrupted = false;
+    if (!this.#isPaused) {
       try {
         return await singleCall(this.#channel, poll, limits, this.#scope);
       } catch (error) {
@@ -51,13 +52,15 @@ export class LongPolls {
           const message = `${this.#address}: ${messageOf(error)}`;
           throw new CodedError("BROKER_NOT_AVAILABLE", message, { cause: error });
         }
-        if (mayBeRefusedConnection(error))
-          this.#pausedUntilMs = this.#clock.monotonicMs() + PAUSE_MS;
-        else if (error.details["subcode"] !== SUBCODE.tooManyStreams) throw error;
+        wasInterrupted = error.code === "CLOSED" && !this.#scope.isClosed;
+        if (mayBeRefusedConnection(error)) this.#pause();
+        else if (!wasInterrupted && error.details["subcode"] !== SUBCODE.tooManyStreams)
+          throw error;
       }
     }
     const isCrowded = ++this.#sharedCount > SHARED_POLLS_MAX;
-    const maxWaitMs = Math.min(poll.maxWaitMs ?? 0, isCrowded ? SHORT_POLL_MS : Infinity);
+    const limitMs = isCrowded || wasInterrupted ? SHORT_POLL_MS : Infinity;
+    const maxWaitMs = Math.min(poll.maxWaitMs ?? 0, limitMs);
     try {
       return await callShared({ ...poll, maxWaitMs });
     } finally {
@@ -65,10 +68,30 @@ export class LongPolls {
     }
   }
 
+  /** Polls can do without their own connections, so they give them up if another call gets none. */
+  noteFailureOfOtherCall(error: CodedError): void {
+    if (!isOverQuotaOfConnections(error) && !isOverConnectionLimit(error)) return;
+    this.#pause();
+    this.#channel.close();
+  }
+
   /** Ends all polls at once. */
   close(): void {
     this.#channel.close();
   }
+
+  get #isPaused(): boolean {
+    return this.#clock.monotonicMs() < this.#pausedUntilMs;
+  }
+
+  #pause(): void {
+    this.#pausedUntilMs = this.#clock.monotonicMs() + PAUSE_MS;
+  }
+}
+
+/** Released brokers tell this from other quotas only by the message. */
+function isOverQuotaOfConnections({ code, message }: CodedError): boolean {
+  return code === "THROTTLED" && /quota of \d+ connections/.test(message);
 }
 
 /**
