@@ -282,6 +282,29 @@ describe("a handler that transfers its value", () => {
   });
 });
 
+it("text and json show the changes that a program has made to a record's bytes", async () => {
+  await log.admin().createTopic({ name: "masked", partitions: 1 });
+  await log.producer().sendBatch({
+    topic: "masked",
+    records: [
+      { key: "a", value: 1 },
+      { key: "b", value: 2 },
+    ],
+  });
+  const seen: unknown[] = [];
+  for await (const batch of replay("masked").batches()) {
+    for (const record of Array.from(batch)) {
+      record.key[0]++;
+      record.value[0]++;
+      seen.push([record.keyText(), record.text(), record.json()]);
+    }
+  }
+  expect(seen).toEqual([
+    ["b", "2", 2],
+    ["c", "3", 3],
+  ]);
+});
+
 describe("a backlog that is well compressed", () => {
   const PARTITION_COUNT = 32;
   const BATCH = Array(100).fill({ key: KEY, value: "a".repeat(9_000) });
@@ -342,6 +365,24 @@ describe("a backlog that is well compressed", () => {
     const heldBytes = (await usedBytes()) - beforeBytes;
     measured.abort();
     expect(heldBytes).toBeLessThan(12 * MIB);
+  });
+
+  it("is read up to readAhead for other keys while many records wait behind one key", async () => {
+    await log.admin().createTopic({ name: "stuck-key", partitions: 1 });
+    const producer = log.producer({ compression: "gzip" });
+    const records = BATCH.map(({ value }, at) => ({ key: at % 10 === 0 ? KEY : `${at}`, value }));
+    for (let count = 0; count < 9; count++)
+      await producer.sendBatch({ topic: "stuck-key", records });
+    const done = new AbortController();
+    let count = 0;
+    const handler = (record) =>
+      record.keyText() === KEY ? delay(60_000, undefined, done).catch(() => {}) : void count++;
+    await readUntil(
+      run("stuck-key", handler, { concurrency: 4, orderBy: "key" }),
+      () => count >= 810,
+    );
+    done.abort();
+    expect(count).toBe(810);
   });
 
   it("is read in all other partitions while some are stuck", async () => {

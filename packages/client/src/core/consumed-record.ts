@@ -144,12 +144,14 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
 
   /** Returns the key as a UTF-8 string, or null if the record has no key. */
   keyText(): string | null {
-    return this.#text(this.#keyStart, this.#keyLength);
+    const copy = this.#copyInUse("key");
+    return copy ? decodeUtf8(copy) : this.#text(this.#keyStart, this.#keyLength);
   }
 
   /** Returns the value as a UTF-8 string, or null for a tombstone. Invalid bytes become U+FFFD. */
   text(): string | null {
-    return this.#text(this.#valueStart, this.#valueLength);
+    const copy = this.#copyInUse("value");
+    return copy ? decodeUtf8(copy) : this.#text(this.#valueStart, this.#valueLength);
   }
 
   /**
@@ -158,12 +160,13 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
    */
   json<T = unknown>(): T {
     const views = this.#views;
+    const copy = this.#copyInUse("value");
     // Only a value that begins with a zero can have a registry's prefix.
-    if (this.#valueLength > 0 && "text" in views && views.bytes[this.#valueStart] !== 0) {
+    if (!copy && this.#valueLength > 0 && "text" in views && views.bytes[this.#valueStart] !== 0) {
       this.#checkAttached();
       return parseJson(views.text(this.#valueStart, this.#valueLength)) as T;
     }
-    const bytes = this.#viewOf("value");
+    const bytes = copy ?? this.#viewOf("value");
     // The caller names the type; a serde with a validator is the way to have it checked.
     return (bytes === null ? null : parseJson(decodeUtf8(withoutSchemaId(bytes)))) as T;
   }
@@ -222,10 +225,16 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
     return this.#views.of(field === "key" ? this.#keyStart : this.#valueStart, length);
   }
 
+  /** The copy that the program has got and may have changed, unless it has transferred it. */
+  #copyInUse(field: Field): Uint8Array | undefined {
+    const copy = this.#copies?.[field];
+    return copy !== undefined && copy.length > 0 ? copy : undefined;
+  }
+
   /** A copy is made once, and again if it has been transferred. */
   #copyOf(field: Field): Uint8Array | null {
-    const known = this.#copies?.[field];
-    if (known !== undefined && known.length > 0) return known;
+    const known = this.#copyInUse(field);
+    if (known !== undefined) return known;
     const view = this.#viewOf(field);
     // Without `ByteViews`, the record's bytes are copies already.
     if (view === null || !("bytes" in this.#views)) return view;

@@ -273,7 +273,6 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       position,
       order: settings.orderBy,
       readAhead: settings.readAhead,
-      concurrency: settings.concurrency,
       limit: this.#limit,
       owned: table.signalOf(position),
       results,

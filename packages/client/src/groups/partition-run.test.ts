@@ -22,7 +22,6 @@ function partitionRunOf(batchCount: number, order: WorkOrder = "key") {
     position,
     order,
     readAhead: 4,
-    concurrency: 2,
     limit,
     owned,
   });

@@ -60,8 +60,7 @@ export class PartitionRun<Key, Value> {
   readonly window: WorkWindow<HandledRecord<Key, Value>>;
   readonly #isKeyed: boolean;
   readonly #neededCount: number;
-  /** How many of its records can run at once. */
-  readonly #concurrency: number;
+  readonly #isSequential: boolean;
   readonly #limit: UnpackLimit;
   readonly #waiting: HeldBatch<Key, Value>[] = [];
   readonly #controller = new AbortController();
@@ -84,7 +83,6 @@ export class PartitionRun<Key, Value> {
     readonly position: PartitionPosition;
     readonly order: WorkOrder;
     readonly readAhead: number;
-    readonly concurrency: number;
     readonly limit: UnpackLimit;
     /** Aborts when the partition is removed. */
     readonly owned: AbortSignal;
@@ -94,7 +92,7 @@ export class PartitionRun<Key, Value> {
     this.position = position;
     this.#isKeyed = order === "key";
     this.#neededCount = order === "partition" ? NEEDED_IN_ORDER : readAhead;
-    this.#concurrency = order === "partition" ? 1 : options.concurrency;
+    this.#isSequential = order === "partition";
     this.#limit = options.limit;
     const offset = position.delivered;
     const onDropped = ({ batch }: HandledRecord<Key, Value>): void => this.finishRecord(batch);
@@ -118,7 +116,9 @@ export class PartitionRun<Key, Value> {
   /** Whether a further batch could give a handler a record. */
   get needsRecords(): boolean {
     const { window } = this;
-    return !this.hasWaitingBatches && window.hasRoom && window.unfinishedCount < this.#concurrency;
+    if (this.hasWaitingBatches || !window.hasRoom) return false;
+    // Records that wait for their key or for a retry occupy no handler, however many they are.
+    return window.isIdle || !(this.#isSequential || window.isPaused);
   }
 
   /** Whether it takes no more records until some of its own are done. */

@@ -100,11 +100,6 @@ export class WorkWindow<Item> {
     return !this.#isClosed && this.#size < this.#limit;
   }
 
-  /** The number of works that are neither done nor dropped. */
-  get unfinishedCount(): number {
-    return this.#unfinished;
-  }
-
   /** Whether every work is done or dropped. */
   get isIdle(): boolean {
     return this.#unfinished === 0;
