@@ -1,2 +1,2 @@
 export type { TestClusterOptions } from "./cluster-options.ts";
-export { type HttpTestCluster, startTestCluster, TestCluster } from "./test-cluster.ts";
+export { startTestCluster, TestCluster } from "./test-cluster.ts";

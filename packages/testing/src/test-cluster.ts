@@ -280,24 +280,15 @@ export class TestCluster implements AsyncDisposable {
   }
 }
 
-/** A test cluster that was started with `http: true`. */
-export type HttpTestCluster = TestCluster & { readonly httpUrl: string };
-
 async function stop({ broker, run }: RunningBroker): Promise<void> {
   await broker.stop();
   run.stopTimers();
 }
 
-// Test doubles of this function still fit, because the compiler takes `any` for an overload's `Http`.
-/** Starts a cluster with an HTTP gateway. */
-export function startTestCluster<Http extends true>(
-  options: TestClusterOptions & { readonly http: Http },
-): Promise<Http extends true ? HttpTestCluster : TestCluster>;
 /**
  * Starts a cluster in the current process, and resolves when it is ready. One in-memory broker
  * starts in a few tenths of a second. Rejects with INVALID_CONFIG if a setting is invalid.
  */
-export function startTestCluster(options?: TestClusterOptions): Promise<TestCluster>;
 export async function startTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   checkClusterOptions(options);
   for (let attempt = 1; ; attempt++) {
