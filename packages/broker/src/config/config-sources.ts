@@ -110,7 +110,9 @@ function flatten(mapping: Readonly<Record<string, unknown>>, prefix: string): [s
  */
 function isRepeatedKey(a: unknown, b: unknown): boolean {
   const isSame = isScalar(a) && isScalar(b) && a.value === b.value;
-  return isSame && !String(a.value).startsWith("remote.");
+  // A repeated mapping would replace the first one, with all its settings.
+  const isSetting = (name: string): boolean => SETTING_NAMES.some((each) => each === name);
+  return isSame && !(String(a.value).startsWith("remote.") && isSetting(String(a.value)));
 }
 
 /** The values of a YAML file. Errors: INVALID_CONFIG for text that is not a YAML mapping. */

@@ -95,6 +95,8 @@ it("a file may repeat the archive's settings, and no others", () => {
   const urls = "remote.storage.url: file:///bucket-1\nremote.storage.url: file:///bucket-2";
   expect(JSON.stringify(load(`node.id: 5\n${urls}`))).toMatch(/^(?!.*bucket-1).*bucket-2/);
   expect(() => load("node.id: 5\nnode.id: 6")).toThrow("not valid YAML");
+  const blocks = "remote.storage: { default: true }\nremote.storage: { url: file:///bucket }";
+  expect(() => load(`node.id: 5\n${blocks}`)).toThrow("not valid YAML");
 });
 
 describe("a host", () => {
