@@ -1,6 +1,7 @@
 import type { Stratalog } from "@stratalog/client";
 import { MESSAGE_ID_HEADER } from "@stratalog/record-batch";
 import type { CliContext } from "../shared/cli-context.ts";
+import { optionalAnswer } from "../shared/optional-answer.ts";
 
 /**
  * Warns once for each topic in which a copied record has a surprising effect. A failed lookup does
@@ -87,16 +88,13 @@ export class CopyChecks {
 
   async #hasRecordAfter(topic: string, timestamp: number): Promise<boolean> {
     const admin = this.#client.admin();
-    const { signal } = this.#context;
-    try {
+    const { value } = await optionalAnswer(async (call) => {
       // A search that finds nothing gives the end. That can only grow, so it is looked up first.
-      const ends = await admin.listOffsets({ topic, at: "latest" }, { signal });
-      const at = { timestamp: timestamp + 1 };
-      const found = await admin.listOffsets({ topic, at }, { signal });
+      const ends = await admin.listOffsets({ topic, at: "latest" }, call);
+      const found = await admin.listOffsets({ topic, at: { timestamp: timestamp + 1 } }, call);
       return found.some(({ partition, offset }) => offset < (ends[partition]?.offset ?? 0n));
-    } catch {
-      return false;
-    }
+    }, this.#context.signal).catch(() => ({ value: false }));
+    return value === true;
   }
 
   async #warnOfIds(topic: string): Promise<void> {
