@@ -16,6 +16,8 @@ export function jobReceiver(secret: string, runJob: RunJob) {
       if (error instanceof SyntaxError) return new Response("not JSON", { status: 422 });
       return new Response("wrong signature", { status: 401 });
     }
+    // The deletion of an entity has no value, and must be done like any other job.
+    if (body.length === 0) return new Response(null, { status: 204 });
     // If this throws, the server responds with 500, and the queue retries the job.
     await runJob(value, request.headers.get("webhook-id") ?? "");
     return new Response(null, { status: 204 });

@@ -64,6 +64,7 @@ class PushRunner implements JobRunner {
       return { action: "fail", error: HEADERS_TOO_LARGE };
     }
     const isProbe = this.pace.isDown;
+    const startedMs = machineClock.monotonicMs();
     const { timeoutMs = 0 } = plan;
     const abort = new AbortController();
     let imposed: JobVerdict | undefined;
@@ -84,7 +85,7 @@ class PushRunner implements JobRunner {
     const outcome = pushOutcomeOf(end);
     const delayMs = "status" in reply ? retryAfterMs(reply.retryAfter, msUntil) : undefined;
     const endpointWorks = this.pace.works;
-    this.#track({ outcome, isProbe, retryAfterMs: delayMs }, plan.output);
+    this.#track({ outcome, isProbe, startedMs, retryAfterMs: delayMs }, plan.output);
     // The queue removes a cancelled job whatever its outcome.
     if (imposed?.action === "abort") return imposed;
     if (outcome === "done") return { action: "done", result: resultOf(reply, plan) };

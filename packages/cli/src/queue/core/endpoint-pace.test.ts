@@ -59,6 +59,20 @@ it("an endpoint works only if its last request has succeeded", () => {
   expect(paces.map(({ works }) => works)).toEqual([false, false, true]);
 });
 
+it("a success that began before a failure is no sign that the endpoint works", () => {
+  const end = (pace: EndpointPace, outcome: PushOutcome, startedMs: number, nowMs: number) =>
+    pace.onEnded({ outcome, isProbe: false, startedMs, retryAfterMs: undefined }, nowMs);
+  const pace = paceAfter("done");
+  end(pace, "unavailable", 5, 10);
+  end(pace, "done", 1, 11);
+  expect(pace.works).toBe(false);
+  for (let count = 0; count < 5; count++) end(pace, "unavailable", 12, 13);
+  end(pace, "done", 1, 14);
+  expect([pace.works, pace.isDown]).toEqual([false, true]);
+  end(pace, "done", 15, 16);
+  expect([pace.works, pace.isDown]).toEqual([true, false]);
+});
+
 it("the probe is a job that has used few attempts", () => {
   expect(paceAfter().accepts({ address: "a", attempt: 4 }, 0)).toBe(true);
   expect(probeAmong(["a2", "a2", "b2", "a2", "c1"])).toBe(4);

@@ -13,6 +13,7 @@ export interface EndedRequest {
   readonly outcome: PushOutcome;
   /** The endpoint was down when the request began. */
   readonly isProbe: boolean;
+  readonly startedMs: number;
   readonly retryAfterMs: number | undefined;
 }
 
@@ -20,11 +21,12 @@ export interface EndedRequest {
 export class EndpointPace {
   #works = false;
   #failuresInRow = 0;
+  #failedMs = -Infinity;
   #pauseMs = 0;
   #resumeMs = -Infinity;
   #search: ProbeSearch | undefined;
 
-  /** Whether the request that ended last has succeeded. A new worker does not know that yet. */
+  /** Whether a request has begun and succeeded since the last failure. */
   get works(): boolean {
     return this.#works;
   }
@@ -44,11 +46,16 @@ export class EndpointPace {
     return !this.isDown || (this.#search ??= new ProbeSearch(nowMs)).accepts(job, nowMs);
   }
 
-  onEnded({ outcome, isProbe, retryAfterMs = 0 }: EndedRequest, nowMs: number): void {
+  onEnded({ outcome, isProbe, startedMs, retryAfterMs = 0 }: EndedRequest, nowMs: number): void {
     this.#search = undefined;
     // An endpoint that refuses a job for good has looked at it.
-    this.#works = outcome === "done" || outcome === "dead";
-    this.#failuresInRow = this.#works ? 0 : this.#failuresInRow + 1;
+    const isSuccess = outcome === "done" || outcome === "dead";
+    // During a deployment, old requests still succeed while every new one fails.
+    const isOutdated = startedMs < this.#failedMs;
+    if (isSuccess && isOutdated && this.isDown) return;
+    if (!isSuccess) this.#failedMs = nowMs;
+    this.#works = isSuccess && (this.#works || !isOutdated);
+    this.#failuresInRow = isSuccess ? 0 : this.#failuresInRow + 1;
     if (!this.isDown) {
       [this.#pauseMs, this.#resumeMs] = [FIRST_PAUSE_MS, -Infinity];
       return;
