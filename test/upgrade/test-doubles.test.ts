@@ -81,7 +81,7 @@ const CLUSTERS = `
   of<Parameters<typeof startTestCluster>>()
     .toEqualTypeOf<[options?: TestClusterOptions | undefined]>();
   of(await startTestCluster({ brokers: 3 })).toEqualTypeOf<TestCluster>();
-  const wrapper: typeof startTestCluster = (options = {}) => startTestCluster({ ...options, brokers: 3 });
+  const wrapper: typeof startTestCluster = (options = {}) => startTestCluster({ ...options });
 `;
 
 it("calls and test doubles of follow, progress, workers and clusters compile as in each release since 0.4.0", async () => {

@@ -146,6 +146,31 @@ describe("records", () => {
     expect((await call(`topics/${topic}/records?cursor=${page.cursor}`)).records).toEqual([]);
   });
 
+  it("of a burst that ends a wait are all read before hasMore is false", async () => {
+    await log.admin().createTopic({ name: "burst", partitions: 3 });
+    const { cursor } = await call("topics/burst/records");
+    const waiting = call(`topics/burst/records?cursor=${cursor}&waitMs=25000`);
+    await call("topics/burst/records?from=latest&waitMs=200");
+    const records = Array.from({ length: 600 }, (_, n) => ({
+      key: `${n}`,
+      value: "x".repeat(1_000),
+    }));
+    await log
+      .producer()
+      .transaction((transaction) => transaction.sendBatch({ topic: "burst", records }));
+    const pages = [await waiting];
+    while (pages.at(-1).hasMore)
+      pages.push(await call(`topics/burst/records?cursor=${pages.at(-1).cursor}`));
+    expect(pages.flatMap(valuesOf)).toHaveLength(600);
+  });
+
+  it("must not be erasure marks, which could fail the other writes of their batch", async () => {
+    await log.admin().createTopic({ name: "marks", keyIndex: true });
+    const mark = lines({ key: "a", deleted: true, headers: { "stratalog.erase": "" } });
+    const { status, detail } = await post("topics/marks/records/batch", mark);
+    expect([status, detail]).toEqual([400, expect.stringContaining("is reserved")]);
+  });
+
   it("of an open transaction come after the cursor", async () => {
     await log.admin().createTopic({ name: "open", partitions: 1 });
     const { cursor } = await log.producer().transaction(async (tx) => {
@@ -206,6 +231,35 @@ describe("events", () => {
     expect(late).toMatchObject({ status: 409, code: "WRONG_EXPECTED_REVISION" });
     const page = await call(path);
     expect([page.revision, valuesOf(page)]).toEqual([revision, [1, 2]]);
+  });
+
+  it("refuse the id of another entity, also without a condition", async () => {
+    await log
+      .admin()
+      .createTopic({ name: "transfers", partitions: 1, keyIndex: true, deduplication });
+    const append = (key: string) =>
+      post(`topics/transfers/events?key=${key}`, "1", { "idempotency-key": "t-9" });
+    const { revision } = await append("ann");
+    expect(await append("ann")).toMatchObject({ status: 200, duplicate: true, revision });
+    expect(await append("bob")).toMatchObject({ status: 409, code: "MESSAGE_ID_CONFLICT" });
+    expect(valuesOf(await call("topics/transfers/records"))).toEqual([1]);
+  });
+
+  it("must be JSON, unless they are raw", async () => {
+    await create("slips");
+    const refused = {
+      status: 400,
+      outcomeUnknown: false,
+      detail: expect.stringContaining("raw=true"),
+    };
+    for (const body of ["{type:paid}", ""]) {
+      expect(await post("topics/slips/events?key=a", body)).toMatchObject(refused);
+    }
+    const batch = lines({ value: 1 }, { base64: "/w==" });
+    expect(await post("topics/slips/events/batch?key=a", batch)).toMatchObject(refused);
+    expect(await post("topics/slips/events?key=a&raw=true&expected=none", "text")).toMatchObject({
+      status: 200,
+    });
   });
 
   it("of a batch have their own headers, and are refused together", async () => {

@@ -227,7 +227,8 @@ it("line breaks in keys, headers and values stay text in events", async () => {
   const text = "x\r\n\r\nevent: problem\ndata: {}\n\n";
   const path = `/v1/topics/shop/events?key=${encodeURIComponent(text)}`;
   const headers = { [`stratalog-header-${encodeURIComponent(text)}`]: encodeURIComponent(text) };
-  for (const body of [text, "[\r\n\n1]"]) await gateway.call(path, { token: admin, body, headers });
+  for (const body of [text, "[\r\n\n1]"])
+    await gateway.call(`${path}&raw=true`, { token: admin, body, headers });
   const stream = gateway.follow(path, { token: admin });
   const fields = { key: text, headers: [{ key: text, value: text }] };
   expect(await eventsUntil(stream, "caughtUp")).toMatchObject([

@@ -81,6 +81,10 @@ const append = z.strictObject({
   )
     .optional()
     .describe("The revision that the entity must have. Default: any."),
+  raw: z
+    .enum(["true", "false"])
+    .optional()
+    .describe("Stores events even if they are not JSON. Default: false."),
 });
 
 /** The parameters of the routes, from the path and the query. */

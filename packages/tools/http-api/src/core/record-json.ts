@@ -62,6 +62,11 @@ function textMember(name: string, base64Name: string, bytes: Uint8Array | null):
   return `"${name}":${JSON.stringify(text)}`;
 }
 
+/** Whether a value is JSON in UTF-8. */
+export function isJsonValue(bytes: Uint8Array): boolean {
+  return isJson(decodeUtf8Strict(bytes) ?? "");
+}
+
 function isJson(text: string): boolean {
   if (!JSON_START.test(text)) return false;
   try {

@@ -4,13 +4,15 @@ import type { AnswerBody } from "../core/answers.ts";
 import { GATEWAY_LIMITS } from "../core/limits.ts";
 import { type OffsetInHistory, parseRevision, revisionText } from "../core/positions.ts";
 import { badRequest } from "../core/problem.ts";
-import { recordJson, type RecordToWrite, type ValueFormat } from "../core/record-json.ts";
+import { isJsonValue, recordJson, type RecordToWrite, type ValueFormat } from "../core/record-json.ts";
 import { RecordPage } from "./record-page.ts";
 import { cursorOf, streamRecords, wantsStream } from "./record-stream.ts";
 import { readLines, readValue, type RouteCall } from "./route-call.ts";
 
 /** A page and the batch that ends it, each as bytes and as JSON. */
 const READ_BYTES = 4 * GATEWAY_LIMITS.pageBytes;
+
+const IMPOSSIBLE_REVISION = BigInt(Number.MAX_SAFE_INTEGER);
 
 /** Appends the body to an entity as one event. */
 export async function appendEvent(call: RouteCall<"appendEvent">): Promise<string> {
@@ -43,14 +45,33 @@ async function append(
   events: readonly Uint8Array[],
   options: AppendOptions<Uint8Array>,
 ): Promise<string> {
-  const { topic, key, expected = "any" } = parameters;
-  const result = await client
-    .stream(topic)
-    .append(key, events, { ...options, ...conditionOf(expected) });
+  const { topic, key, expected = "any", raw } = parameters;
+  if (raw !== "true") refuseUnlessJson(events);
+  const stream = client.stream(topic);
+  const result = await stream.append(key, events, { ...options, ...conditionOf(expected) });
+  if (result.duplicate && expected === "any") {
+    // Brokers notice that another entity has the id only in an append with a condition. One that
+    // can never hold stores nothing. A token that may not read gets no answer to this question.
+    await stream
+      .append(key, events, { ...options, expected: IMPOSSIBLE_REVISION })
+      .catch((error: unknown) => {
+        if (CodedError.from(error).code === "MESSAGE_ID_CONFLICT") throw error;
+      });
+  }
   const { partition, offset, origin, duplicate } = result as Required<AppendResult>;
   const revision = revisionText(result.revision, origin);
   const answer = { revision, duplicate, topic, partition, offset: String(offset), origin };
   return JSON.stringify(answer satisfies AnswerBody<"Appended">);
+}
+
+/** An event stays for ever, so one slip in a shell's quotes would make its entity unreadable. */
+function refuseUnlessJson(events: readonly Uint8Array[]): void {
+  const at = events.findIndex((event) => !isJsonValue(event));
+  if (at === -1) return;
+  throw badRequest(
+    `${events.length === 1 ? "the event" : `event ${at + 1}`} is not JSON, and would make the ` +
+      "entity unreadable for clients that expect JSON; raw=true stores it as it is",
+  );
 }
 
 function conditionOf(expected: string): AppendOptions<Uint8Array> {

@@ -54,10 +54,12 @@ export async function readRecords(call: RouteCall<"readRecords">): Promise<strin
   let isAtEnd = await reader.readStored(take);
   if (isAtEnd && page.count === 0 && waitMs) {
     exchange.limitTime(waitMs);
-    isAtEnd = await reader.readNew((record) => {
+    await reader.readNew((record) => {
       if (page.count === 0) exchange.limitTime(GATHER_MS);
       return take(record);
     });
+    // The time for gathering may have ended in the middle of a burst.
+    isAtEnd = page.count === 0;
   }
   return page.finish({ cursor: reader.cursor, hasMore: !isAtEnd }, lease);
 }

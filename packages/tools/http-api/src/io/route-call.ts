@@ -3,7 +3,7 @@ import { PartialBatchError, type SendResult } from "@stratalog/client";
 import type { AnswerBody, ProblemBody } from "../core/answers.ts";
 import { type BatchLine, parseBatch } from "../core/batch-lines.ts";
 import type { BATCH_LINES } from "../core/inputs.ts";
-import { withProblem } from "../core/problem.ts";
+import { badRequest, withProblem } from "../core/problem.ts";
 import {
   type HeaderToSend,
   messageIdOf,
@@ -14,6 +14,9 @@ import type { ParametersOf, RouteName } from "../core/routes.ts";
 import { type Exchange, holdBody } from "./exchange.ts";
 import type { MemoryLease } from "./memory-budget.ts";
 import type { TokenClient } from "./token-client.ts";
+
+/** The header that makes a tombstone an erasure mark. */
+const ERASE_HEADER = "stratalog.erase";
 
 /** What the handler of a route gets. */
 export interface RouteCall<Name extends RouteName = RouteName> {
@@ -56,6 +59,7 @@ export async function readLines<Kind extends keyof typeof BATCH_LINES>(
   );
   if (sharedBytes > 0) holdBody(lease, body.length + parsed.length * sharedBytes);
   const lines = parsed.map((line) => ({ ...line, headers: [...headers, ...line.headers] }));
+  for (const line of parsed) refuseErasure(line.headers);
   const hasIds = id !== undefined || lines.every((line) => "id" in line);
   exchange.beginWrite(hasIds ? "writeWithIds" : "write");
   return { id, lines };
@@ -101,5 +105,15 @@ function sharedFieldsOf({ request }: Exchange): {
   readonly headers: readonly HeaderToSend[];
 } {
   const id = messageIdOf(request.headers["idempotency-key"]);
-  return { id, headers: recordHeadersOf(request.rawHeaders) };
+  const headers = recordHeadersOf(request.rawHeaders);
+  refuseErasure(headers);
+  return { id, headers };
+}
+
+/** Brokers refuse a whole batch for one such record, and callers with one token share batches. */
+function refuseErasure(headers: readonly HeaderToSend[]): void {
+  if (!headers.some(({ key }) => key === ERASE_HEADER)) return;
+  throw badRequest(
+    `the header ${ERASE_HEADER} is reserved: erase with the SDK or the command line`,
+  );
 }

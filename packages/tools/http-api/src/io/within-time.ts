@@ -15,6 +15,8 @@ export async function withinTime<T>(
 
 /** The error for a call that has reached the gateway's time limit. */
 export function clusterTimedOut({ outcomeUnknown = false } = {}): CodedError {
-  const message = "the cluster has not answered in time: are its brokers running?";
+  const message =
+    "the cluster has not answered in time: its brokers may be down, or the token may be over a " +
+    "quota. The gateway's log may name the cause";
   return new CodedError("REQUEST_TIMED_OUT", message, { outcomeUnknown });
 }
