@@ -157,6 +157,15 @@ it("reads, appends to and follows an entity", async () => {
   expect(await stream.read(key)).toMatchObject({ events: [], revision: "none" });
 });
 
+it("skips records without a key when it follows entities, and names a record that is not JSON", async () => {
+  const topic = await newTopic("keyless");
+  const following = log.stream({ topic }).follow({ from: "latest" });
+  expect((await following.next()).value).toEqual({ kind: "caughtUp" });
+  await sdk.producer().send({ topic, value: 1 });
+  const { partition, offset } = await sdk.producer().send({ topic, key: "a", value: "no JSON" });
+  await expect(following.next()).rejects.toThrow(`value of ${topic}/${partition} at ${offset}`);
+});
+
 it("adds jobs, and gets their results or the SDK's errors", async () => {
   await sdk.admin().createQueue({ name: "jobs", keepResultsMs: 3_600_000 });
   const queue = log.queue({ name: "jobs" });

@@ -110,9 +110,11 @@ async function readPages(
   }
 }
 
-function followItem<Event>(record: HttpRecord | undefined): HttpFollowItem<Event> {
+function followItem<Event>(record: HttpRecord | undefined): HttpFollowItem<Event> | undefined {
   if (record === undefined) return { kind: "caughtUp" };
-  const key = record.keyText() ?? "";
+  const key = record.keyText();
+  // A record without a key belongs to no entity.
+  if (key === null) return undefined;
   if (record.text() === null) return { kind: "deleted", key, record };
   return { kind: "event", key, event: record.json<Event>(), record };
 }

@@ -1,4 +1,4 @@
-import { decodeBase64, decodeUtf8, encodeUtf8 } from "@stratalog/base";
+import { CodedError, decodeBase64, decodeUtf8, encodeUtf8 } from "@stratalog/base";
 import { parseJson, withoutSchemaId } from "../../core/serdes/serde.ts";
 
 /** A record as the gateway writes it with `format=text`. */
@@ -68,7 +68,14 @@ export class HttpRecord {
    * a tombstone, and throws SERDE_FAILED for invalid JSON. The type `T` is not checked.
    */
   json<T = unknown>(): T {
-    return storedJsonOf(this.#answer) as T;
+    try {
+      return storedJsonOf(this.#answer) as T;
+    } catch (cause) {
+      const { topic, partition, offset } = this;
+      const message = `value of ${topic}/${partition} at ${offset}: ${CodedError.from(cause).message}`;
+      const details = { topic, partition, offset: Number(offset) };
+      throw new CodedError("SERDE_FAILED", message, { cause, details });
+    }
   }
 
   /** Returns the last header with this name as a string, or undefined if there is none. */
