@@ -5,6 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runsOn } from "@stratalog/base/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
+import {
+  canMakeCertificates,
+  makeCertificates,
+  tlsSettings,
+} from "../../kit/clusters/certificates.ts";
 import { freePorts } from "../../kit/clusters/free-ports.ts";
 import { repositoryRoot } from "../../kit/skips.ts";
 import { INSTALLED_STRATA } from "../../kit/strata/strata-program.ts";
@@ -49,6 +54,25 @@ describe("strata broker", () => {
     expect(refused.code).toBe(1);
     expect(refused.stderr).toContain("cannot read a TLS file");
   });
+
+  it.skipIf(!canMakeCertificates("the check of certificates"))(
+    "says in its check why other brokers would refuse its certificate",
+    async () => {
+      const directory = mkdtempSync(join(tmpdir(), "stratalog-check-"));
+      onTestFinished(() => rmSync(directory, { recursive: true }));
+      makeCertificates(directory);
+      const check = (names: string) => {
+        const settings = {
+          ...tlsSettings("peer", directory, "required"),
+          "listeners.peer.tls.broker.names": names,
+        };
+        const flags = Object.entries(settings).flatMap((entry) => ["--set", entry.join("=")]);
+        return strata(["broker", ...REQUIRED, ...flags, "--check"]);
+      };
+      expect((await check("other")).stderr).toMatch(/broker\.crt\): .*tls\.broker\.names/);
+      expect((await check("other,localhost")).stderr).not.toContain("will refuse");
+    },
+  );
 
   it("goes on when the terminal that started it hangs up", async () => {
     await using cluster = await ProcessCluster.start({ brokers: 1 });

@@ -302,6 +302,14 @@ describe("a second run", () => {
     expect(statSync(at("broker/tls.key"))).toMatchObject({ uid, mode: 0o100600 });
   });
 
+  it("warns if it issues a certificate that the CA file of the brokers does not trust", async () => {
+    await init();
+    await init("", { directory: "own" });
+    cpSync(join(folder, "own/ca.crt"), at("broker/ca.crt"));
+    for (const path of ["compose.yaml", "broker/tls.crt", "broker/tls.key"]) rmSync(at(path));
+    expect((await init()).stderr).toContain("If you use your own CA");
+  });
+
   it("renews with another CA only once the brokers trust it", async () => {
     await init();
     await init("", { directory: "next" });

@@ -1,6 +1,7 @@
 import type { X509Certificate } from "node:crypto";
 import { checkServerIdentity } from "node:tls";
 import { pemCertificates } from "@stratalog/gateways";
+import { hasBrokerName } from "@stratalog/raft-host";
 import { hasBrokenCertificate, isSameSubject, issuersOf, subjectLine } from "./pem-certificates.ts";
 
 /** Object identifiers of the purposes of a certificate (RFC 5280, 4.2.1.12). */
@@ -19,12 +20,14 @@ export interface CertificateUse {
   readonly host: string | undefined;
   /** The CAs that the other side trusts, as PEM; undefined when this broker cannot know them. */
   readonly trusted: string | undefined;
+  /** The names of which other brokers demand one; undefined when they accept any. */
+  readonly brokerNames?: readonly string[] | undefined;
   readonly wallMs: number;
 }
 
 /** A reason why a certificate or a CA file will not work. */
 export interface CertificateProblem {
-  readonly kind: "format" | "purpose" | "dates" | "chain" | "name" | "authority";
+  readonly kind: "format" | "purpose" | "dates" | "chain" | "name" | "brokerName" | "authority";
   readonly text: string;
 }
 
@@ -55,6 +58,10 @@ export function certificateProblems(
     dates: dateProblem(leaf, "it", use.wallMs),
     chain: issuerProblem(checked, use.wallMs),
     name: use.host !== undefined && checkServerIdentity(use.host, leaf.toLegacyObject())?.message,
+    brokerName:
+      use.brokerNames !== undefined &&
+      !hasBrokerName(leaf, use.brokerNames) &&
+      "neither its common name nor a DNS name is in listeners.peer.tls.broker.names",
     authority:
       trusted.length > 0 &&
       !isTrusted &&

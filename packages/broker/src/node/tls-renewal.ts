@@ -44,6 +44,7 @@ export function listenerProblems(
     purposes: isClientToo ? ["serverAuth", "clientAuth"] : ["serverAuth"],
     host: config.advertisedHost,
     trusted: isPeer ? texts.ca : undefined,
+    brokerNames: config.brokerNames,
     wallMs,
   });
 }

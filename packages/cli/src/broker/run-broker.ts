@@ -1,5 +1,5 @@
 import { totalmem } from "node:os";
-import { CodedError, machineTimers, sleep } from "@stratalog/base";
+import { CodedError, type LogFields, machineTimers, sleep } from "@stratalog/base";
 import {
   type Broker,
   type BrokerConfig,
@@ -56,7 +56,7 @@ export async function runBroker(
   });
   if (options.check === true) {
     for (const warning of config.warnings) clientWarnings.warn({}, warning);
-    checkCertificates(config, clientWarnings);
+    checkCertificates(config, { ...clientWarnings, warn: warnWithProblems });
     await checkAccessFiles(config);
     context.output.line(`the settings of broker ${config.nodeId} are valid`);
     return EXIT.ok;
@@ -113,4 +113,10 @@ async function stopWithin(
   if (isStopped) return EXIT.ok;
   context.output.note("the broker was killed before it had stopped gracefully");
   return EXIT.error;
+}
+
+/** A warning about a certificate has its file and the reasons in fields, which a terminal lacks. */
+function warnWithProblems({ certFile, problems }: LogFields, message: string): void {
+  const reasons = Array.isArray(problems) ? ` (${String(certFile)}): ${problems.join("; ")}` : "";
+  clientWarnings.warn({}, message + reasons);
 }

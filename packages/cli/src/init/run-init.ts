@@ -8,6 +8,7 @@ import { shellArgument } from "../output/shell-argument.ts";
 import { strataCommand } from "../output/strata-command.ts";
 import { profilePath, readProfiles, writeProfiles } from "../shared/profile-file.ts";
 import { backupKeys, backupSettings } from "./backup-settings.ts";
+import { isSignedBy } from "./certificates.ts";
 import { projectNameOf } from "./compose-file.ts";
 import { createDeployment } from "./create-deployment.ts";
 import {
@@ -28,6 +29,9 @@ import { checkHosts, updateDeployment } from "./update-deployment.ts";
 type Options = InitComposeOptions & { readonly defaultImage: string };
 
 const HOSTS_MIN = 3;
+const UNTRUSTED_CERTIFICATE =
+  `warning: the brokers would refuse each other's new certificate, because ${FILES.trusted} lacks ` +
+  `its CA. If you use your own CA, replace ${FILES.certificate} and ${FILES.key} before you start.`;
 
 /** Runs `strata init compose`. */
 export async function runInitCompose(
@@ -90,6 +94,12 @@ async function create(
     output.line(`HTTP API: ${urls.join(", ")}`);
   }
   if (kept.length > 0) output.note(`These files were there, and are unchanged: ${kept.join(", ")}`);
+  if (kept.includes(FILES.trusted) && !kept.includes(FILES.certificate)) {
+    const [certificate = "", trusted = ""] = await Promise.all(
+      [FILES.certificate, FILES.trusted].map((path) => directory.read(path)),
+    );
+    if (!isSignedBy(certificate, trusted)) output.note(UNTRUSTED_CERTIFICATE);
+  }
   if (mayHaveOldImage(deployment)) {
     output.note(
       `warning: the deployment has no deletion protection, because ${image} may be older than ` +

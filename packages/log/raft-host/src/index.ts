@@ -11,6 +11,7 @@ export type { GroupFailure } from "./io/group-failure.ts";
 export { forceMembership } from "./io/membership/force-membership.ts";
 export { leaderOfRole, observeRole } from "./io/observe-role.ts";
 export { RaftHost } from "./io/raft-host.ts";
+export { hasBrokerName } from "./node/certificate-refusal.ts";
 export type { TcpLimits } from "./node/tcp-options.ts";
 export { TcpPeerLink } from "./node/tcp-peer-link.ts";
 export type { Calls } from "./ports/calls.ts";

@@ -37,7 +37,7 @@ export function certificateRefusal(
   if (certificate.keyUsage?.includes(SERVER_AUTH) === false) {
     return refused(explainCertificateError("INVALID_PURPOSE"));
   }
-  if (brokerNames === undefined || hasOneOf(certificate, brokerNames)) return undefined;
+  if (brokerNames === undefined || hasBrokerName(certificate, brokerNames)) return undefined;
   return refused("its name is not in the tls.broker.names of the broker that checks it");
 }
 
@@ -45,7 +45,8 @@ function refused(why: string): string {
   return `certificate refused: ${why}`;
 }
 
-function hasOneOf(certificate: X509Certificate, names: readonly string[]): boolean {
+/** Whether the common name or a DNS name of a certificate is one of `names`. */
+export function hasBrokerName(certificate: X509Certificate, names: readonly string[]): boolean {
   const commonName = certificate.toLegacyObject().subject?.CN;
   const asDnsName = { subject: "never", wildcards: false } as const;
   return names.some(
