@@ -74,7 +74,15 @@ it("a running cluster gets TLS as the page says, and no send fails", {
 
   await using application = await RunningApplication.start({ brokers: cluster.addresses });
   await using plain = connect({ brokers: cluster.addresses, requestTimeoutMs: 3_000 });
-  await plain.admin().createTopic({ name: "from-kafka", partitions: 3 });
+  await succeed([
+    "topic",
+    "create",
+    "from-kafka",
+    "--partitions",
+    "3",
+    "--brokers",
+    brokers[0].address,
+  ]);
 
   addSettings(SECOND_PORT);
   await restartInTurn();
