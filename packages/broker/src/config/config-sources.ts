@@ -46,7 +46,7 @@ const OTHER_VARIABLES = new Set(
     // docker-compose.yml and its companion files
     ["IMAGE", "BUILD_NETWORK", "REGISTRY", "BASE_IMAGE", "NPM_REGISTRY", "CERTS", "S3_IMAGE"],
     ["PORT_1", "PORT_2", "PORT_3", "KAFKA_PORT_1", "KAFKA_PORT_2", "KAFKA_PORT_3"],
-    ["HTTP_PORT_1", "HTTP_PORT_2", "HTTP_PORT_3"],
+    ["HTTP_PORT_1", "HTTP_PORT_2", "HTTP_PORT_3", "GATEWAY_PORT"],
     ["PROMETHEUS_IMAGE", "PROMETHEUS_PORT", "GRAFANA_IMAGE", "GRAFANA_PORT"],
   ]
     .flat()
