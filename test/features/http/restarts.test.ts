@@ -186,8 +186,8 @@ it("SIGTERM answers waits, ends streams, and lets a write finish", async () => {
   await once(upload, "readable");
   const page = gateway.call("/v1/topics/plain/records?from=latest&waitMs=25000");
   const wait = gateway.call(`/v1/queues/jobs/jobs/${job}?waitMs=25000`);
-  // Five requests, and the buffers of three readers that wait for new records.
-  await expect.poll(() => gateway.gauge("memory_used_bytes")).toBe(8 * 64 * 1024);
+  // Five requests, and the buffers of the readers that wait: two of a topic, and one of a key.
+  await expect.poll(() => gateway.gauge("memory_used_bytes")).toBe((5 * 64 + 2 * 1024 + 64) * 1024);
 
   const exit = gateway.stop();
   // The upload keeps the gateway running, so these answers do not come from its last moment.

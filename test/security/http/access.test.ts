@@ -173,8 +173,9 @@ it.each([
   const waits = ["topics/shop/records?from=latest&", `queues/mail/jobs/${waitingJob}?`].map(
     (path) => gateway.call(`/v1/${path}waitMs=25000`, { token }),
   );
-  // Five requests, and the buffers of four readers that wait for new records.
-  await expect.poll(() => gateway.gauge("memory_used_bytes")).toBe(9 * 64 * 1024);
+  // Five requests, and the buffers of the readers that wait: two of a topic, and two of a key.
+  const waitingBytes = (5 * 64 + 2 * 1024 + 2 * 64) * 1024;
+  await expect.poll(() => gateway.gauge("memory_used_bytes")).toBe(waitingBytes);
   await revoke(user);
   await rig.root.stream({ topic: "shop" }).append("a", ["secret"]);
   for (const stream of streams) {
