@@ -261,16 +261,19 @@ export const UPDATE_STREAMS_OPTIONS: OptionSet = {
   },
 };
 
-const NOT_IN_TX = {
-  signal: FOR_ALL_CALLS,
-  expectedOrigin: "leave it out, or call append on the stream itself",
-};
+/** Releases ignored `expectedOrigin` with a warning, so it is not refused. */
+function forTransaction(set: OptionSet, owner: string): OptionSet {
+  const { rules, mistakes, ...rest } = without(set, owner, { signal: FOR_ALL_CALLS });
+  const { expectedOrigin: _, ...own } = rules;
+  const advice = warn({ expectedOrigin: "call the stream itself to have the origin checked" });
+  return { ...rest, rules: own, mistakes: { ...mistakes, ...advice } };
+}
 
 /** The rules of `tx.append` in `updateStreams`. */
-export const TX_APPEND_OPTIONS = without(APPEND_OPTIONS, "tx.append", NOT_IN_TX);
+export const TX_APPEND_OPTIONS = forTransaction(APPEND_OPTIONS, "tx.append");
 
 /** The rules of `tx.delete`. */
-export const TX_DELETE_OPTIONS = without(DELETE_OPTIONS, "tx.delete", NOT_IN_TX);
+export const TX_DELETE_OPTIONS = forTransaction(DELETE_OPTIONS, "tx.delete");
 
 /** The rules of `tx.update`. */
 export const TX_UPDATE_OPTIONS = without(UPDATE_OPTIONS, "tx.update", {
