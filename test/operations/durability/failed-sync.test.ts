@@ -27,7 +27,7 @@ test("a broker alone whose sync fails acknowledges none of what waited for it", 
     acknowledged++;
   });
   const ends = Promise.allSettled(sends);
-  await until("an fsync begins", () => disk.syncsUnderWay > 0);
+  await until("an fsync is held", () => disk.heldCount > 0);
   disk.fail();
   await until("the broker ends", () => broker.fatal !== undefined);
   expect(broker.fatal).toBe("the log store cannot write");

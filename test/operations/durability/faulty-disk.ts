@@ -23,6 +23,7 @@ export class FaultyDisk implements FileSystem {
   readonly #inner: FileSystem;
   #fault: SyncFault = { kind: "none" };
   #syncsUnderWay = 0;
+  #heldCount = 0;
   #failureCount = 0;
 
   constructor(inner: FileSystem) {
@@ -32,6 +33,11 @@ export class FaultyDisk implements FileSystem {
   /** Syncs that were asked for and are not answered. */
   get syncsUnderWay(): number {
     return this.#syncsUnderWay;
+  }
+
+  /** The syncs that `hold` has caught. One that began before it is under way, but not held. */
+  get heldCount(): number {
+    return this.#heldCount;
   }
 
   get failureCount(): number {
@@ -136,6 +142,7 @@ export class FaultyDisk implements FileSystem {
       return;
     }
     if (fault.kind === "held") {
+      this.#heldCount++;
       await fault.released.promise.catch(() => this.#refuse(path));
       return;
     }
