@@ -21,7 +21,7 @@ import {
 } from "./two-clusters.ts";
 
 /** Commands with `--brokers` that run a server, write only local files, or need a Kafka cluster. */
-const NOT_RUN = /^(?:dev|console|profile add|cluster restore-once|import kafka \w+)$/;
+const NOT_RUN = /^(?:dev|console|http|profile add|cluster restore-once|import kafka \w+)$/;
 
 /** The arguments of commands whose first example needs a shell, or would change nothing here. */
 const ARGUMENTS: Record<string, string> = {
