@@ -286,14 +286,15 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     expect(sizes.length).toBeLessThan(30);
   });
 
-  it("takes a single stored batch only for its last attempt", async () => {
-    for (let value = 0; value < 100; value++) await send(value);
-    const counted = vi.fn(apply).mockImplementationOnce(fail);
-    await project({ retry: { backoffMs: 1, attempts: 2 }, apply: counted });
+  it("lets apply set aside only the bad record on its last attempt", async () => {
+    for (let value = 0; value < 30; value++) await send(value);
+    const setsAside = (records, tx, { attempt }) => {
+      if (!records.some(({ offset }) => offset === 3n)) return apply(records, tx);
+      return attempt === 3 ? undefined : fail();
+    };
+    await project({ retry: { backoffMs: 1, attempts: 3 }, apply: setsAside });
     await caughtUp();
-    expect(store.rows).toEqual([...Array(100).keys()]);
-    expect(counted.mock.calls[1][0]).toHaveLength(1);
-    expect(counted.mock.calls.length).toBeLessThan(10);
+    expect(store.rows).toEqual([...Array(30).keys()].filter((value) => value !== 3));
   });
 
   it("does not fetch its records again after a failure that passes", async () => {

@@ -84,9 +84,9 @@ test("a bad record is narrowed down, and all before it are applied", () => {
   expect(sizes.at(-1)).toBe(-1);
 });
 
-test("only the last attempt takes a single stored batch", () => {
-  const sizes = sizesOf(33, ({ number }) => (number === 0 ? "fails" : 1), { attempts: 2 });
-  expect(sizes).toEqual([-16, 1, 16, 16]);
+test("the last attempt takes single stored batches, until the failed batch is applied", () => {
+  const sizes = sizesOf(48, ({ number }) => (number === 0 ? "fails" : 1), { attempts: 2 });
+  expect(sizes).toEqual([-16, ...Array(16).fill(1), 16, 16]);
 });
 
 test("a check of the position ends the retries only if something else has moved it", () => {

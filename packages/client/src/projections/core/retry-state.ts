@@ -33,8 +33,9 @@ export class RetryState {
 
   /** How many records the next attempt takes, rounded up to whole stored batches. */
   get max(): number {
-    // The error that stops the projection should name a single stored batch.
-    const isLastRetry = this.failuresInARow > 0 && this.failuresInARow + 1 >= this.#attempts;
+    // On the last attempt, `apply` may set aside whatever fails, or the projection stops with an
+    // error. Either should concern a single stored batch.
+    const isLastRetry = this.attempt > 1 && this.attempt >= this.#attempts;
     return isLastRetry ? 1 : this.#limit.max;
   }
 
