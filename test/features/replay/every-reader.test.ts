@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { silentLogger } from "@stratalog/base";
-import { bytes, connect } from "@stratalog/client";
+import { bytes, connect, string } from "@stratalog/client";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { MemoryDatabase } from "../../kit/loads/memory-database.ts";
@@ -282,7 +282,7 @@ describe("a handler that transfers its value", () => {
   });
 });
 
-it("text and json show the changes that a program has made to a record's bytes", async () => {
+it("every way to read a record shows the changes that a program has made to its bytes", async () => {
   await log.admin().createTopic({ name: "masked", partitions: 1 });
   await log.producer().sendBatch({
     topic: "masked",
@@ -292,16 +292,22 @@ it("text and json show the changes that a program has made to a record's bytes",
     ],
   });
   const seen: unknown[] = [];
-  for await (const batch of replay("masked").batches()) {
+  for await (const batch of replay("masked", { value: string }).batches()) {
     for (const record of Array.from(batch)) {
       record.key[0]++;
-      record.value[0]++;
-      seen.push([record.keyText(), record.text(), record.json()]);
+      record.valueBytes[0]++;
+      seen.push([
+        record.keyText(),
+        record.text(),
+        record.json(),
+        record.value,
+        record.toJSON().value,
+      ]);
     }
   }
   expect(seen).toEqual([
-    ["b", "2", 2],
-    ["c", "3", 3],
+    ["b", "2", 2, "2", "2"],
+    ["c", "3", 3, "3", "3"],
   ]);
 });
 

@@ -189,8 +189,8 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
   toJSON(): object {
     const { topic, partition, timestamp } = this;
     const offset = this.offset.toString();
-    const [key, value] = [this.#viewOf("key"), this.#viewOf("value")].map((bytes) => {
-      const shown = readable(bytes);
+    const [key, value] = (["key", "value"] as const).map((field) => {
+      const shown = readable(this.#copyInUse(field) ?? this.#viewOf(field));
       return shown === null || typeof shown === "string" ? shown : { base64: encodeBase64(shown) };
     });
     return { topic, partition, offset, timestamp, key, value };
@@ -267,7 +267,8 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
   }
 
   #decode<T>(what: Field, serde: Deserializer<T>): T | null {
-    const bytes = this.#isLent || !mayKeepBytes(serde) ? this.#viewOf(what) : this.#copyOf(what);
+    const needsCopy = !this.#isLent && mayKeepBytes(serde);
+    const bytes = needsCopy ? this.#copyOf(what) : (this.#copyInUse(what) ?? this.#viewOf(what));
     try {
       if (bytes === null) return checkNull(null, serde);
       const decoded = serdeFor(serde, this).deserialize(bytes);
