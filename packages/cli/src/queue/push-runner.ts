@@ -84,8 +84,8 @@ class PushRunner implements JobRunner {
     const { end, error } = this.#describe(reply, abort.signal.aborted ? timeoutMs : undefined);
     const outcome = pushOutcomeOf(end);
     const delayMs = "status" in reply ? retryAfterMs(reply.retryAfter, msUntil) : undefined;
-    const endpointWorks = this.pace.works;
-    this.#track({ outcome, isProbe, startedMs, retryAfterMs: delayMs }, plan.output);
+    const isToBlame = this.pace.blames(job.address);
+    this.#track({ job, outcome, isProbe, startedMs, retryAfterMs: delayMs }, plan.output);
     // The queue removes a cancelled job whatever its outcome.
     if (imposed?.action === "abort") return imposed;
     if (outcome === "done") return { action: "done", result: resultOf(reply, plan) };
@@ -95,7 +95,7 @@ class PushRunner implements JobRunner {
       (outcome === "unavailable" &&
         keepsLastAttempt(
           { attempt: job.attempt, attempts: await plan.attemptsOf(job) },
-          endpointWorks,
+          isToBlame,
         ));
     return { action: isSpared ? "spare" : "retry", error, delayMs };
   }

@@ -2,9 +2,12 @@ import { expect, it } from "vitest";
 import { EndpointPace } from "./endpoint-pace.ts";
 import type { PushOutcome } from "./push-outcome.ts";
 
+const JOB = { address: "a", attempt: 1 };
+
 function paceAfter(...outcomes: PushOutcome[]): EndpointPace {
   const pace = new EndpointPace();
-  for (const outcome of outcomes) pace.onEnded({ outcome, isProbe: false, retryAfterMs: 0 }, 0);
+  for (const outcome of outcomes)
+    pace.onEnded({ job: JOB, outcome, isProbe: false, retryAfterMs: 0 }, 0);
   return pace;
 }
 
@@ -33,20 +36,23 @@ it("only failed probes double the pause, up to 30 seconds, and a success starts 
   for (let nowMs = 0; pauses.length < 7; ) {
     pauses.push(pace.waitMs(0, nowMs));
     nowMs += pauses.at(-1)!;
-    pace.onEnded({ outcome: "unavailable", isProbe: true, retryAfterMs: undefined }, nowMs);
+    pace.onEnded(
+      { job: JOB, outcome: "unavailable", isProbe: true, retryAfterMs: undefined },
+      nowMs,
+    );
   }
   expect(pauses).toEqual([1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000]);
-  pace.onEnded({ outcome: "done", isProbe: true, retryAfterMs: undefined }, 0);
+  pace.onEnded({ job: JOB, outcome: "done", isProbe: true, retryAfterMs: undefined }, 0);
   expect(pace.waitMs(9, 0)).toBe(0);
   for (const outcome of [...FOUR, "failed"] as const) {
-    pace.onEnded({ outcome, isProbe: false, retryAfterMs: undefined }, 0);
+    pace.onEnded({ job: JOB, outcome, isProbe: false, retryAfterMs: undefined }, 0);
   }
   expect(pace.waitMs(0, 0)).toBe(1_000);
 });
 
 it("Retry-After extends the pause of an endpoint that is down, up to five minutes", () => {
   const waitAfter = (pace: EndpointPace, retryAfterMs: number): number => {
-    pace.onEnded({ outcome: "failed", isProbe: false, retryAfterMs }, 0);
+    pace.onEnded({ job: JOB, outcome: "failed", isProbe: false, retryAfterMs }, 0);
     return pace.waitMs(0, 0);
   };
   expect(waitAfter(paceAfter(), 60_000)).toBe(0);
@@ -54,23 +60,34 @@ it("Retry-After extends the pause of an endpoint that is down, up to five minute
   expect(waitAfter(paceAfter(...FOUR), 3_600_000)).toBe(300_000);
 });
 
-it("an endpoint works only if its last request has succeeded", () => {
-  const paces = [paceAfter(), paceAfter("done", "unsent"), paceAfter("failed", "done")];
-  expect(paces.map(({ works }) => works)).toEqual([false, false, true]);
+/** Ends a request for an attempt such as "a2", which ran from one time to another. */
+function end(pace: EndpointPace, attempt: string, outcome: PushOutcome, [startedMs, nowMs]) {
+  const job = { address: attempt[0], attempt: Number(attempt[1]) };
+  pace.onEnded({ job, outcome, isProbe: false, startedMs, retryAfterMs: undefined }, nowMs);
+}
+
+it("a job is to blame once a request has begun after its failure, and has just succeeded", () => {
+  const pace = new EndpointPace();
+  end(pace, "b1", "done", [0, 1]);
+  expect(pace.blames("a")).toBe(false);
+  end(pace, "a5", "unavailable", [5, 10]);
+  end(pace, "c1", "done", [1, 11]);
+  expect(pace.blames("a")).toBe(false);
+  // The job is given back, and fails again before the slower request ends.
+  end(pace, "a5", "unavailable", [12, 20]);
+  end(pace, "d1", "done", [11, 21]);
+  expect(pace.blames("a")).toBe(true);
+  end(pace, "e1", "unavailable", [21, 22]);
+  expect(pace.blames("a")).toBe(false);
 });
 
-it("a success that began before a failure is no sign that the endpoint works", () => {
-  const end = (pace: EndpointPace, outcome: PushOutcome, startedMs: number, nowMs: number) =>
-    pace.onEnded({ outcome, isProbe: false, startedMs, retryAfterMs: undefined }, nowMs);
-  const pace = paceAfter("done");
-  end(pace, "unavailable", 5, 10);
-  end(pace, "done", 1, 11);
-  expect(pace.works).toBe(false);
-  for (let count = 0; count < 5; count++) end(pace, "unavailable", 12, 13);
-  end(pace, "done", 1, 14);
-  expect([pace.works, pace.isDown]).toEqual([false, true]);
-  end(pace, "done", 15, 16);
-  expect([pace.works, pace.isDown]).toEqual([true, false]);
+it("a success that began before an outage does not end it", () => {
+  const pace = new EndpointPace();
+  for (const address of "abcde") end(pace, `${address}1`, "unavailable", [12, 13]);
+  end(pace, "f1", "done", [1, 14]);
+  expect(pace.isDown).toBe(true);
+  end(pace, "g1", "done", [15, 16]);
+  expect(pace.isDown).toBe(false);
 });
 
 it("the probe is a job that has used few attempts", () => {
