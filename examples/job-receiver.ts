@@ -1,6 +1,9 @@
 import { Webhook } from "standardwebhooks";
 
-/** Does one job. `id` is the same in every attempt, so use it to recognize a repeat. */
+/**
+ * Does one job, whose `value` is undefined if it has none. `id` is the same in every attempt, so
+ * use it to recognize a repeat.
+ */
 export type RunJob = (value: unknown, id: string) => Promise<void>;
 
 /** Returns a handler for a route of Next.js, Hono or a Cloudflare Worker. */
@@ -16,8 +19,6 @@ export function jobReceiver(secret: string, runJob: RunJob) {
       if (error instanceof SyntaxError) return new Response("not JSON", { status: 422 });
       return new Response("wrong signature", { status: 401 });
     }
-    // The deletion of an entity has no value, and must be done like any other job.
-    if (body.length === 0) return new Response(null, { status: 204 });
     // If this throws, the server responds with 500, and the queue retries the job.
     await runJob(value, request.headers.get("webhook-id") ?? "");
     return new Response(null, { status: 204 });
