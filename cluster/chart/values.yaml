@@ -48,7 +48,7 @@ kafka:
 http:
   enabled: false
   replicas: 2
-  # The memory for requests in each pod. The pod's limit is twice as much, plus 150 MiB.
+  # The memory for requests in each pod. The pod's limit is twice as much, plus 250 MiB.
   memoryMiB: 256
   # With tls.enabled, a Secret with the gateways' tls.crt and tls.key. Defaults to NAME-http-tls.
   tlsSecretName: ""

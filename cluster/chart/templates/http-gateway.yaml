@@ -51,10 +51,10 @@ spec:
             {{- end }}
           ports:
             - { name: http, containerPort: 9640 }
-          # Node frees memory with a delay, so the limit is twice --memory plus Node's own 150 MiB.
+          # Node frees memory with a delay, so the limit is twice --memory plus Node's own 250 MiB.
           resources:
             requests: { cpu: 100m, memory: {{ int .memoryMiB }}Mi }
-            limits: { memory: {{ mul 2 .memoryMiB | add 150 }}Mi }
+            limits: { memory: {{ mul 2 .memoryMiB | add 250 }}Mi }
           startupProbe:
             httpGet: { path: /healthz, port: http, scheme: {{ $scheme }} }
             periodSeconds: 2

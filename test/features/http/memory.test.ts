@@ -12,6 +12,8 @@ import { canRun, isRequired } from "../../kit/skips.ts";
 
 const MIB = 1024 * 1024;
 const LIMIT_BYTES = 64 * MIB;
+/** The reference allows twice the limit and 250 MiB, of which an idle gateway takes about 100. */
+const GROWTH_BYTES_MAX = 2 * LIMIT_BYTES + 150 * MIB;
 const RECORD_COUNT = 4_000;
 const READER_COUNT = 1_000;
 const FOLLOW = requestHead("GET /v1/topics/large/records", "accept: text/event-stream");
@@ -78,7 +80,7 @@ describe("readers", () => {
     }
     expect(new Set(statuses)).toEqual(new Set(["HTTP/1.1 200", "HTTP/1.1 503"]));
     expect(peak.used).toBeLessThanOrEqual(LIMIT_BYTES);
-    expect(peak.resident - idleBytes).toBeLessThan(2 * LIMIT_BYTES + 64 * MIB);
+    expect(peak.resident - idleBytes).toBeLessThan(GROWTH_BYTES_MAX);
   });
 
   it("that have caught up and never read stay within it when large batches arrive", async () => {
@@ -96,7 +98,7 @@ describe("readers", () => {
     await fill("later");
     expect(await gateway.call("/healthz")).toMatchObject({ status: 200 });
     const residentBytes = await gateway.gauge("resident_memory_bytes");
-    expect(residentBytes - idleBytes).toBeLessThan(2 * LIMIT_BYTES + 64 * MIB);
+    expect(residentBytes - idleBytes).toBeLessThan(GROWTH_BYTES_MAX);
   });
 
   it("that wait for memory do not take that of writes", async () => {

@@ -128,7 +128,7 @@ describe.skipIf(!canRunKubernetes("the Helm chart"))("the Helm chart", () => {
               "--allow-host=api.example.com",
               "--tls-cert=/etc/stratalog/tls/tls.crt",
             ]),
-            resources: { limits: { memory: "1174Mi" } },
+            resources: { limits: { memory: "1274Mi" } },
             livenessProbe: probe,
             readinessProbe: probe,
           },

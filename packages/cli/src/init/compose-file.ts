@@ -108,7 +108,7 @@ export function gatewayService(place: GatewayPlace): string {
       - --brokers=${brokers}
       - --tls-ca=${mounted(FILES.gatewayTrusted)}
       - --memory=256MiB
-    mem_limit: 662m # twice --memory, and 150 MiB for Node
+    mem_limit: 762m # twice --memory, and 250 MiB for Node
 ${indented(CONTAINER, 4)}
 ${indented(LOGGING, 4)}
 `;
