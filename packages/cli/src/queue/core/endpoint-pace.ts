@@ -34,8 +34,8 @@ export class EndpointPace {
   #search: ProbeSearch | undefined;
 
   /**
-   * Whether the job is to blame for a failure that looks like an outage. The request that ended last
-   * must have succeeded, and so must one that began after the job's previous failure: during a
+   * Whether the job is to blame for a failure that looks like an outage. The request that ended
+   * last must have succeeded, and so must one that began after the job's previous failure: during a
    * deployment, old requests still succeed while every new one fails.
    */
   blames(address: string): boolean {

@@ -4,7 +4,12 @@ import type { AnswerBody } from "../core/answers.ts";
 import { GATEWAY_LIMITS } from "../core/limits.ts";
 import { type OffsetInHistory, parseRevision, revisionText } from "../core/positions.ts";
 import { badRequest } from "../core/problem.ts";
-import { isJsonValue, recordJson, type RecordToWrite, type ValueFormat } from "../core/record-json.ts";
+import {
+  isJsonValue,
+  recordJson,
+  type RecordToWrite,
+  type ValueFormat,
+} from "../core/record-json.ts";
 import { RecordPage } from "./record-page.ts";
 import { cursorOf, streamRecords, wantsStream } from "./record-stream.ts";
 import { readLines, readValue, type RouteCall } from "./route-call.ts";
