@@ -64,7 +64,7 @@ async function startContainerd(programs: Programs): Promise<void> {
     path("cni/pods.conflist"),
     JSON.stringify({ cniVersion: "1.0.0", name: "pods", plugins }),
   );
-  // Without cgroups of their own the containers stay under whatever limits this program has.
+  // The containers get no cgroups of their own, so this program's limits apply to them.
   const config = `version = 2
     root = "${path("containerd")}"
     [plugins."io.containerd.internal.v1.opt"]

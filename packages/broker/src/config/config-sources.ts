@@ -109,10 +109,9 @@ function flatten(mapping: Readonly<Record<string, unknown>>, prefix: string): [s
  * archive's settings, and older scripts append them to its output, so those may be repeated.
  */
 function isRepeatedKey(a: unknown, b: unknown): boolean {
-  const isSame = isScalar(a) && isScalar(b) && a.value === b.value;
-  // A repeated mapping would replace the first one, with all its settings.
-  const isSetting = (name: string): boolean => SETTING_NAMES.some((each) => each === name);
-  return isSame && !(String(a.value).startsWith("remote.") && isSetting(String(a.value)));
+  if (!isScalar(a) || !isScalar(b) || a.value !== b.value) return false;
+  // Only a whole setting may repeat: a mapping would replace the first one, with all its settings.
+  return !SETTING_NAMES.some((name) => name === a.value && name.startsWith("remote."));
 }
 
 /** The values of a YAML file. Errors: INVALID_CONFIG for text that is not a YAML mapping. */

@@ -27,9 +27,9 @@ export function pushOutcomeOf(end: RequestEnd): PushOutcome {
  */
 export function keepsLastAttempt(
   { attempt, attempts }: { readonly attempt: number; readonly attempts: number },
-  endpointWorks: boolean,
+  isToBlame: boolean,
 ): boolean {
-  return !endpointWorks && attempts > 1 && attempt >= attempts;
+  return !isToBlame && attempts > 1 && attempt >= attempts;
 }
 
 /** The wait that a Retry-After header asks for, up to an hour; undefined if it asks for none. */

@@ -33,8 +33,8 @@ export class RetryState {
 
   /** How many records the next attempt takes, rounded up to whole stored batches. */
   get max(): number {
-    // On the last attempt, `apply` may set aside whatever fails, or the projection stops with an
-    // error. Either should concern a single stored batch.
+    // The last attempt takes a single stored batch, so that `apply` can skip a bad record without
+    // its neighbours, and the error that stops the projection names only that batch.
     const isLastRetry = this.attempt > 1 && this.attempt >= this.#attempts;
     return isLastRetry ? 1 : this.#limit.max;
   }
