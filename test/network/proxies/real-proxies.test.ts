@@ -147,7 +147,7 @@ describe.skipIf(!runs)("behind a proxy", () => {
       // Broker 1 has run for the longest time, so most streams enter there.
       cluster.broker(1).signal("SIGSTOP");
       await expectRound("frozen").finally(() => cluster.broker(1).signal("SIGCONT"));
-      expect(warnings.filter((line) => line.includes("413"))).toEqual([]);
+      expect(warnings.filter((line) => line.includes("client_max_body_size"))).toEqual([]);
     },
   );
 
