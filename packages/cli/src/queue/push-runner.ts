@@ -1,16 +1,11 @@
-import { decodeUtf8Strict, machineClock, machineTimers } from "@stratalog/base";
+import { decodeUtf8Strict, machineClock, machineTimers, parseRetryAfterMs } from "@stratalog/base";
 import { bytes, type Job, type JobError, type Serde } from "@stratalog/client";
 import { RESULT_BYTES_MAX } from "@stratalog/record-batch";
 import type { Output } from "../output/output.ts";
 import { durationAsFlag } from "../shared/duration-text.ts";
 import { type EndedRequest, EndpointPace, FAILURES_UNTIL_DOWN } from "./core/endpoint-pace.ts";
 import { pushedHeaders } from "./core/pushed-headers.ts";
-import {
-  keepsLastAttempt,
-  pushOutcomeOf,
-  type RequestEnd,
-  retryAfterMs,
-} from "./core/push-outcome.ts";
+import { keepsLastAttempt, pushOutcomeOf, type RequestEnd } from "./core/push-outcome.ts";
 import { responseReason } from "./core/response-reason.ts";
 import {
   type AttemptPlan,
@@ -22,6 +17,7 @@ import { post, type PostFailure, type PostResponse } from "./post-request.ts";
 import { type PushOptions, type PushTarget, readPushTarget } from "./push-target.ts";
 import { signatureHeaders, webhookId } from "./webhook-signature.ts";
 
+const RETRY_AFTER_MS_MAX = 3_600_000;
 /** Servers close the connection on far less, which would look like an outage. */
 const HEADERS_BYTES_MAX = 64 * 1024;
 const HEADERS_TOO_LARGE: JobError = {
@@ -83,7 +79,7 @@ class PushRunner implements JobRunner {
     }
     const { end, error } = this.#describe(reply, abort.signal.aborted ? timeoutMs : undefined);
     const outcome = pushOutcomeOf(end);
-    const delayMs = "status" in reply ? retryAfterMs(reply.retryAfter, msUntil) : undefined;
+    const delayMs = "status" in reply ? askedDelayMs(reply) : undefined;
     const isToBlame = this.pace.blames(job.address);
     this.#track({ job, outcome, isProbe, startedMs, retryAfterMs: delayMs }, plan.output);
     // The queue removes a cancelled job whatever its outcome.
@@ -152,8 +148,9 @@ function resultOf(reply: PostResponse | PostFailure, { hasResult }: AttemptPlan)
   return hasResult && !isEmpty ? reply : undefined;
 }
 
-function msUntil(date: string): number {
-  return Date.parse(date) - machineClock.wallMs();
+function askedDelayMs({ retryAfter }: PostResponse): number | undefined {
+  const delayMs = parseRetryAfterMs(retryAfter, machineClock.wallMs());
+  return delayMs === undefined ? undefined : Math.min(delayMs, RETRY_AFTER_MS_MAX);
 }
 
 function isJson(body: Uint8Array): boolean {

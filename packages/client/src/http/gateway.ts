@@ -1,4 +1,4 @@
-import { CodedError, SUBCODE } from "@stratalog/base";
+import { CodedError, parseRetryAfterMs, SUBCODE } from "@stratalog/base";
 import { aFunction, aText, flag, numberFrom } from "../core/options/option-kind.ts";
 import { abortedBy, HttpAttempt, Retries, SILENCE_MS } from "./attempts.ts";
 import { Failure, answeredFailure, WriteOutcomes } from "./core/failure.ts";
@@ -122,12 +122,9 @@ export function parsedOrNothing(text: string): unknown {
 
 function refusalIn({ status, headers }: Response, body: unknown): Failure {
   const failure = answeredFailure(status, body);
-  // It has seconds or a date. The answer's own date spares us a comparison of two clocks.
-  const after = headers.get("retry-after") ?? "";
-  const afterMs = /^\d+$/.test(after)
-    ? Number(after) * 1000
-    : Date.parse(after) - Date.parse(headers.get("date") ?? "");
-  if (afterMs > 0) failure.retryAfterMs = afterMs;
+  // Counting from the answer's own date avoids a comparison of two clocks.
+  const answeredWallMs = Date.parse(headers.get("date") ?? "");
+  failure.retryAfterMs = parseRetryAfterMs(headers.get("retry-after"), answeredWallMs) ?? 0;
   return failure;
 }
 

@@ -64,6 +64,7 @@ export * from "./queue-settings.ts";
 export { type StateFormat, stateFormat } from "./state-format.ts";
 export { RefusalLog } from "./refusal-log.ts";
 export { retry } from "./retry.ts";
+export { parseRetryAfterMs } from "./retry-after.ts";
 export { SeededRandom } from "./seeded-random.ts";
 export { settingRisks } from "./setting-risks.ts";
 export { agreedWallMs } from "./agreed-wall-ms.ts";

@@ -2,7 +2,6 @@
 const STATUS_DEAD = 422;
 /** What a proxy responds when the endpoint behind it is down. */
 const GATEWAY_STATUSES = new Set([502, 503, 504]);
-const RETRY_AFTER_MS_MAX = 3_600_000;
 
 /** How a request has ended: with a response's status, or without a response. */
 export type RequestEnd = number | "unsent" | "disconnected" | "timed out";
@@ -30,16 +29,4 @@ export function keepsLastAttempt(
   isToBlame: boolean,
 ): boolean {
   return !isToBlame && attempts > 1 && attempt >= attempts;
-}
-
-/** The wait that a Retry-After header asks for, up to an hour; undefined if it asks for none. */
-export function retryAfterMs(
-  header: string | undefined,
-  msUntil: (date: string) => number,
-): number | undefined {
-  if (header === undefined) return undefined;
-  // A lenient parser finds a date in almost any text, and reads one without a zone as local time.
-  const untilDateMs = header.endsWith(" GMT") ? msUntil(header) : 0;
-  const waitMs = /^\d+$/.test(header) ? Number(header) * 1_000 : untilDateMs;
-  return waitMs > 0 ? Math.min(waitMs, RETRY_AFTER_MS_MAX) : undefined;
 }
