@@ -94,6 +94,7 @@ export default defineConfig(({ mode }) => ({
     pool: "forks",
     setupFiles: [
       "test/kit/setup/steps.ts",
+      "test/kit/setup/cpu-time.ts",
       "test/kit/setup/seed.ts",
       "test/kit/setup/broker-logs.ts",
       "test/kit/setup/buffer-pools.ts",

@@ -1,4 +1,5 @@
-// Ends a program with all that it has started. This runs before the set-up, so it uses no library.
+// Ends or measures a program with all that it has started. This runs before the set-up, so it uses
+// no library.
 import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import process from "node:process";
@@ -10,6 +11,8 @@ export const HAS_PROCESS_GROUPS = process.platform !== "win32";
 /** The time between the first signal and SIGKILL. */
 const GRACE_MS = 5_000;
 const POLL_MS = 100;
+/** Linux reports CPU time in hundredths of a second, whatever the rate of its own clock. */
+const TICK_MS = 10;
 
 /**
  * Sends a signal to the process group that `pid` leads and to the groups of its descendants, such
@@ -35,6 +38,22 @@ export async function endProcessTree(pid, signal) {
 export function killWithDescendants(pid) {
   if (!HAS_PROCESS_GROUPS) return void endProcessTree(pid);
   for (const each of withDescendants((other) => other.pid === pid)) send(each.pid, "SIGKILL");
+}
+
+/**
+ * The CPU time that this process and its descendants have used, or undefined on systems other than
+ * Linux. A descendant counts whether it runs, has exited or was killed, unless it outlived its parent.
+ * @returns {number | undefined}
+ */
+export function cpuMsWithDescendants() {
+  if (process.platform !== "linux") return undefined;
+  const all = linesOfProc().map(columnsOf);
+  const found = all.filter(([pid]) => Number(pid) === process.pid);
+  // The loop also visits the processes that it adds.
+  for (const [pid] of found) found.push(...all.filter(([, , parent]) => parent === pid));
+  // These columns are the user and system time of a process, and of the children it has reaped.
+  const ticks = found.flatMap((columns) => columns.slice(12, 16));
+  return TICK_MS * ticks.reduce((sum, each) => sum + Number(each), 0);
 }
 
 function signalGroups(groups, signal) {
@@ -69,13 +88,17 @@ function withDescendants(isWanted) {
 export function livingProcesses() {
   // Small Linux images have no `ps`, and macOS has no /proc.
   return (process.platform === "linux" ? linesOfProc() : linesOfPs())
-    .map((line) => line.trim().split(/\s+/))
+    .map(columnsOf)
     .filter(([, state]) => state !== undefined && !state.startsWith("Z"))
     .map(([pid, , parent, group]) => ({
       pid: Number(pid),
       parent: Number(parent),
       group: Number(group),
     }));
+}
+
+function columnsOf(line) {
+  return line.trim().split(/\s+/);
 }
 
 function linesOfPs() {

@@ -92,11 +92,11 @@ async function buildReleases() {
 /** Returns a function that records a file's time at once, so that a run which is cut keeps it. */
 function openTimes(startMs) {
   const table = join(root, "test-results", `times-${tier || "chosen"}.tsv`);
-  const seconds = (ms) => (ms / 1000).toFixed(1);
+  const seconds = (ms) => (ms === undefined ? "unknown" : (ms / 1000).toFixed(1));
   mkdirSync(join(root, "test-results"), { recursive: true });
-  writeFileSync(table, "seconds\tended at\tfile\n");
-  return ({ path, durationMs }) => {
-    const row = [seconds(durationMs), seconds(performance.now() - startMs), path];
+  writeFileSync(table, "seconds\tCPU seconds\tended at\tresult\tfile\n");
+  return ({ path, state, durationMs, cpuMs }) => {
+    const row = [...[durationMs, cpuMs, performance.now() - startMs].map(seconds), state, path];
     appendFileSync(table, `${row.join("\t")}\n`);
   };
 }

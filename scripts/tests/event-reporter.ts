@@ -59,7 +59,9 @@ export default class EventReporter implements Reporter {
       tests.filter((test) => test.result().state === state).length;
     const { setupDuration, collectDuration, duration } = file.diagnostic();
     const durationMs = setupDuration + collectDuration + duration;
-    write({ kind: "end", path, passed: count("passed"), skipped: count("skipped"), durationMs });
+    const cpuMs: unknown = Reflect.get(file.meta(), "cpuMs");
+    const counts = { passed: count("passed"), skipped: count("skipped") };
+    write({ kind: "end", path, state: file.state(), ...counts, durationMs, cpuMs });
   }
 
   onTestRunEnd(_files: readonly TestModule[], unhandled: readonly TestError[]): void {

@@ -13,9 +13,17 @@ const POLL_MS = 500;
 const OUTPUT_LINES_MAX = 40;
 
 /**
+ * @typedef {object} EndedFile
+ * @property {string} path
+ * @property {"passed" | "failed" | "skipped"} state
+ * @property {number} durationMs
+ * @property {number} [cpuMs] missing where it could not be measured
+ */
+
+/**
  * @typedef {object} Run
  * @property {number} fileCount
- * @property {{ path: string, durationMs: number }[]} files those that have ended
+ * @property {EndedFile[]} files
  * @property {string[]} interrupted the files that were running when `stop` ended the run
  * @property {number} passed
  * @property {number} failed
@@ -112,7 +120,7 @@ class Tally {
     const error = `${unfinishedText(file)}\nIt was killed, with the processes that it had started.`;
     this.fail({ path, error, output: "" });
     const durationMs = performance.now() - this.#startsMs.get(path);
-    this.#end({ path, passed: 0, skipped: 0, durationMs });
+    this.#end({ path, state: "failed", passed: 0, skipped: 0, durationMs });
   }
 
   fail(failure) {
