@@ -1,7 +1,6 @@
 export type { BrokerConfig } from "./config/broker-config.ts";
 export { configReference } from "./config/config-reference.ts";
 export { readConfigFile, valuesOfFlags } from "./config/config-sources.ts";
-export { isLoopback } from "./config/listener-config.ts";
 export { loadBrokerConfig } from "./config/load-broker-config.ts";
 export { type Broker, startBroker } from "./broker.ts";
 export {

@@ -1,6 +1,5 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, isLoopback } from "@stratalog/base";
 import type { BrokerConfig, TlsConfig } from "../config/broker-config.ts";
-import { isLoopback } from "../config/listener-config.ts";
 import type { Environment } from "../environment.ts";
 import { hasPublicAuthority, shareAuthority } from "../node/authorities.ts";
 

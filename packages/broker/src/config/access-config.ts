@@ -1,5 +1,5 @@
+import { isLoopbackUrl } from "@stratalog/base";
 import type { BrokerConfig } from "./broker-config.ts";
-import { isLoopback } from "./listener-config.ts";
 import type { SettingValues } from "./settings.ts";
 
 /** The settings `access.*`, once `accessProblems` has found nothing. */
@@ -67,7 +67,5 @@ function isProtected(url: string): boolean {
   if (!URL.canParse(url)) return false;
   const { protocol, hostname, username, password } = new URL(url);
   if (username !== "" || password !== "") return false;
-  return (
-    protocol === "https:" || (protocol === "http:" && isLoopback(hostname.replace(/[[\]]/g, "")))
-  );
+  return protocol === "https:" || (protocol === "http:" && isLoopbackUrl({ hostname }));
 }

@@ -1,8 +1,7 @@
-import { assert, settingInWords } from "@stratalog/base";
+import { assert, isLoopbackUrl, settingInWords } from "@stratalog/base";
 import { parseStoreUrl, type S3Address, type S3Location } from "@stratalog/object-store";
 import type { ArchiveConfig } from "./broker-config.ts";
 import type { Variables } from "./config-sources.ts";
-import { isLoopback } from "./listener-config.ts";
 import type { SettingValues } from "./settings.ts";
 
 const DEFAULT_REGION = "us-east-1";
@@ -87,7 +86,7 @@ function endpointWarnings(values: SettingValues): string[] {
   const endpoint = values["remote.storage.endpoint"];
   if (endpoint === undefined || values.insecure) return [];
   const { protocol, hostname } = new URL(endpoint);
-  if (protocol === "https:" || isLoopback(hostname.replaceAll(/[[\]]/g, ""))) return [];
+  if (protocol === "https:" || isLoopbackUrl({ hostname })) return [];
   return ["remote.storage.endpoint has no TLS: records and password verifiers travel unencrypted"];
 }
 

@@ -1,6 +1,7 @@
+import { isLoopback } from "@stratalog/base";
 import { registryUrlProblem } from "@stratalog/schemas/http";
 import type { BrokerConfig, ConsoleConfig } from "./broker-config.ts";
-import { isLoopback, isWildcard, listenersOf } from "./listener-config.ts";
+import { isWildcard, listenersOf } from "./listener-config.ts";
 import type { SettingValues } from "./settings.ts";
 
 const REGISTRY_URL = "console.schema.registry.url";

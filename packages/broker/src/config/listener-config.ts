@@ -1,3 +1,4 @@
+import { isLoopback } from "@stratalog/base";
 import type { BrokerConfig, ListenerConfig, TlsConfig } from "./broker-config.ts";
 import type { SettingValues } from "./settings.ts";
 
@@ -187,11 +188,6 @@ export function advertised(
 /** Whether a host stands for every address of the machine. */
 export function isWildcard(host: string): boolean {
   return /^(?:\[?[0:.]+\]?|\*)$/.test(host);
-}
-
-/** Whether only this machine reaches a host. */
-export function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || /^127(\.\d{1,3}){3}$/.test(host);
 }
 
 function tlsProblems(values: SettingValues, listener: TlsListener): string[] {

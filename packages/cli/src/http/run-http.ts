@@ -1,5 +1,5 @@
-import { formatBytes, type Logger, machineTime } from "@stratalog/base";
-import { createPinoLogger, isLoopback, TlsFiles } from "@stratalog/broker";
+import { formatBytes, isLoopback, type Logger, machineTime } from "@stratalog/base";
+import { createPinoLogger, TlsFiles } from "@stratalog/broker";
 import type { ListenerTls } from "@stratalog/gateways";
 import {
   GATEWAY_LIMITS,

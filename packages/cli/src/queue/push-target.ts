@@ -1,12 +1,11 @@
 import { unescape } from "node:querystring";
-import { CodedError } from "@stratalog/base";
+import { CodedError, isLoopbackUrl } from "@stratalog/base";
 import { readSecret } from "../shared/secret-input.ts";
 
 const SECRET_VARIABLE = "STRATA_QUEUE_WORK_SECRET";
 const SECRET = /^(?:whsec_)?((?:[A-Za-z0-9+/]{4})+(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?)$/;
 /** The least that Standard Webhooks allows. */
 const SECRET_BYTES_MIN = 24;
-const LOOPBACK = /^(?:localhost|\[::1\]|127(?:\.\d{1,3}){3})$/;
 /** Hiding a shorter value of a query, such as "1", would garble every message. */
 const HIDDEN_LENGTH_MIN = 4;
 
@@ -60,7 +59,7 @@ function checkedUrl({ url: text = "", insecure = false }: PushOptions): URL {
   if (url.protocol === "https:" && insecure) {
     refuse("--insecure is only for http:// URLs; to trust a private CA, set NODE_EXTRA_CA_CERTS");
   }
-  if (url.protocol === "http:" && !insecure && !LOOPBACK.test(url.hostname)) {
+  if (url.protocol === "http:" && !insecure && !isLoopbackUrl(url)) {
     refuse(
       `jobs would travel to ${url.host} unencrypted: use https://, or allow it with --insecure`,
     );

@@ -1,6 +1,7 @@
 import {
   backgroundTimers,
   CodedError,
+  isLoopback,
   type Logger,
   machineClock,
   machineRandom,
@@ -66,8 +67,6 @@ export interface ConnectOptions<Pem extends PemSource = string | Uint8Array> ext
    */
   readonly telemetry?: ClientTelemetry | undefined;
 }
-
-const LOOPBACK = /^(?:localhost|::1|127(?:\.\d{1,3}){3})$/i;
 
 const aRack: OptionKind = {
   ...aName,
@@ -179,7 +178,7 @@ function withAuth(
   checkAuth(auth);
   const allowsAnyHost = Boolean(tls) || auth.insecure === true;
   const objectionTo = (address: string): string | undefined =>
-    allowsAnyHost || LOOPBACK.test(hostOf(address))
+    allowsAnyHost || isLoopback(hostOf(address))
       ? undefined
       : `authenticating to ${address} would send the token unencrypted: set tls, or auth.insecure`;
   const objection = brokers.map(objectionTo).find(Boolean);

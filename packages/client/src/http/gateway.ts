@@ -1,4 +1,4 @@
-import { CodedError, parseRetryAfterMs, SUBCODE } from "@stratalog/base";
+import { CodedError, isLoopbackUrl, parseRetryAfterMs, SUBCODE } from "@stratalog/base";
 import { aFunction, aText, flag, numberFrom } from "../core/options/option-kind.ts";
 import { abortedBy, HttpAttempt, Retries, SILENCE_MS } from "./attempts.ts";
 import { Failure, answeredFailure, WriteOutcomes } from "./core/failure.ts";
@@ -7,7 +7,6 @@ import type { HttpConnectOptions } from "./http-types.ts";
 import { webTime } from "./web-time.ts";
 
 const TIMEOUT_MS = 60_000;
-const LOOPBACK = /^(?:localhost|\[::1\]|127(?:\.\d{1,3}){3})$/;
 const CONNECT_OPTIONS = {
   url: aText,
   token: textMatching(/^\s*[!-~]+\s*$/, "a token of the cluster, or left out"),
@@ -135,7 +134,7 @@ function baseOf({ url, token, insecure }: HttpConnectOptions): string {
     const form = 'such as "https://log.example.com", without a password or a query';
     throw new CodedError("INVALID_CONFIG", `connect: url must be the gateway's address, ${form}`);
   }
-  const isPlain = parsed.protocol === "http:" && !LOOPBACK.test(parsed.hostname);
+  const isPlain = parsed.protocol === "http:" && !isLoopbackUrl(parsed);
   if (token !== undefined && isPlain && insecure !== true) {
     const message = `connect: ${parsed.origin} would get the token unencrypted: use https, or set insecure`;
     const details = { subcode: SUBCODE.unencryptedLogIn };

@@ -46,6 +46,7 @@ export {
   ShapeError,
   shape,
 } from "./json-shape.ts";
+export { isLoopback, isLoopbackUrl } from "./loopback.ts";
 export { mapConcurrently } from "./map-concurrently.ts";
 export { machineClock } from "./node/machine-clock.ts";
 export { machineRandom } from "./node/machine-random.ts";

@@ -1,4 +1,4 @@
-import type { BrokerId } from "@stratalog/base";
+import { type BrokerId, isLoopback } from "@stratalog/base";
 import { stayingBrokers } from "./broker-state.ts";
 import type { BrokerRegistration, MetadataImage } from "./image.ts";
 import type { PlacedGroup } from "./placed-group.ts";
@@ -22,12 +22,11 @@ export interface VitalRack extends Dependents {
 }
 
 const NAMES_MAX = 5;
-const LOOPBACK = /^(?:localhost|::1|127(?:\.\d{1,3}){3})$/;
 
 /** The machine that a host stands for. Names are not resolved: every broker must get the same. */
 export function machineAt(host: string): string {
   const name = host.toLowerCase();
-  return LOOPBACK.test(name) ? "localhost" : name;
+  return isLoopback(name) ? "localhost" : name;
 }
 
 /** The machine of a broker: the one that it is configured with, else that of its peer address. */

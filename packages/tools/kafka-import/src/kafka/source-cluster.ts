@@ -1,5 +1,5 @@
 import { createSecureContext } from "node:tls";
-import { CodedError } from "@stratalog/base";
+import { CodedError, isLoopback } from "@stratalog/base";
 import { type Api, metadataApi, type RequestTo, type ResponseOf } from "@stratalog/kafka-protocol";
 import { importError } from "../core/import-error.ts";
 import type { SourceTopic, SourceView } from "../core/source-info.ts";
@@ -29,8 +29,6 @@ interface Link {
   readonly socket: FrameSocket;
   readonly connection: Promise<SourceConnection>;
 }
-
-const LOOPBACK = /^(?:localhost|::1|127(?:\.\d{1,3}){3})$/i;
 
 /** Two of the bits by which Kafka reports what a user may do with a topic. */
 const READ_BIT = 1 << 3;
@@ -133,7 +131,7 @@ export class SourceCluster {
     const known = this.#links.get(key);
     if (known?.socket.isOpen === true) return known.connection;
     const { logIn, isInsecure = false } = this.#options;
-    const isExposed = this.#tls === undefined && !LOOPBACK.test(address.host);
+    const isExposed = this.#tls === undefined && !isLoopback(address.host);
     if (logIn?.mechanism === "PLAIN" && isExposed && !isInsecure) {
       const message = `PLAIN would send the password to ${address.host} unencrypted`;
       throw importError("INVALID_CONFIG", `${message}: give --from-tls, or --from-auth-insecure`);
