@@ -1,4 +1,4 @@
-import { CodedError, deferred, type Time } from "@stratalog/base";
+import { type CodedError, deferred, type Time } from "@stratalog/base";
 import { isForeign } from "./core/foreign-address.ts";
 import type { SearchFailures } from "./core/route.ts";
 import { isUnreachable } from "./core/unreachable-error.ts";
@@ -45,50 +45,95 @@ export async function searchRoute<Entry>(
   parent: Scope,
 ): Promise<SearchResult<Entry>> {
   const scope = new Scope("client", timers, parent);
-  /** Undefined while the probe is running. */
-  let direct: CodedError | "works" | undefined;
-  const works = deferred<undefined>();
-  const probeDirect = async (): Promise<void> => {
-    if (plan.direct === undefined) return;
-    const outcome = (await plan.direct(scope.signal)) ?? "works";
-    if (direct !== "works") direct = outcome;
-    if (direct === "works") works.resolve(undefined);
-    else if (!scope.isClosed) plan.onDirectFailure(direct);
-  };
-  const repeatDirect = async (): Promise<void> => {
-    while (direct instanceof CodedError) {
-      await scope.waitFor(works.promise, REPEAT_MS);
-      if (scope.isClosed) return;
-      await probeDirect();
-    }
-  };
   try {
-    const probing = probeDirect();
-    void probing.then(repeatDirect);
-    if (!plan.wasRelayed) await scope.waitFor(probing, HEAD_START_MS);
+    const direct = new DirectWay(plan, scope);
+    if (!plan.wasRelayed) await scope.waitFor(direct.firstProbe, HEAD_START_MS);
     for (;;) {
       parent.check();
-      if (direct === "works") return DIRECT;
+      if (direct.is("working")) return DIRECT;
       const startMs = clock.monotonicMs();
-      const found = await Promise.race([works.promise, tryEntries(plan, scope)]);
+      const found = await Promise.race([direct.whenWorking, tryEntries(plan, scope)]);
       if (found !== undefined && "entry" in found) {
         // A broker that has just started or woken up responds on both ways at about the same time.
         const graceMs = Math.min(HEAD_START_MS, clock.monotonicMs() - startMs);
-        if (direct instanceof CodedError) await scope.waitFor(probeDirect(), HEAD_START_MS);
-        else await scope.waitFor(probing, graceMs);
+        if (direct.is("failed")) await scope.waitFor(direct.probe(), HEAD_START_MS);
+        else await scope.waitFor(direct.firstProbe, graceMs);
       }
-      const state = direct as CodedError | "works" | undefined;
       parent.check();
-      if (found === undefined || state === "works") return DIRECT;
-      if ("entry" in found) return { way: "entry", entry: found.entry, direct: state };
-      const awaitsDirect = state === undefined && plan.direct !== undefined && !plan.wasRelayed;
-      if (awaitsDirect) await scope.waitFor(probing, REPEAT_MS);
-      if (!awaitsDirect || direct instanceof CodedError) {
-        return { way: "none", direct: direct as CodedError | undefined, ofEntries: found.failures };
+      if (found === undefined || direct.is("working")) return DIRECT;
+      if ("entry" in found) return { way: "entry", entry: found.entry, direct: direct.failure };
+      // Every entry has failed, but an advertised address that is silent may still respond.
+      const awaitsDirect = direct.is("silent") && !plan.wasRelayed;
+      if (awaitsDirect) await scope.waitFor(direct.firstProbe, REPEAT_MS);
+      if (!awaitsDirect || direct.is("failed")) {
+        return { way: "none", direct: direct.failure, ofEntries: found.failures };
       }
     }
   } finally {
     scope.close();
+  }
+}
+
+type DirectPlan = Pick<SearchPlan<unknown>, "direct" | "onDirectFailure">;
+
+/** What a search knows about the advertised address. */
+type DirectState =
+  /** The plan does not allow the address. */
+  | { readonly state: "unused" }
+  /** The first probe has not ended. */
+  | { readonly state: "silent" }
+  /** Every probe so far has failed. The address is probed again, because the broker may return. */
+  | { readonly state: "failed"; readonly error: CodedError }
+  /** A probe has reached the broker. A slower probe that fails does not change this state. */
+  | { readonly state: "working" };
+
+/** Probes the advertised address until it works, or the scope closes. */
+class DirectWay {
+  /** Resolves when the first probe has ended, whatever its outcome. */
+  readonly firstProbe: Promise<void>;
+  readonly #plan: DirectPlan;
+  readonly #scope: Scope;
+  readonly #working = deferred<undefined>();
+  #known: DirectState;
+
+  constructor(plan: DirectPlan, scope: Scope) {
+    this.#plan = plan;
+    this.#scope = scope;
+    this.#known = { state: plan.direct === undefined ? "unused" : "silent" };
+    this.firstProbe = this.probe();
+    void this.firstProbe.then(() => this.#repeatWhileFailed());
+  }
+
+  get whenWorking(): Promise<undefined> {
+    return this.#working.promise;
+  }
+
+  get failure(): CodedError | undefined {
+    return this.#known.state === "failed" ? this.#known.error : undefined;
+  }
+
+  is(state: DirectState["state"]): boolean {
+    return this.#known.state === state;
+  }
+
+  async probe(): Promise<void> {
+    if (this.#plan.direct === undefined) return;
+    const error = await this.#plan.direct(this.#scope.signal);
+    if (error === undefined || this.is("working")) {
+      this.#known = { state: "working" };
+      this.#working.resolve(undefined);
+    } else {
+      this.#known = { state: "failed", error };
+      if (!this.#scope.isClosed) this.#plan.onDirectFailure(error);
+    }
+  }
+
+  async #repeatWhileFailed(): Promise<void> {
+    while (this.is("failed")) {
+      await this.#scope.waitFor(this.whenWorking, REPEAT_MS);
+      if (this.#scope.isClosed) return;
+      await this.probe();
+    }
   }
 }
 

@@ -110,7 +110,10 @@ export class AssignedPartition<Key, Value> {
     this.#deps.table.resume(this.#key, "run");
   }
 
-  /** Drops what was fetched. The other partitions go on, because they may have what this one lacks. */
+  /**
+   * Drops what was fetched for this partition. The other partitions go on, because a batch may fail
+   * until another partition has applied a record that the batch depends on.
+   */
   #pause(after: "check" | "batch", delayMs: number): void {
     this.state.onFailed(after, this.#nowMs() + delayMs);
     this.#deps.table.pause(this.#key, "run");
