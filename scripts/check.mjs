@@ -1,23 +1,24 @@
 // The quick loop: build, format, lint, and the checks and tests of what has changed since the branch
 // left main. One line a step; the output of a step only when it fails.
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { FORMAT, LINT, runProgram, SETUP, TEST_TOOL_TYPES } from "./run-program.mjs";
-import {
-  affectsTestToolTypes,
-  FEATURE_TEST_FOLDERS,
-  selectChangedTests,
-  selectChecks,
-  selectTests,
-} from "./tests/selection.mjs";
-import { testFiles } from "./tests/tiers.mjs";
+import { splitByCost } from "./tests/costs.mjs";
+import { readFeatures } from "./tests/feature-table.mjs";
+import { affectsTestToolTypes, selectChecks, selectTests } from "./tests/selection.mjs";
+import { isIn, testFiles, tierOf } from "./tests/tiers.mjs";
 import { root } from "./tools.mjs";
 
 const STEP_MS_MAX = 10 * 60_000;
 /** test.mjs has shorter limits of its own, and names the file that hangs. */
 const TESTS_MS_MAX = 90 * 60_000;
+/**
+ * The budget for the system tests of a change, which is two minutes on two cores. Windows cannot run
+ * them, because they need signals and `sh`.
+ */
+const SYSTEM_CPU_SECONDS_MAX = process.platform === "win32" ? 0 : 240;
 const MAIN_BRANCHES = ["main", "origin/main"];
 
 function git(...args) {
@@ -48,15 +49,15 @@ const startMs = performance.now();
 const changed = changedFiles();
 const present = changed.filter((path) => existsSync(join(root, path)));
 const code = present.filter((path) => /\.[cm]?[jt]sx?$/.test(path));
-const tests = testFiles(FEATURE_TEST_FOLDERS).map((path) => {
-  return { path, text: readFileSync(join(root, path), "utf8") };
-});
-const { folders, features, files: ofFeatures } = selectTests(changed, tests);
-const tested = folders.filter((folder) => existsSync(join(root, folder)));
 const checks = [...new Set(["test/repository/tidy/", ...selectChecks(changed)])];
-const changedTests = selectChangedTests(present, [...checks, ...tested]);
-const files = ofFeatures.filter((path) => !changedTests.includes(path));
-const featureTests = `tests of ${features.join(", ")} in other folders`;
+const tests = testFiles().filter((path) => !isIn(path, checks));
+const unchangedTests = tests.filter((path) => !changed.includes(path));
+const { folders, features, system } = selectTests(changed, unchangedTests, readFeatures());
+const tested = folders.filter((folder) => existsSync(join(root, folder)));
+const isUnitTest = (path) => isIn(path, tested) && tierOf(path) === "quick";
+const changedTests = tests.filter((path) => changed.includes(path) && !isUnitTest(path));
+const packageNames = tested.map((path) => path.split("/").at(-3)).join(", ");
+const { cheapest, rest } = splitByCost(system, SYSTEM_CPU_SECONDS_MAX);
 
 async function step({ name, args, timeoutMs = STEP_MS_MAX }) {
   const stepMs = performance.now();
@@ -70,8 +71,8 @@ async function step({ name, args, timeoutMs = STEP_MS_MAX }) {
   return isFine;
 }
 
-function testRow(name, paths) {
-  const args = [join(root, "scripts", "test.mjs"), ...paths];
+function testRow(name, paths, ...options) {
+  const args = [join(root, "scripts", "test.mjs"), ...paths, ...options];
   return paths.length === 0 ? [] : [{ name, args, timeoutMs: TESTS_MS_MAX }];
 }
 
@@ -87,13 +88,11 @@ const rows = [
   ],
   testRow("tidy rules, and checks of the changed files", checks),
   testRow("changed tests", changedTests),
-  testRow(`unit tests of ${tested.map((path) => path.split("/").at(-3)).join(", ")}`, tested),
-  testRow(featureTests, files),
+  testRow(`unit tests of ${packageNames}`, tested, "--exclude=**/*.slow.test.ts"),
+  testRow(`${cheapest.length} of ${system.length} files of system tests`, cheapest),
 ];
 
-if (files.length > 0) {
-  process.stdout.write(`${featureTests}:\n${files.map((path) => `  ${path}\n`).join("")}`);
-}
+if (features.length > 0) process.stdout.write(`Changed: ${features.join("; ")}\n`);
 
 let isFine = true;
 for (const row of rows) {
@@ -101,6 +100,9 @@ for (const row of rows) {
   isFine &&= results.every(Boolean);
   // Nothing below can be right without a build.
   if (row.includes(SETUP) && !isFine) break;
+}
+if (rest.length > 0) {
+  process.stdout.write(`To run the remaining system tests:\n  npm test -- ${rest.join(" ")}\n`);
 }
 const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
 process.stdout.write(

@@ -1,56 +1,108 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { packageFolders } from "../../../scripts/packages.mjs";
+import { splitByCost } from "../../../scripts/tests/costs.mjs";
+import { patternOf, readFeatures } from "../../../scripts/tests/feature-table.mjs";
 import { COMPILED_PATH } from "../../../scripts/tests/modules.ts";
 import {
   affectsTestToolTypes,
-  FEATURE_TEST_FOLDERS,
-  FEATURES,
+  isSourceFile,
   OTHER_CHECKS,
-  SHARED_SDK_FOLDERS,
-  selectChangedTests,
   selectChecks,
   selectTests,
 } from "../../../scripts/tests/selection.mjs";
 import { LONG_TESTS, STATIC_CHECKS, testFiles } from "../../../scripts/tests/tiers.mjs";
 import { root } from "../../../scripts/tools.mjs";
+import { listFiles } from "../../kit/repository/source-tree.ts";
 
 const SDK = "packages/client/src/";
+const FEATURES = readFeatures(`### Where each feature lives
+
+| feature | own package | \`client\` | elsewhere | system tests |
+| --- | --- | --- | --- | --- |
+| \`a\` | \`queues\`, \`base\` | \`a\`, \`{b,c}-*\` | none | [a](../test/a), [b/1](../test/b/1.test.ts) |
+
+| part | source | system tests |
+| --- | --- | --- |
+| b | \`raft-ts\`; \`client\`: \`a\`, \`*.ts\` | [b](../test/b) |
+
+## Another section
+
+| c | \`cli\` | [c](../test/c) |
+`);
 const TESTS = [
-  { path: "test/features/replay/a.test.ts", text: "log.stream<Event>({})" },
-  { path: "test/features/streams/b.test.ts", text: "log.stream({}); producer.transaction(run)" },
-  { path: "test/features/streams/c.test.ts", text: "log.queue({})" },
-  {
-    path: "test/features/streams/processes.test.ts",
-    text: "ProcessCluster.start(); log.stream({})",
-  },
-  { path: "test/features/streams/opt-in.test.ts", text: "isRequired(need); log.stream({})" },
-  { path: "test/upgrade/d.test.ts", text: "log.stream({})" },
+  "test/a/1.test.ts",
+  "test/ab/1.test.ts",
+  "test/b/1.test.ts",
+  "test/b/2.test.ts",
+  `${SDK}z/1.test.ts`,
+  `${SDK}z/2.slow.test.ts`,
 ];
 
-it("a feature's change selects the quick tests that make its calls, each once", () => {
-  expect(selectTests([`${SDK}streams/a.ts`, `${SDK}transactions/core/b.ts`], TESTS)).toEqual({
-    folders: [SDK],
-    features: ["streams", "transactions"],
-    files: ["test/features/replay/a.test.ts", "test/features/streams/b.test.ts"],
-  });
-});
-
-it("a feature's change selects no test that makes other calls", () => {
-  expect(selectTests([`${SDK}queues/a.ts`], TESTS).files).toEqual([
-    "test/features/streams/c.test.ts",
+it("the tables name whole packages, and paths in the package of a column or before a colon", () => {
+  expect(FEATURES).toEqual([
+    {
+      name: "a",
+      sources: [
+        "packages/features/queues/src",
+        "packages/formats/base/src",
+        `${SDK}a`,
+        `${SDK}b-*`,
+        `${SDK}c-*`,
+      ],
+      tests: ["test/a", "test/b/1.test.ts"],
+    },
+    { name: "b", sources: ["packages/raft-ts/src", `${SDK}a`, `${SDK}*.ts`], tests: ["test/b"] },
   ]);
 });
 
-it.each([`${SDK}produce/a.ts`, `${SDK}streams/a.test.ts`, `${SDK}streams/README.md`])(
-  "a change to %s selects only the package",
-  (path) => expect(selectTests([path], TESTS)).toEqual({ folders: [SDK], features: [], files: [] }),
+it("a change selects the tests of its package and of each of its features, each once", () => {
+  expect(selectTests([`${SDK}a/core/x.ts`], TESTS, FEATURES)).toEqual({
+    folders: [SDK],
+    features: ["a", "b"],
+    system: ["test/a/1.test.ts", "test/b/1.test.ts", "test/b/2.test.ts", `${SDK}z/2.slow.test.ts`],
+  });
+});
+
+it.each([`${SDK}ab/x.ts`, `${SDK}a/x.test.ts`, `${SDK}a/README.md`])(
+  "a change to %s selects only the tests of the package",
+  (path) => {
+    expect(selectTests([path], TESTS, FEATURES)).toEqual({
+      folders: [SDK],
+      features: [],
+      system: [`${SDK}z/2.slow.test.ts`],
+    });
+  },
 );
 
-it("every changed test file is selected, once", () => {
-  const tests = ["test/new/a.test.ts", "lab/b.test.ts", "examples/c.test.ts", "bench/d.test.ts"];
-  expect(selectChangedTests([...tests, `${SDK}e.test.ts`, "lab/b.ts"], [SDK])).toEqual(tests);
+it("the cheapest tests fill the budget, and a new test counts as an ordinary one", () => {
+  expect(splitByCost(["a", "b", "new", "c"], 20, { a: 11, b: 10, c: 6 })).toEqual({
+    cheapest: ["new", "c", "b"],
+    rest: ["a"],
+  });
+});
+
+describe("the tables of features in packages/README.md", () => {
+  const features = readFeatures();
+  const sources = listFiles(root).filter(isSourceFile);
+
+  it("have a row with system tests for every source file", () => {
+    const tested = features.filter(({ tests }) => tests.length > 0);
+    const pattern = patternOf(tested.flatMap((feature) => feature.sources));
+    expect(sources.filter((path) => !pattern.test(path))).toEqual([]);
+  });
+
+  it.each([
+    ["sources", sources],
+    ["tests", testFiles()],
+  ])("name only %s that exist", (column, files) => {
+    const isEmpty = (place: string) => {
+      const pattern = patternOf([place]);
+      return !files.some((path) => pattern.test(path));
+    };
+    expect(features.flatMap((feature) => feature[column]).filter(isEmpty)).toEqual([]);
+  });
 });
 
 it.each([
@@ -72,7 +124,7 @@ it("each listed long test exists", () => {
 it("a change to any package selects its tests", () => {
   const sources = packageFolders().map((folder) => `${folder}/src/`);
   const changed = sources.map((folder) => `${folder}io/a.ts`);
-  expect(selectTests(changed, []).folders).toEqual(sources);
+  expect(selectTests(changed, [], []).folders).toEqual(sources);
 });
 
 it("the tests load every package in one form", () => {
@@ -96,23 +148,4 @@ it.each([
 it("each listed check exists", () => {
   const paths = Object.keys({ ...STATIC_CHECKS, ...OTHER_CHECKS });
   expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([]);
-});
-
-it("each folder of the SDK belongs to a feature or is shared, and each listed folder exists", () => {
-  const listed = [
-    ...Object.values(FEATURES).flatMap(({ sources }) => sources),
-    ...SHARED_SDK_FOLDERS,
-  ];
-  const folders = readdirSync(join(root, SDK), { withFileTypes: true })
-    .filter((entry) => entry.isDirectory())
-    .map(({ name }) => `${SDK}${name}/`);
-  expect(folders.filter((folder) => !listed.includes(folder))).toEqual([]);
-  expect(listed.filter((folder) => !existsSync(join(root, folder)))).toEqual([]);
-});
-
-it.each(Object.entries(FEATURES))("the repository has tests for %s", (_, { sources }) => {
-  const tests = testFiles(FEATURE_TEST_FOLDERS).map((path) => {
-    return { path, text: readFileSync(join(root, path), "utf8") };
-  });
-  expect(selectTests([`${sources[0]}a.ts`], tests).files).not.toEqual([]);
 });
