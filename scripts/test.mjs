@@ -26,6 +26,7 @@ npm run test:system [-- OPTIONS]   real processes, upgrades, installations, guid
 
   PATH...       only the tests in these files or folders, of either tier, and no lint
   -t TEXT       only the tests whose name matches; vitest's other options work too
+  --shard=1/3   only the first of three parts of the files
   --times       also print the time by folder, and the slowest files
   --no-static   leave out lint, format, the tidy rules and the checks of the manual
 
