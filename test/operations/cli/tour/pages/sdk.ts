@@ -14,6 +14,8 @@ const OUTPUTS: Readonly<Record<string, RegExp>> = {
   administration: /^page-views has 6 partitions\npage-views still exists\n$/,
   testing: /pass 1\n/,
   "coming-from-kafkajs": /^Hello\n$/,
+  "coming-from-kurrentdb": /^\[ 1, 2, 3 \]\n$/,
+  "coming-from-nats": /^true\nDone: Buy tea\n$/,
 };
 
 /** The program of the guide to handlers fails once on purpose, which is logged with its stack. */
