@@ -9,6 +9,7 @@ const ORIGIN =
 /** Sections that repeat the signature above them, unless a doc comment describes their parts. */
 const SIGNATURE_PART = /^#+ (?:Parameters|Type Parameters|Returns)\n/;
 const SIGNATURE_HEADING = /^#+ (?:Get Signature|Call Signature|Constructor)\n\n/;
+const EXAMPLE_HEADING = /^#+ Example\n/;
 /** The compiler spells out `ErrorCode`: in a signature, and in a table. */
 const ERROR_CODES = /\s*(?:\n +\| "[A-Z_]+"){20,}|((?:\\\| `"[A-Z_]+"` ){20,})/g;
 const ANY_PAGE = "any.md";
@@ -92,11 +93,14 @@ function shorten(markdown: string): string {
     .slice(1)
     .map((section) => section.trimEnd());
   const kept: { text: string; types: Set<string> }[] = [];
-  for (const section of sections) {
+  for (const [at, section] of sections.entries()) {
     if (SIGNATURE_PART.test(section) && !hasDescription(section)) {
       for (const [link] of section.matchAll(LINK)) kept.at(-1)?.types.add(link);
     } else if (!ORIGIN.test(section)) {
-      kept.push({ text: section.replace(SIGNATURE_HEADING, ""), types: new Set() });
+      // Without a label, an overload's signature would look like a part of the example above it.
+      const label = EXAMPLE_HEADING.test(sections[at - 1] ?? "") ? "Another signature:\n\n" : "";
+      const text = section.replace(SIGNATURE_HEADING, label).replace(EXAMPLE_HEADING, "Example:\n");
+      kept.push({ text, types: new Set() });
     }
   }
   return kept

@@ -288,6 +288,21 @@ async function stop({ broker, run }: RunningBroker): Promise<void> {
 /**
  * Starts a cluster in the current process, and resolves when it is ready. One in-memory broker
  * starts in a few tenths of a second. Rejects with INVALID_CONFIG if a setting is invalid.
+ *
+ * @example
+ * ```ts
+ * import assert from "node:assert/strict";
+ * import { startTestCluster } from "@stratalog/testing";
+ *
+ * await using cluster = await startTestCluster();
+ * await using log = cluster.connect();
+ * await log.admin().createTopic({ name: "orders" });
+ * await log.producer().send({ topic: "orders", value: { cents: 500 } });
+ *
+ * const orders = [];
+ * for await (const record of log.replay({ topic: "orders" })) orders.push(record.json());
+ * assert.deepEqual(orders, [{ cents: 500 }]);
+ * ```
  */
 export async function startTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   checkClusterOptions(options);

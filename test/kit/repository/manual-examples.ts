@@ -2,7 +2,8 @@
 //
 // A `ts` block may use the names that test/repository/docs/given/every-page.ts exports, and those of its page's
 // file: given/guides/queues.ts for docs/guides/queues.md, and given/packages/client.ts for
-// packages/client/README.md. A page's name hides a common one, and a block may redeclare any of them.
+// packages/client/README.md and that package's doc comments. A page's name hides a common one, and a
+// block may redeclare any of them.
 
 /** The pages with examples. The tutorial's programs import each other, and have a test of their own. */
 export const MANUAL: RegExp =
@@ -61,7 +62,7 @@ export function moduleOf({ page, line, code }: Example, given: GivenNames): stri
   if (/^export /m.test(code)) return padding + code;
   const imports = IMPORTS.exec(code)![0];
   const imported = new Set(imports.replaceAll(/"[^"]*"|\/\/.*/g, "").match(/\w+/g));
-  const own = `${page.replaceAll(/^docs\/|(?:\/README)?\.md$/g, "")}.ts`;
+  const own = `${page.replaceAll(/^docs\/|(?:\/README)?\.md$|\/src\/.*/g, "")}.ts`;
   const names = new Map(["every-page.ts", own].flatMap((file) => declarationsOf(file, given)));
   const head = [...names].filter(([name]) => !imported.has(name)).map(([, statement]) => statement);
   return `${head.join("")}${padding}${imports}{${code.slice(imports.length)}}\n`;

@@ -130,6 +130,16 @@ export class Admin {
   /**
    * Creates a topic. If the topic exists, the call rejects with TOPIC_ALREADY_EXISTS, or with
    * `ifNotExists` returns the existing topic.
+   *
+   * @example
+   * ```ts
+   * await log.admin().createTopic({
+   *   name: "page-views",
+   *   partitions: 6,
+   *   config: { "retention.ms": String(7 * 86_400_000) },
+   *   ifNotExists: true,
+   * });
+   * ```
    */
   async createTopic(topic: NewTopic, options: AdminChangeOptions = {}): Promise<CreatedTopic> {
     return await createTopic(this.#cluster, topic, options);
@@ -532,6 +542,16 @@ export class Admin {
    *
    * Unless `from` is "latest", the topic's existing records become jobs. That includes records that
    * an earlier, deleted queue had already finished.
+   *
+   * @example
+   * ```ts
+   * await log.admin().createQueue({
+   *   name: "bills",
+   *   retry: { attempts: 8, backoffMs: 5_000 },
+   *   deduplication: true, // lets a job have an `id`
+   *   ifNotExists: true,
+   * });
+   * ```
    */
   async createQueue(queue: NewQueue, options: AdminChangeOptions = {}): Promise<CreatedQueue> {
     return await this.#queues.createQueue(queue, options);

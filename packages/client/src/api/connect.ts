@@ -114,6 +114,19 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
  * This function returns immediately, and the first call on the client opens the connections. If no
  * broker responds, that call rejects with BROKER_NOT_AVAILABLE. Invalid options throw
  * INVALID_CONFIG, and so does a call in Cloudflare Workers, which have no gRPC.
+ *
+ * @example
+ * ```ts
+ * import { connect } from "@stratalog/client";
+ *
+ * const log = connect({ brokers: ["127.0.0.1:9105"] });
+ * try {
+ *   await log.admin().createTopic({ name: "orders", ifNotExists: true });
+ *   await log.producer().send({ topic: "orders", key: "order-17", value: { cents: 500 } });
+ * } finally {
+ *   await log.close();
+ * }
+ * ```
  */
 export function connect(options: ConnectOptions<PemSource>): Stratalog;
 /** The same without functions in `tls`. Types such as `Parameters<typeof connect>` see this form. */

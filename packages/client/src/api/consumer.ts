@@ -192,6 +192,14 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
    * Iterates over batches, each with records of one partition. This is the fastest way to read.
    * Pass `max` to get batches of that size, however the records were written. A batch is done when
    * the loop asks for the next one.
+   *
+   * @example
+   * ```ts
+   * for await (const batch of consumer.batches({ max: 500, maxWaitMs: 100 })) {
+   *   // After a crash, records can arrive again, so the write must be idempotent.
+   *   await upsertOrders([...batch].map((record) => record.json<Order>()));
+   * }
+   * ```
    */
   batches(options?: BatchOptions): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
     const size = batchSizeOf(takeOptions(BATCH_OPTIONS, options, this.#cluster.environment.logger));
@@ -206,6 +214,19 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
    * dead-letter topic if `deadLetter` is set. Otherwise the run rejects with the handler's error.
    *
    * Resolves after the consumer has closed and the running handlers have finished.
+   *
+   * @example
+   * ```ts
+   * const consumer = log.consumer({ group: "billing", topics: ["orders"], from: "earliest" });
+   * await consumer.run({
+   *   concurrency: 16,
+   *   orderBy: "key",
+   *   timeoutMs: 30_000,
+   *   deadLetter: true,
+   *   // A record can arrive again, so the handler must be idempotent.
+   *   handler: (record, { signal }) => bill(record.json<Order>(), { signal }),
+   * });
+   * ```
    */
   run(options: RunOptions<Key, Value, Null>): Promise<void> {
     const taken = takeOptions(RUN_OPTIONS, options, this.#cluster.environment.logger);
@@ -228,6 +249,17 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
    *
    * After a crash or an abort, the handler is called again for uncommitted records, so its other
    * side effects may repeat. The consumer must be a member of a group.
+   *
+   * @example
+   * ```ts
+   * const consumer = log.consumer({ group: "invoicing", topics: ["orders"], from: "earliest" });
+   * await consumer.transform({
+   *   handler: async (record) => {
+   *     const invoice = await invoiceOf(record.json<Order>());
+   *     return [{ topic: "invoices", key: record.key, value: invoice }];
+   *   },
+   * });
+   * ```
    */
   transform<OutKey = unknown, OutValue = unknown, ValueIn = unknown, KeyIn = unknown>(
     options: TransformOptions<

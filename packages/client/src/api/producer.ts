@@ -71,7 +71,19 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     return this.#records.bufferedBytes;
   }
 
-  /** Sends a record, and resolves with its partition and offset once it is stored. */
+  /**
+   * Sends a record, and resolves with its partition and offset once it is stored.
+   *
+   * @example
+   * ```ts
+   * // Records with the same key go to the same partition, and stay in order.
+   * const { partition, offset } = await producer.send({
+   *   topic: "orders",
+   *   key: order.id,
+   *   value: order, // An object is sent as JSON.
+   * });
+   * ```
+   */
   send(record: ProducerRecord<Key, Value>, options?: WaitOptions): Promise<SendResult> {
     return this.#records.send(record, options);
   }
@@ -93,6 +105,15 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
    *
    * The call is not atomic. If it fails after some records were sent, it rejects with a
    * {@link PartialBatchError} that has the outcome of each.
+   *
+   * @example
+   * ```ts
+   * // In a topic with deduplication, the ids make it safe to repeat the call after a failure.
+   * await producer.sendBatch({
+   *   topic: "orders",
+   *   records: orders.map((order) => ({ key: order.id, value: order, id: `placed:${order.id}` })),
+   * });
+   * ```
    */
   sendBatch(
     batch: SendBatch<Key, Value>,
@@ -129,6 +150,15 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
    * If the call rejects, the transaction is aborted, unless the code is OUTCOME_UNKNOWN. A producer
    * runs one transaction at a time, so `work` must not await another transaction of the same
    * producer. That would wait until the timeout.
+   *
+   * @example
+   * ```ts
+   * const invoice = await invoiceOf(order);
+   * await producer.transaction(async (tx) => {
+   *   await tx.send({ topic: "orders", key: order.id, value: order });
+   *   await tx.send({ topic: "invoices", key: order.id, value: invoice });
+   * });
+   * ```
    */
   transaction<Result>(
     work: (tx: Transaction<Key, Value>) => Result | PromiseLike<Result>,

@@ -150,6 +150,15 @@ export class Stratalog implements AsyncDisposable {
   /**
    * Creates a consumer. It connects and joins its group when you start to iterate over it or call
    * `run`.
+   *
+   * @example
+   * ```ts
+   * // Without `from`, a new group would skip the records that the topic already has.
+   * const consumer = log.consumer({ group: "billing", topics: ["orders"], from: "earliest" });
+   * for await (const record of consumer) {
+   *   await bill(record.json<Order>()); // After a crash, a record can arrive again.
+   * }
+   * ```
    */
   consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
     options: ConsumerOptions<Key, Value> & InferNull<Null>,
@@ -169,6 +178,13 @@ export class Stratalog implements AsyncDisposable {
    *
    * To type the values, pass a serde: `log.queue({ name, value: json<Order>() })`. The first type
    * argument is the key's, so `log.queue<Order>({ name })` accepts any value.
+   *
+   * @example
+   * ```ts
+   * import { json, nonNull } from "@stratalog/client";
+   *
+   * const queue = log.queue({ name: "bills", value: nonNull(json<Order>()) });
+   * ```
    */
   queue<
     Key = Uint8Array,
@@ -206,6 +222,27 @@ export class Stratalog implements AsyncDisposable {
    * Returns an object that uses a topic as an event store, with one stream of events for each key.
    * With `initial` and `fold`, it computes the entities' states and caches them, so keep the
    * object.
+   *
+   * @example
+   * ```ts
+   * type AccountEvent = { type: "Deposited" | "Withdrawn"; cents: number };
+   *
+   * await log.admin().createTopic({
+   *   name: "bank",
+   *   partitions: 1,
+   *   keyIndex: true,
+   *   deduplication: true, // lets a command have an `id`
+   *   ifNotExists: true,
+   * });
+   * const accounts = log.stream({
+   *   topic: "bank",
+   *   initial: () => ({ cents: 0 }),
+   *   fold: (account, { type, cents }: AccountEvent) => ({
+   *     cents: account.cents + (type === "Deposited" ? cents : -cents),
+   *   }),
+   * });
+   * const { state } = await accounts.load("account-7");
+   * ```
    */
   stream<Event = unknown, State = unknown, EventIn = unknown>(
     options: StreamOptions<Event, EventSerde<Event>> &
@@ -235,6 +272,20 @@ export class Stratalog implements AsyncDisposable {
    * `work` only collects writes through `tx`, which are stored when it returns. It runs again after
    * a conflict, so it must not have side effects. If it throws, the call rejects and stores
    * nothing. If the topic knows the `id` of any write, the whole call is a duplicate.
+   *
+   * @example
+   * ```ts
+   * await log.updateStreams(async (tx) => {
+   *   await tx.update(accounts, "account-7", {
+   *     id: transferId, // On the first call, so that a repeat is known before it can throw.
+   *     decide: (account) => {
+   *       if (account.cents < 500) throw new Error("insufficient funds");
+   *       return [{ type: "Withdrawn", cents: 500 }];
+   *     },
+   *   });
+   *   tx.append(accounts, "account-8", [{ type: "Deposited", cents: 500 }]);
+   * });
+   * ```
    */
   updateStreams<Result, Tx extends DeletingStreamTransaction = DeletingStreamTransaction>(
     work: (tx: Tx) => Result | PromiseLike<Result>,
@@ -264,6 +315,14 @@ export class Stratalog implements AsyncDisposable {
   /**
    * Creates a replay, which reads the existing records of a topic and then ends or, with `follow`,
    * waits for new ones. Reading starts when you iterate over it.
+   *
+   * @example
+   * ```ts
+   * const oneHourAgo = new Date(Date.now() - 3_600_000);
+   * for await (const record of log.replay({ topic: "orders", from: { timestamp: oneHourAgo } })) {
+   *   console.log(record.keyText(), record.json());
+   * }
+   * ```
    */
   replay<Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
     options: ReplayOptions<Key, Value> & InferNull<Null>,
@@ -281,6 +340,16 @@ export class Stratalog implements AsyncDisposable {
    * Builds an in-memory view with one state for each key of a topic, starting from a snapshot if
    * there is one. Resolves when the view includes every record that was acknowledged before the
    * call.
+   *
+   * @example
+   * ```ts
+   * const prices = await log.materialize<number>({
+   *   topic: "prices",
+   *   // A record without a value deletes its key.
+   *   fold: (_price, record) => (record.value === null ? undefined : record.json<number>()),
+   * });
+   * console.log(prices.get("tea"));
+   * ```
    */
   materialize<State, Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
     options: MaterializeOptions<State, Key, Value, Uninferred<Null>> & InferNull<Null>,
@@ -305,6 +374,28 @@ export class Stratalog implements AsyncDisposable {
    *
    * Resolves when it has joined its group and read the stored positions, or has begun to wait for
    * its database. To wait until it has caught up, use `admin().waitForGroup`.
+   *
+   * @example
+   * ```ts
+   * import { postgresOffsets } from "@stratalog/client/postgres";
+   *
+   * const ADD = `INSERT INTO totals (customer, cents) VALUES ($1, $2)
+   *   ON CONFLICT (customer) DO UPDATE SET cents = totals.cents + excluded.cents`;
+   *
+   * const projection = await log.project({
+   *   group: "customer-totals",
+   *   topics: ["payments"],
+   *   store: postgresOffsets(pool),
+   *   // Write only through `sql`, whose transaction also stores the position.
+   *   apply: async (records, sql) => {
+   *     for (const record of records) {
+   *       const payment = record.json<{ customer: string; cents: number } | null>();
+   *       if (payment !== null) await sql.query(ADD, [payment.customer, payment.cents]);
+   *     }
+   *   },
+   * });
+   * await projection.finished; // rejects if the projection fails
+   * ```
    */
   async project<Tx, Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
     options: ProjectOptions<Tx, Key, Value, Uninferred<Null>> & InferNull<Null>,
@@ -370,6 +461,13 @@ export class Stratalog implements AsyncDisposable {
    * unsent records then get 10 more seconds.
    *
    * Rejects with the first failure of a producer or consumer.
+   *
+   * @example
+   * ```ts
+   * for (const signal of ["SIGINT", "SIGTERM"]) {
+   *   process.once(signal, () => void log.close({ timeoutMs: 25_000 }));
+   * }
+   * ```
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     return closeChecked(options, this.#logger, (ms) => (this.#closing ??= this.#close(ms)));

@@ -119,7 +119,17 @@ export class Queue<
     return this.#sender.producer.scope.closed;
   }
 
-  /** Adds a job, and resolves once it is stored. You can pass the result to `get` and `cancel`. */
+  /**
+   * Adds a job, and resolves once it is stored. You can pass the result to `get` and `cancel`.
+   *
+   * @example
+   * ```ts
+   * await queue.add({ value: order });
+   *
+   * // In a queue with deduplication, an id makes it safe to repeat the call after a failure.
+   * await queue.add({ value: order, id: `reminder:${order.id}`, delayMs: 3_600_000 });
+   * ```
+   */
   add(
     job: NewJob<Written<KeyInput>, Written<ValueInput>>,
     options: AddJobOptions = {},
@@ -172,6 +182,13 @@ export class Queue<
    * Waits until a job has ended, and resolves with what its handler returned. The queue needs
    * `keepResultsMs`. Rejects with JOB_FAILED if the job did not succeed, and with
    * RESULT_NOT_AVAILABLE if its result has expired or could not be kept.
+   *
+   * @example
+   * ```ts
+   * const job = await queue.add({ value: order });
+   * // The timeout ends only the wait. The job can still run afterwards.
+   * const receipt = await queue.result(job, { signal: AbortSignal.timeout(60_000) });
+   * ```
    */
   result(job: JobPlace | string, options: AdminCallOptions = {}): Promise<Result> {
     return this.#results.get((signal) => this.wait(job, { signal }), options) as Promise<Result>;
@@ -207,6 +224,16 @@ export class Queue<
    * Creates or replaces a schedule, which adds a job at regular times. The cluster runs it, even
    * while your application is down. An unchanged definition changes nothing, so every instance of a
    * service can call this at start-up. A time is skipped while the previous job is unfinished.
+   *
+   * @example
+   * ```ts
+   * await log.queue({ name: "reports" }).schedule({
+   *   name: "nightly",
+   *   cron: "0 4 * * *",
+   *   timeZone: "Europe/Berlin",
+   *   value: { kind: "sales" },
+   * });
+   * ```
    */
   async schedule(
     schedule: NewSchedule<Written<KeyInput>, Written<ValueInput>>,
@@ -233,6 +260,17 @@ export class Queue<
    * Starts a worker, which calls a handler for each job until the worker or this queue object is
    * closed. Unlike `consumer.run`, this resolves as soon as the worker has started. Await
    * `worker.finished` to wait until it stops.
+   *
+   * @example
+   * ```ts
+   * const worker = await queue.work({
+   *   concurrency: 10,
+   *   timeoutMs: 30_000,
+   *   // A job can run more than once, so the handler must be idempotent. Throw to retry.
+   *   handler: (job, { signal }) => bill(job.json<Order>(), { signal }),
+   * });
+   * await worker.finished;
+   * ```
    */
   async work(options: WorkOptions<Key, Value, Null, ResultInput>): Promise<Worker> {
     const cluster = this.#cluster;

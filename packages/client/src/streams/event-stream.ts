@@ -168,6 +168,15 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
    * Pass `expected` for optimistic concurrency. If the entity is at another revision, the call
    * rejects with WRONG_EXPECTED_REVISION, and `details.actualRevision` has the current one. The
    * call rejects with SERDE_FAILED if the serde cannot read back an event that it has serialized.
+   *
+   * @example
+   * ```ts
+   * const { state, revision } = await accounts.load("account-7");
+   * // Rejects if the account has changed since the load. `update` would decide again instead.
+   * await accounts.append("account-7", [{ type: "Withdrawn", cents: state.cents }], {
+   *   expected: revision,
+   * });
+   * ```
    */
   async append(
     key: Stream.StreamKey,
@@ -226,15 +235,29 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
    * conflict, it reads the newer events and calls `decide` again.
    *
    * Updates of the same key through this object run one after the other.
+   *
+   * @example
+   * ```ts
+   * const { state } = await accounts.update("account-7", {
+   *   id: paymentId, // In a topic with deduplication, a repeated call stores nothing.
+   *   // This can run several times, so it must have no side effects.
+   *   decide: (account) => {
+   *     if (account.cents < 500) throw new Error("insufficient funds");
+   *     return [{ type: "Withdrawn", cents: 500 }];
+   *   },
+   * });
+   * ```
    */
   update(
     key: Stream.StreamKey,
     options: Stream.CommandOptions<Input, State> & { readonly fold?: undefined },
   ): Promise<Stream.UpdateResult<Input, State>>;
+  /** The same with its own `initial` and `fold`. It does not use the stream's cache. */
   update<Own>(
     key: Stream.StreamKey,
     options: Stream.UpdateOptions<Event, Own, Own, Input> & { readonly initial: Own },
   ): Promise<Stream.UpdateResult<Input, Own>>;
+  /** The same with its own `fold` and no `initial`, so a new entity's state is undefined. */
   update<Own>(
     key: Stream.StreamKey,
     options: Stream.UpdateOptions<Event, Own, Own | undefined, Input>,
