@@ -1,5 +1,19 @@
-import type { ServerResponse } from "node:http";
+import { type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
+import { backgroundTimers } from "@stratalog/base";
+
+/** Time for a client to finish sending a request that is refused, and to read the answer. */
+const LINGER_MS = 2_000;
+
+/** Why Node could not read a request. */
+export type RequestFault = "tooSlow" | "headTooLarge" | "notHttp";
+
+/** The answer to such a request. */
+export interface Refusal {
+  readonly status: number;
+  readonly contentType: string;
+  readonly body: string | Uint8Array;
+}
 
 interface Connection {
   readonly socket: Socket;
@@ -46,10 +60,38 @@ export class HttpConnections {
     });
   }
 
-  /** Whether a response has begun, so that further bytes would become part of it. */
-  isAnswering(socket: Socket): boolean {
+  /**
+   * Ends a connection whose request Node could not read. It answers if it can, because a proxy
+   * takes a connection that closes without an answer for a sign of a broken server.
+   */
+  endBroken(
+    { code = "" }: NodeJS.ErrnoException,
+    socket: Socket,
+    refusalOf: (fault: RequestFault, code: string) => Refusal,
+  ): void {
+    // Node reports each further chunk of a request that has been refused already.
+    if (socket.writableEnded) return;
+    const fault = faultOf(code);
+    // Browsers open connections that they may never use.
+    if (fault === undefined || socket.bytesRead === 0) return void socket.destroy();
+    const { status, contentType, body } = refusalOf(fault, code);
+    if (!socket.writable || this.#owesAnswer(socket)) return void socket.destroy();
+    const head = [
+      `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
+      "connection: close",
+      `content-type: ${contentType}`,
+      `content-length: ${Buffer.byteLength(body)}`,
+    ];
+    socket.write(`${head.join("\r\n")}\r\n\r\n`);
+    socket.end(body);
+    // Closing with unread bytes would discard the answer.
+    backgroundTimers.after(LINGER_MS, () => socket.destroy());
+  }
+
+  /** A refusal would become part of an earlier request's answer, or be taken for it. */
+  #owesAnswer(socket: Socket): boolean {
     const responses = this.#open.get(remoteEndOf(socket))?.responses ?? [];
-    return [...responses].some(({ headersSent }) => headersSent);
+    return [...responses].some(({ req, headersSent }) => req.complete || headersSent);
   }
 
   #closeIdle(): boolean {
@@ -64,6 +106,12 @@ export class HttpConnections {
     this.#open.delete(name);
     this.#idle.delete(name);
   }
+}
+
+function faultOf(code: string): RequestFault | undefined {
+  if (code === "ERR_HTTP_REQUEST_TIMEOUT") return "tooSlow";
+  if (code === "HPE_HEADER_OVERFLOW") return "headTooLarge";
+  return code.startsWith("HPE_") ? "notHttp" : undefined;
 }
 
 function remoteEndOf({ remoteAddress, remotePort }: Socket): string {

@@ -5,7 +5,6 @@ import {
   type Server,
   type ServerOptions,
   type ServerResponse,
-  STATUS_CODES,
 } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { Socket } from "node:net";
@@ -24,7 +23,7 @@ import { clientAddress } from "../sockets/client-address.ts";
 import { followCertificates, type ListenerTls, tlsServerOptions } from "../sockets/listener-tls.ts";
 import { logRefusedConnection } from "../sockets/refused-connection.ts";
 import { failureStatus } from "./failure-status.ts";
-import { HttpConnections } from "./http-connections.ts";
+import { HttpConnections, type RequestFault } from "./http-connections.ts";
 import type { HttpAuthenticator } from "./http-authenticator.ts";
 import { type HttpPath, isPathOf, PATH_OPERATIONS } from "./path-operations.ts";
 
@@ -73,8 +72,6 @@ const CONNECTIONS_MAX_DEFAULT = 256;
  * no page reads: those of a login proxy, and of every other port of the host.
  */
 export const HEADER_BYTES_MAX = 32 * 1024;
-/** Time for a client to finish sending a request that is refused, and to read the answer. */
-const LINGER_MS = 2_000;
 const REQUEST_MS_DEFAULT = 5_000;
 /** The path whose bodies hold records, and how many times `requestMs` they get in addition. */
 const UPLOAD_PATH: HttpPath = "/api/v1/calls";
@@ -127,7 +124,7 @@ export class HttpListener {
     });
     this.#server.timeout = STALLED_MS;
     // The sockets of a server that listens on a port are TCP sockets.
-    this.#server.on("clientError", (error, socket) => this.#endBroken(error, socket as Socket));
+    this.#server.on("clientError", (error, socket) => this.#onClientError(error, socket as Socket));
   }
 
   /** Binds and resolves with the port. Rejects with ADDRESS_IN_USE or INVALID_CONFIG. */
@@ -145,38 +142,13 @@ export class HttpListener {
     });
   }
 
-  /** Ends a connection whose request Node could not read. */
-  #endBroken({ code = "" }: NodeJS.ErrnoException, socket: Socket): void {
-    // Node reports each further chunk of a request that has been refused already.
-    if (socket.writableEnded) return;
-    if (code === "HPE_HEADER_OVERFLOW") {
-      const reason = `the headers of a request have more than ${HEADER_BYTES_MAX} bytes`;
-      this.#refuse(socket, 431, reason, "delete the cookies of this host");
-    } else if (code.startsWith("HPE_")) {
-      const reason = `the client sent something other than HTTP/1, such as TLS or gRPC (${code})`;
-      this.#refuse(socket, 400, reason, "check the port, and percent-encode the URL");
-    } else if (code !== "ERR_HTTP_REQUEST_TIMEOUT" || socket.bytesRead === 0) {
-      // Browsers open connections that they may never use.
-      socket.destroy();
-    } else if (!this.#extendUpload(socket)) {
-      this.#refuse(socket, 408, "a request did not arrive in time", "send it again");
-    }
-  }
-
-  /** A proxy takes a connection that closes without an answer for a sign of a broken server. */
-  #refuse(socket: Socket, status: number, reason: string, advice: string): void {
-    logRefusedConnection(this.#refusals, clientAddress(socket), reason);
-    if (!socket.writable || this.#connections.isAnswering(socket)) return void socket.destroy();
-    const lines = [
-      `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
-      "connection: close",
-      "content-type: text/plain; charset=utf-8",
-      "",
-      `${reason}: ${advice}\n`,
-    ];
-    socket.end(lines.join("\r\n"));
-    // Closing with unread bytes would discard the answer.
-    backgroundTimers.after(LINGER_MS, () => socket.destroy());
+  #onClientError(error: NodeJS.ErrnoException, socket: Socket): void {
+    if (error.code === "ERR_HTTP_REQUEST_TIMEOUT" && this.#extendUpload(socket)) return;
+    this.#connections.endBroken(error, socket, (fault, code) => {
+      const { status, reason, advice } = explain(fault, code);
+      logRefusedConnection(this.#refusals, clientAddress(socket), reason);
+      return plain(status, `${reason}: ${advice}`);
+    });
   }
 
   /** Node has one time limit for all paths, and reports it once for a request. */
@@ -240,6 +212,21 @@ export class HttpListener {
     }
     return await present(pages[path], "the path has a page")(queryOf(request));
   }
+}
+
+function explain(
+  fault: RequestFault,
+  code: string,
+): { readonly status: number; readonly reason: string; readonly advice: string } {
+  if (fault === "tooSlow") {
+    return { status: 408, reason: "a request did not arrive in time", advice: "send it again" };
+  }
+  if (fault === "headTooLarge") {
+    const reason = `the headers of a request have more than ${HEADER_BYTES_MAX} bytes`;
+    return { status: 431, reason, advice: "delete the cookies of this host" };
+  }
+  const reason = `the client sent something other than HTTP/1, such as TLS or gRPC (${code})`;
+  return { status: 400, reason, advice: "check the port, and percent-encode the URL" };
 }
 
 function pathOf({ url = "/" }: IncomingMessage): string {

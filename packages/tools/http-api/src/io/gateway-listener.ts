@@ -9,6 +9,8 @@ import {
   HttpConnections,
   type ListenerTls,
   logRefusedConnection,
+  type Refusal,
+  type RequestFault,
   tlsServerOptions,
 } from "@stratalog/gateways";
 import { GATEWAY_LIMITS } from "../core/limits.ts";
@@ -16,8 +18,6 @@ import { badRequest, problemOf } from "../core/problem.ts";
 import { Exchange } from "./exchange.ts";
 
 const HEADERS_MS = 10_000;
-/** Time for a caller to finish sending a request that is refused, and to read the answer. */
-const LINGER_MS = 2_000;
 
 const SERVER_LIMITS = {
   maxHeaderSize: GATEWAY_LIMITS.headerBytes,
@@ -60,7 +60,7 @@ export class GatewayListener {
       .on("checkContinue", (request, response) => this.#begin(request, response, "continue"))
       .on("checkExpectation", (request, response) => this.#begin(request, response, "other"))
       // The sockets of a server that listens on a port are TCP sockets.
-      .on("clientError", (error, socket) => this.#endBroken(error, socket as Socket));
+      .on("clientError", (error, socket) => this.#connections.endBroken(error, socket as Socket, refusalOf));
     // Node would drop further headers in silence. Their size has a limit already.
     this.#server.maxHeadersCount = 0;
   }
@@ -147,39 +147,18 @@ export class GatewayListener {
     if (!exchange.response.headersSent) exchange.response.setHeader("connection", "close");
     exchange.interrupt(reason);
   }
-
-  /** A proxy takes a connection that closes without an answer for a sign of a broken server. */
-  #endBroken({ code = "" }: NodeJS.ErrnoException, socket: Socket): void {
-    // Node reports each further chunk of a request that has been refused already.
-    if (socket.writableEnded) return;
-    const error = errorOfBroken(code);
-    const isAnswerable = socket.bytesRead > 0 && socket.writable && !this.#hasBegunWork(socket);
-    if (error === undefined || !isAnswerable) return void socket.destroy();
-    const problem = problemOf(error, "read");
-    const body = JSON.stringify(problem);
-    const head = [
-      `HTTP/1.1 ${problem.status} ${problem.title}`,
-      "connection: close",
-      "content-type: application/problem+json",
-      `content-length: ${body.length}`,
-    ];
-    socket.end(`${head.join("\r\n")}\r\n\r\n${body}`);
-    // Closing with unread bytes would discard the answer.
-    this.#options.time.timers.after(LINGER_MS, () => socket.destroy());
-  }
-
-  /** A refusal would become part of an earlier request's answer, or be taken for it. */
-  #hasBegunWork(socket: Socket): boolean {
-    const exchanges = [...(this.#exchanges.get(socket) ?? [])];
-    return exchanges.some(({ request, response }) => request.complete || response.headersSent);
-  }
 }
 
-function errorOfBroken(code: string): CodedError | undefined {
-  if (code === "ERR_HTTP_REQUEST_TIMEOUT") return badRequest("the request took too long", 408);
-  if (code === "HPE_HEADER_OVERFLOW") {
+function refusalOf(fault: RequestFault, code: string): Refusal {
+  const problem = problemOf(errorOf(fault, code), "read");
+  const body = JSON.stringify(problem);
+  return { status: problem.status, contentType: "application/problem+json", body };
+}
+
+function errorOf(fault: RequestFault, code: string): CodedError {
+  if (fault === "tooSlow") return badRequest("the request took too long", 408);
+  if (fault === "headTooLarge") {
     return badRequest(`the URL and headers may have ${GATEWAY_LIMITS.headerBytes} bytes`, 431);
   }
-  if (!code.startsWith("HPE_")) return undefined;
   return badRequest(`this is not HTTP/1 (${code}): check the scheme, and percent-encode the URL`);
 }
