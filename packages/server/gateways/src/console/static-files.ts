@@ -28,7 +28,8 @@ interface LoadedFile {
  */
 export class StaticFiles {
   readonly #read: (name: string) => Promise<Uint8Array>;
-  readonly #loaded = new Map<string, LoadedFile>();
+  /** Requests share a load that is still running, because they need no login and may be thousands. */
+  readonly #loaded = new Map<string, Promise<LoadedFile>>();
 
   constructor(read: (name: string) => Promise<Uint8Array>) {
     this.#read = read;
@@ -39,7 +40,7 @@ export class StaticFiles {
       return plain(404, "no such page; the console is at /, so a proxy must strip its prefix");
     }
     const file = FILES[path];
-    const { bytes, gzipped, etag } = this.#loaded.get(file.name) ?? (await this.#load(file.name));
+    const { bytes, gzipped, etag } = await (this.#loaded.get(file.name) ?? this.#load(file.name));
     const takesGzip = request["accept-encoding"]?.includes("gzip") === true;
     return {
       status: request["if-none-match"] === etag ? 304 : 200,
@@ -54,11 +55,15 @@ export class StaticFiles {
     };
   }
 
-  async #load(name: string): Promise<LoadedFile> {
-    const bytes = await this.#read(name);
-    const etag = `W/"${createHash("sha256").update(bytes).digest("base64url")}"`;
-    const loaded = { bytes, etag, gzipped: await promisify(gzip)(bytes) };
-    this.#loaded.set(name, loaded);
-    return loaded;
+  #load(name: string): Promise<LoadedFile> {
+    const loading = this.#read(name).then(prepared);
+    this.#loaded.set(name, loading);
+    loading.catch(() => this.#loaded.delete(name));
+    return loading;
   }
+}
+
+async function prepared(bytes: Uint8Array): Promise<LoadedFile> {
+  const etag = `W/"${createHash("sha256").update(bytes).digest("base64url")}"`;
+  return { bytes, etag, gzipped: await promisify(gzip)(bytes) };
 }
