@@ -14,7 +14,12 @@ export { createGrpcPort, type GrpcPortOptions } from "./grpc/grpc-port.ts";
 export type { RelayTunnels } from "./grpc/relay/relay-tunnels.ts";
 export { serveTunnels } from "./grpc/relay/serve-tunnels.ts";
 export { foreignHostIn } from "./http/foreign-host.ts";
-export { HttpConnections, type Refusal, type RequestFault } from "./http/http-connections.ts";
+export {
+  headBytesOf,
+  HttpConnections,
+  type FaultAnswer,
+  type RequestFault,
+} from "./http/http-connections.ts";
 export { HttpAuthenticator } from "./http/http-authenticator.ts";
 export {
   HttpListener,

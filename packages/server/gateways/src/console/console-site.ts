@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { NEEDS, type Operation } from "@stratalog/access";
-import { ByteBudget, CodedError } from "@stratalog/base";
+import { ByteBudget, ByteWriter, CodedError } from "@stratalog/base";
 import type { Registry } from "@stratalog/schemas";
 import { failureStatus } from "../http/failure-status.ts";
 import { type Page, plain, refused, type Site } from "../http/http-listener.ts";
@@ -144,14 +144,14 @@ export class ConsoleSite implements Site {
   }
 }
 
-/** Node ends a body at its content-length, which bounds the chunks. */
-function bodyOf(request: IncomingMessage): Promise<Buffer> {
+/** Node ends a body at its content-length. A list of its chunks could take many times as much. */
+function bodyOf(request: IncomingMessage): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     // A request that broke while its token was checked emits no further event.
     if (request.destroyed) reject(new CodedError("ABORTED", "the connection has closed"));
-    const chunks: Buffer[] = [];
-    request.on("data", (chunk: Buffer) => chunks.push(chunk));
-    request.on("end", () => resolve(Buffer.concat(chunks)));
+    const body = new ByteWriter(Number(request.headers["content-length"]));
+    request.on("data", (chunk: Buffer) => body.bytes(chunk));
+    request.on("end", () => resolve(body.finish()));
     request.on("error", reject);
   });
 }

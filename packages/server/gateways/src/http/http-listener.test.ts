@@ -108,6 +108,21 @@ describe("HttpListener", () => {
     expect([busy.closed, newer.closed, lines]).toEqual([false, false, []]);
   });
 
+  it("closes a connection that sends too many requests ahead, and frees their room", async () => {
+    let count = 0;
+    const site: Site = { answer: () => new Promise(() => count++) };
+    const url = await serve(pages, { site });
+    const socket = connect(Number(new URL(url).port), "127.0.0.1").on("error", () => {});
+    socket.resume().write("GET /never HTTP/1.1\r\nhost: a\r\n\r\n".repeat(5_000));
+    await new Promise((resolve) => socket.once("close", resolve));
+    expect(count).toBeLessThan(2_100);
+    await fetch(url);
+    const few = connect(Number(new URL(url).port), "127.0.0.1");
+    const head = "GET / HTTP/1.1\r\nhost: a\r\n";
+    few.write(`${`${head}\r\n`.repeat(9)}${head}connection: close\r\n\r\n`);
+    expect((await text(few)).match(/hello/g)).toHaveLength(10);
+  });
+
   it("closes connections that speak no HTTP, with a line", async () => {
     const url = await serve(pages);
     expect(await raw(url, "\x16\x03\x01 nonsense\r\n\r\n")).toMatch(/^HTTP\/1.1 400 /);

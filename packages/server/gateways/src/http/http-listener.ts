@@ -106,7 +106,7 @@ export class HttpListener {
     this.#options = options;
     this.#refusals = new RefusalLog(options.logger, machineClock);
     const answer = (request: IncomingMessage, response: ServerResponse): void => {
-      this.#connections.onRequest(request.socket, response);
+      if (!this.#connections.admitRequest(request, response)) return;
       this.#answer(request, response).catch((error: unknown) => {
         options.logger.error({ err: error, path: pathOf(request) }, "a page failed");
         if (!response.headersSent) respond(response, plain(500, "internal error"));

@@ -9,23 +9,28 @@ import {
   HttpConnections,
   type ListenerTls,
   logRefusedConnection,
-  type Refusal,
+  type FaultAnswer,
   type RequestFault,
   tlsServerOptions,
 } from "@stratalog/gateways";
 import { GATEWAY_LIMITS } from "../core/limits.ts";
-import { badRequest, problemOf } from "../core/problem.ts";
+import { badRequest, problemOf, unavailable } from "../core/problem.ts";
 import { Exchange } from "./exchange.ts";
 
 const HEADERS_MS = 10_000;
+/**
+ * Thousands of short headers take 16 times their size before any code sees their request. So only a
+ * few connections may have that many, and those that are opened beyond them get a limit.
+ */
+const CROWD = { connectionCount: 128, headerCount: 256 };
 
 const SERVER_LIMITS = {
   maxHeaderSize: GATEWAY_LIMITS.headerBytes,
   headersTimeout: HEADERS_MS,
   requestTimeout: GATEWAY_LIMITS.stalledMs,
   connectionsCheckingInterval: 2_000,
-  // Load balancers reuse a connection for up to a minute, and answer 502 if the server closes it.
-  keepAliveTimeout: 75_000,
+  // Envoy reuses a connection for up to an hour, and a proxy answers 502 if the server closes first.
+  keepAliveTimeout: 65 * 60_000,
 };
 
 /** Where to listen, and what answers. */
@@ -47,6 +52,7 @@ export class GatewayListener {
   readonly #refusals: RefusalLog;
   /** By connection, because Node emits no `close` for a response that waits behind another. */
   readonly #exchanges = new Map<Socket, Set<Exchange>>();
+  readonly #inCrowd = new WeakSet<Socket>();
   #stopReason: CodedError | undefined;
   #stopFollowingCertificates: () => void = () => {};
 
@@ -60,9 +66,11 @@ export class GatewayListener {
       .on("checkContinue", (request, response) => this.#begin(request, response, "continue"))
       .on("checkExpectation", (request, response) => this.#begin(request, response, "other"))
       // The sockets of a server that listens on a port are TCP sockets.
-      .on("clientError", (error, socket) => this.#connections.endBroken(error, socket as Socket, refusalOf));
-    // Node would drop further headers in silence. Their size has a limit already.
-    this.#server.maxHeadersCount = 0;
+      .on("clientError", (error, socket) =>
+        this.#connections.endBroken(error, socket as Socket, refusalOf),
+      );
+    const opened = options.tls === undefined ? "connection" : "secureConnection";
+    this.#server.prependListener(opened, (socket: Socket) => this.#limitHeaders(socket));
   }
 
   get openCount(): number {
@@ -108,11 +116,19 @@ export class GatewayListener {
     socket.destroy();
   }
 
+  /** Node reads its limit once for each connection, and drops further headers in silence. */
+  #limitHeaders(socket: Socket): void {
+    const isInCrowd = this.#connections.count >= CROWD.connectionCount;
+    if (isInCrowd) this.#inCrowd.add(socket);
+    this.#server.maxHeadersCount = isInCrowd ? CROWD.headerCount + 1 : 0;
+  }
+
   #begin(
     request: IncomingMessage,
     response: ServerResponse,
     expects: "nothing" | "continue" | "other",
   ): void {
+    if (!this.#connections.admitRequest(request, response)) return;
     const { socket } = request;
     const { timers } = this.#options.time;
     const exchange = new Exchange(request, response, {
@@ -120,13 +136,16 @@ export class GatewayListener {
       expectsContinue: expects === "continue",
     });
     const exchanges = this.#exchangesOn(socket).add(exchange);
-    this.#connections.onRequest(socket, response);
     response.on("close", () => {
       exchanges.delete(exchange);
       exchange.close();
       if (this.#stopReason !== undefined && exchanges.size === 0) socket.destroySoon();
     });
     if (this.#stopReason !== undefined) this.#wrapUp(exchange, this.#stopReason);
+    if (request.rawHeaders.length > 2 * CROWD.headerCount && this.#inCrowd.has(socket)) {
+      const message = `the gateway is too busy for more than ${CROWD.headerCount} headers`;
+      this.#wrapUp(exchange, unavailable(`${message}: put those of records into a batch's lines`));
+    }
     if (expects === "other") exchange.interrupt(badRequest("Expect must be 100-continue", 417));
     void this.#options.handle(exchange);
   }
@@ -149,7 +168,7 @@ export class GatewayListener {
   }
 }
 
-function refusalOf(fault: RequestFault, code: string): Refusal {
+function refusalOf(fault: RequestFault, code: string): FaultAnswer {
   const problem = problemOf(errorOf(fault, code), "read");
   const body = JSON.stringify(problem);
   return { status: problem.status, contentType: "application/problem+json", body };
