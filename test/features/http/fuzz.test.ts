@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { testSeed } from "@stratalog/base/testing";
 import { startTestCluster } from "@stratalog/testing";
 import { expect, it, onTestFinished } from "vitest";
@@ -13,6 +14,8 @@ import { RunningProgram } from "../../kit/strata/strata-process.ts";
 const PROGRAM = join(repositoryRoot, "node_modules/.cache/schemathesis/bin/schemathesis");
 const EXAMPLE_COUNT = 100;
 const RUN_MS_MAX = 30 * 60_000;
+/** What Compose gives a gateway. Node takes half of it for its heap. */
+const LIMIT_MIB = 762;
 const CHECKS = [
   "not_a_server_error",
   "status_code_conformance",
@@ -42,7 +45,10 @@ it.skipIf(!runs)(
     await using _worker = await log
       .queue({ name: "mail" })
       .work({ handler: ({ offset }) => `${offset}` });
-    await using gateway = await GatewayProcess.start(["--brokers", cluster.addresses.join()]);
+    await using gateway = await GatewayProcess.start(
+      ["--brokers", cluster.addresses.join(), "--memory=256MiB"],
+      { env: { NODE_OPTIONS: `--max-old-space-size=${LIMIT_MIB / 2}` } },
+    );
     const { job } = await gateway.call("/v1/queues/mail/jobs", { body: "1" });
     const { cursor } = await gateway.call("/v1/topics/shop/records");
     const known = {
@@ -82,8 +88,13 @@ it.skipIf(!runs)(
       { cwd, env },
     );
     onTestFinished(() => void fuzzer.child.kill("SIGKILL"));
+    let peakBytes = 0;
+    do {
+      peakBytes = Math.max(peakBytes, await gateway.gauge("resident_memory_bytes"));
+    } while (!(await Promise.race([fuzzer.finished, delay(500)])));
     const { code, stdout, stderr } = await fuzzer.finished;
     expect(code, stdout + stderr + gateway.log).toBe(0);
+    expect(peakBytes).toBeLessThan(LIMIT_MIB * 1024 * 1024);
 
     // Every route was reached with requests that it accepts, beyond the two above.
     const { text } = await gateway.call("/metrics");

@@ -11,20 +11,22 @@ KNOWN = json.loads(os.environ["KNOWN_VALUES"])
 VALUES = ("value", "text", "base64", "deleted")
 
 
-@schemathesis.serializer("application/x-ndjson")
-def as_lines(_context, body):
-    """The document describes one line, and cannot say that a line has exactly one value."""
-    if isinstance(body, bytes):
-        return body
-    if isinstance(body, dict) and dice.random() < 0.8:
-        forms = [name for name in VALUES if name in body]
-        kept = dice.choice(forms) if forms else "value"
-        body = {kept: 1, **{name: body[name] for name in body if name == kept or name not in forms}}
-    return "\n".join([json.dumps(body, default=repr)] * dice.randint(1, 3)).encode()
+def with_one_value(line):
+    """The document cannot say that a line has exactly one value."""
+    if not isinstance(line, dict) or dice.random() < 0.1:
+        return line
+    forms = [name for name in VALUES if name in line]
+    kept = dice.choice(forms) if forms else "value"
+    return {kept: 1, **{name: line[name] for name in line if name == kept or name not in forms}}
 
 
 @schemathesis.hook
 def before_call(_context, case, _kwargs):
+    if case.path.endswith("/batch") and isinstance(case.body, list):
+        case.body = [with_one_value(line) for line in case.body]
+        # The document describes only the list, so half of the batches become lines here.
+        if dice.random() < 0.5:
+            case.body = "\n".join(json.dumps(line, default=repr) for line in case.body).encode()
     # A missing topic takes seconds, so most names are replaced.
     for parameters, share in ((case.path_parameters, 0.98), (case.query, 0.8)):
         if not isinstance(parameters, dict):

@@ -18,7 +18,14 @@ it("takes a file as Windows saves it", () => {
 
 it.each([
   ['{"value":1}\n\n{"value":', "line 3: it must be one JSON object"],
-  ["[1]", "line 1: it must be one JSON object"],
+  ["17", "line 1: it must be one JSON object"],
+  ['[{"value":1},2]', "element 2: it must be one JSON object"],
+  ['[{"value":1}]\n[{"value":1}]', "or be one JSON list"],
+  ['{"value":1}{"value":2}', "--data-binary"],
+  ['{"value":1,"headers":[{"key":"a","value":"b"},null]}', "the field headers"],
+  ['{"value":1,"headers":{"a":"b","c":1}}', "the field headers"],
+  ['{"value":1,"headers":null}', "the field headers"],
+  [`[${'{"value":1},'.repeat(1_000)}{"value":1}]`, "at most 1000 lines"],
   ['{"key":"a"}', "exactly one of"],
   ['{"value":1,"text":"1"}', "exactly one of"],
   ['{"value":1,"key":"a","keyBase64":"YQ=="}', "key and keyBase64"],
@@ -41,4 +48,21 @@ it("keeps a header of any name", () => {
 
 it("refuses the fields of records in a batch of events", () => {
   expect(() => parse('{"value":1,"key":"other"}', "event")).toThrow('unknown field "key"');
+});
+
+it("takes a JSON list in place of lines", () => {
+  const list = '\n[\n  {"value": [1.10,\n2]},\n  {"text": "a"}\n]\n';
+  expect(valuesOf(list)).toEqual(["[1.10,\n2]", "a"]);
+});
+
+it("limits the headers of a record and of a batch, but not what is inside a value", () => {
+  const list = (count: number, item: string) => `[${Array(count).fill(item).join()}]`;
+  const line = (count: number) => `{"value":1,"headers":${list(count, '{"key":"","value":""}')}}\n`;
+  const tooLarge = expect.objectContaining({ code: "MESSAGE_TOO_LARGE" });
+  const full = Buffer.from(line(100).repeat(1_000));
+  expect(parseBatch("record", full)).toHaveLength(1_000);
+  expect(() => parseBatch("record", full, [{ key: "shared", value: null }])).toThrow(tooLarge);
+  expect(() => parse(line(65_531))).toThrow(tooLarge);
+  expect(() => parse(`{"value":1,"key":${list(200_000, "1")}}`)).toThrow(tooLarge);
+  expect(parse(`{"value":${list(200_000, "1")}}`)).toHaveLength(1);
 });

@@ -7,16 +7,18 @@ import {
   messageOf,
   present,
 } from "@stratalog/base";
-import { isJsonObject, jsonMember } from "@stratalog/schemas";
+import { isJsonObject } from "@stratalog/schemas";
 import type { z } from "zod";
-import { BATCH_LINES } from "./inputs.ts";
+import { BATCH_LINES, LINE_HEADER } from "./inputs.ts";
 import { GATEWAY_LIMITS } from "./limits.ts";
 import { checkedInput } from "./match-route.ts";
 import { badRequest } from "./problem.ts";
 import type { HeaderToSend } from "./request-headers.ts";
+import { type JsonMember, walkJson } from "./walk-json.ts";
 
 type LineKind = keyof typeof BATCH_LINES;
 type AnyLine = z.infer<typeof BATCH_LINES.record>;
+type Fields = Readonly<Record<string, unknown>>;
 type EncodedField = "key" | "keyBase64" | "value" | "text" | "base64" | "deleted" | "headers";
 
 /** A line with its key, value and headers as the SDK takes them, and its other fields as given. */
@@ -29,37 +31,84 @@ export type BatchLine<Kind extends LineKind> = Omit<
   readonly headers: readonly HeaderToSend[];
 };
 
-/** Reads a body with one JSON object on each line. It throws unless every line is valid. */
-export function parseBatch<Kind extends LineKind>(kind: Kind, body: Uint8Array): BatchLine<Kind>[] {
+/** A header in a list is three JSON values, and a line has few other fields. */
+const FIELD_VALUES_MAX = 3 * GATEWAY_LIMITS.recordHeaderCount + 32;
+const IS_LIST = /^\s*\[/;
+
+/** The text of a line, and where it begins in the body. */
+interface Line {
+  readonly json: string;
+  readonly start: number;
+}
+
+/**
+ * Reads a body with one JSON object on each line, or with a JSON list of them. Each line also gets
+ * the request's headers. It throws unless every line is valid.
+ */
+export function parseBatch<Kind extends LineKind>(
+  kind: Kind,
+  body: Uint8Array,
+  shared: readonly HeaderToSend[] = [],
+): BatchLine<Kind>[] {
   const text = decodeUtf8Strict(body);
   if (text === undefined) throw badRequest("a batch must be UTF-8, with one record on each line");
-  const lines: BatchLine<Kind>[] = [];
-  for (const { 0: line, index } of text.matchAll(/\S[^\n]*/g)) {
-    if (lines.length === GATEWAY_LIMITS.recordCount) {
-      throw badRequest(`a batch may have at most ${GATEWAY_LIMITS.recordCount} lines`, 413);
-    }
-    try {
-      lines.push(parseLine(kind, line) as BatchLine<Kind>);
-    } catch (error) {
-      const number = text.slice(0, index).split("\n").length;
-      const message = `line ${number}: ${messageOf(error)}; nothing was stored`;
-      throw new CodedError("INVALID_REQUEST", message, { details: { line: number } });
-    }
-  }
+  const isList = IS_LIST.test(text);
+  const lines = isList ? elementsOf(text) : linesOf(text);
   if (lines.length === 0) throw badRequest("the batch is empty: put one record on each line");
+  let headerCount = 0;
+  const countHeaders = (ownCount: number): void => {
+    const count = shared.length + ownCount;
+    headerCount += count;
+    const { recordHeaderCount, batchHeaderCount } = GATEWAY_LIMITS;
+    if (count > recordHeaderCount || headerCount > batchHeaderCount) throw tooManyHeaders();
+  };
+  return lines.map(({ json, start }, index) => {
+    try {
+      const line = parseLine(kind, json, countHeaders) as BatchLine<Kind>;
+      return { ...line, headers: [...shared, ...line.headers] };
+    } catch (error) {
+      const number = isList ? index + 1 : lineNumberAt(text, start);
+      const message = `${isList ? "element" : "line"} ${number}: ${messageOf(error)}; nothing was stored`;
+      throw new CodedError(CodedError.from(error).code, message, { details: { line: number } });
+    }
+  });
+}
+
+function linesOf(text: string): Line[] {
+  const lines: Line[] = [];
+  for (const { 0: json, index: start } of text.matchAll(/\S[^\n]*/g)) add(lines, { json, start });
   return lines;
 }
 
-function parseLine(kind: LineKind, line: string): object {
-  const fields: AnyLine = checkedInput(BATCH_LINES[kind], objectOn(line), "the field");
-  const { key, keyBase64, value, text, base64, deleted, headers, ...rest } = fields;
+function elementsOf(text: string): Line[] {
+  const lines: Line[] = [];
+  if (walkJson(text, ({ start, end }) => add(lines, { json: text.slice(start, end), start }))) {
+    return lines;
+  }
+  throw badRequest("a batch must have one JSON object on each line, or be one JSON list of them");
+}
+
+function add(lines: Line[], line: Line): void {
+  if (lines.push(line) <= GATEWAY_LIMITS.recordCount) return;
+  throw badRequest(`a batch may have at most ${GATEWAY_LIMITS.recordCount} lines`, 413);
+}
+
+function lineNumberAt(text: string, position: number): number {
+  let number = 1;
+  for (let at = 0; at < position; at++) if (text[at] === "\n") number++;
+  return number;
+}
+
+function parseLine(kind: LineKind, line: string, countHeaders: (count: number) => void): object {
+  const { fields, valueJson } = splitLine(line);
+  const checked = checkedFields(kind, fields, countHeaders);
+  const { key, keyBase64, value, text, base64, deleted, headers, ...rest } = checked;
   if ([value, text, base64, deleted].filter((form) => form !== undefined).length !== 1) {
     const forms = kind === "record" ? "value, text, base64 and deleted" : "value, text and base64";
     throw badRequest(`it must have exactly one of ${forms}`);
   }
   if (key !== undefined && keyBase64 !== undefined) throw badRequest("it has key and keyBase64");
-  // The parsed value would have its large numbers rounded.
-  const valueText = value === undefined ? text : jsonMember(line, "value");
+  const valueText = valueJson ?? text;
   return {
     ...rest,
     key: key ?? bytesOf(keyBase64),
@@ -68,18 +117,49 @@ function parseLine(kind: LineKind, line: string): object {
   };
 }
 
-function objectOn(line: string): object {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(line);
-  } catch {
-    // The check below reports it. The parser's own message would quote the line.
+/** The value stays text, which keeps its large numbers. The other fields are counted, then parsed. */
+function splitLine(line: string): { readonly fields: Fields; readonly valueJson?: string } {
+  const found: { value?: JsonMember; valueCount: number } = { valueCount: 0 };
+  const isJson = walkJson(line, (member) => {
+    found.valueCount += member.valueCount;
+    if (member.name === "value") found.value = member;
+  });
+  if (!isJson || !line.startsWith("{")) {
+    const advice = /\}\s*\{/.test(line) ? " (curl -d removes line ends: use --data-binary)" : "";
+    throw badRequest(`it must be one JSON object, such as {"value":17}${advice}`);
   }
-  if (!isJsonObject(parsed)) throw badRequest('it must be one JSON object, such as {"value":17}');
-  const { headers } = parsed;
-  if (!isJsonObject(headers)) return parsed;
+  const { value, valueCount } = found;
+  if (valueCount - (value?.valueCount ?? 0) > FIELD_VALUES_MAX) throw tooManyHeaders();
+  if (value === undefined) return { fields: JSON.parse(line) as Fields };
+  const rest = `${line.slice(0, value.start)}null${line.slice(value.end)}`;
+  return { fields: JSON.parse(rest) as Fields, valueJson: line.slice(value.start, value.end) };
+}
+
+/** The schema describes every mistake at great cost, so it sees only the first wrong header. */
+function checkedFields(
+  kind: LineKind,
+  fields: Fields,
+  countHeaders: (count: number) => void,
+): AnyLine {
+  const { headers: given = [] } = fields;
   // The schema would drop a header with the name "__proto__" from an object.
-  return { ...parsed, headers: Object.entries(headers).map(([key, value]) => ({ key, value })) };
+  const headers = isJsonObject(given)
+    ? Object.keys(given).map((key) => ({ key, value: given[key] }))
+    : given;
+  if (!Array.isArray(headers)) return checkedInput(BATCH_LINES[kind], fields, "the field");
+  countHeaders(headers.length);
+  const wrong: unknown = headers.find((header) => !LINE_HEADER.safeParse(header).success);
+  const sample = { ...fields, headers: wrong === undefined ? [] : [wrong] };
+  return { ...checkedInput(BATCH_LINES[kind], sample, "the field"), headers };
+}
+
+function tooManyHeaders(): CodedError {
+  const { recordHeaderCount, batchHeaderCount } = GATEWAY_LIMITS;
+  return badRequest(
+    `it has too many headers or fields: a record may have ${recordHeaderCount} headers, and a ` +
+      `batch ${batchHeaderCount}`,
+    413,
+  );
 }
 
 function headerListOf(headers: AnyLine["headers"] = []): HeaderToSend[] {

@@ -128,7 +128,8 @@ export const PARAMETERS = {
   }),
 };
 
-const header = z.union([
+/** One header in a line's list. */
+export const LINE_HEADER = z.union([
   z.strictObject({ key: text, value: text.nullable() }),
   z.strictObject({ key: text, base64 }),
 ]);
@@ -138,7 +139,7 @@ const content = {
   text: text.optional().describe("A value that is text."),
   base64: base64.optional().describe("A value that is any bytes."),
   headers: z
-    .union([z.array(header), z.record(text, text.nullable())], {
+    .union([z.array(LINE_HEADER), z.record(text, text.nullable())], {
       error: "it must be an object of texts, or a list of { key, value } and { key, base64 }",
     })
     .optional()

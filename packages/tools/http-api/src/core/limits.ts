@@ -11,6 +11,10 @@ export const GATEWAY_LIMITS = {
   headerBytes: 32 * 1024,
   /** The records of a batch or a page. */
   recordCount: 1_000,
+  /** The headers of one record. Readers refuse more than 65,536, and the SDK adds a few. */
+  recordHeaderCount: 65_530,
+  /** The headers of all records of a batch. */
+  batchHeaderCount: 100_000,
   /** A page ends with the record that takes it to this size. */
   pageBytes: MIB,
   /** A cursor that is an event's id, and so comes back in a header. */

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { ANSWERS } from "./answers.ts";
 import { BATCH_LINES } from "./inputs.ts";
+import { GATEWAY_LIMITS } from "./limits.ts";
 import { FAILURE_STATUSES } from "./problem.ts";
 import { IDEMPOTENCY_KEY, RECORD_HEADER_PREFIX } from "./request-headers.ts";
 import { API_ROUTES, type ApiRoute, OWN_ROUTES } from "./routes.ts";
@@ -102,21 +103,20 @@ function urlParametersOf({ path, parameters }: ApiRoute): object[] {
   });
 }
 
+/** Each body has one content type, because generated clients fail on a choice of several. */
 function requestBodyOf(body: NonNullable<ApiRoute["body"]>): object {
   if (body === "value") {
     return {
       description: "The value, which is stored byte for byte whatever its content type is.",
-      content: {
-        "application/json": { schema: {} },
-        "application/octet-stream": { schema: { type: "string", format: "binary" } },
-      },
+      content: { "application/json": { schema: {} } },
     };
   }
-  const { $schema: _dialect, ...schema } = z.toJSONSchema(BATCH_LINES[body]);
+  const list = z.array(BATCH_LINES[body]).min(1).max(GATEWAY_LIMITS.recordCount);
+  const { $schema: _dialect, ...schema } = z.toJSONSchema(list);
   return {
-    description: "One JSON object on each line. The schema describes one line.",
+    description: "A list of records. The body may also have one of them on each line (NDJSON).",
     required: true,
-    content: { "application/x-ndjson": { schema } },
+    content: { "application/json": { schema } },
   };
 }
 

@@ -1,5 +1,6 @@
 // Records are written as text, because parsing a JSON value would round its large numbers.
 import { decodeUtf8Strict, encodeBase64 } from "@stratalog/base";
+import { walkJson } from "./walk-json.ts";
 
 /** How to write values. A value that does not fit its format takes the next one. */
 export type ValueFormat = "json" | "text" | "base64";
@@ -13,9 +14,6 @@ export interface RecordToWrite {
   readonly valueBytes: Uint8Array | null;
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[];
 }
-
-/** Spares most other texts the cost of a failed parse. */
-const JSON_START = /^[ \t\r\n]*[[{"\dtfn-]/;
 
 /** A record as JSON. It has line breaks only where a JSON value has them as white space. */
 export function recordJson(record: RecordToWrite, format: ValueFormat, revision?: string): string {
@@ -35,7 +33,7 @@ export function recordJson(record: RecordToWrite, format: ValueFormat, revision?
 export function valueMember(bytes: Uint8Array, format: ValueFormat): string {
   const text = format === "base64" ? undefined : decodeUtf8Strict(bytes);
   if (text === undefined) return `"base64":"${encodeBase64(bytes)}"`;
-  return format === "json" && isJson(text) ? `"value":${text}` : `"text":${JSON.stringify(text)}`;
+  return format === "json" && walkJson(text) ? `"value":${text}` : `"text":${JSON.stringify(text)}`;
 }
 
 /** Adds members that are JSON already to an object, which must have a field. */
@@ -64,16 +62,5 @@ function textMember(name: string, base64Name: string, bytes: Uint8Array | null):
 
 /** Whether a value is JSON in UTF-8. */
 export function isJsonValue(bytes: Uint8Array): boolean {
-  return isJson(decodeUtf8Strict(bytes) ?? "");
-}
-
-function isJson(text: string): boolean {
-  if (!JSON_START.test(text)) return false;
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    // `JSON.parse` throws only for malformed text.
-    return false;
-  }
+  return walkJson(decodeUtf8Strict(bytes) ?? "");
 }

@@ -1,12 +1,17 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
-import type { CodedError, Timer, Timers } from "@stratalog/base";
+import { ByteWriter, type CodedError, type Timer, type Timers } from "@stratalog/base";
+import { headBytesOf } from "@stratalog/gateways";
 import { GATEWAY_LIMITS } from "../core/limits.ts";
 import { badRequest, type RequestKind } from "../core/problem.ts";
 import type { MemoryLease } from "./memory-budget.ts";
 import { clusterTimedOut } from "./within-time.ts";
 
-/** A body is in memory as its chunks, as one buffer, and in the producer's batch. */
+/** A body is in a buffer of up to twice its size, and in the producer's batch. */
 const BODY_COPIES = 3;
+/** Until the gateway takes a body, Node reads at most twice from its connection. */
+const READ_AHEAD_BYTES = 128 * 1024;
+/** It makes an object for each chunk of those reads, and a chunk may have a single byte. */
+const CHUNKED_READ_AHEAD_BYTES = 1024 * 1024;
 /** The producer's own limit comes first, because it knows whether a write may be stored. */
 const WRITE_MS = GATEWAY_LIMITS.waitMs + 2_000;
 
@@ -15,6 +20,8 @@ export const ANSWER_HEADERS = {
   "cache-control": "no-store, no-transform",
   "x-content-type-options": "nosniff",
   "cross-origin-resource-policy": "same-origin",
+  // Clients that heed this close before a NAT forgets them. The gateway itself waits far longer.
+  "keep-alive": "timeout=75",
 } as const;
 
 /** One request and its answer. */
@@ -89,6 +96,13 @@ export class Exchange {
     this.#timer?.cancel();
   }
 
+  /** The memory that the request can take before its body is read. */
+  get unreadBytesMax(): number {
+    const { "content-length": length = 0, "transfer-encoding": chunked } = this.request.headers;
+    const bodyBytes = chunked ? CHUNKED_READ_AHEAD_BYTES : Math.min(+length, READ_AHEAD_BYTES);
+    return headBytesOf(this.request) + bodyBytes;
+  }
+
   /** Refuses an oversized body before the caller sends it, if it has said its size. */
   checkBody(): void {
     const { "content-length": length, "content-encoding": encoding } = this.request.headers;
@@ -98,29 +112,28 @@ export class Exchange {
   }
 
   /** Memory is taken as the bytes arrive, so that a caller cannot hold it by sending nothing. */
-  readBody(lease: MemoryLease): Promise<Buffer> {
+  readBody(lease: MemoryLease): Promise<Uint8Array> {
     if (this.#isClosed) return Promise.reject(callerGone());
     if (this.#expectsContinue) this.response.writeContinue();
     return new Promise((resolve, reject) => {
-      const chunks: Buffer[] = [];
-      let sizeBytes = 0;
+      // A list of the chunks would take hundreds of bytes for each, however short it is.
+      const body = new ByteWriter(0);
       const fail = (error: unknown): void => {
         // The request goes on flowing, because closing with unread bytes would discard the answer.
         this.request.off("data", take).off("end", finish);
         reject(error);
       };
       const take = (chunk: Buffer): void => {
-        sizeBytes += chunk.length;
         try {
-          holdBody(lease, sizeBytes);
-          chunks.push(chunk);
+          holdBody(lease, body.length + chunk.length);
+          body.bytes(chunk);
         } catch (error) {
           fail(error);
         }
       };
       const finish = (): void => {
         this.#endWait = undefined;
-        resolve((chunks.length === 1 && chunks[0]) || Buffer.concat(chunks));
+        resolve(body.finish());
       };
       this.#endWait = () => fail(callerGone());
       this.request.on("data", take).on("end", finish);

@@ -7,6 +7,8 @@ export const REQUEST_BYTES = 64 * 1024;
 const READERS_SHARE = 3 / 4;
 /** Reads that wait for room take memory too, and must not take the writers' either. */
 const WAITING_SHARE = 1 / 8;
+/** The part for callers that the brokers have not accepted yet. */
+const UNCHECKED_SHARE = 1 / 8;
 /** Room for readers comes and goes within milliseconds, so a short wait avoids most refusals. */
 const ROOM_WAIT_MS = 2_000;
 
@@ -14,11 +16,13 @@ const ROOM_WAIT_MS = 2_000;
 export class MemoryBudget {
   readonly #all: ByteBudget;
   readonly #readers: ByteBudget;
+  readonly #unchecked: ByteBudget;
   readonly #timers: Timers;
 
   constructor(limitBytes: number, timers: Timers) {
     this.#all = new ByteBudget(limitBytes);
     this.#readers = new ByteBudget(limitBytes * READERS_SHARE);
+    this.#unchecked = new ByteBudget(limitBytes * UNCHECKED_SHARE);
     this.#timers = timers;
   }
 
@@ -26,7 +30,23 @@ export class MemoryBudget {
     return this.#all.usedBytes;
   }
 
-  /** Admits a request. Throws if the budget is used up. */
+  /** Holds a request's memory while the brokers check its caller. Throws if there is no room. */
+  async whileUnchecked(bytes: number, check: () => Promise<void>): Promise<void> {
+    if (this.#unchecked.isExhausted) {
+      throw unavailable(
+        "too many requests wait for the brokers to accept their callers: try again",
+      );
+    }
+    const budgets = [this.#all, this.#unchecked];
+    for (const budget of budgets) budget.take(bytes);
+    try {
+      await check();
+    } finally {
+      for (const budget of budgets) budget.release(bytes);
+    }
+  }
+
+  /** Admits a request of an accepted caller. Throws if the budget is used up. */
   lease(kind: "read" | "write"): MemoryLease {
     const readersMaxBytes = this.#all.limitBytes * (READERS_SHARE + WAITING_SHARE);
     if (kind === "read" && this.#readers.usedBytes >= readersMaxBytes) throw outOfMemory();
@@ -57,6 +77,11 @@ export class MemoryLease {
   /** Counts memory that is in use already, whether there is room or not. */
   resize(bytes: number): void {
     if (!this.#isReleased) this.#hold(REQUEST_BYTES + bytes);
+  }
+
+  /** Like `resize`, but in addition to what the lease holds. */
+  add(bytes: number): void {
+    if (!this.#isReleased) this.#hold(this.#heldBytes + bytes);
   }
 
   /** Takes more memory. Throws if the budget is used up. */

@@ -17,6 +17,9 @@ import type { TokenClient } from "./token-client.ts";
 
 /** The header that makes a tombstone an erasure mark. */
 const ERASE_HEADER = "stratalog.erase";
+/** What the objects of a batch's line and of a record's header take, however short they are. */
+const LINE_BYTES = 2_048;
+const HEADER_BYTES = 512;
 
 /** What the handler of a route gets. */
 export interface RouteCall<Name extends RouteName = RouteName> {
@@ -39,6 +42,7 @@ export async function readValue({ exchange, lease }: RouteCall): Promise<{
 }> {
   const { id, headers } = sharedFieldsOf(exchange);
   const value = await exchange.readBody(lease);
+  lease.add(headers.length * HEADER_BYTES);
   exchange.beginWrite(id === undefined ? "write" : "writeWithIds");
   // The SDK warns of an id that is undefined, because a program may have lost it.
   return id === undefined ? { value, headers } : { value, headers, id };
@@ -47,19 +51,23 @@ export async function readValue({ exchange, lease }: RouteCall): Promise<{
 /** A write of a batch. The caller must send it at once. */
 export async function readLines<Kind extends keyof typeof BATCH_LINES>(
   kind: Kind,
-  { exchange, lease }: RouteCall,
+  { exchange, lease, parameters }: RouteCall,
 ): Promise<{ readonly id: string | undefined; readonly lines: readonly BatchLine<Kind>[] }> {
   const { id, headers } = sharedFieldsOf(exchange);
   const body = await exchange.readBody(lease);
-  const parsed = parseBatch(kind, body);
+  const lines = parseBatch(kind, body, headers);
   // Each line gets a copy of the request's headers, which can be far more than the body.
   const sharedBytes = headers.reduce(
     (sum, { key, value }) => sum + RECORD_HEADER_PREFIX.length + key.length + (value?.length ?? 0),
     0,
   );
-  if (sharedBytes > 0) holdBody(lease, body.length + parsed.length * sharedBytes);
-  const lines = parsed.map((line) => ({ ...line, headers: [...headers, ...line.headers] }));
-  for (const line of parsed) refuseErasure(line.headers);
+  if (sharedBytes > 0) holdBody(lease, body.length + lines.length * sharedBytes);
+  // Each line also gets the entity's key, or an id that is made of the request's.
+  const copiedBytes = Buffer.byteLength(("key" in parameters ? parameters.key : id) ?? "");
+  for (const line of lines) {
+    refuseErasure(line.headers);
+    lease.add(LINE_BYTES + copiedBytes + line.headers.length * HEADER_BYTES);
+  }
   const hasIds = id !== undefined || lines.every((line) => "id" in line);
   exchange.beginWrite(hasIds ? "writeWithIds" : "write");
   return { id, lines };

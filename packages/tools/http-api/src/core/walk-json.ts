@@ -1,0 +1,121 @@
+// `JSON.parse` can take a hundred times the size of its text, for example of "[[[[…". So a caller's
+// JSON is checked and counted here, which builds nothing.
+
+/** A member of the outermost object, or an element of the outermost list. */
+export interface JsonMember {
+  /** Undefined in a list. */
+  readonly name: string | undefined;
+  /** Where its value is in the text. */
+  readonly start: number;
+  readonly end: number;
+  /** The value itself, and all values inside it. */
+  readonly valueCount: number;
+}
+
+const SCALAR = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null/y;
+/** The characters that a string may have without an escape. */
+const PLAIN = /[ !#-[\]-\uffff]*/y;
+const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
+/** In place of a position, after text that is not JSON. */
+const INVALID = -1;
+
+/**
+ * Whether a text is JSON, in linear time. It calls `onMember` on its way, and so perhaps before it
+ * finds a mistake.
+ */
+export function walkJson(text: string, onMember?: (member: JsonMember) => void): boolean {
+  const open = new OpenBrackets();
+  const member = { nameStart: 0, nameEnd: 0, start: 0, valueCount: 0 };
+  let at = afterSpace(text, 0);
+  for (;;) {
+    if (open.closer === "}") {
+      const nameEnd = afterString(text, at);
+      if (open.depth === 1) [member.nameStart, member.nameEnd] = [at, nameEnd];
+      at = afterMark(text, nameEnd, ":");
+      if (at === INVALID) return false;
+    }
+    if (open.depth === 1) [member.start, member.valueCount] = [at, 0];
+    member.valueCount++;
+    const first = text[at];
+    if (first === "{" || first === "[") {
+      open.push(first);
+      at = afterSpace(text, at + 1);
+      if (text[at] !== open.closer) continue;
+      open.pop();
+      at++;
+    } else {
+      at = first === '"' ? afterString(text, at) : afterMatch(SCALAR, text, at);
+      if (at === INVALID) return false;
+    }
+    // A value has ended, and each closing bracket after it ends another.
+    for (; ; at++) {
+      if (open.depth === 1 && onMember !== undefined) {
+        const { nameStart, nameEnd, start, valueCount } = member;
+        const name = open.closer === "}" ? nameOf(text.slice(nameStart, nameEnd)) : undefined;
+        onMember({ name, start, end: at, valueCount });
+      }
+      at = afterSpace(text, at);
+      if (open.depth === 0) return at === text.length;
+      if (text[at] !== open.closer) break;
+      open.pop();
+    }
+    at = afterMark(text, at, ",");
+    if (at === INVALID) return false;
+  }
+}
+
+/** A stack with one byte for each level. */
+class OpenBrackets {
+  depth = 0;
+  #isObject = new Uint8Array(64);
+
+  /** The bracket that closes the innermost one. */
+  get closer(): "}" | "]" | undefined {
+    if (this.depth === 0) return undefined;
+    return this.#isObject[this.depth - 1] === 1 ? "}" : "]";
+  }
+
+  push(bracket: "{" | "["): void {
+    if (this.depth === this.#isObject.length) {
+      const larger = new Uint8Array(2 * this.depth);
+      larger.set(this.#isObject);
+      this.#isObject = larger;
+    }
+    this.#isObject[this.depth++] = bracket === "{" ? 1 : 0;
+  }
+
+  pop(): void {
+    this.depth--;
+  }
+}
+
+function nameOf(quoted: string): string {
+  return quoted.includes("\\") ? String(JSON.parse(quoted)) : quoted.slice(1, -1);
+}
+
+/** One expression for a whole string would need memory for each of its escapes. */
+function afterString(text: string, start: number): number {
+  if (text[start] !== '"') return INVALID;
+  for (let at = start + 1; at !== INVALID; at = afterMatch(ESCAPE, text, at)) {
+    at = afterMatch(PLAIN, text, at);
+    if (text[at] === '"') return at + 1;
+  }
+  return INVALID;
+}
+
+/** Passes a mark, and the white space around it. */
+function afterMark(text: string, start: number, mark: ":" | ","): number {
+  const at = afterSpace(text, start);
+  return text[at] === mark ? afterSpace(text, at + 1) : INVALID;
+}
+
+function afterSpace(text: string, start: number): number {
+  let at = start;
+  while (text[at] === " " || text[at] === "\n" || text[at] === "\r" || text[at] === "\t") at++;
+  return at;
+}
+
+function afterMatch(pattern: RegExp, text: string, start: number): number {
+  pattern.lastIndex = start;
+  return pattern.test(text) ? pattern.lastIndex : INVALID;
+}
