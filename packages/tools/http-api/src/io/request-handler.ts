@@ -99,6 +99,11 @@ export class RequestHandler {
     }
     const isWrite = API_ROUTES[route].method === "POST";
     if (isWrite) exchange.checkBody();
+    // Only a body can hold memory for long without a call that the brokers would refuse.
+    const need = "body" in API_ROUTES[route] ? "write" : "connect";
+    if (!clients.hasAccepted(token, need)) {
+      await memory.whileUnchecked(exchange.unreadBytesMax, () => clients.check(token, need));
+    }
     const lease = memory.lease(isWrite ? "write" : "read");
     const work = clients
       .use(token, async (client) => {

@@ -64,6 +64,20 @@ export class TokenClient {
     return this.#access.answer;
   }
 
+  /** Whether the client may write to any topic. Rejects if it may do nothing at all. */
+  mayWrite(): Promise<boolean> {
+    return withinTime(async (limit) => {
+      const access = this.log.access();
+      if ((await access.describe(limit)).mode !== "enforce") return true;
+      const { grants } = await access.describeUser(undefined, limit);
+      return grants.some(
+        ({ right, resource }) =>
+          (right === "write" && resource === "topic") ||
+          (right === "manage" && resource === "cluster"),
+      );
+    });
+  }
+
   /** What to tell a caller whose call has failed, perhaps only because the client was closed. */
   explain(error: CodedError): CodedError {
     if (error.code !== "CLOSED" && !isOtherCluster(error)) return error;

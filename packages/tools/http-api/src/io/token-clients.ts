@@ -1,6 +1,7 @@
 import { CodedError, type Time, type Timer } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { GATEWAY_LIMITS } from "../core/limits.ts";
+import { AnonymousAccess, type CallerNeed } from "./anonymous-access.ts";
 import { isOtherCluster, TokenClient } from "./token-client.ts";
 
 const IDLE_MS = 60_000;
@@ -15,16 +16,29 @@ export class TokenClients {
   readonly #time: Time;
   readonly #accepted = new Map<string | undefined, TokenClient>();
   readonly #loggingIn = new Map<string, { client: TokenClient; accepted: Promise<TokenClient> }>();
+  readonly #anonymous: AnonymousAccess;
   #sweep: Timer | undefined;
 
   constructor(connect: (token: string | undefined) => Stratalog, time: Time) {
     this.#connect = connect;
     this.#time = time;
+    const mayWrite = () => this.use(undefined, (client) => client.mayWrite());
+    this.#anonymous = new AnonymousAccess(mayWrite, time.clock);
     this.#closeIdleLater();
   }
 
   get count(): number {
     return this.#accepted.size;
+  }
+
+  /** Whether the brokers are known to accept a caller. */
+  hasAccepted(token: string | undefined, need: CallerNeed): boolean {
+    return token === undefined ? this.#anonymous.isKnownToMeet(need) : this.#accepted.has(token);
+  }
+
+  /** Asks the brokers about a caller. Rejects unless they accept it. */
+  async check(token: string | undefined, need: CallerNeed): Promise<void> {
+    await (token === undefined ? this.#anonymous.demand(need) : this.#admit(token));
   }
 
   /** Runs a request's work with the client of its token. */
