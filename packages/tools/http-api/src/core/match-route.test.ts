@@ -15,6 +15,10 @@ it("decodes a query as forms encode it", () => {
   expect(read(`${new URLSearchParams({ key, max: "7" })}`)).toEqual({ topic: "t", key, max: 7 });
 });
 
+it("lets a health check have any query", () => {
+  expect(parametersOf("health", "/healthz", "t=1&t=%ff")).toEqual({});
+});
+
 it.each([
   ["key=%ff", "not percent-encoded UTF-8"],
   ["key=", "must not be empty"],

@@ -38,7 +38,8 @@ export function parametersOf(name: RouteName, path: string, query: string): unkn
   const given: Record<string, string> = {};
   for (const [at, parameter] of inPath.entries())
     given[parameter] = decoded(segments[at + 1] ?? "");
-  for (const pair of query.split("&")) {
+  // Some health checks add a parameter to get past caches.
+  for (const pair of name === "health" ? [] : query.split("&")) {
     if (pair === "") continue;
     const end = pair.includes("=") ? pair.indexOf("=") : pair.length;
     const written = decoded(pair.slice(0, end));

@@ -23,3 +23,8 @@ it("keeps the outcomes of a batch that a stop has ended", () => {
   const problem = problemOf(blamedOn(unavailable("stopping"), closed), "write");
   expect(problem).toMatchObject({ status: 504, detail: "stopping", safeToRetry: false, outcomes });
 });
+
+it("names the setting that refuses a large record", () => {
+  const error = new CodedError("MESSAGE_TOO_LARGE", "too large", { details: { maxBytes: 1_024 } });
+  expect(problemOf(error, "write").detail).toContain("max.message.bytes");
+});

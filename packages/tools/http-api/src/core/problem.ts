@@ -108,7 +108,7 @@ export function problemOf(
   return {
     title: FAILURE_STATUSES[status][0],
     status,
-    detail: error.message,
+    detail: detailOf(error),
     code,
     retriable,
     outcomeUnknown,
@@ -116,6 +116,12 @@ export function problemOf(
     details,
     ...(problem.outcomes && { outcomes: problem.outcomes }),
   };
+}
+
+/** The brokers advise smaller batches, which is no help to a caller who has sent one record. */
+function detailOf({ code, message, details }: CodedError): string {
+  if (code !== "MESSAGE_TOO_LARGE" || details["maxBytes"] === undefined) return message;
+  return `a record, or the events of one append, must fit into the topic's max.message.bytes: ${message}`;
 }
 
 function statusOf({ code, retriable, details }: CodedError): FailureStatus {
