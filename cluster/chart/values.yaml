@@ -54,6 +54,8 @@ http:
   tlsSecretName: ""
   # The names, besides the Service's, under which a cluster without access control is served.
   allowHosts: []
+  # Annotations of the Service.
+  annotations: {}
 
 # Access from outside of Kubernetes, through the one Service NAME-shared in front of all brokers.
 # It turns relaying on, and serves the SDK and strata from 0.6.0 on, and plain gRPC clients.

@@ -54,7 +54,7 @@
     {{- fail "http.tlsSecretName needs tls.enabled" -}}
   {{- end -}}
   {{- /* With --reuse-values, a release of an earlier chart has none of the defaults in values.yaml. */ -}}
-  {{- $defaults := dict "name" $name "replicas" 2 "memoryMiB" 256 "tlsSecretName" (print $name "-tls") "allowHosts" list -}}
+  {{- $defaults := dict "name" $name "replicas" 2 "memoryMiB" 256 "tlsSecretName" (print $name "-tls") "allowHosts" list "annotations" dict -}}
   {{- $http = merge (deepCopy .Values.http) $defaults -}}
 {{- end -}}
 {{- toJson $http -}}

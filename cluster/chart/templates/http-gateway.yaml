@@ -87,9 +87,45 @@ kind: Service
 metadata:
   name: {{ .name }}
   namespace: {{ $.Release.Namespace | quote }}
-  labels: {{- include "stratalog.labels" $ | nindent 4 }}
+  labels:
+    {{- include "stratalog.labels" $ | nindent 4 }}
+    app.kubernetes.io/component: http-gateway
+  annotations: {{ toJson .annotations }}
 spec:
   selector: {{- toYaml $pods | nindent 4 }}
   ports:
-    - { name: {{ lower $scheme }}, port: 9640, targetPort: http }
+    - { name: {{ lower $scheme }}, appProtocol: {{ lower $scheme }}, port: 9640, targetPort: http }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ .name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels: {{- include "stratalog.labels" $ | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- toYaml $pods | nindent 6 }}
+{{- if ($.Values.serviceMonitor | default dict).enabled }}
+---
+# Its job is named after the Service, so the brokers' alert rules do not count the gateways.
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: {{ .name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels: {{- merge (include "stratalog.labels" $ | fromYaml) $.Values.serviceMonitor.labels | toYaml | nindent 4 }}
+spec:
+  selector:
+    matchLabels: {{- toYaml $pods | nindent 6 }}
+  endpoints:
+    - port: {{ lower $scheme }}
+      path: /metrics
+      interval: {{ $.Values.serviceMonitor.interval }}
+      {{- if $tls.enabled }}
+      scheme: https
+      # The gateways' certificate may come from any CA, and a scrape of them sends no token.
+      tlsConfig: { insecureSkipVerify: true }
+      {{- end }}
+{{- end }}
 {{- end }}

@@ -106,9 +106,9 @@ describe.skipIf(!canRunKubernetes("the Helm chart"))("the Helm chart", () => {
   it("needs no defaults for the shared Service, which reused values of an earlier chart lack", async () => {
     expect((await render({ sharedService: null })).objects).toEqual((await render({})).objects);
     const none = { type: null, port: null, nodePort: null, annotations: null, sourceRanges: null };
-    expect((await render({ sharedService: { ...none, enabled: true } })).objects).toEqual(
-      (await render({ sharedService: { enabled: true } })).objects,
-    );
+    expect(
+      (await render({ sharedService: { ...none, annotations: null, enabled: true } })).objects,
+    ).toEqual((await render({ sharedService: { enabled: true } })).objects);
   });
 
   it("adds a gateway without the brokers' credentials, and restarts no broker for it", async () => {
@@ -143,7 +143,19 @@ describe.skipIf(!canRunKubernetes("the Helm chart"))("the Helm chart", () => {
     expect(template.spec.containers[0]).not.toHaveProperty("env");
     const selector = { "app.kubernetes.io/component": "http-gateway" };
     expect(template.metadata).toMatchObject({ labels: selector });
-    expect(rendered.one("Service", `${RELEASE}-http`).spec).toMatchObject({ selector });
+    const name = `${RELEASE}-http`;
+    expect(rendered.one("Service", name)).toMatchObject({
+      metadata: { labels: selector, annotations: VALUES.everything.http.annotations },
+      spec: { selector, ports: [{ name: "https", appProtocol: "https" }] },
+    });
+    expect(rendered.one("PodDisruptionBudget", name).spec).toMatchObject({
+      maxUnavailable: 1,
+      selector: { matchLabels: selector },
+    });
+    expect(rendered.one("ServiceMonitor", name).spec).toEqual({
+      selector: { matchLabels: expect.objectContaining(selector) },
+      endpoints: [expect.objectContaining({ port: "https", scheme: "https" })],
+    });
   });
 
   it("needs no defaults for the gateway either", async () => {

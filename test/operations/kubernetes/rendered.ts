@@ -36,6 +36,7 @@ export const VALUES = {
       memoryMiB: 512,
       tlsSecretName: "own-http",
       allowHosts: ["api.example.com"],
+      annotations: { "example.com/backend": "https" },
     },
     sharedService: {
       enabled: true,
