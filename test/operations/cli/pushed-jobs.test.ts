@@ -7,6 +7,7 @@ import { createServer as createTlsServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { deferred } from "@stratalog/base";
 import { bytes, type NewQueue, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { Webhook } from "standardwebhooks";
@@ -152,10 +153,28 @@ describe("an outage", { timeout: 180_000 }, () => {
     expect((await work(`long --url ${url} --max 2`).finished).stderr).toContain("2 done");
   });
 
-  test("does not send a job with one attempt twice", async () => {
-    await queueOf("once", ["a"], { retry: { attempts: 1 } });
-    await work(`once --url ${(await serve(() => 502)).url} --max 1`).finished;
-    expect(await deadOf("once")).toMatchObject([{ code: "HTTP_502" }]);
+  test("or a 429 does not send a job with one attempt twice", async () => {
+    await queueOf("once", ["502", "429"], { retry: { attempts: 1 } });
+    await work(`once --url ${(await serve(({ text }) => Number(text))).url} --max 2`).finished;
+    expect(await deadOf("once")).toMatchObject([{ code: "HTTP_502" }, { code: "HTTP_429" }]);
+  });
+
+  test("is not assumed for 429, which lowers the concurrency and costs no attempt", async () => {
+    await queueOf("throttled", numbered(10), { retry: { attempts: 2 } });
+    // The endpoint is busy with two requests until it has refused a third.
+    const refused = deferred<void>();
+    const { url, pushes } = await serve(async () => {
+      const { length } = pushes;
+      if (length === 3) return 429;
+      await refused.promise;
+      return 200;
+    });
+    const worker = work(`throttled --url ${url} --concurrency 10`);
+    await worker.says("given back after HTTP_429");
+    refused.resolve();
+    await worker.logged(": done", 10);
+    expect(pushes.filter(({ headers }) => headers["stratalog-attempt"] !== "1")).toEqual([]);
+    expect((await worker.stop()).stderr).toContain("responds with 429, so the worker slows down");
   });
 
   test("is not assumed for a job that always gets 500", async () => {
@@ -274,7 +293,7 @@ describe("a request", { timeout: 180_000 }, () => {
   test("is repeated after Retry-After instead of the backoff", async () => {
     await queueOf("later", ["a"], { retry: { backoffMs: 3_600_000 } });
     const { url } = await serve(({ response }) =>
-      response.writeHead(429, { "retry-after": 1 }).end(),
+      response.writeHead(500, { "retry-after": 1 }).end(),
     );
     expect((await work(`later --url ${url} --max 2`).finished).stderr).toContain("attempt 2");
   });

@@ -6,20 +6,37 @@ import { ATTEMPTS_HEADER } from "@stratalog/record-batch";
 const READ_MS_MAX = 1_000;
 
 /** Tells how many attempts a job has in all. */
-export type AttemptLimit = (job: Job) => Promise<number>;
+export class AttemptLimits {
+  readonly #queue: Queue;
+  #queueAttempts: number;
+  #reading = Promise.resolve();
+  #readMs = -Infinity;
 
-/** Reads the settings again when it is asked, because they may have changed since the start. */
-export function attemptLimits(queue: Queue, atStart: QueueSummary): AttemptLimit {
-  let settings = Promise.resolve(atStart);
-  let readMs = -Infinity;
-  return async (job) => {
-    const own = job.header(ATTEMPTS_HEADER);
-    if (own !== undefined) return Number(own);
-    if (machineClock.monotonicMs() - readMs > READ_MS_MAX) {
-      const before = settings;
-      readMs = machineClock.monotonicMs();
-      settings = queue.settings({ signal: AbortSignal.timeout(READ_MS_MAX) }).catch(() => before);
+  constructor(queue: Queue, atStart: QueueSummary) {
+    this.#queue = queue;
+    this.#queueAttempts = atStart.attempts;
+  }
+
+  /** Answers from the settings as they were last read. */
+  lastKnown(job: Job): number {
+    return Number(job.header(ATTEMPTS_HEADER) ?? this.#queueAttempts);
+  }
+
+  /** Reads the settings again, because they may have changed since the start. */
+  async current(job: Job): Promise<number> {
+    if (job.header(ATTEMPTS_HEADER) === undefined) await this.#read();
+    return this.lastKnown(job);
+  }
+
+  #read(): Promise<void> {
+    if (machineClock.monotonicMs() - this.#readMs > READ_MS_MAX) {
+      this.#readMs = machineClock.monotonicMs();
+      this.#reading = this.#queue.settings({ signal: AbortSignal.timeout(READ_MS_MAX) }).then(
+        ({ attempts }) => void (this.#queueAttempts = attempts),
+        // Without an answer, the earlier settings stand.
+        () => {},
+      );
     }
-    return (await settings).attempts;
-  };
+    return this.#reading;
+  }
 }

@@ -1,12 +1,8 @@
 import { CodedError, decodeUtf8Strict, machineTimers } from "@stratalog/base";
 import type { Job } from "@stratalog/client";
 import { durationAsFlag } from "../shared/duration-text.ts";
-import {
-  type AttemptPlan,
-  type JobRunner,
-  onInterruption,
-  type JobVerdict,
-} from "./job-attempt.ts";
+import type { JobVerdict } from "./core/job-verdict.ts";
+import { type AttemptPlan, type JobRunner, onInterruption } from "./job-attempt.ts";
 import { type CommandEnd, JobProcess } from "./job-process.ts";
 import { COMMAND_RESULT } from "./kept-results.ts";
 import { addressOf } from "./queue-text.ts";

@@ -1,10 +1,11 @@
 import { CodedError, inertLine, machineClock, SUBCODE } from "@stratalog/base";
-import type { Job, JobError, Serde } from "@stratalog/client";
+import type { Job, Serde } from "@stratalog/client";
 import { whenAborted } from "../shared/when-aborted.ts";
 import { formatDuration } from "../output/figures.ts";
 import type { Output } from "../output/output.ts";
-import type { AttemptLimit } from "./attempt-limits.ts";
+import type { AttemptLimits } from "./attempt-limits.ts";
 import type { EndpointPace } from "./core/endpoint-pace.ts";
+import type { JobVerdict } from "./core/job-verdict.ts";
 import { addressOf } from "./queue-text.ts";
 
 /** What all attempts of a worker share. */
@@ -14,7 +15,7 @@ export interface AttemptPlan {
   /** The command's standard output, or the response's body, is the job's result. */
   readonly hasResult: boolean;
   readonly output: Output;
-  readonly attemptsOf: AttemptLimit;
+  readonly attemptLimits: AttemptLimits;
   /** Asks running attempts to end, and gives back their jobs that may start again. */
   readonly stop: AbortSignal;
   /** Kills them. */
@@ -31,16 +32,6 @@ export interface JobRunner {
   /** Rejects when the runner cannot work, which is not the job's fault. */
   run(job: Job, plan: AttemptPlan): Promise<JobVerdict>;
 }
-
-/** What a worker says of a job. "spare" gives it back after a failure that was not its fault. */
-export type JobVerdict =
-  | { readonly action: "done"; readonly result: unknown }
-  | { readonly action: "release" | "abort" }
-  | {
-      readonly action: "retry" | "fail" | "spare";
-      readonly error: JobError;
-      readonly delayMs?: number | undefined;
-    };
 
 /** How an attempt has ended. "lost": the queue has not taken the worker's verdict. */
 export type AttemptEnd = Exclude<JobVerdict["action"], "spare"> | "lost";
@@ -63,7 +54,7 @@ export async function attemptJob(
     throw error;
   }
   const took = formatDuration(machineClock.monotonicMs() - startMs);
-  if (verdict.action === "release" && (await plan.attemptsOf(job)) === 1) {
+  if (verdict.action === "release" && (await plan.attemptLimits.current(job)) === 1) {
     const message = `the worker was stopped while the ${runner.noun} ran`;
     verdict = { action: "fail", error: { code: "CLOSED", message } };
   }

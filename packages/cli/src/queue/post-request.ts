@@ -11,6 +11,12 @@ const HTTPS = {
   ready: "secureConnect",
 };
 
+/** What a request carries. */
+export interface PostContent {
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Uint8Array;
+}
+
 /** A response, of which little more is read than a result may have. */
 export interface PostResponse {
   readonly status: number;
@@ -30,7 +36,7 @@ export interface PostFailure {
 /** Makes one POST. It does not use `fetch`, which does not tell whether a request was sent. */
 export function post(
   url: URL,
-  { body, ...options }: { headers: Record<string, string>; body: Uint8Array; signal: AbortSignal },
+  { body, ...options }: PostContent & { readonly signal: AbortSignal },
 ): Promise<PostResponse | PostFailure> {
   const { request, agent, ready } = url.protocol === "https:" ? HTTPS : HTTP;
   return new Promise((resolve) => {

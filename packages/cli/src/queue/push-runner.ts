@@ -3,21 +3,19 @@ import { bytes, type Job, type JobError, type Serde } from "@stratalog/client";
 import { RESULT_BYTES_MAX } from "@stratalog/record-batch";
 import type { Output } from "../output/output.ts";
 import { durationAsFlag } from "../shared/duration-text.ts";
-import { type EndedRequest, EndpointPace, FAILURES_UNTIL_DOWN } from "./core/endpoint-pace.ts";
+import { EndpointPace } from "./core/endpoint-pace.ts";
+import { FAILURES_IN_ROW } from "./core/failure-history.ts";
+import type { JobVerdict } from "./core/job-verdict.ts";
+import { type PushReply, replyKindOf } from "./core/push-verdict.ts";
 import { pushedHeaders } from "./core/pushed-headers.ts";
-import { keepsLastAttempt, pushOutcomeOf, type RequestEnd } from "./core/push-outcome.ts";
 import { responseReason } from "./core/response-reason.ts";
-import {
-  type AttemptPlan,
-  type JobRunner,
-  onInterruption,
-  type JobVerdict,
-} from "./job-attempt.ts";
-import { post, type PostFailure, type PostResponse } from "./post-request.ts";
+import { type AttemptPlan, type JobRunner, onInterruption } from "./job-attempt.ts";
+import { post, type PostContent, type PostFailure, type PostResponse } from "./post-request.ts";
 import { type PushOptions, type PushTarget, readPushTarget } from "./push-target.ts";
 import { signatureHeaders, webhookId } from "./webhook-signature.ts";
 
-const RETRY_AFTER_MS_MAX = 3_600_000;
+/** A worker at the endpoint's limit gets a 429 every second, so the note on it is not repeated. */
+const THROTTLED_NOTE_INTERVAL_MS = 60_000;
 /** Servers close the connection on far less, which would look like an outage. */
 const HEADERS_BYTES_MAX = 64 * 1024;
 const HEADERS_TOO_LARGE: JobError = {
@@ -39,61 +37,58 @@ const RESPONSE_RESULT: Serde<unknown> = {
 };
 
 /** Makes a signed POST for each job. Errors: INVALID_CONFIG. */
-export async function pushRunner(options: PushOptions): Promise<JobRunner> {
-  return new PushRunner(await readPushTarget(options, process.env));
+export async function pushRunner(options: PushOptions, concurrency: number): Promise<JobRunner> {
+  return new PushRunner(await readPushTarget(options, process.env), new EndpointPace(concurrency));
 }
 
 class PushRunner implements JobRunner {
   readonly noun = "request";
   readonly result = RESPONSE_RESULT;
-  readonly pace = new EndpointPace();
+  readonly pace: EndpointPace;
   readonly #target: PushTarget;
+  #nextThrottledNoteMs = -Infinity;
 
-  constructor(target: PushTarget) {
+  constructor(target: PushTarget, pace: EndpointPace) {
     this.#target = target;
+    this.pace = pace;
   }
 
   async run(job: Job, plan: AttemptPlan): Promise<JobVerdict> {
+    const { attemptLimits, output } = plan;
     const body = job.valueBytes ?? new Uint8Array();
     const headers = this.#headersOf(job, plan.queue, body);
     if (Object.entries(headers).join().length > HEADERS_BYTES_MAX) {
       return { action: "fail", error: HEADERS_TOO_LARGE };
     }
-    const isProbe = this.pace.isDown;
-    const startedMs = machineClock.monotonicMs();
+    const request = this.pace.onSent(job);
+    const reply = await this.#send(job, { headers, body }, plan);
+    // Reading the queue's settings for each failed job would slow a healthy application.
+    const kind = replyKindOf(reply);
+    const isRoutine = kind === "success" || (kind === "error" && this.pace.state === "healthy");
+    const attempts = isRoutine ? attemptLimits.lastKnown(job) : await attemptLimits.current(job);
+    const before = this.pace.state;
+    const verdict = this.pace.onReply(request, reply, attempts, machineClock.monotonicMs());
+    this.#noteChange(before, output);
+    return verdict;
+  }
+
+  async #send(job: Job, content: PostContent, plan: AttemptPlan): Promise<PushReply> {
     const { timeoutMs = 0 } = plan;
     const abort = new AbortController();
-    let imposed: JobVerdict | undefined;
+    let interruption: JobVerdict | undefined;
     const timer = machineTimers.after(timeoutMs, () => abort.abort());
     const forget = onInterruption(job, plan, (verdict) => {
-      if (!abort.signal.aborted) imposed = verdict;
+      if (!abort.signal.aborted) interruption = verdict;
       abort.abort();
     });
-    const reply = await post(this.#target.url, { headers, body, signal: abort.signal });
+    const response = await post(this.#target.url, { ...content, signal: abort.signal });
     timer.cancel();
     forget();
-
-    if (imposed !== undefined && !("status" in reply)) {
-      if (reply.isSent || imposed.action !== "release") return imposed;
-      return { action: "spare", error: { code: "CLOSED", message: "" } };
-    }
-    const { end, error } = this.#describe(reply, abort.signal.aborted ? timeoutMs : undefined);
-    const outcome = pushOutcomeOf(end);
-    const delayMs = "status" in reply ? askedDelayMs(reply) : undefined;
-    const isToBlame = this.pace.blames(job.address);
-    this.#track({ job, outcome, isProbe, startedMs, retryAfterMs: delayMs }, plan.output);
-    // The queue removes a cancelled job whatever its outcome.
-    if (imposed?.action === "abort") return imposed;
-    if (outcome === "done") return { action: "done", result: resultOf(reply, plan) };
-    if (outcome === "dead") return { action: "fail", error };
-    const isSpared =
-      outcome === "unsent" ||
-      (outcome === "unavailable" &&
-        keepsLastAttempt(
-          { attempt: job.attempt, attempts: await plan.attemptsOf(job) },
-          isToBlame,
-        ));
-    return { action: isSpared ? "spare" : "retry", error, delayMs };
+    const reply =
+      "status" in response
+        ? replyOfResponse(response, plan.hasResult, this.#target.secrets)
+        : replyOfFailure(response, abort.signal.aborted ? timeoutMs : undefined);
+    return { ...reply, interruption };
   }
 
   #headersOf(job: Job, queue: string, body: Uint8Array): Record<string, string> {
@@ -108,49 +103,55 @@ class PushRunner implements JobRunner {
     };
   }
 
-  /** `expiredMs` is the timeout, if that has ended the request. */
-  #describe(
-    reply: PostResponse | PostFailure,
-    expiredMs: number | undefined,
-  ): { readonly end: RequestEnd; readonly error: JobError } {
-    if ("status" in reply) {
-      const { status, body } = reply;
-      const message =
-        pushOutcomeOf(status) === "done" ? "" : responseReason(body, this.#target.secrets);
-      return { end: status, error: { code: `HTTP_${status}`, message } };
+  #noteChange(before: EndpointPace["state"], output: Output): void {
+    const { state } = this.pace;
+    const note = (news: string): void => output.note(`${this.#target.url.origin} ${news}.`);
+    const wasProbing = before === "failing" || before === "down";
+    const nowMs = machineClock.monotonicMs();
+    if (state === "failing" || state === "down") {
+      if (wasProbing) return;
+      note(`has failed ${FAILURES_IN_ROW} times in a row, so it gets one job at a time`);
+    } else if (wasProbing) {
+      note("works again");
+    } else if (
+      state === "throttled" &&
+      before === "healthy" &&
+      nowMs >= this.#nextThrottledNoteMs
+    ) {
+      this.#nextThrottledNoteMs = nowMs + THROTTLED_NOTE_INTERVAL_MS;
+      note("responds with 429, so the worker slows down");
     }
-    if (!reply.isSent) {
-      const code = expiredMs === undefined ? reply.code : "ETIMEDOUT";
-      return { end: "unsent", error: { code, message: "" } };
-    }
-    if (expiredMs === undefined) {
-      const message = "the connection ended without an HTTP response";
-      return { end: "disconnected", error: { code: reply.code, message } };
-    }
-    const message = `the endpoint did not respond within ${durationAsFlag(expiredMs)}`;
-    return { end: "timed out", error: { code: "HANDLER_TIMED_OUT", message } };
-  }
-
-  #track(request: EndedRequest, output: Output): void {
-    const { pace } = this;
-    const wasDown = pace.isDown;
-    pace.onEnded(request, machineClock.monotonicMs());
-    if (pace.isDown === wasDown) return;
-    const news = wasDown
-      ? "works again"
-      : `has failed ${FAILURES_UNTIL_DOWN} times in a row, so it gets one job at a time`;
-    output.note(`${this.#target.url.origin} ${news}.`);
   }
 }
 
-function resultOf(reply: PostResponse | PostFailure, { hasResult }: AttemptPlan): unknown {
-  const isEmpty = "status" in reply && reply.isComplete && reply.body.length === 0;
-  return hasResult && !isEmpty ? reply : undefined;
+function replyOfResponse(
+  response: PostResponse,
+  hasResult: boolean,
+  secrets: readonly string[],
+): PushReply {
+  const { status, body, isComplete, retryAfter } = response;
+  const isEmpty = isComplete && body.length === 0;
+  const message = status < 300 ? "" : responseReason(body, secrets);
+  return {
+    end: status,
+    error: { code: `HTTP_${status}`, message },
+    result: hasResult && !isEmpty ? response : undefined,
+    retryAfterMs: parseRetryAfterMs(retryAfter, machineClock.wallMs()),
+  };
 }
 
-function askedDelayMs({ retryAfter }: PostResponse): number | undefined {
-  const delayMs = parseRetryAfterMs(retryAfter, machineClock.wallMs());
-  return delayMs === undefined ? undefined : Math.min(delayMs, RETRY_AFTER_MS_MAX);
+/** `expiredMs` is the timeout, if that has ended the request. */
+function replyOfFailure({ code, isSent }: PostFailure, expiredMs: number | undefined): PushReply {
+  if (!isSent) {
+    const error = { code: expiredMs === undefined ? code : "ETIMEDOUT", message: "" };
+    return { end: "unsent", error };
+  }
+  if (expiredMs === undefined) {
+    const message = "the connection ended without an HTTP response";
+    return { end: "disconnected", error: { code, message } };
+  }
+  const message = `the endpoint did not respond within ${durationAsFlag(expiredMs)}`;
+  return { end: "timed out", error: { code: "HANDLER_TIMED_OUT", message } };
 }
 
 function isJson(body: Uint8Array): boolean {

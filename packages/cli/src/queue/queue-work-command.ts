@@ -41,9 +41,10 @@ secret is "whsec_" and at least 24 random bytes in base64. Put it into --secret-
 STRATA_QUEUE_WORK_SECRET, and give two of them during a rotation.
 
 A 2xx status marks the job done, and with --result the response's body is stored. Status 422 marks
-the job dead without retries. Any other status fails the attempt, with an error code such as
-HTTP_500. Redirects are not followed. After 5 failures in a row, the worker sends one job at a time
-and backs off until a request succeeds.`;
+the job dead without retries. Status 429 lowers the concurrency, and costs no attempt unless the job
+has only one. Any other status fails the attempt, with an error code such as HTTP_500. Redirects are
+not followed. After 5 failures in a row, the worker sends one job at a time and pauses between them,
+until a request succeeds.`;
 
 type WorkFlags = QueueWorkOptions & PushOptions;
 
@@ -90,7 +91,7 @@ export function addQueueWork(queue: Command, context: CliContext): void {
       const runner =
         given.url === undefined
           ? (await import("./command-runner.ts")).commandRunner(command)
-          : await (await import("./push-runner.ts")).pushRunner(given);
+          : await (await import("./push-runner.ts")).pushRunner(given, given.concurrency);
       const { runQueueWork } = await import("./run-queue-work.ts");
       context.setExitCode(await runQueueWork({ name, runner, options }, context));
     });

@@ -7,7 +7,7 @@ import { useClient } from "../shared/client-command.ts";
 import { whenAborted } from "../shared/when-aborted.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCount } from "../output/figures.ts";
-import { attemptLimits } from "./attempt-limits.ts";
+import { AttemptLimits } from "./attempt-limits.ts";
 import { type AttemptEnd, type AttemptPlan, attemptJob, type JobRunner } from "./job-attempt.ts";
 import { requireKeptResults } from "./kept-results.ts";
 import type { QueueNameOptions } from "./queue-options.ts";
@@ -87,8 +87,8 @@ class JobWorker {
     this.#options = options;
     this.#signal = signal;
     const { timeout: timeoutMs, result: hasResult = false } = options;
-    const attemptsOf = attemptLimits(queue, settings);
-    this.#plan = { queue: name, timeoutMs, hasResult, attemptsOf, output, stop, force };
+    const attemptLimits = new AttemptLimits(queue, settings);
+    this.#plan = { queue: name, timeoutMs, hasResult, attemptLimits, output, stop, force };
     // Each running attempt listens to both.
     setMaxListeners(0, stop, force);
   }
@@ -126,16 +126,17 @@ class JobWorker {
     }
   }
 
-  /** An endpoint may have gone down while the worker waited for this job. */
+  /** The pace may have changed while the worker waited for this job. */
   #mayStart(job: Job): boolean {
-    const { pace } = this.#runner;
-    return this.#waitMs() === 0 && (pace?.accepts(job, machineClock.monotonicMs()) ?? true);
+    const { address, attempt } = job;
+    const offered = { address, attempt, attempts: this.#plan.attemptLimits.lastKnown(job) };
+    return this.#runner.pace?.accepts(offered, machineClock.monotonicMs()) ?? true;
   }
 
   /** The time until another attempt may start, or Infinity if one has to end first. */
   #waitMs(): number {
     if (this.#runningCount >= this.#options.concurrency) return Infinity;
-    return this.#runner.pace?.waitMs(this.#runningCount, machineClock.monotonicMs()) ?? 0;
+    return this.#runner.pace?.waitMs(machineClock.monotonicMs()) ?? 0;
   }
 
   async #untilFree(): Promise<void> {

@@ -1,105 +1,123 @@
+// The transitions one by one. test/simulated/pushed-jobs.test.ts runs whole backlogs.
 import { expect, it } from "vitest";
 import { EndpointPace } from "./endpoint-pace.ts";
-import type { PushOutcome } from "./push-outcome.ts";
+import type { PushReply } from "./push-verdict.ts";
 
-const JOB = { address: "a", attempt: 1 };
+type End = PushReply["end"];
 
-function paceAfter(...outcomes: PushOutcome[]): EndpointPace {
-  const pace = new EndpointPace();
-  for (const outcome of outcomes)
-    pace.onEnded({ job: JOB, outcome, isProbe: false, retryAfterMs: 0 }, 0);
-  return pace;
+/** A pace with a concurrency of 10 and a clock. A job such as "a2" is job a at attempt 2 of 5. */
+class Driver {
+  readonly pace = new EndpointPace(10);
+  nowMs = 0;
+
+  /** Sends a request, and returns the function that replies to it. */
+  send(job: string) {
+    const request = this.pace.onSent({ address: job[0], attempt: Number(job[1] ?? 1) });
+    return (end: End, more: Partial<PushReply> = {}) => {
+      const reply = { end, error: { code: "", message: "" }, ...more };
+      return this.pace.onReply(request, reply, 5, this.nowMs).action;
+    };
+  }
+
+  /** Sends the jobs one after the other, each with the same reply. */
+  each(jobs: string, end: End, more?: Partial<PushReply>): this {
+    for (const job of jobs.split(" ")) this.send(job)(end, more);
+    return this;
+  }
+
+  get waitMs(): number {
+    return this.pace.waitMs(this.nowMs);
+  }
 }
 
-const FOUR: PushOutcome[] = ["failed", "unsent", "unavailable", "failed"];
-
-/** The index of the job that becomes the probe, of offers such as "a2" for job a at attempt 2. */
-function probeAmong(offers: readonly string[], stepMs = 0): number {
-  const pace = paceAfter(...FOUR, "failed");
-  return offers.findIndex((offer, at) =>
-    pace.accepts({ address: offer.slice(0, -1), attempt: Number(offer.at(-1)) }, at * stepMs),
-  );
-}
-
-it("five failures of any kind in a row allow one request at a time", () => {
-  expect(paceAfter(...FOUR).waitMs(9, 0)).toBe(0);
-  expect(paceAfter(...FOUR, "done", ...FOUR).isDown).toBe(false);
-  expect(paceAfter(...FOUR, "dead", ...FOUR).isDown).toBe(false);
-  const pace = paceAfter(...FOUR, "unsent");
-  expect([pace.waitMs(0, 0), pace.waitMs(0, 1_000)]).toEqual([1_000, 0]);
-  expect(pace.waitMs(1, 1_000)).toBe(Infinity);
+it.each([
+  [500, "failing"],
+  ["timed out", "failing"],
+  [429, "failing"],
+  [503, "down"],
+  ["unsent", "down"],
+] as const)("five times %s in a row mean that the endpoint is %s", (end, state) => {
+  const driver = new Driver().each("a b c d", end).each("e", 422).each("f g h i", end);
+  expect(driver.pace.state).not.toBe(state);
+  expect([driver.each("j", end).pace.state, driver.waitMs]).toEqual([state, 1_000]);
+  const probe = driver.send("k");
+  expect(driver.waitMs).toBe(Infinity);
+  probe(200);
+  expect([driver.pace.state, driver.waitMs]).toEqual(["healthy", 0]);
 });
 
 it("only failed probes double the pause, up to 30 seconds, and a success starts over", () => {
-  const pace = paceAfter(...FOUR, ...FOUR, ...FOUR);
-  const pauses: number[] = [];
-  for (let nowMs = 0; pauses.length < 7; ) {
-    pauses.push(pace.waitMs(0, nowMs));
-    nowMs += pauses.at(-1)!;
-    pace.onEnded(
-      { job: JOB, outcome: "unavailable", isProbe: true, retryAfterMs: undefined },
-      nowMs,
-    );
-  }
+  const driver = new Driver();
+  for (const reply of "abcdefghij".split("").map((job) => driver.send(job))) reply(503);
+  const pauses = "klmnopq".split("").map((job) => {
+    const { waitMs } = driver;
+    driver.nowMs += waitMs;
+    driver.each(job, 503);
+    return waitMs;
+  });
   expect(pauses).toEqual([1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000]);
-  pace.onEnded({ job: JOB, outcome: "done", isProbe: true, retryAfterMs: undefined }, 0);
-  expect(pace.waitMs(9, 0)).toBe(0);
-  for (const outcome of [...FOUR, "failed"] as const) {
-    pace.onEnded({ job: JOB, outcome, isProbe: false, retryAfterMs: undefined }, 0);
-  }
-  expect(pace.waitMs(0, 0)).toBe(1_000);
+  expect(driver.each("r", 200).each("s t u v w", 503).waitMs).toBe(1_000);
 });
 
-it("Retry-After extends the pause of an endpoint that is down, up to five minutes", () => {
-  const waitAfter = (pace: EndpointPace, retryAfterMs: number): number => {
-    pace.onEnded({ job: JOB, outcome: "failed", isProbe: false, retryAfterMs }, 0);
-    return pace.waitMs(0, 0);
-  };
-  expect(waitAfter(paceAfter(), 60_000)).toBe(0);
-  expect(waitAfter(paceAfter(...FOUR), 60_000)).toBe(60_000);
-  expect(waitAfter(paceAfter(...FOUR), 3_600_000)).toBe(300_000);
+it("a failing endpoint gets an untried job after a second, but no other", () => {
+  const driver = new Driver().each("a b c d e f g", 500);
+  const accepts = (attempts: number) =>
+    driver.pace.accepts({ address: "x", attempt: 1, attempts }, driver.nowMs);
+  expect(accepts(5)).toBe(false);
+  driver.nowMs = 1_000;
+  expect([accepts(5), accepts(1), driver.waitMs]).toEqual([true, false, 1_000]);
+  driver.nowMs = 4_000;
+  expect(accepts(1)).toBe(true);
 });
 
-/** Ends a request for an attempt such as "a2", which ran from one time to another. */
-function end(pace: EndpointPace, attempt: string, outcome: PushOutcome, [startedMs, nowMs]) {
-  const job = { address: attempt[0], attempt: Number(attempt[1]) };
-  pace.onEnded({ job, outcome, isProbe: false, startedMs, retryAfterMs: undefined }, nowMs);
-}
-
-it("a job is to blame once a request has begun after its failure, and has just succeeded", () => {
-  const pace = new EndpointPace();
-  end(pace, "b1", "done", [0, 1]);
-  expect(pace.blames("a")).toBe(false);
-  end(pace, "a5", "unavailable", [5, 10]);
-  end(pace, "c1", "done", [1, 11]);
-  expect(pace.blames("a")).toBe(false);
-  // The job is given back, and fails again before the slower request ends.
-  end(pace, "a5", "unavailable", [12, 20]);
-  end(pace, "d1", "done", [11, 21]);
-  expect(pace.blames("a")).toBe(true);
-  end(pace, "e1", "unavailable", [21, 22]);
-  expect(pace.blames("a")).toBe(false);
+it("Retry-After extends the pause after failures in a row, up to five minutes", () => {
+  expect(new Driver().each("a b c d", 500, { retryAfterMs: 60_000 }).waitMs).toBe(0);
+  expect(new Driver().each("a b c d e", 500, { retryAfterMs: 60_000 }).waitMs).toBe(60_000);
+  expect(new Driver().each("a b c d e", 503, { retryAfterMs: 3_600_000 }).waitMs).toBe(300_000);
 });
 
-it("a success that began before an outage does not end it", () => {
-  const pace = new EndpointPace();
-  for (const address of "abcde") end(pace, `${address}1`, "unavailable", [12, 13]);
-  end(pace, "f1", "done", [1, 14]);
-  expect(pace.isDown).toBe(true);
-  end(pace, "g1", "done", [15, 16]);
-  expect(pace.isDown).toBe(false);
+it("each earlier request that still runs allows one more failure, and its success ends no outage", () => {
+  const driver = new Driver();
+  const [first] = [driver.send("x"), driver.send("y")];
+  expect(driver.each("a b c d e f", 503).pace.state).toBe("healthy");
+  expect(driver.each("g", 503).pace.state).toBe("down");
+  first(200);
+  expect(driver.pace.state).toBe("down");
 });
 
-it("the probe is a job that has used few attempts", () => {
-  expect(paceAfter().accepts({ address: "a", attempt: 4 }, 0)).toBe(true);
-  expect(probeAmong(["a2", "a2", "b2", "a2", "c1"])).toBe(4);
-  expect(probeAmong(["a3", "b2", "a3", "a3", "b2"])).toBe(4);
-  expect(probeAmong(["a3", "a3", "a3"])).toBe(2);
+it("failures are not in a row if a request between them still runs", () => {
+  const driver = new Driver().each("a b c d", 500);
+  driver.send("x");
+  expect(driver.each("e f g h", 500).pace.state).toBe("healthy");
 });
 
-it("the search for a probe has limits", () => {
-  const many = Array.from({ length: 50 }, (_, at) => `${at}-3`);
-  expect(probeAmong(many)).toBe(16);
-  expect(probeAmong(["gone2", ...many])).toBe(32);
-  expect(probeAmong(many, 60_000)).toBe(1);
+it("interrupted requests say nothing about the endpoint", () => {
+  const interrupted = { interruption: { action: "abort" } } as const;
+  expect(new Driver().each("a b c d e", "disconnected", interrupted).pace.state).toBe("healthy");
+});
+
+it("a 429 lowers the concurrency to what runs, and successes raise it after a second", () => {
+  const driver = new Driver();
+  const replies = "abcdefghi".split("").map((job) => driver.send(job));
+  replies.pop()(429);
+  expect([driver.pace.state, driver.waitMs]).toEqual(["throttled", Infinity]);
+  replies.pop()(200);
+  replies.push(driver.send("j"));
+  expect(driver.waitMs).toBe(Infinity);
+  driver.nowMs = 1_000;
+  replies.pop()(200);
+  expect([driver.pace.state, driver.waitMs]).toEqual(["throttled", 0]);
+  replies.pop()(200);
+  expect(driver.pace.state).toBe("healthy");
+  expect(new Driver().each("a", 429).waitMs).toBe(250);
+});
+
+it("a 502 takes the last attempt once a request sent after the job's failure has just succeeded", () => {
+  const driver = new Driver().each("b", 200);
+  const earlier = driver.send("c");
+  expect(driver.send("a5")(502)).toBe("spare");
+  earlier(200);
+  expect(driver.send("a5")(502)).toBe("spare");
+  expect(driver.each("d", 200).each("e", 502).send("a5")(502)).toBe("spare");
+  expect(driver.each("f", 200).send("a5")(502)).toBe("retry");
 });

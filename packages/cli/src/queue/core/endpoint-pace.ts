@@ -1,88 +1,194 @@
-import { type OfferedJob, ProbeSearch } from "./probe-search.ts";
-import type { PushOutcome } from "./push-outcome.ts";
+import { backoffDelayMs } from "@stratalog/base";
+import { FailureHistory, type NumberedRequest } from "./failure-history.ts";
+import type { JobVerdict } from "./job-verdict.ts";
+import { ProbeSearch } from "./probe-search.ts";
+import {
+  type PushedJob,
+  type PushReply,
+  pushVerdictOf,
+  type ReplyKind,
+  replyKindOf,
+} from "./push-verdict.ts";
 
-/** An endpoint counts as down after so many failures in a row. */
-export const FAILURES_UNTIL_DOWN = 5;
-const FIRST_PAUSE_MS = 1_000;
-const PAUSE_MS_MAX = 30_000;
+const GROWING_PAUSE = { firstMs: 1_000, maxMs: 30_000 };
+/** A failing endpoint gets an untried job this often, so broken jobs do not block good ones long. */
+const UNTRIED_PAUSE_MS = 1_000;
 /** One response must not stop all jobs for as long as it may delay its own. */
 const ASKED_PAUSE_MS_MAX = 300_000;
-/** A job whose failure is forgotten is sent once more before it can become dead. */
-const REMEMBERED_JOBS_MAX = 10_000;
+/** A 429 for the only request cannot lower the concurrency, so the next request waits instead. */
+const THROTTLED_PAUSE_MS = 250;
+/** The concurrency rises again once there has been no 429 for this long. */
+const THROTTLED_HOLD_MS = 1_000;
 
-/** A request that has ended. */
-export interface EndedRequest {
-  readonly job: OfferedJob;
-  readonly outcome: PushOutcome;
-  /** The endpoint was down when the request began. */
-  readonly isProbe: boolean;
-  readonly startedMs: number;
-  readonly retryAfterMs: number | undefined;
+/** All of the worker's concurrency is in use. */
+interface Healthy {
+  readonly name: "healthy";
 }
 
-/** Decides when an endpoint is down, and then allows one request at a time, with growing pauses. */
+/** The endpoint has responded with 429, so fewer requests run at a time. */
+interface Throttled {
+  readonly name: "throttled";
+  readonly concurrency: number;
+  readonly resumeMs: number;
+  readonly riseMs: number;
+}
+
+/**
+ * Requests have failed in a row, so one request at a time, the probe, tests the endpoint after a
+ * growing pause. While it is "failing", the jobs may be the cause, so an untried job goes sooner.
+ * While it is "down", even an untried job has not reached the application.
+ */
+interface Probing {
+  readonly name: "failing" | "down";
+  readonly failedProbeCount: number;
+  readonly resumeMs: number;
+  readonly untriedResumeMs: number;
+}
+
+type PaceState = Healthy | Throttled | Probing;
+
+/** A request that the pace has allowed. */
+export interface PacedRequest extends NumberedRequest {
+  readonly attempt: number;
+  readonly isProbe: boolean;
+}
+
+/** Decides how many requests an endpoint gets, and when. */
 export class EndpointPace {
-  #works = false;
-  #failuresInRow = 0;
-  #failedMs = -Infinity;
-  /** When the newest request began that has succeeded. */
-  #successStartedMs = -Infinity;
-  /** By address: the newest attempt of a job that has failed, and when it first did. */
-  readonly #failedAttempts = new Map<string, { readonly attempt: number; readonly atMs: number }>();
-  #pauseMs = 0;
-  #resumeMs = -Infinity;
+  readonly #concurrencyMax: number;
+  readonly #history = new FailureHistory();
+  readonly #running = new Set<PacedRequest>();
+  #state: PaceState = { name: "healthy" };
+  #sentCount = 0;
+  #hasJustWorked = false;
   #search: ProbeSearch | undefined;
 
-  /**
-   * Whether the job is to blame for a failure that looks like an outage. The request that ended
-   * last must have succeeded, and so must one that began after the job's previous failure: during a
-   * deployment, old requests still succeed while every new one fails.
-   */
-  blames(address: string): boolean {
-    const failedMs = this.#failedAttempts.get(address)?.atMs ?? Infinity;
-    return this.#works && this.#successStartedMs >= failedMs;
+  constructor(concurrencyMax: number) {
+    this.#concurrencyMax = concurrencyMax;
   }
 
-  get isDown(): boolean {
-    return this.#failuresInRow >= FAILURES_UNTIL_DOWN;
+  get state(): PaceState["name"] {
+    return this.#state.name;
   }
 
-  /** The time until another request may start, or Infinity if one has to end first. */
-  waitMs(runningCount: number, nowMs: number): number {
-    if (!this.isDown) return 0;
-    return runningCount > 0 ? Infinity : Math.max(0, Math.ceil(this.#resumeMs - nowMs));
-  }
-
-  /** Whether to send this job now that a request may start, or to give it back for another. */
-  accepts(job: OfferedJob, nowMs: number): boolean {
-    return !this.isDown || (this.#search ??= new ProbeSearch(nowMs)).accepts(job, nowMs);
-  }
-
-  onEnded(request: EndedRequest, nowMs: number): void {
-    const { outcome, isProbe, startedMs, retryAfterMs = 0 } = request;
-    this.#search = undefined;
-    // An endpoint that refuses a job for good has looked at it.
-    const isSuccess = outcome === "done" || outcome === "dead";
-    // A request from before the outage does not show that it is over.
-    if (isSuccess && this.isDown && startedMs < this.#failedMs) return;
-    if (isSuccess) this.#successStartedMs = Math.max(this.#successStartedMs, startedMs);
-    else this.#noteFailure(request.job, nowMs);
-    this.#works = isSuccess;
-    this.#failuresInRow = isSuccess ? 0 : this.#failuresInRow + 1;
-    if (!this.isDown) {
-      [this.#pauseMs, this.#resumeMs] = [FIRST_PAUSE_MS, -Infinity];
-      return;
+  /** The time until the worker may take a job, or Infinity if a request has to end first. */
+  waitMs(nowMs: number): number {
+    const state = this.#state;
+    const until = (atMs: number): number => Math.max(0, Math.ceil(atMs - nowMs));
+    if (state.name === "healthy") return 0;
+    if (state.name === "throttled") {
+      return this.#running.size < state.concurrency ? until(state.resumeMs) : Infinity;
     }
-    // The requests that were running when the outage began are no sign that it lasts.
-    if (isProbe) this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
-    const pauseMs = Math.max(this.#pauseMs, Math.min(retryAfterMs, ASKED_PAUSE_MS_MAX));
-    this.#resumeMs = Math.max(this.#resumeMs, nowMs + pauseMs);
+    if ([...this.#running].some(({ isProbe }) => isProbe)) return Infinity;
+    return until(Math.min(state.resumeMs, state.untriedResumeMs));
   }
 
-  #noteFailure({ address, attempt }: OfferedJob, nowMs: number): void {
-    this.#failedMs = nowMs;
-    if (this.#failedAttempts.get(address)?.attempt === attempt) return;
-    if (this.#failedAttempts.size >= REMEMBERED_JOBS_MAX) this.#failedAttempts.clear();
-    this.#failedAttempts.set(address, { attempt, atMs: nowMs });
+  /** Whether to send a job that the worker has taken. If not, the worker gives it back. */
+  accepts(job: PushedJob, nowMs: number): boolean {
+    const state = this.#state;
+    if (this.waitMs(nowMs) > 0) return false;
+    if (!isProbing(state)) return true;
+    if (!(this.#search ??= new ProbeSearch(nowMs)).accepts(job, nowMs)) return false;
+    this.#search = undefined;
+    // A job with one attempt would die of a failed probe, so it never goes sooner.
+    if (nowMs >= state.resumeMs || (job.attempt === 1 && job.attempts > 1)) return true;
+    this.#state = { ...state, untriedResumeMs: nowMs + UNTRIED_PAUSE_MS };
+    return false;
   }
+
+  onSent({ address, attempt }: Omit<PushedJob, "attempts">): PacedRequest {
+    const isProbe = isProbing(this.#state);
+    const request = { number: this.#sentCount++, address, attempt, isProbe };
+    this.#running.add(request);
+    this.#history.onSent(request);
+    return request;
+  }
+
+  /** Moves to the next state, and returns the verdict on the request's job, which has `attempts`. */
+  onReply(request: PacedRequest, reply: PushReply, attempts: number, nowMs: number): JobVerdict {
+    const kind = replyKindOf(reply);
+    const isJobAtFault = this.#history.isJobAtFault(request.address);
+    const worksForOthers = isJobAtFault && this.#hasJustWorked;
+    const verdict = pushVerdictOf(reply, { ...request, attempts }, worksForOthers);
+    this.#running.delete(request);
+    if (kind === "interrupted") {
+      this.#history.leaveOut(request);
+      return verdict;
+    }
+    // An endpoint that rejects a job for good has looked at it, so it works.
+    this.#hasJustWorked = kind === "success" || kind === "rejected";
+    if (this.#hasJustWorked) {
+      this.#history.onSuccess(request);
+      this.#state = this.#afterSuccess(nowMs);
+      return verdict;
+    }
+    if (this.#counts(request, kind, verdict)) {
+      const earlier = [...this.#running].filter(({ number }) => number < request.number);
+      this.#history.onEndpointFailure(request, earlier.length);
+    } else {
+      this.#history.onJobFailure(request);
+    }
+    if (this.#history.isEndpointAtFault) {
+      this.#state = this.#probing(request, kind, reply.retryAfterMs ?? 0, nowMs);
+    } else if (kind === "throttled" && !isJobAtFault) {
+      // A job that gets 429 again and again would otherwise bring all others down to one at a time.
+      this.#state = this.#throttled(nowMs);
+    }
+    return verdict;
+  }
+
+  /** Whether a failure counts against the endpoint. */
+  #counts({ address, attempt }: PacedRequest, kind: ReplyKind, { action }: JobVerdict): boolean {
+    // While other requests run, a 429 only says that they are enough.
+    if (kind === "throttled") return this.#running.size === 0;
+    if (attempt === 1 || kind === "unsent") return true;
+    // A retry says less than a first attempt, because its job has failed before, perhaps elsewhere.
+    if ([...this.#running].some((other) => other.attempt === 1)) return false;
+    // A job that keeps its last attempt comes back without end, so only the pace can slow it.
+    if (action === "spare") return true;
+    const history = this.#history;
+    // An application that has worked is not taken for broken because one job fails again and again.
+    if (kind === "error" && history.hasEverSucceeded) return !history.hasFailed(address);
+    return !history.isJobAtFault(address);
+  }
+
+  #afterSuccess(nowMs: number): PaceState {
+    const state = this.#state;
+    if (this.#history.isEndpointAtFault) return state;
+    this.#search = undefined;
+    if (state.name !== "throttled") return { name: "healthy" };
+    if (nowMs < state.riseMs) return state;
+    const concurrency = state.concurrency + 1;
+    return concurrency < this.#concurrencyMax ? { ...state, concurrency } : { name: "healthy" };
+  }
+
+  #throttled(nowMs: number): Throttled {
+    const { size } = this.#running;
+    return {
+      name: "throttled",
+      concurrency: Math.max(1, size),
+      resumeMs: size === 0 ? nowMs + THROTTLED_PAUSE_MS : nowMs,
+      riseMs: nowMs + THROTTLED_HOLD_MS,
+    };
+  }
+
+  #probing(request: PacedRequest, kind: ReplyKind, retryAfterMs: number, nowMs: number): Probing {
+    const before = isProbing(this.#state) ? this.#state : undefined;
+    // The requests that were running when the outage began are no sign that it lasts.
+    const failedProbeCount = (before?.failedProbeCount ?? 0) + Number(request.isProbe);
+    const askedMs = Math.min(retryAfterMs, ASKED_PAUSE_MS_MAX);
+    const after = (pauseMs: number, earliestMs = nowMs): number =>
+      Math.max(earliestMs, nowMs + Math.max(pauseMs, askedMs));
+    const pauseMs = backoffDelayMs(GROWING_PAUSE, failedProbeCount + 1);
+    const resumeMs = after(pauseMs, before?.resumeMs);
+    if (kind === "unsent" || (kind === "unavailable" && request.attempt === 1)) {
+      return { name: "down", failedProbeCount, resumeMs, untriedResumeMs: resumeMs };
+    }
+    const untriedResumeMs = after(UNTRIED_PAUSE_MS, before?.untriedResumeMs);
+    return { name: "failing", failedProbeCount, resumeMs, untriedResumeMs };
+  }
+}
+
+function isProbing(state: PaceState): state is Probing {
+  return state.name === "failing" || state.name === "down";
 }

@@ -1,17 +1,13 @@
+import type { PushedJob } from "./push-verdict.ts";
+
 /** A search settles for the best that it has seen after half of these, and for any job after all. */
 const PASSES_MAX = 32;
 /** A queue with a rate limit hands out jobs slowly, and counts those that are given back. */
 const SEARCH_MS_MAX = 5_000;
 
-/** A job that the queue offers. */
-export interface OfferedJob {
-  readonly address: string;
-  readonly attempt: number;
-}
-
 /**
- * Chooses the job that tests an endpoint which is down. A queue offers its oldest job again and
- * again, so the search passes over jobs that have failed, for one that has used fewer attempts.
+ * Chooses the job that tests an endpoint which is failing or down. A queue offers its oldest job
+ * again and again, so the search passes over jobs that have failed, for one with fewer failures.
  */
 export class ProbeSearch {
   readonly #startMs: number;
@@ -24,8 +20,8 @@ export class ProbeSearch {
     this.#startMs = nowMs;
   }
 
-  /** Whether to send this job. Otherwise it is given back, and the next one is offered. */
-  accepts({ address, attempt }: OfferedJob, nowMs: number): boolean {
+  /** Whether the search ends with this job. Otherwise it is given back, and the next one is offered. */
+  accepts({ address, attempt }: PushedJob, nowMs: number): boolean {
     if (attempt === 1) return true;
     if (this.#passCount >= PASSES_MAX || nowMs - this.#startMs >= SEARCH_MS_MAX) return true;
     // Released jobs alternate with the others, so two repeats in a row mean that no other is ready.
