@@ -290,6 +290,23 @@ describe("a request", { timeout: 180_000 }, () => {
     expect(stderr).not.toMatch(/anna|p%40ss|key=|whsec/);
   });
 
+  test("has the headers of a file from Windows, which no error shows", async () => {
+    await queueOf("own", ["a"], { retry: { attempts: 1 } });
+    const text = "\uFEFFAuthorization: Bearer hidden-token\r\n\r\nUser-Agent: hidden agent\r\n";
+    await writeFile(join(folder, "headers"), text, "utf16le");
+    const { url, pushes } = await serve(({ headers, response }) =>
+      response.writeHead(401).end(`Bearer hidden-token? hidden-token ${headers["user-agent"]}`),
+    );
+    const { stderr } = await work(`own --url ${url} --header-file ${folder}/headers --max 1`)
+      .finished;
+    expect(pushes[0]?.headers).toMatchObject({
+      authorization: "Bearer hidden-token",
+      "user-agent": "hidden agent",
+    });
+    expect(await deadOf("own")).toMatchObject([{ code: "HTTP_401", message: "***? *** ***" }]);
+    expect(stderr).not.toContain("hidden");
+  });
+
   test("is repeated after Retry-After instead of the backoff", async () => {
     await queueOf("later", ["a"], { retry: { backoffMs: 3_600_000 } });
     const { url } = await serve(({ response }) =>
@@ -375,6 +392,8 @@ test.each([
   ["", SECRET, 2, "missing required argument 'command', or --url"],
   [" --url http://127.0.0.1 -- true", SECRET, 2, "not both"],
   [" --secret-file x -- true", SECRET, 2, "--secret-file needs --url"],
+  [" --header-file x -- true", SECRET, 2, "--header-file needs --url"],
+  [" --url http://127.0.0.1 --header-file hidden", SECRET, 1, "--header-file does not exist"],
   [" --insecure -- true", SECRET, 2, "--insecure needs --url"],
   [" --url ftp://u:hidden@127.0.0.1", SECRET, 1, "begins with https://"],
   [" --url http://u:hidden@app.invalid/?hidden", SECRET, 1, "allow it with --insecure"],

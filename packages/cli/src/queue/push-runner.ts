@@ -56,10 +56,11 @@ class PushRunner implements JobRunner {
   async run(job: Job, plan: AttemptPlan): Promise<JobVerdict> {
     const { attemptLimits, output } = plan;
     const body = job.valueBytes ?? new Uint8Array();
-    const headers = this.#headersOf(job, plan.queue, body);
-    if (Object.entries(headers).join().length > HEADERS_BYTES_MAX) {
+    const jobHeaders = this.#headersOf(job, plan.queue, body);
+    if (Object.entries(jobHeaders).join().length > HEADERS_BYTES_MAX) {
       return { action: "fail", error: HEADERS_TOO_LARGE };
     }
+    const headers = { "user-agent": "strata", ...this.#target.headers, ...jobHeaders };
     const request = this.pace.onSent(job);
     const reply = await this.#send(job, { headers, body }, plan);
     // Reading the queue's settings for each failed job would slow a healthy application.
@@ -92,12 +93,10 @@ class PushRunner implements JobRunner {
   }
 
   #headersOf(job: Job, queue: string, body: Uint8Array): Record<string, string> {
-    const { authorization, keys } = this.#target;
+    const { keys } = this.#target;
     const message = { id: webhookId(job, queue), wallMs: machineClock.wallMs(), body };
     return {
       "content-type": isJson(body) ? "application/json" : "application/octet-stream",
-      "user-agent": "strata",
-      ...(authorization !== undefined && { authorization }),
       ...signatureHeaders(message, keys),
       ...pushedHeaders(job, queue),
     };

@@ -1,18 +1,22 @@
 import { unescape } from "node:querystring";
 import { CodedError, isLoopbackUrl } from "@stratalog/base";
 import { readSecret } from "../shared/secret-input.ts";
+import { parseHeaderFile } from "./core/header-file.ts";
 
 const SECRET_VARIABLE = "STRATA_QUEUE_WORK_SECRET";
 const SECRET = /^(?:whsec_)?((?:[A-Za-z0-9+/]{4})+(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?)$/;
 /** The least that Standard Webhooks allows. */
 const SECRET_BYTES_MIN = 24;
-/** Hiding a shorter value of a query, such as "1", would garble every message. */
+/** Hiding a shorter value of a query or a header, such as "1", would garble every message. */
 const HIDDEN_LENGTH_MIN = 4;
+/** An error page may quote a token without the rest of its header. Schemes like "Bearer" are shorter. */
+const TOKEN_IN_HEADER = /[^\s,;="]{8,}/g;
 
 /** The options of `strata queue work` for pushing jobs. */
 export interface PushOptions {
   readonly url?: string;
   readonly secretFile?: string;
+  readonly headerFile?: string;
   readonly insecure?: boolean;
 }
 
@@ -20,15 +24,15 @@ export interface PushOptions {
 export interface PushTarget {
   /** Without a user and a password. Only its origin may be shown. */
   readonly url: URL;
-  /** The header for the user and the password that the URL had. */
-  readonly authorization: string | undefined;
+  /** The operator's headers, and the one for the user and the password that the URL had. */
+  readonly headers: Readonly<Record<string, string>>;
   /** Each of them signs every request. */
   readonly keys: readonly Uint8Array[];
   /** Texts that must not be shown or stored. */
   readonly secrets: readonly string[];
 }
 
-/** Checks the URL, and reads the secrets. Errors: INVALID_CONFIG, which never quote either. */
+/** Checks the URL, and reads the secrets and headers. Errors: INVALID_CONFIG, which quote none. */
 export async function readPushTarget(
   options: PushOptions,
   environment: Readonly<Record<string, string | undefined>>,
@@ -38,17 +42,34 @@ export async function readPushTarget(
   const { username, password } = url;
   const logIn = Buffer.from(unescape(`${username}:${password}`)).toString("base64");
   const hasLogIn = username !== "" || password !== "";
+  const own = await readHeaders(options.headerFile, hasLogIn);
   [url.username, url.password] = ["", ""];
   const query = url.search.slice(1);
   const values = query.split("&").map((pair) => pair.slice(pair.indexOf("=") + 1));
-  const parts = [username, query, ...values, ...url.searchParams.values()];
+  const ownParts = [...own.values()].flatMap((text) => [
+    text,
+    ...(text.match(TOKEN_IN_HEADER) ?? []),
+  ]);
+  const parts = [username, query, ...values, ...url.searchParams.values(), ...ownParts];
   const secrets = [password, ...parts.filter(({ length }) => length >= HIDDEN_LENGTH_MIN)]
     .flatMap((part) => [part, unescape(part)])
     .concat(
       hasLogIn ? [logIn] : [],
       keys.map((key) => key.toString("base64")),
     );
-  return { url, authorization: hasLogIn ? `Basic ${logIn}` : undefined, keys, secrets };
+  const headers = {
+    ...Object.fromEntries(own),
+    ...(hasLogIn && { authorization: `Basic ${logIn}` }),
+  };
+  return { url, headers, keys, secrets };
+}
+
+async function readHeaders(
+  file: string | undefined,
+  hasLogIn: boolean,
+): Promise<ReadonlyMap<string, string>> {
+  if (file === undefined) return new Map();
+  return parseHeaderFile(await readSecret(file, "--header-file", "any lines"), hasLogIn);
 }
 
 function checkedUrl({ url: text = "", insecure = false }: PushOptions): URL {

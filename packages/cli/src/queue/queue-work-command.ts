@@ -38,7 +38,8 @@ cancelled with --abort.
 
 With --url, each job's value is the body of one POST, signed as Standard Webhooks specifies. The
 secret is "whsec_" and at least 24 random bytes in base64. Put it into --secret-file or into
-STRATA_QUEUE_WORK_SECRET, and give two of them during a rotation.
+STRATA_QUEUE_WORK_SECRET, and give two of them during a rotation. If the endpoint needs a token or
+another header of yours, put it into --header-file.
 
 A 2xx status marks the job done, and with --result the response's body is stored. Status 422 marks
 the job dead without retries. Status 429 lowers the concurrency, and costs no attempt unless the job
@@ -59,6 +60,10 @@ export function addQueueWork(queue: Command, context: CliContext): void {
       "send each job to this URL in a signed POST, instead of running a command",
     )
     .option("--secret-file <file>", "file with the secret that signs the requests")
+    .option(
+      "--header-file <file>",
+      'file with more headers for the requests, as "Name: value" lines',
+    )
     .option("--insecure", "allow a --url without TLS to hosts other than loopback")
     .option(
       "--concurrency <count>",
@@ -103,6 +108,7 @@ function usageProblem(command: readonly string[], flags: PushOptions): string | 
   }
   if (command.length === 0) return "missing required argument 'command', or --url";
   if (flags.secretFile !== undefined) return "--secret-file needs --url";
+  if (flags.headerFile !== undefined) return "--header-file needs --url";
   return flags.insecure === true ? "--insecure needs --url" : undefined;
 }
 
