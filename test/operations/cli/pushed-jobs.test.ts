@@ -387,6 +387,73 @@ describe("a request", { timeout: 180_000 }, () => {
   });
 });
 
+describe("NODE_USE_ENV_PROXY", { timeout: 180_000 }, () => {
+  const hasProxies = process.allowedNodeEnvironmentFlags.has("--use-env-proxy");
+  /** A name of this machine that the worker does not take for loopback. */
+  const HOST = "app.localhost";
+  const through = (host: string) => ({
+    NODE_USE_ENV_PROXY: "1",
+    http_proxy: `http://${host}`,
+    https_proxy: `http://${host}`,
+    no_proxy: "",
+    NO_PROXY: "",
+  });
+
+  test("is followed or warned of, and does not apply to a loopback URL", async () => {
+    await queueOf("via", ["a", "b"]);
+    const [proxy, endpoint] = [await serve(() => 200), await serve(() => 200)];
+    await work(`via --url ${endpoint.url} --max 1`, SECRET, through(proxy.host)).finished;
+    expect([proxy.pushes.length, endpoint.pushes.length]).toEqual([0, 1]);
+
+    const url = endpoint.url.replace("127.0.0.1", HOST);
+    const { stderr } = await work(
+      `via --url ${url} --insecure --max 1`,
+      SECRET,
+      through(proxy.host),
+    ).finished;
+    expect(proxy.pushes.map((push) => push.url)).toEqual(hasProxies ? [url] : []);
+    expect(stderr.includes("ignores NODE_USE_ENV_PROXY")).toBe(!hasProxies);
+  });
+
+  test.runIf(hasProxies && canMakeCertificates("pushing jobs through a tunnel"))(
+    "counts a request as sent only once its tunnel is open",
+    async () => {
+      await queueOf("tunnel", ["a"], { retry: { attempts: 1 } });
+      const certificates = join(folder, "tunnel");
+      makeCertificates(certificates);
+      const [cert, key] = [pemOf(certificates, "broker.crt"), pemOf(certificates, "broker.key")];
+      const endpoint = createTlsServer({ cert, key }, (request) => request.socket.destroy());
+      const steps = [
+        (socket) => socket.end("HTTP/1.1 502 Bad Gateway\r\n\r\n"),
+        () => {},
+        (socket) =>
+          socket.write("HTTP/1.1 200 OK\r\n\r\n", () => endpoint.emit("connection", socket)),
+      ];
+      const proxy = createServer().on("connect", (_, socket) => {
+        cleanUps.push(() => socket.destroy());
+        steps.shift()(socket.on("error", () => {}));
+      });
+      await once(proxy.listen(0, "127.0.0.1"), "listening");
+      cleanUps.push(() => proxy.close());
+      // The certificate is not for this name.
+      const env = {
+        ...through(`127.0.0.1:${proxy.address().port}`),
+        NODE_TLS_REJECT_UNAUTHORIZED: "0",
+      };
+      const line = `tunnel --url https://${HOST} --timeout 1h`;
+      const refused = await work(`${line} --max 1`, SECRET, env).finished;
+      expect(refused.stderr).toContain("given back after ERR_PROXY_TUNNEL");
+
+      const waiting = work(`${line} --drain 0s`, SECRET, env);
+      await eventually("a silent proxy", () => steps.length === 1);
+      expect((await waiting.stop()).stderr).toContain("given back after CLOSED");
+
+      await work(`${line} --max 1`, SECRET, env).finished;
+      expect(await deadOf("tunnel")).toMatchObject([{ code: "ECONNRESET" }]);
+    },
+  );
+});
+
 // The queue does not exist, so no request is made even if a check is missing.
 test.each([
   ["", SECRET, 2, "missing required argument 'command', or --url"],

@@ -2,19 +2,21 @@ import http from "node:http";
 import https from "node:https";
 import { RESULT_BYTES_MAX } from "@stratalog/record-batch";
 
-/** A server that closes an idle connection as a request leaves would cost that job an attempt. */
-const AGENT_OPTIONS = { keepAlive: true, timeout: 1_000 };
-const HTTP = { request: http.request, agent: new http.Agent(AGENT_OPTIONS), ready: "connect" };
-const HTTPS = {
-  request: https.request,
-  agent: new https.Agent(AGENT_OPTIONS),
-  ready: "secureConnect",
-};
+const HTTP = { request: http.request, ready: "connect" };
+const HTTPS = { request: https.request, ready: "secureConnect" };
 
 /** What a request carries. */
 export interface PostContent {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
+}
+
+/** How a request is made. */
+interface PostOptions {
+  readonly agent: http.Agent;
+  readonly signal: AbortSignal;
+  /** How long a proxy may take to open a tunnel. The agent's idle timeout would be too short. */
+  readonly timeout: number;
 }
 
 /** A response, of which little more is read than a result may have. */
@@ -36,15 +38,21 @@ export interface PostFailure {
 /** Makes one POST. It does not use `fetch`, which does not tell whether a request was sent. */
 export function post(
   url: URL,
-  { body, ...options }: PostContent & { readonly signal: AbortSignal },
+  { headers, body }: PostContent,
+  options: PostOptions,
 ): Promise<PostResponse | PostFailure> {
-  const { request, agent, ready } = url.protocol === "https:" ? HTTPS : HTTP;
+  const { request, ready } = url.protocol === "https:" ? HTTPS : HTTP;
   return new Promise((resolve) => {
     let [isSent, hasResponse, code] = [false, false, "ECONNRESET"];
-    const call = request(url, { ...options, method: "POST", agent });
+    const call = request(url, { ...options, method: "POST", headers });
     call.once("socket", (socket) => {
-      if (call.reusedSocket) isSent = true;
+      // A reused connection and a proxy's tunnel are established already, and emit no event.
+      if (socket.readyState === "open") isSent = true;
       else socket.once(ready, () => void (isSent = true));
+    });
+    // A request that waits for a tunnel does not close when it is aborted.
+    options.signal.addEventListener("abort", () => {
+      if (!isSent) resolve({ code, isSent });
     });
     call.once("response", (response) => {
       hasResponse = true;

@@ -1,3 +1,4 @@
+import type { Agent } from "node:http";
 import { decodeUtf8Strict, machineClock, machineTimers, parseRetryAfterMs } from "@stratalog/base";
 import { bytes, type Job, type JobError, type Serde } from "@stratalog/client";
 import { RESULT_BYTES_MAX } from "@stratalog/record-batch";
@@ -11,6 +12,7 @@ import { pushedHeaders } from "./core/pushed-headers.ts";
 import { responseReason } from "./core/response-reason.ts";
 import { type AttemptPlan, type JobRunner, onInterruption } from "./job-attempt.ts";
 import { post, type PostContent, type PostFailure, type PostResponse } from "./post-request.ts";
+import { pushAgent } from "./push-agent.ts";
 import { type PushOptions, type PushTarget, readPushTarget } from "./push-target.ts";
 import { signatureHeaders, webhookId } from "./webhook-signature.ts";
 
@@ -37,8 +39,13 @@ const RESPONSE_RESULT: Serde<unknown> = {
 };
 
 /** Makes a signed POST for each job. Errors: INVALID_CONFIG. */
-export async function pushRunner(options: PushOptions, concurrency: number): Promise<JobRunner> {
-  return new PushRunner(await readPushTarget(options, process.env), new EndpointPace(concurrency));
+export async function pushRunner(
+  options: PushOptions & { readonly concurrency: number },
+  output: Output,
+): Promise<JobRunner> {
+  const target = await readPushTarget(options, process.env);
+  const pace = new EndpointPace(options.concurrency);
+  return new PushRunner(target, pushAgent(target.url, output), pace);
 }
 
 class PushRunner implements JobRunner {
@@ -46,10 +53,12 @@ class PushRunner implements JobRunner {
   readonly result = RESPONSE_RESULT;
   readonly pace: EndpointPace;
   readonly #target: PushTarget;
+  readonly #agent: Agent;
   #nextThrottledNoteMs = -Infinity;
 
-  constructor(target: PushTarget, pace: EndpointPace) {
+  constructor(target: PushTarget, agent: Agent, pace: EndpointPace) {
     this.#target = target;
+    this.#agent = agent;
     this.pace = pace;
   }
 
@@ -82,7 +91,8 @@ class PushRunner implements JobRunner {
       if (!abort.signal.aborted) interruption = verdict;
       abort.abort();
     });
-    const response = await post(this.#target.url, { ...content, signal: abort.signal });
+    const options = { agent: this.#agent, signal: abort.signal, timeout: timeoutMs };
+    const response = await post(this.#target.url, content, options);
     timer.cancel();
     forget();
     const reply =
