@@ -53,7 +53,7 @@ it.each([
   ["too many valid headers", BATCH, 413, () => withHeaders(380_000)],
   ["more headers than readers take", BATCH, 413, () => withHeaders(70_000)],
   ["the most headers", BATCH, 200, () => withHeaders(100).repeat(1_000)],
-  ["unknown fields", BATCH, 413, () => `{${members(400_000, "1")}}`],
+  ["unknown fields", BATCH, 400, () => `{${members(400_000, "1")}}`],
   ["brackets that never close", BATCH, 400, () => `{"value":${fill("[")}`],
   ["a deep value", BATCH, 200, () => `{"value":${nested(1_000_000)}}\n`.repeat(4)],
   ["a deep event", EVENT, 413, () => nested(BODY_BYTES)],

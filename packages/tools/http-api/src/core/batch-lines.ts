@@ -11,7 +11,7 @@ import { isJsonObject } from "@stratalog/schemas";
 import type { z } from "zod";
 import { BATCH_LINES, LINE_HEADER } from "./inputs.ts";
 import { GATEWAY_LIMITS } from "./limits.ts";
-import { checkedInput } from "./match-route.ts";
+import { checkedInput, unknownName } from "./match-route.ts";
 import { badRequest } from "./problem.ts";
 import type { HeaderToSend } from "./request-headers.ts";
 import { type JsonMember, walkJson } from "./walk-json.ts";
@@ -100,7 +100,7 @@ function lineNumberAt(text: string, position: number): number {
 }
 
 function parseLine(kind: LineKind, line: string, countHeaders: (count: number) => void): object {
-  const { fields, valueJson } = splitLine(line);
+  const { fields, valueJson } = splitLine(line, Object.keys(BATCH_LINES[kind].shape));
   const checked = checkedFields(kind, fields, countHeaders);
   const { key, keyBase64, value, text, base64, deleted, headers, ...rest } = checked;
   if ([value, text, base64, deleted].filter((form) => form !== undefined).length !== 1) {
@@ -118,11 +118,18 @@ function parseLine(kind: LineKind, line: string, countHeaders: (count: number) =
 }
 
 /** The value stays text, which keeps its large numbers. The other fields are counted, then parsed. */
-function splitLine(line: string): { readonly fields: Fields; readonly valueJson?: string } {
+function splitLine(
+  line: string,
+  known: readonly string[],
+): { readonly fields: Fields; readonly valueJson?: string } {
   const found: { value?: JsonMember; valueCount: number } = { valueCount: 0 };
   const isJson = walkJson(line, (member) => {
+    const { name } = member;
+    if (name !== undefined && !known.includes(name)) {
+      throw badRequest(unknownName("field", name, known));
+    }
     found.valueCount += member.valueCount;
-    if (member.name === "value") found.value = member;
+    if (name === "value") found.value = member;
   });
   if (!isJson || !line.startsWith("{")) {
     const advice = /\}\s*\{/.test(line) ? " (curl -d removes line ends: use --data-binary)" : "";

@@ -67,7 +67,8 @@ export function checkedInput<Schema extends z.ZodObject>(
   throw badRequest(unknownName("field", issue.keys[0] ?? "", Object.keys(schema.shape)));
 }
 
-function unknownName(what: string, name: string, known: readonly string[]): string {
+/** The message for a name that is not among the known ones. */
+export function unknownName(what: string, name: string, known: readonly string[]): string {
   const nearest = nearestName(name.slice(0, 100), known);
   const list = known.length === 0 ? "this route has none" : `there are ${known.join(", ")}`;
   return `unknown ${what} ${quotedInput(name)}: ${nearest ? `did you mean ${nearest}?` : list}`;
