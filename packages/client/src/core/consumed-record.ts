@@ -55,8 +55,8 @@ export function bytesInPlace(
  * A record that was read from a topic.
  *
  * The key and value are decoded each time you access them, so fields that you do not use cost
- * nothing. Their bytes may be views into a buffer that other records share. Copy them with
- * `new Uint8Array(bytes)` before you keep, change or transfer them.
+ * nothing. Their bytes are always a `Buffer`, which may be a view into memory that other records
+ * share. Copy them with `new Uint8Array(bytes)` before you keep, change or transfer them.
  *
  * `Null` is `never` if the serde for values comes from {@link nonNull}.
  */

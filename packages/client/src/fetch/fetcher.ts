@@ -1,6 +1,7 @@
 import type { CodedError } from "@stratalog/base";
 import { type ConsumePush, fromWireError } from "@stratalog/protocol";
 import { JoinedBatches } from "@stratalog/record-batch";
+import { asBuffer } from "../runtime/as-buffer.ts";
 import { backoffMs, LEADER_BACKOFF, waitAfter } from "../connection/core/backoff.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { Scope } from "../runtime/scope.ts";
@@ -278,7 +279,9 @@ export class Fetcher {
     const sizeBytes = push.batches.reduce((sum, { length }) => sum + length, 0);
     const share = stream.buffer.receive(push.subscription, sizeBytes);
     const subscribed = this.#bySubscription.get(push.subscription);
-    const fetched = subscribed ? push.batches.map((bytes) => new JoinedBatches(bytes)) : [];
+    const fetched = subscribed
+      ? push.batches.map((bytes) => new JoinedBatches(asBuffer(bytes)))
+      : [];
     if (subscribed !== undefined && becomesSuspect(subscribed, fetched)) this.#reroute(subscribed);
     const feed = this.#bySubscription.get(push.subscription);
     // The feed was moved or removed, or reads these batches again: only the credit is returned.

@@ -1,6 +1,7 @@
 import { CodedError, SUBCODE } from "@stratalog/base";
 import type { ReadStreamResponse } from "@stratalog/protocol";
 import { openBatch, partitionOfKey, validateBatch } from "@stratalog/record-batch";
+import { asBuffer } from "../runtime/as-buffer.ts";
 import { LEADER_BACKOFF } from "../connection/core/backoff.ts";
 import { BatchReader } from "./core/batch-reader.ts";
 import type { ConsumedRecord, ConsumerSerdes, RecordOrigin } from "../core/consumed-record.ts";
@@ -129,7 +130,7 @@ export async function readKey<Key, Value>(
 
 function recordsIn<Key, Value>(batch: Uint8Array, origin: RecordOrigin<Key, Value>) {
   const validation = validateBatch(batch, STORED_BATCH);
-  const opened = validation.ok ? openBatch(batch) : validation;
+  const opened = validation.ok ? openBatch(asBuffer(batch)) : validation;
   if (!opened.ok) {
     const { topic, partition } = origin;
     const message = `a batch of ${topic}/${partition} cannot be read: ${opened.message}`;

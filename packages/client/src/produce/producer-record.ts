@@ -7,6 +7,7 @@ import {
   type RecordInput,
   withMessageId,
 } from "@stratalog/record-batch";
+import { withBufferValues } from "../runtime/as-buffer.ts";
 import { serializeWith, type Warn } from "../core/serdes/schema-writer.ts";
 import { hidesContent } from "../core/serdes/json-form.ts";
 import { fromPublicTime } from "../core/public-time.ts";
@@ -165,7 +166,7 @@ export function serializerFor<T>(
 ): Serializer<T> | undefined {
   if (SERIALIZED in record) return undefined;
   if (!isPerRecord(serde)) return serde;
-  const headers = record.headers ? encodeHeaders(record.headers) : NO_HEADERS;
+  const headers = record.headers ? withBufferValues(encodeHeaders(record.headers)) : NO_HEADERS;
   return {
     ...serde,
     serialize: (field) => serializeWith(serdeFor(serde, { topic, headers }), field, warn),

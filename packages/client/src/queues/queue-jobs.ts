@@ -7,7 +7,7 @@ import { isPerRecord } from "../core/serdes/per-record.ts";
 import { toPublicOffset } from "../core/public-offset.ts";
 import { withOrigin } from "../core/public-result.ts";
 import type { JobProgress } from "./core/job-progress.ts";
-import { consumedRecordOf } from "./core/peeked-record.ts";
+import { consumedRecordOf } from "./peeked-record.ts";
 import type { Serializer } from "../core/serdes/serde.ts";
 import { takeChange, withTrailingDryRun } from "../admin/admin-call.ts";
 import { readCall } from "../admin/admin-options.ts";

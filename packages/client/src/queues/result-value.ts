@@ -1,6 +1,7 @@
 import { CodedError, encodeUtf8, messageOf } from "@stratalog/base";
 import type { JobResult } from "@stratalog/protocol";
 import { RESULT_BYTES_MAX, resultTooLarge } from "@stratalog/record-batch";
+import { asBuffer } from "../runtime/as-buffer.ts";
 import { copyBytes } from "../core/copy-bytes.ts";
 import { checkNull } from "../core/serdes/non-null.ts";
 import type { Outcome } from "./core/settlement.ts";
@@ -34,7 +35,7 @@ function resultOf(returned: unknown, serde: Serde<unknown>): Partial<JobResult> 
 export function returnedBy({ value, isNull }: JobResult, serde: Serde<unknown>): unknown {
   if (value === undefined) return isNull ? checkNull(null, serde) : undefined;
   try {
-    return serde.deserialize(mayKeepBytes(serde) ? copyBytes(value) : value);
+    return serde.deserialize(asBuffer(mayKeepBytes(serde) ? copyBytes(value) : value));
   } catch (cause) {
     const message = `the value could not be deserialized: ${messageOf(cause)}`;
     throw new CodedError("SERDE_FAILED", message, { cause });

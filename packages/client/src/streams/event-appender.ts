@@ -1,4 +1,5 @@
 import { CodedError, type ErrorCode, type Logger, present } from "@stratalog/base";
+import { withBufferValues } from "../runtime/as-buffer.ts";
 import { serdeFor } from "../core/serdes/per-record.ts";
 import type { SendResult } from "../core/send-result.ts";
 import type { RecordProducer } from "../produce/record-producer.ts";
@@ -72,7 +73,7 @@ export class EventAppender<Event, Input = Event> {
         const record = present(unwritten[records.length], "an event");
         const context = {
           topic: this.#options.topic,
-          headers: encodeHeaders(record.headers ?? []),
+          headers: withBufferValues(encodeHeaders(record.headers ?? [])),
         };
         const written = present(record.value, "the writer of an event")(context);
         // The serde may use its buffer again.
@@ -91,7 +92,7 @@ export class EventAppender<Event, Input = Event> {
     const { serde, topic } = this.#options;
     const events: Event[] = [];
     for (const { value, headers = [] } of records) {
-      const own = serdeFor(serde, { topic, headers: encodeHeaders(headers) });
+      const own = serdeFor(serde, { topic, headers: withBufferValues(encodeHeaders(headers)) });
       events.push(await own.deserialize(Buffer.from(value ?? [])));
     }
     return events;

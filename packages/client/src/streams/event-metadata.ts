@@ -1,5 +1,6 @@
 import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
 import { type RecordHeader, withMessageId } from "@stratalog/record-batch";
+import { withBufferValues } from "../runtime/as-buffer.ts";
 import { fromPublicTime } from "../core/public-time.ts";
 import { encodeHeaders, type RecordContent } from "../produce/producer-record.ts";
 import type { EventMetadata } from "./stream-types.ts";
@@ -23,5 +24,8 @@ export function fixMetadata(record: RecordContent<unknown, unknown>, nowMs: numb
   Object.assign(record, { timestamp });
   const own = encodeHeaders(record.headers ?? []);
   const headers = id === undefined ? own : withMessageId(own, encodeUtf8(String(id)));
-  return eventMetadata({ timestamp: fromPublicTime(timestamp), headers });
+  return eventMetadata({
+    timestamp: fromPublicTime(timestamp),
+    headers: withBufferValues(headers),
+  });
 }

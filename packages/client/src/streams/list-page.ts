@@ -1,5 +1,6 @@
 import { CodedError, decodeUtf8, SUBCODE } from "@stratalog/base";
 import { parseListingCursor, type StreamEntity } from "@stratalog/protocol";
+import { asBuffer } from "../runtime/as-buffer.ts";
 import { awaitLeader, forgetLeader } from "../connection/ask-leaders.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { LEADER_BACKOFF } from "../connection/core/backoff.ts";
@@ -103,5 +104,7 @@ async function checkLevel(cluster: Cluster, topic: string, signal: AbortSignal |
 
 function entityOf({ key, revision, timestampMs }: StreamEntity): ListedEntity {
   const entity = { key: decodeUtf8(key), revision: BigInt(revision), timestamp: timestampMs };
-  return Object.defineProperty(publicResult(entity), "keyBytes", { value: key }) as ListedEntity;
+  return Object.defineProperty(publicResult(entity), "keyBytes", {
+    value: asBuffer(key),
+  }) as ListedEntity;
 }

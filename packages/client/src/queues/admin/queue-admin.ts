@@ -12,6 +12,7 @@ import type {
   QueueDescription as WireQueue,
   QueueThrottle as WireThrottle,
 } from "@stratalog/protocol";
+import { asBuffer } from "../../runtime/as-buffer.ts";
 import { isUnknownMethod } from "../../connection/core/access-errors.ts";
 import type { DryRunOptions } from "../../core/options/dry-run.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
@@ -298,7 +299,14 @@ export function summaryOf(wire: WireQueue | null): QueueSummary {
 
 function busyKeyOf({ key, partition, waiting, locked, atLimit }: WireBusyKey): BusyKey {
   const text = key === undefined ? null : decodeUtf8(key);
-  return { key: text, keyBytes: key ?? null, partition, waiting, locked, isAtLimit: atLimit };
+  return {
+    key: text,
+    keyBytes: key ? asBuffer(key) : null,
+    partition,
+    waiting,
+    locked,
+    isAtLimit: atLimit,
+  };
 }
 
 function throttleOf({ reason, untilMs }: WireThrottle): QueueThrottle {

@@ -2,7 +2,7 @@ import type { Schedule as WireSchedule, ScheduledJob as WireJob } from "@stratal
 import type { RecordOrigin } from "../../core/consumed-record.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { withOrigin } from "../../core/public-result.ts";
-import { consumedRecordOf } from "../core/peeked-record.ts";
+import { consumedRecordOf } from "../peeked-record.ts";
 import { requiredPart } from "../queue-calls.ts";
 import type { Schedule, ScheduledJob, ScheduleSummary } from "./schedule-types.ts";
 

@@ -5,6 +5,7 @@ import {
   openBatch,
   validateBatch,
 } from "@stratalog/record-batch";
+import { asBuffer } from "../../runtime/as-buffer.ts";
 import type { RecordOrigin } from "../../core/consumed-record.ts";
 import type { HeldJob } from "./held-job.ts";
 import { Job } from "./job.ts";
@@ -36,7 +37,7 @@ export function readJobs(
   let index = 0;
   for (const batch of batches) {
     const validation = validateBatch(batch, ANY_BATCH);
-    const opened = validation.ok ? openBatch(batch) : validation;
+    const opened = validation.ok ? openBatch(asBuffer(batch)) : validation;
     if (!opened.ok) {
       problem = opened.message;
       continue;

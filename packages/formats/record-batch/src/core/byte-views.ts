@@ -4,6 +4,11 @@ import type { RecordHeader } from "./record.ts";
 
 type ViewClass = new (buffer: ArrayBufferLike, byteOffset: number, length: number) => Uint8Array;
 
+/** The class in which `subarray` would make a view of these bytes, so that a Buffer gives Buffers. */
+export function viewClassOf(bytes: Uint8Array): ViewClass {
+  return Reflect.get(bytes.constructor, Symbol.species) as ViewClass;
+}
+
 /** Reads the fields of the records in one array, at any time after a cursor has located them. */
 export class ByteViews {
   readonly bytes: Uint8Array;
@@ -16,7 +21,7 @@ export class ByteViews {
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
-    this.#class = Reflect.get(bytes.constructor, Symbol.species) as ViewClass;
+    this.#class = viewClassOf(bytes);
     this.#buffer = bytes.buffer;
     this.#byteOffset = bytes.byteOffset;
   }

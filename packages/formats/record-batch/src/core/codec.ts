@@ -1,3 +1,4 @@
+import { viewClassOf } from "./byte-views.ts";
 import { COMPRESSION_MASK, type Compression, compressionNumber } from "./compression.ts";
 import { crc32c } from "./crc32c.ts";
 import {
@@ -82,7 +83,7 @@ export interface BatchReadOptions {
 
 /**
  * Opens the batch at a position of `bytes` and decompresses it when needed. Does not verify the
- * checksum.
+ * checksum. Keys, values and headers have the class of `bytes`, whether or not they were compressed.
  */
 export function openBatchWith(bytes: Uint8Array, options: BatchReadOptions): OpenedBatch {
   const position = options.position ?? 0;
@@ -105,10 +106,8 @@ export function openBatchWith(bytes: Uint8Array, options: BatchReadOptions): Ope
   }
   const records = decoder.decompress(bytes.subarray(start, end), options.maxDecompressedBytes);
   if (!records.ok) return records;
-  const section = recordSection(bytes, position, {
-    bytes: records.bytes,
-    start: 0,
-    end: records.bytes.length,
-  });
+  const { buffer, byteOffset, length } = records.bytes;
+  const unpacked = new (viewClassOf(bytes))(buffer, byteOffset, length);
+  const section = recordSection(bytes, position, { bytes: unpacked, start: 0, end: length });
   return { ok: true, cursor: new RecordCursor(section) };
 }
