@@ -104,6 +104,34 @@ describe("awaited sends", () => {
   });
 });
 
+describe("an occasional send beside the load of another producer", () => {
+  it.each([{}, { acks: "none" }])("neither waits nor is waited for, with %j", async (options) => {
+    const rig = createRig([10, 10, 10, 10, 10, 10]);
+    const other = new Producer(rig.cluster, options);
+    for (const partition of ALL.slice(1)) rig.call(partition);
+    void rig.send(0, { by: other });
+    await rig.time.advanceAsync(100);
+    const calledMs: number[] = [];
+    for (let count = 0; count < 10; count++) {
+      await rig.time.advanceAsync(43);
+      calledMs.push(rig.time.monotonicMs());
+      void rig.send(0, { by: other });
+    }
+    await rig.time.advanceAsync(20);
+    expect(rig.sentMs[0].slice(1)).toEqual(calledMs);
+    expect(new Set(gapsOf(rig.sentMs[1]))).toEqual(new Set([10]));
+  });
+
+  it("joins the rounds once it is no longer occasional", async () => {
+    const rig = createRig([10, 10, 10, 10, 10, 10]);
+    for (const partition of ALL.slice(1)) rig.call(partition);
+    await rig.time.advanceAsync(105);
+    rig.call(0, new Producer(rig.cluster, { maxInFlight: 2 }));
+    await rig.time.advanceAsync(200);
+    expect(rig.sentMs[0].slice(-10)).toEqual(rig.sentMs[1].slice(-10));
+  });
+});
+
 describe("a slow partition", () => {
   it("that stalls delays the others by at most one round", async () => {
     const delaysMs = [4, 4, 4, 4, 4, 4];

@@ -10,6 +10,11 @@ const BATCH_COUNT_MIN = 3;
 const BUSY_SHARE_MIN = 2 / 3;
 /** A round ends after this time, even if none of its batches has an answer. */
 const ROUND_MS_MAX = 20;
+/**
+ * A queue that has sent nothing in this many rounds is not part of the load. A busy queue often
+ * misses one round by chance, and seldom three.
+ */
+const QUIET_ROUNDS = 3;
 
 /** What rounds need to know of a partition's queue. */
 export interface RoundQueue {
@@ -32,11 +37,16 @@ interface Round {
  * A round starts when most queues have a batch in flight. Further batches are held until those are
  * answered. They then leave together, which usually starts the next round. No queue waits for a
  * slow one: a round ends without its late answers, and later rounds do not count on that queue.
+ * A quiet queue stays out of the round: it is neither held nor waited for.
  */
 export class SendRounds<Queue extends RoundQueue> {
   readonly #unanswered = new Set<Queue>();
   readonly #held = new Set<Queue>();
   readonly #queuesInUse = new UseCount<Queue>();
+  /** For each queue, the number of the round in which it last sent, or else of the one after. */
+  readonly #lastRounds = new WeakMap<Queue, number>();
+  /** The number of the present round, or else of the next one. */
+  #roundNumber = 0;
   /** Undefined while batches may leave at once. */
   #round: Round | undefined;
 
@@ -47,14 +57,16 @@ export class SendRounds<Queue extends RoundQueue> {
 
   /** Whether the queue must keep its batch until `endIfDue` returns it. */
   hold(queue: Queue): boolean {
-    const mustWait = this.#round !== undefined && this.#round.expectedMs <= lateMs(queue.answerMs);
+    if (this.#round === undefined || this.#isQuiet(queue)) return false;
+    const mustWait = this.#round.expectedMs <= lateMs(queue.answerMs);
     if (mustWait) this.#held.add(queue);
     return mustWait;
   }
 
   onSent(queue: Queue): void {
     this.#held.delete(queue);
-    this.#unanswered.add(queue);
+    if (this.#round === undefined || !this.#isQuiet(queue)) this.#unanswered.add(queue);
+    this.#lastRounds.set(queue, this.#roundNumber);
     this.#queuesInUse.add(queue);
   }
 
@@ -91,9 +103,15 @@ export class SendRounds<Queue extends RoundQueue> {
     if (this.#round === undefined || nowMs < this.#round.endMs) return [];
     const held = [...this.#held];
     this.#round = undefined;
+    this.#roundNumber++;
     this.#held.clear();
     this.#unanswered.clear();
     return held;
+  }
+
+  #isQuiet(queue: Queue): boolean {
+    const lastRound = this.#lastRounds.get(queue) ?? Number.NEGATIVE_INFINITY;
+    return this.#roundNumber - lastRound >= QUIET_ROUNDS;
   }
 }
 
