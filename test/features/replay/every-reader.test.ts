@@ -1,5 +1,6 @@
-// What every kind of reader must survive: a handler that transfers its value, and a backlog that is
-// well compressed. The broker is a process of its own, so that this one's memory is the client's.
+// What every kind of reader must do: give Buffers, survive a handler that transfers its value, and
+// read a well compressed backlog within its memory and without neglecting a quiet partition. The
+// broker is a process of its own, so that this one's memory is the client's.
 import { setTimeout as delay } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -102,9 +103,9 @@ const READERS = [
     commits: true,
     read: (t, handle) => {
       const handler = async (record) => {
-        const { partition, position, value } = record;
+        const { partition, position, key, value, headers } = record;
         await delay(1);
-        await handle({ partition, position, value });
+        await handle({ partition, position, key, value, headers });
       };
       return run(t, handler, { concurrency: 4, orderBy: "none" });
     },
@@ -179,6 +180,33 @@ async function readUntil(reading: Promise<unknown>, isDone: () => boolean) {
   const done = eventually("the reader has had its records", isDone, { waitMs: 25_000, pollMs: 10 });
   await Promise.race([done, reading.then(() => done)]);
 }
+
+describe("keys, values and headers", () => {
+  const COMPRESSIONS = ["none", "gzip", "lz4", "zstd"];
+  const BATCH_SIZE = 10;
+
+  beforeAll(async () => {
+    await using writer = connect({ brokers: cluster.addresses });
+    await writer.admin().createTopic({ name: "codecs", partitions: 1, keyIndex: true });
+    const records = Array.from({ length: BATCH_SIZE }, (_none, at) => {
+      return { key: KEY, value: "a".repeat(at * 300), headers: { currency: "EUR", empty: "" } };
+    });
+    for (const compression of COMPRESSIONS) {
+      await writer.producer({ compression }).sendBatch({ topic: "codecs", records });
+    }
+  });
+
+  it.for(READERS)("are Buffers for $name, whatever the compression", async ({ read }) => {
+    const classes: string[] = [];
+    const handle = async ({ key, value, headers, keyBytes = key }) => {
+      const fields = [keyBytes, value, ...headers.map((header) => header.value)];
+      classes.push(fields.map((field) => field.constructor.name).join());
+    };
+    const count = COMPRESSIONS.length * BATCH_SIZE;
+    await readUntil(read("codecs", handle), () => classes.length >= count);
+    expect(new Set(classes)).toEqual(new Set(["Buffer,Buffer,Buffer,Buffer"]));
+  });
+});
 
 describe("a handler that transfers its value", () => {
   const COUNT = 60;
@@ -401,5 +429,127 @@ describe("a backlog that is well compressed", () => {
     const total = 3 * (PARTITION_COUNT - 4) * BATCH.length;
     await readUntil(run("backlog", handler, { retry }), () => count === total);
     expect(count).toBe(total);
+  });
+});
+
+describe("beside a compressed backlog", () => {
+  const BUSY_COUNT = 8;
+  const BATCH_SIZE = 600;
+  const QUIET = BUSY_COUNT;
+  const recordsOf = (partition: number, count: number) =>
+    Array(count).fill({ key: KEY, partition, value: "a".repeat(1_000) });
+
+  /** Each batch takes more than half of the buffer once it is decompressed. */
+  async function fillBacklog(topic: string) {
+    const producer = log.producer({ compression: "gzip", maxBatchBytes: 1_000_000 });
+    for (let count = 0; count < 3 * BUSY_COUNT; count++) {
+      await producer.sendBatch({ topic, records: recordsOf(count % BUSY_COUNT, BATCH_SIZE) });
+    }
+  }
+
+  async function createSkewed(topic: string, quiet: { count: number; compression: string }) {
+    await log.admin().createTopic({ name: topic, partitions: BUSY_COUNT + 1 });
+    const producer = log.producer({ compression: quiet.compression });
+    await producer.sendBatch({ topic, records: recordsOf(QUIET, quiet.count) });
+    await fillBacklog(topic);
+  }
+
+  /** How many other records a reader handles before it has had `count` of the quiet partition. */
+  async function othersBefore(count: number, read: (handle) => Promise<unknown>) {
+    const partitions: number[] = [];
+    let quietCount = 0;
+    // The first handlers wait, so that the reader has the records of all partitions to choose from.
+    let fetching: Promise<void> | undefined;
+    const handle = async ({ partition }) => {
+      await (fetching ??= delay(500));
+      if (quietCount === count) return;
+      partitions.push(partition);
+      if (partition === QUIET) quietCount++;
+    };
+    await readUntil(read(handle), () => quietCount === count);
+    return partitions.length - count;
+  }
+
+  beforeAll(async () => {
+    log = connect({ brokers: cluster.addresses });
+    await createSkewed("skewed", { count: 3, compression: "gzip" });
+    await createSkewed("burst", { count: 500, compression: "none" });
+    await log.close();
+  });
+
+  it.for(READERS.filter(({ isByKey }) => !isByKey))(
+    "a quiet partition waits for one stored batch at most in $name",
+    async ({ read }) => {
+      const count = await othersBefore(3, (handle) => read("skewed", handle));
+      expect(count).toBeLessThan(2 * BATCH_SIZE);
+    },
+  );
+
+  it.for([
+    { orderBy: "partition", concurrency: 1 },
+    { orderBy: "key", concurrency: 2 },
+    { orderBy: "none", concurrency: 2 },
+  ])("a new record gets the next turn in a run with %j", async (options) => {
+    const topic = `${group}-live`;
+    await log.admin().createTopic({ name: topic, partitions: BUSY_COUNT + 1 });
+    await fillBacklog(topic);
+    let [count, countAtQuiet] = [0, -1];
+    const handler = async ({ partition }) => {
+      if (partition === QUIET) countAtQuiet = count;
+      count++;
+      await delay(5);
+    };
+    const running = run(topic, handler, options);
+    await readUntil(running, () => count > 20);
+    await log.producer({ compression: "gzip" }).sendBatch({ topic, records: recordsOf(QUIET, 1) });
+    const countAtSend = count;
+    await readUntil(running, () => countAtQuiet >= 0);
+    expect(countAtQuiet - countAtSend).toBeLessThan(BATCH_SIZE / 2);
+  });
+
+  it.for([
+    {
+      name: "small batches",
+      read: (h) => eachOfBatches(consumer("burst").batches({ max: 10 }), h),
+    },
+    { name: "run", read: (handle) => run("burst", handle) },
+  ])("a partition without compression keeps pace in $name", async ({ read }) => {
+    expect(await othersBefore(200, read)).toBeLessThan(2 * BATCH_SIZE);
+  });
+
+  it("every partition gets its turn in small batches", async () => {
+    const partitions: number[] = [];
+    const count = (BUSY_COUNT + 2) * BATCH_SIZE;
+    const handle = async ({ partition }) => {
+      if (partitions.push(partition) === 1) await delay(500);
+    };
+    const reading = eachOfBatches(replay("skewed").batches({ max: 7 }), handle);
+    await readUntil(reading, () => partitions.length >= count);
+    expect(new Set(partitions.slice(0, count)).size).toBe(BUSY_COUNT + 1);
+  });
+
+  it("a stuck partition and an uncompressed backlog do not keep large batches out", async () => {
+    const topic = "mixed";
+    await log.admin().createTopic({ name: topic, partitions: 2 });
+    const compressing = log.producer({ compression: "gzip", maxBatchBytes: 1_000_000 });
+    await compressing.sendBatch({ topic, records: recordsOf(0, BATCH_SIZE) });
+    await log.admin().createTopic({ name: "plain", partitions: 3 });
+    const records = Array.from({ length: 30_000 }, (_none, at) => ({
+      partition: at % 3,
+      value: 1,
+    }));
+    await log.producer().sendBatch({ topic: "plain", records });
+    const seen = new Set<string>();
+    const handler = async (record) => {
+      seen.add(`${record.topic}/${record.partition}`);
+      if (record.topic === "plain") await delay(5);
+      else if (record.partition === 0) throw new Error("this partition is stuck");
+    };
+    const retry = { attempts: 2, backoffMs: 60_000, maxBackoffMs: 60_000 };
+    const running = consumer(topic, { topics: [topic, "plain"] }).run({ handler, retry });
+    await readUntil(running, () => seen.size === 4);
+    await compressing.sendBatch({ topic, records: recordsOf(1, BATCH_SIZE) });
+    await readUntil(running, () => seen.has("mixed/1"));
+    expect(seen.size).toBe(5);
   });
 });

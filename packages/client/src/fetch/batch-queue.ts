@@ -5,6 +5,7 @@ import { ByteCopier } from "../core/byte-copier.ts";
 import type { ConsumerSerdes, RecordOrigin } from "../core/consumed-record.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { ANY_SIZE, type BatchSize } from "./core/batch-size.ts";
+import { type UnpackBudget, unpackBudget } from "./core/unpack-budget.ts";
 import { type Feed, lacksRoom } from "./feed.ts";
 import { FeedBatch } from "./feed-batch.ts";
 import { Fetcher } from "./fetcher.ts";
@@ -43,6 +44,8 @@ export class BatchQueue<Key, Value> {
   readonly fetcher: Fetcher;
   /** Lets a reader leave a feed's records in its inbox. It must call `wake` when it wants them. */
   isWanted: ((feed: Feed) => boolean) | undefined;
+  /** The same for compressed batches, for a reader that holds many batches at a time. */
+  mayUnpack: ((feed: Feed) => boolean) | undefined;
   readonly #options: BatchQueueOptions<Key, Value>;
   readonly #timeOrder: TimeOrder | undefined;
   readonly #recovery: TransferRecovery;
@@ -51,6 +54,10 @@ export class BatchQueue<Key, Value> {
   readonly #ready = new Set<Feed>();
   readonly #stopped = new Map<Feed, CodedError>();
   #round: Round<Key, Value> | undefined;
+  /** Whether the last round was a long one, so that a partition with few records may go next. */
+  #prefersShortRound = false;
+  /** The result of `#isCrowded` for the present `take`. */
+  #wasCrowded: boolean | undefined;
   #wake: Deferred<void> | undefined;
   #failure: CodedError | undefined;
   /** Fires when records have waited long enough for their batch to fill. */
@@ -86,8 +93,8 @@ export class BatchQueue<Key, Value> {
     });
   }
 
-  get bufferBytes(): number {
-    return this.#options.bufferBytes;
+  get unpackBudget(): UnpackBudget {
+    return unpackBudget(this.#options.bufferBytes, this.fetcher.feedCount);
   }
 
   /** Whether everything that was fetched has been taken. */
@@ -128,12 +135,15 @@ export class BatchQueue<Key, Value> {
   take(size: BatchSize, sizeOf?: (feed: Feed) => BatchSize): FeedBatch<Key, Value> | undefined {
     this.#check();
     if (this.#zstd === "loading") return undefined;
+    this.#wasCrowded = undefined;
     try {
       if (this.#timeOrder !== undefined) return this.#takeEarliest(this.#timeOrder, size);
       for (let round; (round = this.#roundFor(size)) !== undefined; ) {
         const { feed, origin } = round;
-        const limited = this.#withinMemory(feed, sizeOf?.(feed) ?? size);
-        const runs = feed.inbox.take(limited, this.#options.endOf(feed));
+        const runs = feed.inbox.take(sizeOf?.(feed) ?? size, {
+          to: this.#options.endOf(feed),
+          mayUnpack: () => this.#mayUnpack(feed, size),
+        });
         if (runs !== undefined) {
           const batch = new FeedBatch(feed, origin, runs, this.#recovery);
           round.recordCount += batch.count;
@@ -172,7 +182,7 @@ export class BatchQueue<Key, Value> {
     for (;;) {
       const feed = order.next();
       if (feed === undefined) return undefined;
-      const runs = feed.inbox.take(size, endOf(feed), () => order.next() === feed);
+      const runs = feed.inbox.take(size, { to: endOf(feed), isNext: () => order.next() === feed });
       if (runs === undefined) this.#refetchIfDetached(feed);
       else return new FeedBatch(feed, this.#originOf(feed), runs, this.#recovery);
     }
@@ -194,12 +204,14 @@ export class BatchQueue<Key, Value> {
     if (round !== undefined && this.#goesOn(round, size)) return round;
     this.#endRound();
     this.#fillTimer?.cancel();
+    const shortFeed = this.#prefersShortRound ? this.#feedWithFewRecords(size) : undefined;
+    if (shortFeed !== undefined) return this.#beginRound(shortFeed);
     let waitMs = Number.POSITIVE_INFINITY;
     for (const feed of this.#ready) {
       if (feed.inbox.isEmpty) this.#ready.delete(feed);
-      else if (this.isWanted?.(feed) === false) continue;
+      else if (!this.#mayRead(feed, size)) continue;
       else if ((waitMs = Math.min(waitMs, this.#waitMsOf(feed, size))) <= 0) {
-        return (this.#round = { feed, origin: this.#originOf(feed), recordCount: 0 });
+        return this.#beginRound(feed);
       }
     }
     const { timers } = this.#options.cluster.environment;
@@ -208,34 +220,53 @@ export class BatchQueue<Key, Value> {
     return undefined;
   }
 
+  /** A quiet partition would otherwise wait for a whole stored batch of each one with a backlog. */
+  #feedWithFewRecords(size: BatchSize): Feed | undefined {
+    for (const feed of this.#ready) {
+      if (feed.inbox.recordCount >= ANY_SIZE.max || !this.#mayRead(feed, size)) continue;
+      if (this.#waitMsOf(feed, size) <= 0) return feed;
+    }
+    return undefined;
+  }
+
+  #beginRound(feed: Feed): Round<Key, Value> {
+    return (this.#round = { feed, origin: this.#originOf(feed), recordCount: 0 });
+  }
+
   #goesOn({ feed, recordCount }: Round<Key, Value>, size: BatchSize): boolean {
+    return !size.isExact && recordCount < ANY_SIZE.max && this.#mayRead(feed, size);
+  }
+
+  #mayRead(feed: Feed, size: BatchSize): boolean {
     if (feed.inbox.isEmpty || this.isWanted?.(feed) === false) return false;
-    return size.isExact ? this.#mustFinishSplitBatch(feed) : recordCount < ANY_SIZE.max;
+    return !feed.inbox.mustUnpack || this.#mayUnpack(feed, size);
+  }
+
+  #mayUnpack(feed: Feed, size: BatchSize): boolean {
+    if (this.mayUnpack !== undefined) return this.mayUnpack(feed);
+    if (!size.isExact || size.isWhole || !this.#isCrowded) return true;
+    return feed.inbox.unpacksWithin(this.unpackBudget.smallBytes);
   }
 
   /**
-   * A compressed batch that was split waits in its inbox decompressed. Once those of the other
-   * partitions fill the buffer, a partition must read its own to the end, and open no further one.
+   * A compressed batch that was split waits in its inbox decompressed. While such batches fill the
+   * common part of the budget, no partition opens a large one. The result holds for a whole `take`,
+   * so that a partition which finishes its batch leaves the room to one that has been waiting.
    */
-  #mustFinishSplitBatch(feed: Feed): boolean {
-    if ((feed.inbox.rest?.unpackedBytes ?? 0) === 0) return false;
-    let othersBytes = 0;
-    for (const other of this.#ready) {
-      if (other !== feed) othersBytes += other.inbox.rest?.unpackedBytes ?? 0;
+  get #isCrowded(): boolean {
+    if (this.#wasCrowded !== undefined) return this.#wasCrowded;
+    let heldBytes = 0;
+    for (const feed of this.#ready) {
+      if (this.isWanted?.(feed) !== false) heldBytes += feed.inbox.unpackedBytes;
     }
-    return othersBytes >= this.#options.bufferBytes;
-  }
-
-  #withinMemory(feed: Feed, size: BatchSize): BatchSize {
-    const restCount = feed.inbox.rest?.count ?? size.max;
-    const isLast = restCount < size.max && this.#mustFinishSplitBatch(feed);
-    return isLast ? { ...size, max: restCount } : size;
+    return (this.#wasCrowded = heldBytes >= this.unpackBudget.commonBytes);
   }
 
   #endRound(): void {
-    const feed = this.#round?.feed;
+    if (this.#round === undefined) return;
+    const { feed, recordCount } = this.#round;
     this.#round = undefined;
-    if (feed === undefined) return;
+    this.#prefersShortRound = recordCount >= ANY_SIZE.max;
     this.#ready.delete(feed);
     if (!feed.inbox.isEmpty) this.#ready.add(feed);
   }
@@ -245,6 +276,8 @@ export class BatchQueue<Key, Value> {
     const { recordCount, oldestMs } = feed.inbox;
     if (maxWaitMs === 0 || recordCount === 0 || recordCount >= max) return 0;
     if (feed.state === "removed" || feed.state === "stopped" || lacksRoom(feed)) return 0;
+    // Other partitions may be waiting for the memory of its split batch.
+    if (feed.inbox.unpackedBytes > 0 && this.#isCrowded) return 0;
     return oldestMs + maxWaitMs - this.#options.cluster.environment.clock.monotonicMs();
   }
 

@@ -23,7 +23,7 @@ test("holes that follow each other take one place in the inbox, and pass no batc
   push([], 4);
   push([4], 7);
   push([], 9);
-  const taken = Array.from({ length: 4 }, () => feed.inbox.take(AS_STORED, Infinity));
+  const taken = Array.from({ length: 4 }, () => feed.inbox.take(AS_STORED, { to: Infinity }));
   expect(taken.map((run) => run && [run.from, run.end, run.count])).toEqual([
     [0, 4, 0],
     [4, 5, 1],

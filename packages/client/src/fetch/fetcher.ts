@@ -92,6 +92,10 @@ export class Fetcher {
     });
   }
 
+  get feedCount(): number {
+    return this.#feeds.size;
+  }
+
   /** Begins to read a partition at an offset. */
   add(topic: string, partition: number, offset: number): Feed {
     const feed = newFeed(topic, partition, offset, this.#cluster.telemetry);

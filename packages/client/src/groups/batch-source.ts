@@ -1,8 +1,9 @@
 import { CodedError } from "@stratalog/base";
 import type { PartitionPosition } from "./core/positions.ts";
-import type { TopicPartition } from "../core/topic-partition.ts";
 import type { BatchQueue } from "../fetch/batch-queue.ts";
 import { ANY_SIZE, AS_STORED, type BatchSize } from "../fetch/core/batch-size.ts";
+import type { UnpackBudget } from "../fetch/core/unpack-budget.ts";
+import type { Feed } from "../fetch/feed.ts";
 import type { FeedBatch } from "../fetch/feed-batch.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
 import { EventLoopYielder } from "./event-loop-yielder.ts";
@@ -44,14 +45,14 @@ export class BatchSource<Key, Value> {
     this.yielder = new EventLoopYielder(options.environment, () => options.owner.caughtUp());
   }
 
-  /** The memory that the reader may fill. */
-  get bufferBytes(): number {
-    return this.#queue.bufferBytes;
+  /** The memory that the reader may fill with decompressed records. */
+  get unpackBudget(): UnpackBudget {
+    return this.#queue.unpackBudget;
   }
 
-  /** Leaves the batches of unwanted partitions unopened. Call `wake` when one is wanted again. */
-  takeOnly(isWanted: ((partition: TopicPartition) => boolean) | undefined): void {
-    this.#queue.isWanted = isWanted;
+  /** Leaves compressed batches unopened unless `mayUnpack` agrees. Call `wake` when it would. */
+  unpackOnly(mayUnpack: ((feed: Feed) => boolean) | undefined): void {
+    this.#queue.mayUnpack = mayUnpack;
   }
 
   wake(): void {

@@ -89,9 +89,11 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       isSequential && options.deadLetters === undefined && options.results === undefined;
     this.#scheduler = new WorkScheduler(options.settings.concurrency);
     this.#limit = new UnpackLimit({
-      limitBytes: options.source.bufferBytes,
+      budget: () => options.source.unpackBudget,
+      partitionOf: (name) => this.#partitionRuns.get(name),
       hasIdleHandler: () => this.#scheduler.isStarved,
-      needsRecords: (name) => this.#partitionRuns.get(name)?.needsRecords ?? true,
+      wouldHaveIdleHandler: (heldBytes) =>
+        this.#scheduler.isStarvedWithOnly(({ item }) => item.partitionRun.heldBytes > heldBytes),
     });
     this.#failures = new FailureLog(recordWording(), options.cluster.environment);
     this.#calls = new HandlerCalls({
@@ -120,7 +122,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     this.#watchStuck();
     const onAbort = (): void => this.#stop.abort();
     signal?.addEventListener("abort", onAbort, { once: true });
-    source.takeOnly((partition) => this.#limit.admits(partition));
+    source.unpackOnly((feed) => this.#limit.admits(feed));
     try {
       if (signal?.aborted === true) onAbort();
       for (;;) {
@@ -133,7 +135,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       if (!this.#isStopped) this.fail(error);
     } finally {
       signal?.removeEventListener("abort", onAbort);
-      source.takeOnly(undefined);
+      source.unpackOnly(undefined);
     }
     await this.finish();
     if (this.#failure !== undefined) throw this.#failure;

@@ -14,9 +14,10 @@ function partitionRunOf(batchCount: number, order: WorkOrder = "key") {
   const position = new PartitionPosition({ topic: "t", partition: 0 }, 0, -1);
   const owned = new AbortController().signal;
   const limit = new UnpackLimit({
-    limitBytes: 1,
+    budget: () => ({ commonBytes: 1, smallBytes: 1 }),
+    partitionOf: () => undefined,
     hasIdleHandler: () => true,
-    needsRecords: () => true,
+    wouldHaveIdleHandler: () => true,
   });
   const partitionRun = new PartitionRun<string, string>({
     position,

@@ -78,6 +78,8 @@ export class PartitionRun<Key, Value> {
   isStuck = false;
   /** `window.doneTo` at the last check for stuck partitions. */
   doneToAtLastCheck = -1;
+  /** The decompressed bytes of its batches that are not released yet. */
+  heldBytes = 0;
 
   constructor(options: {
     readonly position: PartitionPosition;
@@ -147,7 +149,8 @@ export class PartitionRun<Key, Value> {
 
   /** Adds a fetched batch. */
   addBatch(batch: FeedBatch<Key, Value>): void {
-    this.#limit.heldBytes += batch.unpackedBytes;
+    this.heldBytes += batch.unpackedBytes;
+    this.#limit.hold(batch.unpackedBytes);
     this.#waiting.push({ batch, unfinishedCount: 0, isExhausted: false });
   }
 
@@ -234,7 +237,8 @@ export class PartitionRun<Key, Value> {
   /** Releases a batch once all of its records are done or dropped. */
   #releaseIfDone(held: HeldBatch<Key, Value>): void {
     if (!held.isExhausted || held.unfinishedCount > 0) return;
-    this.#limit.heldBytes -= held.batch.unpackedBytes;
+    this.heldBytes -= held.batch.unpackedBytes;
+    this.#limit.release(held.batch.unpackedBytes);
     held.batch.release();
   }
 }

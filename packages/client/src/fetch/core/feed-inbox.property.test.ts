@@ -106,7 +106,11 @@ test("every size gives each record of a range once, and frees all bytes", async 
         const left = wanted.flat();
         const { inbox, counts } = inboxOf(arrays, from, end);
         let position = from;
-        for (let round = 0, first; (first = inbox.take(sizes[round % sizes.length], to)); round++) {
+        for (
+          let round = 0, first;
+          (first = inbox.take(sizes[round % sizes.length], { to }));
+          round++
+        ) {
           const { max, isExact, isWhole } = sizes[round % sizes.length];
           const offsets = offsetsOf(first);
           let count = 0;
@@ -143,10 +147,10 @@ test("clearing frees the bytes that no reader has", async () => {
     fc.asyncProperty(storedBatches, size, async (plans, size) => {
       const { arrays, end } = await logOf(plans);
       const { inbox, counts } = inboxOf(arrays, 0, end);
-      const taken = inbox.take(size, Infinity);
+      const taken = inbox.take(size, { to: Infinity });
       inbox.clear();
       releaseRuns(taken);
-      expect([counts.heldBytes, inbox.take(size, Infinity)]).toEqual([0, undefined]);
+      expect([counts.heldBytes, inbox.take(size, { to: Infinity })]).toEqual([0, undefined]);
     }),
   );
 });
@@ -160,10 +164,12 @@ test("the records before a damaged batch are delivered, and nothing after it", a
       bytes[(3 * bytes.length) / 5 + at] ^= 1;
       const { inbox } = inboxOf([bytes], 0, end);
       const read: number[] = [];
-      while (read.length < 3) read.push(...offsetsOf(inbox.take(size, Infinity)));
+      while (read.length < 3) read.push(...offsetsOf(inbox.take(size, { to: Infinity })));
       expect(read).toEqual([0, 1, 2]);
       for (const _try of [1, 2]) {
-        expect(() => inbox.take(size, Infinity)).toThrow("t/0 after offset 3 cannot be read");
+        expect(() => inbox.take(size, { to: Infinity })).toThrow(
+          "t/0 after offset 3 cannot be read",
+        );
       }
     }),
   );

@@ -2,6 +2,7 @@ import { CodedError } from "@stratalog/base";
 import {
   baseOffsetOf,
   baseTimestampOf,
+  compressionTypeOf,
   isControl,
   isLogAppendTime,
   isSparse,
@@ -44,6 +45,16 @@ export interface BatchCounter {
   fetched(at: TopicPartition, sizeBytes: number, records: BatchExtent, batchCount: number): void;
 }
 
+/** Where a `take` stops, apart from its size. */
+export interface TakeLimits {
+  /** The offset before which the records end. */
+  readonly to: number;
+  /** Each stored batch after the first is taken only if this function agrees. */
+  readonly isNext?: () => boolean;
+  /** A compressed batch is opened only if this function agrees. */
+  readonly mayUnpack?: () => boolean;
+}
+
 /**
  * The fetched records of one partition that its reader has not taken yet. They stay in the arrays
  * in which they arrived, so a stored batch costs no object until it is read by itself.
@@ -59,6 +70,10 @@ export class FeedInbox {
   /** What is left of a stored batch that was split, or a hole after the last records taken. */
   #rest: RecordRun | undefined;
   #restArrivedMs = 0;
+  /** What `unpacksWithin` has found, so that it decompresses the next stored batch only once. */
+  #trial: ReturnType<typeof openBatch> | undefined;
+  /** The decompressed size of the last batch that was opened, if more batches were waiting then. */
+  #backlogBatchBytes = 0;
 
   constructor(partition: TopicPartition, counter: BatchCounter) {
     this.#partition = partition;
@@ -105,9 +120,9 @@ export class FeedInbox {
     return this.#first === undefined ? -1 : baseOffsetOf(this.#first.batches.bytes, this.#position);
   }
 
-  /** What is left of the last stored batch that was opened, if that batch was split. */
-  get rest(): Pick<RecordRun, "count" | "unpackedBytes"> | undefined {
-    return this.#rest;
+  /** The memory of a compressed batch that was split, and whose rest is still here. */
+  get unpackedBytes(): number {
+    return this.#rest?.unpackedBytes ?? 0;
   }
 
   /** The next offset, if a transfer has taken the bytes of its record. `take` stops there. */
@@ -118,6 +133,26 @@ export class FeedInbox {
     const first = this.#first;
     const hasUnopened = first !== undefined && this.#position < first.batches.sizeBytes;
     return hasUnopened && first.batches.isDetached ? first.from : undefined;
+  }
+
+  /** Whether the next records are in a compressed batch that is still unopened. */
+  get mustUnpack(): boolean {
+    const batches = this.#first?.batches;
+    if (this.#rest !== undefined || batches === undefined || batches.isDetached) return false;
+    if (this.#position === batches.intactBytes) return false;
+    return compressionTypeOf(batches.bytes, this.#position) !== "none";
+  }
+
+  /**
+   * Whether that batch decompresses to at most this size, which most formats tell only by trying.
+   * Behind a larger batch the answer is no, so that a backlog is not decompressed twice.
+   */
+  unpacksWithin(maxDecompressedBytes: number): boolean {
+    if (this.#first === undefined || this.#backlogBatchBytes > maxDecompressedBytes) return false;
+    const options = { position: this.#position, maxDecompressedBytes };
+    this.#trial ??= openBatch(this.#first.batches.bytes, options);
+    // Any other failure is for `take` to report.
+    return this.#trial.ok || this.#trial.code !== "MESSAGE_TOO_LARGE";
   }
 
   add(arrival: FetchedBatches): void {
@@ -144,20 +179,19 @@ export class FeedInbox {
   }
 
   /**
-   * Takes the next records before the offset `to`, as a list of runs, or else a hole. Throws at a
-   * stored batch that cannot be opened, which stays in the inbox. With `isNext`, each stored batch
-   * after the first is taken only if that function agrees.
+   * Takes the next records as a list of runs, or else a hole. Throws at a stored batch that cannot
+   * be opened, which stays in the inbox.
    */
-  take(size: BatchSize, to: number, isNext?: () => boolean): RecordRun | undefined {
+  take(size: BatchSize, limits: TakeLimits): RecordRun | undefined {
     const wasSplit = this.#rest !== undefined;
-    const first = this.#nextRun(size.max, to, isNext);
+    const first = this.#nextRun(size.max, limits);
     if (first === undefined || first.count === 0 || !size.isExact) return first;
     const head = size.isWhole ? first : this.#cut(first, size.max);
     let hole: RecordRun | undefined;
     let room = size.max - head.count;
     let { sizeBytes } = head;
     for (let last = head; room > 0; ) {
-      const run = isNext?.() === false ? undefined : this.#tryNextRun(room, to, isNext);
+      const run = limits.isNext?.() === false ? undefined : this.#tryNextRun(room, limits);
       if (run === undefined) break;
       hole = run.count === 0 ? run : undefined;
       if (hole !== undefined) continue;
@@ -178,20 +212,21 @@ export class FeedInbox {
     return head;
   }
 
-  #tryNextRun(max: number, to: number, isNext?: () => boolean): RecordRun | undefined {
+  #tryNextRun(max: number, limits: TakeLimits): RecordRun | undefined {
     try {
-      return this.#nextRun(max, to, isNext);
+      return this.#nextRun(max, limits);
     } catch {
       // The records before that batch are delivered first. The next `take` throws again.
       return undefined;
     }
   }
 
-  #nextRun(max: number, to: number, isNext?: () => boolean): RecordRun | undefined {
+  #nextRun(max: number, { to, isNext, mayUnpack }: TakeLimits): RecordRun | undefined {
     if (this.detachedFrom !== undefined) return undefined;
     let run = this.#rest;
     this.#rest = undefined;
     for (let arrival; run === undefined && (arrival = this.#first) !== undefined; ) {
+      if (mayUnpack !== undefined && this.mustUnpack && !mayUnpack()) break;
       const { sizeBytes } = arrival.batches;
       this.#restArrivedMs = arrival.arrivedMs;
       if (this.#position === sizeBytes) run = holeAtEndOf(arrival, to);
@@ -233,12 +268,15 @@ export class FeedInbox {
     }
     const sizeBytes = position - start;
     this.#position = position;
+    this.#trial = undefined;
     this.#unopenedCount -= storedCount;
     if (extent.count === 0) {
       share.release(sizeBytes);
       return undefined;
     }
     arrival.from = extent.end;
+    const unpackedBytes = cursor === undefined || cursor.bytes === bytes ? 0 : cursor.bytes.length;
+    this.#backlogBatchBytes = unpackedBytes;
     this.#counter.fetched(this.#partition, sizeBytes, extent, batchCount);
     return {
       cursor,
@@ -248,13 +286,13 @@ export class FeedInbox {
       count: extent.count,
       share,
       sizeBytes,
-      unpackedBytes: cursor === undefined || cursor.bytes === bytes ? 0 : cursor.bytes.length,
+      unpackedBytes,
       next: undefined,
     };
   }
 
   #openAlone({ batches, from }: FetchedBatches, position: number): RecordCursor {
-    const opened = openBatch(batches.bytes, { position });
+    const opened = this.#trial?.ok ? this.#trial : openBatch(batches.bytes, { position });
     if (!opened.ok) throw this.#unreadable(from, opened);
     return opened.cursor;
   }
@@ -262,8 +300,12 @@ export class FeedInbox {
   #shift(): void {
     const first = this.#first;
     this.#position = 0;
+    this.#trial = undefined;
     this.#first = first?.next;
-    if (this.#first === undefined) this.#last = undefined;
+    if (this.#first === undefined) {
+      this.#last = undefined;
+      this.#backlogBatchBytes = 0;
+    }
     // An arrival that has reached V8's old generation would keep all later ones alive.
     if (first !== undefined) first.next = undefined;
   }

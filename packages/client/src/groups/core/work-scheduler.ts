@@ -3,14 +3,15 @@ import type { Work, WorkWindow } from "./work-window.ts";
 
 /**
  * A "work" is one record to handle, and a "window" holds the works of one partition. This class
- * decides which works of all partitions start now: the ready ones, oldest first, at most
- * `concurrency` at a time. Every record passes through here, so the works themselves hold the
- * queue's links, and nothing is allocated or hashed.
+ * decides which works of all partitions start now, at most `concurrency` at a time. The windows
+ * take turns, so that none waits for another's backlog, and each starts its oldest ready work.
+ * Every record passes through here, so works and windows hold the links, and nothing is allocated
+ * or hashed.
  */
 export class WorkScheduler<Item> {
   readonly #concurrency: number;
-  #firstReady: Work<Item> | undefined;
-  #lastReady: Work<Item> | undefined;
+  #firstInLine: WorkWindow<Item> | undefined;
+  #lastInLine: WorkWindow<Item> | undefined;
   readonly #running: Work<Item>[] = [];
 
   constructor(concurrency: number) {
@@ -24,15 +25,25 @@ export class WorkScheduler<Item> {
 
   /** Whether another work could start, but none is ready. */
   get isStarved(): boolean {
-    return this.#running.length < this.#concurrency && this.#firstReady === undefined;
+    return this.#running.length < this.#concurrency && this.#firstInLine === undefined;
+  }
+
+  /** Whether that would be so if there were only the works that `counts` selects. */
+  isStarvedWithOnly(counts: (work: Work<Item>) => boolean): boolean {
+    for (let window = this.#firstInLine; window !== undefined; window = window.nextInLine) {
+      if (window.firstReady !== undefined && counts(window.firstReady)) return false;
+    }
+    return this.#running.filter(counts).length < this.#concurrency;
   }
 
   /** Queues a work if it is ready. */
   offer(work: Work<Item> | undefined): void {
     if (work?.state !== "ready") return;
-    if (this.#lastReady === undefined) this.#firstReady = work;
-    else this.#lastReady.nextReady = work;
-    this.#lastReady = work;
+    const { window } = work;
+    if (window.lastReady === undefined) window.firstReady = work;
+    else window.lastReady.nextReady = work;
+    window.lastReady = work;
+    this.#lineUp(window);
   }
 
   /** Starts the next work; undefined when none may be started now. */
@@ -80,7 +91,7 @@ export class WorkScheduler<Item> {
 
   unpause(window: WorkWindow<Item>): void {
     window.isPaused = false;
-    for (const work of window.held.splice(0)) this.offer(work);
+    this.#lineUp(window);
   }
 
   #freeSlot(work: Work<Item>): void {
@@ -91,17 +102,29 @@ export class WorkScheduler<Item> {
     this.#running[last.slot] = last;
   }
 
-  /** The next ready work. Skips dropped works, and holds those of a paused window for `unpause`. */
+  #lineUp(window: WorkWindow<Item>): void {
+    if (window.isInLine || window.isPaused || window.firstReady === undefined) return;
+    window.isInLine = true;
+    if (this.#lastInLine === undefined) this.#firstInLine = window;
+    else this.#lastInLine.nextInLine = window;
+    this.#lastInLine = window;
+  }
+
+  /** The next ready work. Skips dropped works, and a paused window leaves the line until `unpause`. */
   #takeReady(): Work<Item> | undefined {
-    for (;;) {
-      const work = this.#firstReady;
-      if (work === undefined) return undefined;
-      this.#firstReady = work.nextReady;
+    for (let window; (window = this.#firstInLine) !== undefined; ) {
+      this.#firstInLine = window.nextInLine;
+      if (window === this.#lastInLine) this.#lastInLine = undefined;
+      window.nextInLine = undefined;
+      window.isInLine = false;
+      const work = window.firstReady;
+      if (work === undefined || window.isPaused) continue;
+      window.firstReady = work.nextReady;
       work.nextReady = undefined;
-      if (work === this.#lastReady) this.#lastReady = undefined;
-      if (work.state !== "ready") continue;
-      if (!work.window.isPaused) return work;
-      work.window.held.push(work);
+      if (work === window.lastReady) window.lastReady = undefined;
+      this.#lineUp(window);
+      if (work.state === "ready") return work;
     }
+    return undefined;
   }
 }

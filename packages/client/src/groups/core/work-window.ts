@@ -14,7 +14,7 @@ export interface Work<Item> {
   /** The work that waits for this one. */
   follower: Work<Item> | undefined;
   nextInWindow: Work<Item> | undefined;
-  /** The next work in the scheduler's queue, while this one is queued. */
+  /** The next of its window's ready works, while this one is queued. */
   nextReady: Work<Item> | undefined;
   /** Its index among the scheduler's running works, while it runs. */
   slot: number;
@@ -54,8 +54,12 @@ export class WorkWindow<Item> {
   #isClosed = false;
   /** Whether the scheduler starts none of its works now. */
   isPaused = false;
-  /** Ready works that wait while it is paused. */
-  readonly held: Work<Item>[] = [];
+  /** The queue of its ready works. Only the scheduler uses this field and the next three. */
+  firstReady: Work<Item> | undefined;
+  lastReady: Work<Item> | undefined;
+  /** Whether it is in the line of windows that wait for their turn. */
+  isInLine = false;
+  nextInLine: WorkWindow<Item> | undefined;
 
   constructor(options: {
     readonly offset: number;
