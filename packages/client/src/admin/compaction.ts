@@ -1,8 +1,7 @@
 import { toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { listOffsets } from "../connection/list-offsets.ts";
-import { allPartitions } from "./all-partitions.ts";
+import { listTopicOffsets } from "./all-partitions.ts";
 import type { AdminCallOptions } from "./admin-types.ts";
 
 /** How far the leader's replica of a partition is compacted. */
@@ -35,9 +34,8 @@ export async function describeCompaction(
   topic: string,
   { partitions, signal }: DescribeCompactionOptions,
 ): Promise<readonly PartitionCompaction[]> {
-  const numbers = partitions ?? (await allPartitions(cluster, topic, signal));
-  const queries = numbers.map((partition) => ({ topic, partition, at: "earliest" as const }));
-  return (await listOffsets(cluster, queries, signal)).flatMap(({ partition, compaction }) => {
+  const found = await listTopicOffsets(cluster, { topic, at: "earliest", partitions }, signal);
+  return found.flatMap(({ partition, compaction }) => {
     if (compaction === null) return [];
     return publicResult({
       partition,

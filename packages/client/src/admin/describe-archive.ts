@@ -3,8 +3,7 @@ import type { DescribeArchiveResponse, PartitionArchive as WireArchive } from "@
 import { toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { listOffsets } from "../connection/list-offsets.ts";
-import { allPartitions } from "./all-partitions.ts";
+import { listTopicOffsets } from "./all-partitions.ts";
 import type {
   ArchiveDescription,
   DescribeArchiveOptions,
@@ -58,9 +57,8 @@ export async function describeTopicArchive(
   topic: string,
   { partitions, signal }: DescribeTopicArchiveOptions,
 ): Promise<readonly PartitionArchive[]> {
-  const numbers = partitions ?? (await allPartitions(cluster, topic, signal));
-  const queries = numbers.map((partition) => ({ topic, partition, at: "earliest" as const }));
-  return (await listOffsets(cluster, queries, signal)).flatMap(({ partition, archive }) =>
+  const found = await listTopicOffsets(cluster, { topic, at: "earliest", partitions }, signal);
+  return found.flatMap(({ partition, archive }) =>
     archive ? partitionArchive(partition, archive) : [],
   );
 }

@@ -2,8 +2,7 @@ import { toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
 import type { FoundOffset } from "../connection/ask-leaders.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { listOffsets } from "../connection/list-offsets.ts";
-import { allPartitions } from "./all-partitions.ts";
+import { listTopicOffsets } from "./all-partitions.ts";
 import type { HoldingTransaction } from "./admin-types.ts";
 import type { DescribeEndsOptions, PartitionEnds } from "./transaction-types.ts";
 
@@ -13,9 +12,8 @@ export async function describeEnds(
   topic: string,
   { partitions, signal }: DescribeEndsOptions,
 ): Promise<readonly PartitionEnds[]> {
-  const numbers = partitions ?? (await allPartitions(cluster, topic, signal));
-  const queries = numbers.map((partition) => ({ topic, partition, at: "latest" as const }));
-  return (await listOffsets(cluster, queries, signal)).map((end) =>
+  const found = await listTopicOffsets(cluster, { topic, at: "latest", partitions }, signal);
+  return found.map((end) =>
     publicResult({
       topic,
       partition: end.partition,

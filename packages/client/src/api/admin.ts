@@ -6,7 +6,7 @@ import type { TopicPartition } from "../core/topic-partition.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { OffsetCommit } from "../groups/consumer-options.ts";
-import { listOffsets, offsetSpecOf } from "../connection/list-offsets.ts";
+import { offsetSpecOf } from "../connection/list-offsets.ts";
 import { QueueAdmin } from "../queues/admin/queue-admin.ts";
 import type {
   CreatedQueue,
@@ -59,7 +59,7 @@ import {
   type PartitionCompaction,
 } from "../admin/compaction.ts";
 import { type BatchImport, importBatches } from "../admin/import-batches.ts";
-import { allPartitions } from "../admin/all-partitions.ts";
+import { listTopicOffsets } from "../admin/all-partitions.ts";
 import { deleteRecords } from "../admin/delete-records.ts";
 import { describeArchive, describeTopicArchive } from "../admin/describe-archive.ts";
 import { describeBroker } from "../admin/describe-broker.ts";
@@ -325,10 +325,8 @@ export class Admin {
     const { signal } = this.#read("listOffsets", options);
     const { topic, at, partitions: wanted } = takeRead(this.#cluster, OFFSET_LOOKUP, lookup);
     if (wanted !== undefined) await this.#cluster.topic(topic, signal);
-    const partitions = wanted ?? (await allPartitions(this.#cluster, topic, signal));
-    const spec = offsetSpecOf(at);
-    const queries = partitions.map((partition) => ({ topic, partition, at: spec }));
-    const found = await listOffsets(this.#cluster, queries, signal);
+    const query = { topic, at: offsetSpecOf(at), partitions: wanted };
+    const found = await listTopicOffsets(this.#cluster, query, signal);
     return found.map(({ partition, offset }) =>
       publicResult({ topic, partition, offset: toPublicOffset(offset) }),
     );
