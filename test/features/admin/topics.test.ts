@@ -1,5 +1,6 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
+import { silentLogger } from "@stratalog/base";
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { strata } from "../../kit/strata/strata-process.ts";
@@ -49,6 +50,19 @@ describe("a topic", () => {
     const { partitions } = await client.admin().describeTopic("growing");
     expect(partitions.map(({ partition }) => partition)).toEqual([0, 1, 2, 3]);
     expect(await countOf("growing")).toBe(40);
+  });
+
+  it("that is compacted logs a warning about old values when it grows", async () => {
+    const said: string[] = [];
+    const warn = (_fields, text) => void (text.startsWith("waiting: ") || said.push(text));
+    await using log = connect({ brokers: cluster.addresses, logger: { ...silentLogger, warn } });
+    await log.admin().createTopic({ name: "visits" });
+    await log.admin().createTopic({ name: "prices", config: { "cleanup.policy": "compact" } });
+    await log.admin().addPartitions("visits", 2);
+    const dryRun = await log.admin().addPartitions("prices", 2, { dryRun: true });
+    const { warning } = await log.admin().addPartitions("prices", 2);
+    for (const text of [dryRun.warning, warning]) expect(text).toContain("can get old values");
+    expect(said).toEqual([warning]);
   });
 
   it("takes its files with it when it is deleted, and begins at 0 when it is made again", async () => {

@@ -26,6 +26,7 @@ import { addDeleteRecords } from "./delete-records-command.ts";
 import { addDescribeTopic, printConfig, queuesOf } from "./describe-topic-command.ts";
 import { collect, collectSetting, partitionCount, replicaCount } from "../shared/option-parsers.ts";
 import { addRestoreTopic } from "../restore/restore-topic-command.ts";
+import { clientWarnings } from "../output/client-warnings.ts";
 import { briefRetentionWarning, retentionInWords } from "../safety/core/change-in-words.ts";
 import { confirmLosses } from "../safety/confirm-losses.ts";
 import { noteLimitedList } from "../access/list-note.ts";
@@ -214,12 +215,19 @@ Examples:
         options: ConnectionOptions & DryRunFlag & { readonly total: number },
       ) => {
         const { total, dryRun } = options;
-        const { topic: grown, warning } = await useClient(options, (client) =>
+        // The SDK logs the warning about a compacted topic, which must not appear twice.
+        const logged = new Set<string>();
+        const warn = (fields: Record<string, unknown>, message: string): void => {
+          logged.add(message);
+          clientWarnings.warn(fields, message);
+        };
+        const logger = { ...clientWarnings, warn };
+        const { topic: grown, warning } = await useClient({ ...options, logger }, (client) =>
           client.admin().addPartitions(name, total, { signal: context.signal, dryRun }),
         );
         const verb = dryRun === true ? "would have" : "has";
         context.output.line(`${grown.name} ${verb} ${grown.partitions.length} partitions`);
-        context.output.note(warning);
+        if (!logged.has(warning)) context.output.note(warning);
         if (dryRun === true) context.output.note(DRY_RUN_NOTE);
       },
     );

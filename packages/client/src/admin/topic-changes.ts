@@ -20,6 +20,10 @@ import { compareTopic, newTopicSettings } from "./topic-settings.ts";
 
 type Method = UnaryName<"AdminService">;
 
+const STALE_KEYS =
+  "The topic is compacted, and a key that moves leaves its last record in the old partition for " +
+  "ever. So views and other readers can get old values, and keys that were deleted";
+
 /** Asks any broker for a topic's description. */
 export async function askForTopic(
   cluster: Cluster,
@@ -84,7 +88,12 @@ export async function addPartitions(
   const { topic, warning } = isDryRun
     ? await validate(cluster, { addPartitions: request }, signal)
     : await call(cluster, "addPartitions", request, signal);
-  return { topic: topicDescription(topic), warning };
+  const grown = topicDescription(topic);
+  const policy = grown.config.find(({ name }) => name === "cleanup.policy")?.value;
+  if (policy?.includes("compact") !== true) return { topic: grown, warning };
+  const text = `${warning}. ${STALE_KEYS}`;
+  if (!isDryRun) cluster.environment.logger.warn({ topic: grown.name }, text);
+  return { topic: grown, warning: text };
 }
 
 /** Sets and resets settings of a topic. */
