@@ -30,6 +30,15 @@ export function encodeField<T>(
   return serializeField(field, serde, text, warn);
 }
 
+/** Warns of a bigint key without a serde. Its bytes must stay as they are, or stored keys would move. */
+export function checkKey(key: unknown, serde: object | undefined, warn: Warn): void {
+  if (typeof key !== "bigint" || serde !== undefined) return;
+  warn(
+    "a bigint key is stored as JSON text with quotes, so it is another key than the same number " +
+      "or string, and may go to another partition: pass String(id), unless the topic has such keys already",
+  );
+}
+
 /** Like `encodeField`, but the bytes are always in memory of their own. */
 export async function encodeFieldCopy<T>(
   field: T | null | undefined,

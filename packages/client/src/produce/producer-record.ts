@@ -13,7 +13,13 @@ import { hidesContent } from "../core/serdes/json-form.ts";
 import { fromPublicTime } from "../core/public-time.ts";
 import type { Serializer } from "../core/serdes/serde.ts";
 import { isPerRecord, serdeFor } from "../core/serdes/per-record.ts";
-import { bytesOrNull, type EncodedField, encodeField, handled } from "./field-encoding.ts";
+import {
+  bytesOrNull,
+  checkKey,
+  type EncodedField,
+  encodeField,
+  handled,
+} from "./field-encoding.ts";
 import { BATCH_BYTES_MAX } from "./producer-options.ts";
 import { checkFields, type FieldCheck } from "./record-fields.ts";
 
@@ -123,6 +129,7 @@ export function encodeRecord<Key, Value>(
 ): Promise<EncodedRecord> | undefined {
   const { timestamp } = record;
   checkFields(record, encoding);
+  checkKey(record.key, encoding.key, encoding.warn);
   const key = encodeField(
     record.key,
     encoding.key && serializerFor(encoding.key, topic, record, encoding.warn),

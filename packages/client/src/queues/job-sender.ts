@@ -6,7 +6,7 @@ import { isolateCalls } from "../handlers/isolate-calls.ts";
 import type { RecordProducer } from "../produce/record-producer.ts";
 import type { ProducerOptions } from "../produce/producer-options.ts";
 import { type ProducerRecord, SERIALIZED, serializerFor } from "../produce/producer-record.ts";
-import { encodeFieldCopy } from "../produce/field-encoding.ts";
+import { checkKey, encodeFieldCopy } from "../produce/field-encoding.ts";
 import { newProducer } from "../tracing/traced-producer.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import { hasOwnRetry } from "./new-job.ts";
@@ -80,6 +80,7 @@ export class JobSender<Key, Value> {
     const found =
       known ?? (check === undefined ? find() : check.then(() => this.#topic.known ?? find()));
     const warn = (text: string): void => warnOnce(this.#cluster.environment.logger, {}, text);
+    checkKey(record.key, this.#options.key, warn);
     // Other serdes run at once, because the caller may change its objects meanwhile.
     const serialize = async <T>(field: T | null | undefined, serde: Serializer<T> | undefined) =>
       await encodeFieldCopy(
