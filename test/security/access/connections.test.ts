@@ -4,6 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { silentLogger } from "@stratalog/base";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { CallSession } from "../../../packages/server/gateways/src/grpc/call-stream/call-session.ts";
 import {
@@ -126,6 +127,22 @@ it("a wait for a job gives up its connection when a send needs the last one of a
 
   await using _worker = await rig.root.queue({ name: "reports" }).work({ handler: () => {} });
   expect(await outcome).toMatchObject({ outcome: "done" });
+});
+
+it("a client that waits for a connection of its quota advises raising the quota", async () => {
+  await rig.access.createUser({ name: "crowded", grants: grants("write topic *") });
+  await rig.access.setQuota("crowded", { connections: 1 });
+  await rig.root.admin().createTopic({ name: "crowded", partitions: 1 });
+  const { token } = await rig.access.createToken({ user: "crowded" });
+  // The first client has the only connection, and so keeps out both its own send and the second client.
+  for (const _client of ["first", "second"]) {
+    const said: string[] = [];
+    const logger = { ...silentLogger, warn: (_fields, text) => void said.push(text) };
+    const producer = rig.connect({ token }, { logger }).producer();
+    producer.send({ topic: "crowded", value: "x" }).catch(() => {});
+    const warning = () => said.find((text) => text.includes("quota of 1 connections"));
+    await expect.poll(warning, { timeout: 20_000 }).toMatch(/raise that quota\.$/);
+  }
 });
 
 it.skipIf(!canMakeCertificates("certificates as users"))(

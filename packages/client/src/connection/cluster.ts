@@ -8,7 +8,12 @@ import { isAbortedWait, isOutOfTime } from "./core/hold-up.ts";
 import { LookUpTimeout } from "./core/look-up-timeout.ts";
 import { joinAddress, type KnownTopic, MetadataCache } from "./core/metadata-cache.ts";
 import { meetsNeeds, type TopicNeeds, unmetNeed } from "./core/topic-needs.ts";
-import { brokerWaitText, isUnreachable, unreachableError } from "./core/unreachable-error.ts";
+import {
+  brokerWaitText,
+  isUnreachable,
+  refusalText,
+  unreachableError,
+} from "./core/unreachable-error.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
 import type { Connection, MethodResponse, UnaryName } from "../ports/transport.ts";
 import type { AnyCall } from "./any-call.ts";
@@ -256,7 +261,7 @@ export class Cluster {
       if (!this.firstContact.isPatient(error) && error !== undefined) return;
       // Unreachable brokers are one cause, for all methods.
       const isOutage = error?.code === "BROKER_NOT_AVAILABLE";
-      const what = error?.message ?? `no response to ${String(call.method)} yet`;
+      const what = error ? refusalText(error) : `no response to ${String(call.method)} yet`;
       this.waits.note(isOutage ? "brokers" : String(call.method), what, startMs);
     };
     const noteTimer = timers.after(WAIT_LOGGED_MS + (call.maxWaitMs ?? 0), noteWait);

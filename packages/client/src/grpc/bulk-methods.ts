@@ -92,7 +92,8 @@ export const WAIT_JOBS: BulkMethod<Input<WaitJobsRequest>, WaitJobsResponse> = {
   path: `/${PROTOBUF_PACKAGE}.QueueService/WaitJobs`,
   isWrite: false,
   openedBy: "waits for jobs",
-  idleMs: 60_000,
+  // An idle connection counts against its user's quota, and may keep another client out.
+  idleMs: 2_000,
   encode: (request) => [waitRequests.encode(request)],
   decode: (message) => waitResponses.decode(message),
 };

@@ -134,3 +134,9 @@ describe("long polls", { timeout: 60_000 }, () => {
     await expect.poll(() => held.size, PATIENT).toBe(0);
   });
 });
+
+it("a connection for polls closes soon after the last one, to free its user's quota", async () => {
+  const { sessions, poll } = await start(100);
+  expect(await poll("finished")).toBe("answered");
+  await expect.poll(() => sessions.map(({ closed }) => closed), PATIENT).toEqual([false, true]);
+});

@@ -1,6 +1,9 @@
 import { type Clock, CodedError, messageOf, SUBCODE } from "@stratalog/base";
 import type { Input, WaitJobsRequest, WaitJobsResponse } from "@stratalog/protocol";
-import { isOverConnectionLimit } from "../connection/core/unreachable-error.ts";
+import {
+  isOverConnectionLimit,
+  isOverQuotaOfConnections,
+} from "../connection/core/unreachable-error.ts";
 import type { CallLimits } from "../ports/transport.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { BulkChannel, type BulkChannelOptions } from "./bulk-channel.ts";
@@ -87,11 +90,6 @@ export class LongPolls {
   #pause(): void {
     this.#pausedUntilMs = this.#clock.monotonicMs() + PAUSE_MS;
   }
-}
-
-/** Released brokers tell this from other quotas only by the message. */
-function isOverQuotaOfConnections({ code, message }: CodedError): boolean {
-  return code === "THROTTLED" && /quota of \d+ connections/.test(message);
 }
 
 /**

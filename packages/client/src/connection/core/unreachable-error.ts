@@ -50,6 +50,17 @@ export function isOverConnectionLimit(error: CodedError | undefined): boolean {
   return error?.details["subcode"] === SUBCODE.tooManyConnections;
 }
 
+/** Released brokers tell this from other quotas only by the message. */
+export function isOverQuotaOfConnections({ code, message }: CodedError): boolean {
+  return code === "THROTTLED" && /quota of \d+ connections/.test(message);
+}
+
+/** What the client logs while a refusal makes it wait. */
+export function refusalText(error: CodedError): string {
+  if (!isOverQuotaOfConnections(error)) return error.message;
+  return `${error.message}. Close clients that are not needed, or raise that quota.`;
+}
+
 /** Whether a call or stream was refused before it got to its broker, and so had no effect. */
 export function wasTurnedAway(error: CodedError): boolean {
   return isOverConnectionLimit(error) || error.details["subcode"] === SUBCODE.notRelayed;
@@ -78,6 +89,7 @@ export function brokerWaitText(
   const broker = `broker ${brokerId} ${place}`;
   const error = reason === "silence" ? new CodedError("REQUEST_TIMED_OUT", reason) : reason;
   if (isOverConnectionLimit(error)) return `${broker} has ${error.message}. ${adviceFor([error])}`;
+  if (error.code === "THROTTLED") return `${broker} refuses the client: ${refusalText(error)}`;
   if (isForeign(error)) return `cannot reach broker ${brokerId}: ${error.message}`;
   if (isFromProxy(error)) return `${broker} is not reached: ${error.message}`;
   const advice = CERTIFICATE_ADVICE.get(error.details["certificateProblem"]);
