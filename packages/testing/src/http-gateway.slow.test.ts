@@ -20,9 +20,9 @@ it("serves HTTP on request, across a restart of the broker, until the cluster st
   await expect(fetch(`${cluster.httpUrl}/healthz`)).rejects.toThrow("fetch failed");
 }, 60_000);
 
-it("says that httpUrl needs the option", async () => {
+it("has no httpUrl without the option", async () => {
   await using cluster = await startTestCluster();
-  expect(() => cluster.httpUrl).toThrow("`http: true`");
+  expect(cluster.httpUrl).toBeUndefined();
 }, 60_000);
 
 it("measures a job's delay with the virtual clock", async () => {

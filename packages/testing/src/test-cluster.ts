@@ -65,8 +65,8 @@ interface RunningBroker {
 export class TestCluster implements AsyncDisposable {
   // Optional, and so not a getter of the class, because test doubles of earlier releases lack it.
   /**
-   * The address of the HTTP gateway, such as "http://127.0.0.1:40123". Throws a RangeError unless
-   * the cluster has `http: true`.
+   * The address of the HTTP gateway, such as "http://127.0.0.1:40123". It is undefined unless the
+   * cluster has `http: true`.
    */
   declare readonly httpUrl?: string;
   readonly #directory: string;
@@ -97,7 +97,7 @@ export class TestCluster implements AsyncDisposable {
     this.#flags = options.flags;
     this.#time = options.clock === "virtual" ? new VirtualTime(options.startMs) : machineTime;
     this.#pacer = new SchedulePacer(this.#time.clock, () => this.#probeSchedules());
-    Object.defineProperty(this, "httpUrl", { get: () => this.#httpUrl(), configurable: true });
+    Object.defineProperty(this, "httpUrl", { get: () => this.#gateway?.url, configurable: true });
   }
 
   /** The "host:port" addresses of the running brokers, for the SDK and other gRPC clients. */
@@ -221,11 +221,6 @@ export class TestCluster implements AsyncDisposable {
       port: 0,
       logger: silentLogger,
     });
-  }
-
-  #httpUrl(): string {
-    if (this.#gateway !== undefined) return this.#gateway.url;
-    throw new RangeError("only a cluster with `http: true` has an httpUrl");
   }
 
   async #probeSchedules(): Promise<readonly ScheduleProbe[]> {
