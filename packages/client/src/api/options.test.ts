@@ -1,6 +1,8 @@
 // Options as plain JavaScript programs pass them, without a broker.
 import { CodedError, silentLogger } from "@stratalog/base";
 import { describe, expect, test } from "vitest";
+import { MATERIALIZE_OPTIONS } from "../views/materialize-options.ts";
+import { PROJECT_OPTIONS } from "../projections/project-options.ts";
 import { checkOptions, type OptionSet } from "../core/options/option-check.ts";
 import { CONNECT_OPTIONS, connect } from "./connect.ts";
 import { NEW_TOPIC_OPTIONS } from "../admin/new-topic-options.ts";
@@ -111,6 +113,10 @@ describe("an option of the wrong kind", () => {
     ["producer", { maxInFlight: 6 }, "it must be a number from 1 to 5"],
     ["consumer", { ...group, fromBeginning: "yes" }, "it must be true or false"],
     ["consumer", { group: "billing", topics: "orders" }, "it must be a list of names"],
+    ["consumer", { group: "billing", topics: ["a", /b/] }, "topics[1] is a regular expression"],
+    ["consumer", { group: "billing", topics: [/orders.*/] }, 'use "topicPrefixes"'],
+    ["consumer", { ...group, keys: ["ann"] }, "only log.replay and stream.follow select keys"],
+    ["replay", { topic: "orders", keys: [undefined] }, "keys[0] is undefined; keys must be a list"],
     ["consumer", { topics: ["orders"] }, "a consumer needs group and topics, or assign"],
     ["run", {}, "handler is missing"],
     [
@@ -167,6 +173,15 @@ describe("an option in another form with one meaning", () => {
   ])("is ignored with a warning when it asks for what happens anyway: %$", (set, given) => {
     const { warnings } = checkOptions(set, given);
     expect(warnings.map(({ text }) => text)).toEqual([expect.stringMatching(/it is ignored/)]);
+  });
+
+  test.each<[OptionSet, object]>([
+    [CONSUMER_OPTIONS, { ...group, key: { deserialize: String } }],
+    [PROJECT_OPTIONS, { ...group, store: { advance: handler }, apply: handler }],
+    [MATERIALIZE_OPTIONS, { topic: "orders", fold: handler, key: { deserialize: String } }],
+  ])("is not taken for the serde if it is keys: %$", (set, given) => {
+    const { warnings } = checkOptions(set, { ...given, keys: ["ann"] });
+    expect(warnings.map(({ text }) => text)).toEqual([expect.stringMatching(/select keys$/)]);
   });
 
   test("may be a function with methods for a serde", async () => {

@@ -1,4 +1,6 @@
 import { CodedError, type Logger } from "@stratalog/base";
+import { NO_KEY_FILTER } from "../core/options/call-options.ts";
+import { builtInClassOf } from "../core/serdes/json-form.ts";
 import { guard, guardSpelling, warn } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import {
@@ -174,7 +176,13 @@ export const CONSUMER_OPTIONS: OptionSetOf<GroupConsumerOptions> = {
   code: "INVALID_CONFIG",
   rules: {
     group: { kind: aName },
-    topics: { kind: listOf(aText, "a list of names") },
+    topics: {
+      kind: listOf(aText, "a list of names"),
+      adviceFor: (wrong) =>
+        builtInClassOf(wrong) === "RegExp"
+          ? 'to read all topics whose names begin alike, use "topicPrefixes"'
+          : undefined,
+    },
     topicPrefixes: { kind: listOf(aText, "a list of strings") },
     assign: { kind: listOf(objectWith("a partition"), "a list of { topic, partition, offset }") },
     instanceId: { kind: aName },
@@ -198,6 +206,7 @@ export const CONSUMER_OPTIONS: OptionSetOf<GroupConsumerOptions> = {
     ...warn({
       from: ["start", "fromOffset", "fromTimestamp"],
       clientId: "pass it to connect",
+      keys: NO_KEY_FILTER,
       readUncommitted: 'write "uncommitted"',
     }),
     ...guardSpelling("topicPrefixes", "sessionTimeoutMs", "rebalanceTimeoutMs"),

@@ -1,4 +1,5 @@
 import { CodedError, type Logger } from "@stratalog/base";
+import { NO_KEY_FILTER } from "../core/options/call-options.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import { forbid, guard, warn } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
@@ -67,7 +68,7 @@ export const PROJECT_OPTIONS: OptionSetOf<ProjectOptions> = {
   refusesDryRun: true,
   rules: {
     group: { ...group, isRequired: true },
-    topics: { ...topics, isRequired: true },
+    topics: { kind: topics.kind, isRequired: true },
     orderBy: { kind: READ_ORDER },
     store: {
       kind: objectWith("an offset store, such as postgresOffsets(pool)", "advance"),
@@ -89,6 +90,7 @@ export const PROJECT_OPTIONS: OptionSetOf<ProjectOptions> = {
     ...warn({
       max: ["batchSize", "maxRecords"],
       timeoutMs: ["maxPollIntervalMs"],
+      keys: NO_KEY_FILTER,
       concurrency: "start several projections with the same group",
     }),
     ...forbid({ deadLetter: "a projection skips no record, unless apply catches the error" }),

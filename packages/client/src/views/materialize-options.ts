@@ -1,5 +1,5 @@
 import type { ConsumedRecord } from "../core/consumed-record.ts";
-import { changeOptions, signalOptions } from "../core/options/call-options.ts";
+import { NO_KEY_FILTER, changeOptions, signalOptions } from "../core/options/call-options.ts";
 import { guard, guardSpelling, warn } from "../core/options/mistakes.ts";
 import type { OptionSet, OptionSetOf } from "../core/options/option-check.ts";
 import {
@@ -136,6 +136,7 @@ export const MATERIALIZE_OPTIONS: OptionSetOf<MaterializeOptions<unknown>> = {
   mistakes: {
     ...SOURCE_MISTAKES,
     ...warn({
+      keys: NO_KEY_FILTER,
       initial: "fold gets undefined for a new key, so give its parameter a default",
       from: "a view begins at its snapshot, or else at the earliest record",
     }),

@@ -57,3 +57,6 @@ export function closeOptions(owner: string): OptionSetOf<{ readonly timeoutMs?: 
     }),
   };
 }
+
+/** Advice for `keys` in a reader that has only `key`, which is its serde. */
+export const NO_KEY_FILTER = "only log.replay and stream.follow select keys";

@@ -80,7 +80,11 @@ export function judgeName(
     nearestName(plain, names, plain.length < SHORT_LENGTH ? 1 : 2);
   const exact = ASKS_FOR_NOTHING.includes(value) ? [] : wordsTo("forbid");
   const refused = exact.find((word) => plainName(word) === plain) ?? nearest(wordsTo("guard"));
-  if (refused !== undefined) return { isRefused: true, advice: mistakes[refused]?.advice };
+  if (refused !== undefined) {
+    // The advice for exactly this name is better than that for a similar one.
+    const { advice } = (own !== undefined && applies(own) ? own : mistakes[refused]) ?? {};
+    return { isRefused: true, advice };
+  }
   const unused = known.filter((option) => !isGiven(options, option));
   const meant =
     nearest([...unused, ...words.map(([word]) => word)]) ??

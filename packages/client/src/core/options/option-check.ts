@@ -1,4 +1,5 @@
 import { CodedError, type ErrorCode } from "@stratalog/base";
+import { builtInClassOf } from "../serdes/json-form.ts";
 import { isDryRunName, turnsDryRunOff } from "./dry-run.ts";
 import { isGiven, judgeName, type Mistakes } from "./mistakes.ts";
 import type { OptionKind } from "./option-kind.ts";
@@ -12,6 +13,8 @@ export interface OptionRule {
   readonly isSecret?: boolean;
   /** For an option whose value is an object: the options inside it. */
   readonly parts?: OptionSet;
+  /** Advice for a wrong value, or for the wrong element of a list. */
+  readonly adviceFor?: (wrong: unknown) => string | undefined;
 }
 
 /** The options of one call. */
@@ -162,8 +165,7 @@ function takeValue(
   const { kind, parts } = rule;
   let taken = value;
   if (value !== null && !kind.accepts(value)) {
-    const given = rule.isSecret === true ? `of type ${typeof value}` : shown(value);
-    const problem = `${name} is ${given}; it must be ${kind.allowed}`;
+    const problem = problemWith(name, rule, value);
     taken = rule.isSecret === true ? undefined : kind.convert?.(value);
     if (taken === undefined || (taken !== null && !kind.accepts(taken))) {
       if (kind.passesOthers !== true) throw refusal(set, problem);
@@ -182,6 +184,18 @@ function takeValue(
   return inner.options;
 }
 
+/** Says what is wrong with a value. In a list, it names the first wrong element. */
+function problemWith(name: string, rule: OptionRule, value: unknown): string {
+  const { element, allowed } = rule.kind;
+  const list: unknown[] = element !== undefined && Array.isArray(value) ? value : [];
+  const at = list.findIndex((each) => element?.accepts(each) === false);
+  const wrong = at === -1 ? value : list[at];
+  const given = rule.isSecret === true ? `of type ${typeof wrong}` : shown(wrong);
+  const subject = at === -1 ? `${name} is ${given}; it` : `${name}[${at}] is ${given}; ${name}`;
+  const advice = rule.adviceFor?.(wrong);
+  return `${subject} must be ${allowed}${advice === undefined ? "" : `; ${advice}`}`;
+}
+
 function refusal({ code, owner }: OptionSet, problem: string): CodedError {
   return new CodedError(code, `${owner}: ${problem}`);
 }
@@ -190,5 +204,6 @@ function refusal({ code, owner }: OptionSet, problem: string): CodedError {
 function shown(value: unknown): string {
   if (typeof value === "string") return JSON.stringify(value.slice(0, 50));
   if (Array.isArray(value)) return "a list";
+  if (builtInClassOf(value) === "RegExp") return "a regular expression";
   return typeof value === "object" && value !== null ? "an object" : String(value).slice(0, 50);
 }

@@ -12,6 +12,8 @@ export interface OptionKind {
   readonly convert?: (value: unknown) => unknown;
   /** Set by {@link orAsGiven}. */
   readonly passesOthers?: boolean;
+  /** For a list: the kind of its elements. */
+  readonly element?: OptionKind;
 }
 
 export const aText: OptionKind = {
@@ -104,6 +106,7 @@ export function listOf(kind: OptionKind, allowed: string): OptionKind {
     kind.accepts(item) ? item : kind.convert?.(item);
   return {
     allowed,
+    element: kind,
     accepts: (value) => Array.isArray(value) && value.every(kind.accepts),
     convert: (value) =>
       Array.isArray(value) || builtInClassOf(value) === "Set"
