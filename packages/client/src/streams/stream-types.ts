@@ -124,8 +124,8 @@ export interface ReadOptions extends WaitOptions {
   /** The maximum number of records to read. Default: all. */
   readonly max?: number | undefined;
   /**
-   * Ends the read once its values have this many bytes, so that `next` says where to go on. Default:
-   * no limit.
+   * Ends the read once its values have this many bytes, so that `next` says where to go on. It ends
+   * only between stored batches, so a page can be larger by the rest of one. Default: no limit.
    */
   readonly pageBytes?: number | undefined;
 }
