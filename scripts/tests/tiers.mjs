@@ -143,13 +143,27 @@ export function testFiles(folders = TEST_FOLDERS) {
  * @param {string} need
  */
 export function filesThatNeed(need) {
-  const asks = (text) => text.includes(`isRequired("${need}")`) || text.includes(`need: "${need}"`);
   const reaches = (path, seen) => {
-    if (seen.has(path) || !existsSync(join(root, path))) return false;
+    if (seen.has(path)) return false;
     seen.add(path);
-    const text = readFileSync(join(root, path), "utf8");
-    const imported = [...text.matchAll(/ from "(\.[^"]+\.ts)";/g)].map(([, name]) => name);
-    return asks(text) || imported.some((name) => reaches(join(dirname(path), name), seen));
+    const { needs, imported } = summaryOf(path);
+    return needs.includes(need) || imported.some((other) => reaches(other, seen));
   };
   return testFiles(["test", "lab", "examples"]).filter((path) => reaches(path, new Set()));
+}
+
+/** Hundreds of tests import the same files of the kit, so each file is read only once. */
+const summaries = new Map();
+
+/** The needs that a file names, and the files that it imports. */
+function summaryOf(path) {
+  if (!summaries.has(path)) {
+    const text = existsSync(join(root, path)) ? readFileSync(join(root, path), "utf8") : "";
+    const all = (pattern) => [...text.matchAll(pattern)].map(([, found]) => found);
+    summaries.set(path, {
+      needs: all(/(?:isRequired\(|need: )"([^"]+)"/g),
+      imported: all(/ from "(\.[^"]+\.ts)";/g).map((name) => join(dirname(path), name)),
+    });
+  }
+  return summaries.get(path);
 }
