@@ -1,5 +1,5 @@
 // The quick loop: build, format, lint, and the checks and tests of what has changed since the branch
-// left main. One line a step; the output of a step only when it fails.
+// left main. One line a step; the output of a step only when it fails, except for the system tests.
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -58,13 +58,15 @@ const isUnitTest = (path) => isIn(path, tested) && tierOf(path) === "quick";
 const changedTests = tests.filter((path) => changed.includes(path) && !isUnitTest(path));
 const packageNames = tested.map((path) => path.split("/").at(-3)).join(", ");
 const { cheapest, rest } = splitByCost(system, SYSTEM_CPU_SECONDS_MAX);
+const systemName = `${cheapest.length} of ${system.length} files of system tests`;
 
-async function step({ name, args, timeoutMs = STEP_MS_MAX }) {
+async function step({ name, args, timeoutMs = STEP_MS_MAX, capture = true }) {
   const stepMs = performance.now();
-  const { code: exitCode, output } = await runProgram(args, { capture: true, timeoutMs });
+  const { code: exitCode, output } = await runProgram(args, { capture, timeoutMs });
   const isFine = exitCode === 0;
   const seconds = ((performance.now() - stepMs) / 1000).toFixed(1);
   process.stdout.write(`${isFine ? "ok    " : "FAILED"} ${name} (${seconds} s)\n`);
+  if (!capture) return isFine;
   if (!isFine) process.stdout.write(`${output.trimEnd()}\n`);
   // A changed test that did not run must not look as if it had passed.
   else process.stdout.write(/^Skipped:\n(?: .*\n)+/m.exec(output)?.[0] ?? "");
@@ -89,7 +91,8 @@ const rows = [
   testRow("tidy rules, and checks of the changed files", checks),
   testRow("changed tests", changedTests),
   testRow(`unit tests of ${packageNames}`, tested, "--exclude=**/*.slow.test.ts"),
-  testRow(`${cheapest.length} of ${system.length} files of system tests`, cheapest),
+  // This step takes the longest, so it shows each failure at once.
+  testRow(systemName, cheapest).map((row) => ({ ...row, capture: false })),
 ];
 
 if (features.length > 0) process.stdout.write(`Changed: ${features.join("; ")}\n`);
