@@ -4,6 +4,7 @@ import { cpSync, readFileSync, rmSync } from "node:fs";
 import { dts } from "rolldown-plugin-dts";
 import { quickStrataBuild } from "./packages/cli/build.mjs";
 import { consoleBuilds } from "./packages/tools/console/build.mjs";
+import { testBundleBuild } from "./scripts/tests/test-bundle.mjs";
 
 /** Packages that users never see by name. */
 const OURS = [/^@stratalog\//, "raft-ts"];
@@ -123,6 +124,7 @@ export default [
     below: "strata",
   }),
   quickStrataBuild,
+  testBundleBuild,
   // Beside each copy of the module that reads them. Last, because the bundles empty their folders.
   ...consoleBuilds(
     ["broker/dist/node", "testing/lib", "cli/lib/strata"].map(

@@ -3,7 +3,12 @@ import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { testSeed } from "./packages/formats/base/src/testing/test-seed.ts";
-import { COMPILED_MODULES, COMPILED_PATH, SOURCE_MODULES } from "./scripts/tests/modules.ts";
+import {
+  BUNDLED_MODULES,
+  COMPILED_MODULES,
+  COMPILED_PATH,
+  SOURCE_MODULES,
+} from "./scripts/tests/modules.ts";
 import {
   isSimulation,
   isStaticCheck,
@@ -22,15 +27,15 @@ const isUnit = (path: string): boolean => /^(?:packages|bench)\//.test(path);
 /**
  * How a file is run. Quick unit tests share a process, and so do the tests that only compute,
  * unless they replace functions or timers. A file that replaces modules also needs the source.
+ * The rest take the bundle, unless they read stack traces, in which the bundle names no module.
  */
-function projectOf(path: string): "packages" | "computing" | "isolated" | "mocked" {
-  const onlyComputes = isSimulation(path) || isStaticCheck(path);
-  if (!isUnit(path) && !onlyComputes) return "isolated";
+function projectOf(path: string): "packages" | "computing" | "bundled" | "isolated" | "mocked" {
   const text = readFileSync(path, "utf8");
   if (isUnit(path) && /\bvi\s*\.mock\(/.test(text)) return "mocked";
   if (/\bvi\s*\.(?:mock|spyOn|stub|useFake)/.test(text)) return "isolated";
-  if (onlyComputes) return "computing";
-  return tierOf(path) === "quick" ? "packages" : "isolated";
+  if (isSimulation(path) || isStaticCheck(path)) return "computing";
+  if (isUnit(path) && tierOf(path) === "quick") return "packages";
+  return /\.stack\b/.test(text) ? "isolated" : "bundled";
 }
 
 const projectByFile = new Map(files.map((path) => [path, projectOf(path)]));
@@ -78,12 +83,14 @@ const withProcesses = {
 /** The test commands have just built, and pass `--mode compiled`. */
 function projects(mode: string) {
   const modules = mode === "compiled" ? COMPILED_MODULES : SOURCE_MODULES;
+  const bundled = mode === "compiled" ? BUNDLED_MODULES : SOURCE_MODULES;
   return [
     {
       ...modules,
       test: { ...inSharedProcess, ...patient, name: "computing", include: filesOf("computing") },
     },
     { ...modules, test: { ...inSharedProcess, name: "packages", include: filesOf("packages") } },
+    { ...bundled, test: { ...withProcesses, name: "bundled", include: filesOf("bundled") } },
     { ...modules, test: { ...withProcesses, name: "isolated", include: filesOf("isolated") } },
     { ...SOURCE_MODULES, test: { ...withProcesses, name: "mocked", include: filesOf("mocked") } },
   ].map((project) => ({ ...project, extends: true as const }));

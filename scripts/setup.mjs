@@ -120,6 +120,8 @@ function buildDigest() {
   for (const name of readdirSync(root)) {
     if (/^(?:tsconfig|rolldown)/.test(name)) addFile(join(root, name));
   }
+  const testBundle = join(root, "scripts", "tests", "test-bundle.mjs");
+  if (existsSync(testBundle)) addFile(testBundle);
   const proto = join(root, "proto");
   if (existsSync(proto)) for (const path of sourceFiles(proto)) addFile(path);
   for (const folder of workspaceFolders()) {

@@ -1,0 +1,84 @@
+// Bundles every compiled module of our packages into one file. A test that has a process of its own
+// loads that file several times faster than the hundreds of modules that it needs from `dist`.
+// Unlike in the released bundles, every module can be imported, and exists only once. Otherwise
+// `instanceof` would fail across packages, and the kit could not watch the broker's buffer pools.
+import { existsSync, readdirSync } from "node:fs";
+import { isBuiltin } from "node:module";
+import { isAbsolute, join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { packageFolders } from "../packages.mjs";
+import { root } from "../tools.mjs";
+
+const INDEX = "\0index";
+const LIBRARY = "\0library:";
+
+/**
+ * The compiled modules, relative to the repository. The list comes from the source, because `dist`
+ * keeps the modules that were deleted.
+ * @returns {string[]}
+ */
+function bundledModules() {
+  return packageFolders()
+    .flatMap((folder) =>
+      readdirSync(join(root, folder, "src"), { recursive: true, encoding: "utf8" })
+        .filter((path) => path.endsWith(".ts"))
+        .map((path) => `${folder}/dist/${path.replaceAll("\\", "/").replace(/ts$/, "js")}`),
+    )
+    .filter((path) => existsSync(join(root, path)));
+}
+
+/** The bundle exports a function for each module, so that a module runs only if a test needs it. */
+function indexCode() {
+  const entries = bundledModules().map(
+    (path) => `${JSON.stringify(path)}: () => require(${JSON.stringify(join(root, path))})`,
+  );
+  return `export const modules = { ${entries.join(",\n")} };`;
+}
+
+const allModules = {
+  name: "all-modules",
+  resolveId: {
+    filter: { id: /^[^./]/ },
+    async handler(id, importer) {
+      if (id === INDEX) return id;
+      if (isBuiltin(id) || isAbsolute(id)) return null;
+      const resolved = await this.resolve(id, importer);
+      return resolved?.id.includes("node_modules") ? `${LIBRARY}${resolved.id}.cjs` : resolved;
+    },
+  },
+  load: {
+    filter: { id: /^\0/ },
+    handler(id) {
+      if (id === INDEX) return indexCode();
+      if (!id.startsWith(LIBRARY)) return null;
+      // A library stays outside, so that a test which imports it gets the same copy.
+      const path = JSON.stringify(id.slice(LIBRARY.length, -".cjs".length));
+      return `module.exports = process.getBuiltinModule("module").createRequire(${path})(${path});`;
+    },
+  },
+  // A module finds its files and threads from its place in `dist`.
+  transform: {
+    filter: { code: "import.meta.url" },
+    handler: (code, id) =>
+      code.replaceAll("import.meta.url", JSON.stringify(pathToFileURL(id).href)),
+  },
+};
+
+/** Options for rolldown. Emptying the folder also removes the compiled code of the last build. */
+export const testBundleBuild = {
+  input: INDEX,
+  platform: "node",
+  resolve: { conditionNames: ["@stratalog/compiled", "node", "import"], mainFields: ["main"] },
+  treeshake: false,
+  plugins: [allModules],
+  output: {
+    dir: join(root, "test", "dist"),
+    entryFileNames: "packages.cjs",
+    cleanDir: true,
+    format: "cjs",
+    strict: true,
+    codeSplitting: false,
+    keepNames: true,
+    comments: false,
+  },
+};

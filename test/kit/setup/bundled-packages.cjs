@@ -1,0 +1,14 @@
+// Gives tests the modules of our packages from the bundle of scripts/tests/test-bundle.mjs.
+const path = require("node:path");
+const { loadCached } = require("./cached-script.cjs");
+
+const bundle = path.join(__dirname, "../../dist/packages.cjs");
+const { exported, keepCompiledCode } = loadCached(bundle, "tests");
+
+/** @param {string} name the module's path in `dist`, from the repository's root */
+exports.loadModule = (name) => {
+  const loaded = exported.modules[name]();
+  // Most tests need the broker, so the cache is saved when its modules have been compiled.
+  if (name === "packages/testing/dist/index.js") keepCompiledCode();
+  return loaded;
+};
