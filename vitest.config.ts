@@ -1,8 +1,10 @@
 import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
+import { relative } from "node:path";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { testSeed } from "./packages/formats/base/src/testing/test-seed.ts";
+import { readCosts } from "./scripts/tests/costs.mjs";
 import {
   BUNDLED_MODULES,
   COMPILED_MODULES,
@@ -42,7 +44,17 @@ const projectByFile = new Map(files.map((path) => [path, projectOf(path)]));
 const filesOf = (name: string): string[] =>
   files.filter((path) => projectByFile.get(path) === name);
 
-/** Starts the long tests first, so that none of them runs alone at the end. */
+/** Starts the cheap tests first, so that a failure shows early. */
+class CheapFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const costs = readCosts();
+    const rank = ({ moduleId }: TestSpecification): number =>
+      costs[relative(import.meta.dirname, moduleId).replaceAll("\\", "/")] ?? 0;
+    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
+  }
+}
+
+/** Starts the long tests first, so that none of them runs alone at the end of a tier. */
 class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     // A shared process ends when the next file belongs to another project.
@@ -112,7 +124,7 @@ export default defineConfig(({ mode }) => ({
     // refuse the flag.
     execArgv: mode === "compiled" ? ["--no-turbo-inlining"] : [],
     server: { deps: { external: [COMPILED_PATH] } },
-    sequence: { sequencer: LongFirst },
+    sequence: { sequencer: tier === "" ? CheapFirst : LongFirst },
     testTimeout: 30_000,
     hookTimeout: 30_000,
     // The default of one second is less than a pause of a busy machine.
