@@ -50,7 +50,7 @@ export const ANSWERS = {
   RecordPage: z.object({
     records: z.array(record),
     cursor: z.string().describe("Pass it as `cursor` to get the next page."),
-    hasMore: z.boolean().describe("False if the page has reached the topic's end."),
+    hasMore: z.boolean().describe("False if the page has reached `to`, or the topic's end."),
   }),
   Appended: stored.extend({ revision }),
   EventPage: z.object({

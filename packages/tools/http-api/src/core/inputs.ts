@@ -99,6 +99,10 @@ export const PARAMETERS = {
       .optional()
       .describe("Where to start if there is no cursor. Default: earliest."),
     cursor,
+    to: z
+      .string()
+      .optional()
+      .describe("Pages: a cursor at which to end, such as that of a page from `latest`."),
     max,
     waitMs: waitMs("Pages: how long to wait if there is no record."),
     format,

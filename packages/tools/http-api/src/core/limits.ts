@@ -17,8 +17,8 @@ export const GATEWAY_LIMITS = {
   batchHeaderCount: 100_000,
   /** A page ends with the record that takes it to this size. */
   pageBytes: MIB,
-  /** A cursor that is an event's id, and so comes back in a header. */
-  eventIdLength: 4_096,
+  /** The partitions of a stream. Its cursor then fits into `headerBytes`, whatever its offsets. */
+  streamPartitionCount: 2_048,
   /** A wait, a read or a write. Many proxies give up after 30 s. */
   waitMs: 25_000,
   /** A caller that sends or takes nothing for this long loses its connection. */

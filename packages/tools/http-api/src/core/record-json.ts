@@ -15,6 +15,9 @@ export interface RecordToWrite {
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[];
 }
 
+/** CR and LF end a field of an event. Python's `splitlines` also cuts it at the others. */
+const LINE_BREAK = /[\r\n\u0085\u2028\u2029]/g;
+
 /** A record as JSON. It has line breaks only where a JSON value has them as white space. */
 export function recordJson(record: RecordToWrite, format: ValueFormat, revision?: string): string {
   const { partition, offset, timestamp, keyBytes, valueBytes } = record;
@@ -49,8 +52,13 @@ export function serverEvent(event: {
 }): string {
   const name = event.name === undefined ? "" : `event: ${event.name}\n`;
   const id = event.id === undefined ? "" : `id: ${event.id}\n`;
-  // A line break would end the field. In JSON it can only be white space.
-  return `${name}${id}data: ${event.json.replaceAll(/[\r\n]/g, " ")}\n\n`;
+  return `${name}${id}data: ${event.json.replaceAll(LINE_BREAK, withoutBreak)}\n\n`;
+}
+
+/** In JSON, CR and LF can only be white space, and the other breaks can only be in a string. */
+function withoutBreak(character: string): string {
+  if (character === "\r" || character === "\n") return " ";
+  return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 
 function textMember(name: string, base64Name: string, bytes: Uint8Array | null): string {

@@ -1,5 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import type { ReplayOptions } from "@stratalog/client";
+import type { ReplayOptions, ReplayProgress } from "@stratalog/client";
 import type { RecordToWrite } from "../core/record-json.ts";
 import type { RouteCall } from "./route-call.ts";
 
@@ -18,7 +18,15 @@ export interface ReadSubject {
   readonly topic: string;
   readonly key: string | undefined;
   readonly from: NonNullable<ReplayOptions["from"]>;
+  /** A cursor at which the stored records end. Default: the topic's end when the read starts. */
+  readonly to?: string | undefined;
 }
+
+/** Where the stored records end. */
+type StoredEnd = Pick<ReplayOptions, "to" | "partitions">;
+
+/** A read does not wait for open transactions, whose records come after its cursor. */
+const CURRENT_END: StoredEnd = { to: "stable" };
 
 /**
  * Reads a topic or one key for a request. Between its calls it holds only a cursor, so a slow
@@ -28,10 +36,12 @@ export class CursorReader {
   readonly #call: RouteCall;
   readonly #subject: ReadSubject;
   #position: { readonly cursor: string | undefined } | undefined;
+  #end: StoredEnd;
 
   constructor(call: RouteCall, subject: ReadSubject) {
     this.#call = call;
     this.#subject = subject;
+    this.#end = subject.to === undefined ? CURRENT_END : { to: { cursor: subject.to } };
   }
 
   /** The position after the last record that was taken. It is empty before the start. */
@@ -39,20 +49,26 @@ export class CursorReader {
     return this.#position?.cursor ?? "";
   }
 
-  /** Reads the records that exist, and resolves with whether it has reached their end. */
-  async readStored(take: RecordTaker, onStart?: () => void): Promise<boolean> {
+  /**
+   * Reads the records that exist, and resolves with whether it has reached their end. If not, the
+   * next call has the same end. Otherwise a caller that is slower than the writers would never
+   * reach one.
+   */
+  async readStored(take: RecordTaker, onStart?: (partitionCount: number) => void): Promise<boolean> {
     const { client, exchange, lease } = this.#call;
     const { key } = this.#subject;
     await lease.awaitRoom(BEHIND_BYTES);
     const keys = key === undefined ? {} : { keys: [key] };
-    // A read does not wait for open transactions, whose records come after its cursor.
-    const replay = client.log.replay({ ...this.#options(), ...keys, to: "stable" });
+    const replay = client.log.replay({ ...this.#options(), ...keys, ...this.#end });
     await replay.start().catch((error: unknown) => {
       throw exchange.interruption ?? error;
     });
     this.#position = replay;
-    onStart?.();
-    return await this.#read(replay, take);
+    const { partitions } = replay.progress;
+    onStart?.(partitions.length);
+    const isAtEnd = await this.#read(replay, take);
+    this.#end = isAtEnd ? CURRENT_END : endOf(partitions);
+    return isAtEnd;
   }
 
   /** Waits for new records. Resolves with false if `take` has ended that, and else with true. */
@@ -100,6 +116,14 @@ export class CursorReader {
       this.#position = { cursor: this.cursor };
     }
   }
+}
+
+/** It lists the partitions, because one that is added later has no records before this end. */
+function endOf(ranges: ReplayProgress["partitions"]): StoredEnd {
+  return {
+    to: { offsets: Object.fromEntries(ranges.map(({ partition, end }) => [partition, end])) },
+    partitions: ranges.map(({ partition }) => partition),
+  };
 }
 
 async function* recordsIn(

@@ -1,4 +1,5 @@
 import { GATEWAY_LIMITS } from "../core/limits.ts";
+import { badRequest } from "../core/problem.ts";
 import { recordJson, type RecordToWrite } from "../core/record-json.ts";
 import { RecordPage } from "./record-page.ts";
 import { type ReadSubject, CursorReader } from "./cursor-reader.ts";
@@ -39,11 +40,12 @@ export async function sendRecords(call: RouteCall<"sendRecords">): Promise<strin
 /** Answers with a page of a topic's records, or with a stream of them. */
 export async function readRecords(call: RouteCall<"readRecords">): Promise<string | undefined> {
   const { exchange, lease, parameters } = call;
-  const { topic, key, max, waitMs, format = "json" } = parameters;
-  const subject = { topic, key, from: startOf(call) };
+  const { topic, key, to, max, waitMs, format = "json" } = parameters;
+  const subject = { topic, key, from: startOf(call), to };
   const jsonOf = (record: RecordToWrite): string => recordJson(record, format);
   exchange.limitTime(GATEWAY_LIMITS.waitMs);
-  if (wantsStream(exchange, { max, waitMs })) return await streamRecords(call, subject, jsonOf);
+  if (wantsStream(exchange, { to, max, waitMs })) return await streamRecords(call, subject, jsonOf);
+  if (to !== undefined && waitMs) throw badRequest("a read that ends at `to` cannot wait: leave waitMs out");
 
   const reader = new CursorReader(call, subject);
   const page = new RecordPage(max);

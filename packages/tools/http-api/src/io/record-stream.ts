@@ -1,5 +1,6 @@
 import type { Timer } from "@stratalog/base";
 import { GATEWAY_LIMITS } from "../core/limits.ts";
+import { prefersStream } from "../core/prefers-stream.ts";
 import { badRequest } from "../core/problem.ts";
 import { type RecordToWrite, serverEvent } from "../core/record-json.ts";
 import { ANSWER_HEADERS, type Exchange } from "./exchange.ts";
@@ -13,10 +14,10 @@ const PATIENCE_MS = { behind: 1_000, caughtUp: 50 };
 
 /** Whether a request asks for server-sent events. Throws if it also has a parameter of pages. */
 export function wantsStream({ request }: Exchange, ofPages: Record<string, unknown>): boolean {
-  if (request.headers.accept?.toLowerCase().includes("text/event-stream") !== true) return false;
+  if (!prefersStream(request.headers.accept)) return false;
   const name = Object.keys(ofPages).find((each) => ofPages[each] !== undefined);
   if (name === undefined) return true;
-  throw badRequest(`the parameter ${name} is for pages, and this request accepts a stream`);
+  throw badRequest(`the parameter ${name} is for pages, and this request asks for a stream`);
 }
 
 /** The cursor of a request. A browser that reconnects sends the same URL with a newer header. */
@@ -40,7 +41,7 @@ export async function streamRecords(
       events.write({ json: jsonOf(record) }) || exchange.drained(patienceMs);
   try {
     while (!signal.aborted) {
-      if (await reader.readStored(takeWithin(PATIENCE_MS.behind), () => events.start())) {
+      if (await reader.readStored(takeWithin(PATIENCE_MS.behind), (it) => events.start(it))) {
         events.noteCaughtUp();
         await reader.readNew(takeWithin(PATIENCE_MS.caughtUp));
       }
@@ -70,11 +71,12 @@ class EventWriter {
   }
 
   /** The first id comes before any record, because "latest" would mean a later place next time. */
-  start(): void {
+  start(partitionCount: number): void {
     const { response } = this.#exchange;
     if (response.headersSent) return;
-    if (this.#reader.cursor.length > GATEWAY_LIMITS.eventIdLength) {
-      throw badRequest("the topic has too many partitions for the ids of a stream: read pages");
+    if (partitionCount > GATEWAY_LIMITS.streamPartitionCount) {
+      const limit = `a stream can have ${GATEWAY_LIMITS.streamPartitionCount}`;
+      throw badRequest(`the topic has too many partitions, as ${limit} at most: read pages`);
     }
     this.#exchange.liftTimeLimit();
     response.writeHead(200, {
