@@ -132,6 +132,49 @@ describe("records", () => {
     expect(keys.toSorted((a, b) => a - b)).toEqual([...records.keys()]);
   });
 
+  it("come in pages up to a cursor", async () => {
+    await log.admin().createTopic({ name: "bounded", partitions: 1 });
+    await post("topics/bounded/records/batch", lines({ value: 1 }, { value: 2 }));
+    const { cursor: to } = await call("topics/bounded/records?from=latest");
+    await log.admin().addPartitions("bounded", 2);
+    for (const partition of [0, 1])
+      await post(`topics/bounded/records?partition=${partition}`, "3");
+    const page = await call(`topics/bounded/records?to=${to}`);
+    expect([valuesOf(page), page.hasMore]).toEqual([[1, 2], false]);
+    expect(valuesOf(await call(`topics/bounded/records?cursor=${page.cursor}`))).toEqual([3, 3]);
+    for (const query of ["to=", "to=c1.x", `to=${to}&waitMs=1`])
+      expect(await call(`topics/bounded/records?${query}`)).toMatchObject({ status: 400 });
+  });
+
+  it("come as a page to a client that accepts every type", async () => {
+    await log.admin().createTopic({ name: "generated", keyIndex: true });
+    const headers = { accept: "application/json, text/event-stream, application/problem+json" };
+    for (const route of ["records", "events"]) {
+      const page = await call(`topics/generated/${route}?key=a&max=1`, { headers });
+      expect(page).toMatchObject({ status: 200, records: [] });
+    }
+  });
+
+  it("that were stored at the start come before caughtUp, however slow the caller is", async () => {
+    await log.admin().createTopic({ name: "slow", partitions: 1 });
+    const value = JSON.stringify("x".repeat(500_000));
+    // They are more than the buffers of a connection take.
+    for (let count = 0; count < 60; count++) await log.producer().send({ topic: "slow", value });
+    const events = follow("topics/slow/records");
+    await take(events, 1);
+    await log.admin().addPartitions("slow", 2);
+    for (const partition of [0, 1]) await post(`topics/slow/records?partition=${partition}`, "1");
+    // A stream whose caller takes nothing gives up its reader, and with that its memory.
+    const usedBytes = async () => {
+      const metrics = await (await fetch(`${gateway.url}/metrics`)).text();
+      return Number(/^stratalog_gateway_memory_used_bytes (.*)/m.exec(metrics)?.[1]);
+    };
+    await expect.poll(usedBytes).toBeLessThan(4 * 2 ** 20);
+    const kinds = (await take(events, 63)).map((event) => event.name ?? typeof event.value);
+    expect(kinds).toEqual([...Array(60).fill("string"), "caughtUp", "number", "number"]);
+    await events.return();
+  });
+
   it.each(["", "&key=b"])("end a wait, and an empty page keeps the place: %s", async (filter) => {
     const topic = `waits${filter.length}`;
     await log.admin().createTopic({ name: topic, partitions: 2 });
@@ -245,18 +288,23 @@ describe("events", () => {
     expect(valuesOf(await call("topics/transfers/records"))).toEqual([1]);
   });
 
-  it("must be JSON, unless they are raw", async () => {
+  it("must be JSON other than null, unless they are raw", async () => {
     await create("slips");
     const refused = {
       status: 400,
       outcomeUnknown: false,
       detail: expect.stringContaining("raw=true"),
     };
-    for (const body of ["{type:paid}", ""]) {
+    for (const body of ["{type:paid}", "", "null\n"]) {
       expect(await post("topics/slips/events?key=a", body)).toMatchObject(refused);
     }
-    const batch = lines({ value: 1 }, { base64: "/w==" });
-    expect(await post("topics/slips/events/batch?key=a", batch)).toMatchObject(refused);
+    for (const line of [{ base64: "/w==" }, { value: null }]) {
+      const batch = lines({ value: 1 }, line);
+      expect(await post("topics/slips/events/batch?key=a", batch)).toMatchObject(refused);
+    }
+    expect((await post("topics/slips/events?key=a", "\uFEFF{}")).detail).toContain(
+      "byte order mark",
+    );
     expect(await post("topics/slips/events?key=a&raw=true&expected=none", "text")).toMatchObject({
       status: 200,
     });
@@ -310,6 +358,27 @@ describe("events", () => {
     await events.return();
   });
 
+  it("of an entity end with a deletion, which has a condition and an id", async () => {
+    await log.admin().createTopic({ name: "ended", partitions: 1, keyIndex: true, deduplication });
+    const path = "topics/ended/events/delete?key=a";
+    const id = { "idempotency-key": "close-1" };
+    const { revision: stale } = await post("topics/ended/events?key=a", "1");
+    const { revision } = await post("topics/ended/events?key=a", "2");
+    expect(await call(path)).toMatchObject({ status: 405 });
+    expect(await post(path, '{"expected":"none"}')).toMatchObject({ status: 400 });
+    expect(await post(path, "", { "stratalog-header-stratalog.erase": "" })).toMatchObject({
+      status: 400,
+    });
+    expect(await post(`${path}&expected=${stale}`, "")).toMatchObject({ status: 409 });
+    const deleted = { status: 200, revision: "none", offset: "2" };
+    expect(await post(`${path}&expected=${revision}`, "", id)).toMatchObject(deleted);
+    await post("topics/ended/events?key=a&expected=none", "3");
+    expect(await post(path, "", id)).toMatchObject({ ...deleted, duplicate: true });
+    expect(valuesOf(await call("topics/ended/events?key=a"))).toEqual([3]);
+    const other = await post("topics/ended/events/delete?key=b", "", id);
+    expect(other).toMatchObject({ status: 409, code: "MESSAGE_ID_CONFLICT" });
+  });
+
   it("refuse a revision of a topic that was created again", async () => {
     await create("again");
     const path = "topics/again/events?key=a";
@@ -319,6 +388,10 @@ describe("events", () => {
     expect(await post(path, "2")).toMatchObject({ offset: "0" });
     expect(await post(`${path}&expected=${revision}`, "3")).toMatchObject({ status: 409 });
     expect(await call(`${path}&from=${revision}`)).toMatchObject({ status: 410 });
+    const stream = { headers: { accept: "text/event-stream" } };
+    expect(await call(`${path}&after=${revision}`, stream)).toMatchObject({ status: 410 });
+    const deletion = await post(`topics/again/events/delete?key=a&expected=${revision}`, "");
+    expect(deletion).toMatchObject({ status: 409 });
     expect(valuesOf(await call(path))).toEqual([2]);
   });
 });
@@ -368,5 +441,22 @@ describe("jobs", () => {
     await log.admin().createQueue({ name: "plain" });
     expect(await post("queues/plain/jobs", "2")).toMatchObject({ offset: "0" });
     expect(await call(`queues/plain/jobs/${job}`)).toMatchObject({ status: 410 });
+    expect(await post(`queues/plain/jobs/cancel?job=${job}`, "")).toMatchObject({ status: 410 });
+  });
+
+  it("are cancelled only by a POST that names one job", async () => {
+    await log.admin().createQueue({ name: "kept" });
+    const { job } = await post("queues/kept/jobs", "1");
+    const path = "queues/kept/jobs/cancel";
+    for (const refusal of [
+      await call(`${path}?job=${job}`),
+      await post(path, ""),
+      await post(`${path}?job=${job}&key=a`, ""),
+      await post(`${path}?job=${job}`, '{"abort":true}'),
+      await post(`${path}?job=${job}`, "", { "idempotency-key": "a" }),
+    ]) {
+      expect(refusal).toMatchObject({ status: 400, outcomeUnknown: false });
+    }
+    expect(await post(`${path}?job=${job}`, "")).toMatchObject({ outcome: "cancelled" });
   });
 });

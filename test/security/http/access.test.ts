@@ -26,10 +26,12 @@ const ROWS = {
   readRecords: { needs: [READ] },
   appendEvent: { query: "?key=a", needs: [WRITE] },
   appendEvents: { query: "?key=a", needs: [WRITE] },
+  deleteEntity: { query: "?key=b", needs: [WRITE] },
   readEvents: { query: "?key=a", needs: [READ] },
   addJob: { needs: ["write topic mail"] },
   addJobs: { needs: ["write topic mail"] },
   getJob: { needs: WATCH },
+  cancelJob: { query: "?job=0.999", needs: ["read topic mail", "read group mail"] },
 };
 const ALL_RIGHTS = ["topic shop", "topic mail", "group mail"]
   .flatMap((name) => ["describe", "read", "write", "manage"].map((right) => `${right} ${name}`))
@@ -84,10 +86,11 @@ afterAll(async () => {
   await rm(folder, { recursive: true });
 });
 
-function requestOf({ operationId, path, method }): [string, Call] {
+function requestOf({ operationId, path, method, requestBody }): [string, Call] {
   const names = { topic: "shop", queue: "mail", job: waitingJob };
   const url = path.replaceAll(/\{(\w+)\}/g, (_all, name) => names[name]);
-  return [url + (ROWS[operationId].query ?? ""), method === "post" ? { body: LINE } : {}];
+  const body = requestBody === undefined ? "" : LINE;
+  return [url + (ROWS[operationId].query ?? ""), method === "post" ? { body } : {}];
 }
 
 it("every route has a row here, or needs no token and shows no name", async () => {
@@ -294,10 +297,14 @@ it("the log has no token, key or query, and each of its lines is one entry", asy
   const text = encodeURIComponent('private\n{"forged":1}\n');
   const headers = { "stratalog-header-note": text, "idempotency-key": "private" };
   const answers = await Promise.all(
-    GUARDED.filter(({ operationId }) => ROWS[operationId].query).flatMap((operation) => {
-      const [path, call] = requestOf(operation);
-      return [admin, undefined].map((token) => own.call(path + text, { ...call, token, headers }));
-    }),
+    GUARDED.filter(({ operationId }) => ROWS[operationId].query?.startsWith("?key")).flatMap(
+      (operation) => {
+        const [path, call] = requestOf(operation);
+        return [admin, undefined].map((token) =>
+          own.call(path + text, { ...call, token, headers }),
+        );
+      },
+    ),
   );
   for (const { status } of answers) expect(status).toBe(503);
   await own.stop();

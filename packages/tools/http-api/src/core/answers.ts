@@ -76,6 +76,11 @@ export const ANSWERS = {
     result: content.optional().describe("What the job has returned, if anything."),
     resultError: failure.optional().describe("Why the result of a job that is done is missing."),
   }),
+  Cancellation: z.object({
+    outcome: z
+      .enum(["cancelled", "aborted", "locked", "not-found"])
+      .describe("With locked, a worker goes on with the job. A job that is done is not-found."),
+  }),
   Problem: z.object({
     title: z.string(),
     status: z.int(),

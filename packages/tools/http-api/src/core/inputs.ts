@@ -72,7 +72,11 @@ const cursor = z
   .describe("Continues an earlier read. It overrides `from`, unless it is empty.");
 const waitMs = (what: string) => integer(0, GATEWAY_LIMITS.waitMs, `${what} Default: 0.`);
 
-const append = z.strictObject({
+const flag = (what: string) =>
+  z.enum(["true", "false"]).optional().describe(`${what} Default: false.`);
+const job = matching(JOB_TEXT, "the `job` of an earlier answer").describe("The job.");
+
+const entityWrite = z.strictObject({
   topic,
   key: entity,
   expected: matching(
@@ -81,10 +85,6 @@ const append = z.strictObject({
   )
     .optional()
     .describe("The revision that the entity must have. Default: any."),
-  raw: z
-    .enum(["true", "false"])
-    .optional()
-    .describe("Stores events even if they are not JSON. Default: false."),
 });
 
 /** The parameters of the routes, from the path and the query. */
@@ -107,14 +107,23 @@ export const PARAMETERS = {
     waitMs: waitMs("Pages: how long to wait if there is no record."),
     format,
   }),
-  append,
+  append: entityWrite.extend({ raw: flag("Stores events even if they are null or not JSON.") }),
+  deletion: entityWrite,
   events: z.strictObject({
     topic,
     key: entity,
     from: matching(REVISION_TEXT, "a revision, such as the `next` of a page")
       .optional()
       .describe("The first revision to read."),
-    cursor: cursor.describe("Streams: continues after an earlier event, instead of `from`."),
+    after: matching(
+      new RegExp(`^none$|${REVISION_TEXT.source}`),
+      "the revision of an earlier answer",
+    )
+      .optional()
+      .describe("Streams: begins after this revision of a page or a write, instead of `from`."),
+    cursor: cursor.describe(
+      "Streams: continues after an earlier event, instead of `from` or `after`.",
+    ),
     max,
     direction: z
       .enum(["forwards", "backwards"])
@@ -126,9 +135,15 @@ export const PARAMETERS = {
   newJob: z.strictObject({ ...queue, key: key.optional(), ...timing }),
   job: z.strictObject({
     ...queue,
-    job: matching(JOB_TEXT, "the `job` of an earlier answer").describe("The job."),
+    job,
     waitMs: waitMs("How long to wait for the job's end."),
     format,
+  }),
+  cancellation: z.strictObject({
+    ...queue,
+    job: job.optional(),
+    key: key.optional().describe("The job's key instead of `job`, in a queue with unique keys."),
+    abort: flag("Also cancels a job that is running."),
   }),
 };
 

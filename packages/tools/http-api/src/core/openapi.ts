@@ -65,7 +65,7 @@ export function openApiDocument(): object {
 }
 
 function operationOf(name: string, route: ApiRoute): object {
-  const { summary, body, answer, canStream } = route;
+  const { summary, body, takesId, answer, canStream } = route;
   const content =
     answer in ANSWERS
       ? { "application/json": { schema: reference("schemas", answer) } }
@@ -80,7 +80,7 @@ function operationOf(name: string, route: ApiRoute): object {
     ...(name in OWN_ROUTES && { security: [] }),
     parameters: [
       ...urlParametersOf(route),
-      ...(body === undefined ? [] : [ID_HEADER]),
+      ...(body !== undefined || takesId ? [ID_HEADER] : []),
       ...(canStream ? [LAST_EVENT_HEADER] : []),
     ],
     ...(body !== undefined && { requestBody: requestBodyOf(body) }),

@@ -37,3 +37,10 @@ it("keeps every key, header and value exact, in one line of an event", () => {
     }),
   );
 });
+
+it("an event has none of the characters at which Python splits lines", () => {
+  const value = ["a\u0085b\u2028c\u2029", "\\\u2028"];
+  const event = serverEvent({ json: JSON.stringify(value) });
+  expect(event).toMatch(/^data: [ -~]+\n\n$/);
+  expect(JSON.parse(event.slice("data: ".length))).toEqual(value);
+});

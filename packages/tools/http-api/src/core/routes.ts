@@ -11,6 +11,8 @@ export interface ApiRoute {
   readonly parameters: z.ZodObject;
   /** "value" is the value of one record. Any other body has one record on each line. */
   readonly body?: "value" | keyof typeof BATCH_LINES;
+  /** The route takes `Idempotency-Key`, although it has no body. */
+  readonly takesId?: true;
   /** The name of a JSON answer, or the content type of another. */
   readonly answer: keyof typeof ANSWERS | `${string}/${string}`;
   /** The route also answers with server-sent events, if the caller accepts those. */
@@ -59,6 +61,15 @@ export const CLUSTER_ROUTES = {
     body: "event",
     answer: "Appended",
   },
+  // It is no DELETE, because proxies repeat those, which could delete an entity that is new again.
+  deleteEntity: {
+    method: "POST",
+    path: "/v1/topics/{topic}/events/delete",
+    summary: "Deletes an entity",
+    parameters: PARAMETERS.deletion,
+    takesId: true,
+    answer: "Appended",
+  },
   readEvents: {
     method: "GET",
     path: "/v1/topics/{topic}/events",
@@ -89,6 +100,13 @@ export const CLUSTER_ROUTES = {
     summary: "Describes a job, or waits for its result",
     parameters: PARAMETERS.job,
     answer: "Job",
+  },
+  cancelJob: {
+    method: "POST",
+    path: "/v1/queues/{queue}/jobs/cancel",
+    summary: "Cancels a job",
+    parameters: PARAMETERS.cancellation,
+    answer: "Cancellation",
   },
 } as const satisfies Record<string, ApiRoute>;
 

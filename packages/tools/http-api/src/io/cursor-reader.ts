@@ -54,7 +54,10 @@ export class CursorReader {
    * next call has the same end. Otherwise a caller that is slower than the writers would never
    * reach one.
    */
-  async readStored(take: RecordTaker, onStart?: (partitionCount: number) => void): Promise<boolean> {
+  async readStored(
+    take: RecordTaker,
+    onStart?: (partitionCount: number) => void,
+  ): Promise<boolean> {
     const { client, exchange, lease } = this.#call;
     const { key } = this.#subject;
     await lease.awaitRoom(BEHIND_BYTES);

@@ -2,12 +2,13 @@ import { CodedError, SUBCODE } from "@stratalog/base";
 import type { JobLocation, JobStatus, SendResult } from "@stratalog/client";
 import type { AnswerBody } from "../core/answers.ts";
 import { jobText, parseJob } from "../core/positions.ts";
-import { withProblem } from "../core/problem.ts";
+import { badRequest, withProblem } from "../core/problem.ts";
 import { valueMember, withMembers } from "../core/record-json.ts";
 import {
   batchAnswer,
   briefErrorOf,
   lineIdOf,
+  readChange,
   readLines,
   readValue,
   type RouteCall,
@@ -74,6 +75,23 @@ export async function getJob(call: RouteCall<"getJob">): Promise<string> {
     if (!LACKS_RESULT.has(CodedError.from(error).code)) throw error;
     return JSON.stringify({ ...answer, resultError: briefErrorOf(error) });
   }
+}
+
+/** Cancels a job, which the query names by its `job` or by its key. */
+export async function cancelJob(call: RouteCall<"cancelJob">): Promise<string> {
+  const { queue, topic, job, key, abort } = call.parameters;
+  const { id, headers } = readChange(call);
+  if (id !== undefined || headers.length > 0) {
+    throw badRequest(
+      "cancelling stores no record, so it takes no Idempotency-Key or record headers",
+    );
+  }
+  const reference = job === undefined ? key && { key } : key === undefined && parseJob(job);
+  if (!reference) throw badRequest("pass either job or key");
+  const outcome = await call.client
+    .queue(queue, topic)
+    .cancel(reference, { abort: abort === "true" });
+  return JSON.stringify({ outcome } satisfies AnswerBody<"Cancellation">);
 }
 
 /** It has its own limit, because the exchange's signal ends the wait before the last look. */

@@ -45,7 +45,8 @@ export async function readRecords(call: RouteCall<"readRecords">): Promise<strin
   const jsonOf = (record: RecordToWrite): string => recordJson(record, format);
   exchange.limitTime(GATEWAY_LIMITS.waitMs);
   if (wantsStream(exchange, { to, max, waitMs })) return await streamRecords(call, subject, jsonOf);
-  if (to !== undefined && waitMs) throw badRequest("a read that ends at `to` cannot wait: leave waitMs out");
+  if (to !== undefined && waitMs)
+    throw badRequest("a read that ends at `to` cannot wait: leave waitMs out");
 
   const reader = new CursorReader(call, subject);
   const page = new RecordPage(max);

@@ -7,10 +7,11 @@ import { badRequest, problemOf, quotedInput } from "../core/problem.ts";
 import { serverEvent } from "../core/record-json.ts";
 import { bearerTokenOf } from "../core/request-headers.ts";
 import { API_ROUTES, type CLUSTER_ROUTES, type RouteName } from "../core/routes.ts";
-import { appendEvent, appendEvents, readEvents } from "./event-routes.ts";
+import { readEvents } from "./event-reads.ts";
+import { appendEvent, appendEvents, deleteEntity } from "./event-writes.ts";
 import type { Exchange } from "./exchange.ts";
 import type { GatewayMetrics } from "./gateway-metrics.ts";
-import { addJob, addJobs, getJob } from "./job-routes.ts";
+import { addJob, addJobs, cancelJob, getJob } from "./job-routes.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
 import { readRecords, sendRecord, sendRecords } from "./record-routes.ts";
 import type { RouteCall, RouteHandler } from "./route-call.ts";
@@ -25,10 +26,12 @@ const HANDLERS: { readonly [Name in ClusterRoute]: RouteHandler<Name> } = {
   readRecords,
   appendEvent,
   appendEvents,
+  deleteEntity,
   readEvents,
   addJob,
   addJobs,
   getJob,
+  cancelJob,
 };
 
 const JSON_TYPE = "application/json";

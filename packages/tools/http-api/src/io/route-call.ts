@@ -73,6 +73,21 @@ export async function readLines<Kind extends keyof typeof BATCH_LINES>(
   return { id, lines };
 }
 
+/** A write that has no body. The caller must send it at once. */
+export function readChange({ exchange }: RouteCall): {
+  readonly headers: readonly HeaderToSend[];
+  readonly id?: string;
+} {
+  const { "content-length": length, "transfer-encoding": chunked } = exchange.request.headers;
+  // Ignoring a body could drop the condition that a caller has put there.
+  if (Number(length) > 0 || chunked !== undefined) {
+    throw badRequest("this route takes no body: put its parameters into the query");
+  }
+  const { id, headers } = sharedFieldsOf(exchange);
+  exchange.beginWrite(id === undefined ? "write" : "writeWithIds");
+  return id === undefined ? { headers } : { headers, id };
+}
+
 /** The records of a batch are stored one by one, so each needs an id of its own. */
 export function lineIdOf(requestId: string | undefined, index: number): { readonly id?: string } {
   return requestId === undefined ? {} : { id: `${requestId}/${index}` };

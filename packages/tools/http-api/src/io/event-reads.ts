@@ -1,88 +1,38 @@
-import { CodedError, present, SUBCODE } from "@stratalog/base";
-import type { AppendOptions, AppendResult } from "@stratalog/client";
-import type { AnswerBody } from "../core/answers.ts";
+import { CodedError, SUBCODE } from "@stratalog/base";
 import { GATEWAY_LIMITS } from "../core/limits.ts";
 import { type OffsetInHistory, parseRevision, revisionText } from "../core/positions.ts";
 import { badRequest } from "../core/problem.ts";
-import {
-  isJsonValue,
-  recordJson,
-  type RecordToWrite,
-  type ValueFormat,
-} from "../core/record-json.ts";
+import { recordJson, type RecordToWrite, type ValueFormat } from "../core/record-json.ts";
+import type { ReadSubject } from "./cursor-reader.ts";
 import { RecordPage } from "./record-page.ts";
 import { cursorOf, streamRecords, wantsStream } from "./record-stream.ts";
-import { readLines, readValue, type RouteCall } from "./route-call.ts";
+import type { RouteCall } from "./route-call.ts";
 
 /** A page and the batch that ends it, each as bytes and as JSON. */
 const READ_BYTES = 4 * GATEWAY_LIMITS.pageBytes;
+/** A stream after the revision "none" follows soon on its read, so few events have come since. */
+const DELETION_SEARCH_COUNT = 50;
 
-const IMPOSSIBLE_REVISION = BigInt(Number.MAX_SAFE_INTEGER);
-
-/** Appends the body to an entity as one event. */
-export async function appendEvent(call: RouteCall<"appendEvent">): Promise<string> {
-  const { value, ...options } = await readValue(call);
-  return await append(call, [value], options);
-}
-
-/** Appends each line of the body to an entity, all or none. */
-export async function appendEvents(call: RouteCall<"appendEvents">): Promise<string> {
-  const { id, lines } = await readLines("event", call);
-  const headersOf = new Map(lines.map((line) => [present(line.value, "an event"), line.headers]));
-  const headers = (event: Uint8Array) => present(headersOf.get(event), "the event's headers");
-  return await append(call, [...headersOf.keys()], { headers, ...(id && { id }) });
+interface StreamStart {
+  readonly start: ReadSubject["from"];
+  readonly origin: string | undefined;
 }
 
 /** Answers with a page of an entity's events, or with a stream of them. */
 export async function readEvents(call: RouteCall<"readEvents">): Promise<string | undefined> {
   const { exchange, parameters } = call;
-  const { max, direction } = parameters;
+  const { after, max, direction } = parameters;
+  if (after !== undefined && parameters.from !== undefined) {
+    throw badRequest("pass either from or after, and not both");
+  }
   const from = parameters.from === undefined ? undefined : parseRevision(parameters.from);
   const cursor = cursorOf(exchange, parameters.cursor);
   exchange.limitTime(GATEWAY_LIMITS.waitMs);
   if (wantsStream(exchange, { max, direction })) return await followEvents(call, from, cursor);
+  if (after !== undefined)
+    throw badRequest("after begins a stream: send Accept: text/event-stream");
   if (cursor === undefined) return await eventPage(call, from);
   throw badRequest("a cursor continues a stream; for the next page, pass its next as from");
-}
-
-async function append(
-  { client, parameters }: RouteCall<"appendEvent"> | RouteCall<"appendEvents">,
-  events: readonly Uint8Array[],
-  options: AppendOptions<Uint8Array>,
-): Promise<string> {
-  const { topic, key, expected = "any", raw } = parameters;
-  if (raw !== "true") refuseUnlessJson(events);
-  const stream = client.stream(topic);
-  const result = await stream.append(key, events, { ...options, ...conditionOf(expected) });
-  if (result.duplicate && expected === "any") {
-    // Brokers notice that another entity has the id only in an append with a condition. One that
-    // can never hold stores nothing. A token that may not read gets no answer to this question.
-    await stream
-      .append(key, events, { ...options, expected: IMPOSSIBLE_REVISION })
-      .catch((error: unknown) => {
-        if (CodedError.from(error).code === "MESSAGE_ID_CONFLICT") throw error;
-      });
-  }
-  const { partition, offset, origin, duplicate } = result as Required<AppendResult>;
-  const revision = revisionText(result.revision, origin);
-  const answer = { revision, duplicate, topic, partition, offset: String(offset), origin };
-  return JSON.stringify(answer satisfies AnswerBody<"Appended">);
-}
-
-/** An event stays for ever, so one slip in a shell's quotes would make its entity unreadable. */
-function refuseUnlessJson(events: readonly Uint8Array[]): void {
-  const at = events.findIndex((event) => !isJsonValue(event));
-  if (at === -1) return;
-  throw badRequest(
-    `${events.length === 1 ? "the event" : `event ${at + 1}`} is not JSON, and would make the ` +
-      "entity unreadable for clients that expect JSON; raw=true stores it as it is",
-  );
-}
-
-function conditionOf(expected: string): AppendOptions<Uint8Array> {
-  if (expected === "none" || expected === "some" || expected === "any") return { expected };
-  const { offset, origin } = parseRevision(expected);
-  return { expected: offset, expectedOrigin: origin };
 }
 
 async function eventPage(
@@ -112,11 +62,39 @@ async function followEvents(
   cursor: string | undefined,
 ): Promise<undefined> {
   const { topic, key, format } = call.parameters;
-  // A cursor checks its origin itself.
-  const { origin } = await read(call, cursor === undefined ? from : undefined, { max: 1 });
-  const start = cursor === undefined ? from && { offset: from.offset } : { cursor };
-  const subject = { topic, key, from: start ?? "earliest" } as const;
+  const { start, origin } = await streamStartOf(call, from, cursor);
+  const subject = { topic, key, from: start };
   return await streamRecords(call, subject, (record) => eventJson(record, origin, format));
+}
+
+/** Where a stream of an entity begins, and the origin of its revisions. */
+async function streamStartOf(
+  call: RouteCall<"readEvents">,
+  from: OffsetInHistory | undefined,
+  cursor: string | undefined,
+): Promise<StreamStart> {
+  const originAt = async (place?: OffsetInHistory) => (await read(call, place, { max: 1 })).origin;
+  const { after } = call.parameters;
+  // A cursor checks its origin itself.
+  if (cursor !== undefined) return { start: { cursor }, origin: await originAt() };
+  if (after === "none") return await afterLastDeletion(call);
+  if (after !== undefined) {
+    const revision = parseRevision(after);
+    return { start: { offset: revision.offset + 1n }, origin: await originAt(revision) };
+  }
+  return { start: from ? { offset: from.offset } : "earliest", origin: await originAt(from) };
+}
+
+/** An entity at the revision "none" may have deleted events, which its reader must not get. */
+async function afterLastDeletion(call: RouteCall<"readEvents">): Promise<StreamStart> {
+  const backwards = { max: DELETION_SEARCH_COUNT, direction: "backwards" } as const;
+  for (let from: OffsetInHistory | undefined; ; ) {
+    const { records, next, origin } = await read(call, from, backwards);
+    const deletion = records.find(({ valueBytes }) => valueBytes === null);
+    if (deletion !== undefined) return { start: { offset: deletion.offset + 1n }, origin };
+    if (next === undefined) return { start: "earliest", origin };
+    from = { offset: next, origin };
+  }
 }
 
 async function read(
