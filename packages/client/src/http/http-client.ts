@@ -1,11 +1,11 @@
 import { present } from "@stratalog/base";
 import { aText, checkedLater, flag } from "../core/options/option-kind.ts";
 import { checkStrictly, pathSegment } from "./core/strict-options.ts";
-import { Gateway } from "./gateway.ts";
+import { GatewayConnection } from "./gateway-connection.ts";
 import { httpQueue } from "./http-queue.ts";
 import { httpStream } from "./http-stream.ts";
 import type { HttpClient, HttpConnectOptions, HttpProducer } from "./http-types.ts";
-import { FOLLOW_OPTIONS, readTopic } from "./topic-reader.ts";
+import { FOLLOW_OPTIONS, readTopic } from "./http-topic-reader.ts";
 import { writeRecords } from "./write-records.ts";
 
 /**
@@ -13,7 +13,7 @@ import { writeRecords } from "./write-records.ts";
  * `@stratalog/client/fetch`. It makes no request until you call it.
  */
 export function connect(options: HttpConnectOptions): HttpClient {
-  const gateway = new Gateway(options);
+  const gateway = new GatewayConnection(options);
   return {
     producer(unwanted: unknown = {}) {
       checkStrictly("producer", unwanted, {});
@@ -28,7 +28,7 @@ export function connect(options: HttpConnectOptions): HttpClient {
   };
 }
 
-function httpProducer(gateway: Gateway): HttpProducer {
+function httpProducer(gateway: GatewayConnection): HttpProducer {
   const pathOf = (topic: string) => `/topics/${pathSegment("topic", topic)}/records/batch`;
   return {
     async send(given, options) {

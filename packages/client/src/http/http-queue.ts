@@ -4,7 +4,7 @@ import { notDone } from "../queues/core/missing-result.ts";
 import { errorOf } from "./core/failure.ts";
 import { storedJsonOf, withOffset } from "./core/http-record.ts";
 import { checkStrictly, pathSegment } from "./core/strict-options.ts";
-import type { Gateway } from "./gateway.ts";
+import type { GatewayConnection } from "./gateway-connection.ts";
 import type {
   HttpAddedJob,
   HttpCallOptions,
@@ -25,7 +25,7 @@ interface JobAnswer extends Omit<HttpJobStatus, "offset"> {
 
 /** A queue, through a gateway. */
 export function httpQueue<Value, Result>(
-  gateway: Gateway,
+  gateway: GatewayConnection,
   queueOptions: { readonly name: string; readonly topic?: string | undefined },
 ): HttpQueue<Value, Result> {
   checkStrictly("queue", queueOptions, { name: aText, topic: aText });

@@ -10,9 +10,9 @@ import {
 import { eventLine } from "./core/batch-line.ts";
 import { HttpRecord, type RecordAnswer, withOffset } from "./core/http-record.ts";
 import { checkStrictly, pathSegment, textMatching } from "./core/strict-options.ts";
-import type { Gateway } from "./gateway.ts";
+import type { GatewayConnection } from "./gateway-connection.ts";
 import type { HttpEventStream, HttpFollowItem, HttpReadOptions } from "./http-types.ts";
-import { FOLLOW_OPTIONS, readTopic, TEXT_KEY } from "./topic-reader.ts";
+import { FOLLOW_OPTIONS, readTopic, TEXT_KEY } from "./http-topic-reader.ts";
 
 const PAGE_RECORDS = 1_000;
 const REVISION: OptionKind = {
@@ -41,7 +41,7 @@ interface EventPage {
 
 /** The entities of a topic, through a gateway. */
 export function httpStream<Event>(
-  gateway: Gateway,
+  gateway: GatewayConnection,
   streamOptions: { readonly topic: string },
 ): HttpEventStream<Event> {
   checkStrictly("stream", streamOptions, { topic: aText });
@@ -82,7 +82,7 @@ export function httpStream<Event>(
 
 /** Reads up to the revision of the first page, so that the events and the revision fit together. */
 async function readPages(
-  gateway: Gateway,
+  gateway: GatewayConnection,
   path: string,
   key: string,
   options: HttpReadOptions,

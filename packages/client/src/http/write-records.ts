@@ -3,7 +3,7 @@ import { aText, checkedLater, signal as aSignal } from "../core/options/option-k
 import { recordLine } from "./core/batch-line.ts";
 import { withOffset } from "./core/http-record.ts";
 import { checkStrictly } from "./core/strict-options.ts";
-import type { Gateway, GatewayRequest } from "./gateway.ts";
+import type { GatewayConnection, GatewayRequest } from "./gateway-connection.ts";
 import type { HttpCallOptions, HttpContent, HttpSendResult } from "./http-types.ts";
 
 /** The encoder or the gateway checks these values. */
@@ -17,7 +17,7 @@ export const CALL_OPTIONS = { signal: aSignal };
 
 /** Writes records or jobs in one request. If any of them is invalid, none is sent. */
 export async function writeRecords<Result extends HttpSendResult>(
-  gateway: Gateway,
+  gateway: GatewayConnection,
   route: Pick<GatewayRequest, "path" | "query"> & { readonly call: keyof typeof FIELDS },
   records: readonly HttpContent<unknown>[],
   options: HttpCallOptions = {},

@@ -31,7 +31,7 @@ export interface GatewayRequest {
 }
 
 /** Makes requests, and repeats them where that is safe. */
-export class Gateway {
+export class GatewayConnection {
   readonly timeoutMs: number;
   readonly #base: string;
   readonly #login: Readonly<Record<string, string>>;

@@ -7,7 +7,7 @@ import { dateAsMs } from "./core/batch-line.ts";
 import { Failure, answeredFailure, unanswered } from "./core/failure.ts";
 import { HttpRecord, type RecordAnswer } from "./core/http-record.ts";
 import { pathSegment, textMatching } from "./core/strict-options.ts";
-import { type Gateway, parsedOrNothing } from "./gateway.ts";
+import { type GatewayConnection, parsedOrNothing } from "./gateway-connection.ts";
 import type { HttpReader, HttpReplayOptions } from "./http-types.ts";
 
 const START: OptionKind = {
@@ -27,26 +27,26 @@ export const FOLLOW_OPTIONS = { key: TEXT_KEY, from: START, signal: aSignal };
 
 /** Reads a topic. `itemOf` gets each record, and once `undefined` when the read has caught up. */
 export function readTopic<Item>(
-  gateway: Gateway,
+  gateway: GatewayConnection,
   options: HttpReplayOptions,
   itemOf: (record: HttpRecord | undefined) => Item | undefined,
 ): HttpReader<Item> {
-  const reader = new TopicReader(gateway, options);
+  const reader = new HttpTopicReader(gateway, options);
   return Object.defineProperties(reader.items(itemOf), {
     cursor: { get: () => reader.cursor },
     start: { value: () => reader.start() },
   }) as HttpReader<Item>;
 }
 
-class TopicReader {
+class HttpTopicReader {
   cursor: string | undefined;
-  readonly #gateway: Gateway;
+  readonly #gateway: GatewayConnection;
   readonly #options: HttpReplayOptions;
   readonly #path: string;
   #starting: Promise<string> | undefined;
   #hasStarted = false;
 
-  constructor(gateway: Gateway, options: HttpReplayOptions) {
+  constructor(gateway: GatewayConnection, options: HttpReplayOptions) {
     const { topic, from } = options;
     this.#gateway = gateway;
     this.#options = options;
