@@ -84,11 +84,24 @@ const CLUSTERS = `
   const wrapper: typeof startTestCluster = (options = {}) => startTestCluster({ ...options });
 `;
 
-it("calls and test doubles of follow, progress, workers and clusters compile as in each release since 0.4.0", async () => {
+const FETCH_CLIENT = `
+  import { vi } from "vitest";
+  import { connect, type HttpClient, type HttpEventStream, type HttpQueue } from "@stratalog/client/fetch";
+  const fake = vi.fn();
+  const stream: HttpEventStream<number> = { read: fake, append: fake, follow: fake };
+  const queue: HttpQueue<1, 2> = { add: fake, addBatch: fake, get: fake, wait: fake, result: fake };
+  declare const released: HttpClient;
+  const double: ReturnType<typeof connect> = released;
+  vi.mocked(connect).mockReturnValue(released);
+  const real: HttpClient = connect({ url: "" });
+`;
+
+it("calls and test doubles of follow, progress, workers, clusters and the fetch client compile as in each release since 0.4.0", async () => {
   await using project = await UserProject.create();
   for (const [version, program] of Object.entries(PROGRAMS)) {
     await project.write(`${version}.ts`, GIVEN + program);
   }
   await project.write("clusters.ts", CLUSTERS);
+  await project.write("fetch-client.ts", FETCH_CLIENT);
   expect((await project.compile({ noEmit: true })).join("\n")).toBe("");
 });

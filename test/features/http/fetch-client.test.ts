@@ -1,5 +1,6 @@
 // `@stratalog/client/fetch` on a real gateway, compared with the SDK.
 import { execFile } from "node:child_process";
+import { once } from "node:events";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { silentLogger } from "@stratalog/base";
@@ -111,6 +112,35 @@ it("continues from the cursor of any record, a time or the end", async () => {
   expect((await readAll(latest)).map((record) => record.text())).toEqual(["new"]);
 });
 
+it("ends a replay whose loop writes to the topic, also if the gateway restarts", async () => {
+  const topic = await newTopic("copies", 3);
+  const records = Array.from({ length: 3_500 }, (_, at) => ({ key: `k${at % 7}`, value: at }));
+  await sdk.producer().sendBatch({ topic, records });
+  const replay = log.replay({ topic });
+  const values: number[] = [];
+  for await (const record of replay) {
+    if (values.push(record.json()) % 1_000 !== 1) continue;
+    await sdk.producer().sendBatch({ topic, records: records.slice(0, 1_500) });
+    await gateway.stop();
+    gateway = await startGateway();
+  }
+  expect(values.toSorted((a, b) => a - b)).toEqual([...records.keys()]);
+  const copies = await readAll(sdk.replay({ topic, from: { cursor: replay.cursor } }));
+  expect(copies).toHaveLength(4 * 1_500);
+});
+
+it("replays through a proxy that passes only whole answers on", async () => {
+  const topic = await newTopic("buffered");
+  await sdk.producer().send({ topic, key: "a", value: "1" });
+  const buffering = async (url: string, init: RequestInit) => {
+    const response = await fetch(url, init);
+    return new Response(await response.arrayBuffer(), response);
+  };
+  const replay = connect({ url: gateway.url, fetch: buffering }).replay({ topic, key: "a" });
+  await replay.start();
+  expect((await readAll(replay)).map((record) => record.text())).toEqual(["1"]);
+});
+
 it("follows each record once while the gateway restarts, until its signal aborts", async () => {
   const topic = await newTopic("restarts");
   const controller = new AbortController();
@@ -155,6 +185,64 @@ it("reads, appends to and follows an entity", async () => {
   expect((await following.next()).value).toMatchObject({ kind: "deleted", key });
   await following.return();
   expect(await stream.read(key)).toMatchObject({ events: [], revision: "none" });
+});
+
+it("follows an entity from the revision of a read, without its deleted events", async () => {
+  const stream = log.stream({ topic: await newTopic("pages", 3) });
+  const since = async (options?: object) => {
+    const following = stream.followEntity("a", options);
+    const items = [];
+    for await (const item of following) {
+      if (item.kind === "caughtUp") break;
+      items.push(item.kind === "event" ? item.event : item.kind);
+    }
+    return { items, cursor: following.cursor };
+  };
+  expect((await since()).items).toEqual([]);
+  await stream.append("a", [1]);
+  const { revision } = await stream.read("a");
+  expect((await since({ after: revision })).items).toEqual([]);
+  await stream.append("b", ["of another entity"]);
+  const last = await stream.append("a", [2]);
+  const { items, cursor } = await since({ after: revision });
+  expect(items).toEqual([2]);
+
+  expect(await codeOf(stream.delete("a", { expected: revision }))).toBe("WRONG_EXPECTED_REVISION");
+  const deleted = await stream.delete("a", { expected: last.revision, id: "gone" });
+  expect((await since({ after: deleted.revision })).items).toEqual([]);
+  const again = Array.from({ length: 120 }, (_, at) => at);
+  await stream.append("a", again, { expected: deleted.revision });
+  expect((await since({ after: deleted.revision })).items).toEqual(again);
+  expect((await since({ after: revision, from: { cursor } })).items).toEqual(["deleted", ...again]);
+
+  const live = stream.followEntity("a", { after: (await stream.read("a")).revision });
+  expect((await live.next()).value).toEqual({ kind: "caughtUp" });
+  await gateway.stop();
+  gateway = await startGateway();
+  await stream.append("a", ["new"], { id: "new" });
+  expect((await live.next()).value).toMatchObject({ key: "a", event: "new" });
+  await live.return();
+});
+
+it("cancels jobs with the SDK's outcomes", async () => {
+  await sdk.admin().createQueue({ name: "reminders", unique: "key" });
+  const queue = log.queue({ name: "reminders" });
+  const later = await queue.add({ key: "a", value: 1, delayMs: 3_600_000.5 });
+  await queue.add({ key: "b &é", value: 1, delayMs: 3_600_000 });
+  expect([await queue.cancel(later), await queue.cancel(later.job)]).toEqual([
+    "cancelled",
+    "not-found",
+  ]);
+  expect(await queue.cancel({ key: "b &é" })).toBe("cancelled");
+
+  const running = await queue.add({ key: "c", value: 1 });
+  await using theirs = sdk.queue({ name: "reminders" });
+  await new Promise((started) => {
+    void theirs.work({ handler: ({ signal }) => (started(undefined), once(signal, "abort")) });
+  });
+  expect(await queue.cancel(running)).toBe("locked");
+  expect(await queue.cancel(running, { abort: true })).toBe("aborted");
+  expect(await queue.wait(running)).toMatchObject({ outcome: "cancelled" });
 });
 
 it("skips records without a key when it follows entities, and names a record that is not JSON", async () => {

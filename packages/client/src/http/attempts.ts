@@ -1,5 +1,5 @@
-import { backoffDelayMs, type CodedError, messageOf, sleep } from "@stratalog/base";
-import { type Failure, unanswered } from "./core/failure.ts";
+import { backoffDelayMs, type CodedError, sleep } from "@stratalog/base";
+import { type Failure, connectionFailure, unanswered } from "./core/failure.ts";
 import { webTime } from "./web-time.ts";
 
 /** The gateway answers within 25 s and sends a heartbeat every 15 s, so longer silence is a loss. */
@@ -35,7 +35,7 @@ export class HttpAttempt {
   /** Waits for a step of the request. It does not rely on `fetch` to heed the signal. */
   within<T>(limitMs: number, step: Promise<T>): Promise<T | Failure> {
     return new Promise((resolve) => {
-      const finish = (outcome: T | Failure): void => {
+      const finish = (outcome: T | Failure | Promise<T>): void => {
         timer.cancel();
         this.signal.removeEventListener("abort", onAbort);
         resolve(outcome);
@@ -46,14 +46,19 @@ export class HttpAttempt {
       );
       this.signal.addEventListener("abort", onAbort);
       if (this.signal.aborted) onAbort();
-      step.then(finish, (error: unknown) => {
-        // Node's own message is always "fetch failed".
-        const reason = messageOf((error as Error | undefined)?.cause ?? error);
-        const message = `the connection to the gateway has failed: ${reason}`;
-        finish(unanswered("BROKER_NOT_AVAILABLE", message, error));
-      });
+      step.then(finish, (error: unknown) =>
+        finish(isForNext(error) ? step : connectionFailure(error)),
+      );
     });
   }
+}
+
+/**
+ * While Next.js builds a page, its `fetch` throws an error with a `digest` to find out that the page
+ * is dynamic. That error must reach Next.js as it is. Retries would make the build time out.
+ */
+function isForNext(error: unknown): boolean {
+  return typeof (error as { digest?: unknown } | undefined)?.digest === "string";
 }
 
 /** The pauses between attempts, and the time that is left for them. */

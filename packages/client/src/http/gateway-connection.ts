@@ -7,6 +7,12 @@ import type { HttpConnectOptions } from "./http-types.ts";
 import { webTime } from "./web-time.ts";
 
 const TIMEOUT_MS = 60_000;
+/**
+ * The `fetch` of Next.js 14 repeats earlier answers, even of a POST, whatever their headers say.
+ * The standard option `cache` would stop that too, but Workers with an old compatibility date
+ * refuse it.
+ */
+const NOT_CACHED = { next: { revalidate: 0 } };
 const CONNECT_OPTIONS = {
   url: aText,
   token: textMatching(/^\s*[!-~]+\s*$/, "a token of the cluster, or left out"),
@@ -15,13 +21,17 @@ const CONNECT_OPTIONS = {
   fetch: aFunction,
 };
 
+/** The parameters of a request. Those that are undefined are left out. */
+export type GatewayQuery = Readonly<Record<string, string | number | bigint | boolean | undefined>>;
+
 /** A request to a route. */
 export interface GatewayRequest {
   /** Below `/v1`. */
   readonly path: string;
-  readonly query?: Readonly<Record<string, string | number | bigint | undefined>>;
+  readonly query?: GatewayQuery;
   readonly headers?: Readonly<Record<string, string>>;
   readonly write?: {
+    /** The lines of a batch. A deletion or a cancellation has none. */
     readonly lines: readonly string[];
     readonly hasIds: boolean;
     /** The error lists the outcome of each line. */
@@ -46,7 +56,7 @@ export class GatewayConnection {
     this.#fetch = options.fetch;
   }
 
-  /** Resolves with the answer's JSON. Without `field`, that is from another server. */
+  /** Makes attempts until one succeeds, and resolves with its JSON. See `ask` for `field`. */
   async call<Answer>(
     request: GatewayRequest,
     field: keyof Answer & string,
@@ -54,23 +64,36 @@ export class GatewayConnection {
   ): Promise<Answer> {
     const { write, signal } = request;
     const retries = new Retries(limitMs, signal);
-    const outcomes = new WriteOutcomes(write?.lines.length ?? 0);
+    // A write without a body, such as a deletion, has one outcome too.
+    const outcomes = new WriteOutcomes(write === undefined ? 0 : write.lines.length || 1);
     const errorFor = (last: CodedError) => outcomes.errorFor(last, write?.isBatch === true);
     while (!signal?.aborted) {
       const startMs = webTime.monotonicMs();
-      const attempt = new HttpAttempt(signal);
-      const asking = this.#ask<Answer>(request, field, attempt);
-      const answer = await attempt.within(Math.min(retries.leftMs, SILENCE_MS), asking);
-      attempt.end();
+      const answer = await this.ask<Answer>(request, field, Math.min(retries.leftMs, SILENCE_MS));
       if (!(answer instanceof Failure)) return answer;
       outcomes.note(answer);
       if (signal?.aborted) break;
       const isSafe = outcomes.isNothingStored || write?.hasIds === true;
-      // If the time limit cut the next attempt short, a clear refusal would become a doubt.
+      // Do not start an attempt that cannot finish. Its timeout would turn "not stored" into
+      // "outcome unknown".
       const neededMs = write && outcomes.isNothingStored ? webTime.monotonicMs() - startMs : 0;
       if (!isSafe || !(await retries.pause(answer, neededMs))) throw errorFor(answer.error);
     }
     throw errorFor(abortedBy(signal));
+  }
+
+  /**
+   * Makes one attempt. An answer that lacks `field` did not come from a gateway, and counts as a
+   * failure.
+   */
+  async ask<Answer>(
+    request: GatewayRequest,
+    field: keyof Answer & string,
+    limitMs: number,
+  ): Promise<Answer | Failure> {
+    const attempt = new HttpAttempt(request.signal);
+    const asking = this.#answerTo<Answer>(request, field, attempt);
+    return await attempt.within(limitMs, asking).finally(attempt.end);
   }
 
   /** Makes one attempt to open a stream of server-sent events. */
@@ -84,7 +107,7 @@ export class GatewayConnection {
     return (response.body as ReadableStream<Uint8Array>).getReader();
   }
 
-  async #ask<Answer>(request: GatewayRequest, field: string, attempt: HttpAttempt) {
+  async #answerTo<Answer>(request: GatewayRequest, field: string, attempt: HttpAttempt) {
     const response = await this.#send(request, attempt);
     const body = parsedOrNothing(await response.text());
     const isAnswer = response.ok && typeof body === "object" && body !== null && field in body;
@@ -100,7 +123,11 @@ export class GatewayConnection {
     const send = this.#fetch ?? fetch;
     const type = write && { "content-type": "application/x-ndjson" };
     return send(`${this.#base}/v1${path}?${search.toString()}`.replace(/\?$/, ""), {
+      ...NOT_CACHED,
       ...(write && { method: "POST", body: write.lines.join("\n") }),
+      // If a reused connection breaks, Bun 1.3 sends the request again, which stores it twice.
+      // There, this option selects a new connection. Other runtimes have false as their default.
+      ...(write?.hasIds === false && { keepalive: false }),
       headers: { ...this.#login, ...type, ...headers },
       // A redirect could take the token elsewhere, or turn a write into a read.
       redirect: "manual",

@@ -7,6 +7,7 @@ import {
   type HttpConnectOptions,
   PartialBatchError,
 } from "./index.ts";
+import { joinCursor } from "../replay/core/topic-cursor.ts";
 
 type Step = () => Response | Promise<Response>;
 
@@ -83,6 +84,61 @@ describe("a write", () => {
     const { log, requests } = scripted([busy, stored]);
     expect((await ended(log.producer().send(record))).offset).toBe(7n);
     expect(requests[1]!.atMs - requests[0]!.atMs).toBeGreaterThanOrEqual(3_000);
+  });
+
+  it.each([
+    new TypeError("fetch failed", { cause: { code: "ECONNREFUSED" } }),
+    new TypeError("fetch failed", { cause: { code: "ENOTFOUND" } }),
+    Object.assign(new Error("Unable to connect"), { code: "ConnectionRefused" }),
+  ])("is repeated without an id if there was no connection (%#)", async (thrown) => {
+    const refused = () => Promise.reject(thrown);
+    expect((await ended(scripted([refused, stored]).log.producer().send(record))).offset).toBe(7n);
+    const error = await ended(scripted([refused]).log.producer().send(record));
+    expect([error.code, error.outcomeUnknown]).toEqual(["BROKER_NOT_AVAILABLE", false]);
+  });
+
+  it("is known not to be stored if a proxy refuses its size", async () => {
+    const error = await ended(
+      scripted([proxy(413)])
+        .log.producer()
+        .send(record),
+    );
+    expect([error.code, error.outcomeUnknown]).toEqual(["MESSAGE_TOO_LARGE", false]);
+    expect(error.message).toContain("a proxy has refused the request as too large");
+  });
+
+  it("asks for a connection of its own unless it has an id", async () => {
+    const { log, requests } = scripted([stored]);
+    await log.producer().send(record);
+    await log.producer().send({ ...record, id: "a" });
+    expect(requests.map(({ init }) => init.keepalive)).toEqual([false, undefined]);
+  });
+
+  it("rounds a job's times up, as the SDK does", async () => {
+    const { log, requests } = scripted([stored]);
+    const jobs = [{ delayMs: 1500.5, backoffMs: 0.1 }, { at: 2e12 + 0.5 }, { delayMs: -0.5 }];
+    await log.queue({ name: "q" }).addBatch(jobs.map((job) => ({ value: 1, ...job })));
+    expect(requests[0]!.init.body.split("\n").map((line) => JSON.parse(line))).toMatchObject([
+      { delayMs: 1501, backoffMs: 1 },
+      { at: 2e12 + 1 },
+      { delayMs: -0.5 },
+    ]);
+  });
+
+  it("that deletes an entity is repeated only with an id, and one that cancels never", async () => {
+    const deleted = answer({ ...place, revision: "none" });
+    const deletion = (options: object) =>
+      ended(scripted([lost, deleted]).log.stream({ topic: "t" }).delete("k", options));
+    expect(await deletion({})).toMatchObject({ outcomeUnknown: true });
+    expect(await deletion({ id: "a" })).toMatchObject({ revision: "none" });
+    const cancel = (first: Step) =>
+      ended(
+        scripted([first, answer({ outcome: "cancelled" })])
+          .log.queue({ name: "q" })
+          .cancel("0.7"),
+      );
+    expect(await cancel(lost)).toMatchObject({ outcomeUnknown: true });
+    expect(await cancel(busy)).toBe("cancelled");
   });
 
   it("backs off, and ends within its time limit with the last refusal", async () => {
@@ -179,8 +235,109 @@ async function textsOf(records: AsyncIterable<{ text(): string | null }>, count 
   return texts;
 }
 
+describe("in Next.js", () => {
+  it("no request may be answered from the cache", async () => {
+    const page = answer({ records: [], revision: "none" });
+    const { log, requests } = scripted([stored, page, stream(event(1))]);
+    await log.producer().send(record);
+    await log.stream({ topic: "t" }).read("k");
+    await ended(textsOf(log.replay({ topic: "t", follow: true }), 1));
+    expect(requests.map(({ init }) => init.next)).toEqual(Array(3).fill({ revalidate: 0 }));
+  });
+
+  it("the error that marks a page as dynamic is passed on at once", async () => {
+    const dynamic = Object.assign(new Error("dynamic"), { digest: "DYNAMIC_SERVER_USAGE" });
+    const { log, requests } = scripted([() => Promise.reject(dynamic)]);
+    expect(await ended(log.stream({ topic: "t" }).read("k"))).toBe(dynamic);
+    expect(await ended(textsOf(log.replay({ topic: "t", follow: true })))).toBe(dynamic);
+    expect(requests).toHaveLength(2);
+  });
+});
+
+describe("a replay that does not follow", () => {
+  const at = (...offsets: number[]) => joinCursor("t", offsets);
+  /** Each record is written as "PARTITION/OFFSET". */
+  const page = (cursor: string, places: string[] = [], hasMore = true) => {
+    const records = places.map((text) => {
+      const [partition, offset] = text.split("/");
+      return { partition: Number(partition), offset, text, headers: [] };
+    });
+    return answer({ records, cursor, hasMore });
+  };
+
+  it("has a cursor after each record, and keeps its end through failures", async () => {
+    const { log, parameters } = scripted([
+      page(at(9, 4)),
+      page(at(3, 2), ["0/1", "1/0", "0/2"]),
+      lost,
+      page(at(3, 2)),
+      page(at(9, 4), ["1/3"], false),
+    ]);
+    const replay = log.replay({ topic: "t" });
+    const cursors = async () => {
+      const seen = [];
+      for await (const _record of replay) seen.push(replay.cursor);
+      return [...seen, replay.cursor];
+    };
+    expect(await ended(cursors())).toEqual([at(2, 0), at(2, 1), at(3, 1), at(9, 4), at(9, 4)]);
+    expect(parameters("cursor")).toEqual([null, null, at(3, 2), at(3, 2), at(3, 2)]);
+    expect(parameters("to")).toEqual([null, ...Array(4).fill(at(9, 4))]);
+  });
+
+  it.each([problem(400, "INVALID_REQUEST"), proxy(414)])(
+    "drops the records beyond its end itself if `to` is refused (%#)",
+    async (refusal) => {
+      const { log, parameters } = scripted([
+        page(at(1, 1)),
+        refusal,
+        page(at(3, 0, 1), ["0/0", "0/1", "2/0", "0/2"]),
+        page(at(4, 2, 1), ["0/3", "1/0", "1/1"]),
+      ]);
+      const replay = log.replay({ topic: "t" });
+      expect(await ended(textsOf(replay))).toEqual(["0/0", "1/0"]);
+      expect(replay.cursor).toBe(at(1, 1, 0));
+      expect(parameters("to")).toEqual([null, at(1, 1), null, null]);
+    },
+  );
+
+  it("never moves its cursor back", async () => {
+    const { log } = scripted([page(at(2)), page(at(5), [], false)]);
+    const replay = log.replay({ topic: "t", from: { cursor: at(5) } });
+    expect([await ended(textsOf(replay)), replay.cursor]).toEqual([[], at(5)]);
+  });
+
+  it("waits for a slow search, but not for a long outage", async () => {
+    const late = page(at(9), ["0/8"], false);
+    const slow = () => new Promise<Response>((end) => setTimeout(() => end(late()), 25_000));
+    const read = (...steps: Step[]) =>
+      ended(textsOf(scripted(steps, { timeoutMs: 2_000 }).log.replay({ topic: "t", key: "k" })));
+    expect(await read(page(at(9)), slow)).toEqual(["0/8"]);
+    expect(await read(page(at(9)), lost)).toMatchObject({ code: "BROKER_NOT_AVAILABLE" });
+    expect(await read(page(at(9)), page(at(1)))).toMatchObject({ code: "REQUEST_TIMED_OUT" });
+    expect(await read(page(at(9)), problem(400, "INVALID_REQUEST"))).toMatchObject({
+      code: "INVALID_REQUEST",
+    });
+  });
+});
+
 describe("a read", () => {
-  it("resumes at its cursor after a cut, a 502, silence and a problem", async () => {
+  it("warns once of a key that is undefined", () => {
+    using warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+    const { log } = scripted([stored]);
+    log.replay({ topic: "t" });
+    log.stream({ topic: "t" }).follow({ key: "k" });
+    expect(warn).not.toHaveBeenCalled();
+    for (const key of [undefined, undefined]) {
+      log.replay({ topic: "t", key });
+      log.stream({ topic: "t" }).follow({ key });
+    }
+    expect(warn.mock.calls.map(([text]) => text.split(",")[0])).toEqual([
+      "stratalog: replay: key is undefined",
+      "stratalog: follow: key is undefined",
+    ]);
+  });
+
+  it("that follows resumes at its cursor after a cut, a 502, silence and a problem", async () => {
     const { log, parameters, requests } = scripted([
       stream(named("cursor", "c0") + event(1) + event(2).slice(0, -1)),
       proxy(502),
@@ -188,23 +345,23 @@ describe("a read", () => {
       stream(named("cursor", "c2") + failing(503, "THROTTLED")),
       stream(named("cursor", "c2") + event(3) + named("caughtUp", "c9"), "is silent"),
     ]);
-    const replay = log.replay({ topic: "t", from: "latest" });
-    expect(await ended(textsOf(replay))).toEqual(["é1", "é2", "é3"]);
+    const replay = log.replay({ topic: "t", from: "latest", follow: true });
+    expect(await ended(textsOf(replay, 3))).toEqual(["é1", "é2", "é3"]);
     expect(parameters("cursor")).toEqual([null, "c1", "c1", "c2", "c2"]);
-    expect(replay.cursor).toBe("c9");
+    expect(replay.cursor).toBe("c3");
     expect(requests.every(({ init }) => init.signal?.aborted)).toBe(true);
   });
 
-  it("outlasts a long outage only if it follows and has started", async () => {
+  it("that follows outlasts a long outage only if it has started", async () => {
     const start = stream(named("cursor", "c0"));
     const outage = [...Array<Step>(100).fill(lost), stream(event(1))];
-    const read = (steps: Step[], follow: boolean) =>
-      ended(textsOf(scripted(steps).log.replay({ topic: "t", follow }), 1));
-    expect(await read([start, ...outage], true)).toEqual(["é1"]);
-    const failure = { code: "BROKER_NOT_AVAILABLE", outcomeUnknown: false };
-    expect(await read([start, ...outage], false)).toMatchObject(failure);
-    expect(await read(outage, true)).toMatchObject(failure);
-    expect(await read([start], false)).toMatchObject(failure);
+    const read = (steps: Step[]) =>
+      ended(textsOf(scripted(steps).log.replay({ topic: "t", follow: true }), 1));
+    expect(await read([start, ...outage])).toEqual(["é1"]);
+    expect(await read(outage)).toMatchObject({
+      code: "BROKER_NOT_AVAILABLE",
+      outcomeUnknown: false,
+    });
   });
 
   it("ends with a problem that will not pass", async () => {
@@ -282,6 +439,13 @@ describe("input", () => {
     '"priority"': (log) => log.queue({ name: "q" }).add({ value: 1 }, { priority: 5 }),
     "name of the job": (log) => log.queue({ name: "q" }).get({}),
     "key must be": (log) => log.stream({ topic: "t" }).read(""),
+    "followEntity: key must be": (log) => log.stream({ topic: "t" }).followEntity(undefined),
+    "use after": (log) => log.stream({ topic: "t" }).followEntity("k", { from: "7" }),
+    '"erase"': (log) => log.stream({ topic: "t" }).delete("k", { erase: true }),
+    "delete without a check": (log) =>
+      log.stream({ topic: "t" }).delete("k", { expected: undefined }),
+    "and then the options": (log) => log.queue({ name: "q" }).cancel({ key: "k", abort: true }),
+    "pass a job or { key }": (log) => log.queue({ name: "q" }).cancel({ key: undefined }),
     "without spaces": (log) => log.stream({ topic: "t" }).append("k", [1], { id: "a " }),
     "is undefined": (log) => log.stream({ topic: "t" }).append("k", [1], { expected: undefined }),
   };

@@ -1,18 +1,27 @@
 import { present } from "@stratalog/base";
 import { aText, checkedLater, flag } from "../core/options/option-kind.ts";
+import { FOLLOW_OPTIONS } from "./read-options.ts";
 import { checkStrictly, pathSegment } from "./core/strict-options.ts";
 import { GatewayConnection } from "./gateway-connection.ts";
 import { httpQueue } from "./http-queue.ts";
 import { httpStream } from "./http-stream.ts";
-import type { HttpClient, HttpConnectOptions, HttpProducer } from "./http-types.ts";
-import { FOLLOW_OPTIONS, readTopic } from "./http-topic-reader.ts";
+import type {
+  ExtendedHttpClient,
+  HttpClient,
+  HttpConnectOptions,
+  HttpProducer,
+} from "./http-types.ts";
+import { openReplay, warnOfAbsentKey } from "./open-reader.ts";
 import { writeRecords } from "./write-records.ts";
 
 /**
  * Creates a client of an HTTP gateway, for runtimes that have `fetch` but no gRPC. Import it from
  * `@stratalog/client/fetch`. It makes no request until you call it.
  */
-export function connect(options: HttpConnectOptions): HttpClient {
+export function connect(options: HttpConnectOptions): ExtendedHttpClient;
+/** The same. A test's mock of `connect` need only return an `HttpClient`. */
+export function connect(options: HttpConnectOptions): HttpClient;
+export function connect(options: HttpConnectOptions): ExtendedHttpClient {
   const gateway = new GatewayConnection(options);
   return {
     producer(unwanted: unknown = {}) {
@@ -21,7 +30,8 @@ export function connect(options: HttpConnectOptions): HttpClient {
     },
     replay(replay) {
       checkStrictly("replay", replay, { topic: aText, follow: flag, ...FOLLOW_OPTIONS });
-      return readTopic(gateway, replay, (record) => record);
+      warnOfAbsentKey("replay", replay);
+      return openReplay(gateway, replay);
     },
     stream: (stream) => httpStream(gateway, stream),
     queue: (queue) => httpQueue(gateway, queue),

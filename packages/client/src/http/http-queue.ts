@@ -1,16 +1,18 @@
 import { CodedError, present, SUBCODE } from "@stratalog/base";
-import { aText } from "../core/options/option-kind.ts";
+import { aText, flag } from "../core/options/option-kind.ts";
 import { notDone } from "../queues/core/missing-result.ts";
 import { errorOf } from "./core/failure.ts";
 import { storedJsonOf, withOffset } from "./core/http-record.ts";
+import { TEXT_KEY } from "./read-options.ts";
 import { checkStrictly, pathSegment } from "./core/strict-options.ts";
 import type { GatewayConnection } from "./gateway-connection.ts";
 import type {
+  ExtendedHttpQueue,
   HttpAddedJob,
   HttpCallOptions,
+  HttpCancelOutcome,
   HttpEndedJob,
   HttpJobStatus,
-  HttpQueue,
 } from "./http-types.ts";
 import { CALL_OPTIONS, writeRecords } from "./write-records.ts";
 
@@ -27,7 +29,7 @@ interface JobAnswer extends Omit<HttpJobStatus, "offset"> {
 export function httpQueue<Value, Result>(
   gateway: GatewayConnection,
   queueOptions: { readonly name: string; readonly topic?: string | undefined },
-): HttpQueue<Value, Result> {
+): ExtendedHttpQueue<Value, Result> {
   checkStrictly("queue", queueOptions, { name: aText, topic: aText });
   const { name, topic } = queueOptions;
   const path = `/queues/${pathSegment("queue", name)}/jobs`;
@@ -65,6 +67,15 @@ export function httpQueue<Value, Result>(
       const { result: _result, resultError: _error, ...status } = answer;
       return withOffset<HttpJobStatus>(status);
     },
+    async cancel(job, options = {}) {
+      checkStrictly("cancel", options, { ...CALL_OPTIONS, abort: flag });
+      const { abort, signal } = options;
+      const query = { topic, ...cancelQueryOf(job), abort };
+      // A repeat could answer "not-found" for a job that it has cancelled, or hit a newer job.
+      const write = { lines: [], hasIds: false, isBatch: false };
+      const request = { path: `${path}/cancel`, query, write, signal };
+      return (await gateway.call<{ outcome: HttpCancelOutcome }>(request, "outcome")).outcome;
+    },
     wait: async (job, options) => (await end(nameOf(job), options)).ended,
     async result(job, options) {
       const { answer, ended } = await end(nameOf(job), options);
@@ -80,6 +91,21 @@ export function httpQueue<Value, Result>(
 function nameOf(job: string | { readonly job: string }): string {
   // `pathSegment` refuses what a program without types may pass.
   return typeof job === "string" ? job : job?.job;
+}
+
+function cancelQueryOf(job: unknown): { readonly job: string } | { readonly key: string } {
+  const fields = (typeof job === "string" ? { job } : { ...(job as object) }) as {
+    readonly job?: unknown;
+    readonly key?: unknown;
+  };
+  // `cancel({ key, abort: true })` is easy to write, and must not leave the job running.
+  const isNamed = !("abort" in fields);
+  if (isNamed && typeof fields.job === "string") return { job: fields.job };
+  if (isNamed && TEXT_KEY.accepts(fields.key) && Object.keys(fields).length === 1) {
+    return { key: fields.key as string };
+  }
+  const message = "cancel: pass a job or { key }, and then the options, such as { abort: true }";
+  throw new CodedError("INVALID_REQUEST", message);
 }
 
 function isMissingJob(error: unknown): boolean {

@@ -9,10 +9,17 @@ import {
 } from "../core/options/option-kind.ts";
 import { eventLine } from "./core/batch-line.ts";
 import { HttpRecord, type RecordAnswer, withOffset } from "./core/http-record.ts";
+import { cursorIn, FOLLOW_OPTIONS, TEXT_KEY } from "./read-options.ts";
 import { checkStrictly, pathSegment, textMatching } from "./core/strict-options.ts";
 import type { GatewayConnection } from "./gateway-connection.ts";
-import type { HttpEventStream, HttpFollowItem, HttpReadOptions } from "./http-types.ts";
-import { FOLLOW_OPTIONS, readTopic, TEXT_KEY } from "./http-topic-reader.ts";
+import type {
+  ExtendedHttpEventStream,
+  HttpAppendOptions,
+  HttpAppendResult,
+  HttpFollowItem,
+  HttpReadOptions,
+} from "./http-types.ts";
+import { followRoute, followTopic, warnOfAbsentKey } from "./open-reader.ts";
 
 const PAGE_RECORDS = 1_000;
 const REVISION: OptionKind = {
@@ -25,13 +32,18 @@ const READ_OPTIONS = {
   max: wholeNumberFrom(1),
   signal: aSignal,
 };
-const APPEND_OPTIONS = {
+const DELETE_OPTIONS = {
   expected: REVISION,
   // It travels in a header, which would lose the spaces at its ends.
   id: textMatching(/^(?! )[ -~]+(?<! )$/, "printable ASCII, without spaces at its ends"),
-  headers: checkedLater("headers"),
   signal: aSignal,
 };
+const APPEND_OPTIONS = { ...DELETE_OPTIONS, headers: checkedLater("headers") };
+const CURSOR: OptionKind = {
+  allowed: "{ cursor } with a cursor; to begin after a revision, use after",
+  accepts: (from) => FOLLOW_OPTIONS.from.accepts(from) && cursorIn(from as never) !== undefined,
+};
+const FOLLOW_ENTITY_OPTIONS = { after: REVISION, from: CURSOR, signal: aSignal };
 
 interface EventPage {
   readonly records: readonly RecordAnswer[];
@@ -43,41 +55,76 @@ interface EventPage {
 export function httpStream<Event>(
   gateway: GatewayConnection,
   streamOptions: { readonly topic: string },
-): HttpEventStream<Event> {
+): ExtendedHttpEventStream<Event> {
   checkStrictly("stream", streamOptions, { topic: aText });
   const { topic } = streamOptions;
   const path = `/topics/${pathSegment("topic", topic)}/events`;
+
+  async function write(
+    route: "batch" | "delete",
+    key: string,
+    lines: readonly string[],
+    { expected, id, signal }: HttpAppendOptions,
+  ): Promise<HttpAppendResult> {
+    const request = {
+      path: `${path}/${route}`,
+      query: { key, expected },
+      headers: id === undefined ? {} : { "idempotency-key": id },
+      write: { lines, hasIds: id !== undefined, isBatch: false },
+      signal,
+    };
+    return withOffset(await gateway.call<{ revision: string }>(request, "revision"));
+  }
+
   return {
     async read(key, options = {}) {
-      checkStrictly("read", { key }, { key: TEXT_KEY });
+      checkKey("read", key);
       checkStrictly("read", options, READ_OPTIONS);
       const { revision, next, ...page } = await readPages(gateway, path, key, options);
       const records = page.records.map((answer) => new HttpRecord(topic, answer));
       return { events: records.map((record) => record.json<Event>()), records, revision, next };
     },
     async append(key, events, options = {}) {
-      checkStrictly("append", { key }, { key: TEXT_KEY });
-      checkStrictly("append", options, APPEND_OPTIONS);
-      const { expected, id, headers, signal } = options;
-      if ("expected" in options && expected === undefined) {
-        throw refusal('expected is undefined; write "any" to append without a check');
-      }
-      if (!Array.isArray(events)) throw refusal("pass a list of events");
-      const lines = Array.from(events, (event) => eventLine(event, headers));
-      const request = {
-        path: `${path}/batch`,
-        query: { key, expected },
-        headers: id === undefined ? {} : { "idempotency-key": id },
-        write: { lines, hasIds: id !== undefined, isBatch: false },
-        signal,
-      };
-      return withOffset(await gateway.call<{ revision: string }>(request, "revision"));
+      checkWrite("append", key, options, APPEND_OPTIONS);
+      if (!Array.isArray(events)) throw refusal("append: pass a list of events");
+      const lines = Array.from(events, (event) => eventLine(event, options.headers));
+      return await write("batch", key, lines, options);
+    },
+    async delete(key, options = {}) {
+      checkWrite("delete", key, options, DELETE_OPTIONS);
+      return await write("delete", key, [], options);
     },
     follow(options = {}) {
       checkStrictly("follow", options, FOLLOW_OPTIONS);
-      return readTopic(gateway, { ...options, topic, follow: true }, followItem<Event>);
+      warnOfAbsentKey("follow", options);
+      return followTopic(gateway, { ...options, topic }, followItem<Event>);
+    },
+    followEntity(key, options = {}) {
+      checkKey("followEntity", key);
+      checkStrictly("followEntity", options, FOLLOW_ENTITY_OPTIONS);
+      const { after = "none", from, signal } = options;
+      const subject = { topic, path, key, start: from ?? { after }, signal };
+      return followRoute(gateway, subject, followItem<Event>);
     },
   };
+}
+
+/** `checkStrictly` alone would take an undefined key for an option that was left out. */
+function checkKey(call: string, key: unknown): void {
+  checkStrictly(call, { key: key ?? null }, { key: TEXT_KEY });
+}
+
+function checkWrite(
+  call: "append" | "delete",
+  key: unknown,
+  options: HttpAppendOptions,
+  kinds: Readonly<Record<string, OptionKind>>,
+): void {
+  checkKey(call, key);
+  checkStrictly(call, options, kinds);
+  if ("expected" in options && options.expected === undefined) {
+    throw refusal(`${call}: expected is undefined; write "any" to ${call} without a check`);
+  }
 }
 
 /** Reads up to the revision of the first page, so that the events and the revision fit together. */
@@ -119,6 +166,6 @@ function followItem<Event>(record: HttpRecord | undefined): HttpFollowItem<Event
   return { kind: "event", key, event: record.json<Event>(), record };
 }
 
-function refusal(problem: string): CodedError {
-  return new CodedError("INVALID_REQUEST", `append: ${problem}`);
+function refusal(message: string): CodedError {
+  return new CodedError("INVALID_REQUEST", message);
 }

@@ -1,65 +1,59 @@
-// Replays use the stream and not pages, because only the stream has a cursor for each record.
 import { present } from "@stratalog/base";
 import { createParser, type EventSourceMessage } from "eventsource-parser";
-import { type OptionKind, signal as aSignal } from "../core/options/option-kind.ts";
 import { abortedBy, HttpAttempt, Retries, SILENCE_MS } from "./attempts.ts";
-import { dateAsMs } from "./core/batch-line.ts";
 import { Failure, answeredFailure, unanswered } from "./core/failure.ts";
 import { HttpRecord, type RecordAnswer } from "./core/http-record.ts";
-import { pathSegment, textMatching } from "./core/strict-options.ts";
-import { type GatewayConnection, parsedOrNothing } from "./gateway-connection.ts";
-import type { HttpReader, HttpReplayOptions } from "./http-types.ts";
+import {
+  type GatewayConnection,
+  type GatewayQuery,
+  parsedOrNothing,
+} from "./gateway-connection.ts";
 
-const START: OptionKind = {
-  allowed: '"earliest", "latest", { cursor } with a cursor, or { timestamp }',
-  accepts(from) {
-    if (typeof from !== "object" || from === null) return from === "earliest" || from === "latest";
-    if (Object.keys(from).length !== 1) return false;
-    if ("cursor" in from) return typeof from.cursor === "string" && from.cursor !== "";
-    const timeMs = "timestamp" in from ? dateAsMs(from.timestamp) : undefined;
-    return typeof timeMs === "number" && timeMs >= 0 && timeMs <= 8.64e15;
-  },
-};
-
-/** A key that goes into a query. */
-export const TEXT_KEY = textMatching(/[^]/, "a string that is not empty");
-export const FOLLOW_OPTIONS = { key: TEXT_KEY, from: START, signal: aSignal };
-
-/** Reads a topic. `itemOf` gets each record, and once `undefined` when the read has caught up. */
-export function readTopic<Item>(
-  gateway: GatewayConnection,
-  options: HttpReplayOptions,
-  itemOf: (record: HttpRecord | undefined) => Item | undefined,
-): HttpReader<Item> {
-  const reader = new HttpTopicReader(gateway, options);
-  return Object.defineProperties(reader.items(itemOf), {
-    cursor: { get: () => reader.cursor },
-    start: { value: () => reader.start() },
-  }) as HttpReader<Item>;
+/** What to follow. */
+export interface FollowSubject {
+  readonly topic: string;
+  readonly path: string;
+  readonly key: string | undefined;
+  /** The parameter that says where to start. Once there is a cursor, that replaces it. */
+  readonly start: GatewayQuery & { readonly cursor?: string };
+  readonly signal: AbortSignal | undefined;
 }
 
-class HttpTopicReader {
+/** How a connection has ended. */
+interface ConnectionEnd {
+  readonly failure: Failure;
+  /**
+   * "refused": nothing arrived. "opened": only what every connection begins with. "working": a
+   * record or a heartbeat too.
+   */
+  readonly reached: "refused" | "opened" | "working";
+}
+
+/** Follows a topic or an entity through server-sent events, over one connection after another. */
+export class HttpTopicReader {
   cursor: string | undefined;
   readonly #gateway: GatewayConnection;
-  readonly #options: HttpReplayOptions;
-  readonly #path: string;
+  readonly #subject: FollowSubject;
   #starting: Promise<string> | undefined;
-  #hasStarted = false;
+  /** Until the first event, a wrong address must be an error. After it, every outage is outlasted. */
+  #outageLimitMs: number;
 
-  constructor(gateway: GatewayConnection, options: HttpReplayOptions) {
-    const { topic, from } = options;
+  constructor(gateway: GatewayConnection, subject: FollowSubject) {
     this.#gateway = gateway;
-    this.#options = options;
-    this.#path = `/topics/${pathSegment("topic", topic)}/records`;
-    if (typeof from === "object" && "cursor" in from) this.cursor = from.cursor;
+    this.#subject = subject;
+    this.#outageLimitMs = gateway.timeoutMs;
+    this.cursor = subject.start.cursor;
   }
 
   start(): Promise<string> {
     return (this.#starting ??= this.#findStart().finally(() => (this.#starting = undefined)));
   }
 
-  async *items<Item>(itemOf: (record: HttpRecord | undefined) => Item | undefined) {
-    const { topic, follow, signal } = this.#options;
+  /** `itemOf` gets each record, and once `undefined` when the read has caught up. */
+  async *items<Item>(
+    itemOf: (record: HttpRecord | undefined) => Item | undefined,
+  ): AsyncGenerator<Item, void, void> {
+    const { topic, signal } = this.#subject;
     let wasCaughtUp = false;
     await this.#starting;
     for await (const { event, id, data } of this.#events()) {
@@ -73,7 +67,6 @@ class HttpTopicReader {
       }
       this.cursor = id ?? this.cursor;
       if (item !== undefined) yield item;
-      if (wasCaughtUp && follow !== true) return;
     }
   }
 
@@ -90,60 +83,55 @@ class HttpTopicReader {
 
   /** The events of one connection after another, each of which begins at the cursor. */
   async *#events(): AsyncGenerator<EventSourceMessage, never> {
-    const { follow, signal } = this.#options;
-    const newRetries = () =>
-      new Retries(follow && this.#hasStarted ? Infinity : this.#gateway.timeoutMs, signal);
-    let retries: Retries | undefined = newRetries();
+    const { signal } = this.#subject;
+    let retries = new Retries(this.#outageLimitMs, signal);
     while (!signal?.aborted) {
-      const hadStarted = this.#hasStarted;
-      const failure = yield* this.#connection(retries.leftMs, () => (retries = undefined));
+      const limitMs = this.#outageLimitMs;
+      const { failure, reached } = yield* this.#connection(retries.leftMs);
       if (signal?.aborted) break;
-      if (retries === undefined || hadStarted !== this.#hasStarted) retries = newRetries();
+      // The pauses keep growing while each stream fails right after it has opened.
+      if (reached === "working" || limitMs !== this.#outageLimitMs) {
+        retries = new Retries(this.#outageLimitMs, signal);
+      }
       if (!(await retries.pause(failure))) throw failure.error;
     }
     throw abortedBy(signal);
   }
 
-  /** The first cursor is no progress, because a stream may fail right after it again and again. */
-  async *#connection(
-    leftMs: number,
-    onProgress: () => void,
-  ): AsyncGenerator<EventSourceMessage, Failure> {
-    const { key, signal } = this.#options;
+  async *#connection(leftMs: number): AsyncGenerator<EventSourceMessage, ConnectionEnd> {
+    const { path, key, start, signal } = this.#subject;
     const attempt = new HttpAttempt(signal);
+    let reached: ConnectionEnd["reached"] = "refused";
+    const endWith = (failure: Failure): ConnectionEnd => ({ failure, reached });
     try {
-      const query = { key, format: "text", ...this.#position() };
-      const opening = this.#gateway.open({ path: this.#path, query, signal }, attempt);
+      const place = this.cursor === undefined ? start : { cursor: this.cursor };
+      const query = { key, format: "text", ...place };
+      const opening = this.#gateway.open({ path, query, signal }, attempt);
       const body = await attempt.within(Math.min(leftMs, SILENCE_MS), opening);
-      if (body instanceof Failure) return body;
+      if (body instanceof Failure) return endWith(body);
       const events: EventSourceMessage[] = [];
       const parser = createParser({
         onEvent: (event) => events.push(event),
-        onComment: onProgress,
+        onComment: () => (reached = "working"),
       });
       const decoder = new TextDecoder();
-      for (let isFirst = true; ; ) {
+      for (;;) {
         const chunk = await attempt.within(SILENCE_MS, body.read());
-        if (chunk instanceof Failure) return chunk;
-        if (chunk.done) return unanswered("BROKER_NOT_AVAILABLE", "the gateway ended the stream");
+        if (chunk instanceof Failure) return endWith(chunk);
+        if (chunk.done)
+          return endWith(unanswered("BROKER_NOT_AVAILABLE", "the gateway ended the stream"));
         parser.feed(decoder.decode(chunk.value, { stream: true }));
         for (const event of events.splice(0)) {
-          if (event.event === "problem") return answeredFailure(502, parsedOrNothing(event.data));
-          if (!isFirst && event.event !== "caughtUp") onProgress();
-          isFirst = false;
-          this.#hasStarted = true;
+          if (event.event === "problem")
+            return endWith(answeredFailure(502, parsedOrNothing(event.data)));
+          if (reached === "refused") reached = "opened";
+          else if (event.event !== "caughtUp") reached = "working";
+          this.#outageLimitMs = Infinity;
           yield event;
         }
       }
     } finally {
       attempt.end();
     }
-  }
-
-  #position(): { readonly cursor: string } | { readonly from: string } {
-    const { from = "earliest" } = this.#options;
-    if (this.cursor !== undefined) return { cursor: this.cursor };
-    if (typeof from === "string") return { from };
-    return "cursor" in from ? from : { from: new Date(from.timestamp).toISOString() };
   }
 }

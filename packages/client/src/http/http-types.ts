@@ -20,13 +20,16 @@ export interface HttpConnectOptions {
 /**
  * A client of the gateway. It keeps no connections of its own, so you need not close it.
  *
- * It repeats a failed write only if every record has an `id`, or if the gateway says that nothing
+ * It repeats a failed write only if every record has an `id`, or if it is certain that nothing
  * was stored. Otherwise it throws a `CodedError` with `outcomeUnknown`.
  */
 export interface HttpClient {
   /** Creates a producer. */
   producer(): HttpProducer;
-  /** Reads a topic's records, each once and in order within its partition. */
+  /**
+   * Reads a topic's records, each once and in order within its partition. Without `follow`, it ends
+   * with the records that were stored when the loop began.
+   */
   replay(options: HttpReplayOptions): HttpReader<HttpRecord>;
   /** Opens the entities of a topic with a key index. Events are JSON, and `Event` is not checked. */
   stream<Event = unknown>(options: { readonly topic: string }): HttpEventStream<Event>;
@@ -35,6 +38,20 @@ export interface HttpClient {
     readonly name: string;
     readonly topic?: string | undefined;
   }): HttpQueue<Value, Result>;
+}
+
+/**
+ * What `connect` returns: an {@link HttpClient} whose streams and queues also have the calls that
+ * need a gateway of 0.10.0 or later.
+ */
+export interface ExtendedHttpClient extends HttpClient {
+  /** Opens the entities of a topic with a key index. Events are JSON, and `Event` is not checked. */
+  stream<Event = unknown>(options: { readonly topic: string }): ExtendedHttpEventStream<Event>;
+  /** Opens a queue. It needs `topic` only if several topics have a queue of this name. */
+  queue<Value = unknown, Result = unknown>(options: {
+    readonly name: string;
+    readonly topic?: string | undefined;
+  }): ExtendedHttpQueue<Value, Result>;
 }
 
 /** The option that every call has. */
@@ -98,7 +115,7 @@ export interface HttpProducer {
 
 /** The options of `follow`. */
 export interface HttpFollowOptions extends HttpCallOptions {
-  /** Reads only the records with this key. Default: all. */
+  /** Reads only the records with this key. Default: all, with a warning if it is `undefined`. */
   readonly key?: string | undefined;
   /** Where to start. Default: "earliest". */
   readonly from?:
@@ -191,6 +208,28 @@ export interface HttpEventStream<Event> {
   follow(options?: HttpFollowOptions): HttpReader<HttpFollowItem<Event>>;
 }
 
+/** The options of `followEntity`. */
+export interface HttpFollowEntityOptions extends HttpCallOptions {
+  /**
+   * Begins after this revision of a read or a write, or after an event's offset. Default: "none",
+   * which begins with the events since the entity's last deletion.
+   */
+  readonly after?: string | bigint | undefined;
+  /** Continues from the `cursor` of an earlier `followEntity`. It overrides `after`. */
+  readonly from?: { readonly cursor: string } | undefined;
+}
+
+/** The entities of a topic, with the calls that need a gateway of 0.10.0 or later. */
+export interface ExtendedHttpEventStream<Event> extends HttpEventStream<Event> {
+  /**
+   * Deletes an entity by appending a tombstone, so that its revision becomes "none". Its records
+   * stay in the topic. Only the SDK and the command line can erase them.
+   */
+  delete(key: string, options?: Omit<HttpAppendOptions, "headers">): Promise<HttpAppendResult>;
+  /** Like `follow`, for one entity. Pass the revision of a `read` to get only what has come since. */
+  followEntity(key: string, options?: HttpFollowEntityOptions): HttpReader<HttpFollowItem<Event>>;
+}
+
 /** A job to add. */
 export interface HttpNewJob<Value> extends HttpContent<Value> {
   /** Delays the job by this many milliseconds. */
@@ -259,4 +298,28 @@ export interface HttpQueue<Value, Result> {
    * result has expired or could not be kept.
    */
   result(job: string | { readonly job: string }, options?: HttpCallOptions): Promise<Result>;
+}
+
+/** The options of `cancel`. */
+export interface HttpCancelOptions extends HttpCallOptions {
+  /** Also cancels a running job, and aborts its handler's `signal`. Default: false. */
+  readonly abort?: boolean | undefined;
+}
+
+/**
+ * The result of `cancel`. "aborted" is for a job that was running, "locked" for one that a worker
+ * goes on with, and "not-found" for one that is done or does not exist.
+ */
+export type HttpCancelOutcome = "cancelled" | "aborted" | "locked" | "not-found";
+
+/** A queue, with the calls that need a gateway of 0.10.0 or later. */
+export interface ExtendedHttpQueue<Value, Result> extends HttpQueue<Value, Result> {
+  /**
+   * Removes one job. In a queue with unique keys, `{ key }` names a job too. If the answer is lost,
+   * the call is not repeated, and throws an error with `outcomeUnknown`.
+   */
+  cancel(
+    job: string | { readonly job: string } | { readonly key: string },
+    options?: HttpCancelOptions,
+  ): Promise<HttpCancelOutcome>;
 }

@@ -113,8 +113,12 @@ const EFFECTS: readonly Effect[] = [
     what: "the console",
     pattern: /\bconsole\.\w+/,
     in: "code",
-    // Prints a program for the reader to paste; the program prints.
-    allowed: ["packages/cli/src/tour/closing.ts"],
+    allowed: [
+      // Prints a program for the reader to paste; the program prints.
+      "packages/cli/src/tour/closing.ts",
+      // The fetch client has no logger, and functions send the console to their platform's log.
+      "packages/client/src/http/open-reader.ts",
+    ],
     instead: "log through the Logger port; the command line prints through its output/ folder",
   },
 ];

@@ -10,6 +10,8 @@ interface Content {
   readonly headers?: unknown;
   readonly timestamp?: unknown;
   readonly at?: unknown;
+  readonly delayMs?: unknown;
+  readonly backoffMs?: unknown;
 }
 
 /** The line of a record or a job. The gateway checks the fields that are passed on as they are. */
@@ -19,6 +21,8 @@ export function recordLine({
   headers,
   timestamp,
   at,
+  delayMs,
+  backoffMs,
   ...rest
 }: Content): string {
   const [keyData, data] = [serializePlain(key), serializePlain(value)];
@@ -28,7 +32,9 @@ export function recordLine({
     ...(data === null ? { deleted: true } : member("text", "base64", data)),
     headers: headerList(headers),
     timestamp: dateAsMs(timestamp),
-    at: dateAsMs(at),
+    at: roundedUp(dateAsMs(at)),
+    delayMs: roundedUp(delayMs),
+    backoffMs: roundedUp(backoffMs),
   });
 }
 
@@ -41,6 +47,11 @@ export function eventLine(event: unknown, headers: unknown): string {
 /** A Date as milliseconds since 1970, and anything else as it is. */
 export function dateAsMs(time: unknown): unknown {
   return builtInClassOf(time) === "Date" ? Number(time) : time;
+}
+
+/** The gateway takes only integers, but a random jitter makes fractions, which the SDK takes. */
+function roundedUp(ms: unknown): unknown {
+  return typeof ms === "number" && ms > 0 ? Math.ceil(ms) : ms;
 }
 
 function member(textName: string, base64Name: string, data: string | Uint8Array): object {

@@ -1,4 +1,10 @@
-import { CodedError, type ErrorCode, type ErrorDetails, isErrorCode } from "@stratalog/base";
+import {
+  CodedError,
+  type ErrorCode,
+  type ErrorDetails,
+  isErrorCode,
+  messageOf,
+} from "@stratalog/base";
 import { PartialBatchError, type SendOutcome } from "../../produce/core/partial-batch-error.ts";
 import { withOffset } from "./http-record.ts";
 
@@ -30,15 +36,27 @@ const CODE_OF_STATUS: Readonly<Record<number, ErrorCode>> = {
   504: "REQUEST_TIMED_OUT",
 };
 
+/** The codes with which Node and Bun say that there was no connection to send a request on. */
+const NOT_CONNECTED = new Set<unknown>([
+  "ECONNREFUSED",
+  "ENOTFOUND",
+  "EAI_AGAIN",
+  "UND_ERR_CONNECT_TIMEOUT",
+  "ConnectionRefused",
+]);
+
 /** How one attempt has failed. Its error says nothing of the outcome, which concerns the call. */
 export class Failure {
   readonly error: CodedError;
   /** Missing if the answer was lost or came from a proxy. */
   readonly problem: Problem | undefined;
+  /** Whether the attempt may have stored something, if it was a write. */
+  readonly mayHaveStored: boolean;
   retryAfterMs = 0;
 
-  constructor(error: CodedError, problem?: Problem) {
+  constructor(error: CodedError, mayHaveStored: boolean, problem?: Problem) {
     this.error = error;
+    this.mayHaveStored = mayHaveStored;
     this.problem = problem;
   }
 
@@ -48,16 +66,20 @@ export class Failure {
     if (problem === undefined) return error.retriable;
     return problem.retriable && problem.status !== 404;
   }
-
-  /** Whether the attempt may have stored something, if it was a write. */
-  get mayHaveStored(): boolean {
-    return this.problem?.outcomeUnknown ?? true;
-  }
 }
 
 /** A failure of which the gateway has said nothing. */
 export function unanswered(code: ErrorCode, message: string, cause?: unknown): Failure {
-  return new Failure(new CodedError(code, message, { cause, outcomeUnknown: false }));
+  return new Failure(new CodedError(code, message, { cause, outcomeUnknown: false }), true);
+}
+
+/** The failure for an error that `fetch` has thrown. */
+export function connectionFailure(thrown: unknown): Failure {
+  // Node's own message is always "fetch failed".
+  const reason = (thrown as Error | undefined)?.cause ?? thrown;
+  const message = `the connection to the gateway has failed: ${messageOf(reason)}`;
+  const { error } = unanswered("BROKER_NOT_AVAILABLE", message, thrown);
+  return new Failure(error, !NOT_CONNECTED.has((reason as { code?: unknown } | undefined)?.code));
 }
 
 /** The failure for an answer that is not the expected one. `body` is its JSON, if it has any. */
@@ -66,15 +88,25 @@ export function answeredFailure(status: number, body: unknown): Failure {
     const { code, detail, details, outcomes } = body;
     // The detail of a batch also counts its outcomes, which later attempts can change.
     const message = outcomes?.find(({ error }) => error?.code === code)?.error?.message ?? detail;
-    return new Failure(errorOf({ code, message }, details), body);
+    return new Failure(errorOf({ code, message }, details), body.outcomeUnknown, body);
   }
   const code = CODE_OF_STATUS[status] ?? (status >= 500 ? "BROKER_NOT_AVAILABLE" : undefined);
-  const message =
-    status >= 300 && status < 400
-      ? `the url redirects with status ${status}, which is not followed: use the final address`
-      : `the answer with status ${status} is not the gateway's: check the url and the proxy`;
   const options = { details: { status }, outcomeUnknown: false };
-  return new Failure(new CodedError(code ?? "INVALID_CONFIG", message, options));
+  const error = new CodedError(code ?? "INVALID_CONFIG", foreignAnswerText(status), options);
+  // A proxy that refuses a body for its size does not pass all of it on.
+  return new Failure(error, status !== 413);
+}
+
+function foreignAnswerText(status: number): string {
+  if (status === 413) {
+    return (
+      "a proxy has refused the request as too large (status 413): send less at a time, or raise " +
+      "the proxy's limit, such as nginx's client_max_body_size"
+    );
+  }
+  return status >= 300 && status < 400
+    ? `the url redirects with status ${status}, which is not followed: use the final address`
+    : `the answer with status ${status} is not the gateway's: check the url and the proxy`;
 }
 
 /** An error of the gateway. A newer one may have codes that this client does not know. */

@@ -20,7 +20,7 @@ export function formatCursor(
   offsets: CursorOffsets,
   featureLevel: number,
 ): string {
-  return joined(hashOf(featureLevel >= ORIGIN_LEVEL ? origin : topicId), offsets);
+  return joinCursor(hashOf(featureLevel >= ORIGIN_LEVEL ? origin : topicId), offsets);
 }
 
 /** The offsets of a cursor, for every partition that the topic has now. Throws if it is unusable. */
@@ -67,7 +67,7 @@ export function parseCursor(cursor: unknown): { topicHash: string; offsets: Curs
     const [, topicHash = "", ...fields] = cursor.split(".").slice(0, -1);
     const offsets = fields.map((field) => (field === "" ? undefined : Number.parseInt(field, 36)));
     const areValid = offsets.every((offset = 0) => Number.isSafeInteger(offset) && offset >= 0);
-    if (areValid && joined(topicHash, offsets) === cursor) return { topicHash, offsets };
+    if (areValid && joinCursor(topicHash, offsets) === cursor) return { topicHash, offsets };
   }
   // The message leaves the cursor out, because it may be any text that a browser has sent.
   throw new CodedError(
@@ -77,8 +77,11 @@ export function parseCursor(cursor: unknown): { topicHash: string; offsets: Curs
   );
 }
 
-/** Without the checksum, a truncated cursor would be a valid one that repeats records. */
-function joined(topicHash: string, offsets: CursorOffsets): string {
+/**
+ * Writes what `parseCursor` reads. Without the checksum, a truncated cursor would be a valid one that
+ * repeats records.
+ */
+export function joinCursor(topicHash: string, offsets: CursorOffsets): string {
   const body = [VERSION, topicHash, ...offsets.map((offset) => offset?.toString(36))].join(".");
   return `${body}.${hashOf(body)}`;
 }

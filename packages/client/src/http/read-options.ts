@@ -1,0 +1,32 @@
+import { type OptionKind, signal as aSignal } from "../core/options/option-kind.ts";
+import type { HttpFollowOptions } from "./http-types.ts";
+import { dateAsMs } from "./core/batch-line.ts";
+import { textMatching } from "./core/strict-options.ts";
+
+const START: OptionKind = {
+  allowed: '"earliest", "latest", { cursor } with a cursor, or { timestamp }',
+  accepts(from) {
+    if (typeof from !== "object" || from === null) return from === "earliest" || from === "latest";
+    if (Object.keys(from).length !== 1) return false;
+    if ("cursor" in from) return typeof from.cursor === "string" && from.cursor !== "";
+    const timeMs = "timestamp" in from ? dateAsMs(from.timestamp) : undefined;
+    return typeof timeMs === "number" && timeMs >= 0 && timeMs <= 8.64e15;
+  },
+};
+
+/** A key that goes into a query. */
+export const TEXT_KEY = textMatching(/[^]/, "a string that is not empty");
+export const FOLLOW_OPTIONS = { key: TEXT_KEY, from: START, signal: aSignal };
+
+/** The cursor that a read starts at, if it has one. */
+export function cursorIn(from: HttpFollowOptions["from"]): string | undefined {
+  return typeof from === "object" && "cursor" in from ? from.cursor : undefined;
+}
+
+/** The parameter that says where a read of records starts. */
+export function startQueryOf(
+  from: HttpFollowOptions["from"] = "earliest",
+): { readonly cursor: string } | { readonly from: string } {
+  if (typeof from === "string") return { from };
+  return "cursor" in from ? from : { from: new Date(from.timestamp).toISOString() };
+}
