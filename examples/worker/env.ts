@@ -2,8 +2,11 @@
 export interface Env {
   /** The gateway's address. */
   readonly STRATALOG_URL: string;
-  /** It may read and write the topic `orders`, and write the topic `mail`. */
-  readonly STRATALOG_TOKEN: string;
+  /**
+   * It may read and write the topic `orders`, and write the topic `mail`. A cluster without access
+   * control needs none.
+   */
+  readonly STRATALOG_TOKEN?: string;
   /** The shop sends it as a bearer token with each order. */
   readonly SHOP_SECRET: string;
   /** The secret with which `strata queue work` signs the jobs. */

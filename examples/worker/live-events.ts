@@ -6,7 +6,7 @@ export async function liveEvents(request: Request, customer: string, env: Env): 
   const query = new URLSearchParams({ key: customer, cursor });
   const answer = await fetch(`${env.STRATALOG_URL}/v1/topics/orders/events?${query.toString()}`, {
     headers: {
-      authorization: `Bearer ${env.STRATALOG_TOKEN}`,
+      ...(env.STRATALOG_TOKEN && { authorization: `Bearer ${env.STRATALOG_TOKEN}` }),
       accept: "text/event-stream",
       "last-event-id": request.headers.get("last-event-id") ?? "",
     },
