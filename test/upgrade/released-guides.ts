@@ -64,7 +64,7 @@ export function guideProgramsOf(release: Release): readonly GuideProgram[] {
 /** The `ts` blocks of a release's manual as modules to compile, with the names that they take as given. */
 export function fragmentsOf(release: Release): readonly GuideProgram[] {
   if (release.level <= LAST_FLAT_MANUAL.level) return [];
-  const folder = /^test\/docs\/given\//;
+  const folder = /^test\/(?:repository\/)?docs\/given\//;
   const files = new Map(
     [...filesOf(release, folder)].map(([path, text]) => [path.replace(folder, ""), text]),
   );
