@@ -19,13 +19,19 @@ const OUTPUT_TOPICS = ["invoices", "totals"];
 const ORDER = { id: "order-17" };
 const POLL_MS = 50;
 
+function usesGateway(code: string): boolean {
+  return code.includes("gatewayUrl");
+}
+
 /** Creates the topics that a program uses without creating them. Returns its output topics. */
 async function prepare(log: Stratalog, code: string): Promise<readonly string[]> {
   const isGiven = (name: string) => !new RegExp(`name: "${name}"`).test(code);
   const isNeeded = (name: string) => isGiven(name) && code.includes(`"${name}"`);
   const admin = log.admin();
   for (const name of INPUT_TOPICS.filter(isGiven)) {
-    await admin.createTopic({ name, partitions: 1 });
+    // The guide to HTTP has created its topic with these features.
+    const features = usesGateway(code) ? { keyIndex: true, deduplication: true } : {};
+    await admin.createTopic({ name, partitions: 1, ...features });
     await log.producer().send({ topic: name, key: ORDER.id, value: ORDER });
   }
   for (const name of [...OUTPUT_TOPICS, "mail", "counters"].filter(isNeeded)) {
@@ -78,13 +84,14 @@ async function hasRecords(log: Stratalog, topics: readonly string[]): Promise<bo
 /** Runs a program to its end. A service has none, so its client is closed once it has worked. */
 async function run(file: string): Promise<void> {
   const code = await readFile(file, "utf8");
-  await using cluster = await startTestCluster();
+  await using cluster = await startTestCluster({ http: usesGateway(code) });
   await using observer = cluster.connect();
   const outputs = await prepare(observer, code);
   await using log = cluster.connect();
   const progress = { isDone: false };
   const finish = () => Promise.resolve(void (progress.isDone = true));
   Object.assign(globalThis, givenNames(cluster, log, finish));
+  if (usesGateway(code)) Object.assign(globalThis, { gatewayUrl: cluster.httpUrl });
   const running = import(pathToFileURL(file).href);
   running.then(finish, finish);
   while (!progress.isDone && !(await hasRecords(observer, outputs))) await delay(POLL_MS);

@@ -64,9 +64,13 @@ export function guideProgramsOf(release: Release): readonly GuideProgram[] {
 /** The `ts` blocks of a release's manual as modules to compile, with the names that they take as given. */
 export function fragmentsOf(release: Release): readonly GuideProgram[] {
   if (release.level <= LAST_FLAT_MANUAL.level) return [];
-  const folder = /^test\/(?:repository\/)?docs\/given\//;
+  // The given names import from `examples` by relative paths, so they stay in their folder.
+  const folder = `test/${release.level < 9 ? "" : "repository/"}docs/given/`;
   const files = new Map(
-    [...filesOf(release, folder)].map(([path, text]) => [path.replace(folder, ""), text]),
+    [...filesOf(release, new RegExp(`^${folder}`))].map(([path, text]) => [
+      path.slice(folder.length),
+      text,
+    ]),
   );
   const copies = new Set(filesOf(release, /^examples\//).values());
   const modules = [...filesOf(release, MANUAL)]
@@ -74,7 +78,7 @@ export function fragmentsOf(release: Release): readonly GuideProgram[] {
     .filter(({ language, code }) => language === "ts" && !copies.has(code))
     .map((example) => [fileNameOf(example), moduleOf(example, { folder: ".", files })] as const);
   return [...files, ...modules].map(([name, code]) => ({
-    path: `${release.version}/test/docs/given/${name}`,
+    path: `${release.version}/${folder}${name}`,
     code,
   }));
 }

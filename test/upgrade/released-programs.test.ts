@@ -33,6 +33,7 @@ const NOT_RUN: readonly (readonly [RegExp, string])[] = [
 const EDITS: readonly (readonly [RegExp, string])[] = [
   // The runner sets `brokers` to the addresses of its test cluster.
   [/brokers: \["[^\]]*\]/g, "brokers"],
+  [/url: "http:\/\/127\.0\.0\.1:9640"/g, "url: gatewayUrl"],
   // 0.1.0 left the body of some loops to the reader.
   [/…;/g, "{}"],
   // This did not compile with 0.1.0 either, where a value could be null too.
@@ -109,7 +110,7 @@ describe("the examples and guide programs of the releases", PATIENT, () => {
       }
       for (const { path, code } of fragmentsOf(release)) await project.write(path, code);
     }
-    const given = `${givenDeclarations()}\ndeclare global { var brokers: string[], hasPrinted: Promise<void> }`;
+    const given = `${givenDeclarations()}\ndeclare global { var brokers: string[], gatewayUrl: string, hasPrinted: Promise<void> }`;
     await project.write("given.ts", given);
     const runner = await readFile(join(import.meta.dirname, "guide-runner.ts"), "utf8");
     await project.write("runner.ts", runner);

@@ -75,8 +75,9 @@ function checksOf(name: string, files: Declarations["files"], folder: string): r
   const type = `${name}${argumentsFor(parameters)}`;
   const released = `import("./${moduleOf(path)}").Released${type}`;
   if (kind === "class") {
+    const isOnlyType = [...files.values()].some((it) => it.includes(`, type ${name},`));
     return [
-      `New.${name};`,
+      ...(isOnlyType ? [] : [`New.${name};`]),
       `(it: New.${type}): ${released} => it;`,
       `(it: NewCalls<New.${type}>): OldCalls<${released}> => it;`,
     ];

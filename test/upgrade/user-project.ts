@@ -27,6 +27,7 @@ const DEPENDENCIES: Readonly<Record<string, string>> = {
       "node-sqlite3-wasm",
       "pg",
       "reflect-metadata",
+      "standardwebhooks",
     ].map((name) => [name, `examples/node_modules/${name}`]),
   ),
 };
