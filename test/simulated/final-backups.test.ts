@@ -95,7 +95,9 @@ describe.each([
       throw new Error("slow down");
     };
     await rig[deletion]();
-    expect(await rig.restorable()).toEqual(ranges);
+    // A partition that got a new leader meanwhile has uploaded its records without any deletion.
+    const untouched = deletion === "deleteRecords" ? expect.any(String) : ranges[1];
+    expect(await rig.restorable()).toEqual([ranges[0], untouched]);
   });
 
   it.each([

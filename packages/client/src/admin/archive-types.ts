@@ -22,6 +22,7 @@ export interface PartitionArchive {
   readonly pendingBytes: number;
   /**
    * How long the oldest of those bytes has been waiting, in milliseconds, or 0 if there are none.
+   * Records that a new leader finds waiting count as at least one upload interval old.
    */
   readonly pendingMs: number;
   /**

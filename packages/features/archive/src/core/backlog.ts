@@ -8,9 +8,9 @@ export interface SegmentSpan {
 
 const CHECKPOINTS_MAX = 32;
 
-/** Tracks how long the records that are not archived yet have been waiting. */
+/** Tracks how long this replica has seen the records that are not archived yet. */
 export class UploadBacklog {
-  /** The records below this offset are about to be deleted, and so are due at once. */
+  /** The records below this offset are due at once, however young they seem. */
   urgentOffset = 0;
   /** The records between the previous checkpoint and `endOffset` were first seen at `sinceMs`. */
   #checkpoints: { endOffset: number; readonly sinceMs: number }[] = [];

@@ -52,6 +52,8 @@ export class ArchivePart implements KeyedPart, ArchiveChecks, ArchivedErasures {
   #running: RunningArchive | undefined;
   #endedGenerations: EndedGenerations | undefined;
   #isBeginning = false;
+  /** The records below this offset were stored before the topic had its current generation. */
+  #earlierOffset = 0;
 
   constructor(context: PartContext, options: ArchiveOptions) {
     this.#context = context;
@@ -168,6 +170,7 @@ export class ArchivePart implements KeyedPart, ArchiveChecks, ArchivedErasures {
 
   maintain(): void {
     if (this.#settings.isOn) this.#begin();
+    else this.#earlierOffset = this.#context.state.highWatermark;
     this.#running?.maintain();
     if (this.#state !== undefined) this.#sweepEndedGenerations(this.#state);
   }
@@ -239,6 +242,7 @@ export class ArchivePart implements KeyedPart, ArchiveChecks, ArchivedErasures {
       this.#running.state = state;
       return;
     }
+    if (this.#running !== undefined) this.#earlierOffset = this.#context.state.highWatermark;
     this.#running?.stopLeading();
     this.#running = state?.isOn === true ? this.#run(state) : undefined;
     this.#context.state.archive = this.#running;
@@ -246,6 +250,7 @@ export class ArchivePart implements KeyedPart, ArchiveChecks, ArchivedErasures {
 
   #run(state: ArchiveState): RunningArchive {
     return new RunningArchive(this.#context, this.#options, state, {
+      earlierOffset: this.#earlierOffset,
       settings: () => this.#settings,
       replica: () => present(this.#replica, "the replica"),
       onDeleted: (offset) => this.#set(this.#state && withDeletion(this.#state, offset)),

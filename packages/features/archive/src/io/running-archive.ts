@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, slowestWallMs } from "@stratalog/base";
 import type { BatchRange } from "@stratalog/log-store";
 import {
   type ArchivedRecords,
@@ -61,6 +61,8 @@ export interface ArchiveOptions {
 }
 
 interface ArchiveHost {
+  /** The records below this offset were stored before the topic had this generation. */
+  readonly earlierOffset: number;
   settings(): ArchiveSettings;
   replica(): Pick<
     PartitionReplica,
@@ -81,6 +83,8 @@ export class RunningArchive implements ArchivedRecords {
   readonly #place: ArchivePlace;
   readonly #backlog = new UploadBacklog();
   #leading = new AbortController();
+  /** The monotonic time at which this replica began its work as the leader. */
+  #ledSinceMs: number | undefined;
   #leader: ArchiveLeader | undefined;
   #ending: ArchiveEnding | undefined;
   #reader: ArchiveReader | undefined;
@@ -132,25 +136,20 @@ export class RunningArchive implements ArchivedRecords {
   }
 
   get status(): ArchiveStatus {
-    const { state: replica, clock } = this.#context;
-    const { endOffset, isWhole, begunMs } = this.state;
+    const { state: replica } = this.#context;
+    const { endOffset, isWhole } = this.state;
     const { isOn, isPaused, uploadIntervalMs } = this.#host.settings();
     const segments = replica.log.segments();
-    // The backlog's times are lost at a restart, so also use the creation times of the segments.
-    const writtenMs = writtenByMs(segments, endOffset + 1, clock.wallMs());
-    const waitedMs = this.#backlog.waitedMs(endOffset, clock.monotonicMs());
+    const { pendingMs, archivableMs } = this.#oldestWait();
     const lack = this.reupload === "lacks-records" ? LACKS_RECORDS : undefined;
     const own = lack ?? this.#leader?.trouble ?? this.#ending?.trouble ?? this.#reader?.trouble;
-    const pendingMs = Math.round(Math.max(waitedMs, clock.wallMs() - writtenMs));
-    // Records that are older than the archive itself have only been due since it began.
-    const dueMs = Math.min(pendingMs, clock.wallMs() - begunMs) - uploadIntervalMs;
-    const isOverdue = isOn && !isPaused && dueMs > OVERDUE_MS;
+    const isOverdue = isOn && !isPaused && archivableMs > uploadIntervalMs + OVERDUE_MS;
     return {
       endOffset,
       localStartOffset: replica.log.logStartOffset,
       sizeBytes: this.startOffset >= endOffset ? 0 : this.#leader?.sizeBytes,
       pendingBytes: waitingBytes(segments, replica.log.sizeBytes, endOffset, replica.highWatermark),
-      pendingMs,
+      pendingMs: Math.round(pendingMs),
       isOverdue,
       overdueReason: isOverdue ? this.#overdueReason : undefined,
       isPaused,
@@ -203,6 +202,11 @@ export class RunningArchive implements ArchivedRecords {
     if (nowMs > (this.#reader?.usedAtMs ?? nowMs) + READER_IDLE_MS) this.#reader = undefined;
     this.#trimLog();
     if (!replica.isLeader || !replica.replication.isLeaderReady) return;
+    if (this.#ledSinceMs === undefined) {
+      this.#ledSinceMs = nowMs;
+      // If the wait began again with each leader, frequent restarts would prevent every upload.
+      if (this.#hasUntimedRecords) this.uploadNow(replica.highWatermark);
+    }
     if (this.#isLost) this.#renew(this.#firstGeneration);
     else if (this.#isEnding) this.#end();
     else if (this.reupload !== "lacks-records") this.#lead();
@@ -211,8 +215,42 @@ export class RunningArchive implements ArchivedRecords {
   stopLeading(): void {
     this.#leading.abort();
     this.#leading = new AbortController();
-    this.#leader = this.#ending = undefined;
+    this.#ledSinceMs = this.#leader = this.#ending = undefined;
     this.#isRenewing = false;
+  }
+
+  /**
+   * Whether this replica leads, and does not know when the oldest waiting record was stored. It
+   * knows that only for its own term, because as a follower it may have received a record late.
+   */
+  get #hasUntimedRecords(): boolean {
+    const { log, replication, highWatermark } = this.#context.state;
+    const { endOffset } = this.state;
+    if (!replication.isLeaderReady || endOffset >= highWatermark) return false;
+    return endOffset < this.#host.earlierOffset || log.epochOf(endOffset) < replication.term;
+  }
+
+  /**
+   * Returns how long the oldest record has waited for its upload. `archivableMs` leaves out the
+   * time before the archive began, in which no upload could be late.
+   */
+  #oldestWait(): { readonly pendingMs: number; readonly archivableMs: number } {
+    const { state: replica, clock } = this.#context;
+    const { endOffset, begunMs } = this.state;
+    const [nowMs, wallMs] = [clock.monotonicMs(), clock.wallMs()];
+    const seenMs = this.#backlog.waitedMs(endOffset, nowMs);
+    if (!this.#hasUntimedRecords) return { pendingMs: seenMs, archivableMs: seenMs };
+    // The record became due when this leader took over, so it counts as a whole interval old then.
+    // It is older if this replica saw it earlier, or if the next segment began earlier.
+    const ledMs = nowMs - (this.#ledSinceMs ?? nowMs);
+    const assumedMs = Math.max(seenMs, this.#host.settings().uploadIntervalMs + ledMs);
+    const waitSince = (sinceMs: number): number =>
+      Math.max(assumedMs, slowestWallMs(clock, Math.max(0, wallMs - sinceMs)) - sinceMs);
+    const writtenMs = writtenByMs(replica.log.segments(), endOffset + 1, wallMs);
+    return {
+      pendingMs: waitSince(writtenMs),
+      archivableMs: waitSince(Math.max(writtenMs, begunMs)),
+    };
   }
 
   get #overdueReason(): string {
