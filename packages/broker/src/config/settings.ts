@@ -246,8 +246,8 @@ export const brokerSettings = z.object({
     .describe(
       "The broker refuses writes from producers when its disk has less free space than " +
         "this. The reserve keeps elections, truncation, retention and checkpoints working. It " +
-        "is capped at half of the disk, and should be at least 16 times max.message.bytes. 0 " +
-        "disables it.",
+        "should be at least 16 times max.message.bytes, and 0 disables it. A broker refuses to " +
+        "start if the reserve is more than half of its disk.",
     ),
 
   "num.partitions": whole(1, PARTITIONS_PER_TOPIC_MAX)
