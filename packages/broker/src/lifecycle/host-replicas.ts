@@ -121,6 +121,7 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
     leaders,
     isUp: (broker) => peers.isUp(broker),
     onLedGroupsChange: (gained) => announceLeaders(gained),
+    clock,
     timers,
     logger: logger.child({ part: "replicas" }),
   });
@@ -140,7 +141,7 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
   const ofSettings = () => [...configWarnings(deps), ...tlsWarnings(deps)];
   const health = new ReplicaHealth(localBrokerOf(deps), replicas, cleaner, {
     ownStore: () => ownStoreOf(archive, config.archive),
-    warnings: () => [...ofStorage(), ...ofCleaner(), ...ofSettings()],
+    warnings: () => [...replicas.warnings, ...ofStorage(), ...ofCleaner(), ...ofSettings()],
   });
   health.start();
   stops.add("replica reports", () => health.stop());

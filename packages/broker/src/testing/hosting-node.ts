@@ -185,6 +185,7 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
     leaders: new LeaderTable(clock),
     isUp: (broker) => options.link.isUp(broker),
     onLedGroupsChange: () => {},
+    clock,
     timers,
     logger,
   });

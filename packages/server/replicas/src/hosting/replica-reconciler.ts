@@ -34,6 +34,7 @@ export interface ReconcilerOptions extends ReplicaDependencies {
 }
 
 type Task = () => Promise<void>;
+type Failures = readonly unknown[];
 type Wanted = ReadonlyMap<GroupNumber, WantedReplica>;
 
 /** Replicas removed at the same time; each syncs and deletes a few files. */
@@ -68,17 +69,17 @@ export class ReplicaReconciler {
   }
 
   /**
-   * Resolves with the number of replicas that could not be opened or removed. One call at a time.
+   * Resolves with the errors of replicas that could not be opened or removed. One call at a time.
    *
    * `isCurrent`: the image has everything that was committed before this broker started. Only then
    * are logs created. An older image may still list a replica whose files were deleted since.
    * Created again with an empty log, that replica could vote twice in a term.
    */
-  async reconcile(image: MetadataImage, isCurrent: boolean): Promise<number> {
+  async reconcile(image: MetadataImage, isCurrent: boolean): Promise<Failures> {
     const { broker, logs } = this.#options;
     const changed = this.#changedTopics(image);
     this.#matchedTopics = undefined;
-    let failures: number;
+    let failures: Failures;
     if (changed === undefined) {
       failures = await this.#compareAll(image, isCurrent);
       // A log newer than the metadata may be deleted or moved away by the next image. Only a full
@@ -94,7 +95,7 @@ export class ReplicaReconciler {
         isCurrent && partition.revision === undefined;
       failures = await this.#runAll(this.#openings(wanted, mayOpen), OPENINGS_MAX);
     }
-    const isMatched = failures === 0 && isCurrent && this.copies.all.size === 0;
+    const isMatched = failures.length === 0 && isCurrent && this.copies.all.size === 0;
     if (isMatched) this.#matchedTopics = image.topics;
     return failures;
   }
@@ -114,7 +115,7 @@ export class ReplicaReconciler {
   }
 
   /** Reconciles all topics. Removes first: a new replica may replace an old one of its group. */
-  async #compareAll(image: MetadataImage, isCurrent: boolean): Promise<number> {
+  async #compareAll(image: MetadataImage, isCurrent: boolean): Promise<Failures> {
     const { broker, logs, copier } = this.#options;
     const wanted = wantedReplicas(image, broker);
     const needsCopy = (group: GroupNumber, replicaEpoch: number): boolean => {
@@ -125,8 +126,9 @@ export class ReplicaReconciler {
     for (const group of this.unopened.keys()) {
       if (!wanted.has(group)) this.unopened.delete(group);
     }
-    let failures = await this.#removeUnwanted(image, wanted, isCurrent);
-    if (isCurrent) failures += await this.#runAll([async () => copier?.discardExcept(needsCopy)]);
+    const ofRemovals = await this.#removeUnwanted(image, wanted, isCurrent);
+    const discard: Task = async () => copier?.discardExcept(needsCopy);
+    const ofCopies = isCurrent ? await this.#runAll([discard]) : [];
     const epochs = new Map(logs.groups().map((log) => [log.group, log.descriptor.replicaEpoch]));
     const mayOpen = (replica: WantedReplica): boolean => {
       const { group } = replica.partition;
@@ -140,11 +142,16 @@ export class ReplicaReconciler {
         isCurrent && (isJoining(replica) ? this.copies.ensure(replica) : isSettledReplica(replica))
       );
     };
-    return failures + (await this.#runAll(this.#openings(wanted, mayOpen), OPENINGS_MAX));
+    const ofOpenings = await this.#runAll(this.#openings(wanted, mayOpen), OPENINGS_MAX);
+    return [...ofRemovals, ...ofCopies, ...ofOpenings];
   }
 
   /** Deletes the replicas of deleted topics, and sets aside those that moved or were replaced. */
-  async #removeUnwanted(image: MetadataImage, wanted: Wanted, isCurrent: boolean): Promise<number> {
+  async #removeUnwanted(
+    image: MetadataImage,
+    wanted: Wanted,
+    isCurrent: boolean,
+  ): Promise<Failures> {
     const { logs, leaders, logger } = this.#options;
     const placed = placedGroups(image);
     const tasks: Task[] = [];
@@ -203,16 +210,14 @@ export class ReplicaReconciler {
     return tasks;
   }
 
-  /** Runs the tasks, `parallelMax` at a time. Resolves with the number that failed. */
-  async #runAll(tasks: readonly Task[], parallelMax = REMOVALS_MAX): Promise<number> {
-    const { logger } = this.#options;
-    let failures = 0;
+  /** Runs the tasks, `parallelMax` at a time. Resolves with the errors of those that failed. */
+  async #runAll(tasks: readonly Task[], parallelMax = REMOVALS_MAX): Promise<Failures> {
+    const failures: unknown[] = [];
     await mapConcurrently(tasks, { concurrency: parallelMax }, async (task) => {
       try {
         await task();
       } catch (error) {
-        failures++;
-        logger.error({ error }, "a replica could not be opened or removed; retrying");
+        failures.push(error);
       }
     });
     return failures;

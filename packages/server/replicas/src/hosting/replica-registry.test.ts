@@ -83,6 +83,7 @@ async function createFixture(found: readonly RecoveredGroup[] = []) {
   const notes: string[] = [];
   const founders: (readonly number[])[] = [];
   const told: string[] = [];
+  const errors: object[] = [];
   const updated: string[] = [];
   const stored = new Map<GroupNumber, RecoveredGroup>(found.map((one) => [one.group, one]));
   const metadata = {
@@ -153,10 +154,15 @@ async function createFixture(found: readonly RecoveredGroup[] = []) {
     leaders,
     isUp: () => true,
     onLedGroupsChange: () => {},
+    clock: time,
     timers: time,
-    logger: { ...silentLogger, info: (_fields, message) => void told.push(message) },
+    logger: {
+      ...silentLogger,
+      info: (_fields, message) => void told.push(message),
+      error: (fields) => void errors.push(fields),
+    },
   });
-  const noted = { notes, told, updated, founders };
+  const noted = { notes, told, errors, updated, founders };
   return { registry, metadata, leaders, time, failing, stored, replica, ...noted };
 }
 
@@ -304,6 +310,29 @@ describe("ReplicaRegistry", () => {
     await time.advanceAsync(1_100);
     await settle();
     expect(notes.slice(2)).toEqual(["open orders", "add 5 preferred true"]);
+  });
+
+  it("says why replicas do not open for as long as that lasts, and logs it once a minute", async () => {
+    const { registry, metadata, time, failing, errors } = await createFixture();
+    failing.add("orders");
+    await registry.start();
+    await metadata.become(image(8, topic("orders", [5, 6, 7])));
+    const passSeconds = async (seconds: number): Promise<void> => {
+      for (let passed = 0; passed < seconds; passed++) {
+        await time.advanceAsync(1_000);
+        await settle();
+      }
+    };
+    await passSeconds(50);
+    expect(errors).toEqual([{ error: new Error("no file handles left"), replicas: 3 }]);
+    await passSeconds(20);
+    expect(errors).toHaveLength(2);
+    expect(registry.warnings).toEqual([
+      "broker 1 cannot open or remove 3 replicas: no file handles left",
+    ]);
+    failing.clear();
+    await passSeconds(2);
+    expect(registry.warnings).toEqual([]);
   });
 
   it("misses no change, at whatever point of the work on the one before it comes", async () => {

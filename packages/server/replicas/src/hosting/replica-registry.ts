@@ -1,6 +1,7 @@
 import {
   afterPeriod,
   type BrokerId,
+  type Clock,
   type DirectoryId,
   type GroupNumber,
   type ReplicaEpoch,
@@ -19,6 +20,7 @@ import type { RunningReplica } from "./hosting.ts";
 import type { IncomingCopies } from "./incoming-copies.ts";
 import type { LedGroup } from "./led-groups.ts";
 import { ledPartition } from "./led-partition.ts";
+import { ReplicaFailures } from "./replica-failures.ts";
 import { isSettledReplica, type WantedReplica, wantedReplicas } from "./replica-plan.ts";
 import { type ReconcilerOptions, ReplicaReconciler } from "./replica-reconciler.ts";
 
@@ -34,6 +36,7 @@ export interface ReplicaRegistryOptions extends ReconcilerOptions {
   /** Identifies this start of the broker; its registration contains it. */
   readonly incarnation: string;
   readonly metadata: MetadataSource;
+  readonly clock: Clock;
   /** Whether another broker is connected. */
   isUp(broker: BrokerId): boolean;
 }
@@ -49,6 +52,7 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
   readonly name = "replicas";
   readonly #options: ReplicaRegistryOptions;
   readonly #reconciler: ReplicaReconciler;
+  readonly #failures: ReplicaFailures;
   readonly #running: Map<GroupNumber, RunningReplica>;
   readonly #damaged: Map<GroupNumber, string>;
   /** Failed replicas that are being closed. Reconciling waits for them, as it may remove files. */
@@ -68,6 +72,7 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
   constructor(options: ReplicaRegistryOptions) {
     this.#options = options;
     this.#reconciler = new ReplicaReconciler(options, () => this.#wake());
+    this.#failures = new ReplicaFailures(options);
     this.#running = this.#reconciler.running;
     this.#damaged = this.#reconciler.damaged;
   }
@@ -162,6 +167,11 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
     return [...this.#reconciler.unopened.values(), ...failing.map(({ replica }) => replica)];
   }
 
+  /** Why replicas cannot be opened or removed at present. */
+  get warnings(): readonly string[] {
+    return this.#failures.warnings;
+  }
+
   /** Whether every replica placed here runs or is damaged, except those that are still joining. */
   get isComplete(): boolean {
     const { metadata, broker } = this.#options;
@@ -217,7 +227,8 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
     while (this.#isStale && this.#state === "running") {
       this.#isStale = false;
       const failures = await this.#reconcile();
-      if (failures === 0) continue;
+      this.#failures.note(failures);
+      if (failures.length === 0) continue;
       this.#retryTimer?.cancel();
       this.#retryTimer = this.#options.timers.after(RETRY_MS, () => this.#wake());
     }
@@ -226,8 +237,8 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
     this.#reconciling = undefined;
   }
 
-  /** Reconciles once. Resolves with the number of replicas that could not be opened or closed. */
-  async #reconcile(): Promise<number> {
+  /** Reconciles once. Resolves with the errors of replicas that could not be opened or closed. */
+  async #reconcile(): Promise<readonly unknown[]> {
     const { metadata, broker, directoryId, incarnation, logger } = this.#options;
     if (this.#closing.size > 0) await Promise.allSettled(this.#closing);
     const { image } = metadata;
@@ -236,7 +247,7 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
         "the cluster has another data directory for this broker: no replica is opened";
       // No error for a replaced broker whose new directory is only waiting to be registered.
       if (refuseDirectory(image, broker, directoryId) !== undefined) logger.error({}, message);
-      return 0;
+      return [];
     }
     // An image with this start's registration also has all that was committed before the start.
     const isCurrent = image.brokers.get(broker)?.incarnation === incarnation;
