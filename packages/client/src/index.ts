@@ -45,6 +45,7 @@ export type * from "./admin/repair-types.ts";
 export type * from "./admin/risk-types.ts";
 export type * from "./admin/erasure-types.ts";
 export type * from "./admin/scrub-types.ts";
+export type * from "./admin/size-types.ts";
 export type * from "./admin/transaction-types.ts";
 export type {
   FollowerDescription,

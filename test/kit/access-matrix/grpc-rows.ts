@@ -77,6 +77,7 @@ function adminRows({ name, topicId }: Subject): GrpcRows["AdminService"] {
     deleteTopic: [["manageTopic", { name, topicId }, { deletes: true }]],
     describeTopic: [["seeTopic", { name }]],
     listTopics: [["seeTopic", {}, { lists: true }]],
+    describeTopicSizes: [["seeTopic", {}, { lists: true }]],
     listTopicClients: [["seeTopic", { topic }]],
     addPartitions: [["manageTopic", { name, partitionCount: 1 }, { meets: "INVALID_PARTITIONS" }]],
     alterTopicConfig: [["manageTopic", { name, reset: ["retention.ms"] }]],

@@ -43,6 +43,7 @@ export const ADMIN_ROWS: Readonly<Record<string, CallRow>> = {
   "Admin.alterConfig": hasDryRun(
     admin((a, o) => a.alterConfig(topic, { reset: ["retention.ms"] }, o)),
   ),
+  "Admin.describeTopicSizes": reads(admin((a, o) => a.describeTopicSizes(o))),
   "Admin.listTopicClients": reads(admin((a, o) => a.listTopicClients(topic, o))),
   "Admin.listOffsets (lookup)": reads(
     admin((a, o) => a.listOffsets(plus({ topic, at: "latest" }, o))),

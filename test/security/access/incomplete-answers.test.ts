@@ -129,6 +129,14 @@ it("the cluster's counts say whether they cover all topics", async () => {
   expect(await connect("auditor").admin.describeCluster()).not.toHaveProperty("hasHiddenTopics");
 });
 
+it("sizes cover only the topics that the user may describe, and say so", async () => {
+  expect(await connect("on-call").admin.describeTopicSizes()).toMatchObject({
+    topics: [{ name: "orders" }],
+    hasHiddenTopics: true,
+  });
+  expect(await connect("auditor").admin.describeTopicSizes()).not.toHaveProperty("hasHiddenTopics");
+});
+
 it.each(["topic", "group", "queue", "transaction", "dlq"])(
   "an empty %s list says that permissions limit it, if they do",
   async (noun) => {

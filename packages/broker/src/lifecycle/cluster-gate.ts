@@ -122,14 +122,7 @@ export class ClusterGate {
         return current.controller.submit(command, options);
       },
     };
-    this.replicas = {
-      lookup: (topic, partition): ReplicaPlace =>
-        services()?.replicas.lookup(topic, partition) ?? { kind: "unknown" },
-      ledPartitions: () => services()?.replicas.ledPartitions() ?? [],
-      get damagedCount() {
-        return services()?.replicas.damagedCount ?? 0;
-      },
-    };
+    this.replicas = replicasGate(() => services()?.replicas);
     this.upgrade = {
       describe: async () => formed().upgrade.describe(),
       change: async (...change) => formed().upgrade.change(...change),
@@ -175,6 +168,19 @@ export class ClusterGate {
   #notify(): void {
     for (const callback of this.#callbacks) callback();
   }
+}
+
+/** Has no replicas until the broker has entered its cluster. */
+function replicasGate(current: () => ReplicaLookup | undefined): ReplicaLookup {
+  return {
+    lookup: (topic, partition): ReplicaPlace =>
+      current()?.lookup(topic, partition) ?? { kind: "unknown" },
+    ledPartitions: () => current()?.ledPartitions() ?? [],
+    sizeBytesOf: (group) => current()?.sizeBytesOf(group),
+    get damagedCount() {
+      return current()?.damagedCount ?? 0;
+    },
+  };
 }
 
 /** Knows of no trouble and no connection until the broker has entered its cluster. */

@@ -70,7 +70,8 @@ Compaction and tiered storage work. Replica moves that are not repairs do not co
 Warnings do not change the exit code. They report risks, and signs of lost data: another cluster's
 backup in the object store, or files that may be the only copy of acknowledged records. They also
 name each topic whose uploads or compaction do not advance, and the reason, as well as damaged
-ranges and overdue scrubs. Once all brokers have completed a scrub, a note gives its time.`,
+ranges, overdue scrubs, and the largest topics on a full disk. Once all brokers have completed a
+scrub, a note gives its time.`,
     )
     .action(async (options: ClusterHealthOptions) => {
       const { checkHealth } = await import("./cluster-health.ts");

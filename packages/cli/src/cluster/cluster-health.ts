@@ -9,6 +9,7 @@ import { type Findings, NAMES_MAX, namesOf } from "../shared/findings.ts";
 import { hasFullDisk } from "./full-disk.ts";
 import { majorityWarnings, sharedAddressOf } from "./machines.ts";
 import { optionalAnswer } from "../shared/optional-answer.ts";
+import { largestTopicsText } from "../shared/size-text.ts";
 import { type ScrubSummary, scrubSummary, summaryText } from "./scrub-text.ts";
 
 const POLL_MS = 500;
@@ -62,9 +63,11 @@ async function examine(
       optionalAnswer((call) => admin.describeScrub(call), signal),
     ]);
     const ofRepairs = status.controller === undefined ? [] : await askRepairs(admin, signal);
+    const full = status.brokers.filter((broker) => hasFullDisk(broker, replication));
     return {
       problems: [...problemsOf(status, replication), ...ofRepairs, ...archive.problems],
       warnings: [
+        ...(await askLargestTopics(admin, full, signal)),
         ...(replication.warnings ?? []),
         ...majorityWarnings(status),
         ...singleCopyWarnings(status, replication),
@@ -77,6 +80,20 @@ async function examine(
     if (isLast || !coded.retriable) throw coded;
     return { problems: [coded.message], warnings: [] };
   }
+}
+
+/** A line for each of the brokers, which says what fills its disk. */
+async function askLargestTopics(
+  admin: Admin,
+  brokers: ClusterDescription["brokers"],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  if (brokers.length === 0) return [];
+  const answer = await optionalAnswer(
+    (call) => admin.describeTopicSizes({ ...call, includeInternal: true }),
+    signal,
+  );
+  return brokers.map(({ brokerId }) => largestTopicsText(brokerId, answer));
 }
 
 /** Without an answer there is no archive yet, or the brokers are reported as silent anyway. */

@@ -10,12 +10,9 @@ import {
   DRY_RUN_NOTE,
   type DryRunFlag,
   dryRunOption,
-  type FormatOptions,
   type LossOptions,
-  printOutput,
   useClient,
   withClusterOption,
-  withFormatOptions,
 } from "../shared/client-command.ts";
 import { awaitKeyIndex } from "../stream/await-key-index.ts";
 import { indexNotice, turnsIndexOn } from "../stream/key-index-text.ts";
@@ -24,12 +21,12 @@ import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { addDeleteRecords } from "./delete-records-command.ts";
 import { addDescribeTopic, printConfig, queuesOf } from "./describe-topic-command.ts";
+import { addListTopics } from "./list-topics-command.ts";
 import { collect, collectSetting, partitionCount, replicaCount } from "../shared/option-parsers.ts";
 import { addRestoreTopic } from "../restore/restore-topic-command.ts";
 import { clientWarnings } from "../output/client-warnings.ts";
 import { briefRetentionWarning, retentionInWords } from "../safety/core/change-in-words.ts";
 import { confirmLosses } from "../safety/confirm-losses.ts";
-import { noteLimitedList } from "../access/list-note.ts";
 
 /** Adds `strata topic`. */
 export function addTopicCommand(program: Command, context: CliContext): void {
@@ -46,7 +43,7 @@ Examples:
   strata topic describe orders`,
     );
   addCreate(topic, context);
-  addList(topic, context);
+  addListTopics(topic, context);
   addDescribeTopic(topic, context);
   addDeletion(topic, context, {
     what: "topic",
@@ -155,44 +152,6 @@ deletion.protection.`,
         );
       });
     });
-}
-
-function addList(topic: Command, context: CliContext): void {
-  withFormatOptions(topic.command("list"))
-    .description("Lists topics.")
-    .option("--prefix <text>", "only topics whose names start with this prefix")
-    .option("--internal", "include internal topics")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  strata topic list
-  strata topic list --prefix orders -o json`,
-    )
-    .action(
-      async (
-        options: FormatOptions & { readonly prefix?: string; readonly internal?: boolean },
-      ) => {
-        const topics = await useClient(options, async (client) => {
-          const { prefix = "", internal: includeInternal = false } = options;
-          const listed = await client
-            .admin()
-            .listTopics({ signal: context.signal, includeInternal, prefix });
-          if (listed.length === 0)
-            await noteLimitedList(client, { things: "topics", prefix }, context);
-          return listed;
-        });
-        await printOutput(context, options, {
-          json: topics,
-          headings: ["topic", "partitions", "replicas"],
-          rows: topics.map(({ name, partitionCount, replicationFactor }) => [
-            name,
-            partitionCount,
-            replicationFactor,
-          ]),
-        });
-      },
-    );
 }
 
 function addAddPartitions(topic: Command, context: CliContext): void {

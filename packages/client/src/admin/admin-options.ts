@@ -72,6 +72,11 @@ export const ADMIN_OPTIONS = {
   ),
   addPartitions: changeCall("addPartitions"),
   alterConfig: changeCall("alterConfig"),
+  describeTopicSizes: readCall(
+    "describeTopicSizes",
+    { prefix: TEXT, includeInternal: FLAG },
+    warn({ includeInternal: ["internal"] }),
+  ),
   listTopicClients: readCall("listTopicClients"),
   listOffsets: readCall("listOffsets"),
   deleteRecords: changeCall(

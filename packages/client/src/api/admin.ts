@@ -87,7 +87,9 @@ import {
   deleteTopic,
   askForTopic,
 } from "../admin/topic-changes.ts";
+import type { TopicSizes, TopicSizesOptions } from "../admin/size-types.ts";
 import { listTopicClients } from "../admin/topic-clients.ts";
+import { topicSizesOf } from "../admin/topic-sizes.ts";
 import { TransactionAdmin } from "../admin/transaction-admin.ts";
 import type {
   DescribeEndsOptions,
@@ -178,6 +180,25 @@ export class Admin {
       if (pageToken === "") return topics;
     }
     throw new CodedError("INTERNAL", `the list of topics does not end after ${PAGES_MAX} pages`);
+  }
+
+  /**
+   * Returns the sizes of the topics that the user may describe: of one copy, of all replicas, and
+   * on each broker. A broker that does not respond within two seconds is listed in `silentBrokers`,
+   * and its topics have `isComplete: false`. If no broker responds, the call rejects.
+   *
+   * @example
+   * ```ts
+   * const { topics } = await log.admin().describeTopicSizes();
+   * for (const { name, sizeBytes, isComplete } of topics) {
+   *   console.log(name, isComplete ? sizeBytes : `at least ${sizeBytes}`);
+   * }
+   * ```
+   */
+  async describeTopicSizes(options: TopicSizesOptions = {}): Promise<TopicSizes> {
+    const taken = this.#read("describeTopicSizes", options);
+    const { brokers } = await this.describeCluster(signalOnly(taken));
+    return await topicSizesOf(this.#cluster, brokers, taken);
   }
 
   /**

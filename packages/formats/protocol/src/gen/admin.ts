@@ -26,6 +26,11 @@ export interface AdminService {
   /** Topics by name, page by page. */
   readonly listTopics: UnaryMethod<ListTopicsRequest, ListTopicsResponse>;
   /**
+   * Sizes of the replicas on the answering broker, for the topics that the caller may describe. For
+   * all replicas, ask every broker. Brokers before 0.10.0 do not have this method.
+   */
+  readonly describeTopicSizes: UnaryMethod<DescribeTopicSizesRequest, DescribeTopicSizesResponse>;
+  /**
    * Adds partitions to a topic. Keys then map to other partitions, so the records of a key are no
    * longer all in one partition.
    */
@@ -335,6 +340,47 @@ export interface TopicSummary {
   readonly partitionCount: number;
   /** Replicas per partition. */
   readonly replicationFactor: number;
+}
+
+/** Which topics to measure. */
+export interface DescribeTopicSizesRequest {
+  /** Includes internal topics. Default false. */
+  readonly includeInternal: boolean;
+  /** Only names that begin with this. Default empty: all. */
+  readonly prefix: string;
+}
+
+/** The sizes of topics on one broker. */
+export interface DescribeTopicSizesResponse {
+  /** Number of the broker that answers. */
+  readonly answeringBrokerId: number;
+  /** The topics by name, including those that have no replica on this broker. */
+  readonly topics: readonly TopicReplicaSizes[];
+  /** True unless the caller may describe every name with the prefix. */
+  readonly hasHiddenTopics: boolean;
+}
+
+/** The replicas of one topic on the answering broker. */
+export interface TopicReplicaSizes {
+  /** Name of the topic. */
+  readonly name: string;
+  /** Id of the topic, a UUID string. */
+  readonly topicId: string;
+  /**
+   * Number of replicas that all its partitions have on all brokers. If the brokers together report
+   * fewer, the sum of their sizes is incomplete.
+   */
+  readonly clusterReplicaCount: number;
+  /** Its replicas on this broker, without those whose log could not be opened. */
+  readonly replicas: readonly ReplicaSize[];
+}
+
+/** The size of one replica. */
+export interface ReplicaSize {
+  /** Number of the partition, from 0. */
+  readonly partition: number;
+  /** Size of its log in bytes, without indexes and without records that only the archive has. */
+  readonly sizeBytes: number;
 }
 
 /** A topic to grow. */

@@ -27,6 +27,8 @@ export interface HostedLog extends ReplicaLog {
 
 export interface LogHost {
   groups(): readonly RecoveredGroup[];
+  /** Undefined unless the group's log is open. */
+  group(group: GroupNumber): Pick<HostedLog, "sizeBytes"> | undefined;
   /** Resolves when the group is durable. Does nothing when it exists. */
   createGroup(descriptor: GroupDescriptor): Promise<HostedLog>;
   /** With `setAside` the files are renamed, and deleted later; with `keep`, only by an operator. */

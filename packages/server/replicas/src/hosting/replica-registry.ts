@@ -147,6 +147,11 @@ export class ReplicaRegistry implements ReplicaLookup, Startable {
     return [...this.#running.values()].flatMap((running) => ledPartition(running, isUp) ?? []);
   }
 
+  sizeBytesOf(group: GroupNumber): number | undefined {
+    const copy = this.copies.get(group);
+    return copy?.progress.copiedBytes ?? this.#options.logs.group(group)?.sizeBytes;
+  }
+
   get damagedCount(): number {
     return this.#damaged.size;
   }

@@ -1,10 +1,11 @@
-import { type BrokerId, CodedError } from "@stratalog/base";
-import { defaultReplicationFactor, topicsByName } from "@stratalog/metadata";
+import { type BrokerId, CodedError, type TopicId } from "@stratalog/base";
+import { defaultReplicationFactor, type TopicImage, topicsByName } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import type { Call } from "../call.ts";
 import type { LocalBrokerInfo, BrokerSetting, ExplainedSetting } from "../ports/broker-info.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 import type { ReplicaLookup } from "../ports/replica-lookup.ts";
+import { holdersOf, isInternal } from "../topics/topic-view.ts";
 import { checkFormed } from "./metadata-wait.ts";
 
 /** A replica on this broker. */
@@ -27,6 +28,15 @@ export interface StoredData {
   }[];
 }
 
+/** The replicas of one topic on this broker. */
+interface TopicReplicaSizes {
+  readonly name: string;
+  readonly topicId: TopicId;
+  /** The replicas on all brokers, so that a client can tell whether it has heard of each. */
+  readonly clusterReplicaCount: number;
+  readonly replicas: readonly Pick<StoredReplica, "partition" | "sizeBytes">[];
+}
+
 /** This broker, for operators. */
 export interface BrokerOverview {
   readonly brokerId: BrokerId;
@@ -42,7 +52,7 @@ export interface BrokerServiceOptions {
   readonly access: Access;
   readonly info: LocalBrokerInfo;
   readonly metadata: ClusterMetadata;
-  readonly replicas: Pick<ReplicaLookup, "lookup">;
+  readonly replicas: Pick<ReplicaLookup, "lookup" | "sizeBytesOf">;
 }
 
 /**
@@ -114,6 +124,38 @@ export class BrokerService {
       directory: info.directory,
       topics: stored.filter(({ replicas }) => replicas.length > 0),
     };
+  }
+
+  /** The sizes of this broker's replicas, for the topics that the caller may describe. */
+  topicSizes(
+    { prefix, includeInternal }: { readonly prefix: string; readonly includeInternal: boolean },
+    { principal }: Pick<Call, "principal">,
+  ): { readonly topics: readonly TopicReplicaSizes[]; readonly hasHiddenTopics: boolean } {
+    const { access, metadata } = this.#options;
+    checkFormed(metadata);
+    const mayDescribe = (name: string): boolean => access.allows(principal, "describeTopic", name);
+    return {
+      topics: topicsByName(metadata.image)
+        .filter((topic) => includeInternal || !isInternal(topic))
+        .filter(({ name }) => name.startsWith(prefix) && mayDescribe(name))
+        .map((topic) => this.#sizesOf(topic)),
+      // The flag follows from the permissions alone, so it does not tell whether other topics exist.
+      hasHiddenTopics: !mayDescribe(`${prefix}*`),
+    };
+  }
+
+  #sizesOf({ name, topicId, partitions }: TopicImage): TopicReplicaSizes {
+    const { brokerId, replicas } = this.#options;
+    let clusterReplicaCount = 0;
+    const own = partitions.flatMap((partition) => {
+      const holders = holdersOf(partition);
+      clusterReplicaCount += holders.length;
+      // A log that has just moved away must not be counted in place of a replica that is missing.
+      if (!holders.includes(brokerId)) return [];
+      const sizeBytes = replicas.sizeBytesOf(partition.group);
+      return sizeBytes === undefined ? [] : { partition: partition.partition, sizeBytes };
+    });
+    return { name, topicId, clusterReplicaCount, replicas: own };
   }
 
   #replica(topic: string, partition: number): StoredReplica | undefined {

@@ -1,4 +1,4 @@
-import type { BrokerId } from "@stratalog/base";
+import type { BrokerId, GroupNumber } from "@stratalog/base";
 import type { PartitionKeys } from "@stratalog/key-index";
 import type { ArchiveChecks, PartitionService } from "@stratalog/partition";
 import type { PartitionQueues } from "@stratalog/queues";
@@ -48,6 +48,8 @@ export interface ReplicaLookup {
   lookup(topic: string, partition: number): ReplicaPlace;
   /** Partitions that this broker leads, without internal topics. */
   ledPartitions(): readonly LedPartition[];
+  /** Bytes of a group's log on this broker. Undefined if there is none, or it could not be opened. */
+  sizeBytesOf(group: GroupNumber): number | undefined;
   /** Replicas that stay closed on this broker because their files are damaged. */
   readonly damagedCount: number;
 }

@@ -202,6 +202,10 @@ export class FakeCluster
     return this.led;
   }
 
+  sizeBytesOf(): number | undefined {
+    return 0;
+  }
+
   /** Brokers whose replicas, of every group, are out of sync or damaged, and those out of reach. */
   lagging: readonly number[] = [];
   damaged: readonly number[] = [];

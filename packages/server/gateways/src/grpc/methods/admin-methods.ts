@@ -61,6 +61,10 @@ export function adminMethods(
       const nextPageToken = page.hasMore ? (page.topics.at(-1)?.name ?? "") : "";
       return { topics: page.topics.map(summaryToWire), nextPageToken };
     }),
+    describeTopicSizes: unary((request, call) => ({
+      answeringBrokerId,
+      ...services.broker.topicSizes(request, call),
+    })),
     deleteRecords: { ...recordDeletion(environment), leaderIn: leaderOfOnlyPartition },
     describeCluster: clusterDescription(environment),
     describeBroker: unary((request, call) => services.broker.describe(request, call)),

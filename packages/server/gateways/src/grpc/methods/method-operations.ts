@@ -23,6 +23,7 @@ export const METHOD_OPERATIONS: {
     deleteTopic: "deleteTopic",
     describeTopic: "describeTopic",
     listTopics: "describeTopic",
+    describeTopicSizes: "describeTopic",
     listTopicClients: "describeTopic",
     addPartitions: "alterTopic",
     alterTopicConfig: "alterTopic",

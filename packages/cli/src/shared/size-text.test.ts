@@ -1,0 +1,29 @@
+import { expect, it } from "vitest";
+import { largestTopicsText } from "./size-text.ts";
+
+/** Topic `tN` has N bytes on broker 1, and the order of the sizes is reversed on broker 2. */
+const topics = [1, 2, 3, 4, 5, 6].map((n) => ({
+  name: `t${n}`,
+  isComplete: n !== 5,
+  brokers: [
+    { brokerId: 1, sizeBytes: n },
+    { brokerId: 2, sizeBytes: 100 - n },
+  ],
+}));
+
+it("names the five topics that are largest on that broker", () => {
+  expect(largestTopicsText(1, { value: { topics, silentBrokers: [] } })).toBe(
+    "the largest topics on the disk of broker 1: t6 (6 B), t5 (at least 5 B), t4 (4 B), t3 (3 B), t2 (2 B)",
+  );
+});
+
+it("says that permissions limit the list", () => {
+  const value = { topics: [], silentBrokers: [], hasHiddenTopics: true };
+  expect(largestTopicsText(1, { value })).toMatch(/this user has permission to describe: none$/);
+});
+
+it("says why the topics are unknown", () => {
+  const value = { topics, silentBrokers: [{ brokerId: 3, reason: "it is old" }] };
+  expect(largestTopicsText(3, { value })).toMatch(/broker 3 are unknown: it is old$/);
+  expect(largestTopicsText(3, { error: new Error("no answer") })).toMatch(/unknown: no answer$/);
+});

@@ -1,0 +1,42 @@
+import { type CodedError, formatBytes } from "@stratalog/base";
+import type { TopicSize, TopicSizes } from "@stratalog/client";
+import { NAMES_MAX } from "./findings.ts";
+
+/** The outcome of `describeTopicSizes`. */
+interface SizesAnswer {
+  readonly value?: TopicSizes;
+  readonly error?: CodedError;
+}
+
+/** One of a topic's sizes, marked as a lower bound if a replica was not measured. */
+export function sizeText(sizeBytes: number, { isComplete }: Pick<TopicSize, "isComplete">): string {
+  return `${isComplete ? "" : "at least "}${formatBytes(sizeBytes)}`;
+}
+
+/** Explains why some sizes are incomplete or unknown, with a line for each reason. */
+export function sizeNotes({ value, error }: SizesAnswer): readonly string[] {
+  if (value === undefined) return [`the sizes are unknown: ${error?.message}`];
+  if (value.silentBrokers.length === 0)
+    return ["some replicas are not open, so the sizes leave them out: see `strata cluster health`"];
+  return value.silentBrokers.map(
+    ({ brokerId, reason }) => `the sizes leave out broker ${brokerId}: ${reason}`,
+  );
+}
+
+/** Names the topics that take the most space on one broker, or says why they are unknown. */
+export function largestTopicsText(brokerId: number, { value, error }: SizesAnswer): string {
+  const subject = `the largest topics on the disk of broker ${brokerId}`;
+  const silence = value?.silentBrokers.find((broker) => broker.brokerId === brokerId);
+  if (value === undefined || silence !== undefined)
+    return `${subject} are unknown: ${silence?.reason ?? error?.message}`;
+  const largest = value.topics
+    .flatMap((topic) => {
+      const share = topic.brokers.find((broker) => broker.brokerId === brokerId);
+      return share === undefined ? [] : { topic, sizeBytes: share.sizeBytes };
+    })
+    .toSorted((a, b) => b.sizeBytes - a.sizeBytes)
+    .slice(0, NAMES_MAX)
+    .map(({ topic, sizeBytes }) => `${topic.name} (${sizeText(sizeBytes, topic)})`);
+  const scope = value.hasHiddenTopics ? ", of those that this user has permission to describe" : "";
+  return `${subject}${scope}: ${largest.join(", ") || "none"}`;
+}

@@ -1,0 +1,89 @@
+import type { Stratalog, TopicSize } from "@stratalog/client";
+import type { Command } from "commander";
+import { noteLimitedList } from "../access/list-note.ts";
+import type { CliContext } from "../shared/cli-context.ts";
+import {
+  type FormatOptions,
+  printOutput,
+  useClient,
+  withFormatOptions,
+} from "../shared/client-command.ts";
+import { optionalAnswer } from "../shared/optional-answer.ts";
+import { sizeNotes, sizeText } from "../shared/size-text.ts";
+
+interface ListOptions extends FormatOptions {
+  readonly prefix?: string;
+  readonly internal?: boolean;
+  readonly sizes: boolean;
+}
+
+/** Adds `strata topic list`. */
+export function addListTopics(topic: Command, context: CliContext): void {
+  withFormatOptions(topic.command("list"))
+    .description("Lists topics and their sizes.")
+    .option("--prefix <text>", "only topics whose names start with this prefix")
+    .option("--internal", "include internal topics")
+    .option("--no-sizes", "leave out the sizes, for which every broker is asked")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  strata topic list
+  strata topic list --prefix orders -o json
+
+The sizes are those of the logs on the brokers, without indexes and without records that only the
+object store has. If a replica cannot be measured, its topic's sizes read "at least" or "unknown".
+In JSON, sizeBytes is one copy and replicatedSizeBytes is all replicas. Both are lower bounds if
+isSizeComplete is false, and absent if they are unknown.`,
+    )
+    .action((options: ListOptions) =>
+      useClient(options, (client) => listTopics(client, options, context)),
+    );
+}
+
+async function listTopics(
+  client: Stratalog,
+  options: ListOptions,
+  context: CliContext,
+): Promise<void> {
+  const { output, signal } = context;
+  const admin = client.admin();
+  const filter = { prefix: options.prefix ?? "", includeInternal: options.internal ?? false };
+  const topics = await admin.listTopics({ ...filter, signal });
+  if (topics.length === 0)
+    await noteLimitedList(client, { things: "topics", prefix: filter.prefix }, context);
+  const headings = ["topic", "partitions", "replicas"];
+  const cellsOf = (topic: (typeof topics)[number]): readonly (string | number)[] => [
+    topic.name,
+    topic.partitionCount,
+    topic.replicationFactor,
+  ];
+  if (!options.sizes)
+    return printOutput(context, options, { json: topics, headings, rows: topics.map(cellsOf) });
+
+  const answer = await optionalAnswer(
+    (call) => admin.describeTopicSizes({ ...filter, ...call }),
+    signal,
+  );
+  const measured = (answer.value?.topics ?? []).filter(({ brokers }) => brokers.length > 0);
+  const sizes = new Map(measured.map((size) => [size.topicId, size]));
+  await printOutput(context, options, {
+    json: topics.map((topic) => ({ ...topic, ...sizeFields(sizes.get(topic.topicId)) })),
+    // New columns go last, because scripts pick the others by their position.
+    headings: [...headings, "size of one copy", "size of all replicas"],
+    rows: topics.map((topic) => [...cellsOf(topic), ...sizeCells(sizes.get(topic.topicId))]),
+  });
+  if (topics.some(({ topicId }) => sizes.get(topicId)?.isComplete !== true))
+    for (const note of sizeNotes(answer)) output.note(`warning: ${note}`);
+}
+
+function sizeFields(size: TopicSize | undefined): object {
+  if (size === undefined) return { isSizeComplete: false };
+  const { sizeBytes, replicatedSizeBytes, isComplete } = size;
+  return { sizeBytes, replicatedSizeBytes, isSizeComplete: isComplete };
+}
+
+function sizeCells(size: TopicSize | undefined): readonly string[] {
+  if (size === undefined) return ["unknown", "unknown"];
+  return [sizeText(size.sizeBytes, size), sizeText(size.replicatedSizeBytes, size)];
+}

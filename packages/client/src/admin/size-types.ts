@@ -1,0 +1,41 @@
+import type { AdminCallOptions } from "./admin-types.ts";
+
+/** Options of `describeTopicSizes`. */
+export interface TopicSizesOptions extends AdminCallOptions {
+  /** Measures only the topics whose names start with this text. */
+  readonly prefix?: string | undefined;
+  /** Includes the cluster's internal topics. Default false. */
+  readonly includeInternal?: boolean | undefined;
+}
+
+/** The result of `describeTopicSizes`. */
+export interface TopicSizes {
+  /** The topics that the user may describe, sorted by name. */
+  readonly topics: readonly TopicSize[];
+  /** The brokers that did not respond or run a release before 0.10.0, with the reason. */
+  readonly silentBrokers: readonly { readonly brokerId: number; readonly reason: string }[];
+  /** True if the user's permissions do not cover every topic name that was asked for. */
+  readonly hasHiddenTopics?: true;
+}
+
+/**
+ * The size of a topic's logs on the brokers. Indexes do not count, and neither do records that only
+ * the object store has.
+ */
+export interface TopicSize {
+  /** The name of the topic. */
+  readonly name: string;
+  /** The id of the topic. */
+  readonly topicId: string;
+  /** The size of one copy of the topic, which is the sum of each partition's largest replica. */
+  readonly sizeBytes: number;
+  /** The size of all its replicas together. */
+  readonly replicatedSizeBytes: number;
+  /** The size of its replicas on each broker that reported any, sorted by broker id. */
+  readonly brokers: readonly { readonly brokerId: number; readonly sizeBytes: number }[];
+  /**
+   * False if a replica was not measured, because its broker is silent or could not open it. The
+   * sizes are then lower bounds.
+   */
+  readonly isComplete: boolean;
+}
