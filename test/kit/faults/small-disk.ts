@@ -52,6 +52,12 @@ export class SmallDisk implements Disposable {
     }
   }
 
+  /** Lets the disk hold only the files and folders that it has now, and `count` more. */
+  limitFreeInodes(count: number): void {
+    const { files, ffree } = statfsSync(this.path);
+    execFileSync("mount", ["-o", `remount,nr_inodes=${files - ffree + count}`, this.path]);
+  }
+
   /** Another program writes so many bytes. */
   take(name: string, bytes: number): void {
     writeFileSync(join(this.path, name), new Uint8Array(bytes));

@@ -47,7 +47,9 @@ export class BrokerConsole {
       ...webConsole,
       readFile: (name) => environment.readConsoleFile(name),
       registry: registryOf(environment, webConsole),
-      demandRead: (request, topic) => authenticator.demand(request, "fetch", topic),
+      demandRead: async (request, topic) => {
+        await authenticator.demand(request, "fetch", topic);
+      },
       admit: async (request, operation) => {
         const principal = await authenticator.admit(request, operation);
         const relay = present(this.#relay, "a request is admitted only after `open`");

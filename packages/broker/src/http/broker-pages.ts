@@ -30,10 +30,10 @@ export function brokerPages(health: BrokerHealth, metrics: BrokerMetrics): Pages
       return plain(400, "the only value of `replicas` is caught-up");
     },
     "/membership": () => plain(200, health.isMember() ? "member" : "none"),
-    "/metrics": async () => ({
+    "/metrics": async (_query, reader) => ({
       status: 200,
       contentType: metrics.registry.contentType,
-      body: await metrics.registry.metrics(),
+      body: await metrics.textFor(reader),
     }),
   };
 }

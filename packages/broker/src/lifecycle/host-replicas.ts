@@ -42,6 +42,7 @@ import { addArchiveMetrics } from "../telemetry/archive-metrics.ts";
 import { oncePerScrape } from "../telemetry/broker-metrics.ts";
 import { certificateWarnings } from "../telemetry/certificate-expiry.ts";
 import { ReplicaCensus } from "../telemetry/replica-census.ts";
+import { addTopicSizeMetric } from "../telemetry/topic-size-metric.ts";
 import { addBrokerGauges } from "./broker-gauges.ts";
 import { type JoinedDependencies, localBrokerOf } from "./broker-dependencies.ts";
 import { hostArchive } from "./host-archive.ts";
@@ -201,6 +202,7 @@ function addGauges(
     ends: new KnownEnds(localBrokerOf(deps), replicas),
     groups: () => coordinator.ledGroups(),
   });
+  addTopicSizeMetric(metrics, { view: controller.node.view, replicas });
   metrics.addGauge({
     name: "disk_free_bytes",
     help: "Free bytes of the file system that the data directory is on.",

@@ -1,6 +1,6 @@
 import type { ErrorCode } from "@stratalog/base";
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
-import type { CallMetrics, KafkaPortMetrics } from "@stratalog/gateways";
+import type { CallMetrics, KafkaPortMetrics, PageReader } from "@stratalog/gateways";
 import type { ConnectedClient, ServiceMetrics } from "@stratalog/services";
 
 /** Seconds, from a round trip within a rack to a stalled disk. */
@@ -43,13 +43,13 @@ export function oncePerScrape<T>(read: () => T): () => T {
 }
 
 /**
- * The broker's metrics, in their own registry. Labels are methods and error codes, so their number
- * is bounded. No metric is per partition or topic: a thousand histograms would block the event loop
- * at every scrape.
+ * The broker's metrics, in their own registry. Each has a bounded number of series. No histogram is
+ * per partition or topic: a thousand of them would block the event loop at every scrape.
  */
 export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetrics {
   readonly registry = new Registry();
   readonly #listeners: { readonly open: () => number; readonly refused: () => number }[] = [];
+  readonly #gaugesByReader: ((reader: PageReader) => LabelledSource<string>)[] = [];
   readonly #calls: Counter<"method" | "code">;
   readonly #callSeconds: Histogram<"method">;
   readonly #streamsOpen: Gauge<"method">;
@@ -137,19 +137,20 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
 
   /** Like `addGauge`, with one value for each combination of labels. */
   addLabelledGauge<Label extends string>(source: LabelledSource<Label>): void {
-    const { name, help, labels, read } = source;
-    const registers = [this.registry];
-    new Gauge({
-      name: `stratalog_${name}`,
-      help,
-      labelNames: [...labels],
-      registers,
-      async collect() {
-        const series = await read();
-        this.reset();
-        for (const { labels: values, value } of series) this.set(values, value);
-      },
-    });
+    registerGauge(this.registry, source);
+  }
+
+  /** Adds a gauge whose series depend on the permissions of the user who scrapes it. */
+  addGaugeByReader(sourceFor: (reader: PageReader) => LabelledSource<string>): void {
+    this.#gaugesByReader.push(sourceFor);
+  }
+
+  /** All metrics in Prometheus's format, as one reader may see them. */
+  textFor(reader: PageReader): Promise<string> {
+    // Each scrape has its own gauges, or scrapes that overlap could see each other's series.
+    const registry = Registry.merge([this.registry]);
+    for (const sourceFor of this.#gaugesByReader) registerGauge(registry, sourceFor(reader));
+    return registry.metrics();
   }
 
   /** Like `addGauge`, for a value that never decreases. Its name gets the suffix "_total". */
@@ -266,6 +267,23 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
     const readRefused = (): number => sum("refused");
     this.addCounter({ name: "client_connections_refused", help: refused, read: readRefused });
   }
+}
+
+function registerGauge<Label extends string>(
+  registry: Registry,
+  { name, help, labels, read }: LabelledSource<Label>,
+): void {
+  new Gauge({
+    name: `stratalog_${name}`,
+    help,
+    labelNames: [...labels],
+    registers: [registry],
+    async collect() {
+      const series = await read();
+      this.reset();
+      for (const { labels: values, value } of series) this.set(values, value);
+    },
+  });
 }
 
 /** Kinds of software in the metric of Kafka's clients; the rest is counted as "other". */

@@ -20,7 +20,7 @@ export {
   type FaultAnswer,
   type RequestFault,
 } from "./http/http-connections.ts";
-export { HttpAuthenticator } from "./http/http-authenticator.ts";
+export { HttpAuthenticator, type PageReader } from "./http/http-authenticator.ts";
 export {
   HttpListener,
   type HttpListenerOptions,

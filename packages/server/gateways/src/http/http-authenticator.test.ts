@@ -21,3 +21,13 @@ it("a page that is asked for before the services exist gets their rights and quo
   services.quotas.charge(anonymous, "requests", 1_000);
   await expect(scrape()).rejects.toMatchObject({ code: "THROTTLED" });
 });
+
+it("a page learns which topics its reader may describe", async () => {
+  const authenticator = new HttpAuthenticator();
+  const { services, cluster } = await fakeServices();
+  const secured = await SecuredCluster.of(cluster);
+  authenticator.open(services);
+  await secured.user("anonymous", { granted: grantsOf("describe cluster", "read topic orders") });
+  const reader = await authenticator.demand(new IncomingMessage(new Socket()), "describeCluster");
+  expect(["orders", "refunds"].filter((name) => reader.mayDescribeTopic(name))).toEqual(["orders"]);
+});

@@ -10,6 +10,11 @@ import { clientAddress } from "../sockets/client-address.ts";
 /** Prometheus gives a scrape this long by default. */
 const PAGE_TIMEOUT_MS = 10_000;
 
+/** What the sender of a request may see, for pages that leave out the rest. */
+export interface PageReader {
+  mayDescribeTopic(name: string): boolean;
+}
+
 /**
  * Checks who sends an HTTP request. The port listens a moment before the services exist, so
  * requests wait for `open`. Refusals are CodedErrors.
@@ -40,11 +45,12 @@ export class HttpAuthenticator {
   }
 
   /** Like `admit`, for a page that calls no service: also waits for the quota and checks the right. */
-  async demand(request: IncomingMessage, operation: Operation, name?: string): Promise<void> {
+  async demand(request: IncomingMessage, operation: Operation, name?: string): Promise<PageReader> {
     const principal = await this.admit(request, operation);
     const { access, quotas } = await this.#services.promise;
     const call = { principal, timeoutMs: PAGE_TIMEOUT_MS, signal: new AbortController().signal };
     await quotas.run(call, operation, () => access.demand(principal, operation, name));
+    return { mayDescribeTopic: (topic) => access.allows(principal, "describeTopic", topic) };
   }
 }
 

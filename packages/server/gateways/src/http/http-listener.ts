@@ -24,7 +24,7 @@ import { followCertificates, type ListenerTls, tlsServerOptions } from "../socke
 import { logRefusedConnection } from "../sockets/refused-connection.ts";
 import { failureStatus } from "./failure-status.ts";
 import { HttpConnections, type RequestFault } from "./http-connections.ts";
-import type { HttpAuthenticator } from "./http-authenticator.ts";
+import type { HttpAuthenticator, PageReader } from "./http-authenticator.ts";
 import { type HttpPath, isPathOf, PATH_OPERATIONS } from "./path-operations.ts";
 
 /** Response of a page. */
@@ -44,7 +44,10 @@ export interface Site {
 
 /** Pages by path, for example "/healthz". An exception is logged and answered with status 500. */
 export type Pages = {
-  readonly [Path in HttpPath]?: (query: URLSearchParams) => Page | Promise<Page>;
+  readonly [Path in HttpPath]?: (
+    query: URLSearchParams,
+    reader: PageReader,
+  ) => Page | Promise<Page>;
 };
 
 /** Address and pages of a listener. */
@@ -202,15 +205,19 @@ export class HttpListener {
   async #page(path: HttpPath, request: IncomingMessage): Promise<Page> {
     const { pages, authenticator } = this.#options;
     const operation = PATH_OPERATIONS[path];
+    let reader: PageReader = { mayDescribeTopic: () => false };
     try {
       if (!NEEDS[operation].isPublic)
-        await present(authenticator, "there is an authenticator").demand(request, operation);
+        reader = await present(authenticator, "there is an authenticator").demand(
+          request,
+          operation,
+        );
     } catch (error) {
       if (!CodedError.is(error)) throw error;
       const failure = failureStatus(error);
       return { ...plain(failure.status, error.message), ...failure };
     }
-    return await present(pages[path], "the path has a page")(queryOf(request));
+    return await present(pages[path], "the path has a page")(queryOf(request), reader);
   }
 }
 
