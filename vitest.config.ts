@@ -29,7 +29,8 @@ const isUnit = (path: string): boolean => /^(?:packages|bench)\//.test(path);
 /**
  * How a file is run. Quick unit tests share a process, and so do the tests that only compute,
  * unless they replace functions or timers. A file that replaces modules also needs the source.
- * The rest take the bundle, unless they read stack traces, in which the bundle names no module.
+ * The rest take the bundle, unless they read stack traces, in which the bundle names no module, or
+ * measure their own memory, which depends on how the code was loaded.
  */
 function projectOf(path: string): "packages" | "computing" | "bundled" | "isolated" | "mocked" {
   const text = readFileSync(path, "utf8");
@@ -37,7 +38,7 @@ function projectOf(path: string): "packages" | "computing" | "bundled" | "isolat
   if (/\bvi\s*\.(?:mock|spyOn|stub|useFake)/.test(text)) return "isolated";
   if (isSimulation(path) || isStaticCheck(path)) return "computing";
   if (isUnit(path) && tierOf(path) === "quick") return "packages";
-  return /\.stack\b/.test(text) ? "isolated" : "bundled";
+  return /\.stack\b|memoryUsage|heldMiB|WeakRef/.test(text) ? "isolated" : "bundled";
 }
 
 const projectByFile = new Map(files.map((path) => [path, projectOf(path)]));
