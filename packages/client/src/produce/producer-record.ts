@@ -3,6 +3,7 @@ import {
   BATCH_RECORDS_MAX,
   isTimestampMs,
   MESSAGE_ID_BYTES_MAX,
+  RECORD_HEADERS_MAX,
   type RecordHeader,
   type RecordInput,
   withMessageId,
@@ -146,6 +147,7 @@ export function encodeRecord<Key, Value>(
   const id = record.id === undefined || record.id === null ? null : encodeId(record.id);
   const own = record.headers ? encodeHeaders(record.headers) : NO_HEADERS;
   const headers = id === null ? own : withMessageId(own, id);
+  if (headers.length > RECORD_HEADERS_MAX) throw tooManyHeaders();
   const keepsIdHeader = Boolean(record.keepIdHeader);
   if (key instanceof Promise || value instanceof Promise) {
     return handled(whenSerialized([key, value], { timestampMs, headers, id, keepsIdHeader }));
@@ -332,6 +334,14 @@ export function encodeHeaders(headers: HeadersInput): readonly RecordHeader[] {
   checkHeaders(headers);
   if (isHeaderList(headers)) return headers.map(({ key, value }) => encodeHeader(key, value));
   return Object.entries(headers).map(([key, value]) => encodeHeader(key, value));
+}
+
+/** Brokers do not decode records, so they would store one that stops every reader. */
+function tooManyHeaders(): CodedError {
+  return new CodedError(
+    "INVALID_REQUEST",
+    `a record may have ${RECORD_HEADERS_MAX} headers at most`,
+  );
 }
 
 function encodeHeader(key: string, value: HeaderValue): RecordHeader {

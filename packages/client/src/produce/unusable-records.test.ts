@@ -35,6 +35,7 @@ describe("a record that cannot be encoded", () => {
     ["header", { headers }],
     ["header that is a number", { headers: number }],
     ["headers without fields", { headers: request }],
+    ["number of headers", { headers: Array(65_537).fill({ key: "", value: null }) }],
     ["undefined value", { value: undefined as unknown as string }],
     ["missing time", { timestamp: null as unknown as number }],
   ])("for its %s is refused, and others go on", async (_what, flaw) => {

@@ -75,7 +75,7 @@ export { lz4Decoder, snappyDecoder } from "./core/lz-decoders.ts";
 export { batchPiecesOf, type PieceBase, pickFromPiece } from "./core/batch-pieces.ts";
 export { type PickedRecord, pickRecords, sparseBatchesOf } from "./core/picked-records.ts";
 export type { RecordHeader, RecordInput, RecordView } from "./core/record.ts";
-export { RecordCursor } from "./core/record-cursor.ts";
+export { RECORD_HEADERS_MAX, RecordCursor } from "./core/record-cursor.ts";
 export { SCHEDULE_AT_HEADER, SCHEDULE_NAME_HEADER } from "./schedule-headers.ts";
 export { type SchemaFrame, schemaFrameOf, withSchemaId } from "./core/schema-frame.ts";
 export { sequenceAfter } from "./core/sequence.ts";

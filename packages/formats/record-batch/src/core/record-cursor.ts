@@ -20,7 +20,8 @@ import { int64At } from "./integers.ts";
 import type { RecordHeader, RecordView } from "./record.ts";
 
 const NO_HEADERS: readonly RecordHeader[] = [];
-const HEADERS_MAX = 65_536;
+/** Readers take a record with more headers for a damaged one. */
+export const RECORD_HEADERS_MAX = 65_536;
 
 /** The uncompressed records of one batch, with the header fields that are needed to decode them. */
 export interface RecordSection {
@@ -288,7 +289,7 @@ export class RecordCursor {
    * Validates the headers of the current record once, so that a `HeaderCursor` can rely on them.
    */
   #areHeadersValid(recordEnd: number): boolean {
-    if (this.headerCount < 0 || this.headerCount > HEADERS_MAX) return false;
+    if (this.headerCount < 0 || this.headerCount > RECORD_HEADERS_MAX) return false;
     for (let index = 0; index < this.headerCount; index++) {
       const nameLength = this.#readVarint();
       if (nameLength < 0) return false;
