@@ -47,8 +47,8 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
   {
     id: "the newest segment stays when its records are deleted",
     path: "packages/log/log-store/src/io/groups/group-log.ts",
-    find: "this.#writer.sealSoon();",
-    replace: "",
+    find: "isMostlyDeleted(newest, logStartOffset, this.#context.limits)",
+    replace: "false",
   },
   {
     id: "a projection applies a batch again after a lost answer",

@@ -48,6 +48,9 @@ function configOf(id: number, count: number, settings: readonly string[]): Broke
   return config;
 }
 
+/** With tiny files, a segment of this size closes if it is a large part of its log. */
+export const SEGMENT_BYTES_MIN = 1_024;
+
 /** Small files, so that a few records fill several of them. */
 function withTinyFiles(config: BrokerConfig): BrokerConfig {
   const storage = {
@@ -56,6 +59,7 @@ function withTinyFiles(config: BrokerConfig): BrokerConfig {
     walBypassBytes: 100,
     flushBytes: 1_024,
     indexIntervalBytes: 512,
+    segmentBytesMin: SEGMENT_BYTES_MIN,
     checkpointIntervalMs: 4_000,
   };
   return { ...config, storage, topicDefaults: { ...config.topicDefaults, segmentBytes: 3 * 1024 } };

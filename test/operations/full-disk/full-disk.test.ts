@@ -196,6 +196,34 @@ describe.skipIf(!runs)("a disk at its reserve", () => {
   });
 });
 
+describe.skipIf(!runs)("with segments of the default size", () => {
+  const settings = { "segment.bytes": 1024 * MIB };
+
+  test("retention.bytes lets ten times the size of the disks through", async () => {
+    await using cluster = await SmallCluster.start(3, { partitions: 2, settings });
+    const set = { "retention.bytes": String(2 * MIB) };
+    await cluster.client.admin().alterConfig("filler", { set });
+    await cluster.store(10 * DISK_MIB * MIB);
+  });
+
+  test.for(["at its reserve", "without a free byte"])(
+    "retention.ms frees a disk %s",
+    async (state) => {
+      await using cluster = await SmallCluster.start(3, { settings });
+      await cluster.keep(20);
+      expect(await cluster.fill()).toMatchObject({ code: "STORAGE_FULL" });
+      if (state === "without a free byte") fillUpToBallast(cluster.disks[2]!);
+      const freeBytes = cluster.disks.map((disk) => disk.freeBytes);
+      await cluster.client.admin().alterConfig("filler", { set: { "retention.ms": "1000" } });
+      await until("room on every disk", () =>
+        cluster.disks.every((disk, at) => disk.freeBytes > freeBytes[at]! + RESERVE_BYTES / 2),
+      );
+      await cluster.keep(20);
+      expect(await cluster.readKept()).toEqual(cluster.kept);
+    },
+  );
+});
+
 describe.skipIf(!runs)("partitions that have only one segment", () => {
   test.for(["at its reserve", "without a free byte"])(
     "free a disk %s when their records are deleted",

@@ -73,6 +73,8 @@ interface StorageConfig {
   readonly flushBytes: number;
   readonly flushMs: number;
   readonly indexIntervalBytes: number;
+  /** A smaller segment is not closed for its share of the log. Only simulations change it. */
+  readonly segmentBytesMin?: number;
   /** Free bytes of the disk below which producers are refused; 0: no reserve. */
   readonly diskReserveBytes: number;
 }

@@ -261,16 +261,13 @@ export const brokerSettings = z.object({
     ),
   "segment.bytes": whole(MIB, segmentBytes.max)
     .default(GIB)
-    .describe("The size at which a partition starts a new segment file."),
+    .describe("The largest size of a segment file."),
   "segment.ms": whole(segmentMs.min, segmentMs.max)
     .default(7 * DAY_MS)
-    .describe("The age at which a partition starts a new segment file."),
+    .describe("The age at which a segment file is closed at the latest."),
   "retention.ms": wholeOrUnlimited(1, retentionMs.max)
     .default(-1)
-    .describe(
-      "Records older than this are deleted. Without tiered storage, a partition's newest segment stays. -1 " +
-        "means no limit.",
-    ),
+    .describe("Records older than this are deleted. -1 means no limit."),
   "retention.bytes": wholeOrUnlimited(1, retentionBytes.max)
     .default(-1)
     .describe(

@@ -62,7 +62,6 @@ export async function openStorage(
   stops.add("data directory", () => directory.close());
   // Refuses a directory in which `strata cluster recover` was interrupted.
   await endRecovery(directory.keyValue, config.dataDir);
-  const { checkpointIntervalMs, tailCacheBytes, flushBytes, flushMs } = config.storage;
   const keptFiles = watchKeptFiles(environment, config);
   stops.add("kept files", () => keptFiles.stop());
   const startMs = clock.monotonicMs();
@@ -76,16 +75,9 @@ export async function openStorage(
     onFatal: (error) => environment.onFatal("the log store cannot write", error),
     onDamaged,
     openFilesMax: fileShares(environment.openFileLimit).segmentFiles,
-    walFileBytes: config.storage.walFileBytes,
-    walBypassBytes: config.storage.walBypassBytes,
+    ...config.storage,
     ...logFeaturesOf(directory),
-    checkpointIntervalMs,
-    tailCacheBytes,
     indexCacheBytes: config.buffers.segmentIndexBytes,
-    flushBytes,
-    flushMs,
-    indexIntervalBytes: config.storage.indexIntervalBytes,
-    diskReserveBytes: config.storage.diskReserveBytes,
     segmentBytes: config.topicDefaults.segmentBytes,
     onKept: () => keptFiles.refresh(),
   });

@@ -39,8 +39,7 @@ export const TOPIC_CONFIG = {
     max: INTEGER_MAX,
     accepted: { min: 14, max: INTEGER_MAX },
     level: LEVEL.firstRelease,
-    meaning:
-      "The size at which a partition starts a new segment. Values below 16384 count as 16384.",
+    meaning: "The largest size of a segment file. Values below 16384 count as 16384.",
   },
   "segment.ms": {
     kind: "number",
@@ -51,7 +50,7 @@ export const TOPIC_CONFIG = {
     accepted: { min: 1, max: Number.MAX_SAFE_INTEGER },
     level: LEVEL.firstRelease,
     meaning:
-      "The age at which a partition starts a new segment file, in milliseconds. Values " +
+      "The age at which a segment file is closed at the latest, in milliseconds. Values " +
       "below 1000 count as 1000.",
   },
   "max.message.bytes": {

@@ -136,6 +136,8 @@ export const LEVEL = {
   restoredTopics: 8,
   /** The topic setting `imported.from`. */
   verifiedCopies: 9,
+  /** Segments that close without a further append, and so retention of a log's newest records. */
+  closingSegments: 10,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { rollReason } from "./roll-policy.ts";
+import { isDueToClose, rollReason } from "./roll-policy.ts";
 
 const segment = {
   sizeBytes: 900,
@@ -34,4 +34,17 @@ test("an index or offset beyond the index's range begins a new segment", () => {
 test("an empty segment takes any frame", () => {
   const huge = { index: 2 ** 50, endOffset: 2 ** 50, byteLength: 2 ** 40 };
   expect(rollReason({ ...segment, isEmpty: true }, huge, limits)).toBeUndefined();
+});
+
+test("a segment with a record closes at an eighth of its log, or at its age", () => {
+  const isDue = (changes: object, logBytes: number, wallMs = 1_499) =>
+    isDueToClose(
+      { ...segment, nextOffset: 21, ...changes },
+      { ...limits, segmentBytesMin: 900 },
+      { wallMs, logBytes },
+    );
+  expect([isDue({}, 7_200), isDue({}, 7_201)]).toEqual([true, false]);
+  expect(isDue({ sizeBytes: 899 }, 899)).toBe(false);
+  expect(isDue({ sizeBytes: 1 }, 7_200, 1_500)).toBe(true);
+  expect(isDue({ nextOffset: 20 }, 900, 1_500)).toBe(false);
 });

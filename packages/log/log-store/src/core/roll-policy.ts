@@ -5,6 +5,8 @@ import { SEGMENT_BYTES_MAX } from "./segment-format.ts";
 export interface SegmentLimits {
   /** Default 1 GiB. */
   readonly segmentBytes: number;
+  /** A smaller segment is not closed for its share of the log. Default 1 MiB. */
+  readonly segmentBytesMin: number;
   /** Age by the broker's clock at which the segment is closed; undefined for no limit. */
   readonly segmentMs: number | undefined;
   /** Maximum number of index rows, which bounds the memory of an open segment. Default 262,144. */
@@ -40,7 +42,7 @@ export const RELATIVE_MAX = 0xffff_ffff;
 export function rollReason(
   segment: OpenSegmentInfo,
   next: NextFrameInfo,
-  limits: SegmentLimits & { readonly nowMs: number },
+  limits: Omit<SegmentLimits, "segmentBytesMin"> & { readonly nowMs: number },
 ): RollReason | undefined {
   if (segment.isEmpty) return undefined;
   const sizeLimit = Math.min(limits.segmentBytes, SEGMENT_BYTES_MAX);
@@ -53,6 +55,24 @@ export function rollReason(
   const { segmentMs } = limits;
   const isOld = segmentMs !== undefined && limits.nowMs - segment.createdMs >= segmentMs;
   return isOld ? "age" : undefined;
+}
+
+/** A log then exceeds `retention.bytes` by about a third at most, and has 44 files at 1 GiB. */
+const OPEN_SHARE_MAX = 1 / 8;
+
+/**
+ * Whether to close an open segment without waiting for the next append. Retention deletes only
+ * closed segments, so it could otherwise neither keep a small log small, nor empty a quiet one.
+ */
+export function isDueToClose(
+  { baseOffset, nextOffset, sizeBytes, createdMs }: SegmentInfo,
+  { segmentMs = Infinity, segmentBytesMin }: SegmentLimits,
+  now: { readonly wallMs: number; readonly logBytes: number },
+): boolean {
+  // Closing a segment that has only commands would make a new file in each period of an idle log.
+  if (nextOffset === baseOffset) return false;
+  const isLarge = sizeBytes >= Math.max(segmentBytesMin, OPEN_SHARE_MAX * now.logBytes);
+  return isLarge || now.wallMs - createdMs >= segmentMs;
 }
 
 /** 1 MiB by default. A queue that deletes each finished job must not begin a segment each time. */

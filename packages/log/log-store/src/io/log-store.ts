@@ -147,6 +147,7 @@ export class LogStore {
     deps.onDurable = () => store.#onDurable();
     deps.onDamaged = () => store.#checkpointSoon();
     deps.onLowDisk = () => store.#freeSpace();
+    deps.flushSoon = (entry) => store.#scheduler.changed(entry);
     deps.checkpoint = () => store.#checkpointNext();
     deps.resources.pieceBuilder.isDiskFull = () => store.#isDiskFull;
     deps.budget.trim();

@@ -93,6 +93,7 @@ export function createStoreDependencies(options: LogStoreOptions): OpenStoreDepe
     onDamaged: () => {},
     onLowDisk: () => {},
     onHoles: () => {},
+    flushSoon: () => {},
     checkpoint: () => Promise.resolve(),
     handleDamage: (group, reason) => {
       logger.error({ group, reason }, "damaged replica: it no longer votes, leads or acknowledges");

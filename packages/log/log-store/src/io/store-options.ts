@@ -52,6 +52,8 @@ export interface LogStoreOptions {
   readonly checkpointIntervalMs?: number;
   /** Default 1 GiB; a group's own value replaces it. */
   readonly segmentBytes?: number;
+  /** A smaller segment is not closed for its share of the log. Default 1 MiB. */
+  readonly segmentBytesMin?: number;
   /** Age at which a segment is closed; default never. */
   readonly segmentMs?: number;
   /** Bytes of segment between two index rows. Default 4,096. */
@@ -109,6 +111,7 @@ export function logStoreSettings(options: LogStoreOptions): LogStoreSettings {
     mayRepair: () => false,
     checkpointIntervalMs: 30_000,
     segmentBytes: 1024 * MIB,
+    segmentBytesMin: MIB,
     indexIntervalBytes: 4 * KIB,
     indexLagBytes: 256 * KIB,
     indexCacheBytes: 64 * MIB,

@@ -55,6 +55,29 @@ describe("retention", () => {
     expect(harness.replica.logStartOffset).toBe(2);
   });
 
+  it("begins the segment after a closed one once, and then proposes nothing for an empty log", async () => {
+    const config = { retentionMs: 1_000 };
+    const harness = await openLeader({ config, closesSegments: () => true });
+    const { log, replica, time } = harness;
+    await store(harness, 1);
+    const { lastIndex } = log;
+    const [first] = segmentsOf2011(time.wallMs());
+    const pass = async (seconds: number) => {
+      await maintainFor(harness, seconds);
+      return [log.lastIndex - lastIndex, replica.logStartOffset];
+    };
+    log.files = [{ ...first, lastIndex, isSealed: false }];
+    expect(await pass(5)).toEqual([0, 0]);
+    log.files = [{ ...first, lastIndex, isSealed: true }];
+    expect(await pass(5)).toEqual([1, 0]);
+    const next = { ...first, baseOffset: 1, createdMs: time.wallMs(), isSealed: false };
+    log.files = [...log.files, next];
+    expect(await pass(1)).toEqual([1, 0]);
+    expect(await pass(60)).toEqual([2, 1]);
+    log.files = [{ ...next, lastIndex: log.lastIndex, isSealed: true }];
+    expect(await pass(60)).toEqual([2, 1]);
+  });
+
   it("happens before the command is applied on a replica, up to its committed records", async () => {
     const { replica, raft, log } = await openReplica();
     for (let stored = 0; stored < 5; stored++) {

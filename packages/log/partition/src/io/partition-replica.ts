@@ -75,6 +75,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
   readonly #lease: ReadLease;
   readonly #importing: ImportContext;
   readonly #compaction: PartitionReplicaOptions["compaction"];
+  readonly #closesSegments: PartitionReplicaOptions["closesSegments"];
   readonly #availableCallbacks = new Set<() => void>();
   /** Term in which this replica leads, according to the last `onRole`; 0 when it does not. */
   #leadingTerm = 0;
@@ -88,6 +89,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
   ) {
     const { log, clock, deadlines, logger, askCoordinator, numbersTransactions } = options;
     this.#compaction = options.compaction;
+    this.#closesSegments = options.closesSegments;
     this.#state = new ReplicaProgress({
       topic: options.topic,
       partition: options.partition,
@@ -311,9 +313,12 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     const { oldestOpen } = this.#parts.transactions;
     if (oldestOpen !== this.#announcedOpen && this.isLeader) this.#notifyAvailable();
     this.#announcedOpen = oldestOpen;
+    const closesSegments = this.#closesSegments?.() === true;
+    if (closesSegments) this.#state.log.closeIfDue?.();
     const { config } = this.#appender;
-    if (!this.isLeader || (config.retentionMs < 0 && config.retentionBytes < 0)) return;
-    if (mayExpire) this.#parts.logStart.expire(config);
+    if (!this.isLeader || !mayExpire) return;
+    if (closesSegments && config.retentionMs >= 0) this.#parts.logStart.beginNextSegment();
+    if (config.retentionMs >= 0 || config.retentionBytes >= 0) this.#parts.logStart.expire(config);
   }
 
   describe(): PartitionStatus {

@@ -26,6 +26,8 @@ export interface PartitionReplicaOptions {
   readonly askCoordinator?: AskCoordinator | undefined;
   /** Whether the feature level lets the log store the numbers of transactions. Default: no. */
   readonly numbersTransactions?: (() => boolean) | undefined;
+  /** Whether segments close without a further append, so that the newest expire too. Default: no. */
+  readonly closesSegments?: (() => boolean) | undefined;
   /** Without it the leader serves all readers. */
   readonly racks?: RackRoutes | undefined;
   /** Stores snapshots of the parts. Without it a restart replays the whole log. */

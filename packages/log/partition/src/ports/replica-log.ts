@@ -77,5 +77,10 @@ export interface ReplicaLog {
    */
   endOfEpoch(epoch: number): { readonly epoch: number; readonly endOffset: number } | undefined;
   /** The log's segments, oldest first. Appends go to the newest, unless it is sealed. */
-  segments(): readonly (RetentionSegment & { readonly isSealed?: boolean })[];
+  segments(): readonly (RetentionSegment & {
+    readonly isSealed?: boolean;
+    readonly lastIndex?: number;
+  })[];
+  /** Closes the newest segment in the background if it is large or old. */
+  closeIfDue?(): void;
 }

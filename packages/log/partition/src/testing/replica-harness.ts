@@ -34,6 +34,7 @@ export interface HarnessOptions {
   readonly snapshots?: SnapshotPlace;
   readonly askCoordinator?: AskCoordinator;
   readonly numbersTransactions?: () => boolean;
+  readonly closesSegments?: () => boolean;
   readonly racks?: RackRoutes;
   readonly limits?: Partial<PartitionLimits>;
   readonly producerBudget?: ProducerBudget;
@@ -62,6 +63,7 @@ export async function openReplica<Definitions extends PartDefinitions>(
     producerBudget: options.producerBudget,
     askCoordinator: options.askCoordinator,
     numbersTransactions: options.numbersTransactions,
+    closesSegments: options.closesSegments,
     ...(options.limits === undefined ? {} : { limits: options.limits }),
     ...(options.pressure === undefined ? {} : { pressure: options.pressure }),
     ...(options.compressions === undefined ? {} : { compressions: options.compressions }),

@@ -32,10 +32,8 @@ import {
   type ScheduleNeighbours,
   type SharedScheduleOptions,
 } from "../queues/topic-schedules.ts";
-import type { HostedLog, ReplicaOpener } from "./hosting.ts";
-
-/** A very short `max.compaction.lag.ms` must not make a file of each write. */
-const LAG_SEGMENT_MS_MIN = 1_000;
+import type { HostedLog, HostedReplica, ReplicaOpener } from "./hosting.ts";
+import { type SegmentRule, segmentRuleOf } from "./segment-rule.ts";
 
 /** This broker's settings for topics that do not set their own. */
 interface LogDefaults {
@@ -80,11 +78,12 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
     let { topic, partition } = place;
     let config = effectiveConfig(topic, defaults);
     const cleaning = options.cleaning?.(group);
-    configureLog(place.log, config);
+    let rule = configureLog(place.log, config, featureLevel());
     const replicaOptions = {
       ...fixedOptions(options, place),
       config,
       producerBudget,
+      closesSegments: () => rule.closesSegments,
       pressure: () => options.pressure(partition.replicas),
       compaction: () => cleaning?.status(),
     };
@@ -106,6 +105,7 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
     });
     return {
       ...parts,
+      ...forwardedCalls(replica),
       queueBackup: parts.queues.backup,
       listener: replica,
       appliedIndex: replica.appliedIndex,
@@ -119,23 +119,32 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
         topic = changed;
         partition = changed.partitions[number] ?? partition;
         config = effectiveConfig(changed, defaults);
-        configureLog(place.log, config);
+        rule = configureLog(place.log, config, featureLevel());
         replica.updateConfig(config);
         cleaning?.update({ replica, keys: parts.keys }, config, partition);
       },
-      maintain: (mayExpire) => replica.maintain(mayExpire),
-      admitTransaction: (producerId, opened) => replica.admitTransaction(producerId, opened),
-      endTransaction: (producerId, decided) => replica.endTransaction(producerId, decided),
-      droppableOffset: () => replica.droppableOffset(),
-      forgetBelow: (offset) => replica.forgetBelow(offset),
-      snapshotAt: (end) => replica.snapshotAt(end),
-      saveSnapshot: () => replica.saveSnapshot(),
+      maintain: (mayExpire) => {
+        // The level can rise without a change of the topic.
+        if (rule.level !== featureLevel()) rule = configureLog(place.log, config, featureLevel());
+        replica.maintain(mayExpire);
+      },
       isCompacted: () => config.compaction !== undefined,
       close: (reason) => {
         cleaning?.close();
         return replica.close(reason);
       },
     };
+  };
+}
+
+function forwardedCalls(replica: PartitionReplica): Partial<HostedReplica> {
+  return {
+    admitTransaction: (producerId, opened) => replica.admitTransaction(producerId, opened),
+    endTransaction: (producerId, decided) => replica.endTransaction(producerId, decided),
+    droppableOffset: () => replica.droppableOffset(),
+    forgetBelow: (offset) => replica.forgetBelow(offset),
+    snapshotAt: (end) => replica.snapshotAt(end),
+    saveSnapshot: () => replica.saveSnapshot(),
   };
 }
 
@@ -193,9 +202,13 @@ function effectiveConfig(topic: TopicImage, defaults: LogDefaults): TopicConfig 
   });
 }
 
-function configureLog(log: HostedLog, config: TopicConfig): void {
-  log.segmentBytes = config.segmentBytes;
-  // The cleaner seals an overdue segment only between two writes, which a busy log may never allow.
-  const lagMs = Math.max(LAG_SEGMENT_MS_MIN, config.compaction?.maxLagMs ?? Infinity);
-  log.segmentMs = Math.min(config.segmentMs, lagMs);
+function configureLog(
+  log: HostedLog,
+  config: TopicConfig,
+  level: number,
+): SegmentRule & { readonly level: number } {
+  const rule = segmentRuleOf(config, level);
+  log.segmentBytes = rule.segmentBytes;
+  log.segmentMs = rule.segmentMs;
+  return { ...rule, level };
 }

@@ -41,6 +41,8 @@ export interface StoreDependencies extends RepairableStore {
   readonly durable: DurablePoint;
   /** Called once per group when a reader finds its segments damaged. */
   handleDamage(group: GroupNumber, reason: string): void;
+  /** Has a group flushed within `flushMs`, even if it has no new frames. */
+  flushSoon: (entry: GroupEntry) => void;
 }
 
 /** Directory of a group's files. */
@@ -77,7 +79,13 @@ export function openGroupEntry(
   const entry: GroupEntry = {
     ...shared,
     directory: context.directory,
-    log: new GroupLog({ ...shared, context, damage, onDamage }),
+    log: new GroupLog({
+      ...shared,
+      context,
+      damage,
+      onDamage,
+      flushSoon: () => deps.flushSoon(entry),
+    }),
     damage,
     rewrites: new Semaphore(1),
     isDropped: false,
@@ -90,14 +98,14 @@ export function segmentContext(
   deps: StoreDependencies,
   descriptor: GroupDescriptor,
 ): SegmentContext {
-  const { segmentMs, segmentBytes: partitionBytes } = deps.settings;
+  const { segmentMs, segmentBytesMin, segmentBytes: partitionBytes } = deps.settings;
   const isPartition = descriptor.kind === "partition";
   const segmentBytes = isPartition ? partitionBytes : STATE_MACHINE_SEGMENT_BYTES;
   return {
     group: descriptor.group,
     replicaEpoch: descriptor.replicaEpoch,
     directory: groupDirectory(deps.settings, descriptor),
-    limits: { segmentBytes, segmentMs, indexRowsMax: INDEX_ROWS_MAX },
+    limits: { segmentBytes, segmentBytesMin, segmentMs, indexRowsMax: INDEX_ROWS_MAX },
     ...deps.resources,
   };
 }

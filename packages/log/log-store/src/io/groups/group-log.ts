@@ -5,7 +5,7 @@ import type { GroupDescriptor } from "../../core/group-descriptor.ts";
 import type { GroupState } from "../../core/group-state.ts";
 import type { StoredHardState } from "../../core/hard-state.ts";
 import type { StoredMembership } from "../../core/membership.ts";
-import { isMostlyDeleted } from "../../core/roll-policy.ts";
+import { isDueToClose, isMostlyDeleted } from "../../core/roll-policy.ts";
 import type { BatchRange, BatchRead } from "./batch-collector.ts";
 import { CopySource } from "../copies/copy-source.ts";
 import { GroupReader, type Patience } from "./group-reader.ts";
@@ -35,6 +35,7 @@ export class GroupLog {
   readonly #context: SegmentContext;
   readonly #damage: DamageWatch;
   readonly #onDamage: (reason: string) => void;
+  readonly #flushSoon: () => void;
   /**
    * Frames from this index on stay even below the log start, because no snapshot covers them yet.
    * It is not stored. So a log that was just opened removes nothing below its start until its owner
@@ -53,6 +54,7 @@ export class GroupLog {
     readonly context: SegmentContext;
     readonly damage: DamageWatch;
     readonly onDamage: (reason: string) => void;
+    readonly flushSoon: () => void;
   }) {
     this.descriptor = deps.descriptor;
     this.#state = deps.state;
@@ -61,6 +63,7 @@ export class GroupLog {
     this.#context = deps.context;
     this.#damage = deps.damage;
     this.#onDamage = deps.onDamage;
+    this.#flushSoon = deps.flushSoon;
     this.#reader = new GroupReader({ flushed: () => deps.writer.drained(), ...deps });
     this.#times = new TimeFinder(deps, this.#reader);
     this.#records = new RecordReader(deps, this.#reader);
@@ -330,6 +333,16 @@ export class GroupLog {
     this.#writer.detachPrefix(last.lastIndex + 1, last.nextOffset);
   }
 
+  /** Closes the newest segment in the background if it is large or old. Call it every second. */
+  closeIfDue(): void {
+    const newest = this.#segments.list.at(-1)?.info;
+    if (newest === undefined || newest.isSealed) return;
+    const { limits, clock } = this.#context;
+    if (!isDueToClose(newest, limits, { wallMs: clock.wallMs(), logBytes: this.sizeBytes })) return;
+    this.#writer.sealSoon();
+    this.#flushSoon();
+  }
+
   /** A summary of each segment, oldest first, for retention by time and size. */
   segments(): readonly SegmentInfo[] {
     return this.#segments.list.map((segment) => segment.info);
@@ -351,7 +364,7 @@ export class GroupLog {
     this.#context.limits = { ...this.#context.limits, segmentBytes: value };
   }
 
-  /** Age at which the next append closes the newest segment; undefined for no limit. */
+  /** Age at which `closeIfDue` or an append closes the newest segment; undefined for no limit. */
   get segmentMs(): number | undefined {
     return this.#context.limits.segmentMs;
   }

@@ -158,6 +158,20 @@ export class LogStart implements Part<number> {
     if (this.propose(start)) this.#expiredOffset = start;
   }
 
+  /**
+   * Lets the records of a closed newest segment age. A segment's age counts from the creation of the
+   * next one, which a quiet partition would never create. So the leader proposes the present start
+   * once more, which deletes nothing. An empty segment would not do, because recovery removes it.
+   */
+  beginNextSegment(): void {
+    const { log, archive, startOffset } = this.#state;
+    const newest = log.segments().at(-1);
+    if (newest?.isSealed !== true || newest.lastIndex !== log.lastIndex) return;
+    const hasRecords = newest.nextOffset > Math.max(startOffset, newest.baseOffset);
+    // A tiered partition expires by its objects.
+    if (hasRecords && archive?.segments === undefined) this.propose(startOffset);
+  }
+
   /** Drops records that are deleted or archived from this replica's disk, as far as it may. */
   forgetBelow(offset: number): void {
     // While a leader's snapshot is being stored, the log still ends below the high watermark.

@@ -1,0 +1,27 @@
+import { LEVEL, resolveTopicConfig } from "@stratalog/metadata";
+import { expect, it } from "vitest";
+import { segmentRuleOf } from "./segment-rule.ts";
+
+const [MIB, DAY_MS] = [2 ** 20, 86_400_000];
+const USUAL = { segmentBytes: 1024 * MIB, segmentMs: 7 * DAY_MS, closesSegments: true };
+const ruleOf = (config: Record<string, string>, level: number = LEVEL.closingSegments) =>
+  segmentRuleOf(resolveTopicConfig(config), level);
+
+it.each([
+  [{}, {}],
+  [{ "retention.ms": `${DAY_MS}` }, { segmentMs: DAY_MS }],
+  [{ "retention.ms": `${30 * DAY_MS}` }, {}],
+  [{ "retention.ms": "0" }, { segmentMs: 1_000 }],
+  [{ "retention.bytes": `${300 * MIB}` }, { segmentBytes: 100 * MIB }],
+  [{ "retention.bytes": "0" }, { segmentBytes: 8 * MIB }],
+  [{ "retention.bytes": "0", "segment.bytes": `${MIB}` }, { segmentBytes: MIB }],
+  [{ "cleanup.policy": "compact", "retention.ms": "5000" }, { closesSegments: false }],
+  [{ "cleanup.policy": "compact,delete", "retention.ms": "5000" }, { segmentMs: 5_000 }],
+])("the settings %j change the usual rule by %j", (config, changes) => {
+  expect(ruleOf(config)).toEqual({ ...USUAL, ...changes });
+});
+
+it("retention has no effect on segments while brokers can be rolled back", () => {
+  const config = { "retention.ms": "5000", "retention.bytes": "0" };
+  expect(ruleOf(config, LEVEL.closingSegments - 1)).toEqual({ ...USUAL, closesSegments: false });
+});
