@@ -103,6 +103,18 @@ export const PLANTED_IN_RECORDS: readonly Mutant[] = [
     replace: "&& sizeBytes + segment.sizeBytes >= policy",
   },
   {
+    id: "retention keeps the last records of a quiet topic",
+    path: "packages/log/partition/src/io/parts/log-start.ts",
+    find: "if (hasRecords && archive?.segments === undefined) this.propose(startOffset);",
+    replace: "",
+  },
+  {
+    id: "a quiet topic loses its records when their segment closes",
+    path: "packages/log/partition/src/io/parts/log-start.ts",
+    find: "this.propose(startOffset);",
+    replace: "this.propose(this.#state.highWatermark);",
+  },
+  {
     id: "retention deletes only once in a leadership",
     path: "packages/log/partition/src/io/parts/log-start.ts",
     find: "this.#expiredOffset = start;",

@@ -23,6 +23,7 @@ import { lookups } from "./workloads/lookups.ts";
 import { mistakes } from "./workloads/mistakes.ts";
 import { orderedProjections, projections } from "./workloads/projections.ts";
 import { promptService } from "./workloads/prompt-service.ts";
+import { expiresSoon, QUIET_SPELL_MS, quietSpell } from "./workloads/quiet-spell.ts";
 import { replays } from "./workloads/replays.ts";
 import { sends } from "./workloads/sends.ts";
 import { transactions } from "./workloads/transactions.ts";
@@ -62,6 +63,13 @@ const SETTINGS = ["broker.heartbeat.interval.ms=500", "broker.session.timeout.ms
 
 /** Any workloads share topics with any features, on any cluster, and everything must finish. */
 export function allPreset(dice: Dice): Plan<SharedTopic> {
+  const plan = busyPlan(dice);
+  if (!plan.topics.some(expiresSoon) || dice.oneIn(3)) return plan;
+  const stormMs = plan.stormMs + QUIET_SPELL_MS;
+  return { ...plan, stormMs, workloads: [quietSpell, ...plan.workloads] };
+}
+
+function busyPlan(dice: Dice): Plan<SharedTopic> {
   const founders = dice.pick([1, 3, 3, 3, 3, 5]);
   const topics = dice.pick([["a"], ["a"], ["a", "b"]]).map((name) => new SharedTopic(name, dice));
   const families = [...FAULT_FAMILIES, ...(founders > 1 ? FAMILIES_OF_REPLICAS : [])];
@@ -84,7 +92,7 @@ export function allPreset(dice: Dice): Plan<SharedTopic> {
       diskTime(faults.length > 0),
       syncedRecords,
       intactBytes,
-      logStarts,
+      logStarts(faults.length > 0),
       replicaParts,
       emptyLogs(faults),
       emptying,
@@ -115,6 +123,7 @@ export function allPreset(dice: Dice): Plan<SharedTopic> {
       "retry in flight",
       "retention by size",
       "retention by time",
+      "quiet topic emptied by time",
       "copy adopted",
       "slow reader",
       "kept object expired",
