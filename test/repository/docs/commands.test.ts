@@ -26,7 +26,7 @@ const { scripts } = manifest as { readonly scripts: Readonly<Record<string, stri
 
 /** Commands that this test cannot check by name: those of other programs, and pipes into ours. */
 const FOREIGN =
-  /^(?:npm (?:install|publish)|pnpm add|docker (?:compose|build|push|run|stop)|helm|kubectl|kafka-[\w-]+|kcat|grpcurl|curl|openssl|python|go|protoc|echo|printf|cd|mkdir|rm|cp|grep|diff|ssh|alias|(?:\.|\.\.\/[\w-]+)\/cluster\.sh) /;
+  /^(?:npm (?:install|publish)|npx wrangler|pnpm add|docker (?:compose|build|push|run|stop)|helm|kubectl|kafka-[\w-]+|kcat|grpcurl|curl|openssl|python|go|protoc|echo|printf|cd|mkdir|rm|cp|grep|diff|ssh|alias|(?:\.|\.\.\/[\w-]+)\/cluster\.sh) /;
 
 /** What is wrong with a command, or undefined. */
 function problemOf({ page, command, where }: ToldCommand): string | undefined {
