@@ -24,6 +24,7 @@ export class LocalPort implements ClientPort {
   readonly #options: LocalPortOptions;
   readonly #methods: ContractMethods;
   readonly #connections = new Set<LocalConnection>();
+  readonly #carried: (() => void)[] = [];
   #state: "closed" | "open" | "stopping" = "closed";
   #refusedCount = 0;
 
@@ -93,8 +94,10 @@ export class LocalPort implements ClientPort {
   }
 
   carry(task: () => void): void {
-    if (this.#options.carry !== undefined) this.#options.carry(task);
-    else this.#options.timers.endOfTurn(task);
+    if (this.#options.carry !== undefined) return this.#options.carry(task);
+    // A simulation shuffles the tasks of one instant, and a reader would skip an overtaken push.
+    this.#carried.push(task);
+    this.#options.timers.endOfTurn(() => this.#carried.shift()?.());
   }
 
   /** The method with this name, if there is one. */
