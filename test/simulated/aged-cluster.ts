@@ -17,6 +17,8 @@ export async function agedCluster(
     readonly config?: Record<string, string>;
     readonly values?: readonly string[];
     readonly settingsOf?: (id: number) => readonly string[];
+    /** True: a small segment stays open, as with a real broker's limits. */
+    readonly keepsSmallSegments?: boolean;
   } = {},
 ) {
   const { founders = 3, levelMax, config, values = AGED_VALUES, settingsOf } = options;
@@ -26,6 +28,9 @@ export async function agedCluster(
   for (const machine of cluster.machines) {
     machine.store = store;
     machine.settings = [...machine.settings, ...(settingsOf?.(machine.id) ?? [])];
+    if (options.keepsSmallSegments === true) {
+      machine.storageLimits = { ...machine.storageLimits, segmentBytesMin: 1024 * 1024 };
+    }
     if (levelMax !== undefined) machine.featureLevels = { min: 1, max: levelMax };
   }
   await cluster.start(...cluster.machines.slice(0, founders).map(({ id }) => id));

@@ -151,6 +151,7 @@ describe("a hole with a record and the note of an upload", () => {
       },
       settingsOf: () => ["remote.storage.url=file:///archive"],
       values: [],
+      keepsSmallSegments: true,
     });
     for (const part of [values.slice(0, 2), values.slice(2, 8), values.slice(8)]) {
       await cluster.produce(0, part);
@@ -258,7 +259,8 @@ describe("a whole replica is still replaced", () => {
       const settingsOf = (id: number) => [
         `log.cleaner.backoff.ms=${ids.includes(id) ? 86_400_000 : 100}`,
       ];
-      using cluster = await agedCluster({ config, settingsOf, values: VALUES.slice(0, 3) });
+      const values = VALUES.slice(0, 3);
+      using cluster = await agedCluster({ config, settingsOf, values, keepsSmallSegments: true });
       const deleteBefore = (before: number) =>
         cluster.retried(0, (leader) => leader.deleteRecords({ before, timeoutMs: 5_000 }));
       await deleteBefore(1);
