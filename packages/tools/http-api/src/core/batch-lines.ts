@@ -43,12 +43,13 @@ interface Line {
 
 /**
  * Reads a body with one JSON object on each line, or with a JSON list of them. Each line also gets
- * the request's headers. It throws unless every line is valid.
+ * the request's headers, `shared`. It throws unless every line is valid.
  */
 export function parseBatch<Kind extends LineKind>(
   kind: Kind,
   body: Uint8Array,
-  shared: readonly HeaderToSend[] = [],
+  shared: readonly HeaderToSend[],
+  headerCountMax: number,
 ): BatchLine<Kind>[] {
   const text = decodeUtf8Strict(body);
   if (text === undefined) throw badRequest("a batch must be UTF-8, with one record on each line");
@@ -59,8 +60,10 @@ export function parseBatch<Kind extends LineKind>(
   const countHeaders = (ownCount: number): void => {
     const count = shared.length + ownCount;
     headerCount += count;
-    const { recordHeaderCount, batchHeaderCount } = GATEWAY_LIMITS;
-    if (count > recordHeaderCount || headerCount > batchHeaderCount) throw tooManyHeaders();
+    if (count > GATEWAY_LIMITS.recordHeaderCount) throw tooManyHeaders();
+    if (headerCount <= headerCountMax) return;
+    const problem = `the gateway has memory for ${headerCountMax} headers in a batch`;
+    throw badRequest(`${problem}: send smaller batches, or raise its --memory`, 413);
   };
   return lines.map(({ json, start }, index) => {
     try {
@@ -161,12 +164,8 @@ function checkedFields(
 }
 
 function tooManyHeaders(): CodedError {
-  const { recordHeaderCount, batchHeaderCount } = GATEWAY_LIMITS;
-  return badRequest(
-    `it has too many headers or fields: a record may have ${recordHeaderCount} headers, and a ` +
-      `batch ${batchHeaderCount}`,
-    413,
-  );
+  const limit = `a record may have ${GATEWAY_LIMITS.recordHeaderCount} headers`;
+  return badRequest(`it has too many headers or fields: ${limit}`, 413);
 }
 
 function headerListOf(headers: AnyLine["headers"] = []): HeaderToSend[] {

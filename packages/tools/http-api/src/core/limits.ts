@@ -13,8 +13,6 @@ export const GATEWAY_LIMITS = {
   recordCount: 1_000,
   /** The headers of one record. Readers refuse more than 65,536, and the SDK adds a few. */
   recordHeaderCount: 65_530,
-  /** The headers of all records of a batch. */
-  batchHeaderCount: 100_000,
   /** A page ends with the record that takes it to this size. */
   pageBytes: MIB,
   /** The partitions of a stream. Its cursor then fits into `headerBytes`, whatever its offsets. */

@@ -74,6 +74,11 @@ export class MemoryLease {
     this.#timers = timers;
   }
 
+  /** The size of the whole budget. */
+  get budgetBytes(): number {
+    return this.#all.limitBytes;
+  }
+
   /** Counts memory that is in use already, whether there is room or not. */
   resize(bytes: number): void {
     if (!this.#isReleased) this.#hold(REQUEST_BYTES + bytes);

@@ -55,7 +55,7 @@ export async function readLines<Kind extends keyof typeof BATCH_LINES>(
 ): Promise<{ readonly id: string | undefined; readonly lines: readonly BatchLine<Kind>[] }> {
   const { id, headers } = sharedFieldsOf(exchange);
   const body = await exchange.readBody(lease);
-  const lines = parseBatch(kind, body, headers);
+  const lines = parseBatch(kind, body, headers, Math.floor(lease.budgetBytes / HEADER_BYTES));
   // Each line gets a copy of the request's headers, which can be far more than the body.
   const sharedBytes = headers.reduce(
     (sum, { key, value }) => sum + RECORD_HEADER_PREFIX.length + key.length + (value?.length ?? 0),
