@@ -1,4 +1,5 @@
 // Retention of a partition's last records, with the default size and age of segments.
+import { dirname } from "node:path/posix";
 import { present } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
 import { expect, it } from "vitest";
@@ -33,10 +34,21 @@ it.each([
   await cluster.pass(RETENTION_MS);
   expect(await cluster.read(0)).toHaveLength(2);
   expect(cluster.ids.flatMap((id) => filesOf(cluster, id))).toHaveLength(3);
+  const folder = dirname(present(filesOf(cluster, 1)[0], "a segment"));
   await cluster.pass(RETENTION_MS / 2 + STEPS_MS);
   expect(leaderOf(cluster).logStartOffset).toBe(2);
   await cluster.pass(RETENTION_MS);
   expect(cluster.ids.flatMap((id) => filesOf(cluster, id))).toEqual([]);
+
+  // An empty partition has one segment, and writes nothing more.
+  const segments = () =>
+    [...cluster.diskOf(1).fileSystem.files()].flatMap(([path, { length }]) =>
+      path.startsWith(`${folder}/`) && path.endsWith(".seg") ? [{ path, length }] : [],
+    );
+  const left = segments();
+  expect(left).toHaveLength(1);
+  await cluster.pass(3 * RETENTION_MS);
+  expect(segments()).toEqual(left);
 
   await cluster.crashAndRestart();
   await cluster.produce(0, ["next"]);

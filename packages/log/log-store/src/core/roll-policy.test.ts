@@ -21,6 +21,12 @@ test("a frame that just fits does not roll, and each limit does when it is passe
   expect(rollReason(segment, next, never)).toBeUndefined();
 });
 
+test("a segment of commands ends by its age only when a record follows", () => {
+  const old = { ...limits, nowMs: 1_500 };
+  expect(rollReason(segment, { ...next, endOffset: 20 }, old)).toBeUndefined();
+  expect(rollReason(segment, { ...next, endOffset: 21 }, old)).toBe("age");
+});
+
 test("an index or offset beyond the index's range begins a new segment", () => {
   const far = 0xffff_ffff;
   const wide = { ...limits, segmentBytes: 2 ** 40 };

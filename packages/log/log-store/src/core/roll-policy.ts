@@ -52,6 +52,8 @@ export function rollReason(
     next.index - segment.baseIndex > RELATIVE_MAX ||
     next.endOffset - segment.baseOffset > RELATIVE_MAX;
   if (isFar) return "range";
+  // The command that deletes a quiet log's last records would otherwise leave it a second segment.
+  if (next.endOffset === segment.baseOffset) return undefined;
   const { segmentMs } = limits;
   const isOld = segmentMs !== undefined && limits.nowMs - segment.createdMs >= segmentMs;
   return isOld ? "age" : undefined;
