@@ -67,8 +67,3 @@ function textMember(name: string, base64Name: string, bytes: Uint8Array | null):
   if (text === undefined) return `"${base64Name}":"${encodeBase64(bytes)}"`;
   return `"${name}":${JSON.stringify(text)}`;
 }
-
-/** Whether a value is JSON in UTF-8. */
-export function isJsonValue(bytes: Uint8Array): boolean {
-  return walkJson(decodeUtf8Strict(bytes) ?? "");
-}

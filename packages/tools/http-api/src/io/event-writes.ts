@@ -3,7 +3,7 @@ import type { AppendOptions, AppendResult } from "@stratalog/client";
 import type { AnswerBody } from "../core/answers.ts";
 import { parseRevision, revisionText } from "../core/positions.ts";
 import { badRequest } from "../core/problem.ts";
-import { isJsonValue } from "../core/record-json.ts";
+import { walkJson } from "../core/walk-json.ts";
 import { readChange, readLines, readValue, type RouteCall } from "./route-call.ts";
 
 const IMPOSSIBLE_REVISION = BigInt(Number.MAX_SAFE_INTEGER);
@@ -87,7 +87,7 @@ function flawOf(event: Uint8Array): string | undefined {
   const text = decodeUtf8Strict(event) ?? "";
   if (text.startsWith("\uFEFF")) return "begins with a byte order mark";
   if (JSON_NULL.test(text)) return "is null";
-  return isJsonValue(event) ? undefined : "is not JSON";
+  return walkJson(text) ? undefined : "is not JSON";
 }
 
 function conditionOf(expected: string): Condition {
