@@ -11,7 +11,7 @@ export const HAS_PROCESS_GROUPS = process.platform !== "win32";
 /** The time between the first signal and SIGKILL. */
 const GRACE_MS = 5_000;
 const POLL_MS = 100;
-/** Linux reports CPU time in hundredths of a second, whatever the rate of its own clock. */
+/** Linux reports CPU time in hundredths of a second, independent of the kernel's tick rate. */
 const TICK_MS = 10;
 
 /**

@@ -89,7 +89,7 @@ type DirectState =
 
 /** Probes the advertised address until it works, or the scope closes. */
 class DirectWay {
-  /** Resolves when the first probe has ended, whatever its outcome. */
+  /** Resolves when the first probe has succeeded or failed. */
   readonly firstProbe: Promise<void>;
   readonly #plan: DirectPlan;
   readonly #scope: Scope;

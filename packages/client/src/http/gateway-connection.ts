@@ -8,7 +8,7 @@ import { webTime } from "./web-time.ts";
 
 const TIMEOUT_MS = 60_000;
 /**
- * The `fetch` of Next.js 14 repeats earlier answers, even of a POST, whatever their headers say.
+ * The `fetch` of Next.js 14 caches responses, even to a POST, and ignores their cache headers.
  * The standard option `cache` would stop that too, but Workers with an old compatibility date
  * refuse it.
  */

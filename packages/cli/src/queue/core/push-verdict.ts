@@ -65,13 +65,13 @@ export function pushVerdictOf(
   worksForOthers: boolean,
 ): JobVerdict {
   const { end, error, result, retryAfterMs, interruption } = reply;
-  // The queue removes a cancelled job whatever the response was.
+  // The response to a cancelled job does not matter, because the queue removes that job.
   if (interruption?.action === "abort") return interruption;
   const delayMs =
     retryAfterMs === undefined ? undefined : Math.min(retryAfterMs, RETRY_AFTER_MS_MAX);
   const retry: JobVerdict = { action: "retry", error, delayMs };
   const spare: JobVerdict = { action: "spare", error, delayMs: delayMs ?? SPARED_DELAY_MS };
-  // The application may have run the job whatever the status says, and one attempt means one run.
+  // A job with one attempt is never sent twice: even after an error status, it may have run.
   const maySendAgain = attempts > 1;
   switch (replyKindOf(reply)) {
     case "success":

@@ -20,8 +20,8 @@ const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
 const INVALID = -1;
 
 /**
- * Whether a text is JSON, in linear time. It calls `onMember` on its way, and so perhaps before it
- * finds a mistake.
+ * Checks in linear time whether a string is valid JSON. It calls `onMember` as it goes, so an
+ * invalid string may cause some calls before the result is false.
  */
 export function walkJson(text: string, onMember?: (member: JsonMember) => void): boolean {
   const open = new OpenBrackets();
