@@ -154,6 +154,7 @@ const RELEASES: readonly string[] = [
   "0.8.0",
   "0.9.0",
   "0.10.0",
+  "0.11.0",
 ];
 
 /** The levels that this build supports. Every build opens the data of every release. */
