@@ -173,6 +173,14 @@ groups:
           summary: Consumer lag is growing
           description: "Group {{ $labels.group }} is {{ $value }} records behind on {{ $labels.topic }}."
           runbook_url: docs/operations/monitoring.md#strataloglaggrows
+      - alert: StratalogRecordsMissed
+        expr: stratalog_group_missed_records > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A consumer group has missed records
+          description: "{{ $value }} records of {{ $labels.topic }} were deleted before group {{ $labels.group }} had read them."
+          runbook_url: docs/operations/monitoring.md#stratalogrecordsmissed
       - alert: StratalogJobsWait
         # Aggregating by queue keeps the timer running when the partition gets a new leader.
         # A busy queue is below its limits for moments, so one sample in five minutes counts.

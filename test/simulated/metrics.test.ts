@@ -47,6 +47,22 @@ it("lag and missing leaders are exported for partitions on other brokers", async
   expect(await scrapeAll(cluster, "partitions_leaderless")).toEqual([0, 0]);
 });
 
+it("deleted records count as missed instead of as lag, on whichever broker they were", async () => {
+  using cluster = await spreadCluster();
+  const places = [0, 1, 2].map((partition) => ({ topic: "orders", partition }));
+  for (const { partition } of places) await cluster.produce(partition, ["a", "b", "c", "d"]);
+  const offsets = places.map((place) => ({ ...place, offset: 1, metadata: "" }));
+  await cluster.atCoordinator((all) => all.commitOffsets({ groupId: "billing", offsets }, CALL));
+  expect(await scrapeAll(cluster, "group_missed_records")).toEqual([]);
+
+  const deletions = places.map((place) => ({ ...place, before: 3 }));
+  for (const id of [1, 2, 3]) {
+    await cluster.settled(cluster.machine(id).services.offsets.deleteRecords(deletions, CALL));
+  }
+  expect(await scrapeAll(cluster, "group_lag_records")).toEqual([3]);
+  expect(await scrapeAll(cluster, "group_missed_records")).toEqual([6]);
+});
+
 it("the gauges of a scrape share one list of the replicas", async () => {
   using cluster = await spreadCluster();
   using running = vi.spyOn(ReplicaRegistry.prototype, "running");

@@ -135,6 +135,30 @@ describe("offsets of a group", () => {
   });
 });
 
+it("records that were deleted before a group read them are no lag, and are shown apart", async () => {
+  const [admin, topic] = [log.admin(), "expiring"];
+  await admin.createTopic({ name: topic, partitions: 3 });
+  const partitions = [0, 1, 2];
+  for (const partition of partitions) {
+    await log.producer().sendBatch({ topic, records: Array(10).fill({ partition, value: "x" }) });
+    await admin.commitOffsets("slow", [{ topic, partition, offset: 2n }]);
+  }
+  await admin.deleteRecords(topic, { before: "latest", partitions: [0] });
+  await admin.deleteRecords(topic, { before: { offset: 3 }, partitions: [1] });
+  const lags = await admin.groupLag("slow");
+  expect(lags.map(({ lag, missed }) => [lag, missed])).toEqual([
+    [0n, 8n],
+    [7n, 1n],
+    [8n, undefined],
+  ]);
+  const { stdout } = await run("group", "describe", "slow");
+  expect(stdout).toMatch(/^slow: empty, .*, lag 15\n/);
+  expect(stdout).toMatch(
+    /\nmissed 8 records of expiring\/0, .*\nmissed 1 record of expiring\/1, .*\n$/,
+  );
+  await admin.deleteGroup("slow");
+});
+
 describe("offsets of one topic", () => {
   const topic = "refunds";
   const at = (partition: number) => ({ topic, partition, offset: 0n, metadata: "" });

@@ -223,6 +223,19 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       expect(lags.map(({ committed }) => committed)).toEqual(plan.map(({ to }) => to));
     });
 
+    it("shows the records that a group has missed apart from its lag", async () => {
+      const [admin, topic] = [log.admin(), "expiring"];
+      await admin.createTopic({ name: topic });
+      await log.producer().sendBatch({ topic, records: Array(10).fill({ value: "x" }) });
+      await admin.commitOffsets("slow", [{ topic, partition: 0, offset: 2n }]);
+      await admin.deleteRecords(topic, { before: { offset: 9 } });
+      await tab.go("groups/slow");
+      await tab.sees("This group has missed 7 records");
+      await tab.sees("1 records behind");
+      await admin.deleteGroup("slow");
+      await admin.deleteTopic(topic);
+    });
+
     it("names the members that stand in the way of a reset, as text", async () => {
       await using other = cluster.connect({ clientId: MARKUP });
       void other

@@ -40,6 +40,7 @@ const TROUBLES = [
   ["LogLost", "log_lines_dropped_total", 5, "5+1"],
   ["ConnectionsRefused", "client_connections_refused_total", 5, "5+1"],
   ["LagGrows", "group_lag_records", 9_000, "0+200"],
+  ["RecordsMissed", "group_missed_records", 0, 1],
   ["JobsWait", "queue_oldest_job_seconds", 600, 601],
   ["JobHangs", "queue_oldest_lock_seconds", 3_600, "0+60"],
   ["JobsDead", 'queue_job_events_total event="dead"', 5, "5+1"],

@@ -15,7 +15,7 @@ import {
   type BrokerArchive,
   ownStoreOf,
   FullDisks,
-  KnownEnds,
+  KnownBounds,
   LeaderGossip,
   LeadershipLog,
   type LeadershipMoves,
@@ -199,7 +199,7 @@ function addGauges(
     census,
     timers: deps.environment.timers,
     view: controller.node.view,
-    ends: new KnownEnds(localBrokerOf(deps), replicas),
+    bounds: new KnownBounds(localBrokerOf(deps), replicas),
     groups: () => coordinator.ledGroups(),
   });
   addTopicSizeMetric(metrics, { view: controller.node.view, replicas });

@@ -24,12 +24,15 @@ async function lagsOf(groups: readonly Group[], pause?: () => Promise<void>) {
   const lags = await groupLags(
     {
       view: { image: { topics: new Map([[TOPIC, { partitions }]]) } },
-      ends: { refresh: async () => {}, endOf: (number: number) => (number < 2 ? 100 : undefined) },
+      bounds: {
+        refresh: async () => {},
+        boundsOf: (number: number) => (number < 2 ? { start: 0, end: 100 } : undefined),
+      },
       groups: () => groups,
     } as unknown as GroupLagDependencies,
     pause,
   );
-  return lags.map(({ labels, value }) => `${labels.group} ${labels.topic} ${value}`);
+  return lags.map(({ labels, lag }) => `${labels.group} ${labels.topic} ${lag}`);
 }
 
 describe("groupLags", () => {

@@ -1,7 +1,14 @@
-import type { GroupNumber, Timers, TopicId } from "@stratalog/base";
+import {
+  type GroupNumber,
+  type Lag,
+  lagWithin,
+  type PartitionBounds,
+  type Timers,
+  type TopicId,
+} from "@stratalog/base";
 import { type Group, memberCount, parsePartitionKey } from "@stratalog/groups";
 import type { ClusterView } from "@stratalog/metadata";
-import type { LeaderTable, KnownEnds, ReplicaRegistry } from "@stratalog/replicas";
+import type { LeaderTable, KnownBounds, ReplicaRegistry } from "@stratalog/replicas";
 import type { BrokerMetrics, Series } from "../telemetry/broker-metrics.ts";
 import type { ReplicaCensus } from "../telemetry/replica-census.ts";
 
@@ -24,10 +31,15 @@ interface TopicCommits {
 /** A group's offsets are an immutable value, so those of an unused group are parsed only once. */
 const parsedCommits = new WeakMap<Group["offsets"], readonly TopicCommits[]>();
 
+/** The sums over a group's partitions of one topic. */
+interface TopicLag extends Lag {
+  readonly labels: Series<"group" | "topic">["labels"];
+}
+
 /** Sources of the lags. */
 export interface GroupLagDependencies {
   readonly view: Pick<ClusterView, "image">;
-  readonly ends: Pick<KnownEnds, "refresh" | "endOf">;
+  readonly bounds: Pick<KnownBounds, "refresh" | "boundsOf">;
   /** Consumer groups that this broker coordinates. */
   readonly groups: () => Iterable<Group>;
 }
@@ -68,13 +80,31 @@ export function addPartitionGauges(metrics: BrokerMetrics, deps: PartitionGaugeD
     help: "Partitions of the cluster for which this broker knows no leader.",
     read: () => census().leaderlessCount + leaderlessElsewhere(deps),
   });
+  addGroupGauges(metrics, deps);
+}
+
+function addGroupGauges(metrics: BrokerMetrics, deps: PartitionGaugeDependencies): void {
+  const pause = () => new Promise<void>((resolve) => deps.timers.endOfTurn(resolve));
+  // A scrape reads both gauges at once, and the leaders are asked only once for it.
+  let reading: Promise<readonly TopicLag[]> | undefined;
+  const read = (): Promise<readonly TopicLag[]> =>
+    (reading ??= groupLags(deps, pause).finally(() => (reading = undefined)));
   metrics.addLabelledGauge({
     name: "group_lag_records",
     help:
       "Consumer lag in records, by group and topic, of the groups that this broker coordinates. " +
       `Beyond ${LAGS_MAX} series, groups with members come first, and then the largest lags.`,
     labels: ["group", "topic"],
-    read: () => groupLags(deps, () => new Promise((resolve) => deps.timers.endOfTurn(resolve))),
+    read: async () => (await read()).map(({ labels, lag }) => ({ labels, value: lag })),
+  });
+  metrics.addLabelledGauge({
+    name: "group_missed_records",
+    help:
+      "Records after a group's committed offsets that were deleted before the group had read " +
+      "them. Only groups and topics that have such records are listed.",
+    labels: ["group", "topic"],
+    read: async () =>
+      (await read()).flatMap(({ labels, missed }) => (missed > 0 ? { labels, value: missed } : [])),
   });
 }
 
@@ -83,9 +113,9 @@ export function addPartitionGauges(metrics: BrokerMetrics, deps: PartitionGaugeD
  * Partitions whose end is unknown are left out. `pause` lets other work run.
  */
 export async function groupLags(
-  { groups, view, ends }: GroupLagDependencies,
+  { groups, view, bounds }: GroupLagDependencies,
   pause?: () => Promise<void>,
-): Promise<readonly Series<"group" | "topic">[]> {
+): Promise<readonly TopicLag[]> {
   const all = [...groups()];
   let parsedCount = 0;
   for (const group of all) {
@@ -96,17 +126,18 @@ export async function groupLags(
     parsedCount = 0;
     await pause?.();
   }
-  const endsByTopic = await endsOf(all.flatMap(commitsOf), { view, ends });
-  const [used, unused]: [Series<"group" | "topic">[], Series<"group" | "topic">[]] = [[], []];
+  const boundsByTopic = await boundsOf(all.flatMap(commitsOf), { view, bounds });
+  const [used, unused]: [TopicLag[], TopicLag[]] = [[], []];
   for (const group of all) {
     const lags = memberCount(group) > 0 ? used : unused;
     for (const commits of commitsOf(group)) {
-      const value = lagOf(commits, endsByTopic.get(commits.topicId) ?? []);
-      if (value === undefined) continue;
-      lags.push({ labels: { group: group.groupId, topic: commits.topic }, value });
+      const sums = lagOf(commits, boundsByTopic.get(commits.topicId) ?? []);
+      if (sums === undefined) continue;
+      lags.push({ labels: { group: group.groupId, topic: commits.topic }, ...sums });
     }
   }
-  const ranked = [used, unused].flatMap((lags) => lags.toSorted((a, b) => b.value - a.value));
+  const behind = ({ lag, missed }: Lag): number => lag + missed;
+  const ranked = [used, unused].flatMap((lags) => lags.toSorted((a, b) => behind(b) - behind(a)));
   return ranked.slice(0, LAGS_MAX);
 }
 
@@ -130,11 +161,11 @@ function commitsOf(group: Group): readonly TopicCommits[] {
   return parsed;
 }
 
-/** The ends of the partitions that have commits and still exist, by topic and partition. */
-async function endsOf(
+/** The bounds of the partitions that have commits and still exist, by topic and partition. */
+async function boundsOf(
   all: readonly TopicCommits[],
-  { view, ends }: Pick<GroupLagDependencies, "view" | "ends">,
-): Promise<ReadonlyMap<TopicId, readonly (number | undefined)[]>> {
+  { view, bounds }: Pick<GroupLagDependencies, "view" | "bounds">,
+): Promise<ReadonlyMap<TopicId, readonly (PartitionBounds | undefined)[]>> {
   const byTopic = new Map<TopicId, (GroupNumber | undefined)[]>();
   for (const { topicId, partitions } of all) {
     const existing = view.image.topics.get(topicId)?.partitions ?? [];
@@ -144,23 +175,29 @@ async function endsOf(
       if (partition < existing.length) raftGroups[partition] = existing[partition]?.group;
     }
   }
-  await ends.refresh(new Set([...byTopic.values()].flat().filter((group) => group !== undefined)));
-  const endOf = (group: GroupNumber | undefined) =>
-    group === undefined ? group : ends.endOf(group);
-  return new Map(Array.from(byTopic, ([topicId, raftGroups]) => [topicId, raftGroups.map(endOf)]));
+  await bounds.refresh(
+    new Set([...byTopic.values()].flat().filter((group) => group !== undefined)),
+  );
+  const known = (group: GroupNumber | undefined) =>
+    group === undefined ? group : bounds.boundsOf(group);
+  return new Map(Array.from(byTopic, ([topicId, raftGroups]) => [topicId, raftGroups.map(known)]));
 }
 
-/** Undefined when no partition's end is known. */
+/** Undefined when no partition's bounds are known. */
 function lagOf(
   { partitions, offsets }: TopicCommits,
-  ends: readonly (number | undefined)[],
-): number | undefined {
-  let lag: number | undefined;
+  byPartition: readonly (PartitionBounds | undefined)[],
+): Lag | undefined {
+  let sums: { lag: number; missed: number } | undefined;
   for (let at = 0; at < partitions.length; at++) {
-    const end = ends[partitions[at] as number];
-    if (end !== undefined) lag = (lag ?? 0) + Math.max(0, end - (offsets[at] as number));
+    const bounds = byPartition[partitions[at] as number];
+    if (bounds === undefined) continue;
+    const { lag, missed } = lagWithin(offsets[at] as number, bounds);
+    sums ??= { lag: 0, missed: 0 };
+    sums.lag += lag;
+    sums.missed += missed;
   }
-  return lag;
+  return sums;
 }
 
 /** A partition whose brokers are all down has no replica left that could report it. */

@@ -10,6 +10,7 @@ import {
 import type { CliContext } from "../shared/cli-context.ts";
 import { noteLimitedList } from "../access/list-note.ts";
 import { formatCounted } from "../output/figures.ts";
+import type { Output } from "../output/output.ts";
 import { printHolds } from "../transaction/hold-text.ts";
 import { addDeleteOffsets } from "./delete-offsets-command.ts";
 import { addResetOffsets } from "./reset-offsets-command.ts";
@@ -108,9 +109,20 @@ Examples:
             String(each.lag ?? "-"),
           ]),
         });
-        if (options.output === "table") printHolds(context.output, partitions);
+        if (options.output !== "table") return;
+        printMissed(context.output, partitions);
+        printHolds(context.output, partitions);
       });
     });
+}
+
+function printMissed(output: Output, partitions: readonly GroupLag[]): void {
+  const lines = partitions.flatMap(({ topic, partition, missed }) =>
+    missed === undefined
+      ? []
+      : `missed ${formatCounted(Number(missed), "record")} of ${topic}/${partition}, deleted before the group got there`,
+  );
+  if (lines.length > 0) output.line(`\n${lines.join("\n")}`);
 }
 
 /**

@@ -330,9 +330,14 @@ export interface GroupLag {
   readonly end: bigint | undefined;
   /**
    * The number of offsets from `committed` to `end`, or to an open transaction that the group must
-   * wait for. It is undefined if `committed` or `end` is.
+   * wait for. Those in `missed` do not count. It is undefined if `committed` or `end` is.
    */
   readonly lag: bigint | undefined;
+  /**
+   * The number of offsets from `committed` on whose records were deleted before the group had read
+   * them, such as by retention. It is absent if there are none.
+   */
+  readonly missed?: bigint;
   /** The partition's oldest open transaction, if it has one. */
   readonly heldBy?: HoldingTransaction;
 }

@@ -35,6 +35,7 @@ export {
 } from "./amounts.ts";
 export { formatBytes } from "./format-bytes.ts";
 export { groupBy } from "./group-by.ts";
+export * from "./group-lag.ts";
 export {
   decodeJson,
   encodeJson,

@@ -14,7 +14,7 @@ export { ReplicaHealth } from "./health/replica-health.ts";
 export { FullDisks } from "./hosting/full-disks.ts";
 export type { RunningReplica } from "./hosting/hosting.ts";
 export type { LogCopier } from "./hosting/incoming-copies.ts";
-export { KnownEnds } from "./health/known-ends.ts";
+export { KnownBounds } from "./health/known-bounds.ts";
 export { LeaderGossip } from "./hosting/leader-gossip.ts";
 export { LeaderTable } from "./hosting/leader-table.ts";
 export { LeadershipLog } from "./hosting/leadership-log.ts";

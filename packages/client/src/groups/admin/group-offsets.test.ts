@@ -9,8 +9,11 @@ it("returns the lag of other partitions when one has no leader", async () => {
     { partition: 0, leaderId: 1, leaderEpoch: 1 },
     { partition: 1, leaderId: undefined, leaderEpoch: 1 },
   ];
-  const answer = (_address: string, method: string): Promise<object> => {
-    if (method === "listOffsets") return Promise.resolve({ answers: [{ offset: 7, error: null }] });
+  const answer = (_address: string, method: string, request): Promise<object> => {
+    if (method === "listOffsets") {
+      const offset = request.queries[0].earliest === undefined ? 7 : 0;
+      return Promise.resolve({ answers: [{ offset, error: null }] });
+    }
     const topics = [{ name: "orders", topicId: "id", error: null, partitions }];
     const brokers = [{ brokerId: 1, host: "broker", port: 1 }];
     return Promise.resolve({ clusterId: "one", version: 1, brokers, topics });

@@ -1,4 +1,4 @@
-import { CodedError, present } from "@stratalog/base";
+import { CodedError, type Lag, lagWithin, present } from "@stratalog/base";
 import { type ResetRule, resetTarget } from "../core/offset-reset.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { placeOf } from "../../core/options/option-kind.ts";
@@ -21,6 +21,12 @@ import { warnOnce } from "../../runtime/warn-once.ts";
 
 const RESET_PLACE = placeOf(["earliest", "latest"], ["offset", "timestamp", "shift"]);
 
+/** A partition's first offset, and its leader's answer about its end. */
+interface FoundBounds {
+  readonly start: number;
+  readonly end: FoundOffset;
+}
+
 /** The lag of a group in every partition that a member owns or that has an offset. */
 export async function groupLag(
   cluster: Cluster,
@@ -39,29 +45,30 @@ export async function groupLag(
   const committed = committedOffsets(group);
   const all = [...group.members.flatMap(({ owned }) => ungroup(owned)), ...group.offsets];
   const partitions = [...new Map(all.map((each) => [partitionName(each), each])).values()];
-  const ends = await endsOf(cluster, partitions, signal);
+  const bounds = await boundsOf(cluster, partitions, signal);
   return partitions.toSorted(byPlace).map(({ topic, partition }) => {
     const key = partitionName({ topic, partition });
-    const [offset, end] = [committed.get(key), ends.get(key)];
-    const lag = offset === undefined || end === undefined ? undefined : lagAt(offset, end);
-    const heldBy = end && holderAt(end);
+    const [offset, found] = [committed.get(key), bounds.get(key)];
+    const behind = offset === undefined || found === undefined ? undefined : lagAt(offset, found);
+    const heldBy = found && holderAt(found.end);
     return publicResult({
       topic,
       partition,
       memberId: owners.get(key)?.memberId,
       clientId: owners.get(key)?.clientId,
       committed: publicOffset(offset),
-      end: publicOffset(end?.offset),
-      lag: publicOffset(lag),
+      end: publicOffset(found?.end.offset),
+      lag: publicOffset(behind?.lag),
+      ...(behind?.missed ? { missed: toPublicOffset(behind.missed) } : {}),
       ...(heldBy && { heldBy }),
     });
   });
 }
 
 /** A group that is past the stable offset reads uncommitted records, and so waits for nothing. */
-function lagAt(offset: number, end: FoundOffset): number {
+function lagAt(offset: number, { start, end }: FoundBounds): Lag {
   const stableOffset = stableOffsetAt(end);
-  return Math.max(0, (offset > stableOffset ? end.offset : stableOffset) - offset);
+  return lagWithin(offset, { start, end: offset > stableOffset ? end.offset : stableOffset });
 }
 
 /**
@@ -77,15 +84,11 @@ export async function planReset(
   const { to, signal } = request;
   const committed = group === undefined ? new Map<string, number>() : committedOffsets(group);
   const partitions = await wantedPartitions(cluster, group, request);
-  const ask = (at: OffsetSpec): Promise<readonly FoundOffset[]> => {
-    const queries = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
-    return listOffsets(cluster, queries, signal);
-  };
-  const earliest = await ask("earliest");
-  const latest = await ask("latest");
+  const earliest = await lookUp(cluster, partitions, "earliest", signal);
+  const latest = await lookUp(cluster, partitions, "latest", signal);
   const rule = ruleOf(to);
   const isByTime = typeof rule === "object" && "timestampMs" in rule;
-  const atTime = isByTime ? await ask(rule) : [];
+  const atTime = isByTime ? await lookUp(cluster, partitions, rule, signal) : [];
   return partitions.map((each, index) => {
     const known = committed.get(partitionName(each));
     const end = present(latest[index], "the partition's end");
@@ -102,7 +105,7 @@ export async function planReset(
       throw new CodedError("INVALID_REQUEST", message);
     }
     const { topic, partition } = each;
-    const lag = toPublicOffset(lagAt(target, end));
+    const lag = toPublicOffset(lagAt(target, { start: range.earliest, end }).lag);
     const place = { topic, partition, from: publicOffset(known), to: toPublicOffset(target) };
     return publicResult({ ...place, lag });
   });
@@ -169,23 +172,28 @@ async function wantedPartitions(
   return all;
 }
 
-/** End offsets by partition; partitions without a leader or a topic are left out. */
-async function endsOf(
+/** The bounds by partition; partitions without a leader or a topic are left out. */
+async function boundsOf(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
   signal: AbortSignal | undefined,
-): Promise<ReadonlyMap<string, FoundOffset>> {
+): Promise<ReadonlyMap<string, FoundBounds>> {
   const topics = [...new Set(partitions.map(({ topic }) => topic))];
-  const ends = new Map<string, FoundOffset>();
+  const bounds = new Map<string, FoundBounds>();
   const asked = topics.map(async (topic) => {
     await cluster.refresh([topic], signal);
     const { leaders } = await cluster.topic(topic, signal);
     // Waiting for a missing leader would time out the answers of all others.
-    const queries = partitions
-      .filter((each) => each.topic === topic && leaders[each.partition] !== undefined)
-      .map(({ partition }) => ({ topic, partition, at: "latest" as const }));
-    for (const each of await listOffsets(cluster, queries, signal)) {
-      ends.set(partitionName(each), each);
+    const led = partitions.filter(
+      (each) => each.topic === topic && leaders[each.partition] !== undefined,
+    );
+    const [starts, ends] = await Promise.all([
+      lookUp(cluster, led, "earliest", signal),
+      lookUp(cluster, led, "latest", signal),
+    ]);
+    for (const [index, end] of ends.entries()) {
+      const start = present(starts[index], "the partition's start").offset;
+      bounds.set(partitionName(end), { start, end });
     }
   });
   for (const outcome of await Promise.allSettled(asked)) {
@@ -197,7 +205,17 @@ async function endsOf(
       `the lag of some partitions is not known: ${error.message}`,
     );
   }
-  return ends;
+  return bounds;
+}
+
+function lookUp(
+  cluster: Cluster,
+  partitions: readonly TopicPartition[],
+  at: OffsetSpec,
+  signal: AbortSignal | undefined,
+): Promise<readonly FoundOffset[]> {
+  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
+  return listOffsets(cluster, queries, signal);
 }
 
 function hiddenTopicsText({ groupId }: GroupDescription): string {

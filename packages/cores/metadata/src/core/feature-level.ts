@@ -140,6 +140,8 @@ export const LEVEL = {
   closingSegments: 10,
   /** Compressed segments and archive objects, and the setting `segment.compression.delay.ms`. */
   compressedHistory: 10,
+  /** The first offsets of partitions, in the answers that the lag metric is computed from. */
+  partitionStarts: 11,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, lagWithin } from "@stratalog/base";
 import {
   deadLetterTopicOf,
   type ResetRule,
@@ -23,6 +23,8 @@ export interface PartitionLag extends PlaceWithLeader {
   readonly committed: number | undefined;
   readonly end: number | undefined;
   readonly lag: number | undefined;
+  /** Records that were deleted before the group had read them. */
+  readonly missed: number | undefined;
 }
 
 export interface GroupProgress {
@@ -70,7 +72,7 @@ export async function progressOfGroups(
   groups: readonly DescribeGroupResponse[],
 ): Promise<readonly GroupProgress[]> {
   const places = await placesOf(groups.flatMap(topicsOf));
-  const endOf = await lookUpOffsets(places, "stable");
+  const [startOf, endOf] = await lookUpBounds(places);
   if (trends.size > TRENDS_MAX) trends.clear();
   return groups.map((group) => {
     const topics = topicsOf(group);
@@ -78,10 +80,13 @@ export async function progressOfGroups(
     const partitions = places
       .filter(({ topic }) => topics.includes(topic))
       .map((place) => {
-        const [committed, end] = [offsets.get(partitionLabel(place)), endOf(place)];
-        const lag =
-          committed === undefined || end === undefined ? undefined : Math.max(0, end - committed);
-        return { ...place, committed, end, lag, owner: ownerOf(group, place) };
+        const committed = offsets.get(partitionLabel(place));
+        const [start, end] = [startOf(place), endOf(place)];
+        const { lag, missed } =
+          committed === undefined || start === undefined || end === undefined
+            ? {}
+            : lagWithin(committed, { start, end });
+        return { ...place, committed, end, lag, missed, owner: ownerOf(group, place) };
       });
     const lag = totalOf(partitions, (each) => each.lag);
     const isPartial =

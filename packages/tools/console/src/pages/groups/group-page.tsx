@@ -3,7 +3,7 @@ import { momentText } from "../../browser/calendar.ts";
 import { useLoaded } from "../../browser/loading.ts";
 import { linkTo, navigate } from "../../browser/route.ts";
 import { partitionLabel } from "../../core/cluster-overview.ts";
-import { countText } from "../../core/count-text.ts";
+import { countText, plural, totalOf } from "../../core/count-text.ts";
 import { durationText } from "../../core/time-text.ts";
 import { slopeOf, type Trend } from "../../core/trend.ts";
 import { callApi } from "../../data/api.ts";
@@ -88,6 +88,7 @@ export function GroupPage({ groupId }: { groupId: string }) {
       {progress && (
         <>
           <HiddenTopicsNote group={progress.group} />
+          <MissedNote partitions={progress.partitions} />
           <HeldReaders
             topics={progress.topics}
             effect="Later records count as lag only after the transaction ends."
@@ -122,6 +123,17 @@ function HiddenTopicsNote({ group }: Pick<GroupProgress, "group">) {
   // A coordinator before 0.9.0 does not say whether it has left topics out.
   if (may("describeTopic", "*")) return null;
   return <Callout tone="plain">The lag covers only the topics that you may see.</Callout>;
+}
+
+function MissedNote({ partitions }: Pick<GroupProgress, "partitions">) {
+  const missed = totalOf(partitions, (each) => each.missed);
+  if (missed === 0) return null;
+  return (
+    <Callout tone="warn">
+      This group has missed {plural(missed, "record")}, deleted before it got there. The lag counts
+      only records that exist.
+    </Callout>
+  );
 }
 
 function outlookOf({ group, lag, trend, isPartial, partitions }: GroupProgress) {

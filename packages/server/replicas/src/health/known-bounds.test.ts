@@ -2,7 +2,7 @@ import { deferred, encodeJson, type GroupNumber } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { LEVEL } from "@stratalog/metadata";
 import { expect, it, vi } from "vitest";
-import { KnownEnds } from "./known-ends.ts";
+import { KnownBounds } from "./known-bounds.ts";
 
 const GROUPS = Array.from({ length: 3_000 }, (_, group) => group as GroupNumber);
 const endsAt = (offset: number) => encodeJson({ offsets: Array(1_000).fill(offset) });
@@ -19,11 +19,11 @@ function broker(featureLevel: number = LEVEL.partitionEnds) {
     calls: { handle() {}, call },
     steadyTime: { timers: time },
   };
-  const own = { replica: { service: { highWatermark: 5 } } } as never;
-  const ends = new KnownEnds(local as never, {
+  const own = { replica: { service: { logStartOffset: 0, highWatermark: 5 } } } as never;
+  const ends = new KnownBounds(local as never, {
     runningReplica: (group) => (group < 2 ? own : undefined),
   });
-  const first = () => GROUPS.slice(0, 3).map((group) => ends.endOf(group));
+  const first = () => GROUPS.slice(0, 3).map((group) => ends.boundsOf(group)?.end);
   return { time, call, first, refresh: (groups = GROUPS) => ends.refresh(new Set(groups)) };
 }
 

@@ -1,42 +1,57 @@
-import { type BrokerId, groupBy, type GroupNumber, shape, withTimeout } from "@stratalog/base";
+import {
+  type BrokerId,
+  groupBy,
+  type GroupNumber,
+  type PartitionBounds,
+  shape,
+  withTimeout,
+} from "@stratalog/base";
 import { groupShape, LEVEL } from "@stratalog/metadata";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
 import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
 import type { LocalBroker } from "../local-broker.ts";
 
 /** Unlike the call for backups, this one confirms no leadership, so it wakes no idle partition. */
-const HIGH_WATERMARKS = declareCall({
+const BOUNDS = declareCall({
   method: "replicas.ends",
   callers: "members",
   request: jsonBody(shape.object({ groups: shape.list(groupShape) })),
-  /** In the order of the request, with 0 for a replica that does not run there. */
-  answer: jsonBody(shape.object({ offsets: shape.list(shape.integer(0)) })),
+  /** The ends and the starts, in the order of the request. A replica that does not run has 0. */
+  answer: jsonBody(
+    shape.object({
+      offsets: shape.list(shape.integer(0)),
+      starts: shape.optional(shape.list(shape.integer(0))),
+    }),
+  ),
 });
 
 const CALL = { timeoutMs: 10_000 };
 /** A slow leader must not make this broker look down. Its answer counts the next time. */
 const WAIT = { timeoutMs: 500, what: "asking for the ends of partitions" };
 
-/** The high watermarks of partitions anywhere in the cluster, for monitoring. */
-export class KnownEnds {
+/** The first offsets and high watermarks of partitions anywhere in the cluster, for monitoring. */
+export class KnownBounds {
   readonly #local: LocalBroker;
   readonly #replicas: Pick<ReplicaRegistry, "runningReplica">;
-  readonly #reported = new Map<GroupNumber, number>();
+  readonly #reported = new Map<GroupNumber, PartitionBounds>();
   /** The brokers that have yet to answer. */
   readonly #asked = new Set<BrokerId>();
 
   constructor(local: LocalBroker, replicas: Pick<ReplicaRegistry, "runningReplica">) {
     this.#local = local;
     this.#replicas = replicas;
-    HIGH_WATERMARKS.serve(local.calls, ({ groups }) => ({
-      offsets: groups.map((group) => this.#ownEnd(group) ?? 0),
-    }));
+    BOUNDS.serve(local.calls, ({ groups }) => {
+      const own = groups.map((group) => this.#ownBounds(group));
+      const offsets = own.map((bounds) => bounds?.end ?? 0);
+      if (local.view.image.featureLevel < LEVEL.partitionStarts) return { offsets };
+      return { offsets, starts: own.map((bounds) => bounds?.start ?? 0) };
+    });
   }
 
-  /** The highest end that is known, also while the partition has no leader. */
-  endOf(group: GroupNumber): number | undefined {
-    const [own, reported] = [this.#ownEnd(group), this.#reported.get(group)];
-    return own === undefined ? reported : Math.max(own, reported ?? 0);
+  /** The highest bounds that are known, also while the partition has no leader. */
+  boundsOf(group: GroupNumber): PartitionBounds | undefined {
+    const [own, reported] = [this.#ownBounds(group), this.#reported.get(group)];
+    return own === undefined ? reported : latestOf(own, reported);
   }
 
   /**
@@ -61,17 +76,23 @@ export class KnownEnds {
   async #ask(leader: BrokerId, groups: readonly GroupNumber[]): Promise<void> {
     this.#asked.add(leader);
     try {
-      const { offsets } = await HIGH_WATERMARKS.ask(this.#local.calls, leader, { groups }, CALL);
+      const { offsets, starts } = await BOUNDS.ask(this.#local.calls, leader, { groups }, CALL);
       for (const [at, group] of groups.entries()) {
-        // A broker that has just started or been elected may not know the latest end yet.
-        this.#reported.set(group, Math.max(offsets[at] ?? 0, this.#reported.get(group) ?? 0));
+        const bounds = { start: starts?.[at] ?? 0, end: offsets[at] ?? 0 };
+        // A broker that has just started or been elected may not know the latest bounds yet.
+        this.#reported.set(group, latestOf(bounds, this.#reported.get(group)));
       }
     } finally {
       this.#asked.delete(leader);
     }
   }
 
-  #ownEnd(group: GroupNumber): number | undefined {
-    return this.#replicas.runningReplica(group)?.replica.service?.highWatermark;
+  #ownBounds(group: GroupNumber): PartitionBounds | undefined {
+    const service = this.#replicas.runningReplica(group)?.replica.service;
+    return service && { start: service.logStartOffset, end: service.highWatermark };
   }
+}
+
+function latestOf(one: PartitionBounds, other: PartitionBounds = one): PartitionBounds {
+  return { start: Math.max(one.start, other.start), end: Math.max(one.end, other.end) };
 }
