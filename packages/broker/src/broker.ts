@@ -244,7 +244,7 @@ class RunningBroker implements Broker {
     await replicas.start();
     const { view: metadata, client } = node;
     this.#gate.open({ metadata, controller: client, upgrade, ...hosted });
-    this.#status.watch(() => (replicas.isComplete ? [] : ["replicas are being opened"]));
+    this.#status.watch(() => hosted.health.unreadyReasons());
     this.#status.watchCatchUp(() => hosted.health.catchUpReasons());
     node.start();
     deps.access.awaitCatchUp(node);

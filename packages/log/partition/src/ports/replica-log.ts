@@ -31,6 +31,8 @@ export interface ReplicaLog {
   keptFromIndex: number;
   /** The last index of a segment whose records are deleted. It goes once a snapshot covers this. */
   readonly deletedThroughIndex?: number;
+  /** The last index of the newest closed segment. */
+  readonly closedThroughIndex?: number;
   /** Bytes on disk and in memory. Compressed segments count with their plain size. */
   readonly sizeBytes: number;
   /** The same, but compressed segments count with the size of their files. */

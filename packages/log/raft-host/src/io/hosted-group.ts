@@ -66,6 +66,7 @@ export class HostedGroup implements RaftGroup {
   #term = 0;
   #leader = NO_REPLICA;
   #reportedCommitIndex = 0;
+  readonly #firstCommitIndex: number;
   #hasCaughtUp = false;
 
   constructor(options: HostedGroupOptions<HostedGroup>) {
@@ -105,6 +106,7 @@ export class HostedGroup implements RaftGroup {
       isAbsent: (id) => this.isAbsent(id),
     });
     this.#term = node.term;
+    this.#firstCommitIndex = node.commitIndex;
   }
 
   /**
@@ -147,6 +149,10 @@ export class HostedGroup implements RaftGroup {
 
   get membership(): Membership {
     return this.members.current;
+  }
+
+  get isReplaying(): boolean {
+    return this.node.appliedIndex < this.#firstCommitIndex;
   }
 
   get hasCaughtUp(): boolean {

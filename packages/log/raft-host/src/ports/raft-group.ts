@@ -166,6 +166,8 @@ export interface RaftGroup extends Replication {
   readonly lastIndex: number;
   /** The newest membership that this replica has applied. */
   readonly membership: Membership;
+  /** Whether this replica has yet to apply entries that it knew to be committed when it was added. */
+  readonly isReplaying: boolean;
   /** Whether this replica has, once since it was added, had all that its leader had committed. */
   readonly hasCaughtUp: boolean;
   readonly hibernation: {

@@ -92,20 +92,33 @@ export class ReplicaHealth implements Health {
   }
 
   /**
+   * Why the replicas of this broker cannot answer clients yet. Those that are joining serve none,
+   * and must not take a running broker out of service.
+   */
+  unreadyReasons(): readonly string[] {
+    if (!this.#replicas.isComplete) return ["replicas are being opened"];
+    const count = this.#settledGroups().filter(({ isReplaying }) => isReplaying).length;
+    return count === 0 ? [] : [`replicas that are replaying their logs: ${count}`];
+  }
+
+  /**
    * Why this broker, once it is ready, cannot stand in for another one yet; empty when every
    * replica has caught up. It stays empty then: a lag under load must not take a running broker out
    * of service. Replicas that are joining do not vote, so nothing depends on them.
    */
   catchUpReasons(): readonly string[] {
     if (this.#hasCaughtUp) return [];
-    const groups = [...this.#replicas.running()]
-      .filter(({ wanted }) => isSettledReplica(wanted))
-      .map(({ group }) => group);
-    const count = [this.#local.controller.group, ...groups].filter(
+    const count = [this.#local.controller.group, ...this.#settledGroups()].filter(
       (group) => group?.hasCaughtUp === false,
     ).length;
     this.#hasCaughtUp = count === 0;
     return count === 0 ? [] : [`replicas that have not caught up with a leader yet: ${count}`];
+  }
+
+  #settledGroups(): readonly RaftGroup[] {
+    return [...this.#replicas.running()]
+      .filter(({ wanted }) => isSettledReplica(wanted))
+      .map(({ group }) => group);
   }
 
   /** Empty unless the group is led here. */

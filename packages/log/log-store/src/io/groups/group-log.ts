@@ -376,6 +376,11 @@ export class GroupLog {
     return bytes;
   }
 
+  /** The last index of the newest closed segment; 0 without one. */
+  get closedThroughIndex(): number {
+    return this.#segments.list.findLast(({ info }) => info.isSealed)?.info.lastIndex ?? 0;
+  }
+
   /** Size at which the newest segment is closed. The topic's configuration sets it. */
   get segmentBytes(): number {
     return this.#context.limits.segmentBytes;

@@ -139,7 +139,8 @@ export class PartSet {
   maintain(mayExpire: boolean): void {
     for (const part of this.#all) part.maintain?.(mayExpire);
     this.#hold?.maintain();
-    if (this.#hold?.wantsSnapshot === true && !this.#snapshots.isWriting) void this.save();
+    if (this.#snapshots.isWriting) return;
+    if (this.#hold?.wantsSnapshot === true || this.#lacksClosedSegment()) void this.save();
   }
 
   /** All parts begin to close in this call. */
@@ -239,6 +240,18 @@ export class PartSet {
     throw new CodedError(
       "STORAGE_FULL",
       `the snapshot of ${this.#state.name} could not be written`,
+    );
+  }
+
+  /**
+   * A quiet log takes years to reach the bytes or frames at which a snapshot is due. After a crash
+   * the replay would open every one of its segments.
+   */
+  #lacksClosedSegment(): boolean {
+    const { log, appliedIndex } = this.#state;
+    const { closedThroughIndex = 0 } = log;
+    return (
+      closedThroughIndex <= appliedIndex && this.#snapshots.lacksFramesThrough(closedThroughIndex)
     );
   }
 

@@ -17,6 +17,8 @@ export class SnapshotKeeper {
   readonly #logger: Logger;
   #bytes = 0;
   #frames = 0;
+  /** The first frame that was counted since the last snapshot. */
+  #firstIndex = Number.POSITIVE_INFINITY;
   #isRemoved = false;
   /** A snapshot that must be synced is not stored yet, so the next write syncs. */
   #needsSync = false;
@@ -48,6 +50,12 @@ export class SnapshotKeeper {
   count(frame: Frame): void {
     this.#bytes += frame.byteLength;
     this.#frames++;
+    this.#firstIndex = Math.min(this.#firstIndex, frame.index);
+  }
+
+  /** Whether a restart would replay a frame at or below this index. */
+  lacksFramesThrough(index: number): boolean {
+    return this.#store !== undefined && this.#firstIndex <= index;
   }
 
   get isDue(): boolean {
@@ -65,6 +73,7 @@ export class SnapshotKeeper {
     if (store === undefined) return Promise.resolve(true);
     this.#bytes = 0;
     this.#frames = 0;
+    this.#firstIndex = Number.POSITIVE_INFINITY;
     this.#needsSync ||= isSynced;
     if (this.#queued === undefined) {
       this.#writeCount++;
