@@ -262,16 +262,18 @@ export class PostingStore {
 
   /**
    * Deletes runs that are wholly obsolete, or merges some. Returns false if there was nothing to
-   * do.
+   * do. Runs of up to `tinyPostings` count as equal in size, so that only a few of them remain.
    */
   async removeOrMergeRuns(
     firstOffset: number,
     obsolete: Obsolete,
     content: RunContent,
+    tinyPostings: number,
   ): Promise<boolean> {
     const empty = this.#runs.filter(({ info }) => info.endOffset <= firstOffset);
     if (empty.length > 0) return await this.#replace(empty, []);
-    const merged = nextMerge(this.#runs, ({ info }) => info.postingCount) ?? [];
+    const merged =
+      nextMerge(this.#runs, ({ info }) => Math.max(info.postingCount, tinyPostings)) ?? [];
     const [first, last] = [merged[0], merged.at(-1)];
     if (first === undefined || last === undefined) return false;
     const { fileSystem, directory, makeRun } = this.#place;

@@ -22,6 +22,13 @@ const EARLY_FLUSH_ROWS_MIN = 1_024;
  * longer than the window, so that the index need not be rebuilt then.
  */
 const CRASH_MARGIN_MS = 15_000;
+/**
+ * Only runs store the time marks, and a small segment may stay open for years. After a crash, all
+ * of its message ids would otherwise count as new.
+ */
+const MARKS_UNSAVED_MS_MAX = 7 * 86_400_000;
+/** Each clean stop writes a run. Those below this share of a table are cheap to merge again. */
+const TINY_RUN_SHARE = 1 / 128;
 
 type Task = "read" | "flush" | "clean-up";
 
@@ -140,7 +147,9 @@ export class ReplicaIndex implements FollowerHost {
     const isSealed = durableOffset < sealedOffset && sealedOffset <= this.follower.committedOffset;
     const canStayInMemory =
       rowCount < EARLY_FLUSH_ROWS_MIN || this.#options.isShortOfMemory?.() !== true;
-    if (isSealed || !canStayInMemory) this.#startFlush();
+    const savedMs = runs.at(-1)?.info.marks.at(-1)?.wallMs ?? newest?.createdMs ?? mark.wallMs;
+    const hasOldMarks = settings.idWindowMs > 0 && mark.wallMs - savedMs >= MARKS_UNSAVED_MS_MAX;
+    if (isSealed || hasOldMarks || !canStayInMemory) this.#startFlush();
     this.#startCleanUp();
     if (settings.keys !== "off" && this.#options.allowsPieces?.() === true)
       state.log.buildPieces?.();
@@ -181,6 +190,7 @@ export class ReplicaIndex implements FollowerHost {
           this.#firstKeptOffset,
           this.#obsolete,
           content,
+          TINY_RUN_SHARE * this.#limits.tableRows,
         );
       }
     });
