@@ -47,7 +47,7 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
   {
     id: "the newest segment stays when its records are deleted",
     path: "packages/log/log-store/src/io/groups/group-log.ts",
-    find: "isMostlyDeleted(newest, logStartOffset, this.#context.limits)",
+    find: "isMostlyDeleted(newest, logStartOffset, limits)",
     replace: "false",
   },
   {

@@ -264,7 +264,10 @@ export const brokerSettings = z.object({
     .describe("The largest size of a segment file."),
   "segment.ms": whole(segmentMs.min, segmentMs.max)
     .default(7 * DAY_MS)
-    .describe("The age at which a segment file is closed at the latest."),
+    .describe(
+      "The age at which a segment file is closed. With seven days or more, a segment below 1 MiB " +
+        "stays open until retention, compaction or a deletion needs it closed.",
+    ),
   "retention.ms": wholeOrUnlimited(1, retentionMs.max)
     .default(-1)
     .describe("Records older than this are deleted. -1 means no limit."),

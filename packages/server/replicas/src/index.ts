@@ -24,6 +24,7 @@ export { forgetPartition, partitionOpener } from "./hosting/open-partition.ts";
 export { ReadLeases } from "./hosting/read-leases.ts";
 export { rebuiltSnapshot } from "./hosting/rebuilt-snapshot.ts";
 export { ReplicaRegistry } from "./hosting/replica-registry.ts";
+export { smallSegmentMsOf } from "./hosting/segment-rule.ts";
 export { forgetIndex, ReplicaIndexes } from "./indexes/replica-indexes.ts";
 export { BrokerDrain } from "./leaders/broker-drain.ts";
 export { DiskWatch } from "./leaders/disk-watch.ts";

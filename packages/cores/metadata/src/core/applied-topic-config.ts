@@ -50,8 +50,9 @@ export const TOPIC_CONFIG = {
     accepted: { min: 1, max: Number.MAX_SAFE_INTEGER },
     level: LEVEL.firstRelease,
     meaning:
-      "The age at which a segment file is closed at the latest, in milliseconds. Values " +
-      "below 1000 count as 1000.",
+      "The age at which a segment file is closed, in milliseconds. With seven days or more, a " +
+      "segment below 1 MiB stays open until retention, compaction or a deletion needs it closed. " +
+      "Values below 1000 count as 1000.",
   },
   "segment.compression.delay.ms": {
     kind: "number",

@@ -28,6 +28,7 @@ describe("topic configuration", () => {
     expect(resolveTopicConfig({})).toEqual({
       retentionMs: -1,
       retentionBytes: -1,
+      localRetentionMs: -1,
       segmentBytes: 1_073_741_824,
       segmentMs: 604_800_000,
       compressionDelayMs: 600_000,

@@ -38,6 +38,8 @@ export interface TopicConfig {
   readonly retentionMs: number;
   /** Bytes per partition that are kept; -1: no limit, as always without the policy "delete". */
   readonly retentionBytes: number;
+  /** Milliseconds after which archived records leave the disks; -1: only when they are deleted. */
+  readonly localRetentionMs: number;
   readonly segmentBytes: number;
   readonly segmentMs: number;
   /** How long a closed segment stays plain. Undefined when segments are not compressed. */
@@ -183,11 +185,12 @@ export function whyUncompressed(overrides: TopicConfigOverrides): string | undef
   if (!hasCleanupPolicy(overrides, "delete")) return undefined;
   const isShort = (ms: number): boolean => ms >= 0 && ms < COMPRESSED_RETENTION_MS_MIN;
   if (isShort(numberSetting(overrides, "retention.ms"))) return "retention.ms is below one day";
-  // An indexed topic keeps all of its records on the disks.
-  const hasLocalRetention = isArchived(overrides) && !wantsKeyIndex(overrides);
-  return hasLocalRetention && isShort(archiveNumbers(overrides).retentionMs)
-    ? "local.retention.ms is below one day"
-    : undefined;
+  return isShort(localRetentionMs(overrides)) ? "local.retention.ms is below one day" : undefined;
+}
+
+function localRetentionMs(overrides: TopicConfigOverrides): number {
+  const staysOnDisk = wantsKeyIndex(overrides) || hasCleanupPolicy(overrides, "compact");
+  return isArchived(overrides) && !staysOnDisk ? archiveNumbers(overrides).retentionMs : -1;
 }
 
 function compressionDelayMs(overrides: TopicConfigOverrides): number | undefined {
@@ -246,6 +249,7 @@ export function resolveTopicConfig(overrides: TopicConfigOverrides): TopicConfig
   return {
     retentionMs: hasRetention ? number("retention.ms") : -1,
     retentionBytes: hasRetention ? Math.max(-1, number("retention.bytes")) : -1,
+    localRetentionMs: localRetentionMs(overrides),
     // Smaller segments would make a file of each write.
     segmentBytes: Math.max(number("segment.bytes"), TOPIC_CONFIG["segment.bytes"].min),
     segmentMs: Math.max(number("segment.ms"), TOPIC_CONFIG["segment.ms"].min),

@@ -1,16 +1,45 @@
 import type { SegmentInfo } from "./checkpoint-format.ts";
 import { SEGMENT_BYTES_MAX } from "./segment-format.ts";
 
+/** The default of `segmentBytesMin`. */
+export const SEGMENT_BYTES_MIN = 1024 * 1024;
+
 /** Limits of one segment. Topic configuration may change them at any time. */
 export interface SegmentLimits {
   /** Default 1 GiB. */
   readonly segmentBytes: number;
-  /** A smaller segment is not closed for its share of the log. Default 1 MiB. */
+  /** A segment below this size is small: it is not worth a file of its own. Default 1 MiB. */
   readonly segmentBytesMin: number;
   /** Age by the broker's clock at which the segment is closed; undefined for no limit. */
   readonly segmentMs: number | undefined;
+  /** A small segment stays open beyond `segmentMs` until it has this age. Default 0. */
+  readonly smallSegmentMs: number;
   /** Maximum number of index rows, which bounds the memory of an open segment. Default 262,144. */
   readonly indexRowsMax: number;
+}
+
+/** The limits that decide at which age a segment closes. */
+export type AgeLimits = Pick<SegmentLimits, "segmentBytesMin" | "segmentMs" | "smallSegmentMs">;
+
+type AgingSegment = Pick<SegmentInfo, "sizeBytes" | "createdMs">;
+
+/** Whether a segment has reached the age at which one of its size closes. */
+export function isOld(
+  { sizeBytes, createdMs }: AgingSegment,
+  { segmentMs = Infinity, smallSegmentMs, segmentBytesMin }: AgeLimits,
+  nowMs: number,
+): boolean {
+  const ageMs = nowMs - createdMs;
+  return ageMs >= segmentMs && (sizeBytes >= segmentBytesMin || ageMs >= smallSegmentMs);
+}
+
+/**
+ * Whether a segment is past `segmentMs`, and stays open only because it is small. Work that needs
+ * it closed must then close it, because its age may never do so.
+ */
+export function isKeptOpen(segment: AgingSegment, limits: AgeLimits, nowMs: number): boolean {
+  const { segmentMs = Infinity } = limits;
+  return nowMs - segment.createdMs >= segmentMs && !isOld(segment, limits, nowMs);
 }
 
 /** The segment that is being written. */
@@ -42,7 +71,8 @@ export const RELATIVE_MAX = 0xffff_ffff;
 export function rollReason(
   segment: OpenSegmentInfo,
   next: NextFrameInfo,
-  limits: Omit<SegmentLimits, "segmentBytesMin"> & { readonly nowMs: number },
+  limits: SegmentLimits,
+  nowMs: number,
 ): RollReason | undefined {
   if (segment.isEmpty) return undefined;
   const sizeLimit = Math.min(limits.segmentBytes, SEGMENT_BYTES_MAX);
@@ -54,9 +84,7 @@ export function rollReason(
   if (isFar) return "range";
   // The command that deletes a quiet log's last records would otherwise leave it a second segment.
   if (next.endOffset === segment.baseOffset) return undefined;
-  const { segmentMs } = limits;
-  const isOld = segmentMs !== undefined && limits.nowMs - segment.createdMs >= segmentMs;
-  return isOld ? "age" : undefined;
+  return isOld(segment, limits, nowMs) ? "age" : undefined;
 }
 
 /** A log then exceeds `retention.bytes` by about a third at most, and has 44 files at 1 GiB. */
@@ -67,14 +95,24 @@ const OPEN_SHARE_MAX = 1 / 8;
  * closed segments, so it could otherwise neither keep a small log small, nor empty a quiet one.
  */
 export function isDueToClose(
-  { baseOffset, nextOffset, sizeBytes, createdMs }: SegmentInfo,
-  { segmentMs = Infinity, segmentBytesMin }: SegmentLimits,
-  now: { readonly wallMs: number; readonly logBytes: number },
+  segment: SegmentInfo,
+  limits: SegmentLimits,
+  now: { readonly wallMs: number; readonly logBytes: number; readonly logStartOffset: number },
 ): boolean {
+  const { baseOffset, nextOffset, sizeBytes } = segment;
   // Closing a segment that has only commands would make a new file in each period of an idle log.
   if (nextOffset === baseOffset) return false;
-  const isLarge = sizeBytes >= Math.max(segmentBytesMin, OPEN_SHARE_MAX * now.logBytes);
-  return isLarge || now.wallMs - createdMs >= segmentMs;
+  const isLarge = sizeBytes >= Math.max(limits.segmentBytesMin, OPEN_SHARE_MAX * now.logBytes);
+  return isLarge || isOld(segment, limits, now.wallMs) || keepsDeleted(segment, limits, now);
+}
+
+/** Whether a segment that is kept open has deleted records, whose file could otherwise never go. */
+export function keepsDeleted(
+  segment: SegmentInfo,
+  limits: AgeLimits,
+  now: { readonly wallMs: number; readonly logStartOffset: number },
+): boolean {
+  return segment.baseOffset < now.logStartOffset && isKeptOpen(segment, limits, now.wallMs);
 }
 
 /** 1 MiB by default. A queue that deletes each finished job must not begin a segment each time. */

@@ -1,4 +1,5 @@
 import type { Clock, GroupNumber, KeyValueStore, Logger, Timers } from "@stratalog/base";
+import { SEGMENT_BYTES_MIN } from "../core/roll-policy.ts";
 import type { FileSystem } from "../ports/file-system.ts";
 import type { FrameCompressor } from "../ports/frame-compressor.ts";
 import { compressFrames } from "./compression/compress-frames.ts";
@@ -116,7 +117,7 @@ export function logStoreSettings(options: LogStoreOptions): LogStoreSettings {
     mayRepair: () => false,
     checkpointIntervalMs: 30_000,
     segmentBytes: 1024 * MIB,
-    segmentBytesMin: MIB,
+    segmentBytesMin: SEGMENT_BYTES_MIN,
     indexIntervalBytes: 4 * KIB,
     indexLagBytes: 256 * KIB,
     indexCacheBytes: 64 * MIB,

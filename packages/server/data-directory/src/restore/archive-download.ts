@@ -3,7 +3,7 @@ import { CodedError, formatBytes, present } from "@stratalog/base";
 import { backupOfProgress, groupsBackupShape, snapshotOfBackup } from "@stratalog/coordinators";
 import { type BatchRun, fillWithBatches, type GroupDescriptor } from "@stratalog/log-store";
 import { LEVEL, resolveTopicConfig, type TopicImage } from "@stratalog/metadata";
-import { rebuiltSnapshot } from "@stratalog/replicas";
+import { rebuiltSnapshot, smallSegmentMsOf } from "@stratalog/replicas";
 import type { StoppedDirectory } from "../recover/stopped-directory.ts";
 import { type ArchivedPartition, queueOffsetIn, type SurveyedBackup } from "./archive-survey.ts";
 import { downloadObjects } from "./download-objects.ts";
@@ -42,9 +42,8 @@ export class ArchiveDownload {
   ): Promise<void> {
     const { state, localOffset, downloadBytes } = archived;
     if (logs.group(descriptor.group) !== undefined) return this.#count(downloadBytes);
-    const { segmentBytes, segmentMs, compaction, compressionDelayMs } = resolveTopicConfig(
-      topic.config,
-    );
+    const config = resolveTopicConfig(topic.config);
+    const { segmentBytes, segmentMs, compaction, compressionDelayMs } = config;
     // A base that was inferred from names claims to be compacted, although an erasure may have made
     // it. With a clean offset, the key index would hide all but the last event of each key.
     const cleanOffset = compaction === undefined ? 0 : (state.base?.cleanOffset ?? 0);
@@ -54,7 +53,11 @@ export class ArchiveDownload {
         endOffset: state.endOffset,
         sizeBytes: archived.plainBytes ?? downloadBytes,
         runs: this.#runs(topic, archived),
-        segment: { segmentBytes: Math.min(segmentBytes, SEGMENT_BYTES_MAX), segmentMs },
+        segment: {
+          segmentBytes: Math.min(segmentBytes, SEGMENT_BYTES_MAX),
+          segmentMs,
+          smallSegmentMs: smallSegmentMsOf(config),
+        },
         isCompressed:
           compressionDelayMs !== undefined && directory.featureLevel >= LEVEL.compressedHistory,
         tombstonesRemovedBelow: Math.min(cleanOffset, state.endOffset),

@@ -8,6 +8,7 @@ import type {
   Eraser,
   PartitionReplica,
 } from "@stratalog/partition";
+import { mergeSpanMsOf } from "../hosting/segment-rule.ts";
 
 interface CleanedReplica {
   readonly replica: PartitionReplica;
@@ -39,8 +40,9 @@ export function replicaCleaning(
   const replicaEpoch = logs.view(group).descriptor.replicaEpoch as ReplicaEpoch;
   const self = replicaNumber({ brokerId, replicaEpoch });
   return {
-    update: ({ replica, keys }, { compaction, erasureMs, retentionMs, segmentMs }, partition) => {
-      const mergeSpanMs = retentionMs < 0 ? Infinity : Math.min(segmentMs, retentionMs);
+    update: ({ replica, keys }, config, partition) => {
+      const { compaction, erasureMs } = config;
+      const mergeSpanMs = mergeSpanMsOf(config);
       if (erasureMs !== undefined) {
         const findMark = (fromOffset: number) => keys.findMark(fromOffset);
         eraser.set(group, { withinMs: erasureMs, mergeSpanMs, log: erasedLog, replica, findMark });

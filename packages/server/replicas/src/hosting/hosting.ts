@@ -24,6 +24,7 @@ export interface HostedLog extends ReplicaLog {
   /** Size and age at which the next segment begins, from the topic's configuration. */
   segmentBytes: number;
   segmentMs: number | undefined;
+  smallSegmentMs?: number;
   compressionDelayMs?: number | undefined;
 }
 

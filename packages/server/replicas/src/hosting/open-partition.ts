@@ -215,6 +215,7 @@ function configureLog(
   const rule = segmentRuleOf(config, level);
   log.segmentBytes = rule.segmentBytes;
   log.segmentMs = rule.segmentMs;
+  log.smallSegmentMs = rule.smallSegmentMs;
   log.compressionDelayMs = rule.compressionDelayMs;
   return { ...rule, level };
 }

@@ -23,10 +23,26 @@ it.each([
 
 it("retention has no effect on segments while brokers can be rolled back", () => {
   const config = { "retention.ms": "5000", "retention.bytes": "0" };
-  expect(ruleOf(config, LEVEL.closingSegments - 1)).toEqual({ ...USUAL, closesSegments: false });
+  expect(ruleOf(config, LEVEL.closingSegments - 1)).toEqual({
+    ...USUAL,
+    smallSegmentMs: 0,
+    closesSegments: false,
+  });
 });
 
 const [DELAY, ARCHIVED] = ["segment.compression.delay.ms", { "remote.storage.enable": "true" }];
+
+it.each([
+  [{}, Infinity],
+  [{ "segment.ms": `${7 * DAY_MS}`, "retention.bytes": "0" }, Infinity],
+  [{ "segment.ms": `${7 * DAY_MS - 1}` }, 0],
+  [{ "retention.ms": `${320 * DAY_MS}` }, 20 * DAY_MS],
+  [{ ...ARCHIVED, "local.retention.ms": "16000" }, 1_000],
+  [{ ...ARCHIVED, "local.retention.ms": "16000", "index.keys": "true" }, Infinity],
+  [{ "cleanup.policy": "compact", "max.compaction.lag.ms": "5000" }, 5_000],
+])("with the settings %j, a small segment may stay open for %s ms", (config, smallSegmentMs) => {
+  expect(ruleOf(config)).toMatchObject({ smallSegmentMs });
+});
 
 it.each([
   [{}, 600_000],

@@ -1,14 +1,18 @@
-import { LEVEL, type TopicConfig } from "@stratalog/metadata";
+import { LEVEL, TOPIC_CONFIG, type TopicConfig } from "@stratalog/metadata";
 
 /** A very short retention or `max.compaction.lag.ms` must not make a file of each write. */
 const SEGMENT_MS_MIN = 1_000;
 /** Nor must a small `retention.bytes` make dozens of files a second in a burst. */
 const BURST_BYTES_MIN = 8 * 1024 * 1024;
+/** A quiet partition has this many segments within a long retention. */
+const SEGMENTS_PER_RETENTION = 16;
 
 /** When the segments of a partition close, and when they are compressed. */
 export interface SegmentRule {
   readonly segmentBytes: number;
   readonly segmentMs: number;
+  /** A small segment stays open beyond `segmentMs` until it has this age. */
+  readonly smallSegmentMs: number;
   /** Whether they also close without an append, by their age and by their share of the log. */
   readonly closesSegments: boolean;
   readonly compressionDelayMs?: number | undefined;
@@ -24,9 +28,11 @@ export function segmentRuleOf(config: TopicConfig, featureLevel: number): Segmen
   const lagMs = Math.max(SEGMENT_MS_MIN, compaction?.maxLagMs ?? Infinity);
   const segmentMs = Math.min(config.segmentMs, lagMs);
   const isOnlyCompacted = compaction !== undefined && retentionMs < 0 && retentionBytes < 0;
-  if (featureLevel < LEVEL.closingSegments || isOnlyCompacted) {
-    return { segmentBytes, segmentMs, closesSegments: false };
+  if (featureLevel < LEVEL.closingSegments) {
+    return { segmentBytes, segmentMs, smallSegmentMs: 0, closesSegments: false };
   }
+  const smallSegmentMs = Math.min(smallSegmentMsOf(config), lagMs);
+  if (isOnlyCompacted) return { segmentBytes, segmentMs, smallSegmentMs, closesSegments: false };
   const agedMs = retentionMs < 0 ? Infinity : Math.max(SEGMENT_MS_MIN, retentionMs);
   // The share of the log is checked only once a second. A burst could fill the disk in that time,
   // with a segment that retention must keep until further records have arrived.
@@ -34,8 +40,26 @@ export function segmentRuleOf(config: TopicConfig, featureLevel: number): Segmen
   return {
     segmentBytes: Math.min(segmentBytes, Math.floor(burstBytes)),
     segmentMs: Math.min(segmentMs, agedMs),
+    smallSegmentMs,
     closesSegments: true,
     compressionDelayMs:
       featureLevel < LEVEL.compressedHistory ? undefined : config.compressionDelayMs,
   };
+}
+
+/**
+ * How long retention can wait for a small segment. If each closed at `segment.ms`, a quiet partition
+ * would gain files for ever. A shortened `segment.ms` applies to segments of every size.
+ */
+export function smallSegmentMsOf(config: TopicConfig): number {
+  if (config.segmentMs < TOPIC_CONFIG["segment.ms"].default) return 0;
+  const retentions = [config.retentionMs, config.localRetentionMs].filter((ms) => ms >= 0);
+  return Math.min(...retentions) / SEGMENTS_PER_RETENTION;
+}
+
+/** The time that a merged segment may span. Retention removes only whole ones. */
+export function mergeSpanMsOf(config: TopicConfig): number {
+  const { segmentMs, retentionMs } = config;
+  if (retentionMs < 0) return Infinity;
+  return Math.max(Math.min(segmentMs, retentionMs), smallSegmentMsOf(config));
 }

@@ -20,6 +20,7 @@ import {
   type RoundOutcome,
   type RoundPlan,
 } from "../../core/compaction/round-plan.ts";
+import { isKeptOpen } from "../../core/roll-policy.ts";
 import { type Outcomes, packRanges } from "../../core/compaction/settlement.ts";
 import type { CleaningPace } from "../../ports/cleaning-pace.ts";
 import type { CompactionFilter } from "../../ports/compaction-filter.ts";
@@ -145,12 +146,17 @@ export class LogCleaner {
   }
 
   #overdueActive(policy: CompactionPolicy): SegmentInfo | undefined {
-    const { segments, state, isDropped } = this.#entry;
+    const { segments, state, log, isDropped } = this.#entry;
     const newest = segments.list.at(-1)?.info;
     if (isDropped || newest?.isSealed !== false || !isDirty(newest, state.cleaning))
       return undefined;
     if (newest.baseOffset < state.wantedCleanOffset) return newest;
-    return isOverdue(newest, policy, this.#store.settings.clock.wallMs()) ? newest : undefined;
+    const nowMs = this.#store.settings.clock.wallMs();
+    // A small table would otherwise never be compacted. The pass also merges the file away.
+    const startsPass =
+      isKeptOpen(newest, segments.context.limits, nowMs) &&
+      newest.sizeBytes >= policy.minDirtyRatio * log.sizeBytes;
+    return startsPass || isOverdue(newest, policy, nowMs) ? newest : undefined;
   }
 
   /**

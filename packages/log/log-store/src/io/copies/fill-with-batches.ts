@@ -3,6 +3,7 @@ import { baseOffsetOf, endOffsetOf, leaderEpochOf } from "@stratalog/record-batc
 import { type Frame, LogFrame } from "../../core/frame.ts";
 import { GAP_SPAN_MAX } from "../../core/gap-frame.ts";
 import { encodeFrames, frameMemoryBytes, SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
+import { isOld, SEGMENT_BYTES_MIN, type SegmentLimits } from "../../core/roll-policy.ts";
 import type { ExtentSink, LogCopy } from "./log-copy.ts";
 
 const SYNC_BYTES = 32 * 1024 * 1024;
@@ -25,7 +26,7 @@ export interface LooseBatches {
   /** Ascending. */
   readonly runs: AsyncIterable<BatchRun>;
   /** A segment ends with the run that takes it beyond one of these. */
-  readonly segment: { readonly segmentBytes: number; readonly segmentMs: number };
+  readonly segment: Pick<SegmentLimits, "segmentBytes" | "segmentMs" | "smallSegmentMs">;
   /** Whether each segment is compressed when it ends, the last one too. */
   readonly isCompressed?: boolean;
   readonly tombstonesRemovedBelow: number;
@@ -112,12 +113,13 @@ class BatchWriter {
     const copy = this.#copy;
     const frames = this.#frames.splice(0);
     if (frames.length === 0) return;
-    const { segmentBytes, segmentMs } = this.#source.segment;
+    const limits = { ...this.#source.segment, segmentBytesMin: SEGMENT_BYTES_MIN };
     let segment = this.#segment;
+    const sizeBytes = copy.sizeBytes - (segment?.fromBytes ?? 0);
     if (
       segment === undefined ||
-      copy.sizeBytes - segment.fromBytes >= segmentBytes ||
-      createdMs - segment.createdMs >= segmentMs
+      sizeBytes >= limits.segmentBytes ||
+      isOld({ sizeBytes, createdMs: segment.createdMs }, limits, createdMs)
     ) {
       await this.#endSegment();
       const range = { position: SEGMENT_HEADER_BYTES, endPosition: Number.POSITIVE_INFINITY };

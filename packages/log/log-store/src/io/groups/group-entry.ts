@@ -105,7 +105,13 @@ export function segmentContext(
     group: descriptor.group,
     replicaEpoch: descriptor.replicaEpoch,
     directory: groupDirectory(deps.settings, descriptor),
-    limits: { segmentBytes, segmentBytesMin, segmentMs, indexRowsMax: INDEX_ROWS_MAX },
+    limits: {
+      segmentBytes,
+      segmentBytesMin,
+      segmentMs,
+      smallSegmentMs: 0,
+      indexRowsMax: INDEX_ROWS_MAX,
+    },
     ...deps.resources,
   };
 }

@@ -6,7 +6,7 @@ import type { GroupDescriptor } from "../../core/group-descriptor.ts";
 import type { GroupState } from "../../core/group-state.ts";
 import type { StoredHardState } from "../../core/hard-state.ts";
 import type { StoredMembership } from "../../core/membership.ts";
-import { isDueToClose, isMostlyDeleted } from "../../core/roll-policy.ts";
+import { isDueToClose, isMostlyDeleted, keepsDeleted } from "../../core/roll-policy.ts";
 import type { BatchRange, BatchRead } from "./batch-collector.ts";
 import { CopySource } from "../copies/copy-source.ts";
 import { GroupReader, type Patience } from "./group-reader.ts";
@@ -310,12 +310,7 @@ export class GroupLog {
     const keptFromIndex = hasOwner ? this.keptFromIndex : 0;
     let last: SegmentInfo | undefined;
     const newest = this.#segments.list.at(-1)?.info;
-    if (
-      newest?.isSealed === false &&
-      isMostlyDeleted(newest, logStartOffset, this.#context.limits)
-    ) {
-      this.#writer.sealSoon();
-    }
+    if (newest?.isSealed === false && this.#isDueToFree(newest)) this.#writer.sealSoon();
     for (const { info } of this.#segments.list) {
       const { lastIndex, baseOffset, nextOffset, isSealed } = info;
       // Only frames that are committed, applied and on disk may be removed, whatever the log start
@@ -338,12 +333,23 @@ export class GroupLog {
     this.#writer.detachPrefix(last.lastIndex + 1, last.nextOffset);
   }
 
+  /** A deletion seals at once: a record that still got into the file would keep it on the disk. */
+  #isDueToFree(newest: SegmentInfo): boolean {
+    const { logStartOffset } = this.#state;
+    const { limits, clock } = this.#context;
+    return (
+      isMostlyDeleted(newest, logStartOffset, limits) ||
+      keepsDeleted(newest, limits, { wallMs: clock.wallMs(), logStartOffset })
+    );
+  }
+
   /** Closes the newest segment in the background if it is large or old. Call it every second. */
   closeIfDue(): void {
     const newest = this.#segments.list.at(-1)?.info;
     if (newest === undefined || newest.isSealed) return;
     const { limits, clock } = this.#context;
-    if (!isDueToClose(newest, limits, { wallMs: clock.wallMs(), logBytes: this.sizeBytes })) return;
+    const { sizeBytes: logBytes, logStartOffset } = this;
+    if (!isDueToClose(newest, limits, { wallMs: clock.wallMs(), logBytes, logStartOffset })) return;
     this.#writer.sealSoon();
     this.#flushSoon();
   }
@@ -397,6 +403,15 @@ export class GroupLog {
 
   set segmentMs(value: number | undefined) {
     this.#context.limits = { ...this.#context.limits, segmentMs: value };
+  }
+
+  /** Age until which a small segment stays open beyond `segmentMs`. */
+  get smallSegmentMs(): number {
+    return this.#context.limits.smallSegmentMs;
+  }
+
+  set smallSegmentMs(value: number) {
+    this.#context.limits = { ...this.#context.limits, smallSegmentMs: value };
   }
 }
 

@@ -155,9 +155,7 @@ export class SegmentSet {
     };
     const { index, byteLength } = frame;
     const next = { index, endOffset: frame.baseOffset + frame.span, byteLength };
-    const { segmentBytes, segmentMs, indexRowsMax } = this.#context.limits;
-    const nowMs = this.#context.clock.wallMs();
-    return rollReason(open, next, { segmentBytes, segmentMs, indexRowsMax, nowMs });
+    return rollReason(open, next, this.#context.limits, this.#context.clock.wallMs());
   }
 
   /** The `end` for which `frames[start, end)` fit into the segment in one write; at least one. */
