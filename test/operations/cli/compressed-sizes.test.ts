@@ -1,14 +1,12 @@
 // What the commands and the metrics say about a topic before and after its compression.
 import { randomBytes } from "node:crypto";
-import { readdirSync, rmSync, statSync } from "node:fs";
+import { closeSync, openSync, readdirSync, readFileSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
-import { SmallDisk, whyNoSmallDisk } from "../../kit/faults/small-disk.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 
-const MIB = 1024 * 1024;
 const WAIT = { timeout: 60_000, interval: 100 };
 const SETTINGS = { "log.cleaner.backoff.ms": 50, "wal.checkpoint.interval.ms": 100 };
 
@@ -89,20 +87,23 @@ it("a topic says why it stays plain", async () => {
   expect(await compressionOf("noise")).toBe("off, because retention.ms is below one day");
 });
 
-it("a topic says where its compression has paused", async ({ skip }) => {
-  skip(whyNoSmallDisk() !== undefined, whyNoSmallDisk());
-  using disk = new SmallDisk(join(cluster.directory, "small"), 128);
-  const settings = { ...SETTINGS, "disk.reserve.bytes": 32 * MIB, "wal.file.bytes": MIB };
-  await using tight = await ProcessCluster.start({ brokers: 1, settings, parent: disk.path });
-  disk.fill("other", () => disk.freeBytes < 56 * MIB);
-  await using client = connect({ brokers: tight.addresses });
-  await fill("tight", () => new Uint8Array(10_000), 0, client);
+it("a topic says where its compression has paused", async () => {
+  await using own = await ProcessCluster.start({ brokers: 1, settings: SETTINGS });
+  await using client = connect({ brokers: own.addresses });
+  await fill("damaged", () => Buffer.alloc(10_000, "x"), -1, client);
+  const directory = join(own.broker(1).plan.directory, "data");
+  const closedFile = () =>
+    readdirSync(directory, { recursive: true, encoding: "utf8" })
+      .map((path) => join(directory, path))
+      .find((path) => /0001\.seg$/.test(path) && readFileSync(path).includes("x".repeat(10_000)));
+  await expect.poll(closedFile, WAIT).toBeDefined();
+  const file = openSync(closedFile(), "r+");
+  writeSync(file, "y", 5_000);
+  closeSync(file);
+  await client.admin().alterConfig("damaged", { set: { "segment.compression.delay.ms": "0" } });
   await expect
-    .poll(() => compressionOf("tight", tight), WAIT)
+    .poll(() => compressionOf("damaged", own), WAIT)
     .toMatch(/^paused on broker 1, with .* still to compress/);
-
-  rmSync(join(disk.path, "other"));
-  await expect.poll(() => compressionOf("tight", tight), WAIT).toBe("on, and nothing waits");
 });
 
 it("strata log shows the sizes of the files", async () => {

@@ -96,7 +96,7 @@ export class LogStore {
     this.copies = new LogCopies({ store: deps, table: this.#table, wal, partial });
     this.repairers = new LogRepairers(deps, groups);
     this.leftovers = new Leftovers(deps, wal);
-    this.compressor = new LogCompressor(deps, groups);
+    this.compressor = new LogCompressor(deps, groups, reserve);
   }
 
   /**
@@ -112,6 +112,7 @@ export class LogStore {
     const reserve: DiskReserve = new DiskReserve({
       ...settings,
       unwrittenBytes: () => wal.queuedBytes + deps.budget.pinnedBytes,
+      compressionBytes: (space) => store.compressor.keptBytes(space),
       onLow: () => deps.onLowDisk(),
     });
     const files = new WalFiles({
@@ -146,7 +147,7 @@ export class LogStore {
       else await files.retireUnknown(path);
     }
     deps.point.follow(wal);
-    const store = new LogStore(deps, { wal, reserve }, recovered, groups);
+    const store: LogStore = new LogStore(deps, { wal, reserve }, recovered, groups);
     deps.onDurable = () => store.#onDurable();
     deps.onDamaged = () => store.#checkpointSoon();
     deps.onLowDisk = () => store.#freeSpace();
@@ -375,6 +376,7 @@ export class LogStore {
   #freeSpace(): void {
     if (this.#deps.isClosed || this.#deps.hasFailed) return;
     if (this.#checkpointer.findRemovable()) this.#checkpointSoon();
+    this.compressor.onUrgent();
   }
 
   async #checkpointNext(): Promise<void> {

@@ -70,7 +70,7 @@ test("of two calls that waited for room, one goes on", async () => {
 
 test.each([
   ["the backlog has shrunk", { compressionBacklogBytes: 1_000 }, 10],
-  ["compression cannot run", { isCompressionPaused: true }, 10],
+  ["compression cannot run", { compressionPause: "disk-full" }, 10],
   ["half of its time has passed", {}, 30],
 ])("a call waits for compression until %s", async (_, change, waitMs) => {
   const { replica, raft, log, time } = await openLeader();

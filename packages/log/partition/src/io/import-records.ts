@@ -71,7 +71,7 @@ export async function importRecords(context: ImportContext, request: RecordImpor
 }
 
 function isCompressionBehind({ state: { log }, pressure }: ImportContext): boolean {
-  if (log.isCompressionPaused === true || pressure?.() === "full") return false;
+  if (log.compressionPause !== undefined || pressure?.() === "full") return false;
   return (log.compressionBacklogBytes ?? 0) > COMPRESSION_BACKLOG_BYTES_MAX;
 }
 

@@ -39,8 +39,8 @@ export interface ReplicaLog {
   readonly storedBytes?: number;
   /** Plain bytes of the closed segments that wait for compression. */
   readonly compressionBacklogBytes?: number;
-  /** Whether that backlog cannot shrink at present, for example on a nearly full disk. */
-  readonly isCompressionPaused?: boolean;
+  /** Why that backlog cannot shrink at present, if it cannot. */
+  readonly compressionPause?: string | undefined;
   /** Gives up the segments that only a lower `keptFromIndex` has kept. */
   removeDroppable?(): void;
   /**

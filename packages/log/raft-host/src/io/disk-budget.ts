@@ -26,6 +26,11 @@ export class DiskBudget {
     return this.#takesRecords(group, "new", this.#comingBytes);
   }
 
+  /** As `takesNew`, for records that are committed without this replica. */
+  takesMissed(group: GroupNumber): boolean {
+    return this.#takesRecords(group, "missed", this.#comingBytes);
+  }
+
   takesAwaited(group: GroupNumber, bytes: number): boolean {
     return this.#takesRecords(group, "awaited", this.#comingBytes + bytes);
   }

@@ -121,6 +121,23 @@ describe("a follower that takes no records", () => {
     expect(cluster.group(3).listener.texts()).toEqual([]);
   });
 
+  it("can put off records that are committed without it, and still take new ones", async () => {
+    const refused = new Set(["missed"]);
+    const takesRecords = (broker, urgency) => broker !== 3 || !refused.has(urgency);
+    const { cluster, propose } = await formed({ takesRecords });
+    const texts = () => cluster.group(3).listener.texts();
+    propose("a");
+    await cluster.until(() => texts().length === 1);
+    refused.add("new");
+    propose("b");
+    await cluster.until(() => cluster.group(2).listener.texts().length === 2);
+    refused.delete("new");
+    await cluster.time.advanceAsync(3_000);
+    expect(texts()).toEqual(["a"]);
+    refused.clear();
+    await cluster.until(() => texts().length === 2);
+  });
+
   it("accepts entries without records: a new leader's first entry, and commands that free space", async () => {
     const full = new Set<number>();
     const { cluster, propose } = await formed({ takesRecords: (broker) => !full.has(broker) });

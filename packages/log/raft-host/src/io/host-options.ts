@@ -71,13 +71,14 @@ export interface RaftHostOptions {
   readonly limits?: Partial<HostLimits>;
   /**
    * Whether this host may store more records of a group now. While it may not, appends with records
-   * are dropped as if they were lost, and a burst of proposals ends as overloaded. "awaited" asks
-   * about records that no majority has stored for a while. `comingBytes` are to be stored too, and
-   * the storage does not know of them yet. Default: always.
+   * are dropped as if they were lost, and a burst of proposals ends as overloaded. "missed" asks
+   * about records that are committed already, and "awaited" about records that no majority has
+   * stored for a while. `comingBytes` are to be stored too, and the storage does not know of them
+   * yet. Default: always.
    */
   readonly takesRecords?: (
     group: GroupNumber,
-    urgency: "new" | "awaited",
+    urgency: "missed" | "new" | "awaited",
     comingBytes: number,
   ) => boolean;
   /**

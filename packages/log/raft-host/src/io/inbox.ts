@@ -109,8 +109,9 @@ export class Inbox {
     const bytes = recordBytesOf(append);
     if (bytes === 0) return true;
     const { diskBudget } = this.#options;
+    const isMissed = append.commit >= append.prevIndex + append.entries.length;
     const isTaken =
-      diskBudget.takesNew(group) ||
+      (isMissed ? diskBudget.takesMissed(group) : diskBudget.takesNew(group)) ||
       (this.#isAwaited(hosted, append) && diskBudget.takesAwaited(group, bytes));
     if (isTaken) diskBudget.count(bytes);
     return isTaken;

@@ -71,7 +71,7 @@ export interface HostClusterOptions {
   /** Whether a broker stores records of other leaders. Default always. */
   readonly takesRecords?: (
     broker: number,
-    urgency: "new" | "awaited",
+    urgency: "missed" | "new" | "awaited",
     comingBytes: number,
   ) => boolean;
   readonly limits?: Partial<HostLimits>;

@@ -165,7 +165,7 @@ export class BrokerService {
         sizeBytes,
         storedBytes,
         compressionBacklogBytes,
-        isCompressionPaused: sizes.isCompressionPaused === true,
+        isCompressionPaused: sizes.compressionPause !== undefined,
       };
     });
     return { name, topicId, clusterReplicaCount, replicas: own };

@@ -49,8 +49,8 @@ export type LogSizes = Pick<
 >;
 
 interface MeasuredLog extends LogSizes {
-  /** Whether segments are due for compression and none can be begun, as on a nearly full disk. */
-  readonly isCompressionPaused?: boolean;
+  /** Why none of the segments that are due for compression can be begun, if none can. */
+  readonly compressionPause?: string | undefined;
 }
 
 /** Finds partitions for services; never throws. Missing topics are `unknown`. */

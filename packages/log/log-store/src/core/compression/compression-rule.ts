@@ -5,7 +5,7 @@ const SEGMENT_BYTES_MIN = 4096;
 /** Compression is judged once it has done this much of a segment. */
 const SAMPLE_BYTES = 1024 * 1024;
 /** A smaller gain is not worth the CPU time that every later read spends. */
-const SAVED_SHARE_MIN = 1 / 3;
+export const SAVED_SHARE_MIN = 1 / 3;
 
 /** Whether a segment is closed and plain, and nothing says that it should stay so. */
 export function awaitsCompression(info: SegmentInfo): boolean {

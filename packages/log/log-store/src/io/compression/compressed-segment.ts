@@ -1,7 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import { savesTooLittle } from "../../core/compression/compression-rule.ts";
 import { SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
-import type { SparseIndex } from "../../core/sparse-index.ts";
+import { ROW_BYTES, type SparseIndex } from "../../core/sparse-index.ts";
 import type { CleaningPace } from "../../ports/cleaning-pace.ts";
 import { writeIndexFile, writeSegmentFile } from "../segments/new-files.ts";
 import { Segment } from "../segments/segment.ts";
@@ -9,6 +9,13 @@ import type { SegmentContext } from "../segments/segment-context.ts";
 import { readBytes, withFile } from "../segments/segment-scan.ts";
 import { compressedPieces } from "./compressed-pieces.ts";
 import { isCompressedFileIntact } from "./verify-blocks.ts";
+
+interface CompressedSegmentOptions {
+  readonly generation: number;
+  readonly pace: CleaningPace;
+  /** Called before the new files grow by so many bytes. A rejection ends the work. */
+  readonly checkRoom?: (sizeBytes: number) => Promise<void>;
+}
 
 /**
  * Writes a sealed segment again in compressed form, syncs it and reads it back. The result is not
@@ -18,7 +25,7 @@ import { isCompressedFileIntact } from "./verify-blocks.ts";
 export async function writeCompressedSegment(
   context: SegmentContext,
   plain: Segment,
-  { generation, pace }: { readonly generation: number; readonly pace: CleaningPace },
+  { generation, pace, checkRoom }: CompressedSegmentOptions,
 ): Promise<Segment | undefined> {
   const index = await plain.index();
   const info = { ...plain.info, identity: context.nextIdentity(), generation };
@@ -28,6 +35,7 @@ export async function writeCompressedSegment(
     const frames = framesOf(context, plain, index, pace);
     for await (const piece of compressedPieces(context, info, frames)) {
       if (savesTooLittle(piece, info)) return void (result = "incompressible");
+      await checkRoom?.(piece.bytes.length);
       yield [piece.bytes];
     }
   }
@@ -35,6 +43,7 @@ export async function writeCompressedSegment(
     const storedBytes = await writeSegmentFile(context, segment.path, pieces(), pace);
     if (result === "incompressible") return undefined;
     segment = new Segment(context, { ...info, storedBytes });
+    await checkRoom?.(index.count * ROW_BYTES);
     await writeIndexFile(context, segment, index);
     if (!(await isCompressedFileIntact(context, segment, (bytes) => pace.admit(bytes)))) {
       throw new CodedError("INTERNAL", `${segment.path} did not read back as it was written`);

@@ -122,20 +122,6 @@ describe("a closed segment", () => {
     expect([replica.files.length, replica.log.compressionBacklogBytes]).toEqual([2, 0]);
   });
 
-  it("waits while the disk is nearly full", async () => {
-    const replica = await EventLog.open({ diskReserveBytes: 100_000 });
-    const { fileSystem } = replica.fixture;
-    fileSystem.capacityBytes = 1e9;
-    const usedBytes = 1e9 - (await fileSystem.space("/data")).freeBytes;
-    fileSystem.capacityBytes = usedBytes + 200_000;
-    expect(isCompressed(await replica.compress())).not.toContain(true);
-    expect(replica.log.isCompressionPaused).toBe(true);
-    // The room for one compressed segment is enough for all of them.
-    fileSystem.capacityBytes += 55_000;
-    expect(isCompressed(await replica.compress())).toEqual([true, true, true, false]);
-    expect(replica.log.isCompressionPaused).toBe(false);
-  });
-
   it("makes way for an erasure or a repair, and leaves no file", async () => {
     const replica = await EventLog.open();
     const repairer = replica.fixture.store.repairers.of(EVENT_GROUP);
@@ -152,6 +138,7 @@ describe("a closed segment", () => {
     replica.flip(1, 5_000);
     expect(isCompressed(await replica.compress())).toEqual([true, false, true, false]);
     expect(replica.fixture.store.repairers.of(EVENT_GROUP).holes).toHaveLength(1);
+    expect(replica.log.compressionPause).toBe("damaged");
   });
 
   it("stays plain if the new file does not read back", async () => {
@@ -162,7 +149,8 @@ describe("a closed segment", () => {
       fileSystem.damage(path.replace(/idx$/, "seg"), 500, Uint8Array.of(1, 2, 3));
     };
     expect(isCompressed(await replica.compress())).not.toContain(true);
-    expect([store.compressor.counts.failures, replica.files.length]).toEqual([1, 4]);
+    expect([store.compressor.counts.failures, replica.files.length]).toEqual([3, 4]);
+    expect(replica.log.compressionPause).toBe("failed");
   });
 
   it("can be read while it is replaced", async () => {
@@ -170,5 +158,78 @@ describe("a closed segment", () => {
     const expected = await readKeyed(replica.log);
     const [records] = await Promise.all([readKeyed(replica.log), replica.compress()]);
     expect(records).toEqual(expected);
+  });
+});
+
+describe("a low disk", () => {
+  const RESERVE_BYTES = 1_600_000;
+  const UNTOUCHED_BYTES = RESERVE_BYTES / 16;
+
+  async function open(options = {}) {
+    const replica = await EventLog.open({ diskReserveBytes: RESERVE_BYTES, ...options });
+    replica.log.compressionDelayMs = 600_000;
+    return replica;
+  }
+
+  async function leaveFree({ fixture: { fileSystem, store } }: EventLog, freeBytes: number) {
+    fileSystem.capacityBytes = 1e9;
+    fileSystem.capacityBytes += freeBytes - (await fileSystem.space("/data")).freeBytes;
+    await store.checkFreeSpace();
+  }
+
+  it("is compressed without the delay and from the reserve, except where that is off", async () => {
+    const replica = await open();
+    await leaveFree(replica, UNTOUCHED_BYTES + 55_000);
+    replica.log.compressionDelayMs = undefined;
+    expect(await sweep(replica)).toBe(false);
+    replica.log.compressionDelayMs = 600_000;
+    while (await sweep(replica));
+    expect(isCompressed(replica)).toEqual([true, true, true, true]);
+    expect(replica.files).toHaveLength(4);
+  });
+
+  it("keeps a small segment open until producers are about to be refused", async () => {
+    const replica = await open();
+    await leaveFree(replica, 1.6 * RESERVE_BYTES);
+    while (await sweep(replica));
+    expect(isCompressed(replica)).toEqual([true, true, true, false]);
+  });
+
+  it("leaves votes and checkpoints their room, and goes on as soon as it has more", async () => {
+    const replica = await open({ segmentBytes: 1e6 });
+    const { log, fixture } = replica;
+    await leaveFree(replica, UNTOUCHED_BYTES + 20_000);
+    while (await sweep(replica));
+    expect([isCompressed(replica), log.compressionPause]).toEqual([[false], "disk-full"]);
+    expect([fixture.store.compressor.counts.failures, replica.files.length]).toEqual([1, 1]);
+    await leaveFree(replica, UNTOUCHED_BYTES + 200_000);
+    while (await sweep(replica));
+    expect([isCompressed(replica), log.compressionPause]).toEqual([[true], undefined]);
+  });
+
+  it("holds producers back while a large segment still has room to be compressed", async () => {
+    const replica = await open({ segmentBytes: 1e6 });
+    const { store } = replica.fixture;
+    await leaveFree(replica, RESERVE_BYTES + 300_000);
+    expect([store.isOverloaded, store.stats().isDiskFull]).toEqual([true, false]);
+    while (await sweep(replica));
+    await store.checkFreeSpace();
+    expect(store.isOverloaded).toBe(false);
+  });
+
+  it.each([
+    ["the topic stays plain", ({ log }) => (log.compressionDelayMs = undefined)],
+    ["the replica is damaged", ({ log }) => log.markDamaged("a test")],
+    ["nothing gets applied", ({ log }) => (log.appliedIndex = 0)],
+  ])("holds no records back for compression when %s", async (_, change) => {
+    const replica = await open({ segmentBytes: 1e6 });
+    const { store, time } = replica.fixture;
+    await leaveFree(replica, RESERVE_BYTES + 300_000);
+    expect(store.takesRecords("missed")).toBe(false);
+    change(replica);
+    while (await sweep(replica));
+    await time.advanceAsync(10_000);
+    await store.checkFreeSpace();
+    expect([store.takesRecords("missed"), store.isOverloaded]).toEqual([true, false]);
   });
 });

@@ -4,11 +4,16 @@ import { expect, test, vi } from "vitest";
 import { MemoryFileSystem } from "../../testing/memory-file-system.ts";
 import { DiskReserve } from "./disk-reserve.ts";
 
-async function start(freeBytes: number, unwrittenBytes = () => 0) {
+async function start(freeBytes: number, unwrittenBytes = () => 0, compressionBytes = () => 0) {
   const [timers, fileSystem] = [new ManualTime(), new MemoryFileSystem()];
   const space = vi.spyOn(fileSystem, "space").mockResolvedValue({ freeBytes, totalBytes: 2e6 });
   const options = { fileSystem, timers, directory: "/", logger: silentLogger, onLow() {} };
-  const reserve = new DiskReserve({ ...options, diskReserveBytes: 1_000, unwrittenBytes });
+  const reserve = new DiskReserve({
+    ...options,
+    diskReserveBytes: 1_000,
+    unwrittenBytes,
+    compressionBytes,
+  });
   await reserve.start();
   return { timers, space, reserve };
 }
@@ -67,4 +72,16 @@ test.each([
   }
   reserve.stop();
   expect(space).toHaveBeenCalledTimes(checkCount);
+});
+
+test.each([
+  { freeBytes: 2_500, compressionBytes: 400, taken: ["missed", "new", "awaited"] },
+  { freeBytes: 2_300, compressionBytes: 400, taken: ["new", "awaited"] },
+  { freeBytes: 600, compressionBytes: 0, taken: ["missed", "new", "awaited"] },
+  { freeBytes: 800, compressionBytes: 400, taken: ["awaited"] },
+  { freeBytes: 2_300, compressionBytes: 2_200, taken: [] },
+])("records leave compression its room, and missed ones wait first: %j", async (row) => {
+  const { reserve } = await start(row.freeBytes, undefined, () => row.compressionBytes);
+  const urgencies = ["missed", "new", "awaited"] as const;
+  expect(urgencies.filter((urgency) => reserve.hasRoom(urgency, 0))).toEqual(row.taken);
 });

@@ -1,4 +1,6 @@
 import { afterPeriod, type Logger, type Timer, type Timers } from "@stratalog/base";
+import type { DiskSpace } from "../../core/compression/compression-room.ts";
+import { SEGMENT_BYTES_MAX } from "../../core/segment-format.ts";
 import type { FileSystem } from "../../ports/file-system.ts";
 
 /** Interval between checks when little is written. */
@@ -17,8 +19,11 @@ const LOW_FREE_RESERVES = 2;
 /** A written byte can take disk space twice: in the write-ahead log (WAL) and in a segment. */
 export const COPIES_PER_BYTE = 2;
 
-/** "awaited": records that hold up a group's commands, because no majority has stored them. */
-export type RecordUrgency = "new" | "awaited";
+/**
+ * "missed": records that a majority has stored already, so that only this replica waits for them.
+ * "awaited": records that hold up a group's commands, because no majority has stored them.
+ */
+export type RecordUrgency = "missed" | "new" | "awaited";
 
 /**
  * Monitors the free space of the data directory. Below the reserve, producers are refused. Below
@@ -27,12 +32,16 @@ export type RecordUrgency = "new" | "awaited";
  *
  * A write claims its space when it is accepted. The file system shows it too late: a follower that
  * catches up receives more than a reserve before the first bytes are on its disk.
+ *
+ * The room that compression needs for a segment counts as claimed too. So records that arrive
+ * faster than they are compressed have to wait, and cannot take that room.
  */
 export class DiskReserve {
   readonly #fileSystem: FileSystem;
   readonly #directory: string;
   readonly #reserveBytes: number;
   readonly #unwrittenBytes: () => number;
+  readonly #compressionBytes: (space: DiskSpace) => number;
   readonly #onLow: () => void;
   readonly #timers: Timers;
   readonly #logger: Logger;
@@ -41,7 +50,8 @@ export class DiskReserve {
   #isIdle = false;
   #isReached = false;
   #isStopped = false;
-  /** What is free at least once all accepted writes are on the disk. */
+  #canCompressionFreeRoom = false;
+  /** What is free at least once all accepted writes are on the disk, less the room of compression. */
   #unclaimedBytes = Number.POSITIVE_INFINITY;
   /** All claims since the start. */
   #claimedBytes = 0;
@@ -53,6 +63,8 @@ export class DiskReserve {
     readonly diskReserveBytes: number;
     /** Disk space that accepted writes have yet to take. */
     readonly unwrittenBytes: () => number;
+    /** The room that compression needs; 0 if it cannot free any. */
+    readonly compressionBytes: (space: DiskSpace) => number;
     /** Called periodically while the disk is low: what can be freed should be freed now. */
     readonly onLow: () => void;
     readonly timers: Timers;
@@ -62,6 +74,7 @@ export class DiskReserve {
     this.#directory = options.directory;
     this.#reserveBytes = options.diskReserveBytes;
     this.#unwrittenBytes = options.unwrittenBytes;
+    this.#compressionBytes = options.compressionBytes;
     this.#onLow = options.onLow;
     this.#timers = options.timers;
     this.#logger = options.logger;
@@ -77,10 +90,27 @@ export class DiskReserve {
     return this.#unclaimedBytes < this.#reserveBytes;
   }
 
+  /** Whether what can be freed should be freed now. */
+  get isLow(): boolean {
+    return this.#unclaimedBytes < LOW_FREE_RESERVES * this.#reserveBytes;
+  }
+
   /** Whether enough of the reserve would be left after a claim of so many bytes. */
   hasRoom(urgency: RecordUrgency, bytes: number): boolean {
-    const keptBytes = this.#reserveBytes / (urgency === "new" ? FOLLOWER_DIVISOR : LAST_DIVISOR);
-    return this.#unclaimedBytes - bytes >= keptBytes;
+    return this.#unclaimedBytes - bytes >= this.#reservesLeftBy(urgency) * this.#reserveBytes;
+  }
+
+  #reservesLeftBy(urgency: RecordUrgency): number {
+    // A replica that catches up would otherwise keep the disk full, and the producers out.
+    if (urgency === "missed" && this.#canCompressionFreeRoom) return LOW_FREE_RESERVES;
+    return 1 / (urgency === "awaited" ? LAST_DIVISOR : FOLLOWER_DIVISOR);
+  }
+
+  /** Asks the file system now. */
+  async space(): Promise<DiskSpace> {
+    const unwrittenBytes = this.#unwrittenBytes();
+    const { freeBytes } = await this.#fileSystem.space(this.#directory);
+    return { freeBytes: freeBytes - unwrittenBytes, reserveBytes: this.#reserveBytes };
   }
 
   /** Checks once, then periodically until `stop`. A reserve of 0 disables the checks. */
@@ -128,7 +158,7 @@ export class DiskReserve {
     this.#isIdle = false;
     this.#timer?.cancel();
     void this.#check().then(() => {
-      if (this.#unclaimedBytes < LOW_FREE_RESERVES * this.#reserveBytes) this.#onLow();
+      if (this.isLow) this.#onLow();
       this.#setTimer();
     });
   }
@@ -154,8 +184,14 @@ export class DiskReserve {
       if (!this.#isReached) this.#unclaimedBytes = Number.POSITIVE_INFINITY;
       return;
     }
-    this.#unclaimedBytes = freeBytes - unwrittenBytes - (this.#claimedBytes - claimedBefore);
     const reserveBytes = this.#reserveBytes;
+    const space = { freeBytes: freeBytes - unwrittenBytes, reserveBytes };
+    // Compression looks at every segment to answer, which is wasted where any segment has room.
+    const isAmple = space.freeBytes > LOW_FREE_RESERVES * reserveBytes + SEGMENT_BYTES_MAX;
+    const compressionBytes = isAmple ? 0 : this.#compressionBytes(space);
+    this.#canCompressionFreeRoom = compressionBytes > 0;
+    this.#unclaimedBytes =
+      space.freeBytes - compressionBytes - (this.#claimedBytes - claimedBefore);
     const resumeBytes = reserveBytes + Math.floor(reserveBytes / RESUME_DIVISOR);
     const isReached = freeBytes < (this.#isReached ? resumeBytes : reserveBytes);
     if (isReached === this.#isReached) return;

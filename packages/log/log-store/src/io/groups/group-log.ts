@@ -1,5 +1,6 @@
 import { assert } from "@stratalog/base";
 import { type SegmentInfo, storedBytesOf } from "../../core/checkpoint-format.ts";
+import type { CompressionPause } from "../../core/compression/compression-room.ts";
 import { awaitsCompression } from "../../core/compression/compression-rule.ts";
 import type { Frame } from "../../core/frame.ts";
 import type { GroupDescriptor } from "../../core/group-descriptor.ts";
@@ -47,8 +48,8 @@ export class GroupLog {
   deletedThroughIndex = 0;
   /** How long a closed segment stays plain; undefined for ever. The topic's configuration sets it. */
   compressionDelayMs: number | undefined;
-  /** The compressor's last sweep found due segments, and could begin none of them. */
-  isCompressionPaused = false;
+  /** Why the compressor's last sweep could begin none of the due segments, if there were any. */
+  compressionPause: CompressionPause | undefined;
   #isStartSet = false;
 
   constructor(deps: {

@@ -1,0 +1,106 @@
+// Disks that hold a history only in compressed form, with the default delay of compression. The
+// reserve and the write-ahead log have a sixty-fourth of their usual sizes.
+import { createHash } from "node:crypto";
+import { join } from "node:path";
+import { connect, type Stratalog } from "@stratalog/client";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+import { SmallDisk, whyNoSmallDisk } from "../../kit/faults/small-disk.ts";
+import { canRun } from "../../kit/skips.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
+
+const MIB = 1024 * 1024;
+const DISK_MIB = 48;
+const RESERVE_BYTES = 4 * MIB;
+const SETTINGS = {
+  "disk.reserve.bytes": RESERVE_BYTES,
+  "wal.file.bytes": MIB,
+  "wal.checkpoint.interval.ms": 30_000,
+};
+const WAIT = { timeout: 120_000, interval: 250 };
+
+/** A quarter of a MiB of orders. They shrink to about a fifth, as the events in the manual do. */
+const RECORDS = Array.from({ length: 16 }, (_, record) => {
+  const orders = Array.from({ length: 128 }, (__, order) => {
+    const id = createHash("md5").update(`${record} ${order}`).digest("hex");
+    return JSON.stringify({ id, type: "OrderPlaced", cents: 7 * order }).padEnd(128);
+  });
+  return { value: orders.join("") };
+});
+
+const reason = whyNoSmallDisk();
+const runs = canRun({
+  need: "root",
+  isMet: reason === undefined,
+  name: "compression on small disks",
+  reason: reason ?? "",
+});
+
+async function start(brokers: 1 | 3) {
+  const cluster = await ProcessCluster.create({ brokers, settings: SETTINGS });
+  const disks = cluster.brokers.map(
+    ({ plan }) => new SmallDisk(join(plan.directory, "data"), DISK_MIB),
+  );
+  const log = connect({ brokers: cluster.addresses });
+  onTestFinished(async () => {
+    await log.close();
+    await Promise.all(cluster.brokers.map((broker) => broker.kill()));
+    for (const disk of disks) disk[Symbol.dispose]();
+    await cluster[Symbol.asyncDispose]();
+  });
+  await cluster.startAll();
+  return { cluster, disks, log };
+}
+
+async function write(log: Stratalog, mib: number, partitions = 1): Promise<void> {
+  await using producer = log.producer();
+  for (let sent = 0; sent < 4 * mib; sent++) {
+    const records = RECORDS.map((record) => ({ ...record, partition: sent % partitions }));
+    await producer.sendBatch({ topic: "orders", records });
+  }
+}
+
+async function sizeOn(log: Stratalog, brokerId: number) {
+  const { topics } = await log.admin().describeTopicSizes();
+  return topics[0].brokers.find((each) => each.brokerId === brokerId);
+}
+
+describe.runIf(runs)("disks for the compressed history", () => {
+  it("let a broker catch up on three times its disk, and then stand in for another", async () => {
+    const { cluster, log } = await start(3);
+    await log.admin().createTopic({ name: "orders", partitions: 1, replicationFactor: 3 });
+    await write(log, 1);
+    await cluster.broker(3).stop();
+    await write(log, 3 * DISK_MIB);
+
+    await cluster.broker(3).start();
+    await expect
+      .poll(async () => (await sizeOn(log, 3))?.sizeBytes, WAIT)
+      .toBeGreaterThan((3 * DISK_MIB + 1) * MIB);
+    await cluster.broker(1).stop();
+    await write(log, 1);
+  }, 300_000);
+
+  it("take a burst that is larger than the disk, also in many small partitions", async () => {
+    const { log } = await start(1);
+    await log.admin().createTopic({ name: "orders", partitions: 200 });
+    await write(log, DISK_MIB + 8, 200);
+    expect((await sizeOn(log, 1))?.sizeBytes).toBeGreaterThan((DISK_MIB + 8) * MIB);
+  }, 180_000);
+
+  it("take writes again after a start below the reserve, unless the topic stays plain", async () => {
+    const { cluster, disks, log } = await start(1);
+    await log.admin().createTopic({ name: "orders", partitions: 3, compressionDelayMs: -1 });
+    await write(log, 12, 3);
+    await cluster.broker(1).stop();
+    disks[0].take("other program", disks[0].freeBytes - (7 / 8) * RESERVE_BYTES);
+    await cluster.broker(1).start();
+    const health = () => runStrata(`cluster health --brokers ${cluster.addresses.join()}`, {});
+    await expect.poll(async () => JSON.stringify(await health()), WAIT).toContain("is full");
+    const { sizeBytes, storedBytes } = await sizeOn(log, 1);
+    expect(storedBytes).toBe(sizeBytes);
+
+    await log.admin().alterConfig("orders", { reset: ["segment.compression.delay.ms"] });
+    await write(log, 6, 3);
+  }, 180_000);
+});
