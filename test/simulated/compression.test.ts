@@ -101,6 +101,29 @@ test("a damaged table of blocks costs the only replica no record", async () => {
   expect(await cluster.read(0)).toEqual(VALUES);
 });
 
+/** Cuts the file that has offset 30. A negative size counts from its end. */
+async function cut(cluster: AgingCluster, id: number, sizeBytes: number): Promise<void> {
+  const { path, segment } = cluster.frames(id).find((each) => each.frame.baseOffset === 30);
+  const file = await cluster.settled(cluster.diskOf(id).fileSystem.open(path, "write"));
+  await cluster.settled(file.truncate(sizeBytes < 0 ? segment.storedBytes + sizeBytes : sizeBytes));
+  await cluster.settled(file.dataSync());
+  expect(cluster.isIntact(id)).toBe(false);
+}
+
+test.each([
+  { founders: 1, sizeBytes: -1 },
+  { founders: 3, sizeBytes: IN_BLOCK },
+])(
+  "a file that is cut to $sizeBytes bytes is repaired at the start, on $founders brokers",
+  async ({ founders, sizeBytes }) => {
+    using cluster = await compressedCluster(founders);
+    await cut(cluster, 1, sizeBytes);
+    await cluster.crashAndRestart();
+    await cluster.repaired(1);
+    expect([await cluster.read(0), cluster.losses]).toEqual([VALUES, []]);
+  },
+);
+
 test("a new replica's copy stays compressed, and fits a disk that the plain log would not", async () => {
   using cluster = await compressedCluster(3, { joiners: 1 });
   // The new replica must not be able to compress by itself what it has got plain.

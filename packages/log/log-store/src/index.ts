@@ -17,7 +17,7 @@ export type { RecoveredGroup } from "./io/groups/group-table.ts";
 export type { LogCopy } from "./io/copies/log-copy.ts";
 export { LogStore } from "./io/log-store.ts";
 export { inspectLogs } from "./io/recovery/log-inspector.ts";
-export type { LogReport } from "./io/recovery/log-report.ts";
+export type { LogHole, LogReport } from "./io/recovery/log-report.ts";
 export {
   type KeptLog,
   listKept,

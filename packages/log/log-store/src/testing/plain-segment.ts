@@ -1,17 +1,13 @@
-import { SEGMENT_HEADER_BYTES } from "../core/segment-format.ts";
-import { openOfflineFile } from "../io/compression/offline-file.ts";
+import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../core/segment-format.ts";
+import { type ReadStored, readBlockTable, readPlainBytes } from "../io/compression/read-blocks.ts";
 
-/** A segment's file with its blocks opened, up to the first damaged one. The header stays as it is. */
+/** A segment's file with its blocks opened. A damaged one is zeros, and the header stays as it is. */
 export async function plainSegmentBytes(stored: Uint8Array): Promise<Uint8Array> {
-  const file = await openOfflineFile({
-    sizeBytes: () => Promise.resolve(stored.length),
-    read: (target, position) => {
-      const bytes = stored.subarray(position, position + target.length);
-      target.set(bytes);
-      return Promise.resolve(bytes.length);
-    },
-  });
-  if (file.tableState === undefined) return stored;
-  const frames = await file.read(SEGMENT_HEADER_BYTES, file.plainBytes - SEGMENT_HEADER_BYTES);
+  const header = decodeSegmentHeader(stored);
+  if (typeof header !== "object" || header.isCompressed !== true) return stored;
+  const read: ReadStored = (at, sizeBytes) => Promise.resolve(stored.subarray(at, at + sizeBytes));
+  const { table } = await readBlockTable(read, header, { storedBytes: stored.length });
+  const frames = new Uint8Array(table.plainBytes - SEGMENT_HEADER_BYTES);
+  await readPlainBytes(read, table, frames, SEGMENT_HEADER_BYTES);
   return Buffer.concat([stored.subarray(0, SEGMENT_HEADER_BYTES), frames]);
 }

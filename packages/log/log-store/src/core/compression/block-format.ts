@@ -24,6 +24,13 @@ export const BLOCK_HEADER_BYTES = 36;
 /** The plain bytes of one block. The SDK refuses a block that has more batches than this. */
 export const BLOCK_PLAIN_BYTES_MAX: number = OPENED_BLOCK_BYTES_MAX;
 
+/** No block is larger in its file, however badly it compresses. */
+export const STORED_BLOCK_BYTES_MAX: number = 2 * BLOCK_PLAIN_BYTES_MAX;
+
+const CRC_POLYNOMIAL = 0x82f63b78;
+/** The bytes of a checksum's seed from the position on. */
+const POSITION_AND_INDEX_BYTES = 12;
+
 /** The segment that blocks belong to. All replicas of a group can use the same blocks. */
 export interface BlockOwner {
   readonly group: number;
@@ -91,6 +98,40 @@ export function blockHeaderOf(bytes: Uint8Array): BlockHeader {
     batchBytes: readUint32(bytes, 20),
     batchCount: readUint32(bytes, 24),
   };
+}
+
+/** Whether a position has sizes that fit a block, and `bytes` hold all of that block. */
+export function mayBeginBlock(bytes: Uint8Array, at: number): boolean {
+  if (at + BLOCK_HEADER_BYTES > bytes.length) return false;
+  const [storedBytes, plainBytes] = [readUint32(bytes, at + 4), readUint32(bytes, at + 8)];
+  if (plainBytes === 0 || plainBytes > BLOCK_PLAIN_BYTES_MAX) return false;
+  const [batchBytes, noteBytes] = [readUint32(bytes, at + 20), readUint32(bytes, at + 28)];
+  const storedNoteBytes = readUint32(bytes, at + 32);
+  const storedBatchBytes = storedBytes - BLOCK_HEADER_BYTES - storedNoteBytes;
+  return (
+    storedBytes <= Math.min(STORED_BLOCK_BYTES_MAX, bytes.length - at) &&
+    (batchBytes === 0 ? storedBatchBytes === 0 : storedBatchBytes > 0) &&
+    batchBytes < plainBytes &&
+    storedNoteBytes > 0 &&
+    storedNoteBytes <= noteBytes &&
+    batchBytes + noteBytes <= 2 * BLOCK_PLAIN_BYTES_MAX
+  );
+}
+
+/**
+ * The one plain position for which a block's checksum is right. A damaged block has one too, which
+ * is as good as random. A right `guess` saves most of the work.
+ */
+export function positionOfBlock(bytes: Uint8Array, owner: BlockOwner, guess: number): number {
+  // A CRC is linear. So running the difference between two of them backwards, up to the position
+  // in the seed, gives the difference between their positions.
+  let crc = crc32c(bytes, 4, bytes.length, seedOf(owner, guess)) ^ readUint32(bytes, 0);
+  if (crc === 0) return guess;
+  for (let bits = 8 * (POSITION_AND_INDEX_BYTES + bytes.length - 4); bits > 0; bits--) {
+    crc = crc < 0 ? ((crc ^ CRC_POLYNOMIAL) << 1) | 1 : crc << 1;
+  }
+  const difference = Uint8Array.of(crc, crc >>> 8, crc >>> 16, crc >>> 24);
+  return (guess ^ readUint32(difference, 0)) >>> 0;
 }
 
 /** Undefined unless `bytes` are exactly the intact block of a plain position. */

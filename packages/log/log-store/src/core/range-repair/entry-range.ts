@@ -10,7 +10,13 @@ export interface EntryRange {
   readonly toOffset: number;
 }
 
-export function rangeOfSegment(info: SegmentInfo): EntryRange {
+/** Where a segment begins and ends. */
+export type SegmentBounds = Pick<
+  SegmentInfo,
+  "baseIndex" | "baseOffset" | "lastIndex" | "nextOffset" | "sizeBytes"
+>;
+
+export function rangeOfSegment(info: SegmentBounds): EntryRange {
   const { baseIndex, lastIndex, baseOffset, nextOffset } = info;
   return {
     fromIndex: baseIndex,

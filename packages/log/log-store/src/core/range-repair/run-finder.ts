@@ -1,4 +1,3 @@
-import type { SegmentInfo } from "../checkpoint-format.ts";
 import type { Frame } from "../frame.ts";
 import { lastIndexOf } from "../gap-frame.ts";
 import { SEGMENT_HEADER_BYTES } from "../segment-format.ts";
@@ -11,6 +10,7 @@ import {
   rangeOfFrame,
   rangeOfSegment,
   rangesBetween,
+  type SegmentBounds,
 } from "./entry-range.ts";
 
 /** A damaged segment is read for a short time only, so few rows are enough. */
@@ -39,13 +39,13 @@ export function isHole(part: SegmentPart): boolean {
 export class RunFinder {
   /** The largest timestamp of all frames that were taken. */
   maxTimestampMs = -1;
-  readonly #info: SegmentInfo;
+  readonly #info: SegmentBounds;
   readonly #termAt: (index: number) => unknown;
   readonly #runs: OpenRun[] = [];
   /** The end of the unbroken chain of frame headers from the beginning of the file. */
   #next: { readonly index: number; readonly position: number };
 
-  constructor(info: SegmentInfo, termAt: (index: number) => unknown) {
+  constructor(info: SegmentBounds, termAt: (index: number) => unknown) {
     this.#info = info;
     this.#termAt = termAt;
     this.#next = { index: info.baseIndex, position: SEGMENT_HEADER_BYTES };

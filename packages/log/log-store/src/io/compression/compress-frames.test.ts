@@ -73,7 +73,7 @@ test("any frames come back equal, as a whole and in any range", () =>
         const { file, read, headers, ...result } = await fileOf(frames);
         expect(result.nextIndex).toBe(nextIndex);
         for (const { plainBytes } of headers) expect(plainBytes).toBeLessThanOrEqual(65_536);
-        const { table } = await readBlockTable(read, owner, file.length);
+        const { table } = await readBlockTable(read, owner, { storedBytes: file.length });
         for (const [start, sizeBytes] of [[0, frames.length], ...ranges]) {
           const at = start % frames.length;
           const wanted = frames.subarray(at, at + sizeBytes);
@@ -98,7 +98,7 @@ test("a flipped bit costs at most its block, which reads as zeros, and one in th
   expect(intact.count).toBe(3);
   for (let at = 64; at < file.length; at++) {
     file[at] ^= 1 << (at % 8);
-    const { table, state } = await readBlockTable(read, owner, file.length);
+    const { table, state } = await readBlockTable(read, owner, { storedBytes: file.length });
     const target = Buffer.alloc(frames.length, 0xee);
     const lostPosition = await readPlainBytes(read, table, target, 64);
     file[at] ^= 1 << (at % 8);
@@ -115,11 +115,110 @@ test("a flipped bit costs at most its block, which reads as zeros, and one in th
   }
 });
 
+const MIXED = Array.from({ length: 50 }, (_, at) => ({
+  kind: at % 11 === 2 ? "command" : "data",
+  sizeBytes: at === 20 ? 150_000 : at % 4 === 0 ? 2_500 : 19_000,
+  isRandom: at % 4 === 0 && at !== 20,
+}));
+
+/** Where damage begins: in a block, or in the table, and how far in. Headers are hit often. */
+const anyPlace = fc.tuple(fc.nat(30), fc.oneof(fc.nat(40), fc.nat(5_000)));
+const anyDamage = fc.record({
+  kind: fc.constantFrom("bit", "bit", "zeros", "noise", "cut", "extra bytes", "misplaced"),
+  place: anyPlace,
+  source: anyPlace,
+  sizeBytes: fc.oneof(fc.constant(4_096), fc.integer({ min: 1, max: 9_000 })),
+});
+
+function withDamage(file, table, damages) {
+  const random = new SeededRandom(1);
+  const noise = (length) => Uint8Array.from({ length }, () => random.below(256));
+  const positionOf = ([block, at]) => table.filePosition(Math.min(block, table.count)) + at;
+  let damaged = Buffer.from(file);
+  for (const { kind, place, source, sizeBytes } of damages) {
+    const range = damaged.subarray(positionOf(place)).subarray(0, sizeBytes);
+    if (kind === "bit") range[0] ^= 1 << (sizeBytes % 8);
+    else if (kind === "zeros") range.fill(0);
+    else if (kind === "noise") range.set(noise(range.length));
+    else if (kind === "misplaced") file.subarray(positionOf(source)).copy(range);
+    else if (kind === "cut") damaged = damaged.subarray(0, positionOf(place));
+    else damaged = Buffer.concat([damaged, noise(sizeBytes)]);
+  }
+  return damaged;
+}
+
+test("any damage costs only the blocks that it touches, and never gives a wrong byte", async () => {
+  const { frames } = framesOf(MIXED);
+  const { file, headers } = await fileOf(frames);
+  const intact = BlockTable.of(owner, headers);
+  const blocks = [...headers.keys()];
+  const plainOf = (bytes, block) =>
+    bytes.subarray(intact.plainPosition(block) - 64, intact.plainPosition(block + 1) - 64);
+  const check = async (damages, hasCheckpoint) => {
+    // The table is always damaged: one that is intact needs no search.
+    const damaged = withDamage(file, intact, damages);
+    if (damaged.length >= file.length) damaged[file.length - 1] = file.at(-1) ^ 1;
+    const read = (at, sizeBytes) => Promise.resolve(damaged.subarray(at, at + sizeBytes));
+    const sizes = hasCheckpoint
+      ? { storedBytes: file.length, plainBytes: intact.plainBytes }
+      : { storedBytes: damaged.length };
+    const { table, state } = await readBlockTable(read, owner, sizes);
+    const target = Buffer.alloc(frames.length, 0xee);
+    await readPlainBytes(read, table, target, 64);
+    const found = blocks.filter((block) => plainOf(target, block).equals(plainOf(frames, block)));
+    for (const block of blocks.filter((each) => !found.includes(each))) {
+      const lost = plainOf(target, block);
+      expect(lost.equals(Buffer.alloc(lost.length))).toBe(true);
+      expect(state).toBe("partial");
+      // A reader of a lost batch must not be led to the block behind it.
+      if (intact.batchBytes(block) === 0) continue;
+      expect(table.batchBytes(table.blockAfter(intact.startOffset(block)))).toBe(0);
+    }
+    // A copy of several blocks at a wrong address may take the place of fewer that are in theirs.
+    if (damages.some(({ kind }) => kind === "misplaced")) return;
+    const isSame = (start, end) => damaged.subarray(start, end).equals(file.subarray(start, end));
+    const isUntouched = (block) =>
+      block in headers && isSame(intact.filePosition(block), intact.filePosition(block + 1));
+    const hasHeader = (block) =>
+      isSame(intact.filePosition(block), intact.filePosition(block) + 12);
+    const rowOf = (block) => intact.filePosition(intact.count) + 20 * block;
+    // A single block between two damaged ones is lost if nothing at all tells its position.
+    const hasPosition = (block) =>
+      isUntouched(block - 1) ||
+      isUntouched(block + 1) ||
+      isSame(rowOf(block), rowOf(block) + 8) ||
+      blocks.slice(0, block).every(hasHeader) ||
+      (hasCheckpoint && block === intact.count - 1);
+    expect(found).toEqual(expect.arrayContaining(blocks.filter(isUntouched).filter(hasPosition)));
+  };
+  const damages = fc.array(anyDamage, { maxLength: 8, size: "max" });
+  await fc.assert(fc.asyncProperty(damages, fc.boolean(), check), { numRuns: 100 });
+});
+
+test("the search for blocks goes through a file that is larger than one read", async () => {
+  const large = Array(3).fill({ kind: "data", sizeBytes: 450_000, isRandom: true });
+  const { frames } = framesOf(large);
+  const { file, read, headers } = await fileOf(frames);
+  const intact = BlockTable.of(owner, headers);
+  file.fill(0, intact.filePosition(2), intact.filePosition(17));
+  const { table } = await readBlockTable(read, owner, {
+    storedBytes: intact.filePosition(intact.count),
+  });
+  const target = Buffer.alloc(frames.length, 0xee);
+  await readPlainBytes(read, table, target, 64);
+  frames.fill(0, intact.plainPosition(2) - 64, intact.plainPosition(17) - 64);
+  expect(target.equals(frames)).toBe(true);
+});
+
 test.each([{ group: 8 }, { baseIndex: 5 }])(
   "another segment's blocks are refused: %o",
   async (other) => {
     const { file, read } = await fileOf(framesOf(SMALL).frames);
-    const { table, state } = await readBlockTable(read, { ...owner, ...other }, file.length);
+    const { table, state } = await readBlockTable(
+      read,
+      { ...owner, ...other },
+      { storedBytes: file.length },
+    );
     expect([state, table.count]).toEqual(["partial", 0]);
   },
 );
@@ -142,7 +241,7 @@ test("the block and the table that 0.10.0 wrote for three frames can be read", a
   ];
   const file = Buffer.concat([new Uint8Array(64), Buffer.from(stored.join(""), "base64")]);
   const read = (at, sizeBytes) => Promise.resolve(file.subarray(at, at + sizeBytes));
-  const { table, state } = await readBlockTable(read, owner, file.length);
+  const { table, state } = await readBlockTable(read, owner, { storedBytes: file.length });
   const target = Buffer.alloc(table.plainBytes - 64);
   await readPlainBytes(read, table, target, 64);
   const { baseIndex: index, baseOffset } = owner;

@@ -2,8 +2,9 @@ import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import type { BlockOwner } from "../../core/compression/block-format.ts";
 import { BlockTable } from "../../core/compression/block-table.ts";
 import { isUnreadable } from "../../ports/file-system.ts";
+import { type SalvagedBlocks, SalvageReader } from "../range-repair/salvage-reader.ts";
 import type { SegmentResources } from "../segments/segment-context.ts";
-import { type ReadStored, readBlockTable, readPlainBytes } from "./read-blocks.ts";
+import { type ReadStored, readPlainBytes, readStoredTable } from "./read-blocks.ts";
 
 /** The owner of a segment's blocks. */
 export function blockOwnerOf(
@@ -20,6 +21,7 @@ export function blockOwnerOf(
 export class CompressedFile {
   readonly owner: BlockOwner;
   readonly storedBytes: number;
+  readonly plainBytes: number | undefined;
   readonly #resources: SegmentResources;
   readonly #path: string;
   readonly #key: number;
@@ -27,15 +29,13 @@ export class CompressedFile {
   #table: Promise<BlockTable> | undefined;
   #wasPartial = false;
 
-  constructor(
-    resources: SegmentResources,
-    file: { readonly path: string; readonly owner: BlockOwner; readonly storedBytes: number },
-  ) {
+  constructor(resources: SegmentResources, file: SalvagedBlocks & { readonly path: string }) {
     this.#resources = resources;
     this.#path = file.path;
     this.#key = resources.indexes.newKey();
     this.owner = file.owner;
     this.storedBytes = file.storedBytes;
+    this.plainBytes = file.plainBytes;
   }
 
   table(): BlockTable | Promise<BlockTable> {
@@ -85,8 +85,15 @@ export class CompressedFile {
       this.readStored(new Uint8Array(sizeBytes), position);
     let isKept = false;
     try {
-      const { table, state } = await readBlockTable(read, this.owner, this.storedBytes);
-      if (state === "intact") this.#resources.indexes.recent.set(this.#key, table);
+      const stored = await readStoredTable(read, this.owner, this.storedBytes);
+      if (stored !== undefined) {
+        this.#resources.indexes.recent.set(this.#key, stored);
+        return stored;
+      }
+      // The search takes no permit, because the read that waits for it may hold the last one.
+      const { handles } = this.#resources;
+      const reader = new SalvageReader({ handles }, { path: this.#path, compressed: this });
+      const { table, state } = await reader.table();
       // A partial table is read once more, because the disk may have failed only for a moment.
       isKept = state === "rebuilt" || (state === "partial" && this.#wasPartial);
       this.#wasPartial = state === "partial";

@@ -1,4 +1,5 @@
 // What the other users of a segment do with a compressed one.
+import { baseOffsetOf } from "@stratalog/record-batch";
 import { describe, expect, it } from "vitest";
 import { FileSystemError } from "../../ports/file-system.ts";
 import { describeFrames, pullFrom } from "../../testing/copy-crash-run.ts";
@@ -10,11 +11,13 @@ import { fillWithBatches } from "../copies/fill-with-batches.ts";
 import { inspectLogs } from "../recovery/log-inspector.ts";
 import { listSetAside, readSetAside, restoreSetAside } from "../recovery/set-aside-logs.ts";
 import { FULL_PACE } from "../segments/new-files.ts";
+import { readStoredTable } from "./read-blocks.ts";
 
 const COPIED = { group, kind: "partition", replicaEpoch: 2 } as const;
 const open = async (options = {}) => (await (await EventLog.open(options)).compress()).restart();
 const isCompressed = (log) => log.segments().map(({ storedBytes }) => storedBytes !== undefined);
 const repairerOf = ({ fixture }) => fixture.store.repairers.of(group);
+const rangeOf = (from, to) => Array.from({ length: to - from }, (_, at) => from + at);
 
 async function scrub({ log }) {
   const verdicts = [];
@@ -26,6 +29,11 @@ async function scrub({ log }) {
 async function problemsOf({ fixture }) {
   const { problems } = await inspectLogs({ ...fixture.disk(), directory: FIXTURE_DIRECTORY });
   return problems.map(({ message }) => message);
+}
+
+async function setAside({ fixture }) {
+  await fixture.store.dropGroup(group, { setAside: true });
+  return (await listSetAside(fixture.fileSystem, FIXTURE_DIRECTORY))[0];
 }
 
 function breakSector(fileSystem, path, position) {
@@ -103,12 +111,164 @@ describe("damage", () => {
     expect(await readKeyed((await replica.restart()).log)).toEqual(expected);
   });
 
-  it("by a file that is too short ends the replica at its start", async () => {
+  let sharedPeer;
+  const cutTo = (sizeBytes) => (bytes) => bytes.subarray(0, sizeBytes);
+  const flips =
+    (...positions) =>
+    (bytes) =>
+      bytes.map(
+        (byte, at) =>
+          byte ^ Number(positions.includes(at) || positions.includes(at - bytes.length)),
+      );
+  const zerosAround = (block) => (bytes, table) =>
+    bytes.fill(0, table.filePosition(block) - 2_048, table.filePosition(block) + 2_048);
+
+  /** Changes the first segment's file, and returns the offsets of each of its blocks. */
+  async function change(replica, ...changes) {
+    const { path, bytes } = replica.files[0];
+    const read = (at, sizeBytes) => Promise.resolve(bytes.subarray(at, at + sizeBytes));
+    const table = await readStoredTable(
+      read,
+      { ...replica.log.segments()[0], group },
+      bytes.length,
+    );
+    const changed = changes.reduce((sofar, each) => each(sofar, table), Uint8Array.from(bytes));
+    const file = await replica.fixture.fileSystem.open(path, "write");
+    await file.write([changed], 0);
+    await file.truncate(changed.length);
+    await file.dataSync();
+    await file.close();
+    return table;
+  }
+
+  async function exportedOffsets({ fixture }) {
+    const offsets = [];
+    const onFrame = ({ baseOffset, span }) =>
+      offsets.push(...rangeOf(baseOffset, baseOffset + span));
+    const report = await inspectLogs({ ...fixture.disk(), directory: FIXTURE_DIRECTORY, onFrame });
+    return { offsets, holes: report.groups[0].holes };
+  }
+
+  it.each([
+    { what: "the table's last byte is gone", changes: [cutTo(-1)] },
+    { what: "bytes were added", changes: [(bytes) => Buffer.concat([bytes, bytes])] },
+    { what: "the header and the table have a wrong bit", changes: [flips(10, -30)] },
+    { what: "the first block and the table have one", changes: [flips(200, -30)], lost: [0, 1] },
+    { what: "the file is cut in its second block", changes: [cutTo(9_000)], lost: [1, 4] },
+    { what: "the file is empty", changes: [cutTo(0)], lost: [0, 4] },
+    {
+      what: "the first sector is zeros",
+      changes: [(bytes) => bytes.fill(0, 0, 4_096)],
+      lost: [0, 1],
+    },
+    { what: "zeros cross two blocks", changes: [zerosAround(1), cutTo(-1)], lost: [0, 2] },
+    { what: "the index is gone too", changes: [flips(9_000, -30)], lost: [1, 2], index: "gone" },
+    {
+      what: "the index is wrong too",
+      changes: [flips(200), cutTo(-1)],
+      lost: [0, 1],
+      index: "wrong",
+    },
+  ])(
+    "costs a broker and an export only the lost blocks: $what",
+    async ({ changes, lost, index }) => {
+      const [replica, peer] = [await open(), await (sharedPeer ??= open())];
+      const table = await change(replica, ...changes);
+      expect(table.count).toBe(4);
+      const { fileSystem } = replica.fixture;
+      const indexPath = replica.files[0].path.replace(".seg", ".idx");
+      if (index === "gone") await fileSystem.remove(indexPath);
+      if (index === "wrong") fileSystem.damage(indexPath, 40, Uint8Array.of(1, 2, 3));
+      const [fromOffset, toOffset] = lost
+        ? [table.startOffset(lost[0]), table.endOffset(lost[1] - 1)]
+        : [0, 0];
+      const holes = lost ? [{ fromOffset, toOffset }] : [];
+      const offsets = [...rangeOf(0, fromOffset), ...rangeOf(toOffset, peer.log.nextOffset)];
+      expect(await exportedOffsets(replica)).toEqual({ offsets, holes });
+
+      await replica.restart();
+      const { log } = replica;
+      const { batches } = await log.readBatches({
+        fromOffset: toOffset,
+        endOffset: Infinity,
+        maxBytes: 1,
+      });
+      expect(baseOffsetOf(batches[0], 0)).toBe(toOffset);
+      await scrub(replica);
+      expect(repairerOf(replica).holes).toMatchObject(holes);
+      const source = { name: "a peer", fetch: (request) => repairerOf(peer).lend(request) };
+      await repairerOf(replica).repair({ sources: [source], isCompacted: false });
+      await replica.restart();
+      expect([await scrub(replica), await problemsOf(replica)]).toEqual([[], []]);
+      expect(await describeFrames(replica.log)).toEqual(await describeFrames(peer.log));
+    },
+  );
+
+  it("by a cut is repaired at the start, before anything reads the file", async () => {
     const replica = await open();
-    const file = await replica.fixture.fileSystem.open(replica.files[0].path, "write");
-    await file.truncate(5_000);
+    await change(replica, cutTo(-1));
+    await replica.restart();
+    await repairerOf(replica).repair({ sources: [], isCompacted: false });
+    expect(await problemsOf(await replica.restart())).toEqual([]);
+  });
+
+  it("in the table hides no block behind a bad sector", async () => {
+    const replica = await open({ openFilesMax: 0 });
+    const table = await change(replica, flips(-30));
+    await replica.restart();
+    breakSector(replica.fixture.fileSystem, replica.files[0].path, 0);
+    const fromOffset = table.startOffset(1);
+    const { batches } = await replica.log.readBatches({
+      fromOffset,
+      endOffset: Infinity,
+      maxBytes: 1,
+    });
+    expect(baseOffsetOf(batches[0], 0)).toBe(fromOffset);
+  });
+
+  it("by another segment's file ends the replica at its start", async () => {
+    const replica = await open();
+    await change(replica, () => replica.files[1].bytes);
     const [found] = (await replica.fixture.restart()).store.groups();
-    expect(found).toMatchObject({ state: "damaged", reason: expect.stringContaining("byte 5000") });
+    expect(found).toMatchObject({ state: "damaged", reason: expect.stringContaining("another") });
+  });
+
+  it.each([
+    { what: "a cut table", changes: [cutTo(-1)], problemCount: 0 },
+    {
+      what: "added bytes",
+      changes: [(bytes) => Buffer.concat([bytes, bytes.subarray(0, 99)])],
+      problemCount: 0,
+    },
+    { what: "a wrong header", changes: [flips(10)], problemCount: 1 },
+    { what: "a block and the table", changes: [flips(9_000, -30)], lost: [1, 2], problemCount: 1 },
+    {
+      what: "a first sector",
+      changes: [(bytes) => bytes.fill(0, 0, 4_096)],
+      lost: [0, 1],
+      problemCount: 2,
+    },
+    { what: "a cut block", changes: [cutTo(9_000)], lost: [1, 4], problemCount: 1 },
+  ])("costs a log that was set aside only the lost blocks: $what", async (damage) => {
+    const { changes, lost, problemCount } = damage;
+    const replica = await open();
+    const { nextOffset } = replica.log;
+    const table = await change(replica, ...changes);
+    const offsets = [];
+    const content = await readSetAside(
+      replica.fixture.fileSystem,
+      await setAside(replica),
+      (frames) => {
+        for (const { baseOffset, span } of frames)
+          offsets.push(...rangeOf(baseOffset, baseOffset + span));
+      },
+    );
+    const [fromOffset, toOffset] = lost
+      ? [table.startOffset(lost[0]), table.endOffset(lost[1] - 1)]
+      : [0, 0];
+    expect(offsets).toEqual([...rangeOf(0, fromOffset), ...rangeOf(toOffset, nextOffset)]);
+    expect(content.holes).toEqual(lost ? [{ fromOffset, toOffset }] : []);
+    expect(content.problems).toHaveLength(problemCount);
   });
 });
 
@@ -205,11 +365,6 @@ it("a restore from batches fits on a disk that is too small for the plain log", 
 });
 
 describe("a log that was set aside", () => {
-  async function setAside({ fixture }) {
-    await fixture.store.dropGroup(group, { setAside: true });
-    return (await listSetAside(fixture.fileSystem, FIXTURE_DIRECTORY))[0];
-  }
-
   it.each([false, true])("is restored in compressed form (quiet: %s)", async (isQuiet) => {
     const replica = await open();
     if (isQuiet) {

@@ -2,58 +2,69 @@
 import { loadBlockCodec, readUint32 } from "@stratalog/record-batch";
 import {
   BLOCK_PLAIN_BYTES_MAX,
-  BLOCK_HEADER_BYTES,
-  type BlockHeader,
-  blockHeaderOf,
   type BlockOwner,
-  decodeBlock,
   openBlock,
+  STORED_BLOCK_BYTES_MAX,
 } from "../../core/compression/block-format.ts";
+import { BlockSearch, type CompressedSizes } from "../../core/compression/block-search.ts";
 import {
   BlockTable,
   TABLE_TRAILER_BYTES,
   tableBytesOf,
 } from "../../core/compression/block-table.ts";
-import { SEGMENT_BYTES_MAX, SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
+import {
+  decodeSegmentHeader,
+  SEGMENT_BYTES_MAX,
+  SEGMENT_HEADER_BYTES,
+} from "../../core/segment-format.ts";
 
-/** A damaged size must not make a read allocate more than a real table or block needs. */
+/** A damaged size must not make a read allocate more than a real table needs. */
 const TABLE_BYTES_MAX = tableBytesOf((4 * SEGMENT_BYTES_MAX) / BLOCK_PLAIN_BYTES_MAX);
-const STORED_BLOCK_BYTES_MAX = 2 * BLOCK_PLAIN_BYTES_MAX;
+const SEARCH_BYTES = 8 * STORED_BLOCK_BYTES_MAX;
 
 /** Reads bytes of a file, which are valid until the next call. It may return fewer. */
 export type ReadStored = (position: number, sizeBytes: number) => Promise<Uint8Array>;
 
 /**
- * "rebuilt": the stored table is damaged, and the blocks' headers have replaced it. "partial": a
- * block is damaged or missing too, and the table ends before it.
+ * "rebuilt": the stored table is damaged or missing, and the blocks' headers have replaced it.
+ * "partial": some blocks are damaged or missing too.
  */
 export type TableState = "intact" | "rebuilt" | "partial";
 
-/** Reads the table of a file that has `fileBytes`. */
+/** The table of a file, however it was got. */
+export interface FoundTable {
+  readonly table: BlockTable;
+  readonly state: TableState;
+  /** False if blocks may be missing behind the table's last one. */
+  readonly hasEnd: boolean;
+}
+
+/** Reads the table of a file, or else searches the file for its blocks. */
 export async function readBlockTable(
   read: ReadStored,
   owner: BlockOwner,
-  fileBytes: number,
-): Promise<{ readonly table: BlockTable; readonly state: TableState }> {
-  const stored = await readStoredTable(read, owner, fileBytes);
-  if (stored !== undefined) return { table: stored, state: "intact" };
-  const headers: BlockHeader[] = [];
-  let [plainPosition, position] = [SEGMENT_HEADER_BYTES, SEGMENT_HEADER_BYTES];
-  while (position + tableBytesOf(headers.length) < fileBytes) {
-    const start = await read(position, BLOCK_HEADER_BYTES);
-    if (start.length < BLOCK_HEADER_BYTES) break;
-    const header = blockHeaderOf(start);
-    const bytes = await read(position, Math.min(header.storedBytes, STORED_BLOCK_BYTES_MAX));
-    if (decodeBlock(bytes, owner, plainPosition) === undefined) break;
-    headers.push(header);
-    plainPosition += header.plainBytes;
-    position += header.storedBytes;
+  sizes: CompressedSizes,
+): Promise<FoundTable> {
+  const stored = await readStoredTable(read, owner, sizes.storedBytes);
+  if (stored !== undefined) return { table: stored, state: "intact", hasEnd: true };
+  const header = decodeSegmentHeader(await read(0, SEGMENT_HEADER_BYTES));
+  // Among all the blocks of another segment's file, some would pass the search by chance.
+  const isForeign =
+    typeof header === "object" &&
+    (header.group !== owner.group || header.baseIndex !== owner.baseIndex);
+  const search = new BlockSearch(owner, sizes);
+  for (let position = SEGMENT_HEADER_BYTES, isLast = isForeign; !isLast; ) {
+    const sizeBytes = Math.max(0, Math.min(SEARCH_BYTES, sizes.storedBytes - position));
+    const bytes = await read(position, sizeBytes);
+    isLast = bytes.length < SEARCH_BYTES;
+    position = search.take(bytes, position, isLast);
   }
-  const isWhole = position + tableBytesOf(headers.length) === fileBytes;
-  return { table: BlockTable.of(owner, headers), state: isWhole ? "rebuilt" : "partial" };
+  const { table, hasHoles, hasEnd } = search.result();
+  return { table, state: hasEnd && !hasHoles ? "rebuilt" : "partial", hasEnd };
 }
 
-async function readStoredTable(
+/** The table at the end of a file that has `fileBytes`. Undefined unless it is intact. */
+export async function readStoredTable(
   read: ReadStored,
   owner: BlockOwner,
   fileBytes: number,
@@ -84,6 +95,7 @@ export async function readPlainBytes(
   const stored = await read(table.filePosition(range.from), table.storedBytes(range));
   let lostPosition: number | undefined;
   const lose = (start: number, end: number): void => {
+    if (start === end) return;
     lostPosition ??= position + Math.max(0, start);
     target.fill(0, Math.max(0, start), Math.min(target.length, end));
   };

@@ -3,7 +3,7 @@ import { SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
 import { type Admit, SalvageReader } from "../range-repair/salvage-reader.ts";
 import type { SegmentContext } from "../segments/segment-context.ts";
 import { isHeaderOf, type SegmentFile } from "../segments/segment-file.ts";
-import { readBlockTable } from "./read-blocks.ts";
+import { readStoredTable } from "./read-blocks.ts";
 
 /** About a megabyte of a typical file. */
 const BLOCKS_PER_READ = 64;
@@ -18,14 +18,16 @@ export async function isCompressedFileIntact(
   admit: Admit,
 ): Promise<boolean> {
   const { owner, storedBytes } = present(file.compressed, "a compressed file");
-  const { readStored } = new SalvageReader(context, file, admit);
+  const reader = new SalvageReader(context, file, admit);
+  const { readStored } = reader;
   if (!isHeaderOf(file, await readStored(0, SEGMENT_HEADER_BYTES))) return false;
-  const { table, state } = await readBlockTable(readStored, owner, storedBytes);
-  if (state !== "intact") return false;
+  const table = await readStoredTable(readStored, owner, storedBytes);
+  if (table === undefined) return false;
   for (let from = 0; from < table.count; from += BLOCKS_PER_READ) {
     const range = { from, to: Math.min(table.count, from + BLOCKS_PER_READ) };
     const stored = await readStored(table.filePosition(from), table.storedBytes(range));
     if (table.decodeBlocks(range, stored).includes(undefined)) return false;
   }
-  return true;
+  // The zeros that stand for missing bytes may happen to be right.
+  return !reader.hasLostBytes;
 }

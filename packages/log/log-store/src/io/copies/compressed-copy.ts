@@ -4,7 +4,7 @@ import { checkContinues } from "../../core/copy-offer.ts";
 import { LogShape } from "../../core/log-shape.ts";
 import { encodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
 import { SparseIndex } from "../../core/sparse-index.ts";
-import { readBlockTable } from "../compression/read-blocks.ts";
+import { readStoredTable } from "../compression/read-blocks.ts";
 import { writeIndexFile } from "../segments/new-files.ts";
 import { Segment } from "../segments/segment.ts";
 import type { SegmentContext } from "../segments/segment-context.ts";
@@ -114,12 +114,12 @@ export class CompressedCopy {
 
   async #plainBytes(): Promise<number> {
     const file = present(this.#segment.compressed, "a compressed file");
-    const { table, state } = await readBlockTable(
+    const table = await readStoredTable(
       (position, sizeBytes) => file.readStored(new Uint8Array(sizeBytes), position),
       file.owner,
       file.storedBytes,
     );
-    if (state !== "intact" || table.count === 0) throw this.#corrupt("table");
+    if (table === undefined || table.count === 0) throw this.#corrupt("table");
     return table.plainBytes;
   }
 

@@ -1,8 +1,5 @@
-import { CodedError, laterRelease } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { SegmentInfo } from "../../core/checkpoint-format.ts";
-import { FRAME_HEADER_BYTES } from "../../core/frame.ts";
-import { decodeFrameHeader, nextFrameCandidate } from "../../core/frame-codec.ts";
-import { FrameCursor } from "../../core/frame-cursor.ts";
 import type { EntryRange } from "../../core/range-repair/entry-range.ts";
 import {
   isHole,
@@ -23,6 +20,7 @@ import {
   SegmentScanner,
 } from "../segments/segment-scan.ts";
 import { type Admit, SalvageReader } from "./salvage-reader.ts";
+import { scanPastDamage } from "./salvage-scan.ts";
 
 /** Verifying a block occupies the event loop. */
 const BLOCK_BYTES = 256 * 1024;
@@ -61,14 +59,13 @@ export class SalvageIndex implements SegmentFile {
     const reader = new SalvageReader(context, salvageIndex, admit);
     const finder = new RunFinder(info, termAt);
     const isOurs = isHeaderOf(salvageIndex, await reader.readStored(0, SEGMENT_HEADER_BYTES));
-    let next = { position: SEGMENT_HEADER_BYTES, frameBytes: 0 };
-    while (next.position + FRAME_HEADER_BYTES <= info.sizeBytes) {
-      const { position, frameBytes } = next;
-      const sizeBytes = Math.min(Math.max(BLOCK_BYTES, frameBytes), info.sizeBytes - position);
-      next = await context.buffers.lend(sizeBytes, async (block) =>
-        salvageIndex.#visit(await reader.read(block, position), position, finder),
-      );
-    }
+    const { group, buffers } = context;
+    const range = { position: SEGMENT_HEADER_BYTES, endPosition: info.sizeBytes };
+    const scan = { ...range, reader, buffers, group, finder, blockBytes: BLOCK_BYTES };
+    await scanPastDamage(scan, (frame, position) => {
+      finder.add(frame, position, frameTimestamp(frame));
+      salvageIndex.lacksTimes ||= lacksTime(frame);
+    });
     salvageIndex.parts = finder.parts();
     salvageIndex.maxTimestampMs = finder.maxTimestampMs;
     const runs = salvageIndex.parts.filter((part) => !isHole(part));
@@ -76,35 +73,6 @@ export class SalvageIndex implements SegmentFile {
     const isWhole = runs.length === salvageIndex.parts.length && intactBytes === info.sizeBytes;
     salvageIndex.isIntact = isOurs && isWhole && !reader.hasLostBytes;
     return salvageIndex;
-  }
-
-  /** Takes the frames of a block. Returns where to go on, and the size of the frame there. */
-  #visit(block: Uint8Array, start: number, finder: RunFinder) {
-    const { group } = this.#context;
-    const cursor = new FrameCursor(group, block);
-    let at = 0;
-    while (at + FRAME_HEADER_BYTES <= block.length) {
-      const refusal = cursor.moveTo(at);
-      if (refusal === undefined) {
-        finder.add(cursor, start + at, frameTimestamp(cursor));
-        this.lacksTimes ||= lacksTime(cursor);
-        at += cursor.byteLength;
-        continue;
-      }
-      if (refusal.reason === "later-release") {
-        throw laterRelease(`the frame at byte ${start + at} of ${this.path}`);
-      }
-      const decoded = decodeFrameHeader(group, block, at);
-      const frameBytes = decoded.ok ? FRAME_HEADER_BYTES + decoded.header.payloadBytes : 0;
-      if (refusal.reason === "truncated" && start + at + frameBytes <= this.info.sizeBytes) {
-        return { position: start + at, frameBytes };
-      }
-      // Unless the header is intact and in its place, the next frame may begin at any byte.
-      const hasHeader = decoded.ok && refusal.reason !== "truncated";
-      const isSkipped = hasHeader && finder.skip(decoded.header.index, start + at, frameBytes);
-      at = isSkipped ? at + frameBytes : nextFrameCandidate(block, at + 1);
-    }
-    return { position: start + at, frameBytes: 0 };
   }
 
   get holes(): readonly SegmentPart[] {

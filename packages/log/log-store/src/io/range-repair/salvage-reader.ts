@@ -1,9 +1,13 @@
-import { CodedError } from "@stratalog/base";
-import type { BlockTable } from "../../core/compression/block-table.ts";
-import { FileSystemError, isUnreadable } from "../../ports/file-system.ts";
-import { type ReadStored, readBlockTable, readPlainBytes } from "../compression/read-blocks.ts";
-import type { SegmentContext } from "../segments/segment-context.ts";
-import type { SegmentFile } from "../segments/segment-file.ts";
+import { CodedError, present, type Semaphore } from "@stratalog/base";
+import type { BlockOwner } from "../../core/compression/block-format.ts";
+import type { CompressedSizes } from "../../core/compression/block-search.ts";
+import { type FileHandle, FileSystemError, isUnreadable } from "../../ports/file-system.ts";
+import {
+  type FoundTable,
+  type ReadStored,
+  readBlockTable,
+  readPlainBytes,
+} from "../compression/read-blocks.ts";
 
 const PAGE_BYTES = 4096;
 /** A disk may take seconds for each bad sector, and one with so many is not worth the wait. */
@@ -12,6 +16,19 @@ const BAD_PAGES_MAX = 256;
 /** Waits until so many bytes may be read or written. A rejection ends the work. */
 export type Admit = (sizeBytes: number) => Promise<void>;
 
+/** How a salvage gets at the disk. */
+export interface SalvageAccess {
+  readonly handles: {
+    read<T>(path: string, work: (file: Pick<FileHandle, "readUncached">) => Promise<T>): Promise<T>;
+  };
+  readonly copyReadSemaphore?: Semaphore;
+  /** How many unreadable pages the file may have before it is given up. */
+  readonly badPagesMax?: number;
+}
+
+/** What a salvage needs to know of a compressed file. */
+export type SalvagedBlocks = CompressedSizes & { readonly owner: BlockOwner };
+
 /**
  * Reads what the disk still has of a segment, past the page cache. Unreadable pages, damaged blocks
  * of a compressed file, and bytes that are missing at the end, read as zeros.
@@ -19,16 +36,22 @@ export type Admit = (sizeBytes: number) => Promise<void>;
 export class SalvageReader {
   /** Whether any zeros stand for lost bytes, or the table of a compressed file is damaged. */
   hasLostBytes = false;
-  readonly #context: SegmentContext;
-  readonly #file: SegmentFile;
+  readonly path: string;
+  readonly #access: SalvageAccess;
+  readonly #compressed: SalvagedBlocks | undefined;
   readonly #admit: Admit;
   readonly #badPages = new Set<number>();
-  #table: BlockTable | undefined;
+  #table: FoundTable | undefined;
   #memory = new Uint8Array(0);
 
-  constructor(context: SegmentContext, file: SegmentFile, admit: Admit) {
-    this.#context = context;
-    this.#file = file;
+  constructor(
+    access: SalvageAccess,
+    file: { readonly path: string; readonly compressed: SalvagedBlocks | undefined },
+    admit: Admit = () => Promise.resolve(),
+  ) {
+    this.path = file.path;
+    this.#access = access;
+    this.#compressed = file.compressed;
     this.#admit = admit;
   }
 
@@ -37,16 +60,19 @@ export class SalvageReader {
    * is missing or mostly unreadable.
    */
   async read(block: Uint8Array, position: number): Promise<Uint8Array> {
-    const { compressed } = this.#file;
-    if (compressed === undefined) return this.#readInto(block, position);
-    if (this.#table === undefined) {
-      const found = await readBlockTable(this.readStored, compressed.owner, compressed.storedBytes);
-      this.#table = found.table;
-      this.hasLostBytes ||= found.state !== "intact";
-    }
-    const lostPosition = await readPlainBytes(this.readStored, this.#table, block, position);
+    if (this.#compressed === undefined) return this.#readInto(block, position);
+    const { table } = await this.table();
+    const lostPosition = await readPlainBytes(this.readStored, table, block, position);
     this.hasLostBytes ||= lostPosition !== undefined;
     return block;
+  }
+
+  /** The table of a compressed file. Fails as `read` does. */
+  async table(): Promise<FoundTable> {
+    const compressed = present(this.#compressed, "a compressed file");
+    this.#table ??= await readBlockTable(this.readStored, compressed.owner, compressed);
+    this.hasLostBytes ||= this.#table.state !== "intact";
+    return this.#table;
   }
 
   /** Reads the file as it is stored, and fails as `read` does. */
@@ -66,7 +92,8 @@ export class SalvageReader {
         page.fill(0);
         this.hasLostBytes = true;
         this.#badPages.add(number);
-        if (this.#badPages.size > BAD_PAGES_MAX) throw this.#lost("the disk cannot read it");
+        const { badPagesMax = BAD_PAGES_MAX } = this.#access;
+        if (this.#badPages.size > badPagesMax) throw this.#lost("the disk cannot read it");
       }
       at += page.length;
     }
@@ -75,11 +102,10 @@ export class SalvageReader {
 
   /** False when the disk cannot read the bytes. */
   async #fill(block: Uint8Array, position: number): Promise<boolean> {
-    const { handles, copyReadSemaphore } = this.#context;
+    const { handles, copyReadSemaphore } = this.#access;
+    const read = () => handles.read(this.path, (handle) => handle.readUncached(block, position));
     try {
-      const count = await copyReadSemaphore.run(() =>
-        handles.read(this.#file.path, (handle) => handle.readUncached(block, position)),
-      );
+      const count = await (copyReadSemaphore?.run(read) ?? read());
       block.fill(0, count);
       this.hasLostBytes ||= count < block.length;
       return true;
@@ -91,7 +117,7 @@ export class SalvageReader {
   }
 
   #lost(reason: string): CodedError {
-    const message = `${this.#file.path}: ${reason}; the replica has to be replaced`;
+    const message = `${this.path}: ${reason}; the replica has to be replaced`;
     return new CodedError("STORAGE_DAMAGED", message);
   }
 }

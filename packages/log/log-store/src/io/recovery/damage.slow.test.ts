@@ -60,8 +60,8 @@ test("a flipped bit in a compressed segment is never served, wherever it is", as
     const { result } = await judgeFlip(copy, keyValue.image(), made.expected);
     if (result !== results.at(-1)) results.push(result);
   }
-  // The table at the end of the file is built again from the blocks.
-  expect(results).toEqual(["refused", "served"]);
+  // The blocks can be read without the header in front of them, and without the table behind them.
+  expect(results).toEqual(["served", "refused", "served"]);
 }, 120_000);
 
 describe("an index file", () => {

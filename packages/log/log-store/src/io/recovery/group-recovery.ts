@@ -13,7 +13,7 @@ import {
   type StoreDependencies,
 } from "../groups/group-entry.ts";
 import { SalvageIndex } from "../range-repair/salvage-index.ts";
-import type { Segment } from "../segments/segment.ts";
+import type { Segment, VerifiedFile } from "../segments/segment.ts";
 import { SegmentSet } from "../segments/segment-set.ts";
 import { setAsideIfMarked } from "./set-aside.ts";
 
@@ -27,8 +27,8 @@ export interface RecoveringGroup {
 
 /**
  * Verifies the segments that a plan keeps and cuts them where the plan says. Rejects with
- * STORAGE_DAMAGED, before anything is changed, when a file is missing, too short or another
- * segment's.
+ * STORAGE_DAMAGED, before anything is changed, when a file is missing or another segment's, or
+ * when a plain one is too short.
  */
 export async function cutGroup(
   deps: StoreDependencies,
@@ -47,16 +47,24 @@ export async function cutGroup(
   const salvageIndexOf = deps.settings.mayRepair()
     ? (segment: Segment) => SalvageIndex.take(context, segment, anyTerm)
     : undefined;
-  const fileBytes = await verifyKept(plan, kept, salvageIndexOf).catch((error: unknown) => {
+  const files = await verifyKept(plan, kept, salvageIndexOf).catch((error: unknown) => {
     // A later file of the same name must not get the handle of this one.
     for (const segment of kept) segment.close();
     throw error;
   });
   await segments.removeFrom(cutFrom);
   await segments.removeUnknownFiles();
-  await cutKept({ plan, segments, kept, fileBytes });
+  await cutKept({ plan, segments, kept, files });
+  const open = (start: GroupCheckpoint): GroupEntry => {
+    const entry = openGroupEntry(deps, start, segments, context);
+    // Their repair begins with the replica, and does not wait for a read or the scrub.
+    for (const [{ info }, { isDamaged }] of files) {
+      if (isDamaged) entry.state.damagedSegments.add(info.baseIndex);
+    }
+    return entry;
+  };
   if (plan.isCurrent && !segments.hasChanges) {
-    const entry = openGroupEntry(deps, checkpoint, segments, context);
+    const entry = open(checkpoint);
     entry.writer.durableCheckpoint = checkpoint;
     return { entry, runs: [] };
   }
@@ -70,7 +78,7 @@ export async function cutGroup(
     logStartOffset: Math.max(checkpoint.logStartOffset, plan.reset?.nextOffset ?? 0),
     hardState: plan.hardState,
   };
-  const entry = openGroupEntry(deps, start, segments, context);
+  const entry = open(start);
   entry.writer.markForCheckpoint();
   return { entry, runs: plan.runs };
 }
@@ -100,24 +108,23 @@ function damagedGroup(plan: GroupPlan, reason: string): CodedError {
   return new CodedError("STORAGE_DAMAGED", `group ${group}: ${reason}`, { details: { group } });
 }
 
-/**
- * Verifies that the kept segments are complete and without a gap; returns the size of each file.
- */
+/** Verifies that the kept segments are complete and without a gap. */
 async function verifyKept(
   plan: GroupPlan,
   kept: readonly Segment[],
   salvageIndexOf: ((segment: Segment) => Promise<SalvageIndex>) | undefined,
-): Promise<ReadonlyMap<Segment, number>> {
+): Promise<ReadonlyMap<Segment, VerifiedFile>> {
   const { firstIndex } = plan.synced;
   const lastIndex = plan.reset === undefined ? plan.cutIndex : firstIndex - 1;
-  const sizes = new Map<Segment, number>();
+  const files = new Map<Segment, VerifiedFile>();
   let nextIndex = firstIndex;
   for (const segment of kept) {
     const { baseIndex, sizeBytes, lastIndex: segmentLast } = segment.info;
     if (baseIndex !== nextIndex) {
       throw damagedGroup(plan, `no segment holds index ${nextIndex}`);
     }
-    const onDisk = await segment.verify();
+    const file = await segment.verify();
+    const onDisk = file.plainBytes;
     const isCut = segmentLast > lastIndex;
     if (onDisk < sizeBytes && !isCut) {
       throw damagedGroup(plan, `${segment.path} ends at byte ${onDisk}, ${sizeBytes} were synced`);
@@ -128,11 +135,11 @@ async function verifyKept(
       // The scan may have begun among older frames, whose damage can be repaired later.
       await verifyPlaced(plan, await salvageIndexOf(segment), onDisk);
     });
-    sizes.set(segment, onDisk);
+    files.set(segment, file);
     nextIndex = segmentLast + 1;
   }
   if (nextIndex <= lastIndex) throw damagedGroup(plan, `no segment holds index ${nextIndex}`);
-  return sizes;
+  return files;
 }
 
 /** Compares the frames above the checkpoint with their headers in the WAL, to find damage now. */
@@ -162,12 +169,12 @@ async function cutKept(work: {
   readonly plan: GroupPlan;
   readonly segments: SegmentSet;
   readonly kept: readonly Segment[];
-  readonly fileBytes: ReadonlyMap<Segment, number>;
+  readonly files: ReadonlyMap<Segment, VerifiedFile>;
 }): Promise<void> {
-  const { plan, segments, kept, fileBytes } = work;
+  const { plan, segments, kept, files } = work;
   if (plan.reset !== undefined) return;
   for (const segment of kept) {
-    const onDisk = fileBytes.get(segment) ?? 0;
+    const onDisk = files.get(segment)?.plainBytes ?? 0;
     if (segment.info.lastIndex > plan.cutIndex) {
       const cutOffset = await segments.cut(segment, plan.cutIndex + 1, onDisk);
       if (cutOffset !== plan.cutOffset) {

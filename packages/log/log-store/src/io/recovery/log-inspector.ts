@@ -14,6 +14,7 @@ import type { FileSystem } from "../../ports/file-system.ts";
 import { readCheckpoints } from "../wal/checkpoint-store.ts";
 import type { HandleCache } from "../files/handle-cache.ts";
 import type {
+  LogHole,
   LogProblem,
   SegmentReport,
   GroupReport,
@@ -31,7 +32,7 @@ export interface InspectOptions {
   readonly fileSystem: FileSystem;
   readonly keyValue: KeyValueStore;
   readonly directory: string;
-  /** Called for every frame of the segments, in order within a group. */
+  /** Called for every intact frame of the segments, in order within a group. */
   readonly onFrame?: (frame: Frame, group: GroupDescriptor) => void;
 }
 
@@ -74,7 +75,8 @@ export async function inspectLogs(options: InspectOptions): Promise<LogReport> {
       problems.push({ path: folder, position: 0, message: synced.damage });
     }
     const segmentInfos = placeSegments(stored.segments.get(group) ?? [], placements);
-    const inspector = new SegmentInspector({ ...options, folder, descriptor, problems });
+    const holes: LogHole[] = [];
+    const inspector = new SegmentInspector({ ...options, folder, descriptor, problems, holes });
     const segments: SegmentReport[] = [];
     let nextIndex = firstIndex;
     // A truncation or reset in the WAL may have cut or removed files already.
@@ -83,12 +85,14 @@ export async function inspectLogs(options: InspectOptions): Promise<LogReport> {
       if (each.baseIndex !== nextIndex) {
         const path = `${folder}/${segmentFileName(each.baseIndex, "seg", each.generation)}`;
         problems.push({ path, position: 0, message: `no segment holds index ${nextIndex}` });
+        const fromOffset = segments.at(-1)?.nextOffset ?? synced.firstOffset;
+        holes.push({ fromOffset, toOffset: each.baseOffset });
       }
       nextIndex = each.lastIndex + 1;
       segments.push(await inspector.inspect(each, keptIndex));
     }
     await checkFolder({ fileSystem, folder, segmentInfos, problems });
-    groups.push({ descriptor, firstIndex, lastIndex, logStartOffset, segments });
+    groups.push({ descriptor, firstIndex, lastIndex, logStartOffset, segments, holes });
   }
   // A seal has no records to replay.
   const batchesToReplay = verdict.replay.filter(({ header }) => !header.isSeal).length;

@@ -8,6 +8,13 @@ export interface LogProblem {
   readonly message: string;
 }
 
+/** Entries of a log that cannot be read. Commands alone take no offset. */
+export interface LogHole {
+  readonly fromOffset: number;
+  /** Undefined if nothing says where the log ended. */
+  readonly toOffset: number | undefined;
+}
+
 /** One segment file. */
 export interface SegmentReport {
   readonly path: string;
@@ -31,6 +38,7 @@ export interface GroupReport {
   readonly lastIndex: number;
   readonly logStartOffset: number;
   readonly segments: readonly SegmentReport[];
+  readonly holes: readonly LogHole[];
 }
 
 /** One WAL file. */

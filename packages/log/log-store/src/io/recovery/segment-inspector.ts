@@ -1,17 +1,25 @@
 import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import { segmentFileName } from "../../core/file-names.ts";
 import type { Frame } from "../../core/frame.ts";
-import { decodeFrame } from "../../core/frame-codec.ts";
-import { lastIndexOf } from "../../core/gap-frame.ts";
 import type { GroupDescriptor } from "../../core/group-descriptor.ts";
 import { decodeIndexFile } from "../../core/index-file.ts";
 import { PieceTable, scaledPosition } from "../../core/piece-table.ts";
+import {
+  type EntryRange,
+  rangeOfFrame,
+  rangeOfSegment,
+} from "../../core/range-repair/entry-range.ts";
 import { SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
-import type { FileSystem } from "../../ports/file-system.ts";
-import { openOfflineFile } from "../compression/offline-file.ts";
-import type { LogProblem, SegmentReport } from "./log-report.ts";
+import { type FileSystem, isUnreadable } from "../../ports/file-system.ts";
+import { OfflineFile } from "../compression/offline-file.ts";
+import { describeRange } from "../range-repair/salvage-index.ts";
+import type { LogHole, LogProblem, SegmentReport } from "./log-report.ts";
 
-const WINDOW_BYTES = 4 * 1024 * 1024;
+/** The intact frames of a segment, with their positions by index, and the holes between them. */
+interface FoundFrames {
+  readonly positions: Map<number, number>;
+  readonly holes: EntryRange[];
+}
 
 /** All bytes of a file, opened for reading only. */
 export async function readWhole(fileSystem: FileSystem, path: string): Promise<Uint8Array> {
@@ -30,6 +38,7 @@ export class SegmentInspector {
   readonly #folder: string;
   readonly #descriptor: GroupDescriptor;
   readonly #problems: LogProblem[];
+  readonly #holes: LogHole[];
   readonly #onFrame: (frame: Frame, group: GroupDescriptor) => void;
 
   constructor(options: {
@@ -37,12 +46,14 @@ export class SegmentInspector {
     readonly folder: string;
     readonly descriptor: GroupDescriptor;
     readonly problems: LogProblem[];
+    readonly holes: LogHole[];
     readonly onFrame?: (frame: Frame, group: GroupDescriptor) => void;
   }) {
     this.#fileSystem = options.fileSystem;
     this.#folder = options.folder;
     this.#descriptor = options.descriptor;
     this.#problems = options.problems;
+    this.#holes = options.holes;
     this.#onFrame = options.onFrame ?? (() => {});
   }
 
@@ -54,92 +65,93 @@ export class SegmentInspector {
     const report = { path, baseIndex, lastIndex, baseOffset, nextOffset, ...sizes, isSealed };
     if (!(await this.#fileSystem.exists(path))) {
       this.#problem(path, 0, "the file is missing");
+      this.#holes.push({ fromOffset: baseOffset, toOffset: nextOffset });
       return { ...report, frames: 0, indexRows: 0 };
     }
-    const positions = await this.#walk(path, info, keptIndex);
-    const indexRows = await this.#checkIndex(
-      { ...info, lastIndex: Math.min(lastIndex, keptIndex) },
-      positions,
-    );
-    return { ...report, frames: positions.size, indexRows };
-  }
-
-  /** Verifies all frames; returns the position of each. */
-  async #walk(
-    path: string,
-    info: SegmentInfo,
-    keptIndex: number,
-  ): Promise<ReadonlyMap<number, number>> {
-    const positions = new Map<number, number>();
-    const checkPieces = await this.#pieceCheck(info);
+    const found: FoundFrames = { positions: new Map(), holes: [] };
     const handle = await this.#fileSystem.open(path, "read");
     try {
-      const { group, replicaEpoch } = this.#descriptor;
-      const known = info.storedBytes === undefined ? undefined : { ...info, group };
-      const file = await openOfflineFile(handle, known);
-      const found = file.header;
-      if (found === "later") {
-        this.#problem(path, 0, "a later release wrote it: inspect it with that release");
-        return positions;
-      }
-      const isOurs = found?.identity === info.identity && found.group === group;
-      if (!isOurs || found.replicaEpoch !== replicaEpoch) {
-        this.#problem(path, 0, "its header is invalid or belongs to another segment");
-      }
-      if (file.tableState === "rebuilt") this.#problem(path, 0, "its table of blocks is damaged");
-      let next = { index: info.baseIndex, offset: info.baseOffset };
-      let windowBytes = WINDOW_BYTES;
-      let position = SEGMENT_HEADER_BYTES;
-      while (position < info.sizeBytes) {
-        const wantedBytes = Math.min(windowBytes, info.sizeBytes - position);
-        const bytes = await file.read(position, wantedBytes);
-        let at = 0;
-        let decoded = decodeFrame(group, bytes, at);
-        while (decoded.ok) {
-          const { frame } = decoded;
-          if (frame.index !== next.index || frame.baseOffset !== next.offset) {
-            const what = `frame ${frame.index} at offset ${frame.baseOffset}`;
-            this.#problem(path, position + at, `${what}, expected ${next.index} at ${next.offset}`);
-          }
-          next = { index: lastIndexOf(frame) + 1, offset: frame.baseOffset + frame.span };
-          positions.set(frame.index, position + at);
-          checkPieces?.(frame, position + at);
-          this.#onFrame(frame, this.#descriptor);
-          if (frame.index === keptIndex && keptIndex < info.lastIndex) return positions;
-          at = decoded.endPosition;
-          decoded = decodeFrame(group, bytes, at);
-        }
-        // Decoding normally stops with "truncated" at the end of a window. Only the last window
-        // must end exactly with a frame.
-        const isShort = bytes.length < wantedBytes;
-        const isEnd = position + wantedBytes >= info.sizeBytes || isShort;
-        const isWhole = at === bytes.length && !isShort;
-        if (decoded.reason !== "truncated" || (isEnd && !isWhole)) {
-          const lost = info.lastIndex - next.index + 1;
-          const reason = known !== undefined && isShort ? "bad-block" : decoded.reason;
-          this.#problem(path, position + at, `${reason}; ${lost} frames cannot be read`);
-          return positions;
-        }
-        // When not even one frame fitted, the same position is read again with a larger window.
-        windowBytes = at === 0 ? windowBytes * 4 : WINDOW_BYTES;
-        position += at;
-      }
-      if (next.index !== info.lastIndex + 1 || next.offset !== info.nextOffset) {
-        const ends = `ends at ${next.index - 1} and offset ${next.offset}`;
-        const expected = `the checkpoint has ${info.lastIndex} and ${info.nextOffset}`;
-        this.#problem(path, position, `${ends}, ${expected}`);
-      }
-      return positions;
+      const { group } = this.#descriptor;
+      const file = await OfflineFile.open(handle, { path, group, baseIndex, info });
+      this.#checkFile(path, file, info);
+      await this.#walk({ path, file, info, keptIndex }, found);
     } finally {
       await handle.close();
+    }
+    for (const { fromOffset, toOffset } of found.holes) this.#holes.push({ fromOffset, toOffset });
+    const kept = { ...info, lastIndex: Math.min(lastIndex, keptIndex) };
+    const indexRows = await this.#checkIndex(kept, found);
+    return { ...report, frames: found.positions.size, indexRows };
+  }
+
+  /** Reports the damage that need not cost a frame. */
+  #checkFile(path: string, { header, blocks, storedBytes }: OfflineFile, info: SegmentInfo): void {
+    if (header === "later") return;
+    const { group, replicaEpoch } = this.#descriptor;
+    const isOurs = header?.identity === info.identity && header.group === group;
+    if (!isOurs || header.replicaEpoch !== replicaEpoch) {
+      this.#problem(path, 0, "its header is invalid or belongs to another segment");
+    }
+    if (storedBytes < (info.storedBytes ?? 0)) {
+      const message = `the file ends here, and ${info.storedBytes} bytes were synced`;
+      this.#problem(path, storedBytes, message);
+    } else if (blocks !== undefined && blocks.state !== "intact") {
+      this.#problem(path, 0, "its table of blocks is damaged");
+    }
+  }
+
+  async #walk(
+    segment: {
+      readonly path: string;
+      readonly file: OfflineFile;
+      readonly info: SegmentInfo;
+      readonly keptIndex: number;
+    },
+    { positions, holes }: FoundFrames,
+  ): Promise<void> {
+    const { path, file, info, keptIndex } = segment;
+    const checkPieces = await this.#pieceCheck(info);
+    let next = { fromIndex: info.baseIndex, fromOffset: info.baseOffset };
+    let nextPosition = SEGMENT_HEADER_BYTES;
+    const isCutOff = (): boolean => next.fromIndex > keptIndex && keptIndex < info.lastIndex;
+    const reach = (toIndex: number, toOffset: number, position: number, why = "damaged"): void => {
+      if (toIndex > next.fromIndex) {
+        holes.push({ ...next, toIndex, toOffset });
+        this.#problem(path, nextPosition, `${describeRange({ ...next, toOffset })} ${why}`);
+      } else if (position !== nextPosition) this.#problem(path, nextPosition, "no frame is here");
+    };
+    const take = (frames: readonly Frame[], start: number): void => {
+      let position = start;
+      for (const frame of frames) {
+        if (isCutOff()) return;
+        reach(frame.index, frame.baseOffset, position);
+        const { toIndex, toOffset } = rangeOfFrame(frame);
+        next = { fromIndex: toIndex, fromOffset: toOffset };
+        nextPosition = position + frame.byteLength;
+        if (frame.index > keptIndex && keptIndex < info.lastIndex) return;
+        positions.set(frame.index, position);
+        checkPieces?.(frame, position);
+        this.#onFrame(frame, this.#descriptor);
+        position = nextPosition;
+      }
+    };
+    const isLater = (await file.readFrames(take)) === "later";
+    if (isCutOff()) return;
+    const { toIndex, toOffset } = rangeOfSegment(info);
+    const why = isLater ? "from a later release: inspect this file with that release" : "damaged";
+    reach(toIndex, toOffset, info.sizeBytes, why);
+    if (next.fromIndex > toIndex || (next.fromIndex === toIndex && next.fromOffset !== toOffset)) {
+      const ends = `ends at ${next.fromIndex - 1} and offset ${next.fromOffset}`;
+      const expected = `the checkpoint has ${info.lastIndex} and ${info.nextOffset}`;
+      this.#problem(path, nextPosition, `${ends}, ${expected}`);
     }
   }
 
   /** Reports a piece table that is intact but wrong. No read uses a missing or damaged one. */
   async #pieceCheck({ baseIndex, generation, identity }: SegmentInfo) {
     const path = `${this.#folder}/${segmentFileName(baseIndex, "pcs", generation)}`;
-    if (!(await this.#fileSystem.exists(path))) return undefined;
-    const file = await readWhole(this.#fileSystem, path);
+    const file = await this.#readBeside(path);
+    if (file === undefined) return undefined;
     return (frame: Frame, position: number): void => {
       const endPosition = position + frame.byteLength;
       const bytes = file.subarray(scaledPosition(position), scaledPosition(endPosition));
@@ -153,16 +165,30 @@ export class SegmentInspector {
   }
 
   /** The index only speeds up searches, but a wrong one is still reported. */
-  async #checkIndex(info: SegmentInfo, positions: ReadonlyMap<number, number>): Promise<number> {
+  async #checkIndex(info: SegmentInfo, { positions, holes }: FoundFrames): Promise<number> {
     const path = `${this.#folder}/${segmentFileName(info.baseIndex, "idx", info.generation)}`;
-    if (!(await this.#fileSystem.exists(path))) return 0;
-    const { rows } = decodeIndexFile(info, await readWhole(this.#fileSystem, path));
+    const file = await this.#readBeside(path);
+    if (file === undefined) return 0;
+    const { rows } = decodeIndexFile(info, file);
     for (const [at, row] of rows.entries()) {
       const position = positions.get(row.index);
       if (row.index > info.lastIndex || position === row.position) continue;
+      if (holes.some((hole) => hole.fromIndex <= row.index && row.index < hole.toIndex)) continue;
       this.#problem(path, 0, `row ${at} puts frame ${row.index} at byte ${row.position}`);
     }
     return rows.length;
+  }
+
+  /** Reads a file that the frames can do without. */
+  async #readBeside(path: string): Promise<Uint8Array | undefined> {
+    if (!(await this.#fileSystem.exists(path))) return undefined;
+    try {
+      return await readWhole(this.#fileSystem, path);
+    } catch (error) {
+      if (!isUnreadable(error)) throw error;
+      this.#problem(path, 0, "the disk cannot read it; delete this file");
+      return undefined;
+    }
   }
 
   #problem(path: string, position: number, message: string): void {

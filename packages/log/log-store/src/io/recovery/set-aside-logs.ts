@@ -7,8 +7,7 @@ import {
   parseSetAsideName,
   type SetAsideReplica,
 } from "../../core/file-names.ts";
-import { FRAME_HEADER_BYTES, type Frame } from "../../core/frame.ts";
-import { FrameStream } from "../../core/frame-stream.ts";
+import type { Frame } from "../../core/frame.ts";
 import { gapFrom, lastIndexOf } from "../../core/gap-frame.ts";
 import type { GroupDescriptor } from "../../core/group-descriptor.ts";
 import {
@@ -18,12 +17,14 @@ import {
   type SegmentHeader,
 } from "../../core/segment-format.ts";
 import type { FileSystem } from "../../ports/file-system.ts";
-import { type OfflineFile, openOfflineFile } from "../compression/offline-file.ts";
+import { OfflineFile } from "../compression/offline-file.ts";
 import type { ExtentSink, LogCopy } from "../copies/log-copy.ts";
-import type { LogProblem } from "./log-report.ts";
+import { describeRange } from "../range-repair/salvage-index.ts";
+import type { LogHole, LogProblem } from "./log-report.ts";
 import { markedDescriptor } from "./set-aside.ts";
 
-const PIECE_BYTES = 4 * 1024 * 1024;
+/** Uncached writes pad a plain file with fewer zeros than this. */
+const PADDING_BYTES_MAX = 64 * 1024;
 const SYNC_BYTES = 32 * 1024 * 1024;
 
 /** The files of a replica that was set aside. */
@@ -49,9 +50,21 @@ export interface SetAsideContent {
   readonly storedBytes: number;
   /** Frames that are missing or cannot be read. */
   readonly problems: readonly LogProblem[];
+  readonly holes: readonly LogHole[];
 }
 
-type FrameHandler = (frames: readonly Frame[], segment: SegmentHeader) => Promise<void> | void;
+/** `segment` is undefined if the file's header is damaged. */
+type FrameHandler = (
+  frames: readonly Frame[],
+  segment: SegmentHeader | undefined,
+) => Promise<void> | void;
+
+interface SetAsideFile {
+  readonly path: string;
+  readonly baseIndex: number;
+  /** Of the file that is read after this one. */
+  readonly nextBaseIndex: number;
+}
 
 /** The logs that were set aside in a data directory, the latest first. */
 export async function listSetAside(
@@ -90,7 +103,7 @@ export async function readSetAside(
   log: SetAsideLog,
   take: FrameHandler = () => {},
 ): Promise<SetAsideContent> {
-  const reader = new SetAsideReader(log, take);
+  const reader = new SetAsideReader(take);
   // Names begin with the base index, in a fixed number of digits.
   const files = (await fileSystem.list(log.folder)).toSorted().flatMap((name) => {
     const parsed = parseSegmentFileName(name);
@@ -99,11 +112,9 @@ export async function readSetAside(
   for (const [at, { path, baseIndex }] of files.entries()) {
     const handle = await fileSystem.open(path, "read");
     try {
-      const file = await openOfflineFile(handle);
-      // A replica may be set aside while a segment is being compressed. The original is still there.
-      const isUnfinished = file.tableState === "partial" || file.storedBytes === 0;
-      const hasOriginal = baseIndex <= reader.lastIndex || files[at + 1]?.baseIndex === baseIndex;
-      if (!(isUnfinished && hasOriginal)) await reader.readSegment(path, file);
+      const file = await OfflineFile.open(handle, { path, group: log.group, baseIndex });
+      const nextBaseIndex = files[at + 1]?.baseIndex ?? Infinity;
+      await reader.readSegment({ path, baseIndex, nextBaseIndex }, file);
     } finally {
       await handle.close();
     }
@@ -123,14 +134,13 @@ export async function restoreSetAside(
   stateAt?: (start: { firstIndex: number; firstOffset: number }) => KeyValueChange,
 ): Promise<void> {
   const { problems, sizeBytes, storedBytes } = await readSetAside(fileSystem, log);
-  if (problems.length > 0 || sizeBytes === 0) {
-    throw new CodedError("STORAGE_DAMAGED", `${log.folder} is no longer a complete log`);
-  }
+  if (problems.length > 0 || sizeBytes === 0) throw incomplete(log);
   await copy.discard();
   await copy.expect(storedBytes);
   const alongWith: KeyValueChange[] = [];
   let open: { readonly segment: SegmentHeader; readonly sink: ExtentSink } | undefined;
   await readSetAside(fileSystem, log, async (frames, segment) => {
+    if (segment === undefined) throw incomplete(log);
     const [first] = frames;
     if (open === undefined && first !== undefined) {
       // The term before a trimmed log is lost. No other replica is left to compare it with.
@@ -153,6 +163,10 @@ export async function restoreSetAside(
   await copy.adopt({ logStartOffset: 0, alongWith });
 }
 
+function incomplete({ folder }: SetAsideLog): CodedError {
+  return new CodedError("STORAGE_DAMAGED", `${folder} is no longer a complete log`);
+}
+
 class SetAsideReader implements SetAsideContent {
   lastIndex = 0;
   lastTerm = 0;
@@ -160,59 +174,88 @@ class SetAsideReader implements SetAsideContent {
   sizeBytes = 0;
   storedBytes = 0;
   readonly problems: LogProblem[] = [];
-  readonly #group: number;
+  readonly holes: LogHole[] = [];
   readonly #take: FrameHandler;
+  /** Whether the segment with the last frame was read to its end. */
+  #isAtEnd = false;
 
-  constructor({ group }: SetAsideLog, take: FrameHandler) {
-    this.#group = group;
+  constructor(take: FrameHandler) {
     this.#take = take;
   }
 
-  async readSegment(path: string, file: OfflineFile): Promise<void> {
-    const { header: segment, plainBytes } = file;
-    const sizeBefore = this.sizeBytes;
-    if (segment === undefined || segment === "later") {
-      const message = segment === "later" ? "a later release wrote it" : "its header is invalid";
-      this.problems.push({ path, position: 0, message });
-      return;
+  async readSegment(name: SetAsideFile, file: OfflineFile): Promise<void> {
+    const { path, baseIndex, nextBaseIndex } = name;
+    const header = typeof file.header === "object" ? file.header : undefined;
+    // A replica may be set aside while a segment is being rewritten. The original is still there.
+    const hasOriginal =
+      nextBaseIndex === baseIndex || (baseIndex <= this.lastIndex && this.#isAtEnd);
+    if (file.header === undefined && !hasOriginal) this.#problem(path, 0, "its header is invalid");
+    if (this.lastIndex > 0 && baseIndex > this.lastIndex + 1 && !this.#endsWithHole) {
+      this.#problem(path, 0, `no segment holds index ${this.lastIndex + 1}`);
     }
-    if (this.lastIndex > 0 && segment.baseIndex > this.lastIndex + 1) {
-      const message = `no segment holds index ${this.lastIndex + 1}`;
-      this.problems.push({ path, position: 0, message });
-    }
-    const stream = new FrameStream(this.#group);
-    let position = SEGMENT_HEADER_BYTES;
-    for (let at = position; at < plainBytes; at += PIECE_BYTES) {
-      const sizeBytes = Math.min(PIECE_BYTES, plainBytes - at);
-      const piece = await file.read(at, sizeBytes);
-      const { frames, error } = stream.push(piece);
-      for (const frame of frames) position += frame.byteLength;
-      await this.#pass(frames, segment);
-      if (error !== undefined || piece.length < sizeBytes) break;
-    }
-    this.storedBytes += Math.ceil(((this.sizeBytes - sizeBefore) * file.storedBytes) / plainBytes);
-    if (await endsAt(file, position)) return;
-    this.problems.push({ path, position, message: "the frames from here on cannot be read" });
+    if (header === undefined && hasOriginal) return;
+    if (this.lastIndex === 0 && this.holes.length === 0) this.nextOffset = header?.baseOffset ?? 0;
+    const [sizeBefore, lastIndexBefore] = [this.sizeBytes, this.lastIndex];
+    let end = SEGMENT_HEADER_BYTES;
+    const later = await file.readFrames(async (frames, position) => {
+      const [first] = frames;
+      const nextIndex = Math.max(baseIndex, this.lastIndex + 1);
+      if (first !== undefined && first.index > nextIndex) {
+        // The next file has another copy of what is damaged here.
+        if (nextBaseIndex <= nextIndex) return;
+        const hole = { fromOffset: this.nextOffset, toOffset: first.baseOffset };
+        this.#problem(path, end, `${describeRange(hole)} damaged`);
+        this.#openHole();
+      }
+      end = frames.reduce((at, frame) => at + frame.byteLength, position);
+      await this.#pass(frames, header);
+    });
+    const share = file.storedBytes / Math.max(1, file.plainBytes);
+    this.storedBytes += Math.ceil((this.sizeBytes - sizeBefore) * share);
+    this.#isAtEnd = (await endsAt(file, end)) || (this.#isAtEnd && baseIndex <= lastIndexBefore);
+    if (later === undefined && (hasOriginal || this.#isAtEnd)) return;
+    const message = later ? "a later release wrote it" : "the frames from here on cannot be read";
+    this.#problem(path, end, message);
+    this.#openHole();
   }
 
-  async #pass(found: readonly Frame[], segment: SegmentHeader): Promise<void> {
+  get #endsWithHole(): boolean {
+    return this.holes.length > 0 && this.holes.at(-1)?.toOffset === undefined;
+  }
+
+  /** Only the next intact frame tells where a hole ends. */
+  #openHole(): void {
+    if (!this.#endsWithHole) this.holes.push({ fromOffset: this.nextOffset, toOffset: undefined });
+  }
+
+  async #pass(found: readonly Frame[], segment: SegmentHeader | undefined): Promise<void> {
     const frames = found
       .filter((frame) => lastIndexOf(frame) > this.lastIndex)
       .map((frame) => gapFrom(frame, this.lastIndex + 1));
-    const last = frames.at(-1);
-    if (last === undefined) return;
+    const [first, last] = [frames[0], frames.at(-1)];
+    if (first === undefined || last === undefined) return;
+    if (this.lastIndex > 0 && first.index > this.lastIndex + 1) this.#openHole();
+    const hole = this.#endsWithHole ? this.holes.pop() : undefined;
+    if (hole !== undefined && first.index > this.lastIndex + 1) {
+      this.holes.push({ ...hole, toOffset: first.baseOffset });
+    }
     this.lastIndex = lastIndexOf(last);
     this.lastTerm = last.term;
     this.nextOffset = last.baseOffset + last.span;
     for (const frame of frames) this.sizeBytes += frame.byteLength;
     await this.#take(frames, segment);
   }
+
+  #problem(path: string, position: number, message: string): void {
+    this.problems.push({ path, position, message });
+  }
 }
 
 /** Whether a file has no frames after a position. */
 async function endsAt(file: OfflineFile, position: number): Promise<boolean> {
-  const { tableState, plainBytes } = file;
-  if (tableState !== undefined) return tableState !== "partial" && position === plainBytes;
-  // Uncached writes pad a file with zeros.
-  return (await file.read(position, FRAME_HEADER_BYTES)).every((byte) => byte === 0);
+  const { blocks, plainBytes } = file;
+  if (blocks !== undefined) return blocks.hasEnd && position === plainBytes;
+  const restBytes = plainBytes - position;
+  if (restBytes < 0 || restBytes > PADDING_BYTES_MAX) return false;
+  return (await file.read(position, restBytes)).every((byte) => byte === 0);
 }

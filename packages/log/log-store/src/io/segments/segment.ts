@@ -42,6 +42,13 @@ interface Reading extends Pick<ScanRange, "blockBytes" | "kept" | "readerChecks"
   readonly fileBytes?: number;
 }
 
+/** What a start finds of a segment's file. */
+export interface VerifiedFile {
+  readonly plainBytes: number;
+  /** A compressed file is cut or lacks its header. That costs only the blocks that are gone. */
+  readonly isDamaged: boolean;
+}
+
 /** The row at which a scan begins, and the size of its reads. */
 interface ScanStart {
   readonly row: IndexEntry | undefined;
@@ -80,7 +87,11 @@ export class Segment implements SegmentFile {
     this.path = `${context.directory}/${segmentFileName(baseIndex, "seg", generation)}`;
     this.indexPath = `${context.directory}/${segmentFileName(baseIndex, "idx", generation)}`;
     this.piecesPath = `${context.directory}/${segmentFileName(baseIndex, "pcs", generation)}`;
-    const file = { path: this.path, owner: blockOwnerOf(context, info) };
+    const file = {
+      path: this.path,
+      owner: blockOwnerOf(context, info),
+      plainBytes: info.sizeBytes,
+    };
     this.compressed =
       storedBytes === undefined ? undefined : new CompressedFile(context, { ...file, storedBytes });
     this.#index = new SegmentIndex(context, this);
@@ -133,31 +144,39 @@ export class Segment implements SegmentFile {
   }
 
   /**
-   * Verifies the file's header against `info`; returns the plain size of the file. Rejects with
-   * STORAGE_DAMAGED, or with UNSUPPORTED_VERSION when a later release wrote it.
+   * Verifies the file's header and size against `info`. Rejects with STORAGE_DAMAGED, or with
+   * UNSUPPORTED_VERSION when a later release wrote it.
    */
-  async verify(): Promise<number> {
+  async verify(): Promise<VerifiedFile> {
+    const { storedBytes, baseIndex, identity } = this.#info;
+    const { header, fileBytes } = await this.#readHeader();
+    if (header === "later") throw laterRelease(this.path);
+    const isOurs =
+      typeof header === "object" &&
+      header.group === this.#context.group &&
+      header.baseIndex === baseIndex &&
+      header.identity === identity;
+    // Each block's checksum names its segment, so a compressed file can do without its header.
+    if (storedBytes !== undefined && (isOurs || typeof header !== "object")) {
+      return { plainBytes: this.#info.sizeBytes, isDamaged: !isOurs || fileBytes < storedBytes };
+    }
+    if (isOurs) return { plainBytes: fileBytes, isDamaged: false };
+    if (header === "unreadable") throw this.#damaged("the disk cannot read it");
+    throw this.#damaged("its header is invalid or belongs to another segment");
+  }
+
+  async #readHeader() {
     try {
       return await this.#context.handles.read(this.path, async (handle) => {
         const bytes = new Uint8Array(SEGMENT_HEADER_BYTES);
-        const [count, sizeBytes] = await Promise.all([handle.read(bytes, 0), handle.sizeBytes()]);
-        const header = count === bytes.length ? decodeSegmentHeader(bytes) : undefined;
-        if (header === "later") throw laterRelease(this.path);
-        const isOurs =
-          header?.group === this.#context.group &&
-          header.baseIndex === this.#info.baseIndex &&
-          header.identity === this.#info.identity;
-        if (!isOurs) throw this.#damaged("its header is invalid or belongs to another segment");
-        const { storedBytes } = this.#info;
-        if (storedBytes === undefined) return sizeBytes;
-        if (sizeBytes >= storedBytes) return this.#info.sizeBytes;
-        throw this.#damaged(`the file ends here, and ${storedBytes} bytes were synced`, sizeBytes);
+        const [count, fileBytes] = await Promise.all([handle.read(bytes, 0), handle.sizeBytes()]);
+        return { header: decodeSegmentHeader(bytes.subarray(0, count)), fileBytes };
       });
     } catch (error) {
       if (error instanceof FileSystemError && error.code === "ENOENT") {
         throw this.#damaged("the file is missing");
       }
-      if (isUnreadable(error)) throw this.#damaged("the disk cannot read it");
+      if (isUnreadable(error)) return { header: "unreadable", fileBytes: 0 } as const;
       throw error;
     }
   }
