@@ -6,6 +6,7 @@ import {
   type GroupDescriptor,
   listKept,
   listSetAside,
+  type LogHole,
   type LogReport,
   readSetAside,
   type SetAsideLog,
@@ -14,12 +15,13 @@ import { allGroups, type PlacedGroup } from "@stratalog/metadata";
 import { StateSnapshotStore } from "@stratalog/state-machine";
 
 /** The files of a partition's replica that was set aside. */
-export interface OldFilesReport {
+export interface OldFilesReport extends Pick<SetAsideLog, "group" | "replicaEpoch"> {
   readonly topic: string;
   readonly partition: number;
   readonly folder: string;
   readonly isExported: boolean;
   readonly problems: LogReport["problems"];
+  readonly holes: readonly LogHole[];
 }
 
 /**
@@ -54,8 +56,10 @@ export async function exportSetAside(options: {
       for (const frame of frames) onFrame(frame, named);
     };
     const isExported = shouldRead(log.group);
-    const problems = isExported ? (await readSetAside(fileSystem, log, take)).problems : [];
-    reports.push({ ...named, isExported, problems });
+    const { problems, holes } = isExported
+      ? await readSetAside(fileSystem, log, take)
+      : { problems: [], holes: [] };
+    reports.push({ ...named, isExported, problems, holes });
   }
   return reports;
 }

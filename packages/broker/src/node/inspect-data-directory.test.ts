@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, readFile, rm, truncate } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { groupNumber, silentLogger, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
@@ -8,7 +8,7 @@ import { type Frame, LogStore, NodeFileSystem } from "@stratalog/log-store";
 import { createFrame } from "@stratalog/log-store/testing";
 import { encodeTransactionEnd, testBatch } from "@stratalog/partition/testing";
 import { patchBaseOffset, patchLeaderEpoch } from "@stratalog/record-batch";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { exportDataDirectory, inspectDataDirectory } from "./inspect-data-directory.ts";
 
 let directory = "";
@@ -87,23 +87,81 @@ it("finds groups, segments and records, and changes nothing", async () => {
   expect(await allBytes()).toEqual(before);
 });
 
+function batch(value: string, id = TRANSACTIONAL_PRODUCER_ID_MIN): Entry {
+  const producer = { id, epoch: 0, sequence: 0, isTransactional: true };
+  return { kind: "data", span: 1, payload: testBatch({ values: [value], producer }) };
+}
+
+function end(
+  firstOffset: number,
+  outcome: "committed" | "aborted",
+  producerId = TRANSACTIONAL_PRODUCER_ID_MIN,
+): Entry {
+  const payload = encodeTransactionEnd({ producerId, firstOffset, outcome });
+  return { kind: "command", span: 0, payload };
+}
+
+/** Flips a bit in each of some entries of the only segment. */
+async function damage(...entries: readonly Entry[]): Promise<void> {
+  const path = [...(await allBytes()).keys()].find((each) => each.endsWith(".seg"));
+  const bytes = await readFile(path);
+  for (const { payload } of entries) bytes[bytes.indexOf(payload) + payload.length - 1] ^= 1;
+  await writeFile(path, bytes);
+}
+
+async function exportedValues(options: Parameters<typeof exportDataDirectory>[2]) {
+  let values = "";
+  const add = ({ value }) => void (values += Buffer.from(value ?? []).toString());
+  const { holes, undecided } = await exportDataDirectory(directory, add, options);
+  return { values, holes, undecided };
+}
+
+describe.each([false, true])("an export with holes (kept files: %s)", (keep) => {
+  const place = { topic: "orders", partition: 2 };
+  const options = { isKeptOnly: keep };
+
+  it("continues behind each, and names its offsets", async () => {
+    const entries = ["d", "e", "f", "g", "h"].map((value) => ({
+      ...threeRecords(),
+      payload: testBatch({ values: [value, value, value] }),
+    }));
+    await writeLog(entries, { keep });
+    await damage(entries[0], entries[2], entries[4]);
+    expect(await exportedValues(options)).toMatchObject({
+      values: "abceeeggg",
+      holes: [
+        { ...place, fromOffset: 3, toOffset: 6 },
+        { ...place, fromOffset: 9, toOffset: 12 },
+        { ...place, fromOffset: 15, toOffset: keep ? undefined : 18 },
+      ],
+    });
+  });
+
+  it("leaves out the transactions whose end is lost, and has them on request", async () => {
+    const other = TRANSACTIONAL_PRODUCER_ID_MIN + 1;
+    const [abort, otherAbort, first] = [end(3, "aborted"), end(4, "aborted", other), batch("v")];
+    const withLostEnds = [batch("x"), batch("y", other), abort, otherAbort];
+    const withLostStart = [first, batch("w"), end(6, "aborted")];
+    await writeLog([...withLostEnds, batch("d"), end(5, "committed"), ...withLostStart], { keep });
+    await damage(abort, otherAbort, first);
+    expect(await exportedValues(options)).toMatchObject({
+      values: "abcd",
+      undecided: [{ ...place, offset: 3n, isExported: false }],
+    });
+    expect((await exportedValues({ ...options, isUndecidedOnly: true })).values).toBe("xy");
+  });
+});
+
 it("exports no aborted record, and says where an outcome is missing", async () => {
-  const id = TRANSACTIONAL_PRODUCER_ID_MIN;
-  const batch = (value: string): Entry => {
-    const producer = { id, epoch: 0, sequence: 0, isTransactional: true };
-    return { kind: "data", span: 1, payload: testBatch({ values: [value], producer }) };
-  };
-  const end = (firstOffset: number, outcome: "committed" | "aborted"): Entry => {
-    const payload = encodeTransactionEnd({ producerId: id, firstOffset, outcome });
-    return { kind: "command", span: 0, payload };
-  };
   await writeLog([batch("x"), end(3, "aborted"), batch("d"), end(4, "committed"), batch("e")]);
   let values = "";
   const report = await exportDataDirectory(directory, ({ value }) => {
     values += Buffer.from(value ?? []).toString();
   });
   expect(values).toBe("abcde");
-  expect(report.undecided).toEqual([{ topic: "orders", partition: 2, offset: 5n }]);
+  expect(report.undecided).toEqual([
+    { topic: "orders", partition: 2, offset: 5n, isExported: true },
+  ]);
 });
 
 it("exports the kept files of a topic that the cluster has lost, also while the broker runs", async () => {

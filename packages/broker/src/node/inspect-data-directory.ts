@@ -8,6 +8,7 @@ import {
   type GroupDescriptor,
   inspectLogs,
   listKept,
+  type LogHole,
   type LogReport,
   NodeFileSystem,
 } from "@stratalog/log-store";
@@ -74,25 +75,33 @@ interface ExportOptions {
   readonly isSetAsideOnly?: boolean | undefined;
   /** Reads only the files that are kept for an operator. The broker may be running. */
   readonly isKeptOnly?: boolean | undefined;
+  /** Passes only the records whose transaction's outcome is not in the files. */
+  readonly isUndecidedOnly?: boolean | undefined;
 }
 
 type PartitionLog = Pick<GroupDescriptor, "group" | "replicaEpoch"> &
   Pick<StoredRecord, "topic" | "partition">;
 
 type FrameHandler = (frame: Frame, log: PartitionLog) => void;
-type ReadReport = Omit<ExportReport, "undecided">;
+type ReadReport = Omit<ExportReport, "undecided" | "holes">;
+type Place = Pick<StoredRecord, "topic" | "partition">;
 
 /** What an export has read. */
 export interface ExportReport extends LogReport {
   readonly oldFiles: readonly OldFilesReport[];
-  /** From where on exported records may belong to a transaction whose end is not in these files. */
-  readonly undecided: readonly Pick<StoredRecord, "topic" | "partition" | "offset">[];
+  /** From where on records may belong to a transaction whose end is not in these files. */
+  readonly undecided: readonly (Place & {
+    readonly offset: bigint;
+    readonly isExported: boolean;
+  })[];
+  /** What is missing from the exported logs. */
+  readonly holes: readonly (Place & LogHole)[];
 }
 
 /**
- * Passes every record of the partitions' segments to `onRecord`, partition by partition in order of
- * offsets, but no aborted one. A partition without records here is read from the latest files that
- * were set aside.
+ * Passes every intact record of the partitions' segments to `onRecord`, partition by partition in
+ * order of offsets, but no aborted one. A partition without records here is read from the latest
+ * files that were set aside.
  */
 export async function exportDataDirectory(
   path: string,
@@ -102,31 +111,64 @@ export async function exportDataDirectory(
   for (const compression of ["gzip", "zstd"] as const) await loadCodec(compression);
   const scans = new Map<string, { log: PartitionLog; scan: TransactionScan }>();
   const scanOf = (log: PartitionLog): TransactionScan => {
-    // Files that were set aside may have another history of the same partition.
-    const key = `${log.group}-${log.replicaEpoch}`;
+    const key = keyOf(log);
     const known = scans.get(key) ?? { log, scan: new TransactionScan() };
     scans.set(key, known);
     return known.scan;
   };
   const exportBy = async (read: (take: FrameHandler) => Promise<ReadReport>) => {
     // An outcome follows its records in the log, at any distance, so the files are read twice.
-    await read((frame, log) => scanOf(log).take(frame));
+    const holes = holesOf(await read((frame, log) => scanOf(log).take(frame)), options);
+    const damaged = new Set(holes.map(({ log }) => keyOf(log)));
+    const { isUndecidedOnly = false } = options;
+    // A hole may hide the abort of a transaction, however long ago that ended.
+    const passesUndecided = (log: PartitionLog) => isUndecidedOnly || !damaged.has(keyOf(log));
     const report = await read(({ kind, payload }, log) => {
-      if (kind !== "data" || scanOf(log).isAborted(payload)) return;
+      if (kind !== "data") return;
+      const outcome = scanOf(log).outcomeOf(payload);
+      if (outcome === "aborted") return;
+      if (outcome === "committed" ? isUndecidedOnly : !passesUndecided(log)) return;
       const { topic, partition } = log;
       for (const record of decodeBatch(payload)) {
         onRecord({ ...record, topic, partition, offset: BigInt(record.offset) });
       }
     });
-    const undecided = [...scans.values()].flatMap(({ log: { topic, partition }, scan }) => {
-      const offset = scan.undecidedOffset;
-      return offset === undefined ? [] : [{ topic, partition, offset: BigInt(offset) }];
+    const undecided = [...scans.values()].flatMap(({ log, scan }) => {
+      const { undecidedOffset } = scan;
+      if (undecidedOffset === undefined) return [];
+      return { ...placeOf(log), offset: BigInt(undecidedOffset), isExported: passesUndecided(log) };
     });
-    return { ...report, undecided };
+    return {
+      ...report,
+      undecided,
+      holes: holes.map(({ log, hole }) => ({ ...placeOf(log), ...hole })),
+    };
   };
   if (options.isKeptOnly === true)
     return exportBy((take) => readKept(resolve(path), options, take));
   return withDirectory(path, (deps) => exportBy((take) => readPartitions(deps, options, take)));
+}
+
+/** Files that were set aside may have another history of the same partition. */
+function keyOf({ group, replicaEpoch }: PartitionLog): string {
+  return `${group}-${replicaEpoch}`;
+}
+
+function placeOf({ topic, partition }: Place): Place {
+  return { topic, partition };
+}
+
+/** The holes of the logs that an export reads. */
+function holesOf(
+  { groups, oldFiles }: ReadReport,
+  { topics, isSetAsideOnly = false }: ExportOptions,
+): readonly { readonly log: PartitionLog; readonly hole: LogHole }[] {
+  const current = groups.flatMap(({ descriptor, holes }) => {
+    const { topic, partition } = descriptor;
+    if (isSetAsideOnly || topic === undefined || partition === undefined) return [];
+    return topics?.includes(topic) === false ? [] : { ...descriptor, topic, partition, holes };
+  });
+  return [...current, ...oldFiles].flatMap((log) => log.holes.map((hole) => ({ log, hole })));
 }
 
 /** Passes the frames of the kept logs. No broker changes those, so no lock is needed. */

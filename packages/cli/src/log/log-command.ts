@@ -40,6 +40,10 @@ Examples:
         "read only the files kept after a rollback or a recovery; the broker may be running",
       ).conflicts("setAside"),
     )
+    .option(
+      "--undecided",
+      "print only the records of transactions whose outcome is not in the files",
+    )
     .addHelpText(
       "after",
       `
@@ -49,6 +53,9 @@ Examples:
 
 A partition that has moved to another broker is read from its old files, for as long as this broker
 keeps them.
+
+The export continues after damage, names the missing offsets, and exits with code 1. It leaves out
+the transactions of a damaged partition whose outcome is unknown.
 
 After a crash, the newest records may be only in the write-ahead log, which is not exported. Start
 the broker and stop it cleanly first.`,

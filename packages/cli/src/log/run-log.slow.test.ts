@@ -224,11 +224,11 @@ describe("strata log", () => {
 
   it("export prints the readable records of a damaged directory, and ends with 1", async () => {
     const path = await largestSegment();
-    const { length } = await readFile(path);
-    await flip(path, length - 3);
+    await flip(path, (await readFile(path)).indexOf("value "));
     const { exitCode, lines, notes } = await strata("log", "export", directory);
     expect(exitCode).toBe(1);
     expect(lines).toHaveLength(6);
+    expect(notes.at(-1)).toMatch(/^the export of orders\/\d lacks offset 0$/);
     expect(notes.join()).toContain(path);
   });
 

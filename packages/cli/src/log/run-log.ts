@@ -6,6 +6,7 @@ import { EXIT } from "../output/exit-codes.ts";
 import { recordAsJson } from "../records/record-text.ts";
 
 type Report = Awaited<ReturnType<typeof inspectDataDirectory>>;
+type Hole = Report["groups"][number]["holes"][number];
 
 /** Options of `strata log inspect` and `strata log verify`. */
 export interface LogReportOptions {
@@ -89,12 +90,13 @@ export interface LogExportOptions {
   readonly topic?: readonly string[];
   readonly setAside?: boolean;
   readonly kept?: boolean;
+  readonly undecided?: boolean;
 }
 
 /** Prints the records of a data directory, or of some topics in it. */
 export async function runExport(
   directory: string,
-  { topic: wanted, setAside, kept }: LogExportOptions,
+  { topic: wanted, setAside, kept, undecided }: LogExportOptions,
   context: CliContext,
 ): Promise<number> {
   const report = await exportDataDirectory(
@@ -103,7 +105,7 @@ export async function runExport(
       context.signal.throwIfAborted();
       context.output.line(recordAsJson(record));
     },
-    { topics: wanted, isSetAsideOnly: setAside, isKeptOnly: kept },
+    { topics: wanted, isSetAsideOnly: setAside, isKeptOnly: kept, isUndecidedOnly: undecided },
   );
   for (const { topic, partition, folder, isExported } of report.oldFiles) {
     context.output.note(
@@ -112,13 +114,21 @@ export async function runExport(
         : `${topic}/${partition} also has old files in ${folder}, which --set-aside prints`,
     );
   }
-  for (const { topic, partition, offset } of report.undecided) {
+  printProblems(report, context);
+  for (const { topic, partition, ...hole } of report.holes) {
+    const lost = offsetsOf(hole);
+    if (lost !== undefined)
+      context.output.note(`the export of ${topic}/${partition} lacks ${lost}`);
+  }
+  for (const { topic, partition, offset, isExported } of report.undecided) {
     context.output.note(
-      `${topic}/${partition} has unfinished transactions from offset ${offset} on; their ` +
-        "records were printed, and may have been aborted",
+      isExported
+        ? `${topic}/${partition} has unfinished transactions from offset ${offset} on; their ` +
+            "records were printed, and may have been aborted"
+        : `${topic}/${partition} has transactions from offset ${offset} on whose outcome is ` +
+            "unknown; their records were left out, and --undecided prints them",
     );
   }
-  printProblems(report, context);
   const known = new Set(
     [...report.groups.map(({ descriptor }) => descriptor), ...report.oldFiles].map(
       ({ topic }) => topic,
@@ -138,6 +148,14 @@ export async function runExport(
     context.output.note("the broker was not stopped cleanly: its last records may be in wal/ only");
   }
   return report.problems.length === 0 ? EXIT.ok : EXIT.error;
+}
+
+/** Undefined for a hole without records. */
+function offsetsOf({ fromOffset, toOffset }: Hole): string | undefined {
+  if (toOffset === undefined) return `any offsets from ${fromOffset} on`;
+  if (toOffset <= fromOffset) return undefined;
+  const last = toOffset - 1;
+  return last === fromOffset ? `offset ${last}` : `offsets ${fromOffset} to ${last}`;
 }
 
 /**
