@@ -2,7 +2,7 @@ import {
   type GroupNumber,
   type Lag,
   lagWithin,
-  type PartitionBounds,
+  type OffsetBounds,
   type Timers,
   type TopicId,
 } from "@stratalog/base";
@@ -165,7 +165,7 @@ function commitsOf(group: Group): readonly TopicCommits[] {
 async function boundsOf(
   all: readonly TopicCommits[],
   { view, bounds }: Pick<GroupLagDependencies, "view" | "bounds">,
-): Promise<ReadonlyMap<TopicId, readonly (PartitionBounds | undefined)[]>> {
+): Promise<ReadonlyMap<TopicId, readonly (OffsetBounds | undefined)[]>> {
   const byTopic = new Map<TopicId, (GroupNumber | undefined)[]>();
   for (const { topicId, partitions } of all) {
     const existing = view.image.topics.get(topicId)?.partitions ?? [];
@@ -186,7 +186,7 @@ async function boundsOf(
 /** Undefined when no partition's bounds are known. */
 function lagOf(
   { partitions, offsets }: TopicCommits,
-  byPartition: readonly (PartitionBounds | undefined)[],
+  byPartition: readonly (OffsetBounds | undefined)[],
 ): Lag | undefined {
   let sums: { lag: number; missed: number } | undefined;
   for (let at = 0; at < partitions.length; at++) {

@@ -1,5 +1,5 @@
 /** The records that a partition has: those from `start` up to, but not including, `end`. */
-export interface PartitionBounds {
+export interface OffsetBounds {
   readonly start: number;
   readonly end: number;
 }
@@ -13,7 +13,7 @@ export interface Lag {
 }
 
 /** Deleted records are no lag, or a group would stay behind in a partition that is empty. */
-export function lagWithin(committed: number, { start, end }: PartitionBounds): Lag {
+export function lagWithin(committed: number, { start, end }: OffsetBounds): Lag {
   const next = Math.max(committed, start);
   return { lag: Math.max(0, end - next), missed: next - committed };
 }

@@ -2,7 +2,7 @@ import {
   type BrokerId,
   groupBy,
   type GroupNumber,
-  type PartitionBounds,
+  type OffsetBounds,
   shape,
   withTimeout,
 } from "@stratalog/base";
@@ -33,7 +33,7 @@ const WAIT = { timeoutMs: 500, what: "asking for the ends of partitions" };
 export class KnownBounds {
   readonly #local: LocalBroker;
   readonly #replicas: Pick<ReplicaRegistry, "runningReplica">;
-  readonly #reported = new Map<GroupNumber, PartitionBounds>();
+  readonly #reported = new Map<GroupNumber, OffsetBounds>();
   /** The brokers that have yet to answer. */
   readonly #asked = new Set<BrokerId>();
 
@@ -49,7 +49,7 @@ export class KnownBounds {
   }
 
   /** The highest bounds that are known, also while the partition has no leader. */
-  boundsOf(group: GroupNumber): PartitionBounds | undefined {
+  boundsOf(group: GroupNumber): OffsetBounds | undefined {
     const [own, reported] = [this.#ownBounds(group), this.#reported.get(group)];
     return own === undefined ? reported : latestOf(own, reported);
   }
@@ -87,12 +87,12 @@ export class KnownBounds {
     }
   }
 
-  #ownBounds(group: GroupNumber): PartitionBounds | undefined {
+  #ownBounds(group: GroupNumber): OffsetBounds | undefined {
     const service = this.#replicas.runningReplica(group)?.replica.service;
     return service && { start: service.logStartOffset, end: service.highWatermark };
   }
 }
 
-function latestOf(one: PartitionBounds, other: PartitionBounds = one): PartitionBounds {
+function latestOf(one: OffsetBounds, other: OffsetBounds = one): OffsetBounds {
   return { start: Math.max(one.start, other.start), end: Math.max(one.end, other.end) };
 }
