@@ -121,8 +121,9 @@ export async function exportDataDirectory(
     const holes = holesOf(await read((frame, log) => scanOf(log).take(frame)), options);
     const damaged = new Set(holes.map(({ log }) => keyOf(log)));
     const { isUndecidedOnly = false } = options;
-    // A hole may hide the abort of a transaction, however long ago that ended.
-    const passesUndecided = (log: PartitionLog) => isUndecidedOnly || !damaged.has(keyOf(log));
+    // A hole or a lost entry may hide the abort of a transaction, however long ago that ended.
+    const passesUndecided = (log: PartitionLog) =>
+      isUndecidedOnly || !(damaged.has(keyOf(log)) || scanOf(log).hasLostEntries);
     const report = await read(({ kind, payload }, log) => {
       if (kind !== "data") return;
       const outcome = scanOf(log).outcomeOf(payload);

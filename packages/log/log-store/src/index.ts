@@ -54,6 +54,7 @@ export type {
   CompactionFilterRules,
   FilteredBlock,
 } from "./ports/compaction-filter.ts";
+export type { EntryRange } from "./core/range-repair/entry-range.ts";
 export { framesOfBatches } from "./core/range-repair/frames-of-batches.ts";
 export type { LentFrames, RangeRequest } from "./core/range-repair/patch.ts";
 export type { LogRepairer, RangeRepairResult } from "./io/range-repair/log-repairer.ts";

@@ -142,6 +142,8 @@ export const LEVEL = {
   compressedHistory: 10,
   /** The first offsets of partitions, in the answers that the lag metric is computed from. */
   partitionStarts: 11,
+  /** Frames for lost entries, which a repair from the archive writes in place of commands. */
+  lostEntries: 11,
 } as const;
 
 /** The release that introduced each level, the first one first. */

@@ -30,7 +30,8 @@ import {
 //
 //   0  1  magic 0xC7                      12  4  payload CRC-32C; for data the batch's own
 //   1  1  type: 1 data, 2 no-op,          16  4  term
-//         3 config, 4 command, 5 gap      20  4  span
+//         3 config, 4 command, 5 gap,     20  4  span
+//         6 lost
 //   2  2  flags, 0                        24  8  index
 //   4  4  payload length                  32  8  base offset
 //   8  4  CRC-32C of [0, 8) and [12, 40), seeded with the group's number
@@ -46,7 +47,14 @@ export const SPAN_AT = 20;
 export const INDEX_AT = 24;
 export const OFFSET_AT = 32;
 
-const TYPE_OF_KIND: Record<FrameKind, number> = { data: 1, noop: 2, config: 3, command: 4, gap: 5 };
+const TYPE_OF_KIND: Record<FrameKind, number> = {
+  data: 1,
+  noop: 2,
+  config: 3,
+  command: 4,
+  gap: 5,
+  lost: 6,
+};
 /** The first four bytes of a data frame: magic, type and flags. */
 export const DATA_FRAME_START: number = (MAGIC << 24) | (TYPE_OF_KIND.data << 16);
 const KIND_OF_TYPE: readonly (FrameKind | undefined)[] = [
@@ -56,6 +64,7 @@ const KIND_OF_TYPE: readonly (FrameKind | undefined)[] = [
   "config",
   "command",
   "gap",
+  "lost",
 ];
 
 /**

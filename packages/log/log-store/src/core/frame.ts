@@ -23,9 +23,10 @@ export interface Frame {
 /**
  * data: a record batch; noop: the first entry of a new leader; config: a membership change;
  * command: input of a state machine; gap: entries that compaction has removed (`gap-frame.ts`), or
- * offsets that an import has passed.
+ * offsets that an import has passed; lost: an entry without records of which no copy was left, so
+ * that only a saved state has its effect.
  */
-export type FrameKind = "data" | "noop" | "config" | "command" | "gap";
+export type FrameKind = "data" | "noop" | "config" | "command" | "gap" | "lost";
 
 /** The fields that a frame is created from. */
 export type FrameFields = Omit<Frame, "byteLength">;

@@ -4,6 +4,9 @@ import type { LentFrames, RangeRequest } from "../core/range-repair/patch.ts";
 export interface RangeSource {
   /** For messages, such as "broker 2". */
   readonly name: string;
-  /** A rejection only means that this source cannot help now. */
-  fetch(request: RangeRequest): Promise<LentFrames>;
+  /**
+   * A string says why the source has nothing for this range. A rejection means that it cannot help
+   * with any range now.
+   */
+  fetch(request: RangeRequest): Promise<LentFrames | string>;
 }

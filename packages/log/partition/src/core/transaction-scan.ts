@@ -11,6 +11,8 @@ import { TransactionTable } from "./transaction-table.ts";
 
 /** What the frames of a log alone tell of its transactions, without a replica or a snapshot. */
 export class TransactionScan {
+  /** Whether a repair has given up entries, which may have been the ends of transactions. */
+  hasLostEntries = false;
   readonly #table = new TransactionTable();
   /** By producer, the transactions whose end was in a hole. The end of a later one shows that. */
   readonly #unended = new Map<number, AbortedRange[]>();
@@ -29,6 +31,7 @@ export class TransactionScan {
     readonly payload: Uint8Array;
   }): void {
     const { kind, baseOffset, payload } = frame;
+    this.hasLostEntries ||= kind === "lost";
     if (kind === "data" && belongsToTransaction(payload, 0)) {
       const writer = { producerId: producerIdOf(payload, 0), epoch: producerEpochOf(payload, 0) };
       this.#table.applyBatch({ ...writer, firstOffset: baseOffset });

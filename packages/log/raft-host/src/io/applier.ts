@@ -4,6 +4,7 @@ import { membershipAfter } from "../core/membership-codec.ts";
 import type { Frame } from "../ports/frame.ts";
 import type { Membership } from "../ports/membership.ts";
 import type { GroupListener } from "../ports/raft-group.ts";
+import { refuseLost } from "./entry-framer.ts";
 import type { GroupFailure } from "./group-failure.ts";
 import type { GroupStorage } from "./group-storage.ts";
 
@@ -52,6 +53,7 @@ export class Applier {
       // The listener already has the entries up to `delivery.index`.
       if (entry.index > delivery.index) {
         const frame = storage.frameOf(entry);
+        refuseLost(frame);
         delivery.take(frame);
         this.#options.onDelivered(frame);
         frames.push(frame);

@@ -43,6 +43,10 @@ describe("the frames of a write", () => {
     expect(emptyBook().append(message(gaps)).frames).toHaveLength(3);
   });
 
+  it("never include a lost entry", () => {
+    expect(() => emptyBook().append(message([data(1, 0, 0, "lost")]))).toThrow("lost to damage");
+  });
+
   it("take offsets only for data", () => {
     const book = emptyBook();
     const leader: Entry = { type: "normal", index: 1, term: 1, data: undefined };

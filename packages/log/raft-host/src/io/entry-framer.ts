@@ -1,4 +1,4 @@
-import { assert } from "@stratalog/base";
+import { assert, CodedError } from "@stratalog/base";
 import type { Entry, StorageAppendMessage } from "raft-ts";
 import { encodeConfChange } from "../core/entry-frames.ts";
 import { frameIn, snapshotData } from "../core/entry-frames.ts";
@@ -16,6 +16,15 @@ const NO_PAYLOAD = new Uint8Array(0);
 /** A received entry contradicts the log: this replica must stop. */
 export class DivergenceError extends Error {
   override readonly name = "DivergenceError";
+}
+
+/** A replica cannot pass a lost entry, because its state would lack that entry's effect. */
+export function refuseLost({ kind, index }: Frame): void {
+  if (kind !== "lost") return;
+  const message =
+    `entry ${index} was lost to damage, and this replica's state lacks its effect; ` +
+    "the replica has to be replaced";
+  throw new CodedError("STORAGE_DAMAGED", message);
 }
 
 /**
@@ -37,7 +46,7 @@ export class EntryFramer {
     this.#view = view;
   }
 
-  /** The frames to write for a message of the Raft core. Throws DivergenceError. */
+  /** The frames to write for a message of the Raft core. Throws DivergenceError or STORAGE_DAMAGED. */
   append(message: StorageAppendMessage): FramedAppend {
     const first = message.entries[0];
     if (first === undefined) return { frames: [], truncateFrom: undefined };
@@ -51,6 +60,7 @@ export class EntryFramer {
     const frames: Frame[] = [];
     for (const entry of message.entries) {
       const frame = this.#frameFor(entry, nextOffset);
+      refuseLost(frame);
       check(frame, entry, nextOffset);
       frames.push(frame);
       nextOffset = frame.baseOffset + frame.span;

@@ -1,3 +1,4 @@
+import { CodedError } from "@stratalog/base";
 import { ContradictionError, LostEntriesError, RaftInvariantError } from "raft-ts";
 import { DivergenceError } from "./entry-framer.ts";
 
@@ -13,6 +14,9 @@ export interface GroupFailure {
 export function failureOf(error: unknown): GroupFailure {
   if (error instanceof ContradictionError || error instanceof DivergenceError) {
     return { reason: `the log diverges: ${error.message}`, isDamaged: true, isContradiction: true };
+  }
+  if (CodedError.is(error) && error.code === "STORAGE_DAMAGED") {
+    return { reason: error.message, isDamaged: true };
   }
   if (!(error instanceof RaftInvariantError)) throw error;
   const isDamaged = error instanceof LostEntriesError;

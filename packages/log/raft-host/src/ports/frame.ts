@@ -20,9 +20,10 @@ export interface Frame {
 /**
  * data: a record batch; noop: the first entry of a new leader; config: a membership change;
  * command: a command of a state machine; gap: a committed batch or command that compaction has
- * removed, which still takes its offsets.
+ * removed, which still takes its offsets; lost: an entry of which no copy was left, so that only
+ * a saved state has its effect.
  */
-export type FrameKind = "data" | "noop" | "config" | "command" | "gap";
+export type FrameKind = "data" | "noop" | "config" | "command" | "gap" | "lost";
 
 /** Encodes and decodes frames. log-store implements it. */
 export interface FrameCodec {

@@ -37,11 +37,14 @@ export async function surveySetAside(
     // A kept log was passed over before, and the partition has gone on without it.
     if (isKept || topic?.kind !== "clients") continue;
     let firstOffset: number | undefined;
-    const content = await readSetAside(fileSystem, log, ([frame]) => {
-      firstOffset ??= frame?.baseOffset;
+    // The new replica would apply the whole log again, which it cannot do past a lost entry.
+    let hasLostEntries = false;
+    const content = await readSetAside(fileSystem, log, (frames) => {
+      firstOffset ??= frames[0]?.baseOffset;
+      hasLostEntries ||= frames.some(({ kind }) => kind === "lost");
     });
     const { lastTerm, lastIndex, nextOffset, problems } = content;
-    if (problems.length > 0 || nextOffset === 0) continue;
+    if (problems.length > 0 || hasLostEntries || nextOffset === 0) continue;
     const place = { group, topicId: topic.topicId, replicaEpoch, setAsideMs };
     const start = isArchived(topic.config) && { firstOffset: firstOffset ?? 0 };
     surveys.push({ ...place, ...start, lastTerm, lastIndex, nextOffset });

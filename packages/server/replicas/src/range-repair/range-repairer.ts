@@ -6,15 +6,22 @@ import {
   Semaphore,
   type Timer,
 } from "@stratalog/base";
-import { describeRange, type LogRepairer, type RangeRepairResult } from "@stratalog/log-store";
+import {
+  describeRange,
+  type LogRepairer,
+  type RangeRepairResult,
+  type RangeSource,
+} from "@stratalog/log-store";
 import { erasureMsOf, placedReplicas } from "@stratalog/metadata";
 import type { DamagedRangeView, OffsetRangeView, RepairedRangeView } from "@stratalog/services";
 import type { RunningReplica } from "../hosting/hosting.ts";
 import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
 import type { LocalBroker } from "../local-broker.ts";
+import { archiveSource } from "./archive-source.ts";
 import { dropArchived } from "./drop-archived.ts";
 import { FailingDisk } from "./failing-disk.ts";
-import { archiveSource, PeerSource, serveRanges } from "./range-sources.ts";
+import { obstacleToLoss } from "./obstacle-to-loss.ts";
+import { PeerSource, serveRanges } from "./range-sources.ts";
 
 const RETRY_MS = { first: 250, max: 10_000 };
 /**
@@ -169,8 +176,7 @@ export class RangeRepairer {
     others.delete(this.#local.brokerId);
     const peers = [...others].map((broker) => new PeerSource(this.#local, running, broker));
     const isCompacted = replica.isCompacted?.() === true;
-    const archive = isCompacted || replica.archive?.status === undefined ? [] : [replica.archive];
-    const sources = [...peers, ...archive.map(archiveSource)];
+    const sources = [...peers, ...this.#archiveOf(running, repairer, patient, peers)];
     const result = await repairer.repair({ sources, isCompacted });
     this.#note(running, result);
     const verdict =
@@ -191,7 +197,34 @@ export class RangeRepairer {
     if (isStuck && intact.length > 0) await this.#deps.handTo(group, intact);
   }
 
-  /** The archive cannot fill a hole that has an internal entry, but it can serve the readers. */
+  #archiveOf(
+    { replica, wanted, group }: RunningReplica,
+    repairer: LogRepairer,
+    patient: Patient,
+    peers: readonly PeerSource[],
+  ): readonly RangeSource[] {
+    const { logs, view } = this.#local;
+    const { archive, service } = replica;
+    const log = logs.group(group.group);
+    if (archive?.status === undefined || log === undefined) return [];
+    const source = archiveSource({
+      archive,
+      repairer,
+      startOffset: service?.logStartOffset ?? 0,
+      compactedOffset: replica.isCompacted?.() === true ? Infinity : log.tombstonesRemovedBelow,
+      obstacleToLoss: () =>
+        obstacleToLoss({
+          featureLevel: view.image.featureLevel,
+          isSaved: patient.isSaved,
+          isLeader: group.role === "leader",
+          set: wanted.partition,
+          peers,
+        }),
+    });
+    return [source];
+  }
+
+  /** An archive that may not fill a hole can still serve the readers. */
   async #dropArchived(
     running: RunningReplica,
     repairer: LogRepairer,

@@ -1,13 +1,6 @@
 import { type BrokerId, CodedError } from "@stratalog/base";
-import {
-  framesOfBatches,
-  type LentFrames,
-  type RangeRequest,
-  type RangeSource,
-} from "@stratalog/log-store";
+import { type LentFrames, type RangeRequest, type RangeSource } from "@stratalog/log-store";
 import { joiningReplicas, LEVEL, placedReplicas } from "@stratalog/metadata";
-import type { ArchiveChecks } from "@stratalog/partition";
-import { baseOffsetOf } from "@stratalog/record-batch";
 import type { RunningReplica } from "../hosting/hosting.ts";
 import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
 import type { LocalBroker } from "../local-broker.ts";
@@ -15,8 +8,6 @@ import { LEND_RANGE } from "./range-call.ts";
 
 /** The source may have to read a whole segment first, if it finds damage of its own. */
 const CALL_TIMEOUT_MS = 30_000;
-/** The archive's batches only make frames all at once. */
-const ARCHIVED_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Lends this broker's intact entries to the other replicas of their partitions. */
 export function serveRanges(
@@ -47,6 +38,8 @@ export function serveRanges(
 export class PeerSource implements RangeSource {
   readonly broker: BrokerId;
   readonly name: string;
+  /** Whether it has answered the last request. */
+  hasAnswered = false;
   /** Whether it has answered with frames, and knows of no damage in its own log. */
   isIntact = false;
   /** Whether it has answered that all its damage is among deleted records. */
@@ -63,39 +56,16 @@ export class PeerSource implements RangeSource {
 
   async fetch(request: RangeRequest): Promise<LentFrames> {
     const { calls, logs, isUp } = this.#local;
+    this.hasAnswered = false;
     this.isIntact = false;
     this.isDamageDeleted = false;
     if (!isUp(this.broker)) throw new CodedError("BROKER_NOT_AVAILABLE", "it is down");
     const { group } = this.#asker.group;
     const asked = { ...request, group, replicaEpoch: logs.view(group).descriptor.replicaEpoch };
     const answer = await LEND_RANGE.ask(calls, this.broker, asked, { timeoutMs: CALL_TIMEOUT_MS });
+    this.hasAnswered = true;
     this.isIntact = answer.frames.length > 0 && !answer.isDamaged;
     this.isDamageDeleted = answer.isDamageDeleted === true;
     return answer;
   }
-}
-
-/** The archive of a topic that is not compacted. It has record batches, but no other entries. */
-export function archiveSource(archive: ArchiveChecks): RangeSource {
-  return {
-    name: "the archive",
-    async fetch(request) {
-      const batches: Uint8Array[] = [];
-      const endOffset = request.toOffset;
-      let [fromOffset, maxBytes] = [request.fromOffset, ARCHIVED_BYTES_MAX];
-      while (fromOffset < endOffset && maxBytes > 0) {
-        const read = await archive.read({ fromOffset, endOffset, maxBytes });
-        if (read?.kind !== "batches" || read.bytes === 0) break;
-        // The batches are views of the archive's cache, and go on to the end of a block.
-        for (const batch of read.batches) {
-          if (baseOffsetOf(batch, 0) < endOffset) batches.push(new Uint8Array(batch));
-        }
-        read.release?.();
-        [fromOffset, maxBytes] = [read.nextOffset, maxBytes - read.bytes];
-      }
-      const frames = framesOfBatches(request, batches);
-      const removed = { tombstonesRemovedBelow: 0, endsRemovedBelow: 0 };
-      return { frames, cleanOffset: 0, erasedOffset: 0, ...removed };
-    },
-  };
 }

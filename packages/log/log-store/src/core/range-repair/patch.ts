@@ -40,10 +40,11 @@ export function neededCleanOffset(range: EntryRange, { cleanOffset }: CleaningSt
 /** Checks what a source has sent. A string says why it is of no use. */
 export function patchFrom(
   source: string,
-  lent: LentFrames,
+  lent: LentFrames | string,
   request: RangeRequest,
   termAt: (index: number) => unknown,
 ): Patch | string {
+  if (typeof lent === "string") return lent;
   if (lent.frames.length === 0) return `${source} has no intact copy`;
   if (lent.cleanOffset < request.cleanOffset) return `${source} has to compact its log first`;
   const range = rangeOfFrames(lent.frames);

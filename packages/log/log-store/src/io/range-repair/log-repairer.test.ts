@@ -2,7 +2,6 @@ import { groupNumber, present, SeededRandom } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { FRAME_HEADER_BYTES } from "../../core/frame.ts";
 import { encodeFrame } from "../../core/frame-codec.ts";
-import { framesOfBatches } from "../../core/range-repair/frames-of-batches.ts";
 import { FileSystemError } from "../../ports/file-system.ts";
 import type { RangeSource } from "../../ports/range-source.ts";
 import { nextPlace } from "../../testing/frames.ts";
@@ -228,8 +227,9 @@ describe("A damaged range", () => {
     peer.log.appliedIndex = 5;
     for (const offset of [4, 5]) replica.flip(offset);
     await replica.scrub();
-    await replica.repair(peer);
+    const { problems } = await replica.repair(peer);
     expect(replica.holes).toEqual([[5, 6]]);
+    expect([...problems]).toEqual(["a peer cannot help: it has not applied these entries yet"]);
   });
 
   it("is not filled with the entries of another term", async () => {
@@ -290,13 +290,4 @@ describe("A damaged range of a compacted log", () => {
     await replica.repair(peer);
     await replica.expectIntact(COUNT);
   });
-});
-
-it("Batches become frames only when each entry of the range is one of them", () => {
-  const frames = [frameAt(4), frameAt(5)];
-  const batches = frames.map(({ payload }) => payload);
-  const range = { fromIndex: 5, toIndex: 7, fromOffset: 4, toOffset: 6 };
-  expect(framesOfBatches(range, batches)).toEqual(frames);
-  expect(framesOfBatches({ ...range, toIndex: 8 }, batches)).toEqual([]);
-  expect(framesOfBatches(range, batches.toReversed())).toEqual([]);
 });

@@ -11,6 +11,7 @@ import {
   patchFrom,
   type RangeRequest,
 } from "../../core/range-repair/patch.ts";
+import type { TermRun } from "../../core/term-runs.ts";
 import { isDiskFull } from "../../ports/file-system.ts";
 import type { RangeSource } from "../../ports/range-source.ts";
 import type { GroupEntry, StoreDependencies } from "../groups/group-entry.ts";
@@ -61,6 +62,10 @@ export class LogRepairer {
     return this.#entry.damage.holes;
   }
 
+  get termRuns(): readonly TermRun[] {
+    return this.#entry.state.shape.runs.list;
+  }
+
   /** Whether the log has holes, and all of them are among deleted records. */
   get isDamageDeleted(): boolean {
     const { logStartOffset } = this.#entry.log;
@@ -96,6 +101,10 @@ export class LogRepairer {
       } catch (error) {
         if (!isRepairableDamage(error) || firstIntact(from) === from) throw error;
       }
+    }
+    // The asker takes an empty answer as proof that this replica has none of the entries.
+    if (Math.max(fromIndex, to) < Math.min(toIndex, log.lastIndex + 1)) {
+      throw new CodedError("OFFSET_NOT_AVAILABLE", "it has not applied these entries yet");
     }
     return [];
   }
