@@ -116,6 +116,13 @@ async function exportedValues(options: Parameters<typeof exportDataDirectory>[2]
   return { values, holes, undecided };
 }
 
+it("leaves out a transaction whose end may be a lost entry", async () => {
+  const lost: Entry = { kind: "lost", span: 0, payload: new Uint8Array(0) };
+  await writeLog([batch("d"), lost, batch("e"), end(4, "committed")]);
+  const undecided = [{ offset: 3n, isExported: false }];
+  expect(await exportedValues({})).toMatchObject({ values: "abce", undecided });
+});
+
 describe.each([false, true])("an export with holes (kept files: %s)", (keep) => {
   const place = { topic: "orders", partition: 2 };
   const options = { isKeptOnly: keep };
