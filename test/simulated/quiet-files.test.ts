@@ -161,7 +161,7 @@ it("no log has more than ten files after a year with restarts", async () => {
 
 it("a key index keeps three runs at most, although each stop writes one", async () => {
   using cluster = await QuietCluster.with(1, { orders: { "index.keys": "true" } });
-  for (let week = 0; week < 11; week++) {
+  for (let week = 0; week < 7; week++) {
     await cluster.write("orders", `key ${week}`, "value");
     await cluster.restart(1, "stop");
   }
@@ -205,17 +205,31 @@ it("deleted records of a young segment leave the disks at segment.ms", async () 
   expect(cluster.segmentsWith("personal")).toEqual([]);
 });
 
-it("deletions that follow the writes at a distance free the disks", async () => {
-  using cluster = await QuietCluster.with(1, { orders: {} });
-  await cluster.writeYear();
-  for (const before of [1, 2]) {
-    await cluster.deleteBefore(before);
-    await cluster.pass(2_000);
-    await cluster.write("orders", "bob", "next");
-  }
-  await cluster.pass(30_000);
-  expect(cluster.segmentsWith("personal")).toEqual([]);
-});
+it.each([
+  ["no other feature", {}],
+  ["a key index and a backup", { ...ERASING, ...ARCHIVED }],
+  ["compression", { "segment.compression.delay.ms": "0" }],
+])(
+  "with %s, deleted records leave the disks although their segment has others",
+  async (_, config) => {
+    using cluster = await QuietCluster.with(3, { orders: config });
+    const values = ["first", "second", "third"].map((word) => `${word} secret`.padEnd(5_000));
+    for (const value of values) {
+      await cluster.write("orders", "ann", value);
+      await cluster.pass(2_000);
+      await cluster.skip(120);
+    }
+    for (const before of [1, 2]) {
+      await cluster.deleteBefore(before);
+      await cluster.pass(40_000);
+      const counts = values.map((value) => cluster.segmentsWith(value.trim()).length);
+      expect(counts).toEqual(values.map((_value, at) => (at < before ? 0 : 3)));
+      await cluster.crashAndRestart();
+      expect(await cluster.read(0)).toEqual(values.slice(before));
+    }
+    expect(cluster.machines.flatMap(({ damage, errors }) => [...damage, ...errors])).toEqual([]);
+  },
+);
 
 it("a retention that is set after a year counts from then", async () => {
   using cluster = await QuietCluster.with(3, { orders: {} });

@@ -115,6 +115,28 @@ export function keepsDeleted(
   return segment.baseOffset < now.logStartOffset && isKeptOpen(segment, limits, now.wallMs);
 }
 
+/** A segment that was kept open ends with the batch that takes it beyond `segmentBytesMin`. */
+const SPLIT_SIZE_FACTOR = 4;
+
+/**
+ * Whether to split a closed segment at the log start, because it may have been kept open. Its
+ * deleted records can then be far older than the ones that stay.
+ */
+export function isDueToSplit(
+  { isSealed, baseOffset, nextOffset, sizeBytes, createdMs }: SegmentInfo,
+  { segmentMs = Infinity, smallSegmentMs, segmentBytesMin }: AgeLimits,
+  now: { readonly wallMs: number; readonly logStartOffset: number },
+): boolean {
+  const isPartlyDeleted = baseOffset < now.logStartOffset && now.logStartOffset < nextOffset;
+  const mayHaveBeenKept = smallSegmentMs > segmentMs && now.wallMs - createdMs >= segmentMs;
+  return (
+    isSealed &&
+    isPartlyDeleted &&
+    mayHaveBeenKept &&
+    sizeBytes <= SPLIT_SIZE_FACTOR * segmentBytesMin
+  );
+}
+
 /** 1 MiB by default. A queue that deletes each finished job must not begin a segment each time. */
 const WORTH_FREEING_SHARE = 1 / 1024;
 

@@ -6,6 +6,7 @@ import type { GroupChange } from "../core/group-state.ts";
 import { CacheSweeper } from "./groups/cache-sweeper.ts";
 import { Checkpointer } from "./wal/checkpointer.ts";
 import { LogCleaner } from "./compaction/log-cleaner.ts";
+import { LogSplitter } from "./compaction/log-splitter.ts";
 import { LogCompressor } from "./compression/log-compressor.ts";
 import { COPIES_PER_BYTE, DiskReserve, type RecordUrgency } from "./files/disk-reserve.ts";
 import { isRefusedAtStop, putWal } from "./wal/checkpoint-store.ts";
@@ -57,6 +58,7 @@ export class LogStore {
   /** What an erasure has to remove or wait for, besides segments. */
   readonly leftovers: Leftovers;
   readonly compressor: LogCompressor;
+  readonly splitter: LogSplitter;
   readonly #deps: OpenStoreDependencies;
   readonly #wal: WalWriter;
   readonly #scheduler: FlushScheduler;
@@ -96,6 +98,7 @@ export class LogStore {
     this.copies = new LogCopies({ store: deps, table: this.#table, wal, partial });
     this.repairers = new LogRepairers(deps, groups);
     this.leftovers = new Leftovers(deps, wal);
+    this.splitter = new LogSplitter(deps, groups);
     this.compressor = new LogCompressor(deps, groups, reserve);
   }
 

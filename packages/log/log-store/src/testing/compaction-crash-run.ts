@@ -51,11 +51,17 @@ class CompactionWorkload {
   readonly #random: SeededRandom;
   readonly #full = new FullLog();
   readonly #isCompressed: boolean;
+  readonly #isSplit: boolean;
   #term = 1;
   #committed = { index: 0, offset: 0 };
   #isDropping = false;
 
-  constructor(store: LogStore, fileSystem: MemoryFileSystem, { seed, isCompressed }: CrashRun) {
+  constructor(
+    store: LogStore,
+    fileSystem: MemoryFileSystem,
+    { seed, isCompressed, isSplit }: CrashRun,
+  ) {
+    this.#isSplit = isSplit === true;
     this.#isCompressed = isCompressed === true;
     this.#fileSystem = fileSystem;
     this.#store = store;
@@ -70,6 +76,7 @@ class CompactionWorkload {
       await this.#append();
       if (step % ((this.#isCompressed ? 2 : 1) * STEPS_PER_ROUND) > 0) continue;
       if (this.#isCompressed) await this.#compress();
+      if (this.#isSplit) await this.#split();
       await this.#round(() => this.#disturb());
       const { cleanOffset } = this.#cleaner.status();
       assert(cleanOffset <= this.#stableOffset, "uncommitted records were compacted");
@@ -121,6 +128,23 @@ class CompactionWorkload {
     await compressLog(this.#store, this.#log, { ...pace, admit: () => this.#disturb() });
     if (counts.plainBytes > plainBytes) this.#count("compressions");
     await this.#full.check(this.#log, this.#cleaner.status().cleanOffset);
+  }
+
+  async #split(): Promise<void> {
+    const log = this.#log;
+    const { pace } = eagerRequest(this.#fileSystem, 0);
+    log.segmentMs = 0;
+    log.smallSegmentMs = Infinity;
+    log.setLogStart(Math.floor(this.#stableOffset / 2));
+    await this.#store.checkpoint();
+    const before = new Set(log.segments().map(({ baseIndex }) => baseIndex));
+    await this.#store.splitter.sweep(
+      { ...pace, admit: () => this.#disturb() },
+      new AbortController().signal,
+    );
+    if (log.segments().some((one) => one.generation && !before.has(one.baseIndex)))
+      this.#count("splits");
+    await this.#full.check(log, this.#cleaner.status().cleanOffset);
   }
 
   async #round(meanwhile: () => Promise<void>): Promise<void> {
@@ -211,7 +235,7 @@ class CompactionWorkload {
     if (commit === lastIndex) this.#committed = { index: commit, offset: nextOffset };
   }
 
-  #count(event: (typeof COMPACTION_EVENTS)[number]): void {
+  #count(event: (typeof COMPACTION_EVENTS)[number] | "splits"): void {
     this.counts[event] = (this.counts[event] ?? 0) + 1;
   }
 }

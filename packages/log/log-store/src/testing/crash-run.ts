@@ -27,6 +27,8 @@ export const HARMLESS = new Set<FileCall["operation"]>([
 export interface CrashRun {
   /** Whether the workloads of compaction and of copies compress their closed segments. */
   readonly isCompressed?: boolean;
+  /** Whether records are deleted, and their segment is split, before each round of compaction. */
+  readonly isSplit?: boolean;
   readonly seed: number;
   readonly steps: number;
   readonly density: CrashDensity;

@@ -9,6 +9,7 @@ import type { LocalBroker } from "../local-broker.ts";
 import { CleanerPace, type CleanerPaceOptions } from "./cleaner-pace.ts";
 import { CompactionWatch } from "./compaction-watch.ts";
 import { runCompression } from "./run-compression.ts";
+import { runSplitting } from "./run-splitting.ts";
 
 const ASK_TIMEOUT_MS = 5_000;
 const CHECK_MS = 30_000;
@@ -61,6 +62,7 @@ export function startCleaner(
   const pacing = { ...budget, time, signal, load: () => watch.load() };
   const pace = new CleanerPace(pacing);
   const compressing = runCompression(local, { ...options, pacing });
+  const splitting = runSplitting(logs, { ...options, pace, timers: time.timers, signal });
   const shared = { ...options, pace, time, semaphore: new Semaphore(1) };
   const eraser = new Eraser({
     ...shared,
@@ -91,7 +93,7 @@ export function startCleaner(
     stalls,
     throttledMs: () => pace.throttledMs,
     stop: async () => {
-      const stopped = Promise.all([cleaner.stop(), eraser.stop(), compressing]);
+      const stopped = Promise.all([cleaner.stop(), eraser.stop(), compressing, splitting]);
       stopping.abort();
       timer.cancel();
       await stopped;

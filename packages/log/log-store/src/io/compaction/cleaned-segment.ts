@@ -3,11 +3,11 @@ import type { SegmentInfo } from "../../core/checkpoint-format.ts";
 import { encodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
 import { SparseIndex } from "../../core/sparse-index.ts";
 import type { CleaningPace } from "../../ports/cleaning-pace.ts";
-import type { FilteredBlock } from "../../ports/compaction-filter.ts";
 import { compressedPieces } from "../compression/compressed-pieces.ts";
 import { writeIndexFile, writeSegmentFile } from "../segments/new-files.ts";
 import { Segment } from "../segments/segment.ts";
 import type { SegmentContext } from "../segments/segment-context.ts";
+import type { EncodedBlock } from "./block-codec.ts";
 
 /**
  * Writes consecutive blocks as a sealed segment with its index, and syncs it. The segment is not
@@ -15,7 +15,7 @@ import type { SegmentContext } from "../segments/segment-context.ts";
  */
 export async function writeCleanedSegment(
   context: SegmentContext,
-  blocks: readonly FilteredBlock[],
+  blocks: readonly EncodedBlock[],
   options: {
     readonly generation: number;
     readonly createdMs: number;
@@ -66,7 +66,7 @@ async function compressed(
   return parts;
 }
 
-function layOut(blocks: readonly FilteredBlock[]) {
+function layOut(blocks: readonly EncodedBlock[]) {
   const { index: baseIndex, baseOffset } = present(blocks[0]?.intervals[0], "first frame");
   const { lastIndex, nextOffset } = present(blocks.at(-1), "last block");
   const index = new SparseIndex(baseIndex, baseOffset);

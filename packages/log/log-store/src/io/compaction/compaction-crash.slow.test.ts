@@ -17,3 +17,11 @@ test("nor does a crash lose anything while segments are compressed, or then comp
   expect(failures).toEqual([]);
   expect(Object.keys(counts)).toEqual(expect.arrayContaining(["compressions", "rounds"]));
 }, 120_000);
+
+test("nor while a segment is split at the log start (seed 2)", async () => {
+  const density = { killEvery: 8, failedSyncEvery: 20, nestedEvery: 40 };
+  const run = { seed: 2, steps: 16, density, isSplit: true };
+  const { failures, counts } = await crashCompactionEverywhere(run);
+  expect(failures).toEqual([]);
+  expect(Object.keys(counts)).toContain("splits");
+}, 120_000);

@@ -1,4 +1,4 @@
-import { CodedError, laterRelease, present } from "@stratalog/base";
+import { CodedError, present } from "@stratalog/base";
 import {
   BatchFilter,
   belongsToTransaction,
@@ -18,9 +18,9 @@ import {
   unpackOutcomes,
 } from "../../core/compaction/settlement.ts";
 import { BlockTable } from "../../core/compression/block-table.ts";
-import { FRAME_HEADER_BYTES, type Frame } from "../../core/frame.ts";
-import { createFrame, decodeFrame, writeFrameHeader } from "../../core/frame-codec.ts";
-import { gapsFor, lastIndexOf } from "../../core/gap-frame.ts";
+import type { Frame } from "../../core/frame.ts";
+import { createFrame } from "../../core/frame-codec.ts";
+import { gapsFor } from "../../core/gap-frame.ts";
 import { FileSystemError } from "../../ports/file-system.ts";
 import type {
   Block,
@@ -28,10 +28,9 @@ import type {
   CompactionFilter,
   CompactionFilterRules,
   FilteredBlock,
-  FrameInterval,
 } from "../../ports/compaction-filter.ts";
 import { type ReadStored, readPlainBytes } from "../compression/read-blocks.ts";
-import { frameTimestamp, lacksTime } from "../segments/segment-scan.ts";
+import { decodeBlock, encodeBlock } from "./block-codec.ts";
 
 export interface CompactionFilterOptions {
   /** Memory for the keys of a round. */
@@ -145,11 +144,8 @@ class CompactionFilterRound implements RoundOutcome {
       else kept.push(...gapsFor(removed.splice(0)), rest);
     }
     kept.push(...gapsFor(removed));
-    const last = present(frames.at(-1), "frame");
     return {
       ...encodeBlock(kept, this.#rules, results),
-      lastIndex: lastIndexOf(last),
-      nextOffset: last.baseOffset + last.span,
       isChanged: isChanged || kept.length < frames.length,
       tombstonesRemovedBelow: this.#tombstonesRemovedBelow,
     };
@@ -216,25 +212,6 @@ function pinnedHeader(batch: Uint8Array): Uint8Array {
   return belongsToTransaction(header, 0) ? withoutTransaction(header) : header;
 }
 
-/** Verifies every frame: a rewritten batch gets a new checksum, which would hide old damage. */
-function decodeBlock(group: number, block: Uint8Array): readonly Frame[] {
-  const frames: Frame[] = [];
-  for (let position = 0; position < block.length; ) {
-    const decoded = decodeFrame(group, block, position);
-    if (!decoded.ok) {
-      if (decoded.reason === "later-release") throw laterRelease(`a frame of group ${group}`);
-      throw new CodedError("STORAGE_DAMAGED", decoded.reason);
-    }
-    const last = frames.at(-1);
-    if (last !== undefined && decoded.frame.index !== lastIndexOf(last) + 1) {
-      throw new CodedError("STORAGE_DAMAGED", `frame ${decoded.frame.index} is out of place`);
-    }
-    frames.push(decoded.frame);
-    position = decoded.endPosition;
-  }
-  return frames;
-}
-
 /** A batch that stayed unread for want of a codec would outlive the tombstones of its keys. */
 async function loadCodecs(frames: readonly Frame[]): Promise<void> {
   for (const { kind, payload } of frames) {
@@ -243,31 +220,4 @@ async function loadCodecs(frames: readonly Frame[]): Promise<void> {
     const message = `${codec} cannot be read here; install the optional dependencies`;
     throw new CodedError("UNSUPPORTED_COMPRESSION", message);
   }
-}
-
-function encodeBlock(
-  frames: readonly Frame[],
-  { group, indexIntervalBytes }: CompactionFilterRules,
-  arena: Arena,
-): Pick<FilteredBlock, "bytes" | "intervals"> {
-  const bytes = arena.take(frames.reduce((sum, frame) => sum + frame.byteLength, 0));
-  const intervals: FrameInterval[] = [];
-  let position = 0;
-  for (const frame of frames) {
-    const { index, baseOffset, payload, byteLength } = frame;
-    writeFrameHeader(group, frame, bytes, position);
-    bytes.set(payload, position + FRAME_HEADER_BYTES);
-    position += byteLength;
-    const maxTimestampMs = frameTimestamp(frame);
-    const hasAllTimes = !lacksTime(frame);
-    const last = intervals.at(-1);
-    if (last === undefined || last.sizeBytes >= indexIntervalBytes) {
-      intervals.push({ index, baseOffset, sizeBytes: byteLength, maxTimestampMs, hasAllTimes });
-    } else {
-      last.sizeBytes += byteLength;
-      last.maxTimestampMs = Math.max(last.maxTimestampMs, maxTimestampMs);
-      last.hasAllTimes &&= hasAllTimes;
-    }
-  }
-  return { bytes, intervals };
 }
