@@ -188,6 +188,13 @@ describe("a low disk", () => {
     expect(replica.files).toHaveLength(4);
   });
 
+  it("removes the plain files before their compressed ones have used up the room", async () => {
+    const replica = await open();
+    await leaveFree(replica, UNTOUCHED_BYTES + 55_000);
+    while (await sweep(replica));
+    expect(replica.fixture.store.compressor.counts.failures).toBe(0);
+  });
+
   it("keeps a small segment open until producers are about to be refused", async () => {
     const replica = await open();
     await leaveFree(replica, 1.6 * RESERVE_BYTES);

@@ -111,7 +111,9 @@ export class LogCompressor {
         signal?.aborted ? "unchanged" : this.#fail(entry, segment, error),
       );
       if (outcome !== "unchanged") hasProgressed = true;
-      if (this.#replacedBytes >= REPLACED_BYTES_MAX) await this.#removeReplaced();
+      // The new files must not use up the room before the old ones go, which takes some room too.
+      const bytesMax = Math.min(REPLACED_BYTES_MAX, roomBytesOf(space));
+      if (outcome === "replaced" && this.#replacedBytes >= bytesMax) await this.#removeReplaced();
     }
     if (hasProgressed || this.#replacedBytes === 0 || signal?.aborted) return hasProgressed;
     // The space of the plain files may be what a larger segment was waiting for.
