@@ -68,4 +68,16 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
     find: 'first.existedTo ? undefined : "ends"',
     replace: "first.existedTo ? undefined : undefined",
   },
+  {
+    id: "a low disk waits for the delay of compression",
+    path: "packages/log/log-store/src/io/compression/log-compressor.ts",
+    find: "(isDelayOver || isUrgent)",
+    replace: "isDelayOver",
+  },
+  {
+    id: "compression waits for room that only it can free",
+    path: "packages/log/log-store/src/core/compression/compression-room.ts",
+    find: "freeBytes - UNTOUCHED_SHARE * reserveBytes",
+    replace: "freeBytes - 2 * reserveBytes",
+  },
 ];

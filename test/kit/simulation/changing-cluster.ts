@@ -42,6 +42,8 @@ export class ChangingCluster extends SimulatedCluster {
   readonly random: SeededRandom;
   /** The log lines of all brokers, for the report of a failure. */
   readonly lines: string[] = [];
+  /** The size of each disk, from the next start on. */
+  diskBytes = Infinity;
   onStep: ((step: LoggedStep) => void) | undefined;
   onLaunch: ((machine: SimulatedMachine, disk: Disk) => void) | undefined;
   readonly #disks = new Map<number, Disk>();
@@ -128,6 +130,7 @@ export class ChangingCluster extends SimulatedCluster {
   /** Starts a process on what the last one left. */
   launch(id: number): void {
     const { fileSystem, keyValue } = this.diskOf(id);
+    fileSystem.capacityBytes = Math.min(fileSystem.capacityBytes, this.diskBytes);
     this.onLaunch?.(this.machine(id), { fileSystem, keyValue });
     let openCount = 0;
     const openKeyValueStore = (): Promise<MemoryKeyValueStore> => {

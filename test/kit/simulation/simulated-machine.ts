@@ -93,6 +93,7 @@ export class SimulatedMachine {
   hasTinyFiles = true;
   /** Limits that no setting allows, from the next start on. */
   storageLimits: Partial<BrokerConfig["storage"]> = {};
+  raftLimits: NonNullable<BrokerConfig["raft"]["limits"]> = {};
   limits: Partial<BrokerConfig["limits"]> = {};
   /** When its key indexes write a run, from the next start on. */
   indexLimits: RunMaker["limits"];
@@ -133,7 +134,8 @@ export class SimulatedMachine {
       : configOf(this.id, this.#founderCount, this.settings);
     const storage = { ...config.storage, ...this.storageLimits };
     const limits = { ...config.limits, ...this.limits };
-    startBroker(this.#environment(disk), { ...config, storage, limits }).then(
+    const raft = { ...config.raft, limits: this.raftLimits };
+    startBroker(this.#environment(disk), { ...config, storage, raft, limits }).then(
       (broker) => this.#started(broker),
       (error: unknown) => this.#end(messageOf(error)),
     );

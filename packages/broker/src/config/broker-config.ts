@@ -62,6 +62,8 @@ interface RaftConfig {
    * drawn between this and twice this.
    */
   readonly electionMs: number;
+  /** How much a leader sends at once. Only simulations change it, to suit a tiny disk reserve. */
+  readonly limits?: { readonly appendBytesMax?: number; readonly inflightBytesMax?: number };
 }
 
 /** Limits of the write-ahead log, the tail cache and the segments. */

@@ -223,8 +223,7 @@ export class Peers {
       codec: frameCodec,
       peers: this.hub.link,
       logger: logger.child({ part: "raft" }),
-      heartbeatMs: config.raft.heartbeatMs,
-      electionMs: config.raft.electionMs,
+      ...config.raft,
       onGroupFailed: (group, failure) => {
         if (failure.isContradiction === true) this.#audits.contradict(group, failure.reason);
         onGroupFailed(group, failure);

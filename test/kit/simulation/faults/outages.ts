@@ -17,12 +17,13 @@ export class Outages {
     this.#network = network;
   }
 
-  /** Calls `end` after a random time. */
-  last(end: () => void, outageMsMax = OUTAGE_MS_MAX): void {
+  /** Calls `end` after a random time, or earlier if the returned function is called. */
+  last(end: () => void, outageMsMax = OUTAGE_MS_MAX): () => void {
     const cure = (): void => void (this.#cures.delete(cure) && end());
     this.#cures.add(cure);
-    if (outageMsMax === Infinity) return;
-    this.#world.kernel.schedule(this.#world.dice.below(outageMsMax), cure);
+    const { kernel, dice } = this.#world;
+    if (outageMsMax !== Infinity) kernel.schedule(dice.below(outageMsMax), cure);
+    return cure;
   }
 
   end(): void {
@@ -45,10 +46,14 @@ export class Outages {
 
   /** Cuts the power of a broker, which starts again later. False if it is down already. */
   crash(id: number, outageMsMax?: number): boolean {
-    if (this.#world.cluster.machine(id).node.state === "down") return false;
+    return this.takeDown(id, outageMsMax ?? OUTAGE_MS_MAX) !== undefined;
+  }
+
+  /** Like `crash`, but returns a function that starts the broker again. */
+  takeDown(id: number, outageMsMax = Infinity): (() => void) | undefined {
+    if (this.#world.cluster.machine(id).node.state === "down") return undefined;
     this.#stop(id);
-    this.last(() => this.#world.cluster.launch(id), outageMsMax);
-    return true;
+    return this.last(() => this.#world.cluster.launch(id), outageMsMax);
   }
 
   /** After a kill, the next process sees changes that a later power cut can still undo. */
@@ -78,10 +83,12 @@ export class Outages {
   }
 
   fill(id: number): void {
-    const { fileSystem } = this.#world.cluster.diskOf(id);
+    const { cluster, dice } = this.#world;
+    const { fileSystem } = cluster.diskOf(id);
     this.#filled.add(id);
-    fileSystem.capacityBytes = fileSystem.usedBytes() + this.#world.dice.below(RESERVE_BYTES);
-    this.last(() => (fileSystem.capacityBytes = Number.POSITIVE_INFINITY));
+    const leftBytes = fileSystem.usedBytes() + dice.below(RESERVE_BYTES);
+    fileSystem.capacityBytes = Math.min(leftBytes, cluster.diskBytes);
+    this.last(() => (fileSystem.capacityBytes = cluster.diskBytes));
   }
 
   /** One broker is a minority of every Raft group, however large the cluster is. */

@@ -41,6 +41,8 @@ export interface WorldPlan {
   readonly founders?: number;
   /** Whether one more broker joins, to which replicas can move. */
   readonly hasSpare?: boolean;
+  /** The size of each broker's disk. Default: no limit. */
+  readonly diskBytes?: number;
   readonly settings?: readonly string[];
   readonly topics?: readonly TopicPlan[];
   /** How the SDK reaches the brokers. Default: directly, and without its router. */
@@ -119,6 +121,7 @@ export class World {
       ...size,
       settings: [...SETTINGS, groups, ...settings],
     });
+    this.cluster.diskBytes = plan.diskBytes ?? Infinity;
     this.kernel = this.cluster.kernel;
     const storeNode = new SimNode(this.kernel, 0);
     storeNode.boot();

@@ -27,6 +27,12 @@ import { promptService } from "./workloads/prompt-service.ts";
 import { expiresSoon, QUIET_SPELL_MS, quietSpell } from "./workloads/quiet-spell.ts";
 import { replays } from "./workloads/replays.ts";
 import { sends } from "./workloads/sends.ts";
+import {
+  SMALL_DISK_BYTES,
+  SMALL_DISK_RESERVE_BYTES,
+  SMALL_DISKS_COVERED,
+  smallDisks,
+} from "./workloads/small-disks.ts";
 import { transactions } from "./workloads/transactions.ts";
 import { views } from "./workloads/views.ts";
 
@@ -66,10 +72,20 @@ const SETTINGS = ["broker.heartbeat.interval.ms=500", "broker.session.timeout.ms
 
 /** Any workloads share topics with any features, on any cluster, and everything must finish. */
 export function allPreset(dice: Dice): Plan<SharedTopic> {
-  const plan = busyPlan(dice);
+  const roomy = busyPlan(dice);
+  const plan = dice.fork("disk bytes").oneIn(5) ? withSmallDisks(roomy) : roomy;
   if (!plan.topics.some(expiresSoon) || dice.oneIn(3)) return plan;
   const stormMs = plan.stormMs + QUIET_SPELL_MS;
   return { ...plan, stormMs, workloads: [quietSpell, ...plan.workloads] };
+}
+
+function withSmallDisks(plan: Plan<SharedTopic>): Plan<SharedTopic> {
+  return {
+    ...plan,
+    diskBytes: SMALL_DISK_BYTES,
+    settings: [...(plan.settings ?? []), `disk.reserve.bytes=${SMALL_DISK_RESERVE_BYTES}`],
+    workloads: [smallDisks, ...plan.workloads],
+  };
 }
 
 function busyPlan(dice: Dice): Plan<SharedTopic> {
@@ -135,6 +151,7 @@ function busyPlan(dice: Dice): Plan<SharedTopic> {
       "slow reader",
       "kept object expired",
       ...COMPRESSION_COVERED,
+      ...SMALL_DISKS_COVERED,
     ],
   };
   // The slow readers come last, because they leave slow reads behind.
