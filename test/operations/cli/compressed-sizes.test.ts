@@ -87,7 +87,7 @@ it("a topic says why it stays plain", async () => {
   expect(await compressionOf("noise")).toBe("off, because retention.ms is below one day");
 });
 
-it("a topic says where its compression has paused", async () => {
+it("a topic says where and why its compression has paused", async () => {
   await using own = await ProcessCluster.start({ brokers: 1, settings: SETTINGS });
   await using client = connect({ brokers: own.addresses });
   await fill("damaged", () => Buffer.alloc(10_000, "x"), -1, client);
@@ -103,7 +103,7 @@ it("a topic says where its compression has paused", async () => {
   await client.admin().alterConfig("damaged", { set: { "segment.compression.delay.ms": "0" } });
   await expect
     .poll(() => compressionOf("damaged", own), WAIT)
-    .toMatch(/^paused on broker 1, with .* still to compress/);
+    .toMatch(/^paused on broker 1, with .* still to compress; on broker 1, a segment is damaged$/);
 });
 
 it("strata log shows the sizes of the files", async () => {

@@ -54,8 +54,10 @@ async function start(brokers: 1 | 3) {
 
 async function write(log: Stratalog, mib: number, partitions = 1): Promise<void> {
   await using producer = log.producer();
-  for (let sent = 0; sent < 4 * mib; sent++) {
-    const records = RECORDS.map((record) => ({ ...record, partition: sent % partitions }));
+  for (let sent = 0; sent < mib; sent++) {
+    const records = [0, 1, 2, 3].flatMap((quarter) =>
+      RECORDS.map((record) => ({ ...record, partition: (4 * sent + quarter) % partitions })),
+    );
     await producer.sendBatch({ topic: "orders", records });
   }
 }
@@ -63,6 +65,11 @@ async function write(log: Stratalog, mib: number, partitions = 1): Promise<void>
 async function sizeOn(log: Stratalog, brokerId: number) {
   const { topics } = await log.admin().describeTopicSizes();
   return topics[0].brokers.find((each) => each.brokerId === brokerId);
+}
+
+async function healthOf({ addresses }: ProcessCluster): Promise<string> {
+  const { stdout, stderr } = await runStrata(`cluster health --brokers ${addresses.join()}`, {});
+  return stdout + stderr;
 }
 
 describe.runIf(runs)("disks for the compressed history", () => {
@@ -95,12 +102,30 @@ describe.runIf(runs)("disks for the compressed history", () => {
     await cluster.broker(1).stop();
     disks[0].take("other program", disks[0].freeBytes - (7 / 8) * RESERVE_BYTES);
     await cluster.broker(1).start();
-    const health = () => runStrata(`cluster health --brokers ${cluster.addresses.join()}`, {});
-    await expect.poll(async () => JSON.stringify(await health()), WAIT).toContain("is full");
+    await expect.poll(() => healthOf(cluster), WAIT).toContain("is full");
     const { sizeBytes, storedBytes } = await sizeOn(log, 1);
     expect(storedBytes).toBe(sizeBytes);
 
     await log.admin().alterConfig("orders", { reset: ["segment.compression.delay.ms"] });
     await write(log, 6, 3);
+  }, 180_000);
+
+  it("say that they wait for compression when another program has taken its room", async () => {
+    const { cluster, disks, log } = await start(1);
+    await log.admin().createTopic({ name: "orders", partitions: 1 });
+    await write(log, 4);
+    await expect
+      .poll(async () => (await sizeOn(log, 1))?.compressionBacklogBytes, WAIT)
+      .toBeGreaterThan(0);
+    // The broker must not see the disk while it is low but still has room.
+    cluster.broker(1).signal("SIGSTOP");
+    disks[0].take("other program", disks[0].freeBytes - RESERVE_BYTES / 16);
+    cluster.broker(1).signal("SIGCONT");
+    await expect
+      .poll(() => healthOf(cluster), WAIT)
+      .toMatch(/MiB in topics wait for compression, which has paused; the disk has no room/);
+
+    disks[0].remove("other program");
+    await write(log, 1);
   }, 180_000);
 });

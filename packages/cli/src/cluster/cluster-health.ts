@@ -9,7 +9,7 @@ import { type Findings, NAMES_MAX, namesOf } from "../shared/findings.ts";
 import { hasFullDisk } from "./full-disk.ts";
 import { majorityWarnings, sharedAddressOf } from "./machines.ts";
 import { optionalAnswer } from "../shared/optional-answer.ts";
-import { largestTopicsText } from "../shared/size-text.ts";
+import { compressionBacklogText, largestTopicsText } from "../shared/size-text.ts";
 import { type ScrubSummary, scrubSummary, summaryText } from "./scrub-text.ts";
 
 const POLL_MS = 500;
@@ -82,7 +82,7 @@ async function examine(
   }
 }
 
-/** A line for each of the brokers, which says what fills its disk. */
+/** Lines that say what fills the disk of each of the brokers. */
 async function askLargestTopics(
   admin: Admin,
   brokers: ClusterDescription["brokers"],
@@ -93,7 +93,12 @@ async function askLargestTopics(
     (call) => admin.describeTopicSizes({ ...call, includeInternal: true }),
     signal,
   );
-  return brokers.map(({ brokerId }) => largestTopicsText(brokerId, answer));
+  return brokers
+    .flatMap(({ brokerId }) => [
+      compressionBacklogText(brokerId, answer),
+      largestTopicsText(brokerId, answer),
+    ])
+    .filter((line) => line !== undefined);
 }
 
 /** Without an answer there is no archive yet, or the brokers are reported as silent anyway. */

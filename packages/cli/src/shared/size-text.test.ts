@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { largestTopicsText } from "./size-text.ts";
+import { compressionBacklogText, largestTopicsText } from "./size-text.ts";
 
 /** Topic `tN` stores N bytes on broker 1. Its plain sizes and broker 2 have the opposite order. */
 const topics = [1, 2, 3, 4, 5, 6].map((n) => ({
@@ -26,4 +26,18 @@ it("says why the topics are unknown", () => {
   const value = { topics, silentBrokers: [{ brokerId: 3, reason: "it is old" }] };
   expect(largestTopicsText(3, { value })).toMatch(/broker 3 are unknown: it is old$/);
   expect(largestTopicsText(3, { error: new Error("no answer") })).toMatch(/unknown: no answer$/);
+});
+
+it("says how much of a disk waits for compression, and why it does not shrink", () => {
+  const textOf = (...shares) => {
+    const all = shares.map((share) => ({ brokers: [{ brokerId: 1, storedBytes: 50, ...share }] }));
+    return compressionBacklogText(1, { value: { topics: all, silentBrokers: [] } });
+  };
+  const [done, waiting] = [{ compressionBacklogBytes: 0 }, { compressionBacklogBytes: 40 }];
+  const paused = { ...waiting, isCompressionPaused: true, compressionPauseReason: "the reason" };
+  expect(textOf(done)).toBeUndefined();
+  expect(textOf(waiting, paused)).toBe(
+    "on the disk of broker 1, 80 B of the 100 B in topics wait for compression",
+  );
+  expect(textOf(done, paused, paused)).toMatch(/compression, which has paused; the reason$/);
 });

@@ -48,3 +48,22 @@ export function largestTopicsText(brokerId: number, { value, error }: SizesAnswe
   const scope = value.hasHiddenTopics ? ", of those that this user has permission to describe" : "";
   return `${subject}${scope}: ${largest.join(", ") || "none"}`;
 }
+
+/** Says how much of a broker's disk only waits for compression; undefined if nothing does. */
+export function compressionBacklogText(
+  brokerId: number,
+  { value }: SizesAnswer,
+): string | undefined {
+  const shares = (value?.topics ?? []).flatMap(({ brokers }) =>
+    brokers.filter((each) => each.brokerId === brokerId),
+  );
+  const sizeOf = (field: "storedBytes" | "compressionBacklogBytes"): string =>
+    formatBytes(shares.reduce((sum, share) => sum + share[field], 0));
+  const waiting = shares.filter((share) => share.compressionBacklogBytes > 0);
+  if (waiting.length === 0) return undefined;
+  const part = `${sizeOf("compressionBacklogBytes")} of the ${sizeOf("storedBytes")}`;
+  const subject = `on the disk of broker ${brokerId}, ${part} in topics wait for compression`;
+  if (!waiting.every((share) => share.isCompressionPaused)) return subject;
+  const reasons = new Set(waiting.flatMap((share) => share.compressionPauseReason ?? []));
+  return [`${subject}, which has paused`, ...reasons].join("; ");
+}

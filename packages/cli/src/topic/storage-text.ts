@@ -29,10 +29,14 @@ function progressText(size: TopicSize): string {
   const { compressionBacklogBytes, storedBytes, replicatedSizeBytes, isComplete } = size;
   if (compressionBacklogBytes > 0) {
     const backlog = `with ${sizeText(compressionBacklogBytes, size)} still to compress`;
-    const paused = size.brokers.flatMap((each) => (each.isCompressionPaused ? each.brokerId : []));
+    const paused = size.brokers.filter((each) => each.isCompressionPaused);
     if (paused.length === 0) return `on, ${backlog}`;
-    const where = `${paused.length === 1 ? "broker" : "brokers"} ${paused.join(", ")}`;
-    return `paused on ${where}, ${backlog}; the usual cause is a nearly full disk`;
+    const ids = paused.map(({ brokerId }) => brokerId).join(", ");
+    const reasons = paused.flatMap(({ brokerId, compressionPauseReason: reason }) =>
+      reason === undefined ? [] : `on broker ${brokerId}, ${reason}`,
+    );
+    const where = `${paused.length === 1 ? "broker" : "brokers"} ${ids}`;
+    return [`paused on ${where}, ${backlog}`, ...reasons].join("; ");
   }
   if (!isComplete) return "nothing waits in the replicas that were measured";
   return storedBytes < replicatedSizeBytes

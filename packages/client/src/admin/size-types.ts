@@ -54,6 +54,8 @@ export interface TopicSizeOnBroker {
   readonly storedBytes: number;
   /** The plain size of their closed segments that wait for compression. */
   readonly compressionBacklogBytes: number;
-  /** True if it cannot compress one of them at present, usually because its disk is nearly full. */
+  /** True if it cannot compress one of them at present. */
   readonly isCompressionPaused?: true;
+  /** The cause of that pause, such as "a segment is damaged". Brokers before 0.11.0 give none. */
+  readonly compressionPauseReason?: string;
 }

@@ -8,11 +8,11 @@ import type { Cluster } from "../connection/cluster.ts";
 import { isAccessError, isUnknownMethod } from "../connection/core/access-errors.ts";
 import type { BrokerDescription } from "./admin-types.ts";
 import { splitAddress } from "./replication.ts";
-import type { TopicSize, TopicSizes, TopicSizesOptions } from "./size-types.ts";
+import type { TopicSize, TopicSizeOnBroker, TopicSizes, TopicSizesOptions } from "./size-types.ts";
 
 const BROKER_TIMEOUT_MS = 2_000;
 
-type Totals = Omit<ReplicaSize, "partition" | "isCompressionPaused">;
+type Totals = Omit<ReplicaSize, "partition" | "isCompressionPaused" | "compressionPauseReason">;
 
 interface Silence {
   readonly brokerId: number;
@@ -73,12 +73,17 @@ function addUp(shares: readonly [Share, ...Share[]]): TopicSize {
       .map((share) => ({
         brokerId: share.brokerId,
         ...totalsOf(share.replicas),
-        ...(share.replicas.some((each) => each.isCompressionPaused) && {
-          isCompressionPaused: true,
-        }),
+        ...pauseOf(share.replicas),
       })),
     isComplete: shares.every(({ clusterReplicaCount }) => replicas.length >= clusterReplicaCount),
   };
+}
+
+function pauseOf(replicas: readonly ReplicaSize[]): Partial<TopicSizeOnBroker> {
+  const paused = replicas.filter((each) => each.isCompressionPaused);
+  if (paused.length === 0) return {};
+  const reason = [...new Set(paused.map((each) => each.compressionPauseReason))].join(", and ");
+  return { isCompressionPaused: true, ...(reason !== "" && { compressionPauseReason: reason }) };
 }
 
 function totalsOf(replicas: readonly ReplicaSize[]): Totals {

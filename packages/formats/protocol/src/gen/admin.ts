@@ -391,10 +391,10 @@ export interface ReplicaSize {
   readonly storedBytes: number;
   /** Plain bytes of its closed segments that wait for compression. */
   readonly compressionBacklogBytes: number;
-  /**
-   * True while segments are due for compression and none can be begun, as on a nearly full disk.
-   */
+  /** True while segments are due for compression and none can be begun. */
   readonly isCompressionPaused: boolean;
+  /** The cause of that pause, such as "a segment is damaged". Empty before release 0.11.0. */
+  readonly compressionPauseReason: string;
 }
 
 /** A topic to grow. */

@@ -57,7 +57,7 @@ export const DECLARATIONS: Readonly<Record<string, Declaration>> = {
   DescribeTopicSizesRequest: {"fields":{"includeInternal":{"type":"bool","id":1},"prefix":{"type":"string","id":2}}},
   DescribeTopicSizesResponse: {"fields":{"answeringBrokerId":{"type":"uint32","id":1},"topics":{"rule":"repeated","type":"TopicReplicaSizes","id":2},"hasHiddenTopics":{"type":"bool","id":3}}},
   TopicReplicaSizes: {"fields":{"name":{"type":"string","id":1},"topicId":{"type":"string","id":2},"clusterReplicaCount":{"type":"uint32","id":3},"replicas":{"rule":"repeated","type":"ReplicaSize","id":4}}},
-  ReplicaSize: {"fields":{"partition":{"type":"uint32","id":1},"sizeBytes":{"type":"uint64","id":2},"storedBytes":{"type":"uint64","id":3},"compressionBacklogBytes":{"type":"uint64","id":4},"isCompressionPaused":{"type":"bool","id":5}}},
+  ReplicaSize: {"fields":{"partition":{"type":"uint32","id":1},"sizeBytes":{"type":"uint64","id":2},"storedBytes":{"type":"uint64","id":3},"compressionBacklogBytes":{"type":"uint64","id":4},"isCompressionPaused":{"type":"bool","id":5},"compressionPauseReason":{"type":"string","id":6}}},
   AddPartitionsRequest: {"fields":{"name":{"type":"string","id":1},"partitionCount":{"type":"uint32","id":2}}},
   AddPartitionsResponse: {"fields":{"topic":{"type":"TopicDescription","id":1},"warning":{"type":"string","id":2}}},
   AlterTopicConfigRequest: {"fields":{"name":{"type":"string","id":1},"set":{"rule":"repeated","type":"ConfigEntry","id":2},"reset":{"rule":"repeated","type":"string","id":3}}},

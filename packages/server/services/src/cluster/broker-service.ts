@@ -40,7 +40,14 @@ interface TopicReplicaSizes {
 interface ReplicaSize extends LogSizes {
   readonly partition: number;
   readonly isCompressionPaused: boolean;
+  readonly compressionPauseReason: string;
 }
+
+const PAUSE_REASONS = {
+  "disk-full": "the disk has no room for a compressed segment beside the plain one",
+  damaged: "a segment is damaged",
+  failed: "an attempt has failed, and the broker's log says why",
+};
 
 /** This broker, for operators. */
 export interface BrokerOverview {
@@ -159,13 +166,15 @@ export class BrokerService {
       if (!holders.includes(brokerId)) return [];
       const sizes = replicas.sizesOf(partition.group);
       if (sizes === undefined) return [];
-      const { sizeBytes, storedBytes, compressionBacklogBytes } = sizes;
+      const { sizeBytes, storedBytes, compressionBacklogBytes, compressionPause } = sizes;
       return {
         partition: partition.partition,
         sizeBytes,
         storedBytes,
         compressionBacklogBytes,
-        isCompressionPaused: sizes.compressionPause !== undefined,
+        isCompressionPaused: compressionPause !== undefined,
+        compressionPauseReason:
+          compressionPause === undefined ? "" : PAUSE_REASONS[compressionPause],
       };
     });
     return { name, topicId, clusterReplicaCount, replicas: own };

@@ -50,7 +50,7 @@ export type LogSizes = Pick<
 
 interface MeasuredLog extends LogSizes {
   /** Why none of the segments that are due for compression can be begun, if none can. */
-  readonly compressionPause?: string | undefined;
+  readonly compressionPause?: "disk-full" | "damaged" | "failed" | undefined;
 }
 
 /** Finds partitions for services; never throws. Missing topics are `unknown`. */
