@@ -43,7 +43,8 @@ export interface NewTopic extends DryRunOptions {
   readonly tieredStorage?: boolean | TieredStorageOptions | undefined;
   /**
    * How long a closed segment stays plain before brokers compress it, in milliseconds, or -1 for
-   * ever. Sets `segment.compression.delay.ms`. Default: 600,000 (ten minutes).
+   * ever. A disk that runs low ends any other delay early. Sets `segment.compression.delay.ms`.
+   * Default: 600,000 (ten minutes).
    */
   readonly compressionDelayMs?: number | undefined;
   /**

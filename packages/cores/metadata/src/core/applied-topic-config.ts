@@ -65,8 +65,9 @@ export const TOPIC_CONFIG = {
     isUnlisted: true,
     meaning:
       "How long a closed segment stays as it is before brokers compress it, in milliseconds. " +
-      "-1 compresses no further segments or archive objects. Segments of compacted topics, and " +
-      "of topics with a retention below one day, are not compressed.",
+      "A disk that runs low ends the delay early. -1 compresses no further segments or archive " +
+      "objects, even then. Segments of compacted topics, and of topics with a retention below " +
+      "one day, are not compressed.",
   },
   "max.message.bytes": {
     kind: "number",
