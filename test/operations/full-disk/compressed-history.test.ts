@@ -1,6 +1,6 @@
 // Disks that hold a history only in compressed form, with the default delay of compression. The
 // reserve and the write-ahead log have a sixty-fourth of their usual sizes.
-import { createHash } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { connect, type Stratalog } from "@stratalog/client";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -108,6 +108,17 @@ describe.runIf(runs)("disks for the compressed history", () => {
 
     await log.admin().alterConfig("orders", { reset: ["segment.compression.delay.ms"] });
     await write(log, 6, 3);
+  }, 180_000);
+
+  it("are reported as full, instead of making producers wait, when nothing shrinks", async () => {
+    const { cluster, disks, log } = await start(1);
+    await log.admin().createTopic({ name: "noise", partitions: 1 });
+    disks[0].take("other program", disks[0].freeBytes - 3 * RESERVE_BYTES);
+    const [producer, value] = [log.producer(), randomBytes(MIB / 4)];
+    const sends = Array.from({ length: 48 }, () => producer.send({ topic: "noise", value }));
+    await expect.poll(() => healthOf(cluster), WAIT).toContain("is full");
+    disks[0].remove("other program");
+    await Promise.all(sends);
   }, 180_000);
 
   it("say that they wait for compression when another program has taken its room", async () => {

@@ -68,7 +68,9 @@ class SmallCluster implements AsyncDisposable {
       await processes.startAll();
       const admin = cluster.client.admin();
       await admin.createTopic({ name: "kept", partitions: 1, replicationFactor: brokers });
-      await admin.createTopic({ name: "filler", partitions, replicationFactor: brokers });
+      // Compression would free a disk that the filler's zeros have filled.
+      const filler = { partitions, replicationFactor: brokers, compressionDelayMs: -1 };
+      await admin.createTopic({ name: "filler", ...filler });
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
       throw error;
