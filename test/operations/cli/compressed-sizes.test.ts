@@ -95,7 +95,7 @@ it("a topic says where and why its compression has paused", async () => {
   const closedFile = () =>
     readdirSync(directory, { recursive: true, encoding: "utf8" })
       .map((path) => join(directory, path))
-      .find((path) => /0001\.seg$/.test(path) && readFileSync(path).includes("x".repeat(10_000)));
+      .find((path) => path.endsWith("0001.seg") && readFileSync(path).includes("x".repeat(10_000)));
   await expect.poll(closedFile, WAIT).toBeDefined();
   const file = openSync(closedFile(), "r+");
   writeSync(file, "y", 5_000);
