@@ -21,10 +21,12 @@ export {
   type ControllerResponseOf,
 } from "./core/controller-command.ts";
 export {
+  BASE_LEVEL,
   BUILD_FEATURE_LEVELS,
   foundingLevel,
   LEVEL,
   refuseBuild,
+  STORED_LEVEL,
 } from "./core/feature-level.ts";
 export * from "./core/broker-state.ts";
 export { PINNED_SETTINGS, pinnedDefaults } from "./core/deletion-protection.ts";

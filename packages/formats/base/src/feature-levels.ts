@@ -7,5 +7,11 @@ export interface FeatureLevels {
   readonly max: number;
 }
 
+/**
+ * The lowest level at which a cluster serves clients, that of release 0.10.0. Running code assumes
+ * it. A cluster whose data is older migrates to it at its start.
+ */
+export const BASE_LEVEL = 10;
+
 /** The levels of the first release, which does not report them. */
 export const FIRST_FEATURE_LEVELS: FeatureLevels = { min: 1, max: 1 };

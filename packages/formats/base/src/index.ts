@@ -20,7 +20,7 @@ export { type Deferred, deferred } from "./deferred.ts";
 export { type DueEntry, DueQueue } from "./due-queue.ts";
 export { type ErrorCode, isErrorCode } from "./error-codes.ts";
 export { SUBCODE } from "./error-subcodes.ts";
-export { FIRST_FEATURE_LEVELS, type FeatureLevels } from "./feature-levels.ts";
+export { BASE_LEVEL, FIRST_FEATURE_LEVELS, type FeatureLevels } from "./feature-levels.ts";
 export * from "./ids.ts";
 export { inertLine, inertText } from "./inert-text.ts";
 export { isError, messageOf } from "./is-error.ts";

@@ -1,5 +1,7 @@
 import type { BrokerId, FeatureLevels } from "@stratalog/base";
 
+export { BASE_LEVEL } from "@stratalog/base";
+
 /**
  * The feature levels. The cluster has one level, which only grows, and only when every broker
  * supports the next one. Code that writes something new first checks `image.featureLevel >=
@@ -144,6 +146,20 @@ export const LEVEL = {
   partitionStarts: 11,
   /** Frames for lost entries, which a repair from the archive writes in place of commands. */
   lostEntries: 11,
+} as const;
+
+/** The levels below the base that the migration and the readers of stored data compare with. */
+export const STORED_LEVEL = {
+  /** The level of metadata and directories that name none. */
+  first: 1,
+  /** From here on the metadata records its level, and which topics gain replicas. */
+  replicaChanges: 2,
+  /** From here on logs and groups hold the numbers of open transactions. */
+  transactionNumbers: 5,
+  /** A cluster that was formed at this level or a later one relays calls by default. */
+  relay: 6,
+  /** The last level that changed what the log store writes while it opens. */
+  logStore: 6,
 } as const;
 
 /** The release that introduced each level, the first one first. */
