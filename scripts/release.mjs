@@ -1,4 +1,4 @@
-// Runs `strata` of a release: `node scripts/release.mjs 0.3.0 broker --config FILE`. With the
+// Runs `strata` of a release: `node scripts/release.mjs 0.10.0 broker --config FILE`. With the
 // version alone it prints where that program is. The first call makes, installs and builds it.
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import {
@@ -54,12 +54,6 @@ function make() {
   // The types of a release have been checked, and that is half of the compiler's work.
   const options = join(half, "tsconfig.base.json");
   writeFileSync(options, readFileSync(options, "utf8").replace('"strict"', '"noCheck": true, $&'));
-  // The set-up of 0.4.0 would use whichever of its two versions of TypeScript pnpm has hoisted.
-  if (version === "0.4.0") {
-    const setup = join(half, "scripts", "setup.mjs");
-    const declared = "../scripts/node_modules/$&";
-    writeFileSync(setup, readFileSync(setup, "utf8").replace("typescript/bin/tsc", declared));
-  }
   setUp(half);
   try {
     renameSync(half, folder);

@@ -46,7 +46,8 @@ export function allStages() {
     },
     {
       name: "upgrades",
-      about: "the tests against every release, with rolling upgrades and rollbacks under load",
+      about:
+        "the tests against every release in releases.json, with rolling upgrades and rollbacks under load",
       needs: ["slow", "release"],
       extras: ["postgres"],
       args: upgrades,

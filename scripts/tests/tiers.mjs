@@ -81,7 +81,6 @@ export const LONG_TESTS = [
   "/failed-seeds",
   "/found-seeds",
   "/fuzz",
-  "/released-data",
   "/inspect-beside-container.slow",
   "/balancer",
   "/redeploy",

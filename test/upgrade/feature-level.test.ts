@@ -1,4 +1,4 @@
-import type { FeatureLevels } from "@stratalog/base";
+import { BASE_LEVEL, type FeatureLevels } from "@stratalog/base";
 import { MemoryKeyValueStore } from "@stratalog/base/testing";
 import { MemoryFileSystem } from "@stratalog/log-store/testing";
 import { ANONYMOUS } from "@stratalog/services";
@@ -7,8 +7,9 @@ import { SimulatedCluster } from "../kit/simulation/simulated-cluster.ts";
 
 // Whole brokers in simulated time: the release of today, and one that knows a level more.
 
-const OLD: FeatureLevels = { min: 1, max: 1 };
-const NEW: FeatureLevels = { min: 1, max: 2 };
+const NEXT_LEVEL = BASE_LEVEL + 1;
+const OLD: FeatureLevels = { min: BASE_LEVEL, max: BASE_LEVEL };
+const NEW: FeatureLevels = { min: BASE_LEVEL, max: NEXT_LEVEL };
 /** Several checks of the controller take, and a session of a broker that is away. */
 const WHILE_MS = 15_000;
 const DAY_MS = 86_400_000;
@@ -75,7 +76,11 @@ test("a new cluster begins at the highest level that all of its brokers support"
     }
     return cluster.machines.every(({ isReady }) => isReady);
   });
-  expect([seen, levels(), marks()]).toEqual([new Set([2]), [2, 2, 2], [2, 2, 2]]);
+  expect([seen, levels(), marks()]).toEqual([
+    new Set([NEXT_LEVEL]),
+    [NEXT_LEVEL, NEXT_LEVEL, NEXT_LEVEL],
+    [NEXT_LEVEL, NEXT_LEVEL, NEXT_LEVEL],
+  ]);
 });
 
 test("the level rises a day after the last upgrade, and then an old release is kept out", async () => {
@@ -85,23 +90,23 @@ test("the level rises a day after the last upgrade, and then an old release is k
   await cluster.produce(0, ["before"]);
   for (const id of [1, 2, 3]) {
     await cluster.until(() => false, WHILE_MS);
-    expect(levels()).toEqual([1, 1, 1]);
-    expect(marks()).toEqual([1, 1, 1]);
+    expect(levels()).toEqual([BASE_LEVEL, BASE_LEVEL, BASE_LEVEL]);
+    expect(marks()).toEqual([BASE_LEVEL, BASE_LEVEL, BASE_LEVEL]);
     start(id, NEW);
     await allReady();
   }
   await passDay();
   expect([levels(), marks()]).toEqual([
-    [1, 1, 1],
-    [1, 1, 1],
+    [BASE_LEVEL, BASE_LEVEL, BASE_LEVEL],
+    [BASE_LEVEL, BASE_LEVEL, BASE_LEVEL],
   ]);
-  expect(await cluster.until(() => levels().every((level) => level === 2))).toBe(true);
-  expect(marks()).toEqual([2, 2, 2]);
+  expect(await cluster.until(() => levels().every((level) => level === NEXT_LEVEL))).toBe(true);
+  expect(marks()).toEqual([NEXT_LEVEL, NEXT_LEVEL, NEXT_LEVEL]);
   await cluster.produce(0, ["after"]);
 
   start(3, OLD);
   expect(await cluster.until(() => cluster.machines[2]?.failure !== undefined)).toBe(true);
-  expect(cluster.machines[2]?.failure).toMatch(/level 2 wrote to this directory.*start that/);
+  expect(cluster.machines[2]?.failure).toMatch(/level 11 wrote to this directory.*start that/);
   start(3, NEW);
   await allReady();
   // With it the leader knows that everything before it is committed.
@@ -116,7 +121,7 @@ test("a broker that is away counts as it was last heard, and keeps the level whe
   start(2, NEW);
   await cluster.until(() => false, WHILE_MS);
   // The controller does not know yet that broker 3 has a newer release too.
-  expect(levels().slice(0, 2)).toEqual([1, 1]);
+  expect(levels().slice(0, 2)).toEqual([BASE_LEVEL, BASE_LEVEL]);
   start(2, OLD);
   start(3, NEW);
   await allReady();
@@ -125,14 +130,14 @@ test("a broker that is away counts as it was last heard, and keeps the level whe
   const isRaised = (): boolean =>
     levels()
       .slice(0, 2)
-      .every((level) => level === 2);
+      .every((level) => level === NEXT_LEVEL);
   await passDay();
   expect(await cluster.until(isRaised)).toBe(true);
-  expect(marks()).toEqual([2, 2, 1]);
+  expect(marks()).toEqual([NEXT_LEVEL, NEXT_LEVEL, BASE_LEVEL]);
   start(3, NEW);
   await allReady();
-  expect(await cluster.until(() => levels()[2] === 2)).toBe(true);
-  expect(marks()).toEqual([2, 2, 2]);
+  expect(await cluster.until(() => levels()[2] === NEXT_LEVEL)).toBe(true);
+  expect(marks()).toEqual([NEXT_LEVEL, NEXT_LEVEL, NEXT_LEVEL]);
 });
 
 test.each([0, 1, 3, 10, 40])(
@@ -157,10 +162,10 @@ test.each([0, 1, 3, 10, 40])(
     await cluster.until(() => false, delayMs);
     controller.kill();
     await cluster.until(() => outcome !== undefined, 40_000);
-    expect(outcome).toBe(2);
+    expect(outcome).toBe(NEXT_LEVEL);
     start(controller.id, NEW);
     await allReady();
-    expect(await cluster.until(() => levels().every((level) => level === 2))).toBe(true);
-    expect(marks()).toEqual([2, 2, 2]);
+    expect(await cluster.until(() => levels().every((level) => level === NEXT_LEVEL))).toBe(true);
+    expect(marks()).toEqual([NEXT_LEVEL, NEXT_LEVEL, NEXT_LEVEL]);
   },
 );

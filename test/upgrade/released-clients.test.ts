@@ -1,5 +1,4 @@
-import { type CodedError, connect, type Stratalog } from "@stratalog/client";
-import { LEVEL } from "@stratalog/metadata";
+import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { replayAll } from "../kit/loads/acknowledged-load.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
@@ -10,15 +9,15 @@ import { TransactionalLoad } from "./transactional-load.ts";
 // The same calls in both directions: a released SDK against a broker of this build, and this
 // build's SDK against a released broker.
 
-const PAIRS = RELEASES.flatMap(({ version, level }) => {
+const PAIRS = RELEASES.flatMap(({ version }) => {
   const old = releasedProgram(version, `the SDK and the brokers of ${version}`) ?? "";
   return [
-    { name: `the SDK of ${version} with this broker`, old, level, isBrokerOld: false },
-    { name: `this SDK with the broker of ${version}`, old, level, isBrokerOld: true },
+    { name: `the SDK of ${version} with this broker`, old, isBrokerOld: false },
+    { name: `this SDK with the broker of ${version}`, old, isBrokerOld: true },
   ];
 });
 
-describe.for(PAIRS)("$name", ({ old, level, isBrokerOld }) => {
+describe.for(PAIRS)("$name", ({ old, isBrokerOld }) => {
   describe.skipIf(old === "")("can", () => {
     let cluster: ProcessCluster;
     let log: Stratalog;
@@ -29,7 +28,7 @@ describe.for(PAIRS)("$name", ({ old, level, isBrokerOld }) => {
       cluster.broker(1).program = isBrokerOld ? old : STRATA;
       await cluster.startAll();
       const brokers = cluster.addresses;
-      log = isBrokerOld ? connect({ brokers }) : await releasedClient(old, brokers);
+      log = isBrokerOld ? connect({ brokers }) : releasedClient(old, brokers);
     });
 
     afterAll(async () => {
@@ -59,8 +58,6 @@ describe.for(PAIRS)("$name", ({ old, level, isBrokerOld }) => {
       expect(await log.admin().groupLag("billing")).toMatchObject([{ committed: 3n }]);
       await log.admin().resetOffsets("billing", { to: "earliest" });
       expect(await log.admin().groupLag("billing")).toMatchObject([{ committed: 0n }]);
-      // 0.1.0 could not delete records.
-      if (level === LEVEL.firstRelease) return;
       await log.admin().deleteRecords(topic, { before: { offset: 2 } });
       expect(await valuesOf(topic)).toEqual(["b"]);
     });
@@ -81,19 +78,18 @@ describe.for(PAIRS)("$name", ({ old, level, isBrokerOld }) => {
 
     // A released broker ignores fields that it does not know, and would make the change.
     if (isBrokerOld)
-      it("ask for dry runs, which are honoured or refused", async () => {
+      it("ask for dry runs, which change nothing", async () => {
         const [admin, name, dry] = [log.admin(), "kept", { dryRun: true }];
         await admin.createTopic({ name, partitions: 1 });
         await log.producer().send({ topic: name, value: "a" });
         await admin.commitOffsets(name, [{ topic: name, partition: 0, offset: 1n }]);
-        const hasQueues = level >= LEVEL.queues;
-        if (hasQueues) await admin.createQueue({ name });
+        await admin.createQueue({ name });
         const state = async () => ({
           topics: await admin.listTopics(),
           topic: await admin.describeTopic(name),
           values: await valuesOf(name),
           lag: await admin.groupLag(name),
-          queues: hasQueues ? await admin.listQueues() : [],
+          queues: await admin.listQueues(),
         });
         const before = await state();
         for (const call of [
@@ -108,29 +104,10 @@ describe.for(PAIRS)("$name", ({ old, level, isBrokerOld }) => {
           () => admin.deleteQueue(name, dry),
           () => admin.deleteTopic(name, dry),
         ]) {
-          await call().catch((error: CodedError) => {
-            if (error.code !== "UNSUPPORTED_VERSION") throw error;
-          });
+          await call();
         }
         expect(await state()).toEqual(before);
       });
-
-    // Deleting offsets came with 0.6.0.
-    if (isBrokerOld && level < 6)
-      it("ask to delete offsets, which is refused", async () => {
-        const [admin, topic] = [log.admin(), "left"];
-        await admin.createTopic({ name: topic, partitions: 1 });
-        await admin.commitOffsets(topic, [{ topic, partition: 0, offset: 0n }]);
-        for (const dryRun of [true, false]) {
-          await expect(admin.deleteOffsets(topic, { topic, dryRun })).rejects.toMatchObject({
-            code: "UNSUPPORTED_VERSION",
-            message: expect.stringContaining("0.6.0"),
-          });
-        }
-        expect((await admin.describeGroup(topic)).offsets).toHaveLength(1);
-      });
-
-    if (level < LEVEL.queues) return;
 
     it("retry, release, fail and revive jobs", async () => {
       await log.admin().createQueue({ name: "mail", partitions: 1, attempts: 2, backoffMs: 1 });
@@ -172,23 +149,6 @@ describe.for(PAIRS)("$name", ({ old, level, isBrokerOld }) => {
         });
         await expect.poll(() => heard).toEqual([false, true]);
         expect(await queue.peek()).toMatchObject([{ state: "dead", failedCount: 2 }]);
-      });
-
-    if (isBrokerOld && level < LEVEL.jobOptions)
-      it("add plain jobs, while those with their own attempts are refused", async () => {
-        await log.admin().createQueue({ name: "bills" });
-        await using queue = log.queue({ name: "bills" });
-        await using producer = log.producer({ transactionalId: "bills" });
-        const refused = { reason: { code: "UNSUPPORTED_VERSION" } };
-        const outcomes = await Promise.allSettled([
-          queue.add({ value: "a", attempts: 2 }),
-          queue.addBatch([{ value: "b" }, { value: "c", backoffMs: 0 }]),
-          producer.transaction((tx) => tx.add(queue, { value: "d" }, { attempts: 2 })),
-          queue.add({ value: "plain" }),
-        ]);
-        const aborted = { reason: { code: "TRANSACTION_ABORTED", cause: refused.reason } };
-        expect(outcomes).toMatchObject([refused, refused, aborted, { status: "fulfilled" }]);
-        expect(await valuesOf("bills")).toEqual(["plain"]);
       });
 
     it("commit and abort transactions, and transform their records", async () => {

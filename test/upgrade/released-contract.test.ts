@@ -15,9 +15,8 @@ import {
 import { canRun, repositoryRoot } from "../kit/skips.ts";
 
 const PROTO = join(repositoryRoot, "proto");
-/** FILE is buf's strictest set of rules. The releases before 0.5.0 named no Go package. */
-const CONFIG = { version: "v2", breaking: { use: ["FILE"], except: ["FILE_SAME_GO_PACKAGE"] } };
-const METADATA_IMPORT = 'import "stratalog/v1/metadata.proto";';
+/** FILE is buf's strictest set of rules. */
+const CONFIG = { version: "v2", breaking: { use: ["FILE"] } };
 const GIT = { cwd: repositoryRoot, encoding: "utf8" } as const;
 
 const hasHistory = canRun({
@@ -37,10 +36,8 @@ function breakingChanges(folder: string, { version, commit }: Release): string {
   const paths = execFileSync("git", ["ls-tree", "-r", "--name-only", `${commit}:proto`], GIT);
   for (const path of paths.trim().split("\n")) {
     const text = execFileSync("git", ["show", `${commit}:proto/${path}`], GIT);
-    // The admin.proto of two releases does not compile without this import.
-    const lacksImport = ["0.3.0", "0.4.0"].includes(version) && path.endsWith("/admin.proto");
     mkdirSync(dirname(join(released, path)), { recursive: true });
-    writeFileSync(join(released, path), lacksImport ? text + METADATA_IMPORT : text);
+    writeFileSync(join(released, path), text);
   }
   return bufErrors(folder, ["breaking", "--config", JSON.stringify(CONFIG), "--against", released]);
 }

@@ -2,24 +2,18 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { examplesOf, fileNameOf, MANUAL, moduleOf } from "../kit/repository/manual-examples.ts";
 import { blocksOf } from "../kit/repository/told-commands.ts";
 import { canRun, repositoryRoot } from "../kit/skips.ts";
-import { type Release, RELEASES } from "../kit/repository/releases.ts";
+import type { Release } from "../kit/repository/releases.ts";
 
 /** A program on a page of a release. */
 export interface GuideProgram {
-  /** Such as `0.3.0/docs-queues-2.ts`, for the second program of that page. */
+  /** Such as `0.10.0/docs-guides-queues-2.js`, for the second program of that page. */
   readonly path: string;
   readonly code: string;
 }
 
-/** The pages for users. The other packages' pages show internal interfaces. */
-const GUIDE = /^(?:README|docs\/[^/]+|packages\/(?:client|testing)\/README)\.md$/;
-const ENDINGS: Readonly<Record<string, string>> = { ts: "ts", typescript: "ts", js: "js" };
-/** Since the release after this one, only `js` blocks are whole programs, and pages lie in folders. */
-const LAST_FLAT_MANUAL = RELEASES.find(({ version }) => version === "0.3.0")!;
-const GUIDE_IN_FOLDER = /^(?:README|docs\/guides\/.*)\.md$/;
+const GUIDE = /^(?:README|docs\/guides\/.*)\.md$/;
 /** Pages whose later programs continue the first one, before its last line. */
 const CONTINUED = new Set([
-  "docs/event-sourcing.md",
   "docs/guides/compaction.md",
   "docs/guides/event-sourcing.md",
   "docs/guides/event-sourcing/projections.md",
@@ -45,15 +39,11 @@ export function filesOf({ commit }: Release, pattern: RegExp): ReadonlyMap<strin
 
 /** The programs in the README and the guides of a release. */
 export function guideProgramsOf(release: Release): readonly GuideProgram[] {
-  const isFlat = release.level <= LAST_FLAT_MANUAL.level;
-  return [...filesOf(release, isFlat ? GUIDE : GUIDE_IN_FOLDER)].flatMap(([page, text]) => {
+  return [...filesOf(release, GUIDE)].flatMap(([page, text]) => {
     const name = `${release.version}/${page.replace(".md", "").replaceAll("/", "-")}`;
     const programs = blocksOf(text)
-      .filter(({ language }) => (isFlat ? language in ENDINGS : language === "js"))
-      .map(({ language, code }, index) => ({
-        path: `${name}-${index + 1}.${ENDINGS[language]}`,
-        code,
-      }));
+      .filter(({ language }) => language === "js")
+      .map(({ code }, index) => ({ path: `${name}-${index + 1}.js`, code }));
     const [first, ...others] = programs;
     if (first === undefined || !CONTINUED.has(page)) return programs;
     const rest = others.map(({ code }) => code).join("");
@@ -63,9 +53,8 @@ export function guideProgramsOf(release: Release): readonly GuideProgram[] {
 
 /** The `ts` blocks of a release's manual as modules to compile, with the names that they take as given. */
 export function fragmentsOf(release: Release): readonly GuideProgram[] {
-  if (release.level <= LAST_FLAT_MANUAL.level) return [];
   // The given names import from `examples` by relative paths, so they stay in their folder.
-  const folder = `test/${release.level < 9 ? "" : "repository/"}docs/given/`;
+  const folder = "test/repository/docs/given/";
   const files = new Map(
     [...filesOf(release, new RegExp(`^${folder}`))].map(([path, text]) => [
       path.slice(folder.length),
@@ -81,10 +70,4 @@ export function fragmentsOf(release: Release): readonly GuideProgram[] {
     path: `${release.version}/${folder}${name}`,
     code,
   }));
-}
-
-/** Declarations of the names that the flat manuals take as given, from that release's own test. */
-export function givenDeclarations(): string {
-  const [test = ""] = filesOf(LAST_FLAT_MANUAL, /^test\/docs\/examples\.test\.ts$/).values();
-  return /const GIVEN = `([^`]*)`/.exec(test)?.[1] ?? "";
 }

@@ -6,7 +6,6 @@ import type { Outcome } from "./guide-runner.ts";
 import {
   filesOf,
   fragmentsOf,
-  givenDeclarations,
   type GuideProgram,
   guideProgramsOf,
   isInHistory,
@@ -24,20 +23,18 @@ const NOT_RUN: readonly (readonly [RegExp, string])[] = [
   [/dials at the first call/, "a list of calls, not a program"],
   [/new Kafka\(/, "a program of kafkajs, which test/kafka covers"],
   [/from "vitest"/, "a copy of a test in examples, which runs from there"],
-  [/connect\(\);\nawait log\.producer.*an old one/, "it lacks its topic, and failed on 0.1.0 too"],
   [/^beforeAll\(/m, "hooks without a test"],
   [/from "node:test"/, "its report would mix with the runner's, and examples has the same test"],
 ];
 
-/** What the test changes in a program, apart from which it runs as it was printed. */
+/** The breaks that the changelog lists under "To upgrade", each with the step that it asks for. */
+const LISTED_BREAKS: readonly (readonly [RegExp, string])[] = [[/\bconnectExtended\b/g, "connect"]];
+
+/** What else the test changes in a program, apart from which it runs as it was printed. */
 const EDITS: readonly (readonly [RegExp, string])[] = [
   // The runner sets `brokers` to the addresses of its test cluster.
   [/brokers: \["[^\]]*\]/g, "brokers"],
   [/url: "http:\/\/127\.0\.0\.1:9640"/g, "url: gatewayUrl"],
-  // 0.1.0 left the body of some loops to the reader.
-  [/…;/g, "{}"],
-  // This did not compile with 0.1.0 either, where a value could be null too.
-  [/=> bill\(record\.value\)/g, "=> bill(record.value!)"],
   // The wait for a delayed job, and for a worker, would depend on the clock.
   [/delayMs: 60_000/g, "delayMs: 1"],
   [
@@ -79,6 +76,10 @@ function distinctPrograms(): readonly GuideProgram[] {
   return all.filter(({ code }, index) => all.findIndex((one) => one.code === code) === index);
 }
 
+function edited(code: string, edits: typeof EDITS): string {
+  return edits.reduce((text, [pattern, by]) => text.replaceAll(pattern, by), code);
+}
+
 function expectedOutput(code: string): readonly string[] {
   const comments = [...code.matchAll(/console\.log\(.*; +\/\/ (.*)/g)];
   return [
@@ -101,16 +102,18 @@ describe("the examples and guide programs of the releases", PATIENT, () => {
     project = await UserProject.create();
     programs = distinctPrograms();
     for (const { path, code } of programs) {
-      const edited = EDITS.reduce((text, [pattern, by]) => text.replaceAll(pattern, by), code);
-      await project.write(path, `export {};\n${edited}`);
+      await project.write(path, `export {};\n${edited(code, [...LISTED_BREAKS, ...EDITS])}`);
     }
     for (const release of TESTED) {
       for (const [path, text] of filesOf(release, /^examples\/.*\.ts$/)) {
         await project.write(join(release.version, path), text);
       }
-      for (const { path, code } of fragmentsOf(release)) await project.write(path, code);
+      for (const { path, code } of fragmentsOf(release)) {
+        await project.write(path, edited(code, LISTED_BREAKS));
+      }
     }
-    const given = `${givenDeclarations()}\ndeclare global { var brokers: string[], gatewayUrl: string, hasPrinted: Promise<void> }`;
+    const given =
+      "export {};\ndeclare global { var brokers: string[], gatewayUrl: string, hasPrinted: Promise<void> }";
     await project.write("given.ts", given);
     const runner = await readFile(join(import.meta.dirname, "guide-runner.ts"), "utf8");
     await project.write("runner.ts", runner);

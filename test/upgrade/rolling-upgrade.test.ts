@@ -1,22 +1,15 @@
 import { connect, type Stratalog } from "@stratalog/client";
-import { BUILD_FEATURE_LEVELS, LEVEL } from "@stratalog/metadata";
+import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { describe, expect, it } from "vitest";
 import { replayAll } from "../kit/loads/acknowledged-load.ts";
 import type { BrokerProcess } from "../kit/clusters/broker-process.ts";
 import { parseLogLine } from "../kit/clusters/log-excerpt.ts";
-import { figureOf } from "../kit/waits/caught-up.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { settled } from "../kit/waits/settled.ts";
 import { storedRecords } from "../kit/observers/stored-records.ts";
-import { canRun, isRequired } from "../kit/skips.ts";
 import { STRATA } from "../kit/strata/strata-program.ts";
 import { RunningProgram } from "../kit/strata/strata-process.ts";
-import {
-  LAST_RELEASE,
-  RELEASES,
-  releasedClient,
-  releasedProgram,
-} from "../kit/repository/releases.ts";
+import { RELEASES, releasedClient, releasedProgram } from "../kit/repository/releases.ts";
 import { UpgradeLoad } from "./upgrade-load.ts";
 
 // Brokers of a release and of this build in one cluster, as during an upgrade.
@@ -31,16 +24,6 @@ const COMMAND_MS_MAX = 60_000;
 
 /** Nine restarts under load and twenty commands take minutes on a busy machine. */
 const TEST_MS_MAX = 900_000;
-
-/** Whether three brokers go back to a release and forth again. One broker does so with each. */
-function rollsBack(version: string): boolean {
-  return canRun({
-    need: "slow",
-    isMet: version === LAST_RELEASE.version || isRequired("slow"),
-    name: `the way of three brokers back to ${version}`,
-    reason: "they go back only to the newest release: `npm run test:all -- upgrades` takes all",
-  });
-}
 
 /** The broker that is the controller. */
 async function controllerOf(client: Stratalog): Promise<number> {
@@ -139,24 +122,6 @@ async function withinTransactions(clients: readonly Stratalog[], step: () => Pro
   expect([...stored.values()].toSorted()).toEqual(committed.toSorted());
 }
 
-/** Whether large batches bypass the write-ahead log, which the first release cannot recover. */
-async function writesOnce(cluster: ProcessCluster, client: Stratalog, topic: string) {
-  await client.admin().createTopic({ name: topic, partitions: 1 });
-  await using producer = client.producer();
-  for (let sent = 0; sent < 5; sent++)
-    await producer.send({ topic, value: new Uint8Array(100_000) });
-  const figures = cluster.brokers.map((broker) => figureOf(broker, "wal_bypassed_bytes_total"));
-  return (await Promise.all(figures)).some((bytes = 0) => bytes > 0);
-}
-
-async function refusesTransactions(client: Stratalog): Promise<void> {
-  const refusal = { code: "UNSUPPORTED_VERSION", message: expect.stringContaining("level 3") };
-  await using producer = client.producer();
-  await expect(producer.transaction(() => expect.unreachable())).rejects.toMatchObject(refusal);
-  await using consumer = client.consumer({ group: "transform", topics: [TOPIC] });
-  await expect(consumer.transform({ handler: () => {} })).rejects.toMatchObject(refusal);
-}
-
 /** Starts a release on a directory that a newer one has written to. */
 async function refuseOld(broker: BrokerProcess, old: string): Promise<void> {
   await broker.stop();
@@ -164,16 +129,14 @@ async function refuseOld(broker: BrokerProcess, old: string): Promise<void> {
   broker.program = old;
   await broker.spawn();
   expect(await broker.ended()).not.toBe(0);
-  expect(await broker.logTail()).toMatch(
-    /UNSUPPORTED_VERSION.*start (?:the version that wrote it|that release)/s,
-  );
+  expect(await broker.logTail()).toMatch(/UNSUPPORTED_VERSION.*start that release/s);
   broker.program = program;
   await broker.start();
 }
 
 describe.each(OLD)(
   "an upgrade from $version, broker by broker, and the way back",
-  ({ old, level, version }) => {
+  ({ old, level }) => {
     it.skipIf(old === "")(
       "lose nothing that either SDK has written, whichever release the controller runs",
       { timeout: TEST_MS_MAX },
@@ -182,11 +145,10 @@ describe.each(OLD)(
         for (const broker of cluster.brokers) broker.program = old;
         await cluster.startAll();
         const client = connect({ brokers: cluster.addresses });
-        const hasTransactions = level >= LEVEL.transactions;
-        await using released = await releasedClient(old, cluster.addresses);
+        await using released = releasedClient(old, cluster.addresses);
         await answers(STRATA, cluster.addresses, "forth");
         const clients = [client, released];
-        await using load = await UpgradeLoad.start(clients, TOPIC, level);
+        await using load = await UpgradeLoad.start(clients, TOPIC);
         const rollTo = (program: string) =>
           load.atFullSpeed(() => roll(cluster, client, { program, level, load }));
         const finish = () =>
@@ -195,18 +157,12 @@ describe.each(OLD)(
             expect(finished.featureLevel).toBe(BUILD_FEATURE_LEVELS.max);
             await load.more();
           });
-        if (!hasTransactions) await refusesTransactions(client);
         expect(await rollTo(STRATA)).toContain(old);
         await answers(old, cluster.addresses, "back");
-        if (rollsBack(version)) {
-          expect([...(await rollTo(old)), ...(await rollTo(STRATA))]).toContain(STRATA);
-        }
+        expect([...(await rollTo(old)), ...(await rollTo(STRATA))]).toContain(STRATA);
         const upgraded = await client.admin().describeUpgrade();
         expect(upgraded).toMatchObject({ featureLevel: level, isHeld: false });
-        if (!hasTransactions) await refusesTransactions(client);
-        expect(await writesOnce(cluster, client, "before")).toBe(level > 1);
-        await (hasTransactions ? withinTransactions(clients, finish) : finish());
-        expect(await writesOnce(cluster, client, "after")).toBe(true);
+        await withinTransactions(clients, finish);
         await refuseOld(cluster.broker(2), old);
         await load.more();
         await load.stopAndVerify();

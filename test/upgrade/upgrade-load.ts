@@ -1,12 +1,11 @@
 import type { Stratalog } from "@stratalog/client";
-import { LEVEL } from "@stratalog/metadata";
 import { expect } from "vitest";
 import { AcknowledgedLoad, doubled, missing, replayAll } from "../kit/loads/acknowledged-load.ts";
 import { ScheduleLoad } from "./schedule-load.ts";
 import { SingleCallLoad } from "./single-call-load.ts";
 import { TransactionalLoad } from "./transactional-load.ts";
 
-/** Every kind of work that a feature level allows, from each of several clients. */
+/** Every kind of work, from each of several clients. */
 export class UpgradeLoad implements AsyncDisposable {
   readonly #clients: readonly Stratalog[];
   readonly #topic: string;
@@ -20,15 +19,13 @@ export class UpgradeLoad implements AsyncDisposable {
   }
 
   /** Creates `topic` for plain records, and starts all other work. */
-  static async start(clients: readonly Stratalog[], topic: string, level: number) {
+  static async start(clients: readonly Stratalog[], topic: string) {
     await clients[0]!.admin().createTopic({ name: topic, partitions: 3, replicationFactor: 3 });
     const load = new UpgradeLoad(clients, topic);
-    if (level >= LEVEL.transactions) load.#steady.push(await TransactionalLoad.start(clients));
-    if (level >= LEVEL.queues) load.#steady.push(await SingleCallLoad.start(clients));
-    if (level >= LEVEL.schedules) {
-      for (const [index, client] of clients.entries()) {
-        load.#steady.push(await ScheduleLoad.start(client, `ticks-${index}`));
-      }
+    load.#steady.push(await TransactionalLoad.start(clients));
+    load.#steady.push(await SingleCallLoad.start(clients));
+    for (const [index, client] of clients.entries()) {
+      load.#steady.push(await ScheduleLoad.start(client, `ticks-${index}`));
     }
     return load;
   }

@@ -1,13 +1,11 @@
-// A topic with records becomes a compacted one, as the clients of both releases see it.
+// A topic with records becomes a compacted one.
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { STRATA } from "../../kit/strata/strata-program.ts";
 import { RunningProgram } from "../../kit/strata/strata-process.ts";
-import { releasedProgram } from "../../kit/repository/releases.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 
-const OLD = releasedProgram("0.1.0", "old readers of a compacted topic");
 const COMPACT = { "cleanup.policy": "compact", "max.compaction.lag.ms": "1" };
 const topic = "prices";
 const LEFT = "a\t3\nb\t5\nx\t9\n";
@@ -15,9 +13,9 @@ const LEFT = "a\t3\nb\t5\nx\t9\n";
 let cluster: ProcessCluster;
 let client: Stratalog;
 
-async function strata(program: string, ...args: readonly string[]): Promise<string> {
+async function strata(...args: readonly string[]): Promise<string> {
   const env = { STRATALOG_BROKERS: cluster.addresses.join() };
-  const running = new RunningProgram(process.execPath, [program, ...args], { env });
+  const running = new RunningProgram(process.execPath, [STRATA, ...args], { env });
   const { stdout, stderr } = await running.finished;
   return stdout + stderr;
 }
@@ -52,11 +50,11 @@ afterAll(async () => {
 
 describe("a compacted topic", () => {
   it("is described by the command line", async () => {
-    expect(await strata(STRATA, "topic", "describe", topic)).toMatch(/compacted to\D+0\D+10\D/i);
+    expect(await strata("topic", "describe", topic)).toMatch(/compacted to\D+0\D+10\D/i);
   });
 
-  it.skipIf(OLD === undefined)("is read by the first release", async () => {
-    expect(await strata(OLD ?? "", "replay", topic)).toBe(LEFT);
+  it("is replayed without the removed records", async () => {
+    expect(await strata("replay", topic)).toBe(LEFT);
   });
 
   it("finds the next record that is left for the time of a removed one", async () => {

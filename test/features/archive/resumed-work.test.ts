@@ -13,9 +13,7 @@ import {
   RESULT_WRITERS,
   startPipeline,
 } from "../../kit/loads/order-pipeline.ts";
-import { releasedProgram } from "../../kit/repository/releases.ts";
 import { strata } from "../../kit/strata/strata-process.ts";
-import { STRATA } from "../../kit/strata/strata-program.ts";
 import { COMMAND_POLL_MS, eventually } from "../../kit/waits/eventually.ts";
 
 const IDLE = { billing: 0, audit: 0, pricing: 0, booking: 0, mail: 0, shipping: 0 };
@@ -28,12 +26,11 @@ function untilTestEnds<T extends AsyncDisposable>(resource: T): T {
 }
 
 /** One broker with the pipeline. It has processed ten orders, and archived all results. */
-async function openShop(program: string, pipeline = {}) {
+async function openShop(pipeline = {}) {
   const s3 = untilTestEnds(await FakeS3.start());
   const settings = { ...s3.settings(), "groups.topic.num.partitions": 2 };
   const cluster = untilTestEnds(await ProcessCluster.create({ brokers: 1, settings }));
   const broker = cluster.broker(1);
-  broker.program = program;
   await broker.start();
   const client = () => untilTestEnds(connect({ brokers: cluster.addresses, logger: silentLogger }));
   const restore = (directory: string, ...flags: readonly string[]) =>
@@ -67,9 +64,6 @@ async function openShop(program: string, pipeline = {}) {
         code: 0,
         stdout: finished.stdout,
       });
-      // The release that wrote the bucket can run the restored directory too.
-      if (program !== STRATA) await broker.start().then(() => broker.stop());
-      broker.program = STRATA;
       await broker.start();
       const restored = client();
       await startPipeline(restored, pipeline);
@@ -114,7 +108,7 @@ async function processWithoutUploadingResults(log: Stratalog, paused = ["invoice
 }
 
 test("a restore repeats the work whose output is lost, but no restored transaction", async () => {
-  const shop = await openShop(STRATA);
+  const shop = await openShop();
   await shop.planned(IDLE);
   await eventually("the done jobs are deleted", async () => {
     const [start] = await shop.log.admin().listOffsets({ topic: "mail", at: "earliest" });
@@ -140,48 +134,22 @@ test("a restore repeats the work whose output is lost, but no restored transacti
   });
 });
 
-const previous = releasedProgram("0.4.0", "a bucket of 0.4.0") ?? "";
-
-test.for([
-  { writer: "this build", program: STRATA, paused: ["priced"] },
-  { writer: "0.4.0", program: previous, paused: ["accounts", "shipping", "parcels"] },
-])(
-  "a chain that $writer ran loses no work in $paused, and the plan names its repeats",
-  async ({ program, paused }, { skip }) => {
-    skip(program === "");
-    const shop = await openShop(program);
-    await shop.planned(IDLE);
-    await processWithoutUploadingResults(shop.log, paused);
-    await shop.planned(IDLE, "--keep-newest", "*");
-    const { notes, results } = await shop.loseDiskAndRestore();
-    expect(Object.entries(results).filter(([, { missing }]) => missing > 0)).toEqual([]);
-    expect(results.bookings.repeated).toBeGreaterThan(0);
-    expect(notes).toMatch(/group booking may repeat results, .* group pricing/);
-  },
-);
+test("a chain loses no work in a topic that lags, and the plan names its repeats", async () => {
+  const shop = await openShop();
+  await shop.planned(IDLE);
+  await processWithoutUploadingResults(shop.log, ["priced"]);
+  await shop.planned(IDLE, "--keep-newest", "*");
+  const { notes, results } = await shop.loseDiskAndRestore();
+  expect(Object.entries(results).filter(([, { missing }]) => missing > 0)).toEqual([]);
+  expect(results.bookings.repeated).toBeGreaterThan(0);
+  expect(notes).toMatch(/group booking may repeat results, .* group pricing/);
+});
 
 test("with ids, every result exists exactly once after a restore", async () => {
-  const shop = await openShop(STRATA, { hasIds: true });
+  const shop = await openShop({ hasIds: true });
   await shop.planned(IDLE);
   await processWithoutUploadingResults(shop.log, ["priced", "shipping", "invoices"]);
   const { orderCount, results } = await shop.loseDiskAndRestore();
   expect(orderCount).toBe(15);
   expect(results).toEqual(ALL_ONCE);
-});
-
-const old = releasedProgram("0.3.0", "a bucket of 0.3.0") ?? "";
-
-test.skipIf(old === "")("the plan for a bucket of 0.3.0 warns, and its advice works", async () => {
-  const shop = await openShop(old);
-  await processWithoutUploadingResults(shop.log);
-  await shop.planned({ billing: 0, audit: 0 });
-  expect((await shop.plan()).stderr).toMatch(
-    /work may be skipped: .* group audit, group billing, .*queue mail.* --rewind NAME/,
-  );
-  const { results } = await shop.loseDiskAndRestore("--rewind", "billing");
-  expect(results).toMatchObject({
-    invoices: { missing: 0, repeated: 10 },
-    receipts: { missing: 0 },
-    ledger: { missing: 0, repeated: 0 },
-  });
 });

@@ -9,7 +9,7 @@ import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { GatewayProcess } from "../../kit/http/gateway-process.ts";
 import { ORDER_TEXT } from "../../kit/loads/order-events.ts";
 import { compressedSegments, segmentsWith } from "../../kit/observers/segment-files.ts";
-import { releasedClient, releasedProgram } from "../../kit/repository/releases.ts";
+import { LAST_RELEASE, releasedClient, releasedProgram } from "../../kit/repository/releases.ts";
 import { START_MS, TOPICS, writeHistory } from "./history.ts";
 
 type Topic = keyof typeof TOPICS;
@@ -24,7 +24,7 @@ interface Reader {
   readonly read: (topic: Topic) => Promise<readonly string[]>;
 }
 
-const OLD = releasedProgram("0.9.0", "compressed segments with the SDK of 0.9.0");
+const OLD = releasedProgram(LAST_RELEASE.version, "compressed segments with the released SDK");
 const ALL = Object.keys(TOPICS) as Topic[];
 const allBut = (one: Topic) => ALL.filter((topic) => topic !== one);
 const TIMES_MS = [0, 1_295, 2_000, 3_990].map((ms) => START_MS + ms);
@@ -173,7 +173,7 @@ async function eventsOf(options: object): Promise<string[]> {
 
 const READERS: readonly Reader[] = [
   ...readersOf("this SDK", () => log),
-  ...(OLD === undefined ? [] : readersOf("the SDK of 0.9.0", () => old)),
+  ...(OLD === undefined ? [] : readersOf("the released SDK", () => old)),
   {
     name: "an uncommitted consumer",
     topics: ["payments", "pending"],
@@ -262,7 +262,7 @@ beforeAll(async () => {
   cluster = await ProcessCluster.start({ brokers: 1, servesKafka: true, settings });
   gateway = await GatewayProcess.start(["--brokers", cluster.addresses.join()]);
   log = connect({ brokers: cluster.addresses, logger: silentLogger });
-  old = OLD === undefined ? undefined : await releasedClient(OLD, cluster.addresses);
+  old = OLD === undefined ? undefined : releasedClient(OLD, cluster.addresses);
   commitPending = await writeHistory(log);
   for (const reader of READERS) before.set(reader, await readAll(reader));
   const plain = await segmentsWith(cluster.directory, ORDER_TEXT);

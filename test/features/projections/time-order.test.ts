@@ -101,30 +101,6 @@ it("the live run and two rebuilds agree, while instances and brokers are killed"
   expect(members.map(({ exitCode }) => exitCode)).toEqual(members.map(() => null));
 });
 
-const program = skip ? undefined : releasedProgram("0.7.0", "time order beside release 0.7.0");
-
-it("it takes over from a member of 0.7.0, on brokers of 0.7.0", {
-  skip: !program,
-  timeout: 300_000,
-}, async () => {
-  const { log, pool, written, start, table, caughtUp, stopWriting } = await shop(program);
-  const released = start({ clone: join(program, "../../../..") });
-  await expect.poll(() => released.applyCount, PATIENT).toBeGreaterThan(12);
-  const ordered = start();
-  await expect
-    .poll(() => ordered.output, PATIENT)
-    .toContain("members, which do not keep time order");
-  released.kill("SIGKILL");
-  await expect.poll(() => ordered.applyCount, PATIENT).toBeGreaterThan(3);
-  await stopWriting();
-  await caughtUp();
-  expect((await table()).count).toBe(written.count);
-  const lags = await log.admin().groupLag("report");
-  expect(lags.map(({ lag }) => lag)).toEqual(Array(12).fill(0n));
-  await pool.query(REBUILD);
-  await expect.poll(table, PATIENT).toEqual(written);
-});
-
 const newest = skip
   ? undefined
   : releasedProgram(LAST_RELEASE.version, "time order in a deployment");

@@ -8,8 +8,6 @@
 /** The pages with examples. The tutorial's programs import each other, and have a test of their own. */
 export const MANUAL: RegExp =
   /^(?:docs\/(?:getting-started|guides|operations|recipes)\/(?!tutorial\.md).*|packages\/(?:client|testing)\/README)\.md$/;
-/** test/upgrade/released-types.test.ts compiles this example, with a user's compiler options. */
-const UPGRADE_ADVICE = "& { value?: Serde<V> }";
 const IMPORTS = /^(?:\s*(?:\/\/.*\n|import\s[^;]*;))*/;
 
 export interface Example {
@@ -30,14 +28,12 @@ export interface GivenNames {
 
 /** The `ts` and `typescript` blocks of a page. */
 export function examplesOf(page: string, text: string): readonly Example[] {
-  return [...text.matchAll(/^```(ts|typescript)\n([^]*?)^```$/gm)]
-    .map((match) => ({
-      page,
-      line: text.slice(0, match.index).split("\n").length,
-      language: match[1]!,
-      code: match[2]!,
-    }))
-    .filter(({ code }) => !code.includes(UPGRADE_ADVICE));
+  return [...text.matchAll(/^```(ts|typescript)\n([^]*?)^```$/gm)].map((match) => ({
+    page,
+    line: text.slice(0, match.index).split("\n").length,
+    language: match[1]!,
+    code: match[2]!,
+  }));
 }
 
 /** A statement for each name that a file of given names exports, which brings it into scope. */

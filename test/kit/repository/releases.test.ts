@@ -11,7 +11,6 @@ it("tests the newest release, and builds no other", () => {
   vi.stubEnv("STRATALOG_REQUIRE", "release");
   vi.stubEnv("STRATALOG_SKIPS", undefined);
   expect(VERSIONS.filter(isReleaseTested)).toEqual([LAST_RELEASE.version]);
-  expect(releasedProgram("0.1.0", "a test")).toBeUndefined();
 });
 
 it("tests every release when the slow tests are required", () => {
@@ -20,9 +19,10 @@ it("tests every release when the slow tests are required", () => {
 });
 
 it("takes the outcome of a build that ran before the tests, also of a failed one", () => {
-  vi.stubEnv("STRATALOG_REQUIRE", "slow,release");
-  const built = { "0.2.0": { program: "strata.js" }, "0.3.0": { reason: "no history" } };
-  vi.stubEnv("TEST_RELEASES", JSON.stringify(built));
-  expect(releasedProgram("0.2.0", "a test")).toBe("strata.js");
-  expect(() => releasedProgram("0.3.0", "a test")).toThrow("no history");
+  vi.stubEnv("STRATALOG_REQUIRE", "release");
+  const { version } = LAST_RELEASE;
+  vi.stubEnv("TEST_RELEASES", JSON.stringify({ [version]: { program: "strata.js" } }));
+  expect(releasedProgram(version, "a test")).toBe("strata.js");
+  vi.stubEnv("TEST_RELEASES", JSON.stringify({ [version]: { reason: "no history" } }));
+  expect(() => releasedProgram(version, "a test")).toThrow("no history");
 });

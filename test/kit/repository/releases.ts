@@ -1,8 +1,7 @@
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
-import { pathToFileURL } from "node:url";
 import type { connect, Stratalog } from "@stratalog/client";
 import {
   BUILD_MS_MAX,
@@ -20,7 +19,7 @@ export interface Release {
   readonly commit: string;
 }
 
-/** All releases, the oldest first. */
+/** The releases whose programs keep working, the oldest first. */
 export const RELEASES: readonly Release[] = JSON.parse(
   readFileSync(join(repositoryRoot, "scripts", "releases.json"), "utf8"),
 );
@@ -61,18 +60,9 @@ function build(version: string): ReturnType<typeof buildOutcome> {
   return buildOutcome(status, stderr + stdout);
 }
 
-/** The folder `packages` of the release that a `strata` belongs to. */
-export function packagesOf(program: string): string {
-  return join(dirname(program), "../..");
-}
-
 /** A client of the SDK that was released together with a `strata`. */
-export async function releasedClient(program: string, brokers: string[]): Promise<Stratalog> {
-  const folder = join(packagesOf(program), "client");
-  const bundle = join(folder, "lib/index.cjs");
-  // 0.1.0 was shipped without a bundle.
-  const sdk: { connect: typeof connect } = existsSync(bundle)
-    ? createRequire(import.meta.url)(bundle)
-    : await import(pathToFileURL(join(folder, "dist/index.js")).href);
+export function releasedClient(program: string, brokers: string[]): Stratalog {
+  const bundle = join(dirname(program), "../../client/lib/index.cjs");
+  const sdk: { connect: typeof connect } = createRequire(import.meta.url)(bundle);
   return sdk.connect({ brokers });
 }

@@ -5,7 +5,6 @@ import {
   callCounts,
   callsBeyondProbes,
   clientOf,
-  PROGRAMS,
   startTwoClusters,
   type TwoClusters,
 } from "./two-clusters.ts";
@@ -15,11 +14,11 @@ const DIRECT = { route: "direct" } as const;
 const record = { topic: "orders", key: "ann", value: 1 };
 const auth = { user: "ops", password: PASSWORD };
 
-describe.each(PROGRAMS)("with brokers of %s", (version, program) => {
+describe("with two clusters at one address", () => {
   let two: TwoClusters;
 
   beforeAll(async () => {
-    two = await startTwoClusters(program);
+    two = await startTwoClusters();
   });
   beforeEach(() => two.leadTo(two.own));
   afterAll(() => two?.stop());
@@ -145,7 +144,7 @@ describe.each(PROGRAMS)("with brokers of %s", (version, program) => {
       const { token } = await log.access().createToken({ user: "ops" });
       const unknown = clientOf([two.own], { auth: { token }, ...DIRECT });
       await expect(unknown.producer().send(record)).rejects.toMatchObject({
-        code: version === "0.5.0" ? "AUTHENTICATION_FAILED" : MISMATCH.code,
+        code: MISMATCH.code,
         details: { foreignAddress: two.proxy.address },
       });
       await unknown.admin().describeTopic("orders");

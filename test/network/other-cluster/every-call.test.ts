@@ -15,7 +15,6 @@ import {
   callCounts,
   callsBeyondProbes,
   clientOf,
-  PROGRAMS,
   startTwoClusters,
   type TwoClusters,
 } from "./two-clusters.ts";
@@ -50,62 +49,59 @@ function commandLines(command = createProgram({} as never), path: string[] = [])
   return [[name, ...words, ...confirmations].filter(Boolean).join(" "), ...below];
 }
 
-describe.each(PROGRAMS)(
-  "with brokers of %s, the other cluster gets only probes",
-  (_name, program) => {
-    let two: TwoClusters;
+describe("the other cluster gets only probes", () => {
+  let two: TwoClusters;
 
-    beforeAll(async () => {
-      two = await startTwoClusters(program);
-      await using log = connect({ brokers: [two.own.address], logger: silentLogger });
-      for (const name of ["orders", "orders.dlq", "clicks", "accounts"]) {
-        await log.admin().createTopic({ name, partitions: 1, keyIndex: name === "accounts" });
-      }
-      for (const name of ["mail", "idle", "reports"])
-        await log.admin().createQueue({ name, partitions: 1 });
-      await log.admin().resetOffsets("billing", { topic: "orders", to: "earliest" });
-      await two.leadTo(two.other);
-    });
+  beforeAll(async () => {
+    two = await startTwoClusters();
+    await using log = connect({ brokers: [two.own.address], logger: silentLogger });
+    for (const name of ["orders", "orders.dlq", "clicks", "accounts"]) {
+      await log.admin().createTopic({ name, partitions: 1, keyIndex: name === "accounts" });
+    }
+    for (const name of ["mail", "idle", "reports"])
+      await log.admin().createQueue({ name, partitions: 1 });
+    await log.admin().resetOffsets("billing", { topic: "orders", to: "earliest" });
+    await two.leadTo(two.other);
+  });
 
-    afterAll(() => two?.stop());
+  afterAll(() => two?.stop());
 
-    it("from every call of the SDK", async () => {
-      let count = 0;
-      for (const [name, row] of Object.entries({ ...CLIENT_ROWS, ...ADMIN_ROWS })) {
-        // A direct client has no other way to its broker than the address of the other cluster.
-        const log = clientOf([two.own], { route: "direct" });
-        const scene = {
-          log,
-          logger: silentLogger,
-          brokers: [two.own.address],
-          fresh: () => `name-${count++}`,
-        };
-        await Promise.allSettled([(async () => await row.call({}, scene))()]);
-        await Promise.allSettled([log.close({ timeoutMs: 0 })]);
-        expect(await callsBeyondProbes(two.other), name).toEqual([]);
-      }
-      expect(await callCounts(two.other)).not.toEqual([]);
-    });
-
-    it("from every command", async () => {
-      await clientOf([two.own]).access().init({ name: "ops", password: PASSWORD });
-      const ops = clientOf([two.own], { auth: { user: "ops", password: PASSWORD } });
-      await ops.access().setMode("enforce");
-      const { token } = await ops.access().createToken({ user: "ops" });
-      const variables = {
-        STRATALOG_BROKERS: two.own.address,
-        STRATALOG_TOKEN: token,
-        STRATALOG_ROUTE: "direct",
+  it("from every call of the SDK", async () => {
+    let count = 0;
+    for (const [name, row] of Object.entries({ ...CLIENT_ROWS, ...ADMIN_ROWS })) {
+      // A direct client has no other way to its broker than the address of the other cluster.
+      const log = clientOf([two.own], { route: "direct" });
+      const scene = {
+        log,
+        logger: silentLogger,
+        brokers: [two.own.address],
+        fresh: () => `name-${count++}`,
       };
-      const input = join(two.own.plan.directory, "input");
-      await writeFile(input, "1\n");
-      // Deletions come last, so that the other commands find what they work on.
-      const rank = (line: string): number => Number(line.includes(" delete "));
-      for (const line of commandLines().toSorted((a, b) => rank(a) - rank(b))) {
-        const { code, stderr } = await runStrata(line.replace("INPUT", input), variables);
-        expect.soft(code, `${line} is a valid command line: ${stderr}`).not.toBe(2);
-        expect(await callsBeyondProbes(two.other), line).toEqual([]);
-      }
-    });
-  },
-);
+      await Promise.allSettled([(async () => await row.call({}, scene))()]);
+      await Promise.allSettled([log.close({ timeoutMs: 0 })]);
+      expect(await callsBeyondProbes(two.other), name).toEqual([]);
+    }
+    expect(await callCounts(two.other)).not.toEqual([]);
+  });
+
+  it("from every command", async () => {
+    await clientOf([two.own]).access().init({ name: "ops", password: PASSWORD });
+    const ops = clientOf([two.own], { auth: { user: "ops", password: PASSWORD } });
+    await ops.access().setMode("enforce");
+    const { token } = await ops.access().createToken({ user: "ops" });
+    const variables = {
+      STRATALOG_BROKERS: two.own.address,
+      STRATALOG_TOKEN: token,
+      STRATALOG_ROUTE: "direct",
+    };
+    const input = join(two.own.plan.directory, "input");
+    await writeFile(input, "1\n");
+    // Deletions come last, so that the other commands find what they work on.
+    const rank = (line: string): number => Number(line.includes(" delete "));
+    for (const line of commandLines().toSorted((a, b) => rank(a) - rank(b))) {
+      const { code, stderr } = await runStrata(line.replace("INPUT", input), variables);
+      expect.soft(code, `${line} is a valid command line: ${stderr}`).not.toBe(2);
+      expect(await callsBeyondProbes(two.other), line).toEqual([]);
+    }
+  });
+});

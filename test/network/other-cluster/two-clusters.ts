@@ -4,14 +4,6 @@ import { onTestFinished } from "vitest";
 import type { BrokerProcess } from "../../kit/clusters/broker-process.ts";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { TcpBalancer } from "../../kit/faults/tcp-balancer.ts";
-import { releasedProgram } from "../../kit/repository/releases.ts";
-import { STRATA } from "../../kit/strata/strata-program.ts";
-
-/** This build, and the last release whose brokers do not check which cluster a call is for. */
-export const PROGRAMS = [
-  ["this build", STRATA],
-  ["0.5.0", releasedProgram("0.5.0", "calls that reach another cluster of 0.5.0")],
-].filter((row): row is [string, string] => row[1] !== undefined);
 
 export type TwoClusters = Awaited<ReturnType<typeof startTwoClusters>>;
 
@@ -19,14 +11,13 @@ export type TwoClusters = Awaited<ReturnType<typeof startTwoClusters>>;
  * Starts two clusters of one broker that advertise the same address, which at first leads to `own`.
  * A broker's real address is then like a port forward to it.
  */
-export async function startTwoClusters(program: string) {
+export async function startTwoClusters() {
   const proxy = await TcpBalancer.start();
   const settings = { "listeners.client.advertised.port": proxy.port };
   const create = () => ProcessCluster.create({ brokers: 1, settings });
   const clusters = [await create(), await create()];
   const [own, other] = clusters.map((cluster) => cluster.broker(1));
   const stop = () => Promise.all([proxy, ...clusters].map((each) => each[Symbol.asyncDispose]()));
-  own.program = other.program = program;
   proxy.ports = [own.plan.clientPort];
   await Promise.all([own.start(), other.start()]).catch(async (error) => {
     await stop();

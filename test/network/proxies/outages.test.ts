@@ -42,12 +42,13 @@ it("no HTTP status ends a consumer, view, transform, worker or wait", async (con
   }
 }, 200_000);
 
-const released = (version: string) => releasedProgram(version, `a proxy before ${version}`);
-
 it.concurrent.for<[string, string | undefined, Feature[]]>([
   ["this version", STRATA, ["worker", "transform", "wait"]],
-  [LAST_RELEASE.version, released(LAST_RELEASE.version), ["worker"]],
-  ["0.1.0", released("0.1.0"), []],
+  [
+    LAST_RELEASE.version,
+    releasedProgram(LAST_RELEASE.version, "a proxy before a released broker"),
+    ["worker"],
+  ],
 ])(
   "readers notice streams that a killed broker of %s has left at a proxy",
   { timeout: 200_000 },

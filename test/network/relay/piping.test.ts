@@ -9,11 +9,9 @@ import { freePorts } from "../../kit/clusters/free-ports.ts";
 import { createAt, metricOf, relayedBytes } from "../../kit/clusters/hidden-cluster.ts";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { start } from "../../kit/faults/broker-faults.ts";
-import { releasedClient, releasedProgram } from "../../kit/repository/releases.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 import { endOf, RawConnection } from "../../kit/clusters/raw-connection.ts";
 
-const RELEASED = releasedProgram("0.5.0", "the calls of a released SDK are not relayed");
 const MIB = 1024 * 1024;
 const UNAVAILABLE = 14;
 const AT_2 = { "stratalog-broker": 2 };
@@ -161,17 +159,6 @@ describe("a plain unary call", () => {
     ]);
     const hint = { error: { code: "NOT_LEADER", leader: { brokerId: 2 } } };
     expect(answers).toMatchObject([hint, hint]);
-  });
-
-  it.runIf(RELEASED)("keeps its hint when it comes from a released SDK", async () => {
-    await createAt(log, "moved", 1);
-    await using old = await releasedClient(RELEASED!, cluster.addresses);
-    const deleteRecords = () => old.admin().deleteRecords("moved", { before: { offset: 0n } });
-    await deleteRecords();
-    await createAt(log, "moved", 3);
-    const before = await relayedBytes(cluster.broker(1));
-    await deleteRecords();
-    expect(await relayedBytes(cluster.broker(1))).toBe(before);
   });
 
   it("may have had an effect when its entry stops", async () => {

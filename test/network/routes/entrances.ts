@@ -3,13 +3,11 @@ import { type ConnectOptions, connect } from "@stratalog/client";
 import { onTestFinished } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { TcpBalancer } from "../../kit/faults/tcp-balancer.ts";
-import { STRATA } from "../../kit/strata/strata-program.ts";
 
 export type Entrances = Awaited<ReturnType<typeof startBehindEntrances>>;
 
 interface EntranceOptions {
   readonly brokers: 1 | 3;
-  readonly program?: string;
   readonly settings?: Readonly<Record<string, string | number>>;
 }
 
@@ -17,11 +15,7 @@ interface EntranceOptions {
  * Starts brokers that each advertise a proxy, their entrance. `entry` is one more proxy, which
  * leads to broker 1. The topic `orders` has a partition for each broker.
  */
-export async function startBehindEntrances({
-  brokers,
-  program = STRATA,
-  settings,
-}: EntranceOptions) {
+export async function startBehindEntrances({ brokers, settings }: EntranceOptions) {
   const cluster = await ProcessCluster.create({ brokers, settings });
   const entrances = await Promise.all(cluster.brokers.map(() => TcpBalancer.start()));
   const entry = await TcpBalancer.start();
@@ -38,7 +32,6 @@ export async function startBehindEntrances({
   const portOf = (id: number): number => cluster.broker(id).plan.clientPort;
   try {
     for (const [at, broker] of cluster.brokers.entries()) {
-      broker.program = program;
       Object.assign(broker.plan.settings, {
         "listeners.client.advertised.port": entrances[at].port,
       });

@@ -1,31 +1,18 @@
 // Three brokers that do not relay: the client says why, and uses what it can reach.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { releasedProgram } from "../../kit/repository/releases.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
-import { STRATA } from "../../kit/strata/strata-program.ts";
 import { clientOf, type Entrances, startBehindEntrances } from "./entrances.ts";
 
-const CLUSTERS = [
-  {
-    name: "with relaying off",
-    program: STRATA,
-    settings: { "listeners.client.relay": "false" },
-    reason: "listeners.client.relay is false",
-    code: "INVALID_CONFIG",
-  },
-  {
-    name: "of 0.5.0",
-    program: releasedProgram("0.5.0", "brokers of 0.5.0 behind one address"),
-    reason: "too old to relay",
-    code: "UNSUPPORTED_VERSION",
-  },
-].filter(({ program }) => program !== undefined);
+const reason = "listeners.client.relay is false";
 
-describe.each(CLUSTERS)("brokers $name", ({ program, settings, reason, code }) => {
+describe("brokers with relaying off", () => {
   let rig: Entrances;
 
   beforeAll(async () => {
-    rig = await startBehindEntrances({ brokers: 3, program, settings });
+    rig = await startBehindEntrances({
+      brokers: 3,
+      settings: { "listeners.client.relay": "false" },
+    });
   });
   beforeEach(() => rig.shut());
   afterAll(() => rig?.stop());
@@ -44,7 +31,7 @@ describe.each(CLUSTERS)("brokers $name", ({ program, settings, reason, code }) =
 
   it('end producers, consumers and workers with the route "entry"', async () => {
     const { log, sendToAll } = clientOf([rig.entry], { route: "entry" });
-    const error = { code, message: expect.stringContaining(reason) };
+    const error = { code: "INVALID_CONFIG", message: expect.stringContaining(reason) };
     const handler = () => {};
     await expect(sendToAll()).rejects.toMatchObject(error);
     const consumer = log.consumer({ group: "billing", topics: ["orders"] });

@@ -1,25 +1,18 @@
-// A single broker at another port than it advertises needs no relay, so any release will do.
+// A single broker at another port than it advertises needs no relay.
 import { startTestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { PASSWORD } from "../../kit/clusters/enforced-cluster.ts";
 import { freePorts } from "../../kit/clusters/free-ports.ts";
-import { releasedProgram } from "../../kit/repository/releases.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { RunningProgram } from "../../kit/strata/strata-process.ts";
-import { STRATA } from "../../kit/strata/strata-program.ts";
 import { clientOf, type Entrances, startBehindEntrances } from "./entrances.ts";
 import { startDroppingPort } from "./dropping-port.ts";
 
-const PROGRAMS = [
-  ["this build", STRATA],
-  ["0.5.0", releasedProgram("0.5.0", "a broker of 0.5.0 at another port")],
-].filter((row): row is [string, string] => row[1] !== undefined);
-
-describe.each(PROGRAMS)("a broker of %s whose advertised address is dead", (_name, program) => {
+describe("a broker whose advertised address is dead", () => {
   let rig: Entrances;
 
   beforeAll(async () => {
-    rig = await startBehindEntrances({ brokers: 1, program });
+    rig = await startBehindEntrances({ brokers: 1 });
     await rig.shut();
   });
   afterAll(() => rig?.stop());

@@ -57,7 +57,7 @@ describe("npm run release", () => {
   it.each([
     [[], "exactly one version"],
     [["v1.2"], "is not a version"],
-    [["0.2.0"], "already released"],
+    [["0.10.0"], "already released"],
     [["0.2.0", "--publish"], 'no option "--publish"'],
   ])("refuses %j", (args, message) => {
     expect(node("scripts/prepare-release.mjs", ...args)).toMatchObject({

@@ -45,7 +45,7 @@ describe("the tiers", () => {
     ["test/smoke/cluster.test.ts", "quick"],
     ["test/repository/docs/generated-pages.test.ts", "quick"],
     ["lab/mutants/planted.test.ts", "quick"],
-    ["test/upgrade/released-data.test.ts", "system"],
+    ["test/upgrade/released-clients.test.ts", "system"],
   ])("put %s into the %s tier", (path, tier) => {
     expect(tierOf(path)).toBe(tier);
   });

@@ -2,14 +2,9 @@ import { callUnary, createServiceClient } from "@stratalog/protocol";
 import { patchProducer } from "@stratalog/record-batch";
 import { FOREIGN_BATCHES } from "@stratalog/record-batch/testing";
 import { describe, expect, it } from "vitest";
-import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
-import { STRATA } from "../kit/strata/strata-program.ts";
-import { RunningProgram } from "../kit/strata/strata-process.ts";
-import { releasedProgram } from "../kit/repository/releases.ts";
+import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+import { strata } from "../../kit/strata/strata-process.ts";
 
-// Batches in snappy and lz4 and the clients of both releases. The last one does not know the codecs.
-
-const OLD = releasedProgram("0.1.0", "readers of snappy and lz4");
 const TOPIC = "orders";
 
 /** Stores a batch as a producer of another make does. */
@@ -27,15 +22,13 @@ async function store(address: string, batch: Uint8Array): Promise<void> {
 }
 
 /** What `strata replay` prints, and its error. */
-async function replay(program: string, address: string) {
-  const env = { STRATALOG_BROKERS: address };
-  const running = new RunningProgram(process.execPath, [program, "replay", TOPIC], { env });
-  const { stdout, stderr } = await running.finished;
+async function replay(address: string) {
+  const { stdout, stderr } = await strata(["replay", TOPIC, "--brokers", address]);
   return { lines: stdout.split("\n").slice(0, -1), stderr };
 }
 
-describe.skipIf(OLD === undefined)("batches in snappy and lz4", () => {
-  it("are read by this release and by the last one, up to a damaged one", async () => {
+describe("batches in snappy and lz4", () => {
+  it("are read up to a damaged one", async () => {
     await using cluster = await ProcessCluster.create({ brokers: 1 });
     await cluster.startAll();
     const [address = ""] = cluster.addresses;
@@ -52,19 +45,15 @@ describe.skipIf(OLD === undefined)("batches in snappy and lz4", () => {
     const lines = FOREIGN_BATCHES.flatMap(({ records }) =>
       records.map(({ key, value }) => `${key}\t${value}`),
     );
-    const programs = [STRATA, OLD ?? ""];
-    for (const program of programs) {
-      expect(await replay(program, address)).toEqual({ lines, stderr: "" });
-    }
+    expect(await replay(address)).toEqual({ lines, stderr: "" });
     const damaged = FOREIGN_BATCHES.find(({ compression }) => compression === "lz4")!.bytes.slice();
     damaged.fill(0, 61, 65);
     // Computes the checksum again: the damage is older than the batch.
     patchProducer(damaged, {});
     await store(address, damaged);
-    for (const program of programs) {
-      const { lines: before, stderr } = await replay(program, address);
-      expect(before).toEqual(lines);
-      expect(stderr).toContain("CORRUPT_BATCH");
-    }
+    expect(await replay(address)).toEqual({
+      lines,
+      stderr: expect.stringContaining("CORRUPT_BATCH"),
+    });
   });
 });
