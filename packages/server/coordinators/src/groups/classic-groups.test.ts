@@ -14,7 +14,6 @@ let running: ClassicMember[] = [];
 
 beforeEach(async () => {
   cluster = new CoordinatorCluster(3);
-  cluster.allowKafkaClients();
   cluster.createTopic("orders", 4);
   const found = cluster.broker(1).coordinators.findCoordinator(GROUP, { timeoutMs: 500 });
   await cluster.run(100);
@@ -56,7 +55,6 @@ const offset = (partition: number, value: number, metadata = "") => {
 describe("classic members", () => {
   it("do not time out while their answers wait for a slow commit", async () => {
     cluster = new CoordinatorCluster(3, 7_000);
-    cluster.allowKafkaClients();
     const found = cluster.broker(1).coordinators.findCoordinator(GROUP, { timeoutMs: 500 });
     await cluster.run(100);
     await cluster.host();
@@ -123,16 +121,6 @@ describe("classic members", () => {
     expect(new Set(owned(members).flat())).toEqual(new Set([0, 1, 2, 3]));
     expect(owned(members).flat()).toHaveLength(4);
     expect(new Set(members.map(({ generation }) => generation)).size).toBe(1);
-  });
-
-  it("are refused for now while a broker runs a release without classic groups", async () => {
-    cluster.allowKafkaClients(1);
-    const [member] = start({});
-    await cluster.run(1_000);
-    expect(new Set(member!.refusals)).toEqual(new Set(["COORDINATOR_NOT_AVAILABLE"]));
-    cluster.allowKafkaClients();
-    await cluster.run(FIRST_WAITS_MS);
-    expect(member!.owned).toEqual([0, 1, 2, 3]);
   });
 });
 
@@ -253,21 +241,6 @@ describe("offsets", () => {
     expect(await refusalOf(member!.committer)).toBeUndefined();
     const old = { ...member!.committer, generation: 0 };
     expect(await refusalOf(old)).toBe("ILLEGAL_GENERATION");
-  });
-
-  it("are forgotten by a commit of a negative one until the feature level can store that", async () => {
-    const { kafkaGroups } = leader().coordinators;
-    const commit = async (...offsets: ReturnType<typeof offset>[]) => {
-      const outcomes = soon(
-        kafkaGroups.commitEach({ groupId: GROUP, committer: BY_HAND, offsets }),
-      );
-      expect((await outcomes).map(({ refusal }) => refusal)).toEqual(offsets.map(() => undefined));
-    };
-    await commit(offset(0, -2));
-    await commit(offset(0, 5), offset(1, 6));
-    await commit(offset(0, -2), offset(1, 7), offset(2, -1));
-    const stored = await soon(leader().coordinators.fetchOffsets(GROUP, "all"));
-    expect(stored).toMatchObject([{ partition: 1, offset: 7 }]);
   });
 
   it("are deleted, but not those of topics that a member reads", async () => {

@@ -41,7 +41,6 @@ export class GroupCoordinators implements GroupCoordinator {
     this.kafkaGroups = new KafkaGroupRouter({
       find: (groupId) => host.find(groupId),
       call: (groupId, replica, answer) => host.call(groupId, replica, answer),
-      view: host.context.view,
       random: host.context.random,
     });
   }

@@ -6,12 +6,6 @@ export function notCoordinator(groupId: string, leader: BrokerId | undefined): C
   return coordinatedElsewhere(`group ${groupId}`, leader);
 }
 
-/** The error of a coordinator whose cluster cannot store a request yet. Clients try again. */
-export function levelTooLow(what: string, neededLevel: number): CodedError {
-  const message = `a broker of the cluster runs a release without ${what}; upgrade it`;
-  return new CodedError("COORDINATOR_NOT_AVAILABLE", message, { details: { neededLevel } });
-}
-
 /** Turns an error of the replicated state machine into one about the group. */
 export function asCoordinatorError(
   error: unknown,

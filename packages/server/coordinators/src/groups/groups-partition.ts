@@ -9,14 +9,13 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import type {
-  AssignorName,
   GroupRecord,
   GroupsExpired,
   SessionRange,
   TopicsFollowed,
   TopicsView,
 } from "@stratalog/groups";
-import { LEVEL, type MetadataImage } from "@stratalog/metadata";
+import type { MetadataImage } from "@stratalog/metadata";
 import type { AskCoordinator, TransactionStatus } from "@stratalog/transactions";
 import { leaderKnownTo } from "../host/coordinator-host.ts";
 import type {
@@ -135,8 +134,7 @@ export class GroupsPartition implements CoordinatorReplica {
     const rules = { initialDelayMs, sessionMs: context.classicSessionMs };
     this.classic = new ClassicGroups({ ...leading, ...rules });
     this.polls = new MemberPolls(this, context);
-    const storesNumbers = (): boolean => this.featureLevel >= LEVEL.transactionNumbers;
-    this.transactions = new OffsetTransactions({ ...leading, ask, storesNumbers });
+    this.transactions = new OffsetTransactions({ ...leading, ask });
     this.transactionalGroups = new TransactionalGroups(machine.state);
     machine.onChange(({ state, records }) => this.transactionalGroups.onChange(state, records));
     machine.onChange(({ records }) => this.#onChange(records));
@@ -149,7 +147,7 @@ export class GroupsPartition implements CoordinatorReplica {
     const { view } = context;
     const streaming = new StreamingMembers();
     const canTell = (groupId: GroupId, memberId: MemberId): boolean =>
-      view.image.featureLevel < LEVEL.pollingSteps || streaming.has(memberKey(groupId, memberId));
+      streaming.has(memberKey(groupId, memberId));
     const definition = groupsMachine(`coordinator ${partition}`, topicsView(view), canTell);
     const machine = await opening.openMachine(definition);
     const ask: AskCoordinator = (producerId, joiner) =>
@@ -159,10 +157,6 @@ export class GroupsPartition implements CoordinatorReplica {
 
   get isLeading(): boolean {
     return this.#isLeading;
-  }
-
-  get featureLevel(): number {
-    return this.#context.view.image.featureLevel;
   }
 
   /** The leader as far as this replica knows. */
@@ -218,17 +212,6 @@ export class GroupsPartition implements CoordinatorReplica {
   /** Extends a member's session. */
   touch(groupId: GroupId, memberId: MemberId): void {
     if (this.#isLeading) this.#watch.touch(groupId, memberId);
-  }
-
-  /** Logs that a member has joined with an assignor which the feature level keeps from counting. */
-  checkAssignor(groupId: GroupId, wanted: AssignorName | undefined): void {
-    const assignor = this.machine.state.groups.get(groupId)?.assignor;
-    if (wanted === undefined || wanted === assignor) return;
-    if (this.featureLevel >= LEVEL.groupPreferences) return;
-    this.#context.logger.warn(
-      { groupId, wanted, assignor },
-      "a group keeps the assignor of its creation until the feature level is 3",
-    );
   }
 
   #onRole(isLeading: boolean, leader: number | undefined): void {

@@ -9,7 +9,6 @@ import {
   type SyncAnswer,
   type SyncClassic,
 } from "@stratalog/groups";
-import { type ClusterView, LEVEL } from "@stratalog/metadata";
 import type {
   ClassicDetails,
   CommitEach,
@@ -23,7 +22,6 @@ import type {
 } from "@stratalog/services";
 import { classicDetails, CONSUMERS } from "./classic-view.ts";
 import { topicsOfSubscription } from "./consumer-protocol.ts";
-import { levelTooLow } from "./group-errors.ts";
 import type { GroupsPartition } from "./groups-partition.ts";
 import type { ReplicaFinder } from "./member-session.ts";
 import { commitEach, refuseMissing } from "./offset-commits.ts";
@@ -46,27 +44,21 @@ export type CoordinatorCall = <T>(
 export class KafkaGroupRouter implements KafkaGroups {
   readonly #find: ReplicaFinder;
   readonly #call: CoordinatorCall;
-  readonly #view: ClusterView;
   readonly #random: Random;
 
   constructor(options: {
     readonly find: ReplicaFinder;
     readonly call: CoordinatorCall;
-    readonly view: ClusterView;
     readonly random: Random;
   }) {
     this.#find = options.find;
     this.#call = options.call;
-    this.#view = options.view;
     this.#random = options.random;
   }
 
   async join(id: string, request: JoinClassicGroup, signal: AbortSignal): Promise<JoinAnswer> {
     const groupId = id as GroupId;
     const { classic } = this.#find(groupId);
-    if (this.#view.image.featureLevel < LEVEL.kafkaClients) {
-      throw levelTooLow("classic groups", LEVEL.kafkaClients);
-    }
     const name = request.instanceId ?? request.clientId;
     const newMemberId = `${name}-${randomUuid(this.#random)}` as MemberId;
     return await classic.join(groupId, { ...request, newMemberId }, signal);

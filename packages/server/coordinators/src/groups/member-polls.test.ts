@@ -1,4 +1,3 @@
-import { LEVEL } from "@stratalog/metadata";
 import { beforeEach, describe, expect, it } from "vitest";
 import { CoordinatorCluster } from "../testing/coordinator-cluster.ts";
 import { FakeMember } from "../testing/fake-member.ts";
@@ -81,40 +80,28 @@ it("a new coordinator goes on with what members have, also in the middle of a ch
   expect([...one.refusals, ...two.refusals]).toEqual([]);
 });
 
-describe.each([LEVEL.kafkaClients, LEVEL.pollingSteps])("at feature level %i", (level) => {
-  it.each([
-    ["between two heartbeats of the other", () => Promise.resolve()],
-    [
-      "when the answer that gave them to the other is lost",
-      (other: PollingMember) => other.poll("unheard"),
-    ],
-  ])("a member that is restarted gets its partitions back %s", async (_, meanwhile) => {
-    cluster.allowKafkaClients(level);
-    const stays = new PollingMember(cluster, GROUP, 1);
-    let restarted = new PollingMember(cluster, GROUP, 2);
-    await heartbeats([stays, restarted]);
-    // From that level on a new coordinator knows what its predecessor has sent.
-    for (const isMoved of [false, level >= LEVEL.pollingSteps]) {
-      await restarted.poll("leave");
-      await meanwhile(stays);
-      restarted = new PollingMember(cluster, GROUP, isMoved ? 4 : 3);
-      await restarted.poll();
-      if (isMoved) cluster.failOver(leader().id);
-      await cluster.run(50);
-      await heartbeats([stays, restarted], 2);
-      expect([stays.owned.length, restarted.owned.length]).toEqual([2, 2]);
-    }
-    expect(stays.refusals).toEqual([]);
-  });
-});
-
-it("no member is left behind while a coordinator of an earlier release may take over", async () => {
-  cluster.allowKafkaClients();
-  const [one, two] = [new PollingMember(cluster, GROUP, 1), new PollingMember(cluster, GROUP, 2)];
-  await heartbeats([one, two]);
-  await two.poll("leave");
-  const [group] = leader().coordinators.ledGroups();
-  expect([...group!.members.values()].map(({ assigned }) => assigned.size)).toEqual([4]);
+it.each([
+  ["between two heartbeats of the other", () => Promise.resolve()],
+  [
+    "when the answer that gave them to the other is lost",
+    (other: PollingMember) => other.poll("unheard"),
+  ],
+])("a member that is restarted gets its partitions back %s", async (_, meanwhile) => {
+  const stays = new PollingMember(cluster, GROUP, 1);
+  let restarted = new PollingMember(cluster, GROUP, 2);
+  await heartbeats([stays, restarted]);
+  // A new coordinator knows what its predecessor has sent.
+  for (const isMoved of [false, true]) {
+    await restarted.poll("leave");
+    await meanwhile(stays);
+    restarted = new PollingMember(cluster, GROUP, isMoved ? 4 : 3);
+    await restarted.poll();
+    if (isMoved) cluster.failOver(leader().id);
+    await cluster.run(50);
+    await heartbeats([stays, restarted], 2);
+    expect([stays.owned.length, restarted.owned.length]).toEqual([2, 2]);
+  }
+  expect(stays.refusals).toEqual([]);
 });
 
 it("a member that changes its subscription twice in a row gets the last one", async () => {
@@ -155,7 +142,6 @@ describe("the assignor of a group", () => {
   }
 
   it("is the one that most of its present members ask for", async () => {
-    cluster.allowKafkaClients(LEVEL.groupPreferences);
     const memberOf = (number: number, wanted?: string) => {
       return new PollingMember(cluster, GROUP, number, { assignor: wanted });
     };
@@ -174,7 +160,6 @@ describe("the assignor of a group", () => {
   });
 
   it("follows a member of the SDK too, and outlasts a change of its subscription", async () => {
-    cluster.allowKafkaClients(LEVEL.groupPreferences);
     const polling = new PollingMember(cluster, GROUP, 1, { assignor: "range" });
     await polling.poll();
     polling.change({ topics: [] });
@@ -183,19 +168,6 @@ describe("the assignor of a group", () => {
     await polling.poll("leave");
     await new FakeMember(cluster, GROUP, 2).join();
     expect(await assignor()).toBe("uniform");
-  });
-
-  it("stays that of its creation below the feature level, and for the members of that time", async () => {
-    cluster.allowKafkaClients();
-    await new PollingMember(cluster, GROUP, 1, { assignor: "range" }).poll();
-    for (const number of [2, 3]) {
-      await new PollingMember(cluster, GROUP, number, { assignor: "uniform" }).poll();
-    }
-    const [group] = leader().coordinators.ledGroups();
-    expect([...group!.members.values()].filter((member) => "preference" in member)).toEqual([]);
-    cluster.allowKafkaClients(LEVEL.groupPreferences);
-    await new PollingMember(cluster, GROUP, 4).poll();
-    expect(await assignor()).toBe("range");
   });
 });
 
@@ -213,7 +185,6 @@ it("members leave at once, time out, and are told to join again", async () => {
 });
 
 it("a regular expression also finds topics that are created later", async () => {
-  cluster.allowKafkaClients();
   const changes = { topics: undefined, topicPattern: "(orders|mail)[.-].+" };
   const member = new PollingMember(cluster, GROUP, 1, changes);
   await heartbeats([member]);

@@ -10,16 +10,14 @@ import {
   type Polled,
   REBALANCE_TIMEOUT_MS,
 } from "@stratalog/groups";
-import { type ClusterView, LEVEL } from "@stratalog/metadata";
+import type { ClusterView } from "@stratalog/metadata";
 import type { MemberPoll, PollAnswer, PollRefusalCode } from "@stratalog/services";
 import { assignorChoice } from "./assignor-choice.ts";
 import type { ClassicGroups } from "./classic-groups.ts";
-import { levelTooLow } from "./group-errors.ts";
 import type { GroupsReplica } from "./groups-machine.ts";
 import type { MemberCommands } from "./member-commands.ts";
 import { type MemberKey, memberKey } from "./member-key.ts";
 import { type PollTiming, pollTimingOf } from "./poll-timing.ts";
-import { afterAnswer, type SentAssignment, withUnsentFree } from "./sent-assignment.ts";
 import { checkTopicPattern } from "./topic-pattern.ts";
 
 /** The partition of the groups' topic that members poll. */
@@ -27,16 +25,14 @@ interface PolledReplica {
   readonly machine: GroupsReplica;
   readonly commands: MemberCommands;
   readonly classic: Pick<ClassicGroups, "find">;
-  readonly featureLevel: number;
   /** Renews a member's session. */
   touch(groupId: GroupId, memberId: MemberId): void;
-  checkAssignor(groupId: GroupId, wanted: AssignorName | undefined): void;
 }
 
 /** What the leader remembers of a member that polls. */
 interface PollingMember {
-  /** Undefined: this leader has sent it no assignment. */
-  readonly sent: SentAssignment | undefined;
+  /** The revision of the last assignment that this leader has sent it, if any. */
+  readonly sentRevision: number | undefined;
   /** It said that it will return under its static name. */
   readonly isPaused: boolean;
   readonly clientAddress: string;
@@ -93,18 +89,14 @@ export class MemberPolls {
     if (assignor !== "uniform" && assignor !== "range") {
       return refused("UNSUPPORTED_ASSIGNOR", `${assignor} is not uniform or range`);
     }
-    const isPattern = topicPattern !== "";
     if (poll.step === "join" && poll.topics === undefined && poll.topicPattern === undefined) {
       return refused("INVALID_REQUEST", "a member that joins names its topics");
     }
     if (typeof poll.step === "number" && poll.step < 0) {
       return refused("INVALID_REQUEST", `${poll.step} is not a valid member epoch`);
     }
-    const problem = isPattern ? checkTopicPattern(topicPattern) : undefined;
+    const problem = topicPattern === "" ? undefined : checkTopicPattern(topicPattern);
     if (problem !== undefined) return refused("INVALID_REGULAR_EXPRESSION", problem);
-    if (isPattern && this.#view.image.featureLevel < LEVEL.kafkaClients) {
-      throw levelTooLow("patterns of topics", LEVEL.kafkaClients);
-    }
     try {
       return await this.#answer(poll, groupId, memberId);
     } catch (error) {
@@ -122,13 +114,13 @@ export class MemberPolls {
       await commands.submit({ type: "leave", groupId, memberId });
       return farewell(memberId, LEFT_EPOCH);
     }
-    const sent = this.#members.get(memberKey(groupId, memberId))?.sent;
+    const sentRevision = this.#members.get(memberKey(groupId, memberId))?.sentRevision;
     // A new leader may not have applied the member's latest records yet.
-    if (sent === undefined && step !== "join") await machine.read();
+    if (sentRevision === undefined && step !== "join") await machine.read();
     const known = this.#find(groupId, memberId);
     if (step === "pause") {
       if (known === undefined) return unknownMember(groupId, memberId);
-      this.#remember(poll, sent, true);
+      this.#remember(poll, sentRevision, true);
       return farewell(memberId, PAUSED_EPOCH);
     }
     const refusal = step === "join" ? this.#refuseTakenName(poll, groupId) : undefined;
@@ -137,25 +129,22 @@ export class MemberPolls {
     this.#replica.touch(groupId, memberId);
     const timing = pollTimingOf(this.#view.image, groupId, this.#defaultTiming);
     const { sessionTimeoutMs, heartbeatIntervalMs } = timing;
-    const command = commandOf(poll, known?.member, sessionTimeoutMs, this.#replica.featureLevel);
-    const isSent = known !== undefined && known.member.revision === sent?.revision;
+    const command = commandOf(poll, known?.member, sessionTimeoutMs);
+    const isSent = known !== undefined && known.member.revision === sentRevision;
     if (isSent && isIdlePoll(known.group, known.member, command)) {
-      this.#remember(poll, sent, false);
+      this.#remember(poll, sentRevision, false);
       const { memberEpoch } = known.member;
       return { ok: true, memberId, memberEpoch, heartbeatIntervalMs, assigned: undefined };
     }
-    const owned = withUnsentFree(command, known?.member, sent);
     // The answer's type follows from the command's.
-    const polled = (await commands.submit({ type: "poll", ...command, owned })) as Polled;
-    const next = this.#find(groupId, memberId);
-    if (next === undefined) return unknownMember(groupId, memberId);
+    const polled = (await commands.submit({ type: "poll", ...command })) as Polled;
+    if (this.#find(groupId, memberId) === undefined) return unknownMember(groupId, memberId);
     // The member's next heartbeat comes at the new interval, which the old session may not cover.
     this.#replica.touch(groupId, memberId);
-    this.#remember(poll, afterAnswer(command, next.member, sent, polled), false);
-    if (step === "join") this.#replica.checkAssignor(groupId, assignorOf(poll));
+    this.#remember(poll, polled.revision, false);
     const { memberEpoch, revision, assigned, mustSend } = polled;
     const partitions =
-      mustSend || revision !== sent?.revision ? partitionsByTopic(assigned) : undefined;
+      mustSend || revision !== sentRevision ? partitionsByTopic(assigned) : undefined;
     return { ok: true, memberId, memberEpoch, heartbeatIntervalMs, assigned: partitions };
   }
 
@@ -181,9 +170,9 @@ export class MemberPolls {
     return group === undefined || member === undefined ? undefined : { group, member };
   }
 
-  #remember(poll: MemberPoll, sent: SentAssignment | undefined, isPaused: boolean): void {
+  #remember(poll: MemberPoll, sentRevision: number | undefined, isPaused: boolean): void {
     const key = memberKey(poll.groupId as GroupId, poll.memberId as MemberId);
-    this.#members.set(key, { sent, isPaused, clientAddress: poll.clientAddress });
+    this.#members.set(key, { sentRevision, isPaused, clientAddress: poll.clientAddress });
   }
 }
 
@@ -210,12 +199,7 @@ function unknownMember(groupId: GroupId, memberId: MemberId): Refused {
   return refused("UNKNOWN_MEMBER", `group ${groupId} has no member ${memberId}; join again`);
 }
 
-function commandOf(
-  poll: MemberPoll,
-  known: Member | undefined,
-  sessionTimeoutMs: number,
-  featureLevel: number,
-): Poll {
+function commandOf(poll: MemberPoll, known: Member | undefined, sessionTimeoutMs: number): Poll {
   const { step, owned } = poll;
   const namesTopics = poll.topics !== undefined || poll.topicPattern !== undefined;
   const isChanging =
@@ -225,7 +209,7 @@ function commandOf(
   // Only a join says that a member asks for no assignor. Later that field is absent when unchanged.
   const choice =
     step === "join" || poll.assignor !== undefined
-      ? assignorChoice(assignorOf(poll), featureLevel)
+      ? assignorChoice(assignorOf(poll))
       : {
           assignor: "uniform" as const,
           ...(known?.preference && { preference: known.preference }),

@@ -194,7 +194,6 @@ export class CoordinatedSession implements MemberSession, AttachedSession {
       coordinatorEpoch: replica.machine.role.term,
     });
     replica.connect(groupId, memberId, this);
-    replica.checkAssignor(groupId, join.assignor);
     this.#maybePush();
     for (const message of this.#early.splice(0)) this.handle(message);
   }
@@ -311,7 +310,7 @@ function joinCommand({ replica, groupId, memberId }: Membership, join: MemberJoi
     ...(join.topicPrefixes === undefined ? {} : { prefixes: join.topicPrefixes }),
     sessionTimeoutMs: join.sessionTimeoutMs,
     rebalanceTimeoutMs: join.rebalanceTimeoutMs,
-    ...assignorChoice(join.assignor, replica.featureLevel),
+    ...assignorChoice(join.assignor),
     owned,
   };
 }

@@ -1,5 +1,4 @@
 import type { MemberId } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import type { CommitEach } from "@stratalog/services";
 import { beforeEach, expect, it } from "vitest";
 import { billingCluster, billingSteps } from "../testing/billing-group.ts";
@@ -14,7 +13,6 @@ const { soon } = billingSteps(() => cluster);
 
 beforeEach(async () => {
   cluster = await billingCluster();
-  cluster.allowKafkaClients(LEVEL.negativeOffsets);
 });
 
 const leader = () => cluster.brokers.find((one) => one.coordinators.leads(GROUP))!.coordinators;

@@ -6,7 +6,6 @@ import {
   OFFSETS_PER_COMMIT_MAX,
   type TopicsView,
 } from "@stratalog/groups";
-import { LEVEL } from "@stratalog/metadata";
 import type {
   CommitEach,
   CommitRequest,
@@ -80,13 +79,8 @@ async function plainStore(
     if (!answer.ok) return answer.code;
   }
   return async (chunk) => {
-    // kafkajs resets a group by committing -2 ("earliest") or -1 ("latest"). Until such a number
-    // can be stored it forgets the committed offset, so that consumers follow their own rule.
-    const keepsNegative = replica.featureLevel >= LEVEL.negativeOffsets;
-    const offsets = keepsNegative
-      ? chunk
-      : chunk.map((one) => ({ ...one, offset: Math.max(one.offset, -1) }));
-    const command = { groupId, ...by, offsets, keepsNegative };
+    // kafkajs resets a group by committing -2 ("earliest") or -1 ("latest").
+    const command = { groupId, ...by, offsets: chunk, keepsNegative: true };
     await replica.machine.submit({ type: "commit-offsets", ...command });
     return undefined;
   };

@@ -1,6 +1,5 @@
 import { CodedError, deferred, type GroupId, type MemberId } from "@stratalog/base";
 import { offsetFields, replayGroups } from "@stratalog/groups";
-import { LEVEL } from "@stratalog/metadata";
 import type { CommitEach, CommitRequest, PendingRule } from "@stratalog/services";
 import type { TransactionPhase, TransactionStatus } from "@stratalog/transactions";
 import { beforeEach, describe, expect, it, vi } from "vitest";
@@ -31,7 +30,6 @@ function decide(phase: TransactionPhase): void {
 
 beforeEach(async () => {
   cluster = await billingCluster();
-  cluster.allowKafkaClients(LEVEL.transactions);
   decide("open");
   askedCount = 0;
   for (const { hosts } of cluster.brokers) {
@@ -85,12 +83,10 @@ describe("offsets in a transaction", () => {
   });
 
   it.each([
-    { level: LEVEL.transactionNumbers, number: 8, offset: -1 },
-    { level: LEVEL.transactionNumbers, number: 9, offset: 5 },
-    { level: LEVEL.transactionNumbers, number: 10, offset: -1 },
-    { level: LEVEL.transactionNumbers - 1, number: 10, offset: 5 },
-  ])("of number 9 end at $offset when $number commits, at level $level", async (row) => {
-    cluster.allowKafkaClients(row.level);
+    { number: 8, offset: -1 },
+    { number: 9, offset: 5 },
+    { number: 10, offset: -1 },
+  ])("of number 9 end at $offset when $number commits", async (row) => {
     await soon(send(5, { transaction: { ...WRITER, number: undefined } }));
     cluster.failOver(leader().id);
     await cluster.run(50);

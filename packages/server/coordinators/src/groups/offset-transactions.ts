@@ -20,7 +20,6 @@ export class OffsetTransactions {
   readonly #machine: GroupsReplica;
   readonly #timers: Timers;
   readonly #participant: Participant;
-  readonly #storesNumbers: () => boolean;
   /** Admitted writes that are not applied or refused yet, by producer. */
   readonly #inFlight = new Map<number, Set<TransactionWriter>>();
   #leaderTerm: number | undefined;
@@ -31,13 +30,10 @@ export class OffsetTransactions {
     readonly clock: Clock;
     readonly timers: Timers;
     readonly ask: AskCoordinator;
-    /** Whether the feature level lets pending offsets have the number of their transaction. */
-    readonly storesNumbers: () => boolean;
   }) {
     const { replica: machine, clock, timers, ask } = options;
     this.#machine = machine;
     this.#timers = timers;
-    this.#storesNumbers = options.storesNumbers;
     const host: ParticipantHost = {
       checkReady: () => {
         if (!machine.isLeaderReady) throw notLeader();
@@ -85,7 +81,7 @@ export class OffsetTransactions {
 
   /** The number is the coordinator's, because Kafka's clients send none. */
   #toStore({ producerId, epoch }: TransactionWriter): TransactionWriter {
-    const status = this.#storesNumbers() ? this.#participant.statusOf(producerId) : undefined;
+    const status = this.#participant.statusOf(producerId);
     return { producerId, epoch, number: status?.number };
   }
 

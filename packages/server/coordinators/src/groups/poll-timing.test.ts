@@ -1,4 +1,4 @@
-import { emptyImage, LEVEL } from "@stratalog/metadata";
+import { emptyImage } from "@stratalog/metadata";
 import { beforeEach, expect, it } from "vitest";
 import { pollTimingOf } from "./poll-timing.ts";
 import { CoordinatorCluster } from "../testing/coordinator-cluster.ts";
@@ -10,7 +10,6 @@ let cluster: CoordinatorCluster;
 
 beforeEach(async () => {
   cluster = new CoordinatorCluster(1);
-  cluster.allowKafkaClients(LEVEL.storedSettings);
   cluster.createTopic("orders", 4);
   const found = cluster.broker(1).coordinators.findCoordinator(GROUP, { timeoutMs: 500 });
   await cluster.run(100);

@@ -13,10 +13,11 @@ import {
 } from "@stratalog/base";
 import { ManualTime, MemoryKeyValueStore, settle } from "@stratalog/base/testing";
 import {
+  BASE_LEVEL,
+  BUILD_FEATURE_LEVELS,
   type ControllerCommand,
   emptyImage,
   handleControllerCommand,
-  LEVEL,
   MetadataView,
   type PartitionImage,
   replayMetadata,
@@ -91,7 +92,12 @@ export class CoordinatorCluster {
     this.#table = table;
     this.#commitMs = commitMs;
     this.view.replace(emptyImage(), 0);
-    this.change({ type: "form-cluster", clusterId: CLUSTER_ID, voters: [] });
+    this.change({
+      type: "form-cluster",
+      clusterId: CLUSTER_ID,
+      voters: [],
+      featureLevel: BASE_LEVEL,
+    });
     for (let id = 1; id <= brokerCount; id++) {
       this.change({
         type: "register-broker",
@@ -99,6 +105,7 @@ export class CoordinatorCluster {
         brokerId: brokerId(id),
         directoryId: uuid(id) as never,
         incarnation: uuid(100 + id),
+        featureLevels: BUILD_FEATURE_LEVELS,
         clientListeners: [],
         peerAddress: { host: "127.0.0.1", port: id },
       });
@@ -114,12 +121,6 @@ export class CoordinatorCluster {
     this.#metadataIndex += 1;
     this.view.replace(result.records.reduce(replayMetadata, this.view.image), this.#metadataIndex);
     return result.response;
-  }
-
-  /** Sets the feature level. The default allows what Kafka's clients store. */
-  allowKafkaClients(featureLevel: number = LEVEL.kafkaClients): void {
-    const { image, appliedIndex } = this.view;
-    this.view.replace({ ...image, featureLevel }, appliedIndex);
   }
 
   createTopic(name: string, partitionCount: number): void {

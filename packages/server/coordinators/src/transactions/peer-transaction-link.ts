@@ -1,6 +1,4 @@
 import { CodedError, type GroupNumber, present } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
-import { checkTransactionsLevel } from "@stratalog/services";
 import {
   coordinatorOfProducer,
   type Joiner,
@@ -47,8 +45,6 @@ export class PeerTransactionLink implements TransactionLink {
     joiner?: Joiner,
   ): Promise<TransactionStatus | undefined> {
     const host = this.#options.host();
-    // Every write of a transaction passes here, and a batch passes no other check of the level.
-    checkTransactionsLevel({ image: host.context.view.image, isCurrent: host.context.isCurrent() });
     // A missing topic proves nothing, since the metadata may be behind. Only a coordinator can call
     // a producer unknown, so there must be one: also for a made-up id, or after a recovery.
     const { partitions } = host.topic ?? (await host.ensureTopic(TOPIC_WAIT_MS));
@@ -58,8 +54,6 @@ export class PeerTransactionLink implements TransactionLink {
   }
 
   announce(participant: number, producerId: number, opened: TransactionStatus): void {
-    const { featureLevel } = this.#options.host().context.view.image;
-    if (featureLevel < LEVEL.announcedTransactions) return;
     const query = { participant, producerId, opened };
     // A participant that misses the announcement asks.
     this.#announcements.ask(participant as GroupNumber, query).catch(() => {});

@@ -1,5 +1,5 @@
 import { type BrokerId, brokerId, CodedError, type GroupNumber } from "@stratalog/base";
-import { LEVEL, topicByName } from "@stratalog/metadata";
+import { topicByName } from "@stratalog/metadata";
 import type { WriterRequest } from "@stratalog/services";
 import { describe, expect, it, vi } from "vitest";
 import { CoordinatorCluster } from "../testing/coordinator-cluster.ts";
@@ -15,9 +15,8 @@ class Rig extends CoordinatorCluster {
   readonly failing = new Set<number>();
   readonly groups: GroupNumber[] = [];
 
-  static async start(level: number = LEVEL.transactions): Promise<Rig> {
+  static async start(): Promise<Rig> {
     const rig = new Rig(3);
-    rig.allowKafkaClients(level);
     rig.createTopic("orders", 3);
     for (const { group, partition } of topicByName(rig.view.image, "orders")!.partitions) {
       rig.groups.push(group);
@@ -82,6 +81,7 @@ describe("a commit", () => {
     const rig = await Rig.start();
     rig.lead(2, rig.coordinator.id);
     const writer = await rig.open();
+    rig.calls.length = 0;
     let learnt: string[] = [];
     void rig.coordinator.transactions
       .end({ ...writer, outcome: "committed" })
@@ -196,19 +196,13 @@ describe("a transaction that has ended everywhere", () => {
 
 describe("an open transaction", () => {
   it("is announced to its participants, in one message for each broker", async () => {
-    const rig = await Rig.start(LEVEL.announcedTransactions);
+    const rig = await Rig.start();
     const admitTransaction = vi.fn();
     const group = rig.groups[0]!;
     rig.partitions.set(group, { ...rig.partitions.get(group)!, admitTransaction });
     const { producerId, number } = await rig.open();
     expect(rig.calls).toEqual([{ to: 2, method: "transaction.announce" }]);
     expect(admitTransaction.mock.calls).toMatchObject([[producerId, { phase: "open", number }]]);
-  });
-
-  it("is not announced while brokers may run a release without that call", async () => {
-    const rig = await Rig.start(LEVEL.announcedTransactions - 1);
-    await rig.open();
-    expect(rig.calls).toEqual([]);
   });
 
   it("times out from its first add, and a new coordinator grants the full time", async () => {
@@ -320,17 +314,8 @@ describe("a participant's query", () => {
     expect(await join(1)).toMatchObject({ phase: "open", epoch: 1, isListed: true });
   });
 
-  it("fails below the level of transactions, and nothing is called or created", async () => {
-    const cluster = new CoordinatorCluster(3);
-    cluster.allowKafkaClients();
-    const asked = cluster.broker(1).link.ask(1, 2 ** 52);
-    await expect(asked).rejects.toMatchObject({ code: "UNSUPPORTED_VERSION" });
-    expect([cluster.calls, cluster.view.image.topics.size]).toEqual([[], 0]);
-  });
-
   it("is answered as unknown only by a coordinator, which it creates if there is none", async () => {
     const rig = new Rig(3);
-    rig.allowKafkaClients(LEVEL.transactions);
     const ask = () => rig.settled(rig.broker(2).link.ask(1, 2 ** 52));
     await expect(ask()).rejects.toMatchObject({ retriable: true });
     await rig.host();

@@ -159,7 +159,7 @@ const BUSY_COORDINATOR: ReadonlySet<ErrorCode> = new Set([
  */
 export function coordinatorErrorOf(error: unknown, call: { readonly logger: Logger }): number {
   if (!isTransient(error)) return kafkaErrorOf(error, call);
-  const isStillHere = BUSY_COORDINATOR.has(error.code) || "neededLevel" in error.details;
+  const isStillHere = BUSY_COORDINATOR.has(error.code);
   return KAFKA_ERRORS[isStillHere ? "COORDINATOR_NOT_AVAILABLE" : "NOT_COORDINATOR"];
 }
 

@@ -190,12 +190,10 @@ describe("offsets", () => {
 });
 
 describe("a broker that cannot serve a group", () => {
-  const details = { neededLevel: 2 };
   it.each([
     [new CodedError("COORDINATOR_NOT_AVAILABLE", "no successor yet"), "NOT_COORDINATOR"],
     [new CodedError("OUTCOME_UNKNOWN", "handed over meanwhile"), "NOT_COORDINATOR"],
     [new CodedError("REQUEST_TIMED_OUT", "slow"), "COORDINATOR_NOT_AVAILABLE"],
-    [new CodedError("COORDINATOR_NOT_AVAILABLE", "old", { details }), "COORDINATOR_NOT_AVAILABLE"],
   ] as const)("tells members after %s: %s", async (error, name) => {
     const fail = () => Promise.reject(error);
     await using port = await connect({ join: fail, sync: fail, heartbeat: fail, commitEach: fail });
