@@ -80,7 +80,6 @@ export {
   type TopicDetails,
 } from "./topics/topic-view.ts";
 export type * from "./ports/transaction-coordinator.ts";
-export { checkTransactionsLevel } from "./transactions/transactions-level.ts";
 export { recordsOfRead } from "./streams/stream-service.ts";
 export type { ResultEntry } from "./ports/result-log.ts";
 export { LocalResultLog } from "./queues/results/local-result-log.ts";

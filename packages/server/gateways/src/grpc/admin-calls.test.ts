@@ -374,17 +374,6 @@ describe("the metadata service", () => {
     }
   });
 
-  it("refuses to show or check the archive below its feature level", async () => {
-    await using api = await startPort();
-    const client = api.client("AdminService");
-    const refusal = { code: "UNSUPPORTED_VERSION", message: expect.stringContaining("level 3") };
-    const request = { topic: "orders" };
-    const described = callUnary(client.describeArchive.bind(client), request, options());
-    await expect(described).rejects.toMatchObject(refusal);
-    const verified = callUnary(client.verifyArchive.bind(client), request, options());
-    await expect(verified).rejects.toMatchObject(refusal);
-  });
-
   it("shows and directs the upgrade", async () => {
     await using api = await startPort();
     const client = api.client("AdminService");

@@ -179,7 +179,6 @@ describe("consume", () => {
     { readsBlocks: true, sparseBatches: true, featureLevel: 10, getsBlocks: true },
     { readsBlocks: false, sparseBatches: true, featureLevel: 10, getsBlocks: false },
     { readsBlocks: true, sparseBatches: false, featureLevel: 10, getsBlocks: false },
-    { readsBlocks: true, sparseBatches: true, featureLevel: 9, getsBlocks: false },
   ])("pushes blocks, and counts their plain size: %o", async (given) => {
     const { readsBlocks, sparseBatches, featureLevel, getsBlocks } = given;
     await using api = await startPort();

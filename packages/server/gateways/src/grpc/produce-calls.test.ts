@@ -384,12 +384,6 @@ describe("produce with keyed records", () => {
     await expect(api.produce(request)).rejects.toMatchObject(refusal);
     expect(api.ends()).toEqual([0, 0]);
   });
-
-  it("is refused below its feature level", async () => {
-    await using api = await startAt(LEVEL.keyedProduce - 1);
-    const refusal = { code: "UNSUPPORTED_VERSION", message: expect.stringContaining("level 6") };
-    await expect(api.produce({ keyedRecords: keyed("d") })).rejects.toMatchObject(refusal);
-  });
 });
 
 function tick(): Promise<void> {

@@ -24,15 +24,6 @@ async function fourBrokers(): Promise<RunningPort> {
 }
 
 describe("changes of replicas", () => {
-  it("do not reach the controller before the upgrade is finished", async () => {
-    await using api = await startPort();
-    for (const method of ["describeRepairs", "repairNow", "rebalance", "cancelMove"] as const) {
-      await expect(caller(api)(method, place)).rejects.toMatchObject({
-        code: "UNSUPPORTED_VERSION",
-      });
-    }
-  });
-
   it("are described with their brokers and bytes", async () => {
     await using api = await fourBrokers();
     const repairs = [{ fromIds: [2], toIds: [3], copiedBytes: 10, ageMs: 1_500 }];

@@ -2,7 +2,6 @@
 import { LEVEL } from "@stratalog/metadata";
 import { callUnary } from "@stratalog/protocol";
 import type { TransactionCoordinator } from "@stratalog/services";
-import { grantsOf, SecuredCluster } from "@stratalog/services/testing";
 import { expect, it } from "vitest";
 import { startPort } from "../testing/running-port.ts";
 
@@ -25,27 +24,6 @@ async function setUp(level: number, ids: readonly string[] = []) {
     });
   return { ...api, call };
 }
-
-it("every call and every right is refused below the feature level", async () => {
-  await using api = await setUp(LEVEL.transactions - 1);
-  const refusal = { code: "UNSUPPORTED_VERSION", message: expect.stringMatching(/upgrade finish/) };
-  for (const [method, request] of Object.entries({
-    findTransactionCoordinator: id,
-    initTransactions: id,
-    addToTransaction: { writer, partitions: orders },
-    commitTransactionOffsets: { writer, commit: { groupId: "g", offsets: [{ topic: "orders" }] } },
-    endTransaction: { writer, outcome: COMMIT },
-    closeTransactions: { writer },
-    listTransactions: {},
-    describeTransaction: id,
-    abortTransaction: id,
-  })) {
-    await expect(api.call(method, request), method).rejects.toMatchObject(refusal);
-  }
-  const secured = await SecuredCluster.of(api.cluster);
-  const granted = grantsOf("write transaction billing");
-  await expect(secured.user("shop", { granted })).rejects.toMatchObject(refusal);
-});
 
 it("a malformed request is refused before it reaches the coordinator", async () => {
   await using api = await setUp(LEVEL.transactions);

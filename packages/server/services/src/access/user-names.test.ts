@@ -1,7 +1,6 @@
 // Names that an issuer or an authority has chosen.
 import { beginScram, verifiersOf } from "@stratalog/access/scram-client";
 import { type LogFields, present, silentLogger } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import { expect, it } from "vitest";
 import { fakeAccessControl } from "../testing/fake-access.ts";
 import { FakeCluster } from "../testing/fake-cluster.ts";
@@ -12,10 +11,9 @@ const verifiers = await verifiersOf(password);
 const origin = { peer: "127.0.0.7", listener: "client" };
 
 /** A cluster whose issuer takes each token for the name of its user. */
-async function setUp(level: number = LEVEL.anyUserName) {
+async function setUp() {
   const cluster = FakeCluster.formed();
   const secured = await SecuredCluster.of(cluster);
-  if (cluster.image.featureLevel < level) cluster.apply({ type: "feature-level-raised", level });
   const lines: LogFields[] = [];
   const control = fakeAccessControl(cluster, {
     logger: { ...silentLogger, info: (fields) => void lines.push(fields) },
@@ -48,12 +46,6 @@ it.each([
     await logIns.byToken(stored.token, origin),
   ];
   expect(principals.map(({ user }) => user)).toEqual(principals.map(() => name));
-});
-
-it("such a name waits for its feature level", async () => {
-  const { secured } = await setUp(LEVEL.anyUserName - 1);
-  await secured.user("shop@example.com");
-  await expect(secured.user("shop:billing")).rejects.toMatchObject({ code: "UNSUPPORTED_VERSION" });
 });
 
 it("rights for a certificate's whole subject are refused, unless a user was made for it", async () => {

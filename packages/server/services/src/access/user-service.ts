@@ -16,7 +16,6 @@ import {
   distinctRights,
 } from "@stratalog/access";
 import { CodedError, refusalError } from "@stratalog/base";
-import { refuseEarlyAccess } from "@stratalog/metadata";
 import type { Call, DryRunCall } from "../call.ts";
 import { dryRun } from "../cluster/dry-run.ts";
 import { checkCurrent, checkFormed, followChange } from "../cluster/metadata-wait.ts";
@@ -151,9 +150,6 @@ export class UserService {
   #authorize(change: AccessChange, { principal }: Caller): void {
     const { access, metadata } = this.#options;
     checkCurrent(metadata);
-    // A controller of the first release would call the command malformed.
-    const tooEarly = refuseEarlyAccess(metadata.image);
-    if (tooEarly !== undefined) throw refusalError(tooEarly);
     if (!mayChange(metadata.image.access, principal, change))
       access.deny(principal, "manageAccess");
   }

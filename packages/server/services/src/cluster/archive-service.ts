@@ -1,5 +1,5 @@
 import { CodedError, present } from "@stratalog/base";
-import { isArchived, LEVEL, type TopicImage, topicsByName } from "@stratalog/metadata";
+import { isArchived, type TopicImage, topicsByName } from "@stratalog/metadata";
 import type { PartitionStatus, VerifiedStep, VerifyRequest } from "@stratalog/partition";
 import type { Access } from "../access/access.ts";
 import type { Call } from "../call.ts";
@@ -12,7 +12,7 @@ import {
   type PartitionFinder,
   type PartitionName,
 } from "../topics/partition-finder.ts";
-import { checkCurrent } from "./metadata-wait.ts";
+import { checkCurrent, checkFormed } from "./metadata-wait.ts";
 
 /** An archived topic, with the partitions that this broker leads. */
 interface ArchivedTopicView {
@@ -45,7 +45,7 @@ export class ArchiveService {
   ): { readonly store: OwnStore | undefined; readonly topics: readonly ArchivedTopicView[] } {
     const { access, metadata, health } = this.#options;
     access.demand(principal, "describeCluster");
-    this.#checkLevel();
+    checkFormed(metadata);
     const named =
       topic === undefined ? topicsByName(metadata.image) : [existingTopic(metadata, topic)];
     const topics = named.filter(({ config }) => isArchived(config)).map((one) => this.#viewOf(one));
@@ -60,7 +60,6 @@ export class ArchiveService {
     const { finder } = this.#options;
     const { topic, fromOffset, isDeep } = request;
     const { replica, archive } = finder.findParts(request, "verifyArchive", principal);
-    this.#checkLevel();
     if (!isArchived(finder.settingsOf(topic))) {
       const message = `topic ${topic} has no archive; remote.storage.enable=true gives it one`;
       throw new CodedError("INVALID_REQUEST", message, { details: { topic } });
@@ -78,7 +77,6 @@ export class ArchiveService {
     const { access, metadata, stores } = this.#options;
     access.demand(principal, "manageCluster", "replace the archive");
     checkCurrent(metadata);
-    this.#checkLevel(LEVEL.storeReplacement, "a store can be replaced");
     return await stores.replaceStore(change);
   }
 
@@ -89,17 +87,5 @@ export class ArchiveService {
       return status?.isLeader === true && status.archive !== undefined ? { partition, status } : [];
     });
     return { name, partitionCount: partitions.length, led };
-  }
-
-  #checkLevel(level: number = LEVEL.archive, feature = "the archive exists"): void {
-    const { metadata } = this.#options;
-    const { featureLevel } = metadata.image;
-    if (featureLevel >= level) return;
-    checkCurrent(metadata);
-    throw new CodedError(
-      "UNSUPPORTED_VERSION",
-      `${feature} from feature level ${level} on, and the cluster is at ` +
-        `${featureLevel}: run \`strata cluster upgrade finish\` first`,
-    );
   }
 }

@@ -1,5 +1,5 @@
 import { type BrokerId, CodedError, type GroupNumber, type Timers } from "@stratalog/base";
-import { LEVEL, type PartitionImage } from "@stratalog/metadata";
+import type { PartitionImage } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import type { Call } from "../call.ts";
 import type { ClusterMetadata, Leaders } from "../ports/cluster.ts";
@@ -94,7 +94,6 @@ export class ElectionService {
     const { elections, leaders, timers } = this.#options;
     const groups = partitions.map(({ group }) => group);
     try {
-      this.#checkLevel();
       const givenUp = new Set(await elections.giveBack(leader, groups, { timeoutMs }));
       const moving = partitions.filter(({ group }) => givenUp.has(group));
       const isHeard = (): boolean => moving.every((one) => this.#isPreferredLeading(one));
@@ -112,15 +111,6 @@ export class ElectionService {
           : "the partition is moving, and gets its preferred leader at the end of that";
       return [partition.group, { type: "not-possible", reason }];
     });
-  }
-
-  #checkLevel(): void {
-    const { featureLevel } = this.#options.metadata.image;
-    if (featureLevel >= LEVEL.preferredElections) return;
-    const message =
-      `leaders are elected on request from feature level ${LEVEL.preferredElections} on, and the ` +
-      `cluster is at ${featureLevel}: run \`strata cluster upgrade finish\` first`;
-    throw new CodedError("UNSUPPORTED_VERSION", message);
   }
 
   #leaderOf({ group }: PartitionImage): BrokerId | undefined {

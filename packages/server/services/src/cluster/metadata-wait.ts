@@ -57,22 +57,6 @@ export function checkFormed(metadata: Pick<ClusterMetadata, "image">): void {
   );
 }
 
-/** Throws UNSUPPORTED_VERSION while the cluster is below the feature level that `what` needs. */
-export function checkFeatureLevel(
-  metadata: Pick<ClusterMetadata, "image" | "isCurrent">,
-  level: number,
-  what: string,
-): void {
-  const { featureLevel } = metadata.image;
-  if (featureLevel >= level) return;
-  checkCurrent(metadata);
-  throw new CodedError(
-    "UNSUPPORTED_VERSION",
-    `${what} needs feature level ${level}, and the cluster is at ${featureLevel}: ` +
-      "upgrade every broker, then run `strata cluster upgrade finish`",
-  );
-}
-
 /** Throws a retriable error until this broker has caught up with the controller. */
 export function checkCurrent(metadata: Pick<ClusterMetadata, "image" | "isCurrent">): void {
   checkFormed(metadata);

@@ -6,7 +6,6 @@ import {
   type ControllerCommand,
   handleControllerCommand,
   type MetadataImage,
-  refuseBeforeUpgrade,
   targetReplicas,
   topicByName,
 } from "@stratalog/metadata";
@@ -16,7 +15,7 @@ import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
 import type { RepairRequest, Repairs, RepairsView } from "../ports/repairs.ts";
 import type { TopicRefusals } from "../topics/topic-refusals.ts";
 import { existingPartition, type PartitionName } from "../topics/partition-finder.ts";
-import { checkFormed, followChange } from "./metadata-wait.ts";
+import { checkCurrent, followChange } from "./metadata-wait.ts";
 
 /** A change that may be checked without being made. */
 interface Change {
@@ -46,7 +45,7 @@ export class RepairService {
 
   async describe(call: Call): Promise<RepairsView> {
     this.#options.access.demand(call.principal, "describeCluster");
-    this.#checkLevel();
+    checkCurrent(this.#options.metadata);
     return await this.#request({ type: "describe" }, call);
   }
 
@@ -147,7 +146,7 @@ export class RepairService {
     const request = { action: "change", topic: name, principal: call.principal } as const;
     await this.#options.refusals.watch(request, async () => {
       this.#options.access.demand(call.principal, "alterTopic", name);
-      this.#checkLevel();
+      checkCurrent(this.#options.metadata);
       const command = { type: "alter-replication-factor", name, replicationFactor } as const;
       await this.#submit(command, change, call, (image) => {
         return topicByName(image, name)?.replicationFactor === replicationFactor;
@@ -158,22 +157,7 @@ export class RepairService {
   /** Throws unless the caller may manage the cluster and repairs are available. */
   #admit(action: string, { principal }: Call): void {
     this.#options.access.demand(principal, "manageCluster", action);
-    this.#checkLevel();
-  }
-
-  /**
-   * Throws unless the cluster's feature level allows repairs. A controller of the first release
-   * could otherwise get a request that it cannot decode.
-   */
-  #checkLevel(): void {
-    const { metadata } = this.#options;
-    checkFormed(metadata);
-    if (!metadata.isCurrent) {
-      const message = "this broker has just started and has not heard from the controller yet";
-      throw new CodedError("CONTROLLER_NOT_AVAILABLE", message);
-    }
-    const refusal = refuseBeforeUpgrade(metadata.image);
-    if (refusal !== undefined) throw refusalError(refusal);
+    checkCurrent(this.#options.metadata);
   }
 
   /** A broker that is or was in the cluster. */

@@ -89,13 +89,8 @@ export class SettingsService {
     const isSetting = Object.keys(set).length > 0;
     if (isSetting && owner === "broker") this.#checkBroker(name, set);
     const command = { type: "alter-settings", owner, name, set, reset } as const;
-    // This also keeps the command from a controller whose release cannot read it.
     const verdict = handleControllerCommand(metadata.image, command, { random });
-    if (!verdict.ok) {
-      // Before the feature level has risen nothing is set, so there is nothing to reset.
-      if (!isSetting) return;
-      throw refusalError(verdict);
-    }
+    if (!verdict.ok) throw refusalError(verdict);
     if (owner === "group") {
       for (const type of POLLING_TYPES) this.#checkHeartbeats(name, type, { set, reset });
     }

@@ -1,5 +1,4 @@
 import { CodedError, type Timers } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import type { FetchResult, PartitionReadRequest, PartitionService } from "@stratalog/partition";
 import { countBatches } from "@stratalog/record-batch";
 import type { Access } from "../access/access.ts";
@@ -310,8 +309,7 @@ export class ConsumeSession {
     const creditBytes = Math.min(this.#creditBytes, subscription.creditBytes);
     const maxBytes = Math.min(this.#limits.partitionBytes, roomBytes, creditBytes);
     const epoch = leaderEpoch === undefined ? {} : { leaderEpoch };
-    const readsBlocks =
-      subscription.readsBlocks && this.#finder.featureLevel >= LEVEL.compressedHistory;
+    const { readsBlocks } = subscription;
     const form = { isUncommitted: this.#isUncommitted, mayJoin: this.#stream.mayJoin, readsBlocks };
     try {
       const request = { offset, maxBytes, readerChecks, rack, ...form, ...epoch };

@@ -52,7 +52,7 @@ export interface TransactionDetails {
  * `previous` goes on). Every refusal is confirmed by a quorum.
  */
 export interface TransactionCoordinator {
-  /** Creates the transactions' topic on first use, so the caller must check the feature level. */
+  /** Creates the transactions' topic on first use. */
   findCoordinator(
     transactionalId: string,
     options: { readonly timeoutMs: number },

@@ -8,7 +8,6 @@ import {
 } from "@stratalog/base";
 import type { KeyedRequest } from "@stratalog/key-index";
 import {
-  LEVEL,
   resolveTopicConfig,
   type TopicConfig,
   type TopicConfigOverrides,
@@ -28,7 +27,7 @@ import type { Quotas } from "../access/quotas.ts";
 import type { Call } from "../call.ts";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
-import { refuseConditionLists, refuseIds, refuseKeys } from "../streams/index-refusals.ts";
+import { refuseIds, refuseKeys } from "../streams/index-refusals.ts";
 import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
 import type { TransactionRights } from "../transactions/transaction-rights.ts";
 import { CheckedAppends } from "./checked-appends.ts";
@@ -165,7 +164,6 @@ export class ProduceService {
   /** The partition that the SDK chooses for a key. Throws a CodedError. */
   partitionFor(topic: string, key: Uint8Array, principal: Principal): number {
     const { partitions } = this.#finder.topic(topic, "produce", principal);
-    this.#finder.checkLevel(LEVEL.keyedProduce, "choosing the partition from the key");
     return partitionOfKey(key, partitions.length);
   }
 
@@ -217,9 +215,7 @@ export class ProduceService {
     const operation = isConditional ? "fetch" : "produce";
     const topic = this.#finder.topic(request.topic, operation, principal);
     const refusal =
-      (conditions && refuseConditionLists(this.#finder.featureLevel)) ??
-      (isConditional ? refuseKeys(topic) : undefined) ??
-      (checksIds ? refuseIds(topic) : undefined);
+      (isConditional ? refuseKeys(topic) : undefined) ?? (checksIds ? refuseIds(topic) : undefined);
     if (refusal === undefined) return request;
     return { ...request, expected: undefined, conditions: undefined, checksIds: false, refusal };
   }

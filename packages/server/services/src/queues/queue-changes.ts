@@ -1,16 +1,5 @@
-import {
-  ALTERABLE_QUEUE_SETTINGS,
-  CodedError,
-  pickQueueSettings,
-  refusalError,
-  type SomeQueueSettings,
-} from "@stratalog/base";
-import {
-  checkQueueNumbers,
-  type MetadataImage,
-  type QueueChangeFields,
-  refuseEarlyQueueOptions,
-} from "@stratalog/metadata";
+import { ALTERABLE_QUEUE_SETTINGS, CodedError, pickQueueSettings } from "@stratalog/base";
+import { checkQueueNumbers, type QueueChangeFields } from "@stratalog/metadata";
 import type { QueueInfo } from "./queue-info.ts";
 
 /**
@@ -22,15 +11,9 @@ export type QueueChanges = {
 };
 
 /** The changes as the controller takes them. Throws if they are invalid. */
-export function checkedChanges(
-  image: MetadataImage,
-  wanted: QueueChanges & SomeQueueSettings,
-): QueueChangeFields {
+export function checkedChanges(wanted: QueueChanges): QueueChangeFields {
   const wrong = checkQueueNumbers(wanted);
   if (wrong !== undefined) throw new CodedError("INVALID_CONFIG", wrong);
-  // The controller checks the level too, but one of an earlier release would drop these settings.
-  const early = refuseEarlyQueueOptions(image, wanted);
-  if (early !== undefined) throw refusalError(early);
   return {
     ...pickQueueSettings(ALTERABLE_QUEUE_SETTINGS, "field", ({ field }) => wanted[field]),
     ...(wanted.isPaused !== undefined && { isPaused: wanted.isPaused }),

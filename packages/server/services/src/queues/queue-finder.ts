@@ -1,11 +1,11 @@
 import type { Operation } from "@stratalog/access";
-import { CodedError, refusalError, type TopicId } from "@stratalog/base";
-import { LEVEL, type PlacedQueue, queuesNamed, refuseEarlyQueues } from "@stratalog/metadata";
+import { CodedError, type TopicId } from "@stratalog/base";
+import { type PlacedQueue, queuesNamed } from "@stratalog/metadata";
 import type { PartitionQueues } from "@stratalog/queues";
 import { shownName } from "../access/access-errors.ts";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
-import { checkCurrent, checkFeatureLevel } from "../cluster/metadata-wait.ts";
+import { checkCurrent } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 import type { ReplicaLookup } from "../ports/replica-lookup.ts";
 import { absentReplica } from "../topics/partition-finder.ts";
@@ -115,22 +115,8 @@ export class QueueFinder {
     return new CodedError("LEADER_NOT_AVAILABLE", message, { details: { topic, partition } });
   }
 
-  /** Throws until the cluster can have queues. */
-  checkLevel(): void {
-    const tooEarly = refuseEarlyQueues(this.#metadata.image);
-    if (tooEarly === undefined) return;
-    checkCurrent(this.#metadata);
-    throw refusalError(tooEarly);
-  }
-
-  /** Throws below a level: by default, that of looking up and aborting jobs, progress and holds. */
-  checkJobLevel(what: string, level: number = LEVEL.jobOptions): void {
-    checkFeatureLevel(this.#metadata, level, what);
-  }
-
   #refuseUnknown(name: string, topic: string, principal: Principal): never {
     checkCurrent(this.#metadata);
-    this.checkLevel();
     const details = { queue: shownName(name) };
     const named = queuesNamed(this.#metadata.image, name);
     if (topic !== "" || named.length === 0) {

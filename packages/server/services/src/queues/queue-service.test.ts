@@ -144,7 +144,6 @@ describe("rights", () => {
   ])("for %s are %j, and no fewer", async (_, rights, ask) => {
     const { services, cluster, call } = await scriptedQueue(1);
     const secured = await SecuredCluster.of(cluster);
-    cluster.apply({ type: "feature-level-raised", level: 4 });
     const askWith = async (user: string, granted: string[]) =>
       await ask(services, {
         ...call,
@@ -164,7 +163,6 @@ describe("rights", () => {
       call,
       at,
     } = await scriptedQueue(1);
-    cluster.apply({ type: "feature-level-raised", level: 4 });
     const granted = grantsOf("describe group mail", "describe topic jobs");
     const principal = await (await SecuredCluster.of(cluster)).user("bob", { granted });
     const job = { offset: 0, state: "dead", failure: { code: "BAD", message: "a secret" } };

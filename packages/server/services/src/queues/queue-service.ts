@@ -12,7 +12,6 @@ import {
   checkQueueName,
   type ControllerCommand,
   needsOnePartition,
-  LEVEL,
   type PlacedQueue,
   type QueueChangeFields,
   queueRetention,
@@ -88,7 +87,7 @@ export class QueueService {
     this.#options = options;
   }
 
-  /** The cluster's feature level, which decides what clients may ask of a queue. */
+  /** The cluster's feature level, from which clients tell what they may ask of a queue. */
   get featureLevel(): number {
     return this.#options.metadata.image.featureLevel;
   }
@@ -100,7 +99,6 @@ export class QueueService {
     const topic = creation.topic === undefined || creation.topic === "" ? name : creation.topic;
     checkFormed(metadata);
     finder.demand({ name, topic }, "manageQueue", call.principal);
-    finder.checkLevel();
     const invalid = checkQueueName(name);
     if (invalid !== undefined) throw new CodedError("INVALID_GROUP_ID", invalid);
     const changes = this.#checkedChanges(topic, creation, call);
@@ -129,7 +127,6 @@ export class QueueService {
     existingTopic(metadata, topic);
     const found = finder.find({ name, topic });
     if (found !== undefined) return queueInfo(found);
-    finder.checkLevel();
     checkGroupId(name);
     const queue = { name, topic, origin: "joined", from, isOrderedByKey: false } as const;
     return await this.#create({ ...queue, changes: {} }, call);
@@ -149,8 +146,7 @@ export class QueueService {
       const shown = finder.current(address);
       return shown === undefined || showsChanges(queueInfo(shown), changes);
     });
-    const { featureLevel } = this.#options.metadata.image;
-    if (changes.isPaused === false && featureLevel >= LEVEL.queueOptions) {
+    if (changes.isPaused === false) {
       await new WholeQueue({ topic, queue }, partitions).endHold();
     }
     const info = queueInfo({ topic, queue: altered.queue });
@@ -176,7 +172,6 @@ export class QueueService {
     const { finder, metadata } = this.#options;
     const { name = "", topic = "" } = filter;
     checkFormed(metadata);
-    finder.checkLevel();
     return allQueues(metadata.image)
       .filter((each) => name === "" || each.queue.name === name)
       .filter((each) => topic === "" || each.topic.name === topic)
@@ -240,7 +235,6 @@ export class QueueService {
   ): Promise<CancelOutcome> {
     const { finder } = this.#options;
     const placed = finder.named(name, "handleJobs", call.principal);
-    finder.checkJobLevel("cancelling a job by key or with abort");
     return await this.#targeted(placed, target, call).cancel(options);
   }
 
@@ -260,7 +254,6 @@ export class QueueService {
     if (!("offset" in target) && !access.allows(principal, "produce", placed.topic.name)) {
       finder.demand(queueInfo(placed), "handleJobs", principal);
     }
-    finder.checkJobLevel("getting a job");
     const mayPeek = finder.allows(placed, "handleJobs", principal);
     const job = await this.#targeted(placed, target, call).get(hasRecord && mayPeek, recoder);
     if (mayPeek || job === undefined || job.state === "finished") return job;
@@ -325,9 +318,9 @@ export class QueueService {
   }
 
   #checkedChanges(topic: string, wanted: QueueChanges, { principal }: Call): QueueChangeFields {
-    const { access, metadata } = this.#options;
+    const { access } = this.#options;
     if (wanted.removesDone !== undefined) access.demand(principal, "alterTopic", topic);
-    return checkedChanges(metadata.image, wanted);
+    return checkedChanges(wanted);
   }
 
   #whole(name: QueueName, operation: QueueOperation, call: Call): WholeQueue {

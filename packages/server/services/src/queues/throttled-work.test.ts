@@ -1,5 +1,4 @@
 import { CodedError, present } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import { expect, it, vi } from "vitest";
 import { ANONYMOUS } from "../access/principal.ts";
 import { scriptedQueue } from "../testing/scripted-queues.ts";
@@ -9,11 +8,9 @@ const DONE = { offset: 0, count: 1, holder: { token: 1 }, action: "done" } as co
 const HOLD = { ...DONE, offset: 1, action: "release", delayMs: 500, holdsQueue: true } as const;
 
 it("a request with a hold that cannot work settles nothing", async () => {
-  const { services, cluster, queue, at } = await scriptedQueue(2);
+  const { services, queue, at } = await scriptedQueue(2);
   const settle = (change: object) =>
     services.work.settle(queue, 0, [DONE, { ...HOLD, ...change }], ANONYMOUS);
-  await expect(settle({})).rejects.toMatchObject({ code: "UNSUPPORTED_VERSION" });
-  cluster.apply({ type: "feature-level-raised", level: LEVEL.queueOptions });
   await expect(settle({})).rejects.toThrow("one partition, and mail has 2");
   await expect(settle({ delayMs: undefined })).rejects.toThrow("a delay");
   await expect(settle({ action: "retry" })).rejects.toThrow("the action release");
@@ -21,8 +18,7 @@ it("a request with a hold that cannot work settles nothing", async () => {
 });
 
 it("a resume succeeds while the partition has no leader", async () => {
-  const { services, cluster, call, at, time } = await scriptedQueue(1);
-  cluster.apply({ type: "feature-level-raised", level: LEVEL.queueOptions });
+  const { services, call, at, time } = await scriptedQueue(1);
   const endHold = vi.spyOn(at(0), "endHold");
   endHold.mockRejectedValue(new CodedError("LEADER_NOT_AVAILABLE", "an election"));
   const resuming = services.queues.alter({ name: "mail" }, { isPaused: false }, call);
@@ -32,8 +28,7 @@ it("a resume succeeds while the partition has no leader", async () => {
 });
 
 it("a stream hears of a hold at once, and of no jobs that it cannot get", async () => {
-  const { services, cluster, queue, at, time } = await scriptedQueue(1);
-  cluster.apply({ type: "feature-level-raised", level: LEVEL.queueOptions });
+  const { services, queue, at, time } = await scriptedQueue(1);
   at(0).add(5);
   const held = { ...present(at(0).status(), "a status"), throttle: { reason: "held" } };
   vi.spyOn(at(0), "status").mockReturnValue(held);

@@ -1,5 +1,4 @@
 import { CodedError } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import { type EndedRange, type JobRange, WAIT_JOBS_MAX } from "@stratalog/queues";
 import { ANSWER_SHARE, type Call } from "../call.ts";
 import { partitionOutOfRange } from "../topics/partition-finder.ts";
@@ -45,7 +44,6 @@ export async function waitForJobs(
   const { partition, waiter } = query;
   const placed = finder.named(name, "describeQueue", call.principal);
   const queue = queueInfo(placed);
-  finder.checkJobLevel("waiting for a job", LEVEL.jobOutcomes);
   if (query.isMeant?.(queue) === false) throw deletedQueue(queue);
   const image = placed.topic.partitions[partition];
   if (image === undefined) throw partitionOutOfRange(placed.topic, partition);

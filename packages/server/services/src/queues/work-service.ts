@@ -1,5 +1,4 @@
 import { type Clock, present, type Random, type Timers } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import type { PartitionQueues, RefusedRange, Settlement } from "@stratalog/queues";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
@@ -95,10 +94,6 @@ export class WorkService {
     return new WorkSession(this, this.#options.timers, worker);
   }
 
-  get storesWorkerIds(): boolean {
-    return this.#options.metadata.image.featureLevel >= LEVEL.workerIds;
-  }
-
   /** Tells the worker's earlier stream that it is replaced, and calls back when this one is. */
   onReplaced({ queue, workerId }: WorkerOnStream, callback: () => void): () => void {
     if (workerId === undefined) return () => {};
@@ -119,7 +114,7 @@ export class WorkService {
 
   /** What this broker serves of a queue, for a caller that may still work on it. */
   layoutOf(queue: QueueRef, principal: Principal): QueueLayout {
-    const { finder, clock, metadata } = this.#options;
+    const { finder, clock } = this.#options;
     finder.check(queue, "takeJobs", principal);
     const { topic, queue: settings } = present(
       finder.current(queue),
@@ -141,7 +136,7 @@ export class WorkService {
         maxRunning !== undefined ||
         isUniqueByKey ||
         isFairByKey,
-      supportsHold: metadata.image.featureLevel >= LEVEL.queueOptions,
+      supportsHold: true,
       atMs,
     };
     this.#layouts.set(topic, layouts.set(queue.number, layout));
@@ -194,7 +189,6 @@ export class WorkService {
     for (const settlement of settlements) {
       if (settlement.result !== undefined) resultWriter.check(settlement);
       if (settlement.action !== "progress" && settlement.progress === undefined) continue;
-      this.#options.finder.checkJobLevel("a job's progress");
       checkProgress(settlement);
     }
     const settle = () => this.#settleNow(queues, queue, settlements, principal);
@@ -215,7 +209,6 @@ export class WorkService {
     const holds = settlements.filter(({ holdsQueue }) => holdsQueue === true);
     if (holds.length === 0) return queues.settle(queue.number, settlements);
     const { partitionCount } = this.layoutOf(queue, principal);
-    this.#options.finder.checkJobLevel("holdQueue");
     for (const hold of holds) checkHold(hold, { name: queue.name, partitionCount });
     const settling = queues.settle(queue.number, settlements);
     // Prefetched jobs start within milliseconds, so the workers hear of a hold before it commits.

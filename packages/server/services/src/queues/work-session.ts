@@ -152,10 +152,9 @@ export class WorkSession {
   }
 
   #requestOf(ask: Ask, signal: AbortSignal): JobsRequest {
-    const { queue, worker, lockMs } = this.#worker;
+    const { queue, worker, workerId, lockMs } = this.#worker;
     const { maxJobs, maxWaitMs, start } = ask;
     const [sources, maxBytes] = [[{ queue }], ASK_BYTES];
-    const workerId = this.#work.storesWorkerIds ? this.#worker.workerId : undefined;
     return { sources, worker, workerId, lockMs, maxJobs, maxBytes, maxWaitMs, start, signal };
   }
 
@@ -280,7 +279,7 @@ function fittingCount(sizes: readonly number[]): number {
 
 function isSameLayout(a: QueueLayout, b: QueueLayout | undefined): boolean {
   if (a.partitionCount !== b?.partitionCount) return false;
-  if (a.forbidsPrefetch !== b.forbidsPrefetch || a.supportsHold !== b.supportsHold) return false;
+  if (a.forbidsPrefetch !== b.forbidsPrefetch) return false;
   return (
     a === b || (a.partitions.join() === b.partitions.join() && a.terms.join() === b.terms.join())
   );

@@ -16,6 +16,7 @@ export interface QueueLayout {
    * After a crash, the leader would not know whether they have used their only attempt.
    */
   readonly forbidsPrefetch: boolean;
+  /** Always true. Without it, the SDK of 0.10.0 ignores `holdQueue`. */
   readonly supportsHold: boolean;
 }
 
@@ -105,8 +106,6 @@ export interface WorkCalls {
   ): Promise<readonly number[]>;
   abortsOf(queue: QueueRef, partition: number): AbortSource | undefined;
   lockedFor(worker: WorkerOnStream, partition: number): readonly OwnJobsNotice[];
-  /** Whether the cluster's feature level allows a `workerId` in `take`. */
-  readonly storesWorkerIds: boolean;
   /** Calls back when the worker opens another stream. Returns a function that unsubscribes. */
   onReplaced(worker: WorkerOnStream, callback: () => void): () => void;
   release(taken: readonly PartitionJobs[]): void;

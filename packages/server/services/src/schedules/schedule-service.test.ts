@@ -1,5 +1,5 @@
 import { CodedError, encodeUtf8 } from "@stratalog/base";
-import { LEVEL, SCHEDULE_LIMITS, topicByName } from "@stratalog/metadata";
+import { SCHEDULE_LIMITS, topicByName } from "@stratalog/metadata";
 import { partitionOfKey } from "@stratalog/record-batch";
 import { describe, expect, it, vi } from "vitest";
 import { scriptedQueue } from "../testing/scripted-queues.ts";
@@ -13,7 +13,6 @@ const NIGHTLY = { name: "nightly", cron: "30 2 * * *", job: JOB };
 async function openQueue(partitionCount = 1) {
   const queue = await scriptedQueue(partitionCount);
   const { cluster, services, call } = queue;
-  cluster.apply({ type: "feature-level-raised", level: LEVEL.schedules });
   const set = (change: Partial<ScheduleRequest> = {}) =>
     services.schedules.set(MAIL, { ...NIGHTLY, ...change }, call);
   const stored = () => [...(topicByName(cluster.image, "jobs")?.schedules?.byKey.values() ?? [])];
@@ -91,13 +90,6 @@ describe("a schedule", () => {
       config: { "max.message.bytes": "2000" },
     });
     await expect(set(sized(1_950))).rejects.toMatchObject({ code: "MESSAGE_TOO_LARGE" });
-  });
-
-  it("is refused below its feature level", async () => {
-    const { services, call } = await scriptedQueue(1);
-    const refusal = { code: "UNSUPPORTED_VERSION" };
-    await expect(services.schedules.set(MAIL, NIGHTLY, call)).rejects.toMatchObject(refusal);
-    await expect(services.schedules.list(MAIL, call)).rejects.toMatchObject(refusal);
   });
 
   it("is left alone by dry runs", async () => {

@@ -5,12 +5,10 @@ import {
   encodeUtf8,
   present,
   type Random,
-  refusalError,
 } from "@stratalog/base";
 import {
   findSchedule,
   type PlacedQueue,
-  refuseEarlySchedules,
   type ScheduleImage,
   schedulesOf,
   schedulesOfQueue,
@@ -174,16 +172,12 @@ export class ScheduleService {
 
   /** The queue, for a caller that may describe it or add jobs to it. */
   #find(name: QueueName, { principal }: Call): PlacedQueue {
-    const { access, finder, metadata } = this.#options;
+    const { access, finder } = this.#options;
     // A named topic is checked before any look-up, so that a refusal does not show if it exists.
     const topic = name.topic ?? finder.find(name)?.topic.name;
     const mayAdd = topic !== undefined && access.allows(principal, "produce", topic);
     const found = mayAdd ? finder.find(name) : undefined;
-    const placed = found ?? finder.named(name, "describeQueue", principal);
-    const tooEarly = refuseEarlySchedules(metadata.image);
-    if (tooEarly === undefined) return placed;
-    checkCurrent(metadata);
-    throw refusalError(tooEarly);
+    return found ?? finder.named(name, "describeQueue", principal);
   }
 
   /** Waits for this broker's metadata to reach the query's revision, and then asks the leaders. */

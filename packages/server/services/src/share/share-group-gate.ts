@@ -1,6 +1,5 @@
 import type { Operation } from "@stratalog/access";
-import { type BrokerId, CodedError, refusalError } from "@stratalog/base";
-import { refuseEarlyQueues } from "@stratalog/metadata";
+import { type BrokerId, CodedError } from "@stratalog/base";
 import type { Access } from "../access/access.ts";
 import type { Call } from "../call.ts";
 import { checkCurrent } from "../cluster/metadata-wait.ts";
@@ -26,14 +25,12 @@ export class ShareGroupGate {
     this.#options = options;
   }
 
-  /** Checks the name, the caller's right, the feature level and the coordinator. */
+  /** Checks the name, the caller's right and the coordinator. */
   async admit(groupId: string, operation: Operation, call: Call): Promise<void> {
     const { access, metadata, brokerId } = this.#options;
     checkGroupId(groupId);
     access.demand(call.principal, operation, groupId);
     checkCurrent(metadata);
-    const tooEarly = refuseEarlyQueues(metadata.image);
-    if (tooEarly !== undefined) throw refusalError(tooEarly);
     const leaderId = await this.#coordinatorOf(groupId, call);
     if (leaderId === brokerId) return;
     const message = `broker ${leaderId} coordinates group ${groupId}`;

@@ -13,7 +13,6 @@ import {
   type ShareHeartbeatsOptions,
 } from "./share-heartbeats.ts";
 import { type ShareMember, ShareMembers } from "./share-members.ts";
-import { startToRequest } from "./share-settings.ts";
 
 export interface ShareGroupServiceOptions
   extends ShareGroupGateOptions,
@@ -136,10 +135,10 @@ export class ShareGroupService {
     offsets: readonly { readonly partition: number; readonly offset: number }[],
     call: Call,
   ): Promise<readonly PartitionFailure[]> {
-    const { access, metadata, queues, work } = this.#options;
+    const { access, queues, work } = this.#options;
     access.demand(call.principal, "manageQueue", name);
     if (!this.#topicsOf(name).includes(topic)) {
-      await work.join({ name, topic, from: startToRequest(metadata.image, name) }, call);
+      await work.join({ name, topic, from: "latest" }, call);
     }
     return (await queues.reset({ name, topic }, offsets, call)).failures;
   }

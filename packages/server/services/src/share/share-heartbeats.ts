@@ -12,7 +12,7 @@ import {
   type ShareMember,
   type ShareMembers,
 } from "./share-members.ts";
-import { shareSettingsOf, startToRequest } from "./share-settings.ts";
+import { shareSettingsOf } from "./share-settings.ts";
 
 /** Topics of one member. */
 const TOPICS_MAX = 1_000;
@@ -112,16 +112,15 @@ export class ShareHeartbeats {
   ): Promise<readonly AssignedTopic[]> {
     const { access, metadata, work } = this.#options;
     for (const topic of topics) access.demand(call.principal, "fetch", topic);
-    const from = startToRequest(metadata.image, groupId);
     // Every record of a topic that the member has waited for is later than its subscription.
     const awaited = new Set(known?.topics);
     for (const { topic } of known?.assigned ?? []) awaited.delete(topic);
     const existing = topics.filter((topic) => topicByName(metadata.image, topic) !== undefined);
     const queues = existing.map((topic) => {
-      return work.join(
-        { name: groupId, topic, from: awaited.has(topic) ? "earliest" : from },
-        call,
-      );
+      // The controller moves "latest" to "earliest" if the group's settings say so, because this
+      // broker's copy of them may be out of date.
+      const from = awaited.has(topic) ? "earliest" : "latest";
+      return work.join({ name: groupId, topic, from }, call);
     });
     return (await Promise.all(queues)).map(({ topic, topicId, partitionCount }) => {
       return { topic, topicId, partitionCount };

@@ -1,5 +1,4 @@
 import { CodedError, SUBCODE } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import type { PartitionService } from "@stratalog/partition";
 import { compressionTypeOf, decodeBatch, ERASE_HEADER } from "@stratalog/record-batch";
 import type { Call } from "../call.ts";
@@ -40,7 +39,6 @@ export class ErasureService {
   ): Promise<readonly ErasureWaitView[]> {
     const { finder, metadata, erasures } = this.#options;
     const topic = finder.topic(query.topic, "describeTopic", principal);
-    finder.checkLevel(LEVEL.erasure, "erasure");
     const place = { topic: topic.name, partition: query.partition };
     const { group } = existingPartition(metadata, place);
     const replica = finder.find(place, "describeTopic", principal);

@@ -4,7 +4,6 @@ import {
   hasCleanupPolicy,
   idWindowMsOf,
   keyIndexState,
-  LEVEL,
   type TopicImage,
 } from "@stratalog/metadata";
 
@@ -30,29 +29,12 @@ export function refuseErasure({ name, config }: TopicImage): CodedError | undefi
   return missing(name, "does not have erasure turned on: set erasure.ms on it");
 }
 
-/** Why the cluster takes no conditions on several keys; undefined when it does. */
-export function refuseConditionLists(featureLevel: number): CodedError | undefined {
-  return refuseLevel("an append to several keys", LEVEL.conditionLists, featureLevel);
-}
-
 /** Why a topic's entities cannot be listed now; undefined when they can. */
-export function refuseListing(topic: TopicImage, featureLevel: number): CodedError | undefined {
-  if (!hasCleanupPolicy(topic.config, "compact")) {
-    return refuseLevel("listing entities", LEVEL.entityListing, featureLevel) ?? refuseKeys(topic);
-  }
+export function refuseListing(topic: TopicImage): CodedError | undefined {
+  if (!hasCleanupPolicy(topic.config, "compact")) return refuseKeys(topic);
   // Compaction could remove a listed revision between two pages, although its key lives on.
   const message = `topic ${topic.name} is compacted, so it cannot be listed: replay it to get its keys`;
   return new CodedError("INVALID_REQUEST", message, { details: { topic: topic.name } });
-}
-
-function refuseLevel(what: string, level: number, featureLevel: number): CodedError | undefined {
-  if (featureLevel >= level) return undefined;
-  const message =
-    `${what} needs feature level ${level}, and the cluster is at ` +
-    `${featureLevel}: finish the upgrade of all brokers`;
-  // The subcode makes the SDK ask again: this broker may be the last to hear of the new level.
-  const details = { subcode: SUBCODE.settingMissing };
-  return new CodedError("UNSUPPORTED_VERSION", message, { details });
 }
 
 /** Why a topic takes no append to several keys. Success must not depend on what they hash to. */

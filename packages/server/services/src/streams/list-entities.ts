@@ -37,7 +37,7 @@ export async function listEntities(
 ): Promise<EntityPage> {
   const { finder, access, quotas } = deps;
   const topic = finder.topic(name, "fetch", principal);
-  const refusal = refuseListing(topic, finder.featureLevel);
+  const refusal = refuseListing(topic);
   if (refusal !== undefined) throw refusal;
   finder.checkRestored(name);
   const originHash = murmur2(encodeUtf8(`${finder.clusterId}/${topic.topicId}`)) >>> 0;

@@ -21,7 +21,7 @@ import { ResponseBudget } from "../fetch/response-budget.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { ProduceOptions, ProduceService } from "../produce/produce-service.ts";
 import type { PartitionFinder } from "../topics/partition-finder.ts";
-import { refuseConditionLists, refuseKeys, refusePartitions } from "./index-refusals.ts";
+import { refuseKeys, refusePartitions } from "./index-refusals.ts";
 import { type EntityListing, type EntityPage, listEntities } from "./list-entities.ts";
 
 /** A read of one key. */
@@ -131,8 +131,7 @@ export class StreamService {
     );
     const topic = finder.topic(request.topic, "produce", principal);
     if (conditions.length > 0) this.#options.access.demand(principal, "fetch", topic.name);
-    const refusal =
-      refuseConditionLists(finder.featureLevel) ?? refusePartitions(topic) ?? refuseKeys(topic);
+    const refusal = refusePartitions(topic) ?? refuseKeys(topic);
     if (refusal !== undefined) throw refusal;
     checkWrites(streams);
     const append = {

@@ -1,6 +1,5 @@
 import { brokerId, type CodedError, present, SeededRandom, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
-import { LEVEL } from "@stratalog/metadata";
 import type { PartitionService } from "@stratalog/partition";
 import type { PartitionQueues, Settlement, TakenJobs, TakeRequest } from "@stratalog/queues";
 import { batchTasks } from "@stratalog/record-batch";
@@ -115,7 +114,6 @@ export class ScriptedPartition implements PartitionQueues {
 /** Services on manual time, with the queue "mail" on the topic "jobs", whose partitions are here. */
 export async function scriptedQueue(partitionCount: number) {
   const cluster = FakeCluster.formed();
-  cluster.apply({ type: "feature-level-raised", level: LEVEL.queues });
   const time = new ManualTime();
   const partitions = Array.from({ length: partitionCount }, () => new ScriptedPartition());
   const audited: object[] = [];

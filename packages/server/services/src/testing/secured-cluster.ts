@@ -1,5 +1,4 @@
 import type { AccessChange, AccessMode, Grant, UserChange } from "@stratalog/access";
-import { LEVEL } from "@stratalog/metadata";
 import type { Principal } from "../access/principal.ts";
 import type { FakeCluster } from "./fake-cluster.ts";
 
@@ -13,9 +12,6 @@ export class SecuredCluster {
 
   /** Gives the cluster the administrator "admin" and a mode. */
   static async of(cluster: FakeCluster, mode: AccessMode = "enforce"): Promise<SecuredCluster> {
-    if (cluster.image.featureLevel < LEVEL.accessControl) {
-      cluster.apply({ type: "feature-level-raised", level: LEVEL.accessControl });
-    }
     const secured = new SecuredCluster(cluster);
     await secured.change({ type: "init", name: "admin", verifiers: [], mode });
     return secured;

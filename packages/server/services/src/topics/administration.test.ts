@@ -143,16 +143,6 @@ describe("topics", () => {
     expect(topicByName(cluster.image, "orders")?.partitions).toHaveLength(2);
   });
 
-  it("get no brokers that a client chooses", async () => {
-    const { services } = await ordersCluster();
-    const placement = [[1]];
-    const created = { name: "new", config: {}, isDryRun: false, placement };
-    const code = "INVALID_REQUEST";
-    await expect(services.topics.create(created, call)).rejects.toMatchObject({ code });
-    const grown = { name: "orders", partitionCount: 3, placement };
-    await expect(services.topics.addPartitions(grown, call)).rejects.toMatchObject({ code });
-  });
-
   it("are deleted by id alone", async () => {
     const { services, cluster } = await ordersCluster();
     const topicId = topicByName(cluster.image, "orders")?.topicId ?? "";

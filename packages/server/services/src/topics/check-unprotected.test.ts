@@ -1,4 +1,3 @@
-import { LEVEL } from "@stratalog/metadata";
 import { ModelCluster } from "@stratalog/metadata/testing";
 import { expect, it } from "vitest";
 import { checkUnprotected } from "./check-unprotected.ts";
@@ -11,7 +10,7 @@ it.each([
 ])(
   "prefers the controller's setting ($controller) to its own ($local)",
   async ({ local, controller, isRefused }) => {
-    const metadata = new ModelCluster([undefined], { featureLevel: LEVEL.deletionProtection });
+    const metadata = new ModelCluster([undefined]);
     metadata.createTopic("bank", 1);
     const set = { "deletion.protection": local };
     metadata.run({ type: "alter-topic-config", name: "bank", set, reset: [] });

@@ -1,5 +1,5 @@
 import { protectionRefusal, refusalError } from "@stratalog/base";
-import { isProtected, LEVEL, topicByName } from "@stratalog/metadata";
+import { isProtected, topicByName } from "@stratalog/metadata";
 import type { Call } from "../call.ts";
 import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
 
@@ -21,7 +21,6 @@ export async function checkUnprotected(
   consequence: string,
   call: Pick<Call, "timeoutMs">,
 ): Promise<void> {
-  if (metadata.image.featureLevel < LEVEL.deletionProtection) return;
   const timeoutMs = Math.min(CONTROLLER_WAIT_MS, Math.ceil(call.timeoutMs / 4));
   const topic = await controller
     .submit({ type: "alter-topic-config", name, set: {}, reset: [] }, { timeoutMs })

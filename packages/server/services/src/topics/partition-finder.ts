@@ -13,7 +13,6 @@ import {
 import type { PartitionService } from "@stratalog/partition";
 import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
-import { checkFeatureLevel } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 import type { ReplicaLookup, ReplicaPlace } from "../ports/replica-lookup.ts";
 
@@ -60,11 +59,6 @@ export class PartitionFinder {
 
   get clusterId(): string | undefined {
     return this.#metadata.image.clusterId;
-  }
-
-  /** Throws while the cluster is below the feature level that `what` needs. */
-  checkLevel(level: number, what: string): void {
-    checkFeatureLevel(this.#metadata, level, what);
   }
 
   /**

@@ -4,7 +4,6 @@ import {
   present,
   type Random,
   randomUuid,
-  refusalError,
   type Timers,
   type TopicId,
 } from "@stratalog/base";
@@ -22,7 +21,6 @@ import {
   type TopicImage,
   topicsByName,
   metricsTwinOf,
-  refuseEarlyPlacement,
   wantsKeyIndex,
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
@@ -152,7 +150,6 @@ export class TopicService {
     access.demand(call.principal, "createTopic", name);
     this.#refuseHiddenTwin(name, call);
     checkSettingSizes(config);
-    this.#checkPlacement(creation.placement);
     return {
       type: "create-topic",
       // `randomUuid` returns a plain text.
@@ -250,7 +247,6 @@ export class TopicService {
     const { access, metadata, controller } = this.#options;
     checkFormed(metadata);
     access.demand(call.principal, "alterTopic", name);
-    this.#checkPlacement(placement);
     const deadlineMs = this.#deadlineMs(call);
     const command = {
       type: "add-partitions",
@@ -302,8 +298,8 @@ export class TopicService {
   }
 
   #detailsOf(topic: TopicImage): TopicDetails {
-    const { metadata, leaders, defaults } = this.#options;
-    return describeTopic(topic, leaders, defaults.config, metadata.image.featureLevel);
+    const { leaders, defaults } = this.#options;
+    return describeTopic(topic, leaders, defaults.config);
   }
 
   /** A topic as a dry run has left it. */
@@ -315,15 +311,6 @@ export class TopicService {
   #follow({ timeoutMs }: Call, isDone: () => boolean): Promise<void> {
     const { metadata, timers } = this.#options;
     return followChange(metadata, { timers, timeoutMs }, isDone);
-  }
-
-  #checkPlacement(placement: ReplicaPlacement | undefined): void {
-    const { image, isCurrent } = this.#options.metadata;
-    const tooEarly = placement && refuseEarlyPlacement(image);
-    if (tooEarly === undefined) return;
-    if (isCurrent) throw refusalError(tooEarly);
-    const message = "this broker has just started and has not heard from the controller yet";
-    throw new CodedError("CONTROLLER_NOT_AVAILABLE", message);
   }
 
   /** The controller's refusal of `a.b` beside `a_b` names the other topic, which may be hidden. */

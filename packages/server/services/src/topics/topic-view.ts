@@ -6,7 +6,6 @@ import {
   isResultsTopic,
   keyIndexState,
   type KeyIndexState,
-  LEVEL,
   type MisplacedKeyImage,
   type PartitionImage,
   placedReplicas,
@@ -97,7 +96,6 @@ export function describeTopic(
   topic: TopicImage,
   leaders: Leaders,
   defaults: TopicConfigOverrides,
-  featureLevel: number,
 ): TopicDetails {
   return {
     name: topic.name,
@@ -114,18 +112,12 @@ export function describeTopic(
     }),
     keyIndex: keyIndexState(topic),
     misplacedKey: topic.keyIndexBuild?.misplaced,
-    uncompressedReason: uncompressedReason(topic, defaults, featureLevel),
+    uncompressedReason: uncompressedReason(topic, defaults),
   };
 }
 
-function uncompressedReason(
-  topic: TopicImage,
-  defaults: TopicConfigOverrides,
-  featureLevel: number,
-): string | undefined {
+function uncompressedReason(topic: TopicImage, defaults: TopicConfigOverrides): string | undefined {
   if (isInternal(topic)) return "the topic is internal";
-  if (featureLevel < LEVEL.compressedHistory)
-    return `the cluster is below feature level ${LEVEL.compressedHistory}`;
   return whyUncompressed({ ...defaults, ...topic.config });
 }
 

@@ -5,6 +5,7 @@ import { topicByName } from "@stratalog/metadata";
 import type { TransactionWriter } from "@stratalog/transactions";
 import type { Access } from "../access/access.ts";
 import type { Call } from "../call.ts";
+import { checkFormed } from "../cluster/metadata-wait.ts";
 import { checkGroupId, type GroupService } from "../groups/group-service.ts";
 import type { KafkaGroupService } from "../groups/kafka-group-service.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
@@ -24,7 +25,6 @@ import {
 } from "../topics/partition-finder.ts";
 import { isInternal } from "../topics/topic-view.ts";
 import type { TransactionRights } from "./transaction-rights.ts";
-import { checkTransactionsLevel } from "./transactions-level.ts";
 
 type Caller = Pick<Call, "principal">;
 
@@ -44,8 +44,8 @@ interface TransactionServiceOptions {
 }
 
 /**
- * Transactions for every protocol: checks the feature level, names and rights, and passes each call
- * to the coordinator. Rejects with CodedErrors, those of `TransactionCoordinator` included.
+ * Transactions for every protocol: checks names and rights, and passes each call to the
+ * coordinator. Rejects with CodedErrors, those of `TransactionCoordinator` included.
  */
 export class TransactionService {
   readonly #options: TransactionServiceOptions;
@@ -159,9 +159,9 @@ export class TransactionService {
       .map((details) => this.#withVisibleTopics(details, call));
   }
 
-  /** Throws below the feature level of transactions. */
+  /** Throws before there is a cluster. */
   get #coordinator(): TransactionCoordinator {
-    checkTransactionsLevel(this.#options.metadata);
+    checkFormed(this.#options.metadata);
     return this.#options.coordinator;
   }
 
@@ -175,8 +175,7 @@ export class TransactionService {
     request: Request,
     { principal }: Caller,
   ): Request {
-    const { metadata, rights } = this.#options;
-    checkTransactionsLevel(metadata);
+    const { rights } = this.#options;
     const transactionalId = rights.demandAsProducer(principal, operation, request.transactionalId);
     return { ...request, transactionalId };
   }

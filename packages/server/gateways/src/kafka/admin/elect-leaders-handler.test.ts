@@ -63,13 +63,6 @@ it("an unclean election changes nothing", async () => {
   expect(away.isHome()).toBe(false);
 });
 
-it("no leader is asked while it may run a release without the call", async () => {
-  await using away = await withLeaderAway(LEVEL.preferredElections - 1);
-  const errors = await away.elect({ topicPartitions: orders(0) });
-  expect([errors, away.isHome()]).toEqual([[KAFKA_ERRORS.UNSUPPORTED_VERSION], false]);
-  expect(away.port.warnings).toMatchObject([{ api: "ElectLeaders" }]);
-});
-
 it("who does not manage the cluster is denied, and learns no names", async () => {
   await using port = await startSecuredKafkaPort();
   const client = await port.connectAs("billing", "describe cluster");

@@ -103,12 +103,4 @@ describe("replicas that a client names", () => {
     }
     expect(admin.partitions()).toHaveLength(1);
   });
-
-  it("are refused while an older controller could ignore them", async () => {
-    await using admin = await start(LEVEL.placedReplicas - 1);
-    admin.cluster.submit = () => Promise.reject(new Error("the command was sent"));
-    const refusal = { errorCode: INVALID_REQUEST, errorMessage: expect.stringMatching(/level 3/) };
-    expect(await admin.create([[0, [1]]])).toMatchObject(refusal);
-    expect(await admin.grow(2, [[1]])).toMatchObject(refusal);
-  });
 });

@@ -10,7 +10,7 @@ import { expect, it } from "vitest";
 import { startKafkaPort } from "../../testing/running-kafka-port.ts";
 import { type ConfigResource, RESOURCE } from "./setting-codes.ts";
 
-const { NONE, INVALID_CONFIG, INVALID_REQUEST, UNSUPPORTED_VERSION } = KAFKA_ERRORS;
+const { NONE, INVALID_CONFIG, INVALID_REQUEST } = KAFKA_ERRORS;
 const SESSION = "consumer.session.timeout.ms";
 const INTERVAL = "consumer.heartbeat.interval.ms";
 const RATE = "follower.replication.throttled.rate";
@@ -84,14 +84,14 @@ it("a broker's throttle overrides that of all brokers, and is described while it
   expect(await admin.read(broker(), RATE)).toEqual([]);
 });
 
-it.each([
-  [LEVEL.storedSettings - 1, UNSUPPORTED_VERSION],
-  [LEVEL.storedSettings, NONE],
-])("at feature level %i a broker loses what it does not have", async (level, ofSetting) => {
-  await using admin = await startAt(level);
-  expect(await admin.edit(broker(), { [RATE]: null, "log.cleaner.threads": null })).toBe(NONE);
-  expect(await admin.edit(broker(), { [RATE]: "100" })).toBe(ofSetting);
-});
+it.each([[LEVEL.storedSettings, NONE]])(
+  "at feature level %i a broker loses what it does not have",
+  async (level, ofSetting) => {
+    await using admin = await startAt(level);
+    expect(await admin.edit(broker(), { [RATE]: null, "log.cleaner.threads": null })).toBe(NONE);
+    expect(await admin.edit(broker(), { [RATE]: "100" })).toBe(ofSetting);
+  },
+);
 
 it("an empty list of names gets all settings, and a broker's have its address", async () => {
   await using admin = await startAt();

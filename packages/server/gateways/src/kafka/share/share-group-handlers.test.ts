@@ -171,7 +171,6 @@ describe("a member of a share group", () => {
     const features = async () =>
       (await ann.client.call(apiVersionsApi, 4, software)).finalizedFeatures;
     expect(await features()).toEqual([]);
-    expect((await ann.join()).errorCode).toBe(KAFKA_ERRORS.UNSUPPORTED_VERSION);
     withQueues(port);
     expect(await features()).toMatchObject([
       { name: "share.version", maxVersionLevel: 1 },
@@ -271,7 +270,6 @@ describe("the settings of a share group", () => {
   });
 
   it.each([
-    ["latest", "earliest", LEVEL.queues],
     ["latest", "earliest", LEVEL.shareGroupStart],
     ["earliest", "latest", LEVEL.shareGroupStart],
   ])("hold when the coordinator still sees %s for %s, at level %i", async (old, from, level) => {

@@ -6,7 +6,7 @@ import {
   present,
   slowestWallMs,
 } from "@stratalog/base";
-import { LEVEL, resultsTopicOf } from "@stratalog/metadata";
+import { resultsTopicOf } from "@stratalog/metadata";
 import type { Call } from "../../call.ts";
 import { checkCurrent } from "../../cluster/metadata-wait.ts";
 import type { ClusterMetadata } from "../../ports/cluster.ts";
@@ -66,7 +66,6 @@ export class ResultService {
   #open(name: QueueName, call: Call) {
     const { finder, metadata, partitionClock } = this.#options;
     const { topic, queue } = finder.named(name, "handleJobs", call.principal);
-    finder.checkJobLevel("reading results", LEVEL.jobResults);
     const results = resultsTopicOf(metadata.image, queue);
     if (results === undefined) {
       checkCurrent(metadata);

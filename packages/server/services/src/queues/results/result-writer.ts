@@ -1,5 +1,5 @@
 import { type Clock, CodedError, present, QUEUE_SETTING, type Timer } from "@stratalog/base";
-import { LEVEL, type PartitionImage, resultsTopicOf, type TopicImage } from "@stratalog/metadata";
+import { type PartitionImage, resultsTopicOf, type TopicImage } from "@stratalog/metadata";
 import type {
   FinishingJob,
   JobResult,
@@ -63,7 +63,6 @@ export class ResultWriter {
 
   /** Throws a CodedError unless a settlement may have its result. */
   check({ action, count, result }: Settlement): void {
-    this.#options.finder.checkJobLevel("a job's result", LEVEL.jobResults);
     if (action !== "done") throw invalid(`a result cannot be sent with the action ${action}`);
     if (count > 1 && result?.value !== undefined) {
       throw invalid(`a result's value belongs to one job, but count is ${count}`);
