@@ -58,9 +58,6 @@ export {
   upgradeReadiness,
 } from "./core/upgrade-readiness.ts";
 export { PRODUCER_ID_BLOCK } from "./core/commands/allocate-producer-ids.ts";
-export { refuseEarlyPlacement } from "./core/commands/named-replicas.ts";
-export { refuseEarlyMachine } from "./core/commands/register-broker.ts";
-export { refuseBeforeUpgrade } from "./core/commands/change-replicas.ts";
 export { brokerIdShape, groupShape, reasonShape, replicaShape } from "./core/fields.ts";
 export { Tally } from "./core/repair/broker-loads.ts";
 export {
@@ -74,23 +71,21 @@ export { FILLING_USE, USE_MARGIN } from "./core/repair/disk-loads.ts";
 export { planRepairs, type RepairPlan, type RepairPolicy } from "./core/repair/repair-plan.ts";
 export { waitingChange, wantCommand } from "./core/repair/replica-change.ts";
 export { requestedMove } from "./core/repair/requested-move.ts";
-export { refuseEarlyAccess } from "./core/commands/change-access.ts";
 export * from "./core/restored-topics.ts";
 export { sharedAddressWarnings } from "./core/shared-addresses.ts";
 export { metricsTwinOf } from "./core/topic-totals.ts";
-export { type QueueChangeFields, refuseEarlyQueues } from "./core/commands/change-queue.ts";
+export type { QueueChangeFields } from "./core/commands/change-queue.ts";
 export * from "./core/placed-queue.ts";
 export {
   checkQueueNumbers,
   type QueueSettings,
 } from "./core/queue-image.ts";
-export { needsOnePartition, refuseEarlyQueueOptions } from "./core/queue-requirements.ts";
+export { needsOnePartition } from "./core/queue-requirements.ts";
 export {
   keyIndexState,
   type KeyIndexState,
   type MisplacedKeyImage,
 } from "./core/key-index-build.ts";
-export { refuseEarlySchedules } from "./core/commands/change-schedule.ts";
 export {
   SCHEDULE_LIMITS,
   type ScheduledJobImage,

@@ -14,7 +14,7 @@ export interface CodedErrorOptions {
 
 /**
  * A refusal speaks for one attempt only. If an earlier one got no answer, these words are untrue of
- * the call. They are replaced as text, because brokers of every release send them.
+ * the call. They are replaced as text, because they come in the broker's message.
  */
 const NOT_STORED = "; nothing was stored";
 const MAYBE_STORED = "; the write may have been stored, or may still be";

@@ -1,6 +1,6 @@
 /**
  * Values of an error's `details.subcode`. They tell apart causes that share a code, so that no
- * program has to read the message. Brokers before 0.3.0 send none.
+ * program has to read the message.
  */
 export const SUBCODE = {
   /** A certificate has failed a check, or is missing. `details.certificateProblem` says which. */
@@ -54,7 +54,7 @@ export const SUBCODE = {
   jobNotFound: "job-not-found",
   /** A running job was cancelled with `abort`. */
   jobCancelled: "job-cancelled",
-  /** QUEUE_FULL on a produce stream, where SDKs before 0.3.0 would take that code for INTERNAL. */
+  /** QUEUE_FULL on a produce stream, which brokers of 0.10.0 send under another code. */
   queueFull: "queue-full",
   /** WRONG_PARTITION on a produce stream, for the same reason. */
   wrongPartition: "wrong-partition",

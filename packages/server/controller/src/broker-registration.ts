@@ -7,16 +7,10 @@ import {
   type ErrorCode,
   type Logger,
   present,
-  refusalError,
   sleep,
   type Timers,
 } from "@stratalog/base";
-import {
-  type ClusterView,
-  type ControllerCommand,
-  LEVEL,
-  refuseEarlyMachine,
-} from "@stratalog/metadata";
+import { type ClusterView, type ControllerCommand, LEVEL } from "@stratalog/metadata";
 import type { Calls } from "@stratalog/raft-host";
 import type { Controller } from "@stratalog/services";
 import { CONTROLLER_HEARTBEAT, type Heartbeat, HEARTBEAT_RELAY } from "./broker-sessions.ts";
@@ -113,8 +107,6 @@ export class BrokerRegistrar {
         const { brokerEpoch } = await client.submit(command, { timeoutMs: REGISTER_TIMEOUT_MS });
         this.#brokerEpoch = brokerEpoch;
         await this.#known(fields.brokerId, brokerEpoch);
-        const tooEarly = refuseEarlyMachine(view.image, fields);
-        if (tooEarly !== undefined) throw refusalError(tooEarly);
         return;
       } catch (error) {
         const failure = CodedError.from(error);

@@ -52,7 +52,7 @@ function checkSettings(goal: TopicGoal, { state, problems }: Planning): void {
   // The brokers' dry run checks a new topic against the default factor.
   const factor = wanted.replicationFactor?.value ?? found?.replicationFactor ?? Infinity;
   const isUnchanged = changes.size === 0 && factor === found?.replicationFactor;
-  const refusal = isUnchanged ? undefined : refuseConfig(state, settings, factor);
+  const refusal = isUnchanged ? undefined : refuseConfig(settings, factor);
   const lineOf = (name: unknown): number => changes.get(String(name))?.line ?? wanted.line;
   if (refusal !== undefined) {
     problems.add(lineOf(refusal.details?.["name"]), refusal.message, refusal.code);

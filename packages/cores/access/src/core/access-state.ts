@@ -59,7 +59,7 @@ export function usersByName({ users }: AccessState): readonly User[] {
   return [...users.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** The records that create a state. None for an unused one, so that the first release reads it. */
+/** The records that create a state. None for an unused one. */
 export function accessRecordsOf(state: AccessState): readonly AccessRecord[] {
   if (state.revision === 0) return [];
   const { users: _, ...settings } = state;

@@ -36,7 +36,7 @@ export interface Subscription {
   readonly prefixes?: readonly string[];
   /** Also subscribes to every topic whose whole name matches this regular expression. */
   readonly pattern?: string;
-  /** The assignor that the member asks for. Absent below the feature level `groupPreferences`. */
+  /** The assignor that the member asks for. Older stored members have none. */
   readonly preference?: AssignorName | "any";
   readonly sessionTimeoutMs: number;
   readonly rebalanceTimeoutMs: number;
@@ -83,7 +83,7 @@ export interface StoredOffset {
 export interface OffsetsWriter {
   readonly producerId: number;
   readonly epoch: number;
-  /** Which of its transactions. Needs the feature level `transactionNumbers`. */
+  /** Which of its transactions. Older stored offsets have no number. */
   readonly number?: number | undefined;
 }
 

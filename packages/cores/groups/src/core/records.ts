@@ -27,7 +27,6 @@ const offsetShape = shape.exact({
   topicId,
   topic: shape.text,
   partition,
-  /** A negative one needs the feature level `negativeOffsets`. */
   offset: shape.integer(),
   leaderEpoch: shape.optional(epoch),
   metadata: shape.text,
@@ -37,7 +36,7 @@ const offsetShape = shape.exact({
 /** Every type of record, as validated when the log is read. */
 export const groupRecordShape = shape.tagged({
   "group-created": shape.exact({ groupId, assignor, atMs: shape.integer(0) }),
-  /** Follows only from members with a `preference`, and so from its feature level. */
+  /** Follows only from members with a `preference`. */
   "assignor-changed": shape.exact({ groupId, assignor }),
   /** A rebalance begins: the group's new epoch, and the topics whose partitions it assigns. */
   "group-changed": shape.exact({
@@ -56,9 +55,7 @@ export const groupRecordShape = shape.tagged({
     rack: shape.optional(shape.text),
     topics: shape.list(shape.text),
     prefixes: shape.optional(shape.list(shape.text)),
-    /** Needs the feature level `kafkaClients`. */
     pattern: shape.optional(shape.text),
-    /** Needs the feature level `groupPreferences`. */
     preference: shape.optional(shape.oneOf(["uniform", "range", "any"])),
     sessionTimeoutMs: shape.integer(1),
     rebalanceTimeoutMs: shape.integer(1),
@@ -101,7 +98,7 @@ export const groupRecordShape = shape.tagged({
   "group-emptied": shape.exact({ groupId, atMs: shape.integer(0) }),
   "offsets-committed": shape.exact({ groupId, offsets: shape.list(offsetShape) }),
   "offsets-deleted": shape.exact({ groupId, partitions: partitionsShape }),
-  /** Offsets in an open transaction. Needs the feature level `transactions`. */
+  /** Offsets in an open transaction. */
   "offsets-pending": shape.exact({
     groupId,
     producerId: shape.integer(0),

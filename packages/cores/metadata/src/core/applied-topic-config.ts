@@ -1,11 +1,8 @@
-import { LEVEL } from "./feature-level.ts";
-import { LONG_MAX, type TopicSettingRow } from "./topic-setting-rule.ts";
+import { LONG_MAX, type TopicSettingRule } from "./topic-setting-rule.ts";
 
 const YEARS_100_MS = 3_155_760_000_000;
 const MIB = 1_048_576;
 const INTEGER_MAX = 2_147_483_647;
-/** The level of the rows that name none. A new row must name its own. */
-const level = LEVEL.firstRelease;
 
 /** The settings that partitions apply, with default, limits and meaning. */
 export const TOPIC_CONFIG = {
@@ -17,7 +14,6 @@ export const TOPIC_CONFIG = {
     max: YEARS_100_MS,
     accepted: { min: 0, max: Number.MAX_SAFE_INTEGER },
     unlimited: -1,
-    level: LEVEL.firstRelease,
     meaning: "How long records are kept, in milliseconds. -1 keeps them forever.",
   },
   "retention.bytes": {
@@ -28,7 +24,6 @@ export const TOPIC_CONFIG = {
     max: Number.MAX_SAFE_INTEGER,
     accepted: { min: Number.MIN_SAFE_INTEGER, max: Number.MAX_SAFE_INTEGER },
     unlimited: -1,
-    level: LEVEL.firstRelease,
     meaning: "How many bytes each partition keeps. A negative value means no limit.",
   },
   "segment.bytes": {
@@ -38,7 +33,6 @@ export const TOPIC_CONFIG = {
     min: 16_384,
     max: INTEGER_MAX,
     accepted: { min: 14, max: INTEGER_MAX },
-    level: LEVEL.firstRelease,
     meaning: "The largest size of a segment file. Values below 16384 count as 16384.",
   },
   "segment.ms": {
@@ -48,7 +42,6 @@ export const TOPIC_CONFIG = {
     min: 1_000,
     max: YEARS_100_MS,
     accepted: { min: 1, max: Number.MAX_SAFE_INTEGER },
-    level: LEVEL.firstRelease,
     meaning:
       "The age at which a segment file is closed, in milliseconds. With seven days or more, a " +
       "segment below 1 MiB stays open until retention, compaction or a deletion needs it closed. " +
@@ -61,7 +54,6 @@ export const TOPIC_CONFIG = {
     min: 0,
     max: YEARS_100_MS,
     unlimited: -1,
-    level: LEVEL.compressedHistory,
     isUnlisted: true,
     meaning:
       "How long a closed segment stays as it is before brokers compress it, in milliseconds. " +
@@ -76,7 +68,6 @@ export const TOPIC_CONFIG = {
     min: 1_024,
     max: 16 * MIB,
     accepted: { min: 0, max: INTEGER_MAX },
-    level: LEVEL.firstRelease,
     meaning: "The maximum size of a batch after compression. Values above 16 MiB count as 16 MiB.",
   },
   "compression.type": {
@@ -84,7 +75,6 @@ export const TOPIC_CONFIG = {
     type: "text",
     default: "producer",
     choices: ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"],
-    level: LEVEL.firstRelease,
     meaning:
       "Batches are stored as the producer compressed them, whatever the value. Readers " +
       "receive the same records either way.",
@@ -94,7 +84,6 @@ export const TOPIC_CONFIG = {
     type: "list",
     default: "delete",
     choices: ["delete", "compact"],
-    level: LEVEL.firstRelease,
     meaning:
       "delete removes old segments by age or size, if a retention is set. compact keeps the " +
       "last record of each key and ignores retention. compact,delete does both; empty does neither.",
@@ -105,7 +94,6 @@ export const TOPIC_CONFIG = {
     default: 0,
     min: 0,
     max: Number.MAX_SAFE_INTEGER,
-    level: LEVEL.firstRelease,
     meaning: "Records younger than this many milliseconds are not compacted.",
   },
   "max.compaction.lag.ms": {
@@ -114,7 +102,6 @@ export const TOPIC_CONFIG = {
     default: LONG_MAX,
     min: 1,
     max: Number.MAX_SAFE_INTEGER,
-    level: LEVEL.firstRelease,
     meaning: "An uncompacted record that reaches this age, in milliseconds, triggers a compaction.",
   },
   "delete.retention.ms": {
@@ -123,7 +110,6 @@ export const TOPIC_CONFIG = {
     default: 86_400_000,
     min: 0,
     max: Number.MAX_SAFE_INTEGER,
-    level: LEVEL.firstRelease,
     meaning: "How long a tombstone is kept after its first compaction, in milliseconds.",
   },
   "min.cleanable.dirty.ratio": {
@@ -132,7 +118,6 @@ export const TOPIC_CONFIG = {
     default: 0.5,
     min: 0,
     max: 1,
-    level: LEVEL.firstRelease,
     meaning: "A partition is compacted once this fraction of its bytes is uncompacted.",
   },
   "message.timestamp.type": {
@@ -140,7 +125,6 @@ export const TOPIC_CONFIG = {
     type: "text",
     default: "CreateTime",
     choices: ["CreateTime", "LogAppendTime"],
-    level: LEVEL.firstRelease,
     meaning:
       "With CreateTime, records keep the producer's timestamp. With LogAppendTime, new " +
       "records get the time at which the leader appended them.",
@@ -158,7 +142,6 @@ export const TOPIC_CONFIG = {
       "Kafka 3's fallback for message.timestamp.before.max.ms and " +
         "message.timestamp.after.max.ms, used for whichever of them is not set.",
     ),
-    level: LEVEL.kafkaTopicSettings,
     isUnlisted: true,
   },
   "remove.done": {
@@ -166,7 +149,6 @@ export const TOPIC_CONFIG = {
     type: "boolean",
     default: "false",
     choices: ["true", "false"],
-    level: LEVEL.kafkaTopicSettings,
     isUnlisted: true,
     meaning:
       "Deletes records once every queue that holds records on this topic has finished them. " +
@@ -179,7 +161,6 @@ export const TOPIC_CONFIG = {
     min: 0,
     max: Number.MAX_SAFE_INTEGER,
     unlimited: -1,
-    level: LEVEL.kafkaTopicSettings,
     isUnlisted: true,
     meaning:
       "How many bytes each partition may keep only because a queue still needs them. Beyond " +
@@ -190,7 +171,6 @@ export const TOPIC_CONFIG = {
     type: "boolean",
     default: "false",
     choices: ["true", "false"],
-    level: LEVEL.kafkaTopicSettings,
     isUnlisted: true,
     meaning:
       "Maintains a key index, for reads by key and optimistic concurrency. The topic then " +
@@ -202,7 +182,6 @@ export const TOPIC_CONFIG = {
     default: 0,
     min: 0,
     max: YEARS_100_MS,
-    level: LEVEL.kafkaTopicSettings,
     isUnlisted: true,
     meaning:
       "The deduplication window, in milliseconds. During it, a message id is not stored " +
@@ -215,7 +194,6 @@ export const TOPIC_CONFIG = {
     min: 1_000,
     max: YEARS_100_MS,
     unlimited: -1,
-    level: LEVEL.erasure,
     isUnlisted: true,
     meaning:
       "Turns erasure on for good, and sets the time in milliseconds within which the records of " +
@@ -226,7 +204,6 @@ export const TOPIC_CONFIG = {
     type: "boolean",
     default: "false",
     choices: ["true", "false"],
-    level: LEVEL.deletionProtection,
     isUnlisted: true,
     meaning:
       "Refuses to delete the topic or its records, and refuses changes that would lose records. " +
@@ -236,7 +213,6 @@ export const TOPIC_CONFIG = {
     kind: "text",
     type: "text",
     default: "",
-    level: LEVEL.kafkaTopicSettings,
     isUnlisted: true,
     meaning:
       "Set while `strata import` or `strata topic restore` fills a new topic. In the meantime " +
@@ -246,7 +222,6 @@ export const TOPIC_CONFIG = {
     kind: "text",
     type: "text",
     default: "",
-    level: LEVEL.restoredTopics,
     isUnlisted: true,
     meaning:
       "Set by `strata topic restore` and `strata import` to the topic's former ids, by which " +
@@ -258,15 +233,14 @@ export const TOPIC_CONFIG = {
     default: "",
     // Older versions of Kafka's protocol cannot carry a string of 32 KiB.
     lengthMax: 32_000,
-    level: LEVEL.verifiedCopies,
     isUnlisted: true,
     meaning:
       "Set by `strata import` to the ids of the source and the copy, and each partition's " +
       "verified end. Projections continue from the source's positions up to those ends.",
   },
-} as const satisfies Record<string, TopicSettingRow>;
+} as const satisfies Record<string, TopicSettingRule>;
 
 function timestampBound(meaning: string) {
   const max = Number.MAX_SAFE_INTEGER;
-  return { kind: "number", type: "long", default: LONG_MAX, min: 0, max, level, meaning } as const;
+  return { kind: "number", type: "long", default: LONG_MAX, min: 0, max, meaning } as const;
 }

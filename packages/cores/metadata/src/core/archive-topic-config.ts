@@ -1,11 +1,8 @@
-import { LEVEL } from "./feature-level.ts";
-import type { TopicSettingRow } from "./topic-setting-rule.ts";
+import type { TopicSettingRule } from "./topic-setting-rule.ts";
 
 const AS_RETENTION = -2;
 /** Only whole segments leave a disk, and a new replica copies up to one that is archived. */
 const ARCHIVED_SEGMENT_BYTES = 64 * 1024 * 1024;
-/** The level of the rows that name none. A new row must name its own. */
-const level = LEVEL.firstRelease;
 
 /** The settings of a topic's archive. All but the interval have Kafka's names. */
 export const ARCHIVE_TOPIC_CONFIG = {
@@ -25,7 +22,6 @@ export const ARCHIVE_TOPIC_CONFIG = {
     default: 300_000,
     min: 1_000,
     max: 86_400_000,
-    level: LEVEL.archive,
     isUnlisted: true,
     meaning:
       "The time within which a record is uploaded to the archive, in milliseconds. It is " +
@@ -38,7 +34,7 @@ export const ARCHIVE_TOPIC_CONFIG = {
     "Allows you to set `remote.storage.enable=false`, which deletes all archived records, " +
       "including their local copies. A compacted or indexed topic loses only its backup.",
   ),
-} as const satisfies Record<string, TopicSettingRow>;
+} as const satisfies Record<string, TopicSettingRule>;
 
 type Overrides = Readonly<Record<string, string>>;
 
@@ -75,7 +71,7 @@ export function archiveNumbers(overrides: Overrides, topicRetentionBytes = -1) {
 
 function flag(meaning: string) {
   const choices = ["true", "false"] as const;
-  return { kind: "choice", type: "boolean", default: "false", choices, level, meaning } as const;
+  return { kind: "choice", type: "boolean", default: "false", choices, meaning } as const;
 }
 
 function local(what: string) {
@@ -83,5 +79,5 @@ function local(what: string) {
     `${what}. -2 uses the topic's retention, and -1 keeps them all. Compacted and indexed topics ` +
     "always keep a full local copy.";
   const range = { min: AS_RETENTION, max: Number.MAX_SAFE_INTEGER };
-  return { kind: "number", type: "long", default: AS_RETENTION, ...range, level, meaning } as const;
+  return { kind: "number", type: "long", default: AS_RETENTION, ...range, meaning } as const;
 }

@@ -2,7 +2,6 @@ import { brokerId, type ErrorCode, SeededRandom, type TopicId } from "@stratalog
 import { describe, expect, it } from "vitest";
 import { namedReplicas } from "./commands/named-replicas.ts";
 import { type ControllerCommand, handleControllerCommand } from "./controller-command.ts";
-import { LEVEL } from "./feature-level.ts";
 import { emptyImage, type MetadataImage, topicByName } from "./image.ts";
 import { replayMetadata } from "./replay.ts";
 
@@ -99,13 +98,9 @@ describe("create-topic", () => {
     expect(run(without, create(name)).image.topics.size).toBe(1);
   });
 
-  it("takes the names of topics that programs for Kafka make, once all brokers serve them", () => {
+  it("takes the names of topics that programs for Kafka make", () => {
     const name = "__debezium-heartbeat.shop";
-    const first = cluster(1);
-    expect(refusal({ ...first, featureLevel: LEVEL.firstRelease }, create(name))[0]).toBe(
-      "INVALID_TOPIC",
-    );
-    const { image } = run({ ...first, featureLevel: LEVEL.kafkaClients }, create(name));
+    const { image } = run(cluster(1), create(name));
     expect(run(image, { type: "delete-topic", name }).image.topics.size).toBe(0);
     for (const reserved of ["__groups", "__consumer_offsets", "__stratalog-later"]) {
       expect(refusal(image, create(reserved))[0]).toBe("INVALID_TOPIC");
@@ -222,9 +217,7 @@ describe("changing topics", () => {
     const { image } = run(cluster(1), create("orders"));
     const alter = { type: "alter-topic-config", name: "orders", set, reset: [] } as const;
     for (const command of [alter, create("prices", { config: set })]) {
-      const [, message] = refusal({ ...image, featureLevel: LEVEL.firstRelease }, command);
-      expect(message).toContain("finish the upgrade");
-      expect(run({ ...image, featureLevel: LEVEL.compaction }, command).records).toHaveLength(1);
+      expect(run(image, command).records).toHaveLength(1);
     }
   });
 
@@ -239,14 +232,12 @@ describe("changing topics", () => {
     ["cleanup.policy", ""],
     ["min.insync.replicas", "2"],
     ["unclean.leader.election.enable", "true"],
-  ])("takes %s=%j only when no broker of the second release is left", (name, value) => {
+  ])("takes %s=%j", (name, value) => {
     const set = { [name]: value };
     const { image } = run(cluster(1), create("orders"));
     const alter = { type: "alter-topic-config", name: "orders", set, reset: [] } as const;
-    const at = (featureLevel: number) => ({ ...image, featureLevel });
     for (const command of [alter, create("prices", { config: set })]) {
-      expect(refusal(at(LEVEL.kafkaTopicSettings - 1), command)[1]).toContain("finish the upgrade");
-      expect(run(at(LEVEL.kafkaTopicSettings), command).records).toHaveLength(1);
+      expect(run(image, command).records).toHaveLength(1);
     }
   });
 
@@ -319,7 +310,7 @@ describe("brokers", () => {
 
 describe("replicas that a client names", () => {
   it("must be on brokers of the cluster, each once", () => {
-    const image = { ...cluster(3), featureLevel: LEVEL.placedReplicas };
+    const image = cluster(3);
     const wanted = { firstPartition: 0, partitionCount: 1, replicationFactor: 2 };
     expect(namedReplicas(image, [[3, 1]], wanted)).toEqual([[3, 1]]);
     for (const brokers of [[1, 1], [1, 4], [1]]) {

@@ -1,21 +1,16 @@
 import { expect, it } from "vitest";
 import { ModelCluster } from "../testing/model-cluster.ts";
-import { LEVEL } from "./feature-level.ts";
 import { topicByName } from "./image.ts";
 
 const PROTECTED = { "deletion.protection": "true" };
 
-function bank(featureLevel: number = LEVEL.deletionProtection) {
-  const model = new ModelCluster([undefined], { featureLevel });
+function bank() {
+  const model = new ModelCluster([undefined]);
   model.createTopic("bank", 1);
   const alter = (set: Record<string, string>) =>
     model.run({ type: "alter-topic-config", name: "bank", set, reset: [] });
   return { model, alter, topic: () => topicByName(model.image, "bank") };
 }
-
-it.each(["true", "false"])("refuses deletion.protection=%s below its feature level", (value) => {
-  expect(() => bank(6).alter({ "deletion.protection": value })).toThrow("feature level 7");
-});
 
 it("lets a protected topic keep more, and refuses a loss that is prepared in two steps", () => {
   const { alter } = bank();

@@ -9,7 +9,7 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import type { ClusterArchive, DeletedArchive } from "./cluster-archive.ts";
-import { LEVEL } from "./feature-level.ts";
+import { STORED_LEVEL } from "./feature-level.ts";
 import type { KeyIndexBuild } from "./key-index-build.ts";
 import type { QueueImage } from "./queue-image.ts";
 import type { ReplicaSet } from "./replica-set.ts";
@@ -131,7 +131,7 @@ export interface MetadataImage {
   readonly nextGroup: number;
   readonly nextEpoch: number;
   readonly nextProducerId: number;
-  /** The feature level of the cluster; see {@link LEVEL}. */
+  /** The feature level of the cluster; see `LEVEL`. */
   readonly featureLevel: number;
   /**
    * The feature level that the cluster began at; absent below level 6. A default that would
@@ -160,7 +160,7 @@ export function emptyImage(): MetadataImage {
     nextGroup: 1,
     nextEpoch: 1,
     nextProducerId: 1,
-    featureLevel: LEVEL.firstRelease,
+    featureLevel: STORED_LEVEL.first,
     access: OPEN_ACCESS,
     deletedArchives: PersistentMap.empty(),
   };

@@ -1,5 +1,4 @@
-import { LEVEL } from "./feature-level.ts";
-import { LONG_MAX, type TopicSettingRow } from "./topic-setting-rule.ts";
+import { LONG_MAX, type TopicSettingRule } from "./topic-setting-rule.ts";
 
 const INTEGER_MAX = 2_147_483_647;
 const SAFE_MAX = Number.MAX_SAFE_INTEGER;
@@ -7,15 +6,13 @@ const SAFE_MAX = Number.MAX_SAFE_INTEGER;
 const AS_PRODUCED = "No effect: batches are stored as the producer compressed them.";
 const THROTTLED = "The replicas that the throttles of `kafka-reassign-partitions` apply to.";
 const SYNCED = "No effect: a record is written to disk with fsync before it is acknowledged.";
-/** The level of the rows that name none. A new row must name its own. */
-const level = LEVEL.firstRelease;
 
 /**
  * Kafka's topic settings that are only kept: no partition acts on them, and only copies read the
  * two lists of throttled replicas. Kafka's tools set them and read them back, so they are validated
  * as in Kafka, and stored.
  */
-export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRow>> = {
+export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRule>> = {
   "compression.gzip.level": number("integer", -1, { min: 1, max: 9, unlimited: -1 }, AS_PRODUCED),
   "compression.lz4.level": number("integer", 9, { min: 1, max: 17 }, AS_PRODUCED),
   "compression.zstd.level": number("integer", 3, { min: -131_072, max: 22 }, AS_PRODUCED),
@@ -41,7 +38,6 @@ export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRow>> = {
       { min: -INTEGER_MAX - 1 },
       "No effect: Kafka uses it in its own tests.",
     ),
-    level: LEVEL.kafkaTopicSettings,
     isUnlisted: true,
   },
   "leader.replication.throttled.replicas": replicas(),
@@ -51,7 +47,6 @@ export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRow>> = {
     default: "true",
     choices: ["true", "false"],
     meaning: "No effect (Kafka 3): clients never receive formats older than Kafka 0.11.",
-    level: LEVEL.kafkaTopicSettings,
     isUnlisted: true,
   },
   "message.format.version": {
@@ -59,7 +54,6 @@ export const KEPT_TOPIC_CONFIG: Readonly<Record<string, TopicSettingRow>> = {
     type: "text",
     default: "3.0-IV1",
     meaning: "No effect (Kafka 3): all batches use the format of Kafka 0.11 and later.",
-    level: LEVEL.kafkaTopicSettings,
     isUnlisted: true,
   },
   "min.insync.replicas": number(
@@ -88,23 +82,22 @@ function number(
   fallback: number | typeof LONG_MAX,
   range: { readonly min: number; readonly max?: number; readonly unlimited?: number },
   meaning: string,
-): TopicSettingRow {
+): TopicSettingRule {
   const max = type === "integer" ? INTEGER_MAX : SAFE_MAX;
-  return { kind: "number", type, default: fallback, max, ...range, level, meaning };
+  return { kind: "number", type, default: fallback, max, ...range, meaning };
 }
 
 /** A boolean setting, false by default. */
-function flag(meaning: string): TopicSettingRow {
+function flag(meaning: string): TopicSettingRule {
   return {
     kind: "choice",
     type: "boolean",
     default: "false",
     choices: ["true", "false"],
-    level,
     meaning,
   };
 }
 
-function replicas(): TopicSettingRow {
-  return { kind: "replicas", type: "list", default: "", level, meaning: THROTTLED };
+function replicas(): TopicSettingRule {
+  return { kind: "replicas", type: "list", default: "", meaning: THROTTLED };
 }

@@ -2,14 +2,13 @@ import { brokerId } from "@stratalog/base";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ModelCluster } from "../testing/model-cluster.ts";
-import { LEVEL } from "./feature-level.ts";
 import { machineAt, machineOf, Machines } from "./machines.ts";
 import { allGroups } from "./placed-group.ts";
 import { metadataFormat } from "./snapshot.ts";
 
 /** A broker for each letter, which is its host. Broker 1 is the only voter until the first plan. */
 function clusterOn(hosts: string, racks = "", seed = 1): ModelCluster {
-  const model = new ModelCluster([], { seed, featureLevel: LEVEL.namedMachines });
+  const model = new ModelCluster([], { seed });
   for (const [at, host] of hosts.split("").entries()) {
     model.register(at + 1, { host, rack: racks[at] });
   }
@@ -49,10 +48,6 @@ describe("a broker's machine", () => {
     expect(layouts(model)).toEqual(["abc"]);
     const loaded = metadataFormat.decodeSnapshot(metadataFormat.encodeSnapshot(model.image));
     expect(loaded).toMatchObject({ value: { brokers: model.image.brokers } });
-  });
-
-  it("cannot be configured while a released broker may have to read it", () => {
-    expect(() => new ModelCluster([]).register(1, { machine: "a" })).toThrow("feature level 3");
   });
 });
 

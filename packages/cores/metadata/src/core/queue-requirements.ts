@@ -1,27 +1,7 @@
-// What a queue's optional settings require of each other, of the cluster and of the queue's topic.
-import {
-  isQueueSettingOn,
-  newestQueueSetting,
-  type Refusal,
-  refuse,
-  type SomeQueueSettings,
-} from "@stratalog/base";
-import type { MetadataImage, TopicImage } from "./image.ts";
+// What a queue's optional settings require of each other and of the queue's topic.
+import { isQueueSettingOn, type Refusal, refuse, type SomeQueueSettings } from "@stratalog/base";
+import type { TopicImage } from "./image.ts";
 import type { QueueSettings } from "./queue-image.ts";
-
-/** Refuses a setting until every broker knows it. */
-export function refuseEarlyQueueOptions(
-  { featureLevel }: MetadataImage,
-  wanted: SomeQueueSettings,
-): Refusal | undefined {
-  const newest = newestQueueSetting(({ field }) => wanted[field]);
-  if (newest === undefined || featureLevel >= newest.level) return undefined;
-  return refuse(
-    "UNSUPPORTED_VERSION",
-    `the queue setting ${newest.option} needs feature level ${newest.level}, and the cluster is ` +
-      `at ${featureLevel}: upgrade every broker, then run \`strata cluster upgrade finish\``,
-  );
-}
 
 /** Refuses settings that exclude each other, or of which one lacks the other. */
 export function refuseCombination(settings: QueueSettings): Refusal | undefined {

@@ -42,7 +42,6 @@ export const metadataRecordShape = shape.tagged({
     incarnation: uuidShape,
     brokerEpoch: counterShape,
     rack: shape.optional(shape.text),
-    /** From `LEVEL.namedMachines` on. */
     machine: shape.optional(shape.text),
     clientListeners: shape.list(shape.exact(listenerFields)),
     peerAddress: shape.exact(endpointFields),
@@ -92,12 +91,10 @@ export const metadataRecordShape = shape.tagged({
   "broker-state-changed": shape.exact({
     brokerId: brokerIdShape,
     status: shape.oneOf(["in", "leaving", "removed"]),
-    /** From `LEVEL.returningBrokers` on. */
     mayReturn: shape.optional(shape.flag),
     firstEpoch: counterShape,
     retiredDirectories: shape.list(directoryIdShape),
     isFull: shape.flag,
-    /** From `LEVEL.diskUse` on. */
     isHeavy: shape.optional(shape.flag),
   }),
   /** All settings of a group or broker after the change, not a difference. */

@@ -2,11 +2,10 @@ import { brokerId } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { ModelCluster, modelOf } from "../testing/model-cluster.ts";
 import { isRetiredReplica } from "./broker-state.ts";
-import { LEVEL } from "./feature-level.ts";
 import { topicByName } from "./image.ts";
 import { allGroups } from "./placed-group.ts";
 import { brokersOf, foundersOf, placedReplicas, replicaOn } from "./replica-set.ts";
-import { metadataFormat, recordsOf } from "./snapshot.ts";
+import { metadataFormat } from "./snapshot.ts";
 
 /** orders/0 on brokers 1 to 3, and two empty brokers. */
 function withOrders(): ModelCluster {
@@ -85,19 +84,12 @@ describe("wanted replicas", () => {
   });
 });
 
-describe("a cluster at the first feature level", () => {
-  it("stores nothing new, and lets topics of one broker grow after the upgrade", () => {
-    const model = new ModelCluster([undefined], { featureLevel: 1 });
-    model.createTopic("orders", 1);
-    expect(() => model.want("orders/0", [1])).toThrow(/cluster upgrade finish/);
-    expect(JSON.stringify(recordsOf(model.image))).not.toMatch(/grows|revision|founders|state/);
-    const ready = [...model.image.brokers.values()].map(({ incarnation }) => incarnation);
-    model.run({ type: "raise-feature-level", level: 2, ready });
-    model.createTopic("chosen", 1, 1);
-    const grows = (name: string): boolean =>
-      topicByName(model.image, name)?.growsWithCluster === true;
-    expect([grows("orders"), grows("chosen")]).toEqual([true, false]);
-  });
+it("a topic of one broker grows with the cluster, unless its factor was chosen", () => {
+  const model = new ModelCluster([undefined]);
+  model.createTopic("orders", 1);
+  model.createTopic("chosen", 1, 1);
+  const grows = (name: string) => topicByName(model.image, name)?.growsWithCluster === true;
+  expect([grows("orders"), grows("chosen")]).toEqual([true, false]);
 });
 
 describe("a broker", () => {
@@ -114,18 +106,18 @@ describe("a broker", () => {
     );
   });
 
-  it("is removed only without replicas, and at level 2 its id stays taken", () => {
+  it("is removed only without replicas", () => {
     const model = withOrders();
     model.run(leave(1));
     model.run({ type: "remove-broker", brokerId: brokerId(1) });
     expect(model.image.brokers.size).toBe(5);
     model.heal();
     model.run({ type: "remove-broker", brokerId: brokerId(1) });
-    expect(() => model.register(1)).toThrow(/was decommissioned/);
+    expect(model.image.brokers.size).toBe(4);
   });
 
-  it("returns from level 3 on with a new directory, and never with an earlier one", () => {
-    const model = new ModelCluster(["a", "b", "c", "d"], { featureLevel: LEVEL.returningBrokers });
+  it("returns with a new directory, and never with an earlier one", () => {
+    const model = new ModelCluster(["a", "b", "c", "d"]);
     const id = brokerId(4);
     const directories = [];
     for (let round = 0; round < 2; round++) {

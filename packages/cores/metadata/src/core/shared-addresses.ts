@@ -24,7 +24,7 @@ export function sharedAddressWarnings({ brokers }: Pick<MetadataImage, "brokers"
     .map(
       ({ address, name, ids }) =>
         `brokers ${[...ids].join(", ")} advertise the same address ${address}, which works only ` +
-        "for clients whose calls are relayed: for Kafka's clients and SDKs before 0.6.0, give each " +
-        `its own listeners.${name}.advertised.host or listeners.${name}.advertised.port`,
+        "for clients whose calls are relayed: for Kafka's clients, give each its own " +
+        `listeners.${name}.advertised.host or listeners.${name}.advertised.port`,
     );
 }

@@ -1,6 +1,6 @@
 import { accessRecordsOf } from "@stratalog/access";
 import { stateFormat } from "@stratalog/base";
-import { LEVEL } from "./feature-level.ts";
+import { STORED_LEVEL } from "./feature-level.ts";
 import { emptyImage, type MetadataImage, type TopicImage, topicsByName } from "./image.ts";
 import { METADATA_RECORD_VERSION, type MetadataRecord, metadataRecordShape } from "./records.ts";
 import { replayMetadata } from "./replay.ts";
@@ -13,7 +13,7 @@ export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
   const records: MetadataRecord[] = [];
   const { featureLevel: level } = image;
   // First, so that a build that is too old stops at a record that shows the reason.
-  if (level > LEVEL.firstRelease) records.push({ type: "feature-level-raised", level });
+  if (level > STORED_LEVEL.first) records.push({ type: "feature-level-raised", level });
   if (image.clusterId !== undefined) {
     const { clusterId, controller: set, formedAtLevel } = image;
     records.push({

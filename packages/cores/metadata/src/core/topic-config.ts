@@ -1,7 +1,7 @@
 import { TOPIC_CONFIG } from "./applied-topic-config.ts";
 import { ARCHIVE_TOPIC_CONFIG, archiveNumbers, isArchived } from "./archive-topic-config.ts";
 import { KEPT_TOPIC_CONFIG } from "./kept-topic-config.ts";
-import { checkSetting, type TopicSettingRow } from "./topic-setting-rule.ts";
+import { checkSetting, type TopicSettingRule } from "./topic-setting-rule.ts";
 
 export { TOPIC_CONFIG } from "./applied-topic-config.ts";
 export { allowedValues } from "./topic-setting-rule.ts";
@@ -71,7 +71,7 @@ export const TOPIC_CONFIG_NAMES: readonly TopicConfigName[] =
     return !("isUnlisted" in TOPIC_CONFIG[name]);
   });
 
-const RULES: ReadonlyMap<string, TopicSettingRow> = new Map(
+const RULES: ReadonlyMap<string, TopicSettingRule> = new Map(
   Object.entries({ ...TOPIC_CONFIG, ...ARCHIVE_TOPIC_CONFIG, ...KEPT_TOPIC_CONFIG }),
 );
 
@@ -85,7 +85,7 @@ export const EFFECTIVE_TOPIC_SETTINGS: readonly string[] = Object.keys({
 });
 
 /** Type, default and meaning of a setting; undefined when there is none of this name. */
-export function topicSettingRule(name: string): TopicSettingRow | undefined {
+export function topicSettingRule(name: string): TopicSettingRule | undefined {
   return RULES.get(name);
 }
 
@@ -254,7 +254,7 @@ export function resolveTopicConfig(overrides: TopicConfigOverrides): TopicConfig
     segmentBytes: Math.max(number("segment.bytes"), TOPIC_CONFIG["segment.bytes"].min),
     segmentMs: Math.max(number("segment.ms"), TOPIC_CONFIG["segment.ms"].min),
     compressionDelayMs: compressionDelayMs(overrides),
-    // A larger batch could be stored, but no released SDK could read it.
+    // A larger batch could be stored, but the SDK could not read it.
     maxMessageBytes: Math.min(number("max.message.bytes"), TOPIC_CONFIG["max.message.bytes"].max),
     compaction: isCompacted ? compactionConfig(overrides) : undefined,
     erasureMs: erasureMsOf(overrides),

@@ -1,11 +1,6 @@
-import { LEVEL } from "./feature-level.ts";
-
-/** Prefix of the names of internal topics. */
-const INTERNAL_PREFIX = "__";
-
 /**
- * Names under the prefix that no client can take: our own internal topics and those of Kafka, which
- * its tools treat in a special way.
+ * Names that no client can take: our own internal topics and those of Kafka, which its tools
+ * treat in a special way.
  */
 const RESERVED =
   /^__(?:groups|transactions|stratalog.*|consumer_offsets|(?:transaction|share_group)_state)$/;
@@ -40,14 +35,11 @@ function checkName(kind: "topic" | "queue", name: string): string | undefined {
 
 /**
  * Why a client cannot create a topic of this name, or undefined when it can. Programs for Kafka
- * have topics of their own that begin with two underscores. Brokers of the first release take all
- * such topics for internal ones and refuse their records, so the whole prefix stays reserved until
- * the feature level rules those brokers out.
+ * have topics of their own that begin with two underscores, so only some such names are reserved.
  */
-export function checkClientTopicName(name: string, featureLevel: number): string | undefined {
-  const isReserved =
-    featureLevel < LEVEL.kafkaClients ? name.startsWith(INTERNAL_PREFIX) : RESERVED.test(name);
-  return isReserved ? `the name ${name} is reserved for the cluster; choose another` : undefined;
+export function checkClientTopicName(name: string): string | undefined {
+  if (!RESERVED.test(name)) return undefined;
+  return `the name ${name} is reserved for the cluster; choose another`;
 }
 
 /** A name as many metric systems see it: they treat dots and underscores as equal. */

@@ -55,12 +55,6 @@ interface TextRule extends Rule {
 /** What a setting accepts, and its default. */
 export type TopicSettingRule = NumberRule | ChoiceRule | ReplicaListRule | VersionRule | TextRule;
 
-/** A row in the tables of topic settings. */
-export type TopicSettingRow = TopicSettingRule & {
-  /** Below this feature level the setting is refused, even with its default value. */
-  readonly level: number;
-};
-
 /** The largest 64-bit number. In Kafka it means "never" or "no limit". */
 export const LONG_MAX = "9223372036854775807";
 

@@ -14,7 +14,7 @@ import {
 } from "@stratalog/base";
 import { isRetiredReplica } from "../core/broker-state.ts";
 import { type ControllerCommand, handleControllerCommand } from "../core/controller-command.ts";
-import { LEVEL } from "../core/feature-level.ts";
+import { BASE_LEVEL, BUILD_FEATURE_LEVELS } from "../core/feature-level.ts";
 import { emptyImage } from "../core/image.ts";
 import { allGroups, type PlacedGroup } from "../core/placed-group.ts";
 import type {
@@ -45,7 +45,7 @@ export class ModelCluster implements ClusterHealth {
   /** One broker for each rack of the list. The first three, or the first, form the cluster. */
   constructor(
     racks: readonly (string | undefined)[],
-    { seed = 1, featureLevel = Number(LEVEL.replicaChanges) } = {},
+    { seed = 1, featureLevel = BASE_LEVEL } = {},
   ) {
     this.random = new SeededRandom(seed);
     this.#clusterId = randomUuid(this.random) as ClusterId;
@@ -87,10 +87,7 @@ export class ModelCluster implements ClusterHealth {
       ...(machine !== undefined && { machine }),
       clientListeners: [],
       peerAddress: { host, port: id },
-      featureLevels: {
-        min: LEVEL.firstRelease,
-        max: Math.max(LEVEL.replicaChanges, this.image.featureLevel),
-      },
+      featureLevels: BUILD_FEATURE_LEVELS,
     });
     this.fence(id, false);
   }

@@ -27,7 +27,7 @@ export type AskCoordinator = (
 /** Which of its producer's transactions is open at a participant. */
 export interface OpenedTransaction {
   readonly epoch: number;
-  /** Unknown if it was opened below the feature level `transactionNumbers`, or is only proposed. */
+  /** Unknown if an older release stored it without a number, or is only proposed. */
   readonly number?: number | undefined;
 }
 

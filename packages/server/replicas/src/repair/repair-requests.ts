@@ -2,17 +2,11 @@ import {
   type Clock,
   CodedError,
   CONTROLLER_GROUP,
-  refusalError,
   shape,
   sleep,
   type Timers,
 } from "@stratalog/base";
-import {
-  brokerIdShape,
-  type ClusterView,
-  reasonShape,
-  refuseBeforeUpgrade,
-} from "@stratalog/metadata";
+import { brokerIdShape, type ClusterView, reasonShape } from "@stratalog/metadata";
 import { type Calls, declareCall, jsonBody } from "@stratalog/raft-host";
 import type { Leaders, RepairRequest, Repairs, RepairsView } from "@stratalog/services";
 
@@ -83,8 +77,6 @@ export function repairsAtController(deps: {
   const { view, leaders, calls, clock, timers } = deps;
   return {
     async request(request, { timeoutMs }) {
-      const tooEarly = refuseBeforeUpgrade(view.image);
-      if (tooEarly !== undefined) throw refusalError(tooEarly);
       const deadlineMs = clock.monotonicMs() + timeoutMs;
       for (let leftMs = timeoutMs; leftMs > 0; leftMs = deadlineMs - clock.monotonicMs()) {
         const controller = leaders.leaderOf(CONTROLLER_GROUP)?.leader;

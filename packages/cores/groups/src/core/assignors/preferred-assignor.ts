@@ -2,8 +2,7 @@ import type { AssignorName, Group } from "../group.ts";
 
 /**
  * The assignor that most of the present members ask for, and uniform when none asks. A tie keeps
- * the group's. Members that joined below the feature level `groupPreferences` have no stored
- * preference, and count for the group's.
+ * the group's. A member that was stored without a preference counts for the group's.
  */
 export function preferredAssignor(group: Group): AssignorName {
   if (group.members.size === 0) return group.assignor;

@@ -4,7 +4,7 @@ import type { Base64, ClassicGeneration, ClassicMember } from "./classic-generat
 
 /**
  * Records of classic groups, whose members assign the partitions themselves. A generation is a
- * group's set of members after one rebalance. The records need the feature level `kafkaClients`.
+ * group's set of members after one rebalance.
  */
 
 const groupId = shape.converted(shape.text, (value) => value as GroupId, "a group id");

@@ -52,12 +52,9 @@ export interface CommitOffsets {
   readonly allowsUnowned?: boolean;
   /** Kafka's rule for a transaction that names no member: the group may have members. */
   readonly isAnonymous?: boolean;
-  /**
-   * The offsets stay pending until this writer's transaction ends; negative ones are kept. Needs the
-   * feature level `transactions`.
-   */
+  /** The offsets stay pending until this writer's transaction ends; negative ones are kept. */
   readonly transaction?: OffsetsWriter;
-  /** Negative offsets are stored like any other. Needs the feature level `negativeOffsets`. */
+  /** Negative offsets are stored like any other. Without this, -1 forgets an offset. */
   readonly keepsNegative?: boolean;
   readonly offsets: readonly OffsetToCommit[];
 }

@@ -1,6 +1,5 @@
 import { accept, type Done, shape, type Shaped } from "@stratalog/base";
 import type { MetadataImage } from "../image.ts";
-import { refuseBeforeUpgrade } from "./change-replicas.ts";
 import { namedTopic } from "./change-topic.ts";
 import type { CommandResult } from "./command-result.ts";
 import { refuseConfig, refuseReplicationFactor } from "./create-topic.ts";
@@ -14,8 +13,7 @@ export const alterReplicationFactorShape = shape.object({
 /**
  * Sets a topic's replication factor. The repair planner then adds or removes replicas to match.
  *
- * Refuses until the cluster has finished its upgrade from the first release, whose brokers cannot
- * change replicas. Also refuses a factor that the broker count or the topic's settings rule out.
+ * Refuses a factor that the broker count or the topic's settings rule out.
  */
 export function handleAlterReplicationFactor(
   image: MetadataImage,
@@ -24,9 +22,8 @@ export function handleAlterReplicationFactor(
   const topic = namedTopic(image, name);
   if ("code" in topic) return topic;
   const refusal =
-    refuseBeforeUpgrade(image) ??
     refuseReplicationFactor(image, replicationFactor) ??
-    refuseConfig(image, topic.config, replicationFactor);
+    refuseConfig(topic.config, replicationFactor);
   if (refusal !== undefined) return refusal;
   // `growsWithCluster` marks a default factor of 1, which rises to 3 when a third broker joins.
   // Clearing the mark keeps that automatic rise from overriding the factor set here.

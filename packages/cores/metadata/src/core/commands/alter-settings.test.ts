@@ -1,6 +1,5 @@
 import { PersistentMap } from "@stratalog/base";
 import { expect, it } from "vitest";
-import { LEVEL } from "../feature-level.ts";
 import { emptyImage, type MetadataImage } from "../image.ts";
 import { replayMetadata } from "../replay.ts";
 import { recordsOf } from "../snapshot.ts";
@@ -9,7 +8,7 @@ import { handleAlterSettings, SETTING_OWNERS_MAX } from "./alter-settings.ts";
 
 const SESSION = "consumer.session.timeout.ms";
 const INTERVAL = "consumer.heartbeat.interval.ms";
-const EMPTY: MetadataImage = { ...emptyImage(), featureLevel: LEVEL.storedSettings };
+const EMPTY = emptyImage();
 
 function alter(image: MetadataImage, set: StoredSettings, reset: string[] = [], name = "shop") {
   return handleAlterSettings(image, { owner: "group", name, set, reset });
@@ -35,11 +34,6 @@ it.each([
   ["retention.ms", "1"],
 ])("%s=%s is refused", (name, value) => {
   expect(alter(EMPTY, { [name]: value })).toMatchObject({ code: "INVALID_CONFIG" });
-});
-
-it("nothing is stored while a broker may run a release that cannot read it", () => {
-  const early = { ...EMPTY, featureLevel: LEVEL.storedSettings - 1 };
-  expect(alter(early, { [SESSION]: "9000" })).toMatchObject({ code: "UNSUPPORTED_VERSION" });
 });
 
 it("the number of groups with settings is bounded, and those can still be changed", () => {

@@ -1,5 +1,4 @@
-import { accept, type Done, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
-import { LEVEL } from "../feature-level.ts";
+import { accept, type Done, refuse, shape, type Shaped } from "@stratalog/base";
 import { textMapShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
 import { queuesNamed } from "../placed-queue.ts";
@@ -28,8 +27,6 @@ export function handleAlterSettings(
   image: MetadataImage,
   { owner, name, set, reset }: AlterSettings,
 ): CommandResult<Done> {
-  const tooEarly = refuseEarlySettings(image);
-  if (tooEarly !== undefined) return tooEarly;
   const problem = checkStoredSettings(owner, set);
   if (problem !== undefined) return refuse("INVALID_CONFIG", problem);
   const ofQueues = owner === "group" ? queueRecords(image, { name, set, reset }) : [];
@@ -56,15 +53,4 @@ function queueRecords(
     const queues = topic.queues?.map((each) => (each === queue ? { ...queue, ...numbers } : each));
     return queuesRecord(topic, queues ?? []);
   });
-}
-
-function refuseEarlySettings({ featureLevel }: MetadataImage): Refusal | undefined {
-  if (featureLevel >= LEVEL.storedSettings) return undefined;
-  return refuse(
-    "UNSUPPORTED_VERSION",
-    `settings of groups and throttles exist from feature level ${LEVEL.storedSettings} on, ` +
-      `and the cluster is at ${featureLevel}: run \`strata cluster upgrade finish\` first. ` +
-      "Until then the brokers' group.consumer.session.timeout.ms and repair.bytes.per.second " +
-      "apply",
-  );
 }

@@ -36,7 +36,7 @@ export function handleAlterTopicConfig(
   if (isRead) return accept([], { config: topic.config });
   const kept = Object.entries(topic.config).filter(([name]) => !command.reset.includes(name));
   const config = { ...command.pinned, ...Object.fromEntries(kept), ...command.set };
-  const wrong = refuseConfig(image, config, topic.replicationFactor);
+  const wrong = refuseConfig(config, topic.replicationFactor);
   // A missing key index is explained better by the rules for changes.
   if (wrong !== undefined && wrong.details?.["name"] !== "index.keys") return wrong;
   const refusal = refuseErasureChange(topic, config) ?? wrong;

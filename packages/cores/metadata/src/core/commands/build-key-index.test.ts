@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { ModelCluster } from "../../testing/model-cluster.ts";
 import { randomUuid, type TopicId } from "@stratalog/base";
-import { LEVEL } from "../feature-level.ts";
 import { emptyImage, topicByName } from "../image.ts";
 import { keyIndexState } from "../key-index-build.ts";
 import { metadataRecordShape } from "../records.ts";
@@ -13,7 +12,7 @@ const misplaced = { key: "order-1", partition: 1, offset: 7, rightPartition: 0 }
 
 /** The topic "orders" with three partitions. */
 function orders(config: Record<string, string> = {}) {
-  const model = new ModelCluster([undefined], { featureLevel: LEVEL.kafkaTopicSettings });
+  const model = new ModelCluster([undefined]);
   const topicId = randomUuid(model.random) as TopicId;
   model.run({ type: "create-topic", topicId, name: "orders", partitionCount: 3, config });
   const topic = (image = model.image) => topicByName(image, "orders")!;

@@ -8,7 +8,6 @@ const OFF = { "remote.storage.enable": "false", "remote.log.delete.on.disable": 
 
 function clusterWith(archive) {
   const cluster = new ModelCluster([undefined]);
-  cluster.image = { ...cluster.image, featureLevel: 3 };
   if (archive) cluster.run({ type: "change-archive", isConfigured: true, ...archive });
   cluster.createTopic("orders", 1);
   const alter = (set) =>
@@ -16,12 +15,9 @@ function clusterWith(archive) {
   return { cluster, alter, orders: () => topicByName(cluster.image, "orders") };
 }
 
-test("a topic is archived only in a cluster with a store, at feature level 3", () => {
-  const { cluster, alter } = clusterWith(undefined);
+test("a topic is archived only in a cluster with a store", () => {
+  const { alter } = clusterWith(undefined);
   expect(() => alter(ON)).toThrow("set remote.storage.url");
-  cluster.image = { ...cluster.image, featureLevel: 2 };
-  expect(() => alter(ON)).toThrow("finish the upgrade");
-  expect(() => cluster.run({ type: "change-archive" })).toThrow("finish the upgrade");
 });
 
 test("the default is written into new topics", () => {

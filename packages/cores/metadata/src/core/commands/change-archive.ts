@@ -1,7 +1,6 @@
 import { accept, type Done, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
 import { archiveFlag, isArchived } from "../archive-topic-config.ts";
 import { topicIdShape } from "../fields.ts";
-import { LEVEL } from "../feature-level.ts";
 import type { MetadataImage, TopicImage } from "../image.ts";
 import type { MetadataRecord } from "../records.ts";
 import { hasCleanupPolicy, type TopicConfigOverrides, wantsKeyIndex } from "../topic-config.ts";
@@ -27,7 +26,6 @@ export function handleChangeArchive(
   image: MetadataImage,
   { takesOver, deletedMs, emptied, ...change }: ChangeArchive,
 ): CommandResult<Done> {
-  if (image.featureLevel < LEVEL.archive) return refuse("UNSUPPORTED_VERSION", tooEarly(image));
   const before = image.archive ?? { isConfigured: false, isDefault: false, earlier: [] };
   const earlier = before.earlier.map(({ clusterId, isTakenOver }) => {
     return { clusterId, isTakenOver: isTakenOver || takesOver === true };
@@ -65,8 +63,7 @@ export function refuseNewArchive(
   config: TopicConfigOverrides,
 ): Refusal | undefined {
   if (!isArchived(config) || image.archive?.isConfigured === true) return undefined;
-  const noStore = `${ENABLE}=true needs an archive: set remote.storage.url on every broker`;
-  const message = image.featureLevel < LEVEL.archive ? tooEarly(image) : noStore;
+  const message = `${ENABLE}=true needs an archive: set remote.storage.url on every broker`;
   return refuse("INVALID_CONFIG", message, { name: ENABLE });
 }
 
@@ -101,11 +98,4 @@ export function changeTopicArchive(
 /** Whether an archived topic keeps all its records on the disks too. */
 export function staysWhole(config: TopicConfigOverrides): boolean {
   return hasCleanupPolicy(config, "compact") || wantsKeyIndex(config);
-}
-
-function tooEarly({ featureLevel }: MetadataImage): string {
-  return (
-    `topics can be archived from feature level ${LEVEL.archive} on, and the cluster is at ` +
-    `${featureLevel}: finish the upgrade first`
-  );
 }

@@ -14,7 +14,6 @@ import {
   isRetiredReplica,
   stayingBrokers,
 } from "../broker-state.ts";
-import { LEVEL } from "../feature-level.ts";
 import { brokerIdShape } from "../fields.ts";
 import {
   type BrokerRegistration,
@@ -25,7 +24,6 @@ import {
 import { allGroups } from "../placed-group.ts";
 import type { MetadataRecord } from "../records.ts";
 import { brokersOf, replicaOn, targetReplicas } from "../replica-set.ts";
-import { refuseBeforeUpgrade } from "./change-replicas.ts";
 import type { CommandResult } from "./command-result.ts";
 
 /** Marks brokers as leaving, so that their replicas move away, or takes the mark back. */
@@ -90,10 +88,7 @@ export function handleRemoveBroker(
     allGroups(image).every(({ set }) => replicaOn(set, brokerId) === undefined);
   const broker = image.brokers.get(brokerId);
   if (!canGo || broker === undefined) return accept([], {});
-  const returnable = image.featureLevel >= LEVEL.returningBrokers && {
-    ...retirementOf(image, broker),
-    mayReturn: true,
-  };
+  const returnable = { ...retirementOf(image, broker), mayReturn: true };
   return accept([stateRecord(image, brokerId, { status: "removed", ...returnable })], {});
 }
 
@@ -124,15 +119,13 @@ export function handleMarkDisk(
 ): CommandResult<Done> {
   const broker = changeableBroker(image, brokerId);
   if ("code" in broker) return broker;
-  const heavy = isHeavy !== undefined && image.featureLevel >= LEVEL.diskUse && { isHeavy };
+  const heavy = isHeavy !== undefined && { isHeavy };
   return accept([stateRecord(image, brokerId, { isFull, ...heavy })], {});
 }
 
 function changeableBroker(image: MetadataImage, id: BrokerId): BrokerRegistration | Refusal {
   return (
-    refuseBeforeUpgrade(image) ??
-    image.brokers.get(id) ??
-    refuse("UNKNOWN_BROKER", `there is no broker ${id}`, { brokerId: id })
+    image.brokers.get(id) ?? refuse("UNKNOWN_BROKER", `there is no broker ${id}`, { brokerId: id })
   );
 }
 

@@ -7,7 +7,6 @@ import {
   shape,
   type Shaped,
 } from "@stratalog/base";
-import { LEVEL } from "../feature-level.ts";
 import { topicIdShape } from "../fields.ts";
 import type { MetadataImage, TopicImage } from "../image.ts";
 import {
@@ -17,11 +16,7 @@ import {
   type QueueSettings,
   withQueueSettings,
 } from "../queue-image.ts";
-import {
-  refuseCombination,
-  refuseEarlyQueueOptions,
-  refuseLimitsOn,
-} from "../queue-requirements.ts";
+import { refuseCombination, refuseLimitsOn } from "../queue-requirements.ts";
 import type { MetadataRecord } from "../records.ts";
 import type { CommandResult } from "./command-result.ts";
 
@@ -41,16 +36,6 @@ export const alterQueueShape = shape.object({ ...addressFields, changes: queueCh
 /** Deletes a queue. Its topic and the records stay. */
 export const deleteQueueShape = shape.object(addressFields);
 
-/** Refuses queues until every broker knows them. */
-export function refuseEarlyQueues({ featureLevel }: MetadataImage): Refusal | undefined {
-  if (featureLevel >= LEVEL.queues) return undefined;
-  return refuse(
-    "UNSUPPORTED_VERSION",
-    `queues exist from feature level ${LEVEL.queues} on, and the cluster is at ${featureLevel}: ` +
-      "run `strata cluster upgrade finish` first",
-  );
-}
-
 /** Returns the queue as it is afterwards. */
 export function handleAlterQueue(
   image: MetadataImage,
@@ -63,7 +48,7 @@ export function handleAlterQueue(
   }
   const queue = changedSettings(before, changes);
   if ("code" in queue) return queue;
-  const unfit = refuseEarlyQueueOptions(image, queue) ?? refuseLimitsOn(topic, queue);
+  const unfit = refuseLimitsOn(topic, queue);
   if (unfit !== undefined) return unfit;
   const queues = topic.queues.map((each) => (each === before ? queue : each));
   return accept([...removeDoneRecords(topic, changes), queuesRecord(topic, queues)], { queue });

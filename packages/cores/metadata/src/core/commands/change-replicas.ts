@@ -1,14 +1,5 @@
-import {
-  accept,
-  type Done,
-  type Refusal,
-  refuse,
-  type ReplicaEpoch,
-  shape,
-  type Shaped,
-} from "@stratalog/base";
+import { accept, type Done, refuse, type ReplicaEpoch, shape, type Shaped } from "@stratalog/base";
 import { brokerStateOf } from "../broker-state.ts";
-import { LEVEL } from "../feature-level.ts";
 import { brokerIdShape, counterShape, groupAddressShape, reasonShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
 import { replicaSetAt } from "../placed-group.ts";
@@ -37,16 +28,6 @@ export const settleReplicasShape = shape.object({
   revision: counterShape,
 });
 
-/** Refuses to change replicas while brokers of the first release may take part. */
-export function refuseBeforeUpgrade({ featureLevel }: MetadataImage): Refusal | undefined {
-  if (featureLevel >= LEVEL.replicaChanges) return undefined;
-  return refuse(
-    "UNSUPPORTED_VERSION",
-    `replicas can change from feature level ${LEVEL.replicaChanges} on, and the cluster is at ` +
-      `${featureLevel}: run \`strata cluster upgrade finish\` first`,
-  );
-}
-
 /**
  * Records the wanted replicas beside the present ones. A broker that has a replica keeps it, unless
  * it is in `renewed`. Every other broker gets a replica with a new epoch: the votes and
@@ -56,8 +37,6 @@ export function handleWantReplicas(
   image: MetadataImage,
   { address, revision: seen, brokers, renewed, reason }: WantReplicas,
 ): CommandResult<Done> {
-  const tooEarly = refuseBeforeUpgrade(image);
-  if (tooEarly !== undefined) return tooEarly;
   const set = replicaSetAt(image, address);
   if (set === undefined) return refuse("UNKNOWN_TOPIC_OR_PARTITION", "the topic was deleted");
   if (seen !== (set.revision ?? 0)) {

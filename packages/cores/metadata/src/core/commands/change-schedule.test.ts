@@ -1,7 +1,6 @@
 import { type PartitionNumber, SeededRandom, type TopicId } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { controllerCommandShape, handleControllerCommand } from "../controller-command.ts";
-import { LEVEL } from "../feature-level.ts";
 import { emptyImage } from "../image.ts";
 import { QUEUE_DEFAULTS } from "../queue-image.ts";
 import { type MetadataRecord, metadataRecordShape } from "../records.ts";
@@ -26,7 +25,7 @@ const TICK: ScheduleImage = {
 };
 
 /** A topic with two queues. Commands and records pass through their stored forms. */
-function controller(level: number = LEVEL.schedules) {
+function controller() {
   const self = {
     image: emptyImage(),
     apply(records: Iterable<MetadataRecord>): void {
@@ -58,7 +57,6 @@ function controller(level: number = LEVEL.schedules) {
   } as const;
   const queues = [1, 2].map((number) => ({ ...queue, number, name: `q${number}` }));
   self.apply([
-    { type: "feature-level-raised", level },
     {
       type: "topic-created",
       topicId,
@@ -74,10 +72,6 @@ function controller(level: number = LEVEL.schedules) {
 }
 
 describe("a schedule in the metadata", () => {
-  it("needs its feature level", () => {
-    expect(controller(LEVEL.queues).set()).toContain("need feature level 4");
-  });
-
   it("keeps its phase until its timing changes, and its partition when the topic has grown", () => {
     const cluster = controller();
     cluster.set();

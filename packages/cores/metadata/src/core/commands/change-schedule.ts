@@ -1,5 +1,4 @@
 import { accept, formatBytes, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
-import { LEVEL } from "../feature-level.ts";
 import { counterShape, partitionShape, topicIdShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
 import {
@@ -52,16 +51,6 @@ export const scheduleRemovedShape = shape.object({
 export type ScheduleRemoved = Shaped<typeof scheduleRemovedShape>;
 
 type WantedSchedule = Shaped<typeof setScheduleShape>["schedule"];
-
-/** Refuses schedules until every broker knows them. */
-export function refuseEarlySchedules({ featureLevel }: MetadataImage): Refusal | undefined {
-  if (featureLevel >= LEVEL.schedules) return undefined;
-  return refuse(
-    "UNSUPPORTED_VERSION",
-    `schedules need feature level ${LEVEL.schedules}, and the cluster is at ${featureLevel}: ` +
-      "run `strata cluster upgrade finish` first",
-  );
-}
 
 /** An unchanged definition adds no record, so the command can be repeated. */
 export function handleSetSchedule(
@@ -120,7 +109,7 @@ function schedulesAt(
   if (topic?.queues?.some(({ number }) => number === queue) !== true) {
     return refuse("QUEUE_NOT_FOUND", "the queue has been deleted");
   }
-  return refuseEarlySchedules(image) ?? schedulesOf(topic);
+  return schedulesOf(topic);
 }
 
 function collection(

@@ -5,7 +5,6 @@ import {
   controllerCommandShape,
   handleControllerCommand,
 } from "../controller-command.ts";
-import { LEVEL } from "../feature-level.ts";
 import { emptyImage, topicByName } from "../image.ts";
 import { allQueues, queuesNamed } from "../placed-queue.ts";
 import { metadataRecordShape } from "../records.ts";
@@ -17,7 +16,7 @@ import { queuesRecord } from "./change-queue.ts";
 type CreateQueue = Extract<ControllerCommand, { type: "create-queue" }>;
 
 /** One broker and the topic "orders". Commands and records pass through their wire formats. */
-function controller(level: number = LEVEL.queues) {
+function controller() {
   const random = new SeededRandom(1);
   const uuid = () => randomUuid(random) as TopicId;
   const apply = (record: unknown): void => {
@@ -54,7 +53,6 @@ function controller(level: number = LEVEL.queues) {
       self.run({ type: "alter-topic-config", name: "orders", set, reset: [] }),
     orders: () => topicByName(self.image, "orders")!,
   };
-  apply({ type: "feature-level-raised", level });
   apply({ type: "cluster-formed", clusterId: uuid(), voters: [brokerId(1)] });
   apply({
     type: "broker-registered",
@@ -157,13 +155,6 @@ describe("a queue", () => {
     expect(cluster.configure({ "cleanup.policy": "compact" })).toBe("ok");
   });
 
-  it("and the topic's settings for it are refused below their feature level", () => {
-    const cluster = controller(LEVEL.queues - 1);
-    expect(cluster.create("mail")).toMatch(/^UNSUPPORTED_VERSION: .* upgrade finish/);
-    expect(cluster.configure({ "remove.done": "true" })).toContain("feature level 3");
-    expect(cluster.configure({ "hold.max.bytes": "1" })).toContain("feature level 3");
-  });
-
   it("is in snapshots, as is the number of a deleted one, and goes with its topic", () => {
     const cluster = controller();
     cluster.create("mail", { topic: "mail" });
@@ -182,8 +173,8 @@ describe("the optional settings of a queue", () => {
   const LIMITS = { rate: { max: 10, perMs: 1_000 }, maxRunning: 3, keepDeadMs: 60_000 };
   const REMOVAL = { rate: { max: 0, perMs: 0 }, maxRunning: 0, keepDeadMs: 0 };
 
-  function withQueue(level: number = LEVEL.queueOptions) {
-    const cluster = controller(level);
+  function withQueue() {
+    const cluster = controller();
     cluster.create("mail", { isUniqueByKey: false, changes: REMOVAL });
     const { topicId } = cluster.orders();
     const alter = (changes: CreateQueue["changes"]) =>
@@ -191,14 +182,8 @@ describe("the optional settings of a queue", () => {
     return { cluster, alter, stored: () => cluster.orders().queues![0]! };
   }
 
-  it("are refused below their feature level, and leave no field in the stored queue", () => {
-    const { cluster, alter, stored } = withQueue(LEVEL.queues);
-    expect(cluster.create("other", { isUniqueByKey: true })).toContain("UNSUPPORTED_VERSION");
-    for (const [name, value] of Object.entries(LIMITS)) {
-      const changes = { [name]: value };
-      expect(cluster.create("other", { changes })).toContain("UNSUPPORTED_VERSION");
-      expect(alter(changes)).toContain(`UNSUPPORTED_VERSION: the queue setting ${name}`);
-    }
+  it("leave no field in the stored queue while they are off", () => {
+    const { alter, stored } = withQueue();
     expect(alter(REMOVAL)).toBe("ok");
     for (const name of ["isUniqueByKey", ...Object.keys(LIMITS)])
       expect(stored()).not.toHaveProperty(name);
@@ -239,7 +224,7 @@ describe("the optional settings of a queue", () => {
 
 describe("the topic of a queue's results", () => {
   it("follows keepResultsMs, and goes with the topic of the jobs", () => {
-    const cluster = controller(LEVEL.jobResults);
+    const cluster = controller();
     const retentions = () =>
       [...cluster.image.topics.values()]
         .filter(({ name }) => name.startsWith("__"))
@@ -259,7 +244,7 @@ describe("the topic of a queue's results", () => {
 
 describe("a results topic", () => {
   function withResults() {
-    const cluster = controller(LEVEL.jobResults);
+    const cluster = controller();
     cluster.create("mail", { changes: { keepResultsMs: 1_000 } });
     return { cluster, ...resultsTopicOf(cluster.image, cluster.orders().queues![0]!)! };
   }

@@ -19,7 +19,7 @@ import {
   queueStartShape,
   withQueueSettings,
 } from "../queue-image.ts";
-import { refuseEarlyQueueOptions, refuseLimitsOn } from "../queue-requirements.ts";
+import { refuseLimitsOn } from "../queue-requirements.ts";
 import type { MetadataRecord } from "../records.ts";
 import { replayMetadata } from "../replay.ts";
 import { queueNumbersOf } from "../share-group-settings.ts";
@@ -29,7 +29,6 @@ import {
   changedSettings,
   queueChangesShape,
   queuesRecord,
-  refuseEarlyQueues,
   removeDoneRecords,
 } from "./change-queue.ts";
 import { changeableTopic } from "./change-topic.ts";
@@ -44,7 +43,7 @@ export const createQueueShape = shape.object({
   origin: queueOriginShape,
   from: queueStartShape,
   ...optionalSettingShapes(FIXED_QUEUE_SETTINGS),
-  /** Controllers of earlier releases require this one. */
+  /** A controller of 0.10.0 requires this one. */
   isOrderedByKey: shape.flag,
   /** What differs from the defaults of the origin. */
   changes: queueChangesShape,
@@ -73,10 +72,7 @@ export function handleCreateQueue(
     origin === "joined" ? topic.name === command.topic : queue.queueId === queueId,
   );
   if (found !== undefined) return accept([], { topicId: found.topic.topicId, queue: found.queue });
-  const wrong =
-    refuseEarlyQueues(image) ??
-    refuseEarlyQueueOptions(image, { ...command, ...changes }) ??
-    refuseName(image, command);
+  const wrong = refuseName(image, command);
   if (wrong !== undefined) return wrong;
   const groupSettings = image.settings.group.get(name) ?? {};
   const ofGroup = queueNumbersOf(groupSettings);

@@ -1,19 +1,9 @@
 import { accept, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
 import { expectedBrokerCount, stayingBrokers } from "../broker-state.ts";
-import { LEVEL } from "../feature-level.ts";
 import { textMapShape, topicIdShape } from "../fields.ts";
 import { type MetadataImage, topicByName } from "../image.ts";
 import { placePartitions } from "../placement.ts";
-import { settingBeyondSecondRelease } from "../second-release-topic-config.ts";
-import {
-  checkCompactionLags,
-  checkReplicaMinimum,
-  checkTopicSetting,
-  hasCleanupPolicy,
-  isImporting,
-  topicSettingRule,
-  wantsKeyIndex,
-} from "../topic-config.ts";
+import { checkCompactionLags, checkReplicaMinimum, checkTopicSetting } from "../topic-config.ts";
 import { checkClientTopicName, checkTopicName } from "../topic-name.ts";
 import { metricsTwinOf, partitionTotal } from "../topic-totals.ts";
 import { refuseNewArchive, withArchiveDefault } from "./change-archive.ts";
@@ -85,7 +75,7 @@ export function handleCreateTopic(
     });
   }
   const wrong =
-    refuseName(name, isOwn, image) ??
+    refuseName(name, isOwn) ??
     (image.topics.has(topicId)
       ? refuse("INVALID_REQUEST", `topic id ${topicId} is in use by another topic`)
       : undefined) ??
@@ -99,8 +89,7 @@ export function handleCreateTopic(
   const wanted = { firstPartition: 0, partitionCount, replicationFactor };
   const named = placement && namedReplicas(image, placement, wanted);
   if (named !== undefined && "code" in named) return named;
-  const wrongConfig =
-    refuseConfig(image, config, replicationFactor) ?? refuseNewArchive(image, config);
+  const wrongConfig = refuseConfig(config, replicationFactor) ?? refuseNewArchive(image, config);
   if (wrongConfig !== undefined) return wrongConfig;
 
   const { random } = context;
@@ -111,23 +100,15 @@ export function handleCreateTopic(
   const partitions = partitionImages({ image, placed, firstPartition: 0, isPinned });
   const topic = { topicId, name, kind, replicationFactor, config, partitions };
   // A factor of 1 that is only the default of a small cluster is raised to 3 with the third broker.
-  const growsWithCluster =
-    chosenFactor === undefined &&
-    replicationFactor === 1 &&
-    image.featureLevel >= LEVEL.replicaChanges;
+  const growsWithCluster = chosenFactor === undefined && replicationFactor === 1;
   return accept(
     [{ type: "topic-created", ...topic, ...(growsWithCluster && { growsWithCluster }) }],
     { topicId, name, partitionCount, replicationFactor },
   );
 }
 
-function refuseName(
-  name: string,
-  isOwn: boolean,
-  { featureLevel }: MetadataImage,
-): Refusal | undefined {
-  const wrong =
-    checkTopicName(name) ?? (isOwn ? undefined : checkClientTopicName(name, featureLevel));
+function refuseName(name: string, isOwn: boolean): Refusal | undefined {
+  const wrong = checkTopicName(name) ?? (isOwn ? undefined : checkClientTopicName(name));
   return wrong === undefined ? undefined : refuse("INVALID_TOPIC", wrong);
 }
 
@@ -187,41 +168,17 @@ export function refuseReplicationFactor(
 
 /** Refuses the first setting that is not allowed. */
 export function refuseConfig(
-  { featureLevel }: Pick<MetadataImage, "featureLevel">,
   config: Readonly<Record<string, string>>,
   replicationFactor: number,
 ): Refusal | undefined {
-  const tooEarly = (name: string, level: number): Refusal =>
-    refuse(
-      "INVALID_CONFIG",
-      `${name}=${config[name]} is accepted from feature level ${level} on, and the cluster is at ` +
-        `${featureLevel}: finish the upgrade first`,
-      { name },
-    );
   for (const [name, value] of Object.entries(config)) {
     const wrong = checkTopicSetting(name, value);
     if (wrong !== undefined) return refuse("INVALID_CONFIG", wrong, { name });
-    const level = topicSettingRule(name)?.level ?? featureLevel;
-    if (featureLevel < level) return tooEarly(name, level);
-  }
-  if (featureLevel < LEVEL.compaction && hasCleanupPolicy(config, "compact")) {
-    return refuse(
-      "INVALID_CONFIG",
-      `topics can be compacted from feature level ${LEVEL.compaction} on, and the cluster is at ` +
-        `${featureLevel}: finish the upgrade first`,
-      { name: "cleanup.policy" },
-    );
-  }
-  if (featureLevel < LEVEL.topicRestore && isImporting(config) && wantsKeyIndex(config)) {
-    return refuseIndexOfImport();
   }
   const ofErasure = refuseErasureConfig(config);
   if (ofErasure !== undefined) return ofErasure;
   const impossible = checkReplicaMinimum(config, replicationFactor) ?? checkCompactionLags(config);
-  if (impossible !== undefined) return refuse("INVALID_CONFIG", impossible);
-  if (featureLevel >= LEVEL.kafkaTopicSettings) return undefined;
-  const name = settingBeyondSecondRelease(config, replicationFactor);
-  return name === undefined ? undefined : tooEarly(name, LEVEL.kafkaTopicSettings);
+  return impossible === undefined ? undefined : refuse("INVALID_CONFIG", impossible);
 }
 
 /** An import can have a key index only if the importer asked for one when it created the topic. */

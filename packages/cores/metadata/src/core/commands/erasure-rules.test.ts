@@ -1,14 +1,13 @@
 import { randomUuid, type TopicId } from "@stratalog/base";
 import { expect, it } from "vitest";
 import { ModelCluster } from "../../testing/model-cluster.ts";
-import { LEVEL } from "../feature-level.ts";
 import { topicByName } from "../image.ts";
 
 const INDEX = { "index.keys": "true" };
 const ERASURE = { "erasure.ms": "60000" };
 
-function bank(featureLevel: number, config: Record<string, string>) {
-  const model = new ModelCluster([undefined], { featureLevel });
+function bank(config: Record<string, string>) {
+  const model = new ModelCluster([undefined]);
   const topicId = randomUuid(model.random) as TopicId;
   model.run({ type: "create-topic", topicId, name: "bank", partitionCount: 1, config });
   return {
@@ -20,14 +19,8 @@ function bank(featureLevel: number, config: Record<string, string>) {
   };
 }
 
-it("stores no erasure.ms below its feature level, whatever the value", () => {
-  const { alter } = bank(LEVEL.erasure - 1, INDEX);
-  expect(() => alter(ERASURE)).toThrow("feature level 6");
-  expect(() => alter({ "erasure.ms": "-1" })).toThrow("feature level 6");
-});
-
 it("turns erasure on only once the key index is built, because a build can fail", () => {
-  const { alter, finishBuild } = bank(LEVEL.erasure, {});
+  const { alter, finishBuild } = bank({});
   expect(() => alter({ ...INDEX, ...ERASURE })).toThrow("index that is ready");
   alter(INDEX);
   expect(() => alter(ERASURE)).toThrow("index that is ready");
@@ -35,12 +28,9 @@ it("turns erasure on only once the key index is built, because a build can fail"
   expect(alter(ERASURE)).toBe("60000");
 });
 
-it("gives an import its index and erasure only at its creation, and from its feature level on", () => {
+it("gives an import its index and erasure only at its creation", () => {
   const importing = { "import.source": "old" };
   const all = { ...importing, ...INDEX, ...ERASURE };
-  expect(bank(LEVEL.topicRestore, all).alter({ "segment.ms": "5000" })).toBe("60000");
-  expect(() => bank(LEVEL.topicRestore - 1, all)).toThrow("an import does not check");
-  expect(() => bank(LEVEL.topicRestore, importing).alter(INDEX)).toThrow(
-    "an import does not check",
-  );
+  expect(bank(all).alter({ "segment.ms": "5000" })).toBe("60000");
+  expect(() => bank(importing).alter(INDEX)).toThrow("an import does not check");
 });

@@ -1,23 +1,9 @@
 import { type BrokerId, type Refusal, refuse, shape } from "@stratalog/base";
 import { brokerStateOf } from "../broker-state.ts";
-import { LEVEL } from "../feature-level.ts";
 import type { MetadataImage } from "../image.ts";
 
 /** The brokers that a client names for each new partition, the preferred leader first. */
 export const placementShape = shape.list(shape.list(shape.integer()));
-
-/**
- * Refuses a placement while an older broker may be the controller, which would drop the field and
- * choose brokers itself. So the sender of the command must check this too.
- */
-export function refuseEarlyPlacement({ featureLevel }: MetadataImage): Refusal | undefined {
-  if (featureLevel >= LEVEL.placedReplicas) return undefined;
-  return refuse(
-    "INVALID_REQUEST",
-    `replicas can be named from feature level ${LEVEL.placedReplicas} on, and the cluster is at ` +
-      `${featureLevel}: give the replication factor only, or finish the upgrade first`,
-  );
-}
 
 /** The brokers of each new partition as the client named them, or why they cannot be taken. */
 export function namedReplicas(
@@ -29,8 +15,6 @@ export function namedReplicas(
     readonly replicationFactor: number;
   },
 ): readonly (readonly BrokerId[])[] | Refusal {
-  const tooEarly = refuseEarlyPlacement(image);
-  if (tooEarly !== undefined) return tooEarly;
   if (placement.length !== wanted.partitionCount) {
     return refuse(
       "INVALID_REPLICA_ASSIGNMENT",

@@ -1,11 +1,4 @@
-import {
-  accept,
-  FIRST_FEATURE_LEVELS,
-  type Refusal,
-  refuse,
-  shape,
-  type Shaped,
-} from "@stratalog/base";
+import { accept, FIRST_FEATURE_LEVELS, refuse, shape, type Shaped } from "@stratalog/base";
 import { brokerStateOf, refuseDirectory } from "../broker-state.ts";
 import {
   brokerIdShape,
@@ -15,7 +8,7 @@ import {
   listenerShape,
   uuidShape,
 } from "../fields.ts";
-import { LEVEL, refuseBuild } from "../feature-level.ts";
+import { refuseBuild } from "../feature-level.ts";
 import type { MetadataImage } from "../image.ts";
 import type { MetadataRecord } from "../records.ts";
 import type { CommandResult } from "./command-result.ts";
@@ -42,22 +35,6 @@ export type RegisterBroker = Shaped<typeof registerBrokerShape>;
 export const BROKERS_MAX = 1_000;
 
 /**
- * Refuses a configured machine before all brokers can read it. A controller of an earlier release
- * drops the field, so the broker that registers must check this too.
- */
-export function refuseEarlyMachine(
-  { featureLevel }: MetadataImage,
-  { machine }: Pick<RegisterBroker, "machine">,
-): Refusal | undefined {
-  if (machine === undefined || featureLevel >= LEVEL.namedMachines) return undefined;
-  return refuse(
-    "INVALID_CONFIG",
-    `machine can be set from feature level ${LEVEL.namedMachines} on, and the cluster is at ` +
-      `${featureLevel}: start the broker without it, and finish the upgrade first`,
-  );
-}
-
-/**
  * Registers a broker. It stays fenced until a heartbeat shows that it has caught up with the
  * metadata.
  */
@@ -78,8 +55,6 @@ export function handleRegisterBroker(
   }
   const buildProblem = refuseBuild(command.brokerId, featureLevels, image.featureLevel);
   if (buildProblem !== undefined) return refuse("UNSUPPORTED_VERSION", buildProblem);
-  const tooEarly = refuseEarlyMachine(image, command);
-  if (tooEarly !== undefined) return tooEarly;
   const stranger = refuseDirectory(image, command.brokerId, command.directoryId);
   if (stranger !== undefined) return refuse("INVALID_CONFIG", stranger);
   const known = image.brokers.get(command.brokerId);

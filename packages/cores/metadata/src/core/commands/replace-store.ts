@@ -1,6 +1,5 @@
 import { accept, type Done, refuse, shape, type Shaped } from "@stratalog/base";
 import { isArchived } from "../archive-topic-config.ts";
-import { LEVEL } from "../feature-level.ts";
 import type { MetadataImage } from "../image.ts";
 import type { MetadataRecord } from "../records.ts";
 import type { CommandResult } from "./command-result.ts";
@@ -12,15 +11,9 @@ export const replaceStoreShape = shape.object({
 });
 
 export function handleReplaceStore(
-  { archive, clusterId, featureLevel, topics }: MetadataImage,
+  { archive, clusterId, topics }: MetadataImage,
   { lostStoreId, storeId }: Shaped<typeof replaceStoreShape>,
 ): CommandResult<Done> {
-  if (featureLevel < LEVEL.storeReplacement) {
-    return refuse(
-      "UNSUPPORTED_VERSION",
-      `replacing the store needs feature level ${LEVEL.storeReplacement}`,
-    );
-  }
   if (archive === undefined || clusterId === undefined) {
     return refuse("INVALID_REQUEST", "the cluster has no archive");
   }

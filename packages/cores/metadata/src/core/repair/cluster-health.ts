@@ -34,7 +34,7 @@ export interface BrokerCondition {
   readonly roomBytes: number;
   /** A replica has failed on it lately, so one that balancing moved there would likely fail too. */
   readonly isSuspect?: boolean;
-  /** Unknown below `LEVEL.diskUse`, and until the broker has measured it. */
+  /** Unknown until the broker has measured it. */
   readonly disk?: DiskCondition | undefined;
 }
 

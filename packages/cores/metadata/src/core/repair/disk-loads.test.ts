@@ -2,7 +2,6 @@ import { type BrokerId, brokerId } from "@stratalog/base";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { ModelCluster } from "../../testing/model-cluster.ts";
-import { LEVEL } from "../feature-level.ts";
 import { allGroups } from "../placed-group.ts";
 import { rackOf } from "../placement.ts";
 import { brokersOf } from "../replica-set.ts";
@@ -45,10 +44,7 @@ class SizedCluster extends ModelCluster {
 
 /** A broker for each list, with unreplicated partitions of these sizes. */
 function holding(...brokers: number[][]) {
-  const model = new SizedCluster(
-    brokers.map(() => undefined),
-    { featureLevel: LEVEL.diskUse },
-  );
+  const model = new SizedCluster(brokers.map(() => undefined));
   model.createTopic("t", brokers.flat().length, 1);
   const partitions = brokers.flatMap((sizes, index) =>
     sizes.map((size) => ({ id: index + 1, size })),
@@ -138,7 +134,7 @@ it("repairs onto the emptier disk, although its broker has more replicas", () =>
 });
 
 it("places new partitions on a heavy disk only if the racks require it", () => {
-  const model = new ModelCluster(["a", "a", "b", "b", "c"], { featureLevel: LEVEL.diskUse });
+  const model = new ModelCluster(["a", "a", "b", "b", "c"]);
   for (const id of [1, 5]) {
     model.run({ type: "mark-disk", brokerId: brokerId(id), isFull: false, isHeavy: true });
   }
