@@ -100,7 +100,7 @@ export class BrokerRegistrar {
   }
 
   async #registerUntilKnown(fields: RegistrationFields): Promise<void> {
-    const { client, view, timers, logger } = this.#options;
+    const { client, timers, logger } = this.#options;
     while (this.#isRunning) {
       try {
         const command = { type: "register-broker", ...fields } as const;

@@ -6,7 +6,7 @@ import {
   sleep,
   type Timers,
 } from "@stratalog/base";
-import { brokerIdShape, type ClusterView, reasonShape } from "@stratalog/metadata";
+import { brokerIdShape, reasonShape } from "@stratalog/metadata";
 import { type Calls, declareCall, jsonBody } from "@stratalog/raft-host";
 import type { Leaders, RepairRequest, Repairs, RepairsView } from "@stratalog/services";
 
@@ -68,13 +68,12 @@ const ATTEMPT_MS = 5_000;
  * Every request can be repeated without harm.
  */
 export function repairsAtController(deps: {
-  readonly view: ClusterView;
   readonly leaders: Pick<Leaders, "leaderOf">;
   readonly calls: Calls;
   readonly clock: Clock;
   readonly timers: Timers;
 }): Repairs {
-  const { view, leaders, calls, clock, timers } = deps;
+  const { leaders, calls, clock, timers } = deps;
   return {
     async request(request, { timeoutMs }) {
       const deadlineMs = clock.monotonicMs() + timeoutMs;
