@@ -1,3 +1,4 @@
+import { firstWhere } from "@stratalog/base";
 import { type Grant, isAdministration, type Resource, type Right } from "./grant.ts";
 
 /** The patterns of one right on one kind of resource. */
@@ -63,12 +64,5 @@ function addPrefix(prefixes: string[], added: string): void {
 
 /** How many of the sorted texts come at or before `text`, by binary search. */
 function countUpTo(sorted: readonly string[], text: string): number {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle] as string) <= text) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstWhere(0, sorted.length, (at) => (sorted[at] as string) > text);
 }

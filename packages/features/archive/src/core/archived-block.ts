@@ -1,3 +1,4 @@
+import { firstWhere } from "@stratalog/base";
 import { endOffsetOf, splitBatches, totalBytesOf } from "@stratalog/record-batch";
 
 /** As in log-store's `BatchRange`. */
@@ -47,12 +48,6 @@ export class ArchivedBlock {
 
   /** The number of the first batch that passes `test`, which all later ones pass too. */
   #firstWhere(test: (position: number) => boolean): number {
-    let [low, high] = [0, this.#positions.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (test(this.#positions[middle] as number)) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return firstWhere(0, this.#positions.length, (at) => test(this.#positions[at] as number));
   }
 }

@@ -1,3 +1,4 @@
+import { firstWhere } from "@stratalog/base";
 import { HASH_WORDS, type KeyHash } from "./key-hash.ts";
 import { offsetOfPosting, type Posting } from "./posting.ts";
 
@@ -58,13 +59,11 @@ export class PostingList {
 
   /** The first row at or above an offset. */
   rowOf(offset: number): number {
-    let [low, high] = [0, this.count];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (offsetOfPosting(this.postings[middle] as number) < offset) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return firstWhere(
+      0,
+      this.count,
+      (row) => offsetOfPosting(this.postings[row] as number) >= offset,
+    );
   }
 
   #makeRoom(count: number): void {

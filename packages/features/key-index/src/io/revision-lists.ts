@@ -1,4 +1,4 @@
-import { CodedError, Semaphore } from "@stratalog/base";
+import { CodedError, firstWhere, Semaphore } from "@stratalog/base";
 import type { ListingPosition } from "../ports/partition-keys.ts";
 
 /** The offsets in all lists of a broker, at 8 bytes each. */
@@ -98,11 +98,5 @@ function covers(entry: Entry, { endOffset, beforeOffset }: ListingPosition): boo
 }
 
 function firstBelow(descending: Float64Array, offset: number): number {
-  let [low, high] = [0, descending.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((descending[middle] as number) >= offset) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstWhere(0, descending.length, (at) => (descending[at] as number) < offset);
 }

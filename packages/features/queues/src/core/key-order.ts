@@ -1,4 +1,4 @@
-import { type DueEntry, DueQueue, present } from "@stratalog/base";
+import { type DueEntry, DueQueue, firstWhere, present } from "@stratalog/base";
 import { PRIORITY_MAX } from "@stratalog/record-batch";
 import type { JobRange } from "./job.ts";
 import type { ReadyJobs } from "./job-picker.ts";
@@ -181,13 +181,7 @@ function placeOf(run: JobRun | undefined): Place {
 
 /** Returns the index of the first element that is not below `offset`. */
 function insertionPoint(offsets: readonly number[], offset: number): number {
-  let [low, high] = [0, offsets.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((offsets[middle] ?? Infinity) >= offset) high = middle;
-    else low = middle + 1;
-  }
-  return low;
+  return firstWhere(0, offsets.length, (at) => (offsets[at] as number) >= offset);
 }
 
 /** Inserts in chunks, because `splice` is fast but accepts only a limited number of arguments. */

@@ -1,3 +1,5 @@
+import { firstWhere } from "@stratalog/base";
+
 /** A producer's transactional batches from `firstOffset` to before `endOffset` are aborted. */
 export type AbortedRange = readonly [producerId: number, firstOffset: number, endOffset: number];
 
@@ -11,12 +13,6 @@ export function isInRanges(ranges: readonly AbortedRange[], offset: number): boo
  * of the ranges must ascend, and so must their ends.
  */
 export function firstOffsetInRanges(ranges: readonly AbortedRange[], offset: number): number {
-  let low = 0;
-  let high = ranges.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((ranges[middle] as AbortedRange)[2] <= offset) low = middle + 1;
-    else high = middle;
-  }
-  return Math.max(offset, ranges[low]?.[1] ?? Infinity);
+  const next = firstWhere(0, ranges.length, (at) => (ranges[at] as AbortedRange)[2] > offset);
+  return Math.max(offset, ranges[next]?.[1] ?? Infinity);
 }

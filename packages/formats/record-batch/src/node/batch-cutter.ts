@@ -1,3 +1,4 @@
+import { firstWhere } from "@stratalog/base";
 import { replaceRecords } from "../core/codec.ts";
 import {
   BATCH_HEADER_BYTES,
@@ -87,12 +88,6 @@ export class BatchCutter {
 
   /** The place of the first record at or above an offset. */
   #placeOf(offset: number): number {
-    let [low, high] = [0, this.#offsets.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.#offsets[middle] ?? Infinity) >= offset) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return firstWhere(0, this.#offsets.length, (at) => (this.#offsets[at] as number) >= offset);
   }
 }

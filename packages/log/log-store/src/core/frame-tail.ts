@@ -1,4 +1,4 @@
-import { assert } from "@stratalog/base";
+import { assert, firstWhere } from "@stratalog/base";
 import type { Frame } from "./frame.ts";
 import { memoryBytesOf } from "./frame-memory.ts";
 
@@ -80,15 +80,11 @@ export class FrameTail {
       return undefined;
     }
     // Finds the first frame that ends after the offset. `span` is a frame's number of offsets.
-    let low = this.#head;
-    let high = this.#frames.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const frame = this.#frames[middle] as Frame;
-      if (frame.baseOffset + frame.span <= offset) low = middle + 1;
-      else high = middle;
-    }
-    const index = this.#frames[low]?.index;
+    const first = firstWhere(this.#head, this.#frames.length, (at) => {
+      const frame = this.#frames[at] as Frame;
+      return frame.baseOffset + frame.span > offset;
+    });
+    const index = this.#frames[first]?.index;
     if (index !== undefined) this.#markUsed(index);
     return index;
   }

@@ -1,4 +1,4 @@
-import { assert } from "@stratalog/base";
+import { assert, firstWhere } from "@stratalog/base";
 import { readUint32, writeInt32, writeInt64 } from "@stratalog/record-batch";
 import { readUint64 } from "./bytes.ts";
 
@@ -106,13 +106,13 @@ export class SparseIndex {
   countUpTo(key: SearchKey): number {
     switch (key.by) {
       case "index":
-        return this.#countWhile((at) => this.#index(at) <= key.index);
+        return firstWhere(0, this.#count, (at) => this.#index(at) > key.index);
       case "offset":
-        return this.#countWhile((at) => this.#offset(at) <= key.offset);
+        return firstWhere(0, this.#count, (at) => this.#offset(at) > key.offset);
       case "position":
-        return this.#countWhile((at) => this.#position(at) <= key.position);
+        return firstWhere(0, this.#count, (at) => this.#position(at) > key.position);
       case "timestamp":
-        return this.#countWhile((at) => this.#timestamp(at) < key.timestampMs);
+        return firstWhere(0, this.#count, (at) => this.#timestamp(at) >= key.timestampMs);
     }
   }
 
@@ -177,24 +177,12 @@ export class SparseIndex {
 
   /** Removes the rows at a byte position and above. */
   truncateSuffix(position: number): void {
-    this.#count = this.#countWhile((at) => this.#position(at) < position);
+    this.#count = firstWhere(0, this.#count, (at) => this.#position(at) >= position);
   }
 
   /** Removes all rows but the first `count`. */
   keepFirst(count: number): void {
     this.#count = Math.min(this.#count, count);
-  }
-
-  /** The predicate must be true for a prefix of the rows. */
-  #countWhile(holds: (at: number) => boolean): number {
-    let low = 0;
-    let high = this.#count;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (holds(middle)) low = middle + 1;
-      else high = middle;
-    }
-    return low;
   }
 
   #index(at: number): number {

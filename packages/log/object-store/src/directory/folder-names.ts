@@ -1,6 +1,6 @@
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { Clock } from "@stratalog/base";
+import { type Clock, firstWhere } from "@stratalog/base";
 import { isNameSegment } from "../ports/object-names.ts";
 import { unlessAbsent } from "./absent.ts";
 
@@ -86,13 +86,8 @@ async function readNames(path: string): Promise<string[]> {
 }
 
 function* namesFrom(names: readonly string[], first: string): Generator<string> {
-  let [low, high] = [0, names.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((names[middle] as string) < first) low = middle + 1;
-    else high = middle;
-  }
-  for (let at = low; at < names.length; at++) yield names[at] as string;
+  const start = firstWhere(0, names.length, (at) => (names[at] as string) >= first);
+  for (let at = start; at < names.length; at++) yield names[at] as string;
 }
 
 async function stampOf(path: string): Promise<string> {

@@ -1,4 +1,4 @@
-import { assert } from "@stratalog/base";
+import { assert, firstWhere } from "@stratalog/base";
 
 /**
  * A produce call that waits for a proposed batch. acks "all" waits for a majority of the replicas,
@@ -70,17 +70,14 @@ export class AppendQueue {
   find(
     baseOffset: number,
   ): { readonly append: PendingAppend; readonly isAcknowledged: boolean } | undefined {
-    let low = this.#head;
-    let high = this.#appends.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const append = this.#appends[middle];
-      if (append !== undefined && append.baseOffset < baseOffset) low = middle + 1;
-      else high = middle;
-    }
-    const append = this.#appends[low];
+    const place = firstWhere(
+      this.#head,
+      this.#appends.length,
+      (at) => (this.#appends[at]?.baseOffset ?? Infinity) >= baseOffset,
+    );
+    const append = this.#appends[place];
     if (append?.baseOffset !== baseOffset) return undefined;
-    return { append, isAcknowledged: low < this.#acknowledgedAt };
+    return { append, isAcknowledged: place < this.#acknowledgedAt };
   }
 
   /**

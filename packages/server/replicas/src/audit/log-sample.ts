@@ -1,4 +1,4 @@
-import { isRepairableDamage, type Shaped, shape } from "@stratalog/base";
+import { firstWhere, isRepairableDamage, shape, type Shaped } from "@stratalog/base";
 import type { Frame, LogView } from "@stratalog/raft-host";
 import {
   belongsToTransaction,
@@ -40,13 +40,7 @@ export function answeredIndex(log: LogView, index: number): number {
  * on, so it shows a fork even after one log has taken the other's later entries.
  */
 export function firstTellingIndex(log: LogView, index: number): number {
-  let [low, high] = [log.firstIndex, index];
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2);
-    if (log.term(middle - 1) === log.term(index)) high = middle;
-    else low = middle + 1;
-  }
-  return high;
+  return firstWhere(log.firstIndex, index, (at) => log.term(at - 1) === log.term(index));
 }
 
 /** The sample of an entry; undefined when the log does not have it, or has to repair it. */

@@ -1,3 +1,4 @@
+import { firstWhere } from "@stratalog/base";
 import type { Anomaly } from "./anomaly.ts";
 import { entryOf, type History, nameOf } from "./history.ts";
 
@@ -32,11 +33,5 @@ function dueOffsets(history: History): ReadonlyMap<string, readonly number[]> {
 }
 
 function firstFrom(sorted: readonly number[], least: number): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle] ?? Infinity) < least) low = middle + 1;
-    else high = middle;
-  }
-  return sorted[low] ?? Infinity;
+  return sorted[firstWhere(0, sorted.length, (at) => (sorted[at] as number) >= least)] ?? Infinity;
 }

@@ -1,4 +1,4 @@
-import { present } from "@stratalog/base";
+import { firstWhere, present } from "@stratalog/base";
 import { JOB_OUTCOMES, type OutcomeRange } from "../job.ts";
 import { endOf } from "../job-run.ts";
 import { VarintReader, VarintWriter } from "../varints.ts";
@@ -75,13 +75,12 @@ export class OutcomePage {
   }
 
   #indexAfter(offset: number): number {
-    let [low, high] = [0, this.#ranges.length];
-    if (offset >= this.endOffset) return high;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (endOf(present(this.#ranges[middle], "a range of the page")) > offset) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    const ranges = this.#ranges;
+    if (offset >= this.endOffset) return ranges.length;
+    return firstWhere(
+      0,
+      ranges.length,
+      (at) => endOf(present(ranges[at], "a range of the page")) > offset,
+    );
   }
 }

@@ -1,3 +1,4 @@
+import { firstWhere } from "@stratalog/base";
 import type { VarintReader, VarintWriter } from "../varints.ts";
 
 /** The longest period that a rate can have. */
@@ -57,13 +58,7 @@ export class DeliveryHistory {
   }
 
   #indexOfFirst(matches: (entry: Entry) => boolean): number {
-    let [low, high] = [0, this.#entries.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (matches(this.#entries[middle] as Entry)) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return firstWhere(0, this.#entries.length, (at) => matches(this.#entries[at] as Entry));
   }
 
   /**

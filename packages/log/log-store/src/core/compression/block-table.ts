@@ -1,3 +1,4 @@
+import { firstWhere } from "@stratalog/base";
 import { crc32c, readUint32, writeInt32 } from "@stratalog/record-batch";
 import { SEGMENT_HEADER_BYTES } from "../segment-format.ts";
 import {
@@ -117,14 +118,14 @@ export class BlockTable {
   /** The blocks that have any of the plain bytes [position, endPosition). */
   blocksAt(position: number, endPosition: number): BlockRange {
     return {
-      from: this.#countWhile((block) => this.plainPosition(block + 1) <= position),
-      to: this.#countWhile((block) => this.plainPosition(block) < endPosition),
+      from: firstWhere(0, this.count, (block) => this.plainPosition(block + 1) > position),
+      to: firstWhere(0, this.count, (block) => this.plainPosition(block) >= endPosition),
     };
   }
 
   /** The first block that ends after an offset, or else `count`. */
   blockAfter(offset: number): number {
-    return this.#countWhile((block) => this.endOffset(block) <= offset);
+    return firstWhere(0, this.count, (block) => this.endOffset(block) > offset);
   }
 
   /** A table of its own for some blocks. */
@@ -149,15 +150,5 @@ export class BlockTable {
 
   #field(block: number, at: number): number {
     return readUint32(this.rows, ROW_BYTES * block + at);
-  }
-
-  #countWhile(isBefore: (block: number) => boolean): number {
-    let [low, high] = [0, this.count];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (isBefore(middle)) low = middle + 1;
-      else high = middle;
-    }
-    return low;
   }
 }
