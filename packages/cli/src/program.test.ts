@@ -118,6 +118,10 @@ describe("the command line", () => {
     [["quota", "set", "shop"], "name a limit"],
     [["user", "delete", "shop"], "confirm with --yes"],
     [["topic", "delete-records", "a", "--before", "@12.01.2024", "--yes"], "@2026-01-31T12:00"],
+    [
+      ["topic", "delete-records", "a", "--before", "@Tue Jan 5 09:30:00 CST 2027", "--yes"],
+      "@2026-01-31T12:00",
+    ],
     [["topic", "delete-records", "a", "--before", "@2024-01-12"], "before 12 January 2024"],
     [["produce", "a", "--key-separator", ""], "every record an empty key"],
     [["produce", "a", "--separator", ";"], "need --csv"],

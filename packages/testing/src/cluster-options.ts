@@ -1,4 +1,4 @@
-import { nearestName } from "@stratalog/base";
+import { nearestName, parseIsoTime } from "@stratalog/base";
 
 /** The options of {@link startTestCluster}. */
 export interface TestClusterOptions {
@@ -76,7 +76,8 @@ export function checkClusterOptions(options: TestClusterOptions): void {
 export function startTimeOf({ startAt, clock }: TestClusterOptions): number | undefined {
   if (startAt === undefined || startAt === null) return undefined;
   if (clock !== "virtual") throw new RangeError('startAt needs `clock: "virtual"`');
-  const startMs = new Date(startAt).getTime();
+  const isReadable = typeof startAt !== "string" || parseIsoTime(startAt, "UTC") !== undefined;
+  const startMs = isReadable ? new Date(startAt).getTime() : Number.NaN;
   if (startMs >= START_MS.min && startMs < START_MS.end) return startMs;
   throw new RangeError(
     `startAt is ${String(startAt)}; it must be a Date, milliseconds since 1970, or ISO 8601, ` +

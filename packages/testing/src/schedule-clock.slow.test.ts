@@ -144,6 +144,7 @@ describe("a daily schedule on the virtual clock", () => {
 it.each<TestClusterOptions>([
   { startAt: "2025-06-10" },
   { clock: "virtual", startAt: "next Monday" },
+  { clock: "virtual", startAt: "12.01.2024" },
   { clock: "virtual", startAt: 1_750_000_000 },
 ])("a test cluster refuses %j", async (options) => {
   await expect(startTestCluster(options)).rejects.toThrow(/^startAt /);

@@ -162,6 +162,7 @@ test("refusals say what would work, and change nothing", async () => {
   await expectRefusal("taken --as copy --group nobody", "no offsets of group nobody");
   await expectRefusal("taken --as copy", "ACCESS_DENIED", "reader");
   await expectRefusal("taken --at yesterday", "--at yesterday is not a time");
+  await expectRefusal("taken --at 1767225600", "--at 1767225600 is not a time");
   await expectRefusal("taken --at -9d", "give a later time");
   await expectRefusal("empty --as copy", "the archive has no records");
   await expectRefusal("never", "The archive has no topic of that name");

@@ -7,7 +7,7 @@ import {
 } from "@stratalog/broker";
 import type { CliContext } from "../shared/cli-context.ts";
 import { formatTable } from "../output/table.ts";
-import { parseTime } from "../records/time-text.ts";
+import { isLikelyTime, parseTime } from "../records/time-text.ts";
 import { gapAdvice, gapNotes } from "./gap-notes.ts";
 import type { RestoreOptions } from "./restore-options.ts";
 import { resumptionNotes } from "./resumption-notes.ts";
@@ -91,7 +91,8 @@ export function timeText(timeMs: number): string {
 
 export function timeOfFlag(flag: string, text: string): number {
   const timeMs = parseTime(text, machineTime.clock.wallMs());
-  if (timeMs !== undefined) return timeMs;
+  // Seconds since 1970 would be read as a day in January 1970.
+  if (timeMs !== undefined && (!/^\d+$/.test(text) || isLikelyTime(timeMs))) return timeMs;
   const message = `${flag} ${text} is not a time: write it like -2h or 2027-01-05T08:00:00Z`;
   throw new CodedError("INVALID_REQUEST", message);
 }

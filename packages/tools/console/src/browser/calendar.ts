@@ -1,3 +1,4 @@
+import { parseIsoTime } from "@stratalog/base";
 import { agoMs } from "../core/time-text.ts";
 import { browserClock } from "./browser-time.ts";
 import { preferences } from "./preferences.ts";
@@ -22,11 +23,6 @@ export function momentText(timeMs: number): string {
 export function readMoment(text: string): number | undefined {
   const ago = agoMs(text);
   if (ago !== undefined) return Math.max(0, browserClock.wallMs() - ago);
-  const match = /^(\d{4}-\d\d-\d\d)(?:[T ]([\d:.]+))?(Z|[+-]\d\d:\d\d)?$/.exec(text);
-  if (match === null) return undefined;
-  const [, day, time = "00:00", zone = isUtc() ? "Z" : ""] = match;
-  // JavaScript turns 31 February into 3 March.
-  if (new Date(`${day}T00:00Z`).getUTCDate() !== Number(day?.slice(-2))) return undefined;
-  const timeMs = Date.parse(`${day}T${time}${zone}`);
-  return Number.isNaN(timeMs) ? undefined : Math.max(0, timeMs);
+  const timeMs = parseIsoTime(text, isUtc() ? "UTC" : "local");
+  return timeMs === undefined ? undefined : Math.max(0, timeMs);
 }
