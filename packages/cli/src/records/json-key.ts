@@ -1,10 +1,9 @@
-import { decodeUtf8, decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
+import { decodeUtf8Strict, encodeUtf8, parseExactly } from "@stratalog/base";
 import { schemaFrameOf } from "@stratalog/record-batch";
 import { badLine } from "./bad-line.ts";
 import type { WarnOnce } from "./input-record.ts";
 import { NOT_UTF8, parseJsonText, refuseList } from "./json-line.ts";
 
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|(-?\d[\d.eE+-]*)/g;
 /** 7.0 and 1e3, but not 1.00000000000000001. */
 const WHOLE = /^-?\d+(?:\.0+)?(?:e\+?\d+)?$/i;
 
@@ -24,15 +23,9 @@ export function keyOfJson(
     ? field.split(/(?<!\\)\./).map((name) => name.replaceAll("\\.", "."))
     : field.split(".");
   const text = decodeUtf8Strict(json);
-  const parsed = parseJsonText(text ?? decodeUtf8(json), number);
+  if (text === undefined) throw badLine(number, NOT_UTF8);
+  const parsed = parseJsonText(text, number);
   const value = fieldAt(parsed, names);
-  if (text === undefined) {
-    // The value is stored as it is, so only a key with such bytes would be wrong.
-    if (value === undefined || (typeof value === "string" && value.includes("\uFFFD"))) {
-      throw badLine(number, NOT_UTF8);
-    }
-    warn("encoding", () => `line ${number} is stored as it is, but ${NOT_UTF8}`);
-  }
   if (value === undefined) {
     refuseList(parsed, number);
     throw badLine(number, `has no field "${field}"`);
@@ -41,10 +34,14 @@ export function keyOfJson(
   if (typeof value !== "number") {
     throw badLine(number, `has a "${field}" that is neither a string nor a number`);
   }
-  const bytes = Buffer.from(json.buffer, json.byteOffset, json.length);
   // Most keys are plain whole numbers, which need no second reading.
-  if (Number.isSafeInteger(value) && !bytes.includes(`${value}.`)) return encodeUtf8(String(value));
-  const written = writtenNumber(bytes.toString(), names);
+  if (Number.isSafeInteger(value) && !text.includes(`${value}.`)) return encodeUtf8(String(value));
+  const written = String(
+    fieldAt(
+      parseExactly(text, () => true),
+      names,
+    ),
+  );
   const key = Number.isSafeInteger(value) && WHOLE.test(written) ? String(value) : written;
   if (written !== String(value) && /[.e]/i.test(written)) {
     const other = key === written ? String(value) : written;
@@ -67,12 +64,4 @@ function fieldAt(json: unknown, names: readonly string[]): unknown {
     if (found !== undefined) return found;
   }
   return undefined;
-}
-
-/** The text of a number. `JSON.parse` of Node 20 drops it, so the line is read again with numbers in quotes. */
-function writtenNumber(json: string, names: readonly string[]): string {
-  const quoted = json.replace(STRING_OR_NUMBER, (all, digits) =>
-    digits === undefined ? all : `"${all}"`,
-  );
-  return String(fieldAt(JSON.parse(quoted), names));
 }

@@ -88,13 +88,11 @@ describe("parseLineRecord", () => {
     expect(parse(line, { keyField })).toEqual([key, line]);
   });
 
-  it("stores a line that is not UTF-8 with a warning, unless its key would change", () => {
+  it.each(["keyField", "idField"])("refuses JSON that is not UTF-8, with %s", (option) => {
     const line = Buffer.from('{"id":"a","name":"J\u00fcrgen"}', "latin1");
-    const said: string[] = [];
-    const warn = (_kind: string, text: () => string): void => void said.push(text());
-    expect(parseLineRecord(line, 7, { keyField: "id" }, warn).value).toBe(line);
-    expect(said).toEqual([expect.stringContaining("line 7 is stored as it is, but is not UTF-8")]);
-    expect(() => parseLineRecord(line, 7, { keyField: "name" }, warn)).toThrow("is not UTF-8");
+    expect(() => parseLineRecord(line, 7, { [option]: "id" }, quiet)).toThrow(
+      /line 7 of the input is not UTF-8.*--encoding/,
+    );
   });
 
   it("warns once of a number that can be written in two ways", () => {

@@ -1,4 +1,11 @@
-import { CodedError, decodeUtf8, decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
+import {
+  CodedError,
+  compactJson,
+  decodeUtf8,
+  decodeUtf8Strict,
+  encodeUtf8,
+  splitJson,
+} from "@stratalog/base";
 import { schemaFrameOf } from "@stratalog/record-batch";
 import { binaryFormatOf } from "../records/file-format.ts";
 import { NOT_UTF8 } from "../records/json-line.ts";
@@ -25,8 +32,6 @@ export interface InputEvents {
 const BYTE_ORDER_MARK = Buffer.from("\uFEFF");
 /** The start of a JSON object or a list of them, also with the quotes that a shell has removed. */
 const LIKE_JSON = /^\s*(?:\[\s*)?(?:\{\s*(?:$|["'“„}]|\\"|\w+\s*:)|\[\s*$)/;
-/** A string, or any other character but white space. */
-const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[^ \t\r\n]/g;
 
 /** Each part is one event. */
 export function eventsOfParts(parts: readonly InputPart[]): InputEvents {
@@ -84,19 +89,8 @@ export function jsonProblem(event: Uint8Array): string | undefined {
  * anything else. They are not parsed and written again, which would round large numbers.
  */
 function jsonValues(text: string): readonly string[] | undefined {
-  const values: string[] = [];
-  let [depth, start, compact] = [0, 0, ""];
-  for (const { 0: token, index } of text.matchAll(TOKEN)) {
-    if (depth === 0) [start, compact] = [index, ""];
-    compact += token;
-    if (token === "{" || token === "[") depth++;
-    else if (depth === 0) return undefined;
-    else if (token === "}" || token === "]") depth--;
-    if (depth > 0) continue;
-    if (jsonProblem(encodeUtf8(text.slice(start, index + 1))) !== undefined) return undefined;
-    values.push(compact);
-  }
-  return depth === 0 ? values : undefined;
+  const values = splitJson(text)?.map((value) => compactJson(value));
+  return values?.every((value) => /^[[{]/.test(value)) === true ? values : undefined;
 }
 
 function withoutMark(line: Uint8Array): Uint8Array {

@@ -86,6 +86,8 @@ export {
 export { decodeTextFile, textStart, utf8OfFile } from "./text-file.ts";
 export { holdsToken, withoutTokens } from "./token-text.ts";
 export { boundUnnamedId, newUnnamedId, userOfUnnamed } from "./unnamed-id.ts";
+export { type JsonMember, splitJson, walkJson } from "./walk-json.ts";
+export { compactJson, jsonMembers, parseExactly } from "./exact-json.ts";
 export { withTimeout } from "./with-timeout.ts";
 export { SlabMemory } from "./slab-memory.ts";
 export { Semaphore } from "./semaphore.ts";

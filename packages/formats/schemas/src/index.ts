@@ -1,5 +1,5 @@
 export { Allowance } from "./allowance.ts";
-export { isJsonObject, jsonMember } from "./exact-json.ts";
+export { isJsonObject } from "./is-json-object.ts";
 export type { Registry, RegistryAnswer, SchemaQuery } from "./registry.ts";
 export { type DecodedPart, SchemaReader } from "./schema-reader.ts";
 export { SchemaWriter } from "./schema-writer.ts";

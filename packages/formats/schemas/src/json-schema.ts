@@ -4,9 +4,8 @@ import {
   type SchemaDraft,
   validate,
 } from "@cfworker/json-schema";
-import { decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
+import { compactJson, decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
 import type { PayloadDecoder, PayloadEncoder } from "./coding.ts";
-import { compactJson } from "./exact-json.ts";
 import type { Schema } from "./registry.ts";
 
 /** Relative names of references are resolved against it. Nothing is fetched from there. */

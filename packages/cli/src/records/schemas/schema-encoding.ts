@@ -1,6 +1,5 @@
-import { CodedError, decodeUtf8Strict } from "@stratalog/base";
+import { CodedError, compactJson, decodeUtf8Strict, jsonMembers } from "@stratalog/base";
 import {
-  jsonMember,
   type Registry,
   type SchemaQuery,
   type SchemaReader,
@@ -47,9 +46,10 @@ export class SchemaEncoding {
   /** Errors: INVALID_REQUEST with the line's number. */
   async encode(record: InputRecord, line: number): Promise<InputRecord> {
     const encoded = { ...record };
+    const members = jsonMembers(record.lineWithJson ?? "");
     for (const part of ["key", "value"] as const) {
-      const printed = jsonMember(record.lineWithJson ?? "", part);
-      const json = printed?.startsWith("{") === true ? jsonMember(printed, "json") : undefined;
+      const printed = members.get(part);
+      const json = printed?.startsWith("{") === true ? jsonMembers(printed).get("json") : undefined;
       try {
         encoded[part] = await (printed === undefined || json === undefined
           ? this.#fromText(part, record[part])
@@ -118,8 +118,6 @@ export class SchemaEncoding {
 /** Programs on the way may have changed white space and escapes. Digits are compared as written. */
 function meansSame(first: string, second: string): boolean {
   const plain = (json: string): string =>
-    json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\s+/g, (token) =>
-      token.startsWith('"') ? JSON.stringify(JSON.parse(token)) : "",
-    );
+    compactJson(json, (quoted) => JSON.stringify(JSON.parse(quoted)));
   return first === second || plain(first) === plain(second);
 }

@@ -2,7 +2,7 @@ import { BinaryWriter, base64Decode } from "@bufbuild/protobuf/wire";
 import { encodeUtf8, nearestName } from "@stratalog/base";
 import { allowanceFor, type Allowance, deeper } from "../allowance.ts";
 import type { PayloadEncoder } from "../coding.ts";
-import { isJsonObject } from "../exact-json.ts";
+import { isJsonObject } from "../is-json-object.ts";
 import type { Schema } from "../registry.ts";
 import { decimalBytes } from "./avro-decimal.ts";
 import { type AvroType, avroTypeOf, parseAvroJson } from "./avro-type.ts";

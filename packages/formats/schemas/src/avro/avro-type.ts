@@ -1,6 +1,7 @@
 // Avro's specification 1.12, "Schema Declaration".
+import { parseExactly } from "@stratalog/base";
 import { deeper } from "../allowance.ts";
-import { isJsonObject, parseExactly } from "../exact-json.ts";
+import { isJsonObject } from "../is-json-object.ts";
 import type { Schema } from "../registry.ts";
 
 const PRIMITIVES = ["null", "boolean", "int", "long", "float", "double", "string"] as const;

@@ -1,7 +1,7 @@
 import { create, type DescField, type DescMessage, ScalarType, toJson } from "@bufbuild/protobuf";
 import { hasCustomJsonRepresentation } from "@bufbuild/protobuf/wkt";
 import { deeper } from "../allowance.ts";
-import { isJsonObject } from "../exact-json.ts";
+import { isJsonObject } from "../is-json-object.ts";
 
 type MapField = Extract<DescField, { fieldKind: "map" }>;
 

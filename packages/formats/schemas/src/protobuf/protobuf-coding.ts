@@ -1,10 +1,10 @@
 // Confluent's serializers put "message indexes" before a message: a count, then the position of
 // the message in its file and in each message around it. One zero stands for the first message.
+import { parseExactly } from "@stratalog/base";
 import { fromBinary, fromJson, type JsonValue, toBinary, toJsonString } from "@bufbuild/protobuf";
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { PayloadReader } from "../payload-reader.ts";
 import type { PayloadDecoder, PayloadEncoder } from "../coding.ts";
-import { parseExactly } from "../exact-json.ts";
 import type { Schema } from "../registry.ts";
 import { canonicalInput } from "./canonical-input.ts";
 import { type ProtoMessage, type ProtoMessages, protoMessagesOf } from "./proto-messages.ts";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { indentJson, jsonMembers, jsonTokens } from "./json-text.ts";
+import { indentJson, jsonTokens } from "./json-text.ts";
 
 describe("JSON as text", () => {
   it("splits any text into tokens that join to it", () => {
@@ -18,18 +18,6 @@ describe("JSON as text", () => {
         fc.jsonValue({ maxDepth: 5 }),
         (value) => indentJson(JSON.stringify(value, null, 1)) === JSON.stringify(value, null, 2),
       ),
-    );
-  });
-
-  it("finds the members that JSON.parse finds", () => {
-    fc.assert(
-      fc.property(fc.json(), (json) => {
-        const value: unknown = JSON.parse(json);
-        const entries = typeof value === "object" ? Object.entries(value ?? {}) : [];
-        expect([...jsonMembers(json)]).toEqual(
-          entries.map(([name, each]) => [name, JSON.stringify(each)]),
-        );
-      }),
     );
   });
 });

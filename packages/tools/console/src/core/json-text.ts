@@ -26,7 +26,10 @@ export function jsonIn(text: string): string | undefined {
   return isJson(json) ? json : undefined;
 }
 
-/** Splits any text, also a cut piece of JSON, into tokens that join to the same text. */
+/**
+ * Splits any text into tokens that join to the same text. A page of a large value begins and ends
+ * in the middle of its JSON, where `walkJson` would stop.
+ */
 export function* jsonTokens(json: string): Generator<JsonToken> {
   for (let start = 0; start < json.length; ) {
     const end = json[start] === '"' ? stringEnd(json, start) : wordEnd(json, start);
@@ -74,26 +77,6 @@ export function indentJson(json: string): string {
     previous = text;
   }
   return result;
-}
-
-/** The JSON of each member of a valid object, or of a list by index; empty for other values. */
-export function jsonMembers(json: string): ReadonlyMap<string, string> {
-  const members = new Map<string, string>();
-  let depth = 0;
-  let from = 0;
-  let name: string | undefined;
-  for (const { kind, text, start } of jsonTokens(json)) {
-    if (kind !== "mark") continue;
-    if (depth === 1 && !opens(text)) {
-      const before = json.slice(from, start).trim();
-      if (text === ":") name = jsonContent(before);
-      else if (before !== "") members.set(name ?? String(members.size), before);
-      from = start + 1;
-    }
-    if (opens(text) && depth++ === 0) from = start + 1;
-    if (closes(text)) depth--;
-  }
-  return members;
 }
 
 /** The characters of a JSON string; any other value as it is written. */

@@ -1,4 +1,5 @@
-import { jsonIn, jsonMembers } from "./json-text.ts";
+import { jsonMembers } from "@stratalog/base";
+import { jsonIn } from "./json-text.ts";
 
 /** Deeper fields are compared as a whole. */
 const DEPTH_MAX = 6;

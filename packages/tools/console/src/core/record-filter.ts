@@ -1,8 +1,8 @@
-import { decodeUtf8 } from "@stratalog/base";
+import { decodeUtf8, jsonMembers } from "@stratalog/base";
 import { unframed } from "./byte-content.ts";
 import { hexText } from "./byte-text.ts";
 import type { FilterTerm } from "./filter-syntax.ts";
-import { jsonContent, jsonIn, jsonMembers } from "./json-text.ts";
+import { jsonContent, jsonIn } from "./json-text.ts";
 import type { DecodedRecord } from "./record-row.ts";
 
 const WHOLE = /^-?\d{1,400}$/;

@@ -4,8 +4,10 @@ import {
   decodeBase64,
   decodeUtf8Strict,
   encodeUtf8,
+  type JsonMember,
   messageOf,
   present,
+  walkJson,
 } from "@stratalog/base";
 import { isJsonObject } from "@stratalog/schemas";
 import type { z } from "zod";
@@ -14,7 +16,6 @@ import { GATEWAY_LIMITS } from "./limits.ts";
 import { checkedInput, unknownName } from "./match-route.ts";
 import { badRequest } from "./problem.ts";
 import type { HeaderToSend } from "./request-headers.ts";
-import { type JsonMember, walkJson } from "./walk-json.ts";
 
 type LineKind = keyof typeof BATCH_LINES;
 type AnyLine = z.infer<typeof BATCH_LINES.record>;

@@ -1,6 +1,5 @@
 // Records are written as text, because parsing a JSON value would round its large numbers.
-import { decodeUtf8Strict, encodeBase64 } from "@stratalog/base";
-import { walkJson } from "./walk-json.ts";
+import { decodeUtf8Strict, encodeBase64, walkJson } from "@stratalog/base";
 
 /** How to write values. A value that does not fit its format takes the next one. */
 export type ValueFormat = "json" | "text" | "base64";

@@ -1,9 +1,8 @@
-import { CodedError, decodeUtf8Strict, present } from "@stratalog/base";
+import { CodedError, decodeUtf8Strict, present, walkJson } from "@stratalog/base";
 import type { AppendOptions, AppendResult } from "@stratalog/client";
 import type { AnswerBody } from "../core/answers.ts";
 import { parseRevision, revisionText } from "../core/positions.ts";
 import { badRequest } from "../core/problem.ts";
-import { walkJson } from "../core/walk-json.ts";
 import { readChange, readLines, readValue, type RouteCall } from "./route-call.ts";
 
 const IMPOSSIBLE_REVISION = BigInt(Number.MAX_SAFE_INTEGER);

@@ -1,5 +1,5 @@
-// `JSON.parse` can take a hundred times the size of its text, for example of "[[[[…". So a caller's
-// JSON is checked and counted here, which builds nothing.
+// `JSON.parse` can take a hundred times the size of its text, for example of "[[[[…", and it rounds
+// large numbers. This scanner builds nothing, and says where the parts of a text are.
 
 /** A member of the outermost object, or an element of the outermost list. */
 export interface JsonMember {
@@ -24,15 +24,32 @@ const INVALID = -1;
  * invalid string may cause some calls before the result is false.
  */
 export function walkJson(text: string, onMember?: (member: JsonMember) => void): boolean {
+  return afterValue(text, 0, onMember) === text.length;
+}
+
+/** The JSON values that follow each other in a text; undefined if it has anything else. */
+export function splitJson(text: string): readonly string[] | undefined {
+  const values: string[] = [];
+  for (let start = 0; start < text.length; ) {
+    const end = afterValue(text, start);
+    if (end === INVALID) return undefined;
+    values.push(text.slice(start, end));
+    start = end;
+  }
+  return values;
+}
+
+/** Passes a value, and the white space around it. */
+function afterValue(text: string, from: number, onMember?: (member: JsonMember) => void): number {
   const open = new OpenBrackets();
   const member = { nameStart: 0, nameEnd: 0, start: 0, valueCount: 0 };
-  let at = afterSpace(text, 0);
+  let at = afterSpace(text, from);
   for (;;) {
     if (open.closer === "}") {
       const nameEnd = afterString(text, at);
       if (open.depth === 1) [member.nameStart, member.nameEnd] = [at, nameEnd];
       at = afterMark(text, nameEnd, ":");
-      if (at === INVALID) return false;
+      if (at === INVALID) return INVALID;
     }
     if (open.depth === 1) [member.start, member.valueCount] = [at, 0];
     member.valueCount++;
@@ -45,7 +62,7 @@ export function walkJson(text: string, onMember?: (member: JsonMember) => void):
       at++;
     } else {
       at = first === '"' ? afterString(text, at) : afterMatch(SCALAR, text, at);
-      if (at === INVALID) return false;
+      if (at === INVALID) return INVALID;
     }
     // A value has ended, and each closing bracket after it ends another.
     for (; ; at++) {
@@ -55,12 +72,12 @@ export function walkJson(text: string, onMember?: (member: JsonMember) => void):
         onMember({ name, start, end: at, valueCount });
       }
       at = afterSpace(text, at);
-      if (open.depth === 0) return at === text.length;
+      if (open.depth === 0) return at;
       if (text[at] !== open.closer) break;
       open.pop();
     }
     at = afterMark(text, at, ",");
-    if (at === INVALID) return false;
+    if (at === INVALID) return INVALID;
   }
 }
 
