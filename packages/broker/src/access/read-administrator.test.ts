@@ -19,6 +19,7 @@ it.each([
   ["\n", [], /p is empty$/],
   ["secret\nmore", [], /p has more than one line$/],
   ["secret\uFFFD", [], /p is not UTF-8/],
+  ["p\0w\0\n\0", [], /p is not UTF-8/],
   ["secret", ["access.admin.name=anonymous"], /^access.admin.name: /],
   ["secret", ["access.admin.file=f"], /set either/],
 ])("refuses %j with %j", async (content, flags, reason) => {

@@ -1,6 +1,6 @@
 import { checkUser, newUser } from "@stratalog/access";
 import { verifiersOf } from "@stratalog/access/scram-client";
-import { CodedError } from "@stratalog/base";
+import { CodedError, isUtf8Text } from "@stratalog/base";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import type { Environment } from "../environment.ts";
 import { type AdminFile, readAdminFile } from "./admin-file.ts";
@@ -30,6 +30,6 @@ export async function readAdministrator(
 
 function flawOf(password: string): string | undefined {
   if (password === "") return "is empty";
-  if (/[\r\n]/.test(password)) return "has more than one line";
-  return password.includes("\uFFFD") ? "is not UTF-8: save it as UTF-8" : undefined;
+  if (!isUtf8Text(password)) return "is not UTF-8: save it as UTF-8";
+  return /[\r\n]/.test(password) ? "has more than one line" : undefined;
 }

@@ -118,6 +118,9 @@ function isRepeatedKey(a: unknown, b: unknown): boolean {
 export function valuesOfFile(file: ConfigFile): GivenValue[] {
   // A lone CR ends a line in YAML, which the parser does not support.
   const text = file.text.replaceAll(/\r\n?/g, "\n");
+  if (text.includes("\0")) {
+    throw new CodedError("INVALID_CONFIG", `${file.path} has zero bytes: save the file as UTF-8`);
+  }
   let document: unknown;
   let asTexts: unknown;
   try {

@@ -107,6 +107,11 @@ describe("loadBrokerConfig", () => {
       expect(config).toEqual(loadBrokerConfig({ file: { path, text } }));
     });
 
+    it("is refused in UTF-16 without a byte order mark", async () => {
+      await writeFile(path, text, "utf16le");
+      expect(refusal({ file: await readConfigFile(path) })).toContain("save the file as UTF-8");
+    });
+
     it("is refused, with the line, when a setting is in a code page", async () => {
       await writeFile(path, text, "latin1");
       expect(refusal({ file: await readConfigFile(path) })).toBe(

@@ -35,6 +35,7 @@ export function parseYaml(bytes: Uint8Array, problems: Problems): FileNode | und
   const text = decodeTextFile(bytes).replaceAll(/\r\n?/g, "\n");
   // A failed `strata export > FILE` leaves such a file, and applying it must not look like success.
   if (text.trim() === "") return problems.add(1, "the file is empty");
+  if (text.includes("\0")) return problems.add(1, "the file has zero bytes: save it as UTF-8");
   const commentLine = lineOfJsonComment(text);
   if (commentLine !== undefined) {
     return problems.add(commentLine, "JSON has no comments: remove this one, or start it with #");

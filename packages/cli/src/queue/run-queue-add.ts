@@ -39,8 +39,7 @@ export async function runQueueAdd(
     const queue = client.queue({ name, topic: options.topic });
     const { topic, isPaused } = await queue.settings({ signal });
     if ((options.attempts ?? options.backoff) !== undefined) await queue.checkOwnRetry(signal);
-    // Each line of an indented job would be a job of its own, which no handler can read.
-    const request = { topic, options, context, headersOf, onPlace, refusesIndentedJson: true };
+    const request = { topic, options, context, headersOf, onPlace };
     return { run: await sendInput(client, request), isPaused };
   });
   if (signal.aborted) {

@@ -97,7 +97,9 @@ it("reads any cells back, however the input is cut", async () => {
 });
 
 it.each<[string, unknown, CsvFormat?]>([
-  ["name;price, net\nnail;2\n", { name: "nail", "price, net": "2" }],
+  ["name;price, net\nnail;2\n", { name: "nail", "price, net": "2" }, { separator: ";" }],
+  ['name\n"nail; 5, long"\n', { name: "nail; 5, long" }],
+  ["name\nnail; 5, long\n", { name: "nail; 5, long" }, { separator: "\t" }],
   ['name\tsize\nnail\t5" long\n', { name: "nail", size: '5" long' }],
   [",name\n0,nail\n", { "": "0", name: "nail" }],
   ["name,size\nnail,\n", { name: "nail", size: null }, { nullMarker: "" }],
@@ -147,7 +149,8 @@ it.each<[string | Uint8Array, string]>([
 });
 
 it.each<[string, string, CsvFormat?]>([
-  ["name;price, net\nnail;2,50\n", "choose one with --separator"],
+  ["name;price, net\nnail;2\n", "choose one with --separator"],
+  ["name\nnail;\n", "line 2 of the input has a separator, but the header row has none"],
   [`Customers\n${between(";")}`, "--heading-line to skip a title"],
   [`Customers,\n${TABLE}`, "--heading-line to skip a title"],
   ["a,,b\n1,2,3\n", "column 2, which has no name"],
@@ -160,6 +163,13 @@ it.each<[string, string, CsvFormat?]>([
   });
 });
 
+it("stores no line of a title", async () => {
+  expect(await read(`Customers\nMarch 2024\n\n${between(";")}`, {}, 1000)).toMatchObject({
+    values: [],
+    error: expect.stringContaining("--heading-line to skip a title"),
+  });
+});
+
 it("yields rows while the input goes on", async () => {
   async function* endless() {
     yield Buffer.from("id,name\n");
@@ -167,7 +177,7 @@ it("yields rows while the input goes on", async () => {
     throw new Error("read too far");
   }
   for await (const entries of readCsv(endless(), {}, () => {})) {
-    expect(entries.some((entry) => entry.toRecord() !== undefined)).toBe(true);
-    break;
+    if (entries.some((entry) => entry.toRecord() !== undefined)) return;
   }
+  expect.unreachable();
 });

@@ -1,11 +1,14 @@
 import { CsvError, Parser } from "csv-parse";
 import { badLine } from "./bad-line.ts";
-import { LINE_END, namedSeparator, rowsOf, SAMPLE_ROWS, separatorOf } from "./csv-separator.ts";
+import { headingOf, LINE_END, namedSeparator, SEPARATORS, separatorOf } from "./csv-separator.ts";
 
 const ROW_BYTES_MAX = 64 * 1024 * 1024;
-const SAMPLE_BYTES_MAX = 1024 * 1024;
+const START_BYTES_MAX = 1024 * 1024;
 const QUOTES =
   'a cell that contains a quote must be quoted, with the inner quote doubled: "5"" nail"';
+const SEPARATOR_BELOW_HEADING =
+  "has a separator, but the header row has none; use --heading-line to skip a title, or " +
+  "--separator tab for a table with one column";
 const CAUSES: Readonly<Record<string, string>> = {
   CSV_QUOTE_NOT_CLOSED: "has a quote that is never closed",
   CSV_INVALID_CLOSING_QUOTE: `has text after a closing quote; ${QUOTES}`,
@@ -45,36 +48,52 @@ export async function* splitRows(
       continue;
     }
     start += Buffer.from(chunk).toString("latin1");
-    const wantedCount =
-      (layout.headingLine ?? 1) + (layout.separator === undefined ? SAMPLE_ROWS : 0);
-    if (start.length < SAMPLE_BYTES_MAX && start.split(LINE_END).length <= wantedCount) continue;
-    splitter = new RowSplitter(start, layout);
+    const table = tableIn(start, layout);
+    if (table.heading === undefined && start.length < START_BYTES_MAX) continue;
+    splitter = new RowSplitter(table.heading === undefined ? tableIn(`${start}\n`, layout) : table);
     yield* splitter.take(Buffer.from(start, "latin1"));
   }
   if (splitter === undefined) {
-    splitter = new RowSplitter(`${start}\n`, layout);
+    splitter = new RowSplitter(tableIn(`${start}\n`, layout));
     yield* splitter.take(Buffer.from(start, "latin1"));
   }
   yield* splitter.take();
+}
+
+/** What the start of an input and its layout say about its table. */
+interface TableStart {
+  readonly firstLine: number;
+  /** Undefined until its line has ended. */
+  readonly heading: string | undefined;
+  readonly namedSeparator: string | undefined;
+}
+
+function tableIn(start: string, layout: CsvLayout): TableStart {
+  const named = namedSeparator(start);
+  const firstLine = layout.headingLine ?? (named === undefined ? 1 : 2);
+  const lines = start.split(LINE_END).slice(firstLine - 1);
+  return {
+    firstLine,
+    heading: headingOf(lines.join("\n")),
+    namedSeparator: layout.separator ?? named,
+  };
 }
 
 /** Drives csv-parse chunk by chunk. Read as a stream, it would drop the rows before an error. */
 class RowSplitter {
   readonly #parser: Parser;
   readonly #firstLine: number;
+  /** A heading without a separator may be a title, so any separator below it is refused. */
+  readonly #hasOneColumn: boolean;
   #rows: CsvRow[] = [];
   #nextLine = 1;
 
-  constructor(start: string, layout: CsvLayout) {
-    const named = namedSeparator(start);
-    this.#firstLine = layout.headingLine ?? (named === undefined ? 1 : 2);
-    const table = start
-      .split(LINE_END)
-      .slice(this.#firstLine - 1)
-      .join("\n");
-    const separator = layout.separator ?? named ?? separatorOf(rowsOf(table));
+  constructor(table: TableStart) {
+    const separator = table.namedSeparator ?? separatorOf(table.heading ?? "");
+    this.#firstLine = table.firstLine;
+    this.#hasOneColumn = separator === undefined;
     this.#parser = new Parser({
-      delimiter: Buffer.from(separator),
+      delimiter: separator === undefined ? [...SEPARATORS] : Buffer.from(separator),
       record_delimiter: ["\r\n", "\n", "\r"],
       encoding: "latin1",
       relax_column_count: true,
@@ -106,7 +125,13 @@ class RowSplitter {
     const line = this.#nextLine;
     const lineCount = cells.reduce((sum, cell) => sum + (cell.match(LINE_END)?.length ?? 0), 1);
     this.#nextLine += lineCount;
-    if (line >= this.#firstLine) this.#rows.push({ line, lineCount, cells });
+    if (line < this.#firstLine) return null;
+    if (this.#hasOneColumn && cells.length > 1 && cells.join("").trim() !== "") {
+      // The rows above may be more lines of the title.
+      this.#rows = [];
+      throw badLine(line, SEPARATOR_BELOW_HEADING);
+    }
+    this.#rows.push({ line, lineCount, cells });
     return null;
   }
 }

@@ -1,14 +1,13 @@
-import { CodedError, encodeUtf8, textStart } from "@stratalog/base";
+import { byteOrderMarkOf, CodedError, encodeUtf8 } from "@stratalog/base";
 import { BINARY } from "../shared/encoding-name.ts";
 
-/** Bytes that `textStart` needs to detect an encoding. */
-const START_BYTES = 4;
-/** Every byte order mark that is detected begins with this byte or a higher one. */
+const MARK_BYTES_MAX = 3;
+/** Every byte order mark begins with this byte or a higher one. */
 const MARK_MIN = 0xef;
 
 /**
- * Converts an input to UTF-8 and removes its byte order mark. The encoding is the named one, else
- * the one of the mark. Bytes without either pass unchanged. Errors: INVALID_REQUEST for bytes that
+ * Converts an input to UTF-8 and removes its byte order mark. The encoding is that of the mark,
+ * else the named one. Bytes without either pass unchanged. Errors: INVALID_REQUEST for bytes that
  * are invalid in the encoding.
  */
 export async function* utf8Of(
@@ -22,12 +21,10 @@ export async function* utf8Of(
   let decode: ((chunk?: Uint8Array) => Uint8Array) | undefined;
   for await (const chunk of withWholeStart(chunks)) {
     if (decode === undefined) {
-      const start = textStart(chunk);
-      const encoding = named === undefined ? start.encoding : new TextDecoder(named).encoding;
+      const mark = byteOrderMarkOf(chunk);
+      const { encoding } = mark ?? new TextDecoder(named);
       decode = encoding === "utf-8" ? (same) => same ?? new Uint8Array() : decoderOf(encoding);
-      // UTF-8 bypasses the decoder, which removes the mark of other encodings.
-      const isMarked = encoding === "utf-8" && start.encoding === "utf-8";
-      yield decode(isMarked ? chunk.subarray(start.markBytes) : chunk);
+      yield decode(chunk.subarray(mark?.sizeBytes));
     } else yield decode(chunk);
   }
   if (decode !== undefined) yield decode();
@@ -42,11 +39,8 @@ async function* withWholeStart(chunks: AsyncIterable<Uint8Array>): AsyncIterable
       continue;
     }
     start = Buffer.concat([start, chunk]);
-    const [first = 0, second = 0] = start;
-    // Two bytes rule out a mark, and the zero bytes of UTF-16. Such input is passed on at once,
-    // because a short line from a terminal must not wait for the next one.
-    const isPlain = first > 0 && first < MARK_MIN && second > 0;
-    if (start.length < START_BYTES && !isPlain) continue;
+    // A short line from a terminal must not wait for the next one.
+    if (start.length < MARK_BYTES_MAX && (start[0] ?? MARK_MIN) >= MARK_MIN) continue;
     yield start;
     start = undefined;
   }

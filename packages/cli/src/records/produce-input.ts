@@ -1,26 +1,35 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
-import { CodedError } from "@stratalog/base";
+import { CodedError, decodeUtf8 } from "@stratalog/base";
 import type { CliContext } from "../shared/cli-context.ts";
 import { whenAborted } from "../shared/when-aborted.ts";
 import type { CsvFormat } from "./csv-records.ts";
 import { BINARY } from "../shared/encoding-name.ts";
-import { binaryFormatOf, INDENTED_JSON, textFormatOf } from "./file-format.ts";
-import { type InputEntry, type WarnOnce, warningOnce } from "./input-record.ts";
+import { type InputEntry, warningOnce } from "./input-record.ts";
 import { utf8Of } from "./input-text.ts";
 import { splitLines } from "./line-splitter.ts";
 import { type RecordFormat, recordReader } from "./record-reader.ts";
 
 type Chunks = AsyncIterable<Uint8Array>;
 
+const START_BYTES = 1024;
+/** Two zeros at the very start belong to a schema id, which a record may have. */
+const ZERO_IN_FIRST_LINE = /^(?!\0\0)\n*[^\n]*\0/;
+const NOT_TEXT =
+  "has zero bytes, so it is not UTF-8 text; unpack a compressed file, save a workbook as CSV, " +
+  "or name the encoding, such as --encoding utf-16le (binary keeps any bytes)";
+/** Each line of indented JSON would become a record, which no reader can parse. */
+const OPENING_LINE = /^\s*[[{][ \t]*\r?\n/;
+const INDENTED_JSON =
+  "is JSON over several lines; use `jq -c .` for one value per line, or `jq -c '.[]'` for " +
+  "one item per line";
+
 /** Where an input is, and how it becomes records. */
 interface InputOptions extends RecordFormat, CsvFormat {
   readonly file?: string | undefined;
   readonly csv?: boolean | undefined;
-  /** The caller judges the whole input itself, so there are no warnings about its format. */
-  readonly isQuiet?: boolean;
-  /** Refuses JSON that spans several lines, whose single lines mean nothing. */
-  readonly refusesIndentedJson?: boolean;
+  /** The caller judges the whole input itself, so it gets indented JSON, and no warnings. */
+  readonly isReadWhole?: boolean;
 }
 
 /** The entries of a file or of standard input, those of a chunk together. */
@@ -28,36 +37,23 @@ export async function* readInput(
   options: InputOptions,
   context: CliContext,
 ): AsyncIterable<readonly InputEntry[]> {
-  const { file, encoding, csv, json, keyField, idField } = options;
-  const name = file ?? "the input";
-  const note = (text: string): void => {
-    if (options.isQuiet !== true) context.output.note(`strata: ${text}`);
-  };
-  const once = warningOnce(note);
-  const takesAnyLine = csv !== true && json !== true && (keyField ?? idField) === undefined;
-  let isBinary = false;
-  // Advice on encodings and line ends would mislead about a file that is no text.
-  const warn: WarnOnce = (kind, text) => void (isBinary || once(kind, text));
-  const bytes = withStart(bytesOf(file, context), (start) => {
-    const format = encoding === BINARY ? undefined : binaryFormatOf(start);
-    if (format === undefined) return;
-    if (!takesAnyLine) throw new CodedError("INVALID_REQUEST", `${name} is ${format}`);
-    isBinary = true;
-    note(`${name} is split at each line feed, but it is ${format}`);
+  const { file, encoding, csv, isReadWhole = false } = options;
+  const warn = warningOnce((text) => {
+    if (!isReadWhole) context.output.note(`strata: ${text}`);
+  });
+  const text = withStart(utf8Of(bytesOf(file, context), encoding), (start) => {
+    if (encoding === BINARY) return;
+    const refuse = (problem: string): never => {
+      throw new CodedError("INVALID_REQUEST", `${file ?? "the input"} ${problem}`);
+    };
+    if (ZERO_IN_FIRST_LINE.test(start)) refuse(NOT_TEXT);
+    if (!isReadWhole && OPENING_LINE.test(start)) refuse(INDENTED_JSON);
   });
   if (csv === true) {
     const { readCsv } = await import("./csv-records.ts");
-    yield* readCsv(utf8Of(bytes, encoding), options, warn);
+    yield* readCsv(text, options, warn);
     return;
   }
-  const text = withStart(utf8Of(bytes, encoding), (start) => {
-    const format = textFormatOf(start, file);
-    if (format === INDENTED_JSON && options.refusesIndentedJson === true) {
-      throw new CodedError("INVALID_REQUEST", `${name} is ${format}`);
-    }
-    if (format !== undefined)
-      warn("format", () => `${name} is read line by line, but it looks like ${format}`);
-  });
   const toRecord = recordReader(options, warn);
   let count = 0;
   for await (const lines of splitLines(text)) {
@@ -94,13 +90,13 @@ export async function highestPartitionIn(
   return highest;
 }
 
-/** The same chunks; `check` sees the first. It waits for no more, since lines may come slowly. */
-async function* withStart(chunks: Chunks, check: (start: Uint8Array) => void): Chunks {
+/** The same chunks; `check` sees their start. It waits for no more, since lines may come slowly. */
+async function* withStart(chunks: Chunks, check: (start: string) => void): Chunks {
   let hasChecked = false;
   for await (const chunk of chunks) {
     if (!hasChecked && chunk.length > 0) {
       hasChecked = true;
-      check(chunk);
+      check(decodeUtf8(chunk.subarray(0, START_BYTES)));
     }
     yield chunk;
   }

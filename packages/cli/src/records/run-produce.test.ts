@@ -95,12 +95,18 @@ it("goes on after a bad row of CSV by the lines in which rows begin", async () =
   expect(await stored()).toEqual(["a@0", "b@0", "c@0"]);
 });
 
-it("names a file that is not lines, and gives no other advice about it", async () => {
-  const { produce } = await shop(1);
-  const packed = gzipSync("id,name\n1,Ann\n");
-  expect(await produce(packed, {})).toEqual([expect.stringContaining("a gzip file")]);
-  await expect(produce(packed, { csv: true })).rejects.toThrow("is a gzip file");
-  expect(await produce(Buffer.from("\uFEFFid;name\r\n1;Ann\r\n", "utf16le"), {})).toEqual([
-    expect.stringContaining("looks like CSV"),
-  ]);
+it("stores nothing of a file that is not lines of text, unless it is told to keep the bytes", async () => {
+  const { produce, stored } = await shop(1);
+  const wide = Buffer.from('{"id":"a"}\n', "utf16le");
+  for (const flags of [{}, { csv: true }, { keyField: "id" }, { json: true }]) {
+    for (const saved of [gzipSync("id,name\n1,Ann\n"), wide, Buffer.from(wide).swap16()]) {
+      await expect(produce(saved, flags)).rejects.toThrow(/has zero bytes.*--encoding utf-16le/);
+    }
+    await expect(produce('{\r\n  "id": "a"\r\n}\r\n', flags)).rejects.toThrow("jq -c");
+  }
+  expect(await stored()).toEqual([]);
+  await produce(wide, { keyField: "id", encoding: "utf-16le" });
+  await produce('\0\0\0\0\u0007{"id":"b"}', { keyField: "id" });
+  await produce("c=\0", { keySeparator: "=", encoding: "binary" });
+  expect(await stored()).toEqual(["a@0", "b@0", "c@0"]);
 });

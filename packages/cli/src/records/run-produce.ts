@@ -76,8 +76,6 @@ interface ProduceRequest {
   readonly context: CliContext;
   /** Changes the headers of a line's record, or throws to refuse the line. */
   readonly headersOf?: (headers: InputHeaders, line: number) => InputHeaders;
-  /** Whether JSON that spans several lines is an error, and not only worth a warning. */
-  readonly refusesIndentedJson?: boolean;
   readonly onPlace?: PlaceListener;
 }
 
@@ -174,13 +172,13 @@ class ProduceRun {
   }
 
   async #readAndSend(): Promise<void> {
-    const { options, context, refusesIndentedJson = false } = this.#request;
+    const { options, context } = this.#request;
     const { output, signal } = context;
     const addFields = this.#addSharedFields();
     const encode = await inputEncoding(options, output);
     const totalBytes = options.file === undefined ? undefined : await sizeOf(options.file);
     let readBytes = 0;
-    for await (const entries of readInput({ ...options, refusesIndentedJson }, context)) {
+    for await (const entries of readInput(options, context)) {
       for (const { line, lineCount, sizeBytes, toRecord } of entries) {
         // Ctrl-C cuts the input off, perhaps in the middle of this line.
         if (signal.aborted || this.#sent.failure !== undefined) return;

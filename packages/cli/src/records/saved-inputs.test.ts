@@ -24,8 +24,12 @@ const WAYS: readonly {
   { how: "with a byte order mark", save: (text) => utf8(MARK + text) },
   { how: "in UTF-16", save: (text) => utf16(MARK + text) },
   { how: "in UTF-16 with the high byte first", save: (text) => utf16(MARK + text).swap16() },
-  { how: "in UTF-16 without a mark", save: utf16 },
-  { how: "in the other UTF-16 without a mark", save: (text) => utf16(text).swap16() },
+  { how: "in UTF-16 that is named", save: utf16, encoding: "utf-16le" },
+  {
+    how: "with a mark and another name",
+    save: (text) => utf8(MARK + text),
+    encoding: "windows-1252",
+  },
   {
     how: "in a code page that is named",
     save: (text) => Buffer.from(text, "latin1"),

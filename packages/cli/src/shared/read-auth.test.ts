@@ -29,6 +29,7 @@ it("an unusable file is refused without its path or content", async () => {
   );
   await expect(readSecret(saved("a\nb"), "--flag")).rejects.toThrow("more than one line");
   await expect(readSecret(saved("päss", "latin1"), "--flag")).rejects.toThrow("not UTF-8");
+  await expect(readSecret(saved("pass", "utf16le"), "--flag")).rejects.toThrow("not UTF-8");
   await expect(readSecret(join(folder, "s3cret"), "--flag")).rejects.toThrow(
     /^the file given to --flag does not exist$/,
   );

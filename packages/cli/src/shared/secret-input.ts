@@ -2,7 +2,7 @@ import { openSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { ReadStream } from "node:tty";
-import { CodedError, decodeTextFile } from "@stratalog/base";
+import { CodedError, decodeTextFile, isUtf8Text } from "@stratalog/base";
 
 /** Signals that `main` catches, so they do not end the process by themselves. */
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -25,8 +25,8 @@ export async function readSecret(
   );
   const secret = decodeTextFile(bytes).replace(/[\r\n]+$/, "");
   if (secret === "") refuse("is empty");
+  if (!isUtf8Text(secret)) refuse("is not UTF-8: save it as UTF-8");
   if (lines === "one line" && /[\r\n]/.test(secret)) refuse("has more than one line");
-  if (secret.includes("\uFFFD")) refuse("is not UTF-8: save it as UTF-8");
   return secret;
 }
 

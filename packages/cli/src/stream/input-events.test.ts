@@ -42,8 +42,7 @@ describe("the events of an input", () => {
     expect(read(events.join("\n"))).toMatchObject({ events, doubt: { isBrokenJson: false } });
   });
 
-  it("are neither an indented list nor a binary file", () => {
+  it("are not an indented list", () => {
     expect(() => read('[\n {"a":1}\n]')).toThrow("jq -c '.[]'");
-    expect(() => read("\x1f\x8b\x08rest", "latin1")).toThrow("gzip -dc");
   });
 });

@@ -7,7 +7,6 @@ import {
   splitJson,
 } from "@stratalog/base";
 import { schemaFrameOf } from "@stratalog/record-batch";
-import { binaryFormatOf } from "../records/file-format.ts";
 import { NOT_UTF8 } from "../records/json-line.ts";
 
 /** A line of the input that is not blank, or an argument. */
@@ -47,7 +46,7 @@ export function eventsOfParts(parts: readonly InputPart[]): InputEvents {
 
 /**
  * Each line is one event, unless the lines together are JSON objects, as an editor or `jq` indents
- * them. Errors: INVALID_REQUEST for a binary file, and for a list that spans several lines.
+ * them. Errors: INVALID_REQUEST for a list that spans several lines.
  */
 export function eventsOfLines(given: readonly InputPart[]): InputEvents {
   // Concatenated files have byte order marks in the middle.
@@ -55,8 +54,6 @@ export function eventsOfLines(given: readonly InputPart[]): InputEvents {
   const found = eventsOfParts(lines);
   if (found.doubt === undefined) return found;
   const whole = Buffer.concat(lines.flatMap(({ bytes }) => [bytes, Uint8Array.of(0x0a)]));
-  const format = binaryFormatOf(whole);
-  if (format !== undefined) throw new CodedError("INVALID_REQUEST", `the input is ${format}`);
   const text = decodeUtf8Strict(whole);
   const values = text === undefined ? undefined : jsonValues(text);
   if (values === undefined) {

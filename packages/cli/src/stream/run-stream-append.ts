@@ -82,7 +82,7 @@ export async function runStreamAppend(
 async function readLines({ file, encoding }: StreamAppendOptions, context: CliContext) {
   const lines: InputPart[] = [];
   let sizeBytes = 0;
-  for await (const entries of readInput({ file, encoding, isQuiet: true }, context)) {
+  for await (const entries of readInput({ file, encoding, isReadWhole: true }, context)) {
     for (const { line, toRecord } of entries) {
       const value = toRecord()?.value;
       if (!value || isBlank(value)) continue;

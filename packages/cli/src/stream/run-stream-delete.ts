@@ -136,7 +136,7 @@ export async function runStreamErasure(
 
 async function readLines(context: CliContext): Promise<readonly string[]> {
   const lines: string[] = [];
-  for await (const entries of readInput({ isQuiet: true }, context)) {
+  for await (const entries of readInput({ isReadWhole: true }, context)) {
     for (const { toRecord } of entries)
       lines.push(decodeUtf8(toRecord()?.value ?? new Uint8Array()));
   }

@@ -83,7 +83,7 @@ export {
   encodeBase64,
   encodeUtf8,
 } from "./text.ts";
-export { decodeTextFile, textStart, utf8OfFile } from "./text-file.ts";
+export { byteOrderMarkOf, decodeTextFile, isUtf8Text, utf8OfFile } from "./text-file.ts";
 export { holdsToken, withoutTokens } from "./token-text.ts";
 export { boundUnnamedId, newUnnamedId, userOfUnnamed } from "./unnamed-id.ts";
 export { type JsonMember, splitJson, walkJson } from "./walk-json.ts";

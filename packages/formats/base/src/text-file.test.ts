@@ -10,8 +10,6 @@ describe("decodeTextFile", () => {
     ["UTF-8 with a mark", Buffer.from(`${MARK}rack: Zürich`)],
     ["UTF-16 with a mark", utf16(`${MARK}rack: Zürich`)],
     ["the other UTF-16 with a mark", utf16(`${MARK}rack: Zürich`).swap16()],
-    ["UTF-16 without a mark", utf16("rack: Zürich")],
-    ["the other UTF-16 without a mark", utf16("rack: Zürich").swap16()],
   ])("reads %s", (_what, bytes) => {
     expect(decodeTextFile(bytes)).toBe("rack: Zürich");
   });
