@@ -14,6 +14,7 @@ import {
   type ControllerGroup,
   type ControllerNode,
   Formation,
+  type FormedCluster,
   StoredMetadata,
 } from "@stratalog/controller";
 import { countStart } from "@stratalog/data-directory";
@@ -40,6 +41,7 @@ import { watchOwnDirectory } from "./lifecycle/own-directory.ts";
 import { Peers } from "./lifecycle/peers.ts";
 import { probeSchedules, type ScheduleProbe } from "./lifecycle/probe-schedules.ts";
 import { registrationOf } from "./lifecycle/registration.ts";
+import { GRACE_NOTICE, RetentionGrace, topicsWithRetention } from "./lifecycle/retention-grace.ts";
 import { STOP_ORDER, type StopStep } from "./lifecycle/stop-order.ts";
 import { StopSequence } from "./lifecycle/stop-sequence.ts";
 import { watchCertificates } from "./lifecycle/watch-certificates.ts";
@@ -179,7 +181,7 @@ class RunningBroker implements Broker {
     this.#stops.add("exposure warning", warnOfExposure({ listeners, ...steadyTime, logger }));
     const peers = this.#createPeers(storage);
     const own = { environment: this.#environment, config: this.#config, stops: this.#stops };
-    await keepClock({ ...own, storage, storedMetadata, peers });
+    await keepClock({ ...own, storage, peers });
     const adminFile = await readAdministrator(this.#environment, this.#config);
     const access = new BrokerAccess(
       { ...own, adminFile, storage, storedMetadata, peers },
@@ -221,7 +223,7 @@ class RunningBroker implements Broker {
   }
 
   /**
-   * Waits until the cluster has formed, then opens this broker's replicas. Resolves with the last
+   * Waits until the cluster has formed and migrated, then opens this broker's replicas. Resolves with the last
    * step, the registration.
    */
   async #enterCluster(
@@ -237,6 +239,8 @@ class RunningBroker implements Broker {
     this.#controller = controller;
     await controller.start();
     const { node } = controller;
+    node.start();
+    await this.#awaitBaseLevel(deps.storedMetadata, cluster);
     const upgrade = await openUpgrade(deps, node);
     const hosted = await hostReplicas({ ...deps, controller });
     const { replicas } = hosted;
@@ -246,10 +250,34 @@ class RunningBroker implements Broker {
     this.#gate.open({ metadata, controller: client, upgrade, ...hosted });
     this.#status.watch(() => hosted.health.unreadyReasons());
     this.#status.watchCatchUp(() => hosted.health.catchUpReasons());
-    node.start();
     deps.access.awaitCatchUp(node);
     stops.add("announcement", () => node.announceStop());
     return () => this.#register({ ...deps, ...hosted }, node, cluster.clusterId);
+  }
+
+  /**
+   * Waits for metadata at the lowest level of this build, which everything but the controller
+   * assumes. The directory's mark does not show that: a recovery sets it before the migration.
+   */
+  async #awaitBaseLevel(metadata: StoredMetadata, cluster: FormedCluster): Promise<void> {
+    const { featureLevels, clock, steadyTime, logger } = this.#environment;
+    const isBelow = (): boolean => metadata.image.featureLevel < featureLevels.min;
+    if (!isBelow()) return;
+    this.#status.enter(cluster.featureLevel < featureLevels.min ? "migrating" : "registering");
+    while (isBelow()) {
+      await sleep(steadyTime.timers, ADMISSION_POLL_MS);
+      this.#refuseAfterStop();
+    }
+    const migratedMs = new RetentionGrace(metadata, clock).recentMigrationMs();
+    if (migratedMs === undefined) return;
+    logger.warn(
+      {
+        featureLevel: featureLevels.min,
+        migratedAt: new Date(migratedMs).toISOString(),
+        topicsWithRetention: topicsWithRetention(metadata.image, this.#config.topicDefaults),
+      },
+      `the cluster has migrated from an earlier release: ${GRACE_NOTICE}`,
+    );
   }
 
   /** Registers with the controller, and waits as long as there is none. */
@@ -277,7 +305,7 @@ class RunningBroker implements Broker {
     }
     const { rejoinKey } = this.#config;
     if (rejoinKey !== undefined) {
-      await rememberRejoinKey(deps.storage.directory.keyValue, node.view.image, rejoinKey);
+      await rememberRejoinKey(deps.storage.directory.keyValue, rejoinKey);
     }
     await deps.archive.announce();
     await deps.access.admitClients(node);

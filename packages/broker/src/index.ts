@@ -12,6 +12,7 @@ export { exportDataDirectory, inspectDataDirectory } from "./node/inspect-data-d
 export { readConsoleFile } from "./node/console-files.ts";
 export { download } from "./node/download.ts";
 export { checkCertificates } from "./node/check-certificates.ts";
+export { checkMigration } from "./node/check-migration.ts";
 export { LogOutput } from "./node/log-output.ts";
 export { createPinoLogger } from "./node/pino-logger.ts";
 export { TlsFiles } from "./node/tls-files.ts";

@@ -4,18 +4,18 @@ import {
   isAdministrator,
   SCRAM_MECHANISMS,
 } from "@stratalog/access";
-import { LEVEL, type MetadataImage } from "@stratalog/metadata";
+import type { MetadataImage } from "@stratalog/metadata";
 import type { AdminFile } from "./admin-file.ts";
 
 /**
  * The change that makes the file's user the first administrator of a formed cluster. Undefined when
- * the cluster has had a change of access, or cannot store one yet.
+ * the cluster has had a change of access.
  */
 export function firstAdministrator(
   image: MetadataImage,
   { name, verifiers, mode }: AdminFile,
 ): Extract<AccessChange, { readonly type: "init" }> | undefined {
-  if (image.access.revision > 0 || image.featureLevel < LEVEL.accessControl) return undefined;
+  if (image.access.revision > 0) return undefined;
   // A cluster with topics has clients, none of which has a user: `enforce` would stop them all.
   const isInUse = [...image.topics.values()].some(({ kind }) => kind === "clients");
   return { type: "init", name, verifiers, mode: isInUse ? "report" : mode };

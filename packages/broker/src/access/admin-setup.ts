@@ -1,7 +1,6 @@
 import type { AccessChange } from "@stratalog/access";
 import { type BrokerId, CodedError, type Logger, sleep, type Timers } from "@stratalog/base";
 import type { ControllerNode } from "@stratalog/controller";
-import { LEVEL } from "@stratalog/metadata";
 import { firstAdministrator, restoredAdministrator } from "./admin-changes.ts";
 import type { AdminFile } from "./admin-file.ts";
 
@@ -28,25 +27,15 @@ export class AdminSetup {
     this.#options = options;
   }
 
-  /** Resolves when the file has had its effect, or can have none now. Never rejects. */
+  /** Resolves when the file has had its effect, or can have none. Never rejects. */
   async run(): Promise<void> {
     const { node, file } = this.#options;
-    const { featureLevel, access } = node.view.image;
-    if (featureLevel < LEVEL.accessControl) return this.#createAfterUpgrade();
+    const { access } = node.view.image;
     if (access.revision === 0) return this.#create();
     if (file.recover) return this.#recover();
     if (access.mode === "open") {
       this.#warn("has no effect, because access was changed before: the cluster is in mode open");
     }
-  }
-
-  #createAfterUpgrade(): void {
-    this.#warn("has no effect, and the cluster is open, until `strata cluster upgrade finish`");
-    const stopWatching = this.#options.node.view.onChange(({ featureLevel }) => {
-      if (featureLevel < LEVEL.accessControl) return;
-      stopWatching();
-      void this.#create();
-    });
   }
 
   async #create(): Promise<void> {

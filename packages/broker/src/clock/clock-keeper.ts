@@ -32,8 +32,6 @@ interface ClockKeeperOptions {
   readonly hub: PeerHub;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** Whether the feature level allows the history to be stored and sent. */
-  readonly isAllowed: () => boolean;
 }
 
 /** Keeps a clock's history across restarts, and adds the clocks of the other brokers to it. */
@@ -68,12 +66,7 @@ export class ClockKeeper {
     });
     // The end of a connection that is up first may get no answer, so the other makes it ask again.
     hub.listen({ onPeerUp: (peer) => void this.#ask(peer, { isMutual: true }) });
-    this.checkLevel();
-  }
-
-  /** Begins the rounds as soon as the feature level allows them. */
-  checkLevel(): void {
-    if (this.#timer === undefined && this.#isActive) this.#round({ sync: true });
+    this.#round({ sync: true });
   }
 
   async stop(): Promise<void> {
@@ -81,10 +74,6 @@ export class ClockKeeper {
     const saved = this.#save({ sync: false });
     this.#isStopped = true;
     await saved;
-  }
-
-  get #isActive(): boolean {
-    return !this.#isStopped && this.#options.isAllowed();
   }
 
   /** Later rounds need no sync: a lost write only makes the downtime look longer. */
@@ -100,7 +89,7 @@ export class ClockKeeper {
   }
 
   async #ask(peer: BrokerId, request = { isMutual: false }): Promise<void> {
-    if (!this.#isActive) return;
+    if (this.#isStopped) return;
     const { clock, hub, logger } = this.#options;
     const askedMs = clock.monotonicMs();
     const report = await REPORT.ask(hub.calls, peer, request, { timeoutMs: ROUND_MS }).catch(
@@ -131,7 +120,7 @@ export class ClockKeeper {
   }
 
   async #save(durability: { readonly sync: boolean }): Promise<void> {
-    if (!this.#isActive) return;
+    if (this.#isStopped) return;
     const { clock, store, logger } = this.#options;
     this.#writeCount++;
     try {

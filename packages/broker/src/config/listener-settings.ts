@@ -32,8 +32,8 @@ export function relay() {
     .optional()
     .describe(
       "Whether this listener passes calls on to other brokers, and takes those that others pass " +
-        "on. A client that reaches one broker can then use all of them. Defaults to true in a " +
-        "cluster that was created with 0.6.0 or later, and to false in an upgraded one.",
+        "on. A client that reaches one broker can then use all of them. Defaults to true, except " +
+        "in a cluster that was created before brokers could relay.",
     );
 }
 

@@ -2,11 +2,11 @@ import { brokerId, type DirectoryId, encodeUtf8, SeededRandom } from "@stratalog
 import { MemoryKeyValueStore } from "@stratalog/base/testing";
 import { BrokerDirectory } from "@stratalog/data-directory";
 import { MemoryFileSystem } from "@stratalog/log-store/testing";
-import { type BrokerState, emptyImage, LEVEL, type MetadataImage } from "@stratalog/metadata";
+import { BASE_LEVEL, type BrokerState, emptyImage, type MetadataImage } from "@stratalog/metadata";
 import { expect, it, vi } from "vitest";
 import { DirectoryGivenUp, emptyIfGivenUp, giveUpForRejoin, rememberRejoinKey } from "./rejoin.ts";
 
-const IMAGE: MetadataImage = { ...emptyImage(), featureLevel: LEVEL.returningBrokers };
+const IMAGE: MetadataImage = { ...emptyImage(), featureLevel: BASE_LEVEL };
 
 async function member() {
   const fileSystem = new MemoryFileSystem();
@@ -40,7 +40,7 @@ async function member() {
 it("keeps a directory unless it was removed and had another key", async () => {
   const { fileSystem, store, directory, removed } = await member();
   await giveUpForRejoin(directory, removed(), "without an earlier key");
-  await rememberRejoinKey(store, IMAGE, "old");
+  await rememberRejoinKey(store, "old");
   await giveUpForRejoin(directory, removed(), "old");
   await giveUpForRejoin(directory, IMAGE, "new");
   await giveUpForRejoin(directory, removed({ retiredDirectories: [] }), "new");
@@ -51,16 +51,11 @@ it("keeps a directory unless it was removed and had another key", async () => {
 
 it("resumes an emptying that failed, and spares what is not the broker's", async () => {
   const { fileSystem, store, directory, removed } = await member();
-  await rememberRejoinKey(store, IMAGE, "old");
+  await rememberRejoinKey(store, "old");
   await expect(giveUpForRejoin(directory, removed(), "new")).rejects.toThrow(DirectoryGivenUp);
   vi.spyOn(store, "write").mockRejectedValueOnce(new Error("no disk"));
   await expect(emptyIfGivenUp(fileSystem, "/data", store)).rejects.toThrow("no disk");
   await emptyIfGivenUp(fileSystem, "/data", store);
   expect(await fileSystem.list("/data")).toEqual(["lost+found"]);
   expect(await store.get("other")).toBeUndefined();
-});
-
-it("refuses a key below its feature level", async () => {
-  const remembering = rememberRejoinKey(new MemoryKeyValueStore(), emptyImage(), "key");
-  await expect(remembering).rejects.toThrow("from feature level 3 on");
 });

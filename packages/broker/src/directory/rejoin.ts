@@ -1,6 +1,5 @@
 import {
   brokerId,
-  CodedError,
   decodeUtf8,
   type DirectoryId,
   encodeUtf8,
@@ -9,7 +8,7 @@ import {
 } from "@stratalog/base";
 import type { BrokerDirectory } from "@stratalog/data-directory";
 import type { FileSystem } from "@stratalog/log-store";
-import { brokerStateOf, LEVEL, type MetadataImage } from "@stratalog/metadata";
+import { brokerStateOf, type MetadataImage } from "@stratalog/metadata";
 
 // `rejoin.key` is for a supervisor that gives a returning broker its old disk, as a StatefulSet
 // does. The key tells that return from a mere restart, after which a removed broker must stay out.
@@ -24,19 +23,8 @@ const META_FILE = "meta.json";
 /** Ends a start whose directory was given up. The next start empties it. */
 export class DirectoryGivenUp extends Error {}
 
-/** Stores the key with which this broker is a member. Throws INVALID_CONFIG below its level. */
-export async function rememberRejoinKey(
-  store: KeyValueStore,
-  { featureLevel }: MetadataImage,
-  key: string,
-): Promise<void> {
-  if (featureLevel < LEVEL.returningBrokers) {
-    throw new CodedError(
-      "INVALID_CONFIG",
-      `rejoin.key can be set from feature level ${LEVEL.returningBrokers} on, and the cluster is ` +
-        `at ${featureLevel}: start the broker without it, and finish the upgrade first`,
-    );
-  }
+/** Stores the key with which this broker is a member. */
+export async function rememberRejoinKey(store: KeyValueStore, key: string): Promise<void> {
   await store.write([{ type: "put", key: KEY, value: encodeUtf8(key) }], { sync: true });
 }
 

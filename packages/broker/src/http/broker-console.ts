@@ -1,4 +1,4 @@
-import { CodedError, FIRST_FEATURE_LEVELS, present } from "@stratalog/base";
+import { present } from "@stratalog/base";
 import {
   ConsoleRelay,
   ConsoleSite,
@@ -60,7 +60,7 @@ export class BrokerConsole {
   }
 
   /** Answers calls from now on. A broker answers for the consoles of others even without its own. */
-  open(services: Services, { hub, claims: peerBuilds }: Peers): void {
+  open(services: Services, { hub }: Peers): void {
     const { clock, timers, logger } = this.#environment;
     const relay = new ConsoleRelay({
       listener: "client",
@@ -68,13 +68,7 @@ export class BrokerConsole {
       timers,
       services,
       logger: logger.child({ part: "console" }),
-      send: async (peer, message, timeoutMs) => {
-        // Brokers of the first release do not have this call.
-        if (peerBuilds.get(peer)?.featureLevels.max === FIRST_FEATURE_LEVELS.max) {
-          throw new CodedError("UNSUPPORTED_VERSION", `broker ${peer} runs an earlier release`);
-        }
-        return await CONSOLE_CALL.ask(hub.calls, peer, message, { timeoutMs });
-      },
+      send: (peer, message, timeoutMs) => CONSOLE_CALL.ask(hub.calls, peer, message, { timeoutMs }),
     });
     CONSOLE_CALL.serve(hub.calls, (message, from) => relay.answerPeer(from, message));
     this.#relay = relay;

@@ -1,11 +1,20 @@
 import type { BrokerHealth } from "../http/broker-pages.ts";
 
 /** Phase of a broker between start and stop. */
-export type BrokerPhase = "starting" | "forming" | "registering" | "running" | "stopping";
+export type BrokerPhase =
+  | "starting"
+  | "forming"
+  | "migrating"
+  | "registering"
+  | "running"
+  | "stopping";
 
 const UNREADY_REASONS: Readonly<Record<Exclude<BrokerPhase, "running">, string>> = {
   starting: "the logs are being recovered",
   forming: "the cluster has not formed yet: for that all seeds must be reachable",
+  migrating:
+    "the broker waits for the controller, which migrates the data of earlier releases: most of " +
+    "its voters must run this release",
   registering: "the broker is not registered with the controller yet",
   stopping: "the broker is stopping",
 };
@@ -30,7 +39,7 @@ export class BrokerStatus implements BrokerHealth {
   }
 
   /**
-   * Sets the source of the reasons why other brokers refuse this one. While forming or registering,
+   * Sets the source of the reasons why other brokers refuse this one. Until it has registered,
    * these are reported instead of the phase, because they are why the broker is stuck in it.
    */
   watchRefusals(refusals: () => readonly string[]): void {
@@ -63,7 +72,7 @@ export class BrokerStatus implements BrokerHealth {
   unreadyReasons(): readonly string[] {
     if (this.#fatalReason !== undefined) return [this.#fatalReason];
     if (this.#phase === "running") return this.#moreReasons();
-    const isWaiting = this.#phase === "forming" || this.#phase === "registering";
+    const isWaiting = this.#phase !== "starting" && this.#phase !== "stopping";
     const refusals = isWaiting ? this.#refusals() : [];
     if (refusals.length > 0) return refusals;
     return [UNREADY_REASONS[this.#phase], ...this.#moreReasons()];

@@ -57,6 +57,7 @@ import { openScrub } from "./open-scrub.ts";
 import { watchErasures } from "./watch-erasures.ts";
 import { openStoreReplacements } from "./open-store-replacements.ts";
 import { addPartitionGauges } from "./partition-gauges.ts";
+import { RetentionGrace } from "./retention-grace.ts";
 
 /** The replicas of this broker and the coordinators that run on them. */
 export interface HostedReplicas {
@@ -92,6 +93,7 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
   const { cleaner, eraser, erasures, stalls } = openCleaner(deps, () => ({ archive, replicas }));
   const queues = hostQueues(deps, census);
   const archive = hostArchive(deps, coordinator, (): ReplicaRegistry => replicas);
+  const grace = new RetentionGrace(view, clock);
   const clients = (environment.wrapPartitions?.(partitionOpener) ?? partitionOpener)({
     clock,
     deadlines,
@@ -101,6 +103,7 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
     pressure: (replicas) =>
       fullDisks.leaveNoMajority(replicas) ? "full" : pressureOf(storage.logs),
     featureLevel: () => view.image.featureLevel,
+    recentMigrationMs: () => grace.recentMigrationMs(),
     queues: queues.options,
     askCoordinator: (group) => (producerId, joiner) => link.ask(group, producerId, joiner),
     indexes: hostIndexes(deps),
@@ -139,7 +142,11 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
   const ofStorage = () => [...ofDamage(), ...storage.keptFiles.warnings, ...archive.warnings];
   const ofErasures = watchErasures(deps, eraser, replicas);
   const ofCleaner = () => [...stalls.warnings(view.image, brokerId), ...ofErasures()];
-  const ofSettings = () => [...configWarnings(deps), ...tlsWarnings(deps)];
+  const ofSettings = () => [
+    ...configWarnings(deps),
+    ...tlsWarnings(deps),
+    ...grace.warnings(replicas),
+  ];
   const health = new ReplicaHealth(localBrokerOf(deps), replicas, cleaner, {
     ownStore: () => ownStoreOf(archive, config.archive),
     warnings: () => [...replicas.warnings, ...ofStorage(), ...ofCleaner(), ...ofSettings()],

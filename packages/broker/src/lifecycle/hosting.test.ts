@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type BrokerId, brokerId, machineTimers, silentLogger, sleep } from "@stratalog/base";
 import { testRandom } from "@stratalog/base/testing";
 import { LevelKeyValueStore } from "@stratalog/level-store";
-import { emptyImage, LEVEL } from "@stratalog/metadata";
+import { BASE_LEVEL, emptyImage } from "@stratalog/metadata";
 import { type PeerAddress, TcpPeerLink } from "@stratalog/raft-host";
 import { MemoryPeerNetwork } from "@stratalog/raft-host/testing";
 import { FOREIGN_BATCHES } from "@stratalog/record-batch/testing";
@@ -70,29 +70,25 @@ describe("replicas of one broker", () => {
 });
 
 describe("batches in snappy and lz4", () => {
-  it("are stored from the level on that all brokers can read them at", async () => {
-    const start = (featureLevel: number): Promise<HostingNode> =>
+  it("are stored, and searched by time", async () => {
+    const start = (): Promise<HostingNode> =>
       startHostingNode({
         id: 1,
         directory,
-        image: { ...ordersImage(1, [1]), featureLevel },
+        image: { ...ordersImage(1, [1]), featureLevel: BASE_LEVEL },
         link: new MemoryPeerNetwork(machineTimers).link(brokerId(1)),
       });
     for (const codec of ["snappy", "lz4"]) {
       const { bytes } = FOREIGN_BATCHES.find(({ compression }) => compression === codec)!;
-      const early = await start(LEVEL.kafkaClients - 1);
-      await produceSomewhere([early], 0, { value: "a", sequence: 0 });
-      const produce = (node: HostingNode): Promise<{ readonly baseOffset: number }> =>
-        node.partition(0).produce({ batch: bytes.slice(), acks: "all", timeoutMs: 10_000 });
-      await expect(produce(early)).rejects.toMatchObject({ code: "UNSUPPORTED_COMPRESSION" });
-      await early.stop();
-      const later = await start(LEVEL.kafkaClients);
-      await produceSomewhere([later], 0, { value: "a", sequence: 0 });
-      const { baseOffset } = await produce(later);
+      const node = await start();
+      await produceSomewhere([node], 0, { value: "a", sequence: 0 });
+      const { baseOffset } = await node
+        .partition(0)
+        .produce({ batch: bytes.slice(), acks: "all", timeoutMs: 10_000 });
       // Decompresses the batch: its second record is a millisecond later.
-      const found = await later.partition(0).listOffset({ timestampMs: 1_700_000_000_001 });
+      const found = await node.partition(0).listOffset({ timestampMs: 1_700_000_000_001 });
       expect(found.offset).toBe(baseOffset + 1);
-      await later.stop();
+      await node.stop();
       await rm(directory, { recursive: true });
     }
   });

@@ -1,13 +1,12 @@
-import { LEVEL } from "@stratalog/metadata";
 import { ClockKeeper } from "../clock/clock-keeper.ts";
 import { WatchedClock } from "../clock/watched-clock.ts";
 import type { BrokerDependencies } from "./broker-dependencies.ts";
 
 /** Restores the history of the broker's clock, and keeps it up to date. */
 export async function keepClock(
-  deps: Pick<BrokerDependencies, "environment" | "storage" | "storedMetadata" | "peers" | "stops">,
+  deps: Pick<BrokerDependencies, "environment" | "storage" | "peers" | "stops">,
 ): Promise<void> {
-  const { environment, storage, storedMetadata, peers, stops } = deps;
+  const { environment, storage, peers, stops } = deps;
   const { clock, steadyTime, logger } = environment;
   if (!(clock instanceof WatchedClock)) return;
   const { directory } = storage;
@@ -17,10 +16,7 @@ export async function keepClock(
     hub: peers.hub,
     timers: steadyTime.timers,
     logger: logger.child({ part: "clock" }),
-    isAllowed: () =>
-      Math.max(directory.featureLevel, storedMetadata.image.featureLevel) >= LEVEL.clockHistory,
   });
   await keeper.start();
   stops.add("clock", () => keeper.stop());
-  storedMetadata.onChange(() => keeper.checkLevel());
 }

@@ -1,4 +1,4 @@
-import { CONTROLLER_GROUP } from "@stratalog/base";
+import { agreedWallMs, CONTROLLER_GROUP } from "@stratalog/base";
 import {
   ControllerGroup,
   ControllerNode,
@@ -63,6 +63,10 @@ function createNode(deps: BrokerDependencies, cluster: FormedCluster): Controlle
       voters: founders,
       featureLevel,
       ...(administrator && { administrator }),
+    },
+    migration: {
+      level: environment.featureLevels.min,
+      nowMs: () => Math.floor(agreedWallMs(environment.clock)),
     },
     voters: () => controllerVoters(storedMetadata.image, founders),
     peers: () => [...peers.hub.peersUp().keys()],

@@ -63,6 +63,7 @@ export async function openStorage(
   stops.add("data directory", () => directory.close());
   // Refuses a directory in which `strata cluster recover` was interrupted.
   await endRecovery(directory.keyValue, config.dataDir);
+  await directory.markForLogStore();
   const keptFiles = watchKeptFiles(environment, config);
   stops.add("kept files", () => keptFiles.stop());
   const filter = environment.openCompactionFilter(fileSystem, config.cleaner.keyBytes);

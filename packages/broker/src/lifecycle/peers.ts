@@ -25,9 +25,9 @@ import { frameCodec, type LogStore } from "@stratalog/log-store";
 import {
   type BuildClaim,
   emptyImage,
-  LEVEL,
+  explainRefusal,
   type MetadataImage,
-  refuseBuild,
+  refusePeer,
 } from "@stratalog/metadata";
 import {
   type GroupFailure,
@@ -206,7 +206,7 @@ export class Peers {
       this.hub.isRejected(brokerId(seed.brokerId)),
     );
     const seeds = refusing.map((seed) => `seed ${seed.brokerId} and this broker refuse each other`);
-    return [...this.hub.rejections(), ...seeds];
+    return [...this.hub.rejections().map(explainRefusal), ...seeds];
   }
 
   isUp(broker: BrokerId): boolean {
@@ -246,7 +246,6 @@ export class Peers {
       hub,
       witness: this.#witness,
       timers: this.#timers,
-      isAllowed: () => this.#image.featureLevel >= LEVEL.witnesses,
       beginRun: () => this.#runs.begin(incarnation),
       own: () => ({
         brokerId: this.#config.nodeId,
@@ -300,9 +299,8 @@ export class Peers {
 
   /** Refuses a broker of too old a release before it receives messages that it cannot read. */
   #checkBuild(hello: PeerHello): string | undefined {
-    const image = this.#image;
-    if (image.clusterId === undefined) return undefined;
-    return refuseBuild(hello.brokerId, claimOf(hello).featureLevels, image.featureLevel);
+    const peer = { brokerId: hello.brokerId, build: claimOf(hello).featureLevels };
+    return refusePeer(peer, this.#featureLevels, this.#image);
   }
 }
 

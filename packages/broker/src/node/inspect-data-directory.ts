@@ -52,14 +52,27 @@ async function withDirectory<T>(
 ): Promise<T> {
   const directory = resolve(path);
   await refuseOpenDirectory(directory);
+  const fileSystem = new NodeFileSystem();
+  return withStoreCopy(directory, "locked", (keyValue) => use({ fileSystem, keyValue, directory }));
+}
+
+/**
+ * Opens a copy of a directory's key-value store. "locked" keeps a broker from starting meanwhile.
+ * "unlocked" allows a running one, whose writes may make the copy fail.
+ */
+export async function withStoreCopy<T>(
+  directory: string,
+  original: "locked" | "unlocked",
+  use: (store: KeyValueStore) => Promise<T>,
+): Promise<T> {
   const scratch = await mkdtemp(join(tmpdir(), "strata-log-"));
   try {
     const copy = join(scratch, "kv");
     await cp(join(directory, "kv"), copy, { recursive: true });
-    await shareLock(directory, copy);
+    if (original === "locked") await shareLock(directory, copy);
     const keyValue = await openCopy(directory, copy);
     try {
-      return await use({ fileSystem: new NodeFileSystem(), keyValue, directory });
+      return await use(keyValue);
     } finally {
       await keyValue.close();
     }

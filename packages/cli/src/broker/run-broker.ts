@@ -4,6 +4,7 @@ import {
   type Broker,
   type BrokerConfig,
   checkCertificates,
+  checkMigration,
   configReference,
   EXIT_FATAL,
   isDecommissioned,
@@ -58,6 +59,7 @@ export async function runBroker(
     for (const warning of config.warnings) clientWarnings.warn({}, warning);
     checkCertificates(config, { ...clientWarnings, warn: warnWithProblems });
     await checkAccessFiles(config);
+    for (const warning of await checkMigration(config)) clientWarnings.warn({}, warning);
     context.output.line(`the settings of broker ${config.nodeId} are valid`);
     return EXIT.ok;
   }

@@ -1,13 +1,7 @@
 import { machineClock } from "@stratalog/base";
 import type { BrokerFeatureLevels, UpgradeAction, UpgradeDescription } from "@stratalog/client";
-import { LEVEL } from "@stratalog/metadata";
 import { type FormatOptions, printOutput, useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import { retentionNotice } from "./retention-notice.ts";
-
-const COMPRESSION_NOTICE =
-  `from level ${LEVEL.compressedHistory} on, brokers compress closed segments in the background, ` +
-  "including those that they have now";
 
 /** Runs `strata cluster upgrade`, with or without an action. */
 export async function runUpgrade(
@@ -16,13 +10,11 @@ export async function runUpgrade(
   context: CliContext,
 ): Promise<void> {
   const { signal, output } = context;
-  const { upgrade, notice } = await useClient(options, async (client) => {
-    const admin = client.admin();
-    const result = await (action === undefined
-      ? admin.describeUpgrade({ signal })
-      : admin.changeUpgrade(action, { signal, without: options.without ?? [] }));
-    return { upgrade: result, notice: await retentionNotice(admin, result.featureLevel, signal) };
-  });
+  const upgrade = await useClient(options, (client) =>
+    action === undefined
+      ? client.admin().describeUpgrade({ signal })
+      : client.admin().changeUpgrade(action, { signal, without: options.without ?? [] }),
+  );
   if (options.output === "table") {
     for (const line of upgradeText(upgrade, machineClock.wallMs())) output.line(line);
   }
@@ -31,8 +23,6 @@ export async function runUpgrade(
     headings: ["broker", "supports"],
     rows: upgrade.brokers.map(({ brokerId, featureLevels }) => [brokerId, rangeOf(featureLevels)]),
   });
-  for (const line of notice) output.note(line);
-  if (upgrade.featureLevel < LEVEL.compressedHistory) output.note(COMPRESSION_NOTICE);
 }
 
 function rangeOf(featureLevels: BrokerFeatureLevels["featureLevels"]): string {

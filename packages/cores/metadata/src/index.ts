@@ -11,7 +11,8 @@ export {
   isArchived,
 } from "./core/archive-topic-config.ts";
 export { staysWhole } from "./core/commands/change-archive.ts";
-export { markGrowingTopics } from "./core/commands/raise-feature-level.ts";
+export { markGrowingTopics } from "./core/commands/migrate.ts";
+export { explainRefusal, migratedMsOf, refusePeer } from "./core/migration.ts";
 export {
   CONTROLLER_RESPONSE_SHAPES,
   type ControllerCommand,

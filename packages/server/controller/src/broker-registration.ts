@@ -10,7 +10,7 @@ import {
   sleep,
   type Timers,
 } from "@stratalog/base";
-import { type ClusterView, type ControllerCommand, LEVEL } from "@stratalog/metadata";
+import type { ClusterView, ControllerCommand } from "@stratalog/metadata";
 import type { Calls } from "@stratalog/raft-host";
 import type { Controller } from "@stratalog/services";
 import { CONTROLLER_HEARTBEAT, type Heartbeat, HEARTBEAT_RELAY } from "./broker-sessions.ts";
@@ -192,10 +192,9 @@ export class BrokerRegistrar {
   }
 
   #chooseNextTarget(voters: readonly BrokerId[], failure: CodedError): void {
-    const mayRelay = this.#options.view.image.featureLevel >= LEVEL.heartbeatRelay;
     const hint = failure.details["leaderId"];
     // The voter that was asked follows a controller which this broker cannot reach.
-    this.#isRelayed = mayRelay && !this.#isRelayed && hint !== undefined && hint === this.#silent;
+    this.#isRelayed = !this.#isRelayed && hint !== undefined && hint === this.#silent;
     if (this.#isRelayed) return;
     if (SILENT.has(failure.code)) this.#silent = this.#controller;
     this.#controller = nextController(this.#controller, voters, failure);

@@ -64,6 +64,8 @@ export interface BrokerSessionsOptions {
   readonly replica: ControllerReplica;
   /** The command that forms the cluster, submitted while the metadata has no cluster id. */
   readonly formation: Omit<Extract<ControllerCommand, { readonly type: "form-cluster" }>, "type">;
+  /** The command that migrates the cluster, submitted while the metadata is below its level. */
+  readonly migration: { readonly level: number; nowMs(): number };
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -136,9 +138,11 @@ export class BrokerSessions {
   }
 
   #scan(): void {
-    const { replica, clock, sessionTimeoutMs, formation, logger } = this.#options;
+    const { replica, clock, sessionTimeoutMs, formation, migration, logger } = this.#options;
     if (replica.state.clusterId === undefined) {
       this.#submit({ type: "form-cluster", ...formation });
+    } else if (replica.state.featureLevel < migration.level) {
+      this.#submit({ type: "migrate", level: migration.level, nowMs: migration.nowMs() });
     }
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#lastScanMs > SCAN_MS + STALL_MS) this.#lastHeartbeatMs.clear();

@@ -32,6 +32,8 @@ export interface ControllerNodeOptions {
   readonly brokerId: BrokerId;
   /** What this broker writes when it is the first controller. */
   readonly formation: BrokerSessionsOptions["formation"];
+  /** What this broker writes when it is the controller of a cluster with older data. */
+  readonly migration: BrokerSessionsOptions["migration"];
   /** The brokers that may vote now; never empty. */
   readonly voters: () => readonly BrokerId[];
   /** The other brokers that are connected. */
@@ -107,7 +109,7 @@ export class ControllerNode {
    * `attach` without an `await` between them. Rejects with STORAGE_DAMAGED.
    */
   async openReplica(log: StateLog): Promise<HostedController> {
-    const { store, clock, timers, random, logger, formation, liveness } = this.#options;
+    const { store, clock, timers, random, logger, formation, migration, liveness } = this.#options;
     const shared = { clock, timers, logger };
     const machine = await ReplicatedStateMachine.open({
       ...shared,
@@ -125,7 +127,13 @@ export class ControllerNode {
     const attach = (group: Replication): void => {
       machine.attach(group);
       this.#machine = machine;
-      this.#sessions = new BrokerSessions({ ...shared, ...liveness, replica: machine, formation });
+      const commands = { formation, migration };
+      this.#sessions = new BrokerSessions({
+        ...shared,
+        ...liveness,
+        ...commands,
+        replica: machine,
+      });
     };
     return { listener: machine, appliedIndex, attach };
   }

@@ -2,8 +2,8 @@ import type { FeatureLevels } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { type ControllerBroker, ControllerCluster } from "./testing/controller-cluster.ts";
 
-const OLD: FeatureLevels = { min: 1, max: 1 };
-const NEW: FeatureLevels = { min: 1, max: 2 };
+const OLD: FeatureLevels = { min: 10, max: 10 };
+const NEW: FeatureLevels = { min: 10, max: 11 };
 /** More than a registration and a command take. */
 const SOON_MS = 3_000;
 
@@ -24,7 +24,7 @@ async function raise(cluster: ControllerCluster, brokers: ControllerBroker[]): P
   const all = Promise.all(brokers.map((broker) => cluster.register(broker)));
   await cluster.time.advanceAsync(SOON_MS);
   await all;
-  const raised = brokers[0]?.upgrade?.change("finish", { timeoutMs: SOON_MS });
+  const raised = brokers[0]?.upgrade.change("finish", { timeoutMs: SOON_MS });
   await cluster.time.advanceAsync(SOON_MS);
   await raised;
 }
@@ -41,7 +41,7 @@ describe("the cluster's feature level", () => {
       });
     }
     await raise(cluster, brokers);
-    expect(brokers.map(shown)).toEqual([2, 2, 2]);
+    expect(brokers.map(shown)).toEqual([11, 11, 11]);
     expect(early).toEqual([]);
   });
 
@@ -52,11 +52,11 @@ describe("the cluster's feature level", () => {
     const late = await cluster.start(3);
     const refused = expect(cluster.register(late)).rejects.toMatchObject({
       code: "UNSUPPORTED_VERSION",
-      message: expect.stringMatching(/level 2.*: start /),
+      message: expect.stringMatching(/level 11.*: start /),
     });
     await cluster.time.advanceAsync(SOON_MS);
     await refused;
     expect(cluster.fatal[0]).toMatchObject({ code: "UNSUPPORTED_VERSION" });
-    expect(shown(late)).toBe(1);
+    expect(shown(late)).toBeLessThan(11);
   });
 });

@@ -1,5 +1,5 @@
 import type { BrokerId } from "@stratalog/base";
-import { brokersOf, LEVEL, type MetadataImage } from "@stratalog/metadata";
+import { brokersOf, type MetadataImage } from "@stratalog/metadata";
 
 /** Brokers that fetch the metadata from one broker, while all are up. */
 const CHILDREN_MAX = 3;
@@ -16,8 +16,6 @@ export function feedParent(
   self: BrokerId,
   peersUp: readonly BrokerId[],
 ): BrokerId | undefined {
-  // In the first release only voters answer.
-  if (image.featureLevel < LEVEL.replicaChanges) return undefined;
   const voters = brokersOf(image.controller.replicas);
   const others = [...image.brokers.keys()].filter((id) => !voters.includes(id));
   const order = [...voters, ...others.toSorted((a, b) => a - b)];

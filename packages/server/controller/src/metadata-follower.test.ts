@@ -1,6 +1,5 @@
 import { brokerId, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
-import { LEVEL } from "@stratalog/metadata";
 import { modelOf } from "@stratalog/metadata/testing";
 import { expect, it, vi } from "vitest";
 import type { FeatureLevelGate } from "./feature-level-gate.ts";
@@ -65,7 +64,7 @@ it("a broker gets changes from the voters when its parent answers and has none",
   expect(behind()).toEqual([4]);
 });
 
-it("a parent that is down is skipped, and the first release has none", () => {
+it("a parent that is down is skipped", () => {
   const parentWithout = (...down: readonly number[]) =>
     feedParent(
       image,
@@ -73,6 +72,4 @@ it("a parent that is down is skipped, and the first release has none", () => {
       IDS.filter((id) => !down.includes(id)),
     );
   expect([parentWithout(), parentWithout(4), parentWithout(4, 1)]).toEqual([4, 1, undefined]);
-  const first = { ...image, featureLevel: LEVEL.firstRelease };
-  expect(feedParent(first, brokerId(13), IDS)).toBeUndefined();
 });

@@ -9,7 +9,6 @@ import {
 import {
   type ClusterView,
   emptyImage,
-  LEVEL,
   metadataFormat,
   type MetadataImage,
 } from "@stratalog/metadata";
@@ -40,8 +39,7 @@ export interface StoredMetadataOptions {
 /**
  * The newest metadata that this broker has seen, kept across restarts. A starting broker needs it
  * before it reaches the controller: for the addresses of other brokers, the data directories to
- * refuse, whether it votes, and the users and their rights. Nothing is stored below
- * `LEVEL.replicaChanges`, where none of these can change.
+ * refuse, whether it votes, and the users and their rights.
  */
 export class StoredMetadata {
   readonly #options: StoredMetadataOptions;
@@ -141,7 +139,7 @@ export class StoredMetadata {
 
   async #write(): Promise<void> {
     const newest = this.#newest;
-    if (newest === this.#written || newest.image.featureLevel < LEVEL.replicaChanges) return;
+    if (newest === this.#written) return;
     const data = metadataFormat.encodeSnapshot(newest.image);
     this.#delayMs = Math.max(DELAY_MS, data.length / WRITTEN_BYTES_PER_MS);
     await this.#snapshots.save({ index: newest.index, term: 0, data });

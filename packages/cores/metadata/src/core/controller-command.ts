@@ -69,6 +69,7 @@ import {
   handleUnfenceBroker,
 } from "./commands/fence-broker.ts";
 import { formClusterShape, handleFormCluster } from "./commands/form-cluster.ts";
+import { handleMigrate, migrateShape } from "./commands/migrate.ts";
 import { handleRaiseFeatureLevel, raiseFeatureLevelShape } from "./commands/raise-feature-level.ts";
 import { handleRegisterBroker, registerBrokerShape } from "./commands/register-broker.ts";
 import { withResultsTopics } from "./commands/results-topics.ts";
@@ -93,6 +94,7 @@ export const controllerCommandShape = shape.tagged({
   "alter-topic-config": alterTopicConfigShape,
   "alter-settings": alterSettingsShape,
   "allocate-producer-ids": allocateProducerIdsShape,
+  migrate: migrateShape,
   "raise-feature-level": raiseFeatureLevelShape,
   "want-replicas": wantReplicasShape,
   "settle-replicas": settleReplicasShape,
@@ -127,6 +129,7 @@ export interface ControllerResponses {
   readonly "alter-topic-config": { readonly config: TopicConfigOverrides };
   readonly "alter-settings": Done;
   readonly "allocate-producer-ids": ProducerIdBlock;
+  readonly migrate: { readonly featureLevel: number };
   readonly "raise-feature-level": { readonly featureLevel: number };
   readonly "want-replicas": Done;
   readonly "settle-replicas": Done;
@@ -179,6 +182,7 @@ export const CONTROLLER_RESPONSE_SHAPES: {
     firstProducerId: shape.integer(1),
     count: shape.integer(1),
   }),
+  migrate: shape.object({ featureLevel: shape.integer(1) }),
   "raise-feature-level": shape.object({ featureLevel: shape.integer(1) }),
   "want-replicas": doneShape,
   "settle-replicas": doneShape,
@@ -238,6 +242,8 @@ function decide(
       return handleAlterSettings(image, command);
     case "allocate-producer-ids":
       return handleAllocateProducerIds(image, context);
+    case "migrate":
+      return handleMigrate(image, command);
     case "raise-feature-level":
       return handleRaiseFeatureLevel(image, command);
     case "want-replicas":

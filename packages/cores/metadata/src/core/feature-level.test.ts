@@ -1,7 +1,7 @@
 import { brokerId, type FeatureLevels, SeededRandom } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { type ControllerCommand, handleControllerCommand } from "./controller-command.ts";
-import { foundingLevel, LEVEL, refuseBuild } from "./feature-level.ts";
+import { foundingLevel, refuseBuild } from "./feature-level.ts";
 import { emptyImage, type MetadataImage } from "./image.ts";
 import { replayMetadata } from "./replay.ts";
 import { metadataFormat, recordsOf } from "./snapshot.ts";
@@ -63,21 +63,6 @@ function raise(level: number, ...brokers: readonly number[]): ControllerCommand 
 }
 
 describe("the feature level", () => {
-  it.each([
-    { level: 1, featureCount: 1 },
-    { level: 2, featureCount: 5 },
-    { level: 3, featureCount: 21 },
-    { level: 4, featureCount: 11 },
-    { level: 5, featureCount: 8 },
-    { level: 6, featureCount: 9 },
-    { level: 7, featureCount: 4 },
-    { level: 8, featureCount: 2 },
-    { level: 9, featureCount: 1 },
-    { level: 10, featureCount: 2 },
-  ])("$level is released, and so gains and loses no feature", ({ level, featureCount }) => {
-    expect(Object.values(LEVEL).filter((each) => each === level)).toHaveLength(featureCount);
-  });
-
   it("may rise once the process of every registered broker said that it can follow", () => {
     const image = twoBrokers();
     const ready = { state: "ready", nextLevel: 2, incarnations: [uuid(10), uuid(20)] };

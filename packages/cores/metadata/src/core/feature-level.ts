@@ -1,17 +1,14 @@
-import type { BrokerId, FeatureLevels } from "@stratalog/base";
+import { BASE_LEVEL, type BrokerId, type FeatureLevels } from "@stratalog/base";
 
-export { BASE_LEVEL } from "@stratalog/base";
+export { BASE_LEVEL };
 
 /**
  * The feature levels. The cluster has one level, which only grows, and only when every broker
  * supports the next one. Code that writes something new first checks `image.featureLevel >=
  * LEVEL.name`. Code that reads does not: a build reads everything up to its own highest level.
  *
- * The level of each queue setting is in `QUEUE_SETTING` of the base package, which clients share.
- * Level 5 has `keepResultsMs`, `fairBy`, `maxRunningPerKey` and `keepFirst`.
- *
  * A released level is closed, because brokers of that release claim it without knowing anything
- * that is added later. Levels 1 to 10 are released, so a new feature belongs to level 11.
+ * that is added later. Level 10 is released, so a new feature belongs to level 11.
  */
 export const LEVEL = {
   /** Disk format 1 and wire version 1. */
@@ -154,6 +151,10 @@ export const STORED_LEVEL = {
   first: 1,
   /** From here on the metadata records its level, and which topics gain replicas. */
   replicaChanges: 2,
+  /** From here on a recovery advances the numbers of queues. */
+  queues: 3,
+  /** From here on a recovery advances the revisions of schedules. */
+  schedules: 4,
   /** From here on logs and groups hold the numbers of open transactions. */
   transactionNumbers: 5,
   /** A cluster that was formed at this level or a later one relays calls by default. */
@@ -162,25 +163,13 @@ export const STORED_LEVEL = {
   logStore: 6,
 } as const;
 
-/** The release that introduced each level, the first one first. */
-const RELEASES: readonly string[] = [
-  "0.1.0",
-  "0.2.0",
-  "0.3.0",
-  "0.4.0",
-  "0.5.0",
-  "0.6.0",
-  "0.7.0",
-  "0.8.0",
-  "0.9.0",
-  "0.10.0",
-  "0.11.0",
-];
+/** The release that introduced each level, beginning with the base level. */
+const RELEASES: readonly string[] = ["0.10.0", "0.11.0"];
 
-/** The levels that this build supports. Every build opens the data of every release. */
+/** The levels at which this build serves clients. It migrates a cluster that is below them. */
 export const BUILD_FEATURE_LEVELS: FeatureLevels = {
-  min: LEVEL.firstRelease,
-  max: RELEASES.length,
+  min: BASE_LEVEL,
+  max: BASE_LEVEL + RELEASES.length - 1,
 };
 
 /** The highest level that all brokers which form a cluster support: the cluster begins at it. */
@@ -210,6 +199,6 @@ export function refuseBuild(
 }
 
 function releaseOf(level: number): string {
-  const release = RELEASES[level - 1];
+  const release = RELEASES[level - BASE_LEVEL];
   return release === undefined ? "the release of the other brokers" : `release ${release}`;
 }

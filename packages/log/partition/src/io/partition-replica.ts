@@ -17,6 +17,7 @@ import {
   reachesLog,
   type SnapshotEnd,
 } from "../core/partition-snapshot.ts";
+import { hasOverdueRecords } from "../core/overdue-records.ts";
 import { PARTITION_LIMITS, type PartitionConfig } from "../partition-config.ts";
 import type {
   EpochEnd,
@@ -75,6 +76,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
   readonly #lease: ReadLease;
   readonly #importing: ImportContext;
   readonly #compaction: PartitionReplicaOptions["compaction"];
+  readonly #recentMigrationMs: PartitionReplicaOptions["recentMigrationMs"];
   readonly #closesSegments: PartitionReplicaOptions["closesSegments"];
   readonly #availableCallbacks = new Set<() => void>();
   /** Term in which this replica leads, according to the last `onRole`; 0 when it does not. */
@@ -89,6 +91,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
   ) {
     const { log, clock, deadlines, logger, askCoordinator, numbersTransactions } = options;
     this.#compaction = options.compaction;
+    this.#recentMigrationMs = options.recentMigrationMs;
     this.#closesSegments = options.closesSegments;
     this.#state = new ReplicaProgress({
       topic: options.topic,
@@ -318,7 +321,18 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     const { config } = this.#appender;
     if (!this.isLeader || !mayExpire) return;
     if (closesSegments && config.retentionMs >= 0) this.#parts.logStart.beginNextSegment();
-    if (config.retentionMs >= 0 || config.retentionBytes >= 0) this.#parts.logStart.expire(config);
+    const hasRetention = config.retentionMs >= 0 || config.retentionBytes >= 0;
+    if (hasRetention && !this.keepsOverdueRecords()) this.#parts.logStart.expire(config);
+  }
+
+  /** Whether retention pauses, because the migration must not delete records. */
+  keepsOverdueRecords(): boolean {
+    const migratedMs = this.#recentMigrationMs?.();
+    const { log, archive, startOffset } = this.#state;
+    // A tiered partition expires by its objects, as it did before.
+    if (migratedMs === undefined || archive?.segments !== undefined) return false;
+    const stored = { segments: log.segments(), startOffset };
+    return hasOverdueRecords(stored, this.#appender.config, migratedMs);
   }
 
   describe(): PartitionStatus {

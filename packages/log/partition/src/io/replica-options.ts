@@ -28,6 +28,8 @@ export interface PartitionReplicaOptions {
   readonly numbersTransactions?: (() => boolean) | undefined;
   /** Whether segments close without a further append, so that the newest expire too. Default: no. */
   readonly closesSegments?: (() => boolean) | undefined;
+  /** The time of the cluster's migration, for as long as the records that were overdue then stay. */
+  readonly recentMigrationMs?: (() => number | undefined) | undefined;
   /** Without it the leader serves all readers. */
   readonly racks?: RackRoutes | undefined;
   /** Stores snapshots of the parts. Without it a restart replays the whole log. */

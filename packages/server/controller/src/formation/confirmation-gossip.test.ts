@@ -23,7 +23,7 @@ function gossipOf(self: BrokerId, brokerCount: number) {
     told.push(marks.map((mark) => mark.brokerId));
   };
   const hub = { gossip: { on: () => {}, tell }, listen: () => () => {}, peersUp: () => up };
-  const options = { self, hub, witness, timers: time, isAllowed: () => false };
+  const options = { self, hub, witness, timers: time, beginRun: () => new Promise(() => {}) };
   const gossip = new ConfirmationGossip(options as unknown as ConfirmationGossipOptions);
   return { gossip, time, up, told };
 }

@@ -25,8 +25,6 @@ export interface ConfirmationGossipOptions {
   readonly hub: Pick<PeerHub, "gossip" | "listen" | "peersUp">;
   readonly witness: Witness;
   readonly timers: Timers;
-  /** Whether the cluster's feature level allows confirmations. */
-  isAllowed(): boolean;
   /** Resolves once the next start will show this run. */
   beginRun(): Promise<void>;
   own(): Confirmation;
@@ -123,7 +121,7 @@ export class ConfirmationGossip {
   }
 
   #maybeBegin(): void {
-    if (this.#options.hub.peersUp().size === 0 || !this.#options.isAllowed()) return;
+    if (this.#options.hub.peersUp().size === 0) return;
     this.#state = "beginning";
     this.#options.beginRun().then(
       () => {

@@ -24,10 +24,7 @@ export const formationRecordShape = shape.object({
       directoryId: shape.text,
     }),
   ),
-  /**
-   * The feature level at which the cluster begins; absent: the first one. The first release neither
-   * writes nor reads it.
-   */
+  /** The feature level at which the cluster begins; absent: the first one. */
   featureLevel: shape.optional(shape.integer(1)),
 });
 export type FormationRecord = Shaped<typeof formationRecordShape>;

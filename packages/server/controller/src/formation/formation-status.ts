@@ -8,10 +8,10 @@ const formationStatusShape = shape.object({
   directoryId: shape.text,
   /** The configured seeds, `id@host:port`, sorted. */
   seeds: shape.list(shape.text),
-  /** The machine of a seed. Releases before 0.3.0 neither send nor read it. */
+  /** The machine of a seed. */
   machine: shape.optional(shape.text),
-  /** What the broker's build supports; the first release does not send it. */
-  featureLevels: shape.optional(shape.object({ min: shape.integer(1), max: shape.integer(1) })),
+  /** What the broker's build supports. */
+  featureLevels: shape.object({ min: shape.integer(1), max: shape.integer(1) }),
   /** The level that the broker's cluster has reached; absent: the first one. */
   clusterLevel: shape.optional(shape.integer(1)),
   /** Present once the broker belongs to a cluster. */

@@ -1,5 +1,5 @@
-import { type BrokerId, FIRST_FEATURE_LEVELS } from "@stratalog/base";
-import { foundingLevel, LEVEL } from "@stratalog/metadata";
+import type { BrokerId } from "@stratalog/base";
+import { foundingLevel, STORED_LEVEL } from "@stratalog/metadata";
 import type { FormationRecord } from "./formation-record.ts";
 import type { FormationStatus } from "./formation-status.ts";
 
@@ -61,9 +61,7 @@ export function nextFormationStep(
   const lowest = Math.min(...seedIds);
   if (self.brokerId !== lowest) return { type: "wait", why: `broker ${lowest} forms the cluster` };
   const founders = [self, ...others.values()].filter(({ brokerId }) => seedIds.includes(brokerId));
-  const featureLevel = foundingLevel(
-    founders.map(({ featureLevels = FIRST_FEATURE_LEVELS }) => featureLevels),
-  );
+  const featureLevel = foundingLevel(founders.map(({ featureLevels }) => featureLevels));
   return { type: "propose", voters: firstVoters(founders), featureLevel };
 }
 
@@ -101,9 +99,11 @@ function stepIntoCluster(
     return { type: "refuse", why };
   }
   const voter = record.voters.find(({ brokerId }) => brokerId === self.brokerId);
-  // A first voter that returns with another directory may join only an upgraded cluster: the first
-  // release would let it vote again with an empty log.
-  const isUpgraded = statuses.some(({ clusterLevel = 0 }) => clusterLevel >= LEVEL.replicaChanges);
+  // A first voter that returns with another directory must wait for the migration of a cluster at
+  // the first level. Its brokers have stored no metadata, and would let it vote with an empty log.
+  const isUpgraded = statuses.some(
+    ({ clusterLevel = 0 }) => clusterLevel >= STORED_LEVEL.replicaChanges,
+  );
   if (voter === undefined || voter.directoryId === self.directoryId || isUpgraded) {
     return { type: "adopt", record };
   }

@@ -11,7 +11,7 @@ import {
   sleep,
   type Timers,
 } from "@stratalog/base";
-import { LEVEL, machineAt, type MetadataImage } from "@stratalog/metadata";
+import { machineAt, type MetadataImage, STORED_LEVEL } from "@stratalog/metadata";
 import type { Calls, PeerHello } from "@stratalog/raft-host";
 import type { IdentityStore } from "./broker-identity.ts";
 import {
@@ -248,7 +248,7 @@ export class Formation {
     const founders = record.voters.map((voter) => voter.brokerId);
     const { directoryId } = this.#options.identity.identity;
     const isFounder = record.voters.some((voter) => voter.directoryId === directoryId);
-    const { clusterId, featureLevel = LEVEL.firstRelease } = record;
+    const { clusterId, featureLevel = STORED_LEVEL.first } = record;
     return { clusterId, founders, isFounder, featureLevel };
   }
 
@@ -265,7 +265,7 @@ export class Formation {
       seeds: this.#seedTexts,
       ...(machine !== undefined && { machine }),
       featureLevels,
-      ...(clusterLevel > LEVEL.firstRelease && { clusterLevel }),
+      ...(clusterLevel > STORED_LEVEL.first && { clusterLevel }),
       ...(formed === undefined ? {} : { formed }),
     };
   }

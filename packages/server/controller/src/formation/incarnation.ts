@@ -4,7 +4,7 @@ import { type Random, randomUuid } from "@stratalog/base";
  * Creates an incarnation, the id of one start of a broker: a UUID of version 8 (RFC 9562, section
  * 5.8). Its last 48 bits are the number of the start, counted in the data directory; the other bits
  * are random. The cluster's metadata has the latest registered incarnation, which exposes a
- * directory that was restored from an older copy. The first release uses random UUIDs of version 4.
+ * directory that was restored from an older copy.
  */
 export function createIncarnation(startNumber: number, random: Random): string {
   const uuid = randomUuid(random);
@@ -12,7 +12,7 @@ export function createIncarnation(startNumber: number, random: Random): string {
   return `${uuid.slice(0, 14)}8${uuid.slice(15, 24)}${number}`;
 }
 
-/** The number of the start; undefined when it is from a release that did not count. */
+/** The number of the start; undefined for a random UUID, which old metadata may hold. */
 export function startNumberOf(incarnation: string): number | undefined {
   const digits = /^[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-[0-9a-f]{4}-([0-9a-f]{12})$/.exec(
     incarnation,

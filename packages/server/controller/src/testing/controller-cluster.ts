@@ -1,4 +1,5 @@
 import {
+  BASE_LEVEL,
   type BrokerId,
   brokerId,
   type ClusterId,
@@ -29,15 +30,14 @@ export interface ControllerBroker {
   readonly store: MemoryKeyValueStore;
   readonly levelMark: SlowLevelMark;
   readonly featureLevels: FeatureLevels;
-  /** Absent on the first release. */
-  readonly upgrade?: BrokerUpgrade;
-  readonly stopUpgrade?: () => void;
+  readonly upgrade: BrokerUpgrade;
+  readonly stopUpgrade: () => void;
 }
 
 /** Takes three milliseconds to mark a directory. */
 class SlowLevelMark implements FeatureLevelMark {
   readonly #timers: Timers;
-  featureLevel = 1;
+  featureLevel = BASE_LEVEL;
 
   constructor(timers: Timers) {
     this.#timers = timers;
@@ -59,7 +59,7 @@ export class ControllerCluster {
   readonly raft = new FakeRaftCluster(this.time, { commitMs: 2 });
   readonly fatal: Error[] = [];
   /** What the next brokers to start run at. */
-  featureLevels: FeatureLevels = { min: 1, max: 1 };
+  featureLevels: FeatureLevels = { min: BASE_LEVEL, max: BASE_LEVEL };
   /** How far the time of the brokers' state is ahead of the machines'. */
   aheadMs = 0;
   /** What brokers warn of. */
@@ -83,7 +83,12 @@ export class ControllerCluster {
     const levelMark = new SlowLevelMark(this.time);
     const node = new ControllerNode({
       brokerId: brokerId(id),
-      formation: { clusterId: CLUSTER_ID, voters: this.#voters.map(brokerId) },
+      formation: {
+        clusterId: CLUSTER_ID,
+        voters: this.#voters.map(brokerId),
+        featureLevel: BASE_LEVEL,
+      },
+      migration: { level: featureLevels.min, nowMs: () => this.wallMs() },
       voters: () => this.#voters.map(brokerId),
       peers: () => [],
       store,
@@ -106,9 +111,7 @@ export class ControllerCluster {
       replica.attach(group);
       this.raft.deliver(group);
     }
-    // The first release knows no upgrades.
-    const isFirstRelease = featureLevels.max === 1;
-    const upgrade = isFirstRelease ? {} : await this.#openUpgrade(node, { store, calls });
+    const upgrade = await this.#openUpgrade(node, { store, calls });
     node.start();
     return { id, node, group, store, levelMark, featureLevels, ...upgrade };
   }
@@ -116,7 +119,7 @@ export class ControllerCluster {
   async #openUpgrade(
     node: ControllerNode,
     { store, calls }: { readonly store: MemoryKeyValueStore; readonly calls: Calls },
-  ): Promise<Required<Pick<ControllerBroker, "upgrade" | "stopUpgrade">>> {
+  ): Promise<Pick<ControllerBroker, "upgrade" | "stopUpgrade">> {
     const { time } = this;
     const clock = { monotonicMs: () => time.monotonicMs(), wallMs: () => this.wallMs() };
     const { upgrade, stop } = await startUpgrade({
@@ -150,7 +153,7 @@ export class ControllerCluster {
   }
 
   async stop(broker: ControllerBroker): Promise<void> {
-    broker.stopUpgrade?.();
+    broker.stopUpgrade();
     if (broker.group !== undefined) this.raft.remove(broker.group);
     await broker.node.stop();
     this.network.take(brokerId(broker.id));
@@ -162,12 +165,10 @@ export class ControllerCluster {
   }
 
   register(broker: ControllerBroker, life = 1, directory = broker.id): Promise<void> {
-    const uuid = (number: number, version = 4): string => {
-      return `00000000-0000-${version}000-8000-${String(number).padStart(12, "0")}`;
-    };
+    const uuid = (number: number): string =>
+      `00000000-0000-8000-8000-${String(number).padStart(12, "0")}`;
     const { featureLevels } = broker;
-    // Later releases than the first one count their starts.
-    const incarnation = uuid(broker.id * 1_000 + life, featureLevels.max === 1 ? 4 : 8);
+    const incarnation = uuid(broker.id * 1_000 + life);
     this.#claims.set(brokerId(broker.id), { incarnation, featureLevels });
     return broker.node.register({
       clusterId: CLUSTER_ID,

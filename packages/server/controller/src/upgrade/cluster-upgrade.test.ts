@@ -2,9 +2,9 @@ import { brokerId, type FeatureLevels } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { type ControllerBroker, ControllerCluster } from "../testing/controller-cluster.ts";
 
-const OLD: FeatureLevels = { min: 1, max: 1 };
-const NEW: FeatureLevels = { min: 1, max: 2 };
-const NEWER: FeatureLevels = { min: 1, max: 3 };
+const OLD: FeatureLevels = { min: 10, max: 10 };
+const NEW: FeatureLevels = { min: 10, max: 11 };
+const NEWER: FeatureLevels = { min: 10, max: 12 };
 /** Several checks of the voters, and of calls that get no answer. */
 const SOON_MS = 8_000;
 const HOUR_MS = 3_600_000;
@@ -18,8 +18,7 @@ async function pass(cluster: ControllerCluster, durationMs: number): Promise<voi
   await cluster.time.advanceAsync(SOON_MS);
 }
 
-async function done<T>(cluster: ControllerCluster, promise: Promise<T> | undefined): Promise<T> {
-  if (promise === undefined) throw new Error("this broker runs the first release");
+async function done<T>(cluster: ControllerCluster, promise: Promise<T>): Promise<T> {
   const outcome = promise.then(
     (value) => () => value,
     (error: unknown) => () => {
@@ -50,15 +49,15 @@ describe("the feature level rises by itself", () => {
   it("a day after the last broker supports the next one, and says so before", async () => {
     const { cluster, brokers } = await clusterOf(NEW, NEW, OLD);
     await pass(cluster, 48 * HOUR_MS);
-    expect([brokers.map(level), cluster.warnings]).toEqual([[1, 1, 1], []]);
+    expect([brokers.map(level), cluster.warnings]).toEqual([[10, 10, 10], []]);
     brokers[2] = await cluster.restart(brokers[2]!, NEW, 2);
     await pass(cluster, 23 * HOUR_MS);
-    expect(brokers.map(level)).toEqual([1, 1, 1]);
+    expect(brokers.map(level)).toEqual([10, 10, 10]);
     expect(new Set(cluster.warnings)).toEqual(
       new Set([expect.stringContaining("takes effect automatically in a day")]),
     );
     await pass(cluster, LAST_HOUR_MS);
-    expect(brokers.map(level)).toEqual([2, 2, 2]);
+    expect(brokers.map(level)).toEqual([11, 11, 11]);
     expect(cluster.warnings.at(-1)).toContain("has risen");
   });
 
@@ -70,9 +69,9 @@ describe("the feature level rises by itself", () => {
       cluster.elect(brokers[(at + 1) % 3]!);
     }
     await pass(cluster, 2 * HOUR_MS);
-    expect(brokers.map(level)).toEqual([1, 1, 1]);
+    expect(brokers.map(level)).toEqual([10, 10, 10]);
     await pass(cluster, LAST_HOUR_MS);
-    expect(brokers.map(level)).toEqual([2, 2, 2]);
+    expect(brokers.map(level)).toEqual([11, 11, 11]);
   });
 
   it("a whole day after a way back, though the controller was away meanwhile", async () => {
@@ -87,9 +86,9 @@ describe("the feature level rises by itself", () => {
     brokers[0] = await cluster.restart(brokers[0]!, NEW, 2);
     cluster.elect(brokers[0]);
     await pass(cluster, 22 * HOUR_MS);
-    expect(brokers.map(level)).toEqual([1, 1, 1]);
+    expect(brokers.map(level)).toEqual([10, 10, 10]);
     await pass(cluster, LAST_HOUR_MS);
-    expect(brokers.map(level)).toEqual([2, 2, 2]);
+    expect(brokers.map(level)).toEqual([11, 11, 11]);
   });
 
   it("a whole day after the only broker went back and forth", async () => {
@@ -101,40 +100,40 @@ describe("the feature level rises by itself", () => {
     const forth = await cluster.restart(back, NEW, 3);
     cluster.elect(forth);
     await pass(cluster, 23 * HOUR_MS);
-    expect(level(forth)).toBe(1);
+    expect(level(forth)).toBe(10);
     await pass(cluster, LAST_HOUR_MS);
-    expect(level(forth)).toBe(2);
+    expect(level(forth)).toBe(11);
   });
 
   it("not later when a clock was set back", async () => {
     const { cluster, brokers } = await clusterOf(NEW);
     cluster.aheadMs -= 1_000 * HOUR_MS;
     await pass(cluster, 25 * HOUR_MS);
-    expect(level(brokers[0]!)).toBe(2);
+    expect(level(brokers[0]!)).toBe(11);
   });
 });
 
 describe("an operator", () => {
   it("sees what each broker supports, and until when the level waits", async () => {
     const { cluster, brokers } = await clusterOf(NEW, NEW, OLD);
-    const mixed = await done(cluster, brokers[1]?.upgrade?.describe());
-    expect(mixed).toMatchObject({ featureLevel: 1, risesAtMs: undefined, silentVoters: [] });
-    expect(mixed.brokers.map(({ featureLevels }) => featureLevels?.max)).toEqual([2, 2, 1]);
+    const mixed = await done(cluster, brokers[1]?.upgrade.describe());
+    expect(mixed).toMatchObject({ featureLevel: 10, risesAtMs: undefined, silentVoters: [] });
+    expect(mixed.brokers.map(({ featureLevels }) => featureLevels?.max)).toEqual([11, 11, 10]);
     brokers[2] = await cluster.restart(brokers[2]!, NEW, 2);
     await cluster.time.advanceAsync(SOON_MS);
-    const { risesAtMs = 0 } = await done(cluster, brokers[1]?.upgrade?.describe());
+    const { risesAtMs = 0 } = await done(cluster, brokers[1]?.upgrade.describe());
     expect(Math.round((risesAtMs - cluster.wallMs()) / HOUR_MS)).toBe(24);
     await cluster.stop(brokers[2]);
-    const most = await done(cluster, brokers[1]?.upgrade?.describe());
+    const most = await done(cluster, brokers[1]?.upgrade.describe());
     expect(most).toMatchObject({ risesAtMs: expect.any(Number), silentVoters: [] });
     await cluster.stop(brokers[0]!);
-    const silent = await done(cluster, brokers[1]?.upgrade?.describe());
+    const silent = await done(cluster, brokers[1]?.upgrade.describe());
     expect(silent).toMatchObject({ risesAtMs: undefined, silentVoters: [1, 3] });
   });
 
   it("holds the level, whoever becomes the controller, until it may go on", async () => {
     const { cluster, brokers } = await clusterOf(NEW, NEW, OLD);
-    const held = await done(cluster, brokers[0]?.upgrade?.change("hold", timeout));
+    const held = await done(cluster, brokers[0]?.upgrade.change("hold", timeout));
     expect(held.isHeld).toBe(true);
     // The last voter to be upgraded was not there when it was decided, and learns it from the others.
     await cluster.stop(brokers[1]!);
@@ -144,21 +143,21 @@ describe("an operator", () => {
     brokers[1] = await cluster.restart(brokers[1]!, NEW, 2);
     await cluster.stop(brokers[0]!);
     await pass(cluster, 48 * HOUR_MS);
-    expect(brokers.slice(1).map(level)).toEqual([1, 1]);
-    const free = await done(cluster, brokers[1]?.upgrade?.change("resume", timeout));
+    expect(brokers.slice(1).map(level)).toEqual([10, 10]);
+    const free = await done(cluster, brokers[1]?.upgrade.change("resume", timeout));
     expect(free.isHeld).toBe(false);
     await cluster.time.advanceAsync(SOON_MS);
-    expect(brokers.slice(1).map(level)).toEqual([2, 2]);
+    expect(brokers.slice(1).map(level)).toEqual([11, 11]);
   });
 
   it("finishes at once, also a held upgrade, and with a voter away", async () => {
     const { cluster, brokers } = await clusterOf(NEW, NEW, NEW);
-    await done(cluster, brokers[0]?.upgrade?.change("hold", timeout));
+    await done(cluster, brokers[0]?.upgrade.change("hold", timeout));
     cluster.network.take(brokerId(3));
-    const finished = await done(cluster, brokers[1]?.upgrade?.change("finish", timeout));
-    expect(finished).toMatchObject({ featureLevel: 2, isHeld: false });
-    const again = await done(cluster, brokers[1]?.upgrade?.change("finish", timeout));
-    expect(again.featureLevel).toBe(2);
+    const finished = await done(cluster, brokers[1]?.upgrade.change("finish", timeout));
+    expect(finished).toMatchObject({ featureLevel: 11, isHeld: false });
+    const again = await done(cluster, brokers[1]?.upgrade.change("finish", timeout));
+    expect(again.featureLevel).toBe(11);
   });
 
   it("is told which broker does not support what is asked for", async () => {
@@ -166,16 +165,17 @@ describe("an operator", () => {
     cluster.featureLevels = NEW;
     const follower = await cluster.start(4);
     await done(cluster, cluster.register(follower));
-    const finish = done(cluster, follower.upgrade?.change("finish", timeout));
+    const finish = done(cluster, follower.upgrade.change("finish", timeout));
     await expect(finish).rejects.toMatchObject({
       code: "UNSUPPORTED_VERSION",
       message: expect.stringMatching(
-        /broker 1 runs a release that knows level 1: start the new one/,
+        /broker 1 runs a release that knows level 10: start the new one/,
       ),
     });
-    const hold = done(cluster, follower.upgrade?.change("hold", timeout));
-    await expect(hold).rejects.toThrow(/brokers 1, 2, 3.* start the new release on one/);
-    expect(level(brokers[0]!)).toBe(1);
+    for (const voter of brokers) await cluster.stop(voter);
+    const hold = done(cluster, follower.upgrade.change("hold", timeout));
+    await expect(hold).rejects.toThrow(/brokers 1, 2, 3.* start one of them/);
+    expect(level(brokers[0]!)).toBe(10);
   });
 });
 
@@ -183,9 +183,9 @@ describe("an upgrade over two levels", () => {
   it("takes one day", async () => {
     const { cluster, brokers } = await clusterOf(NEWER, NEWER, NEWER);
     await pass(cluster, 23 * HOUR_MS);
-    expect(brokers.map(level)).toEqual([1, 1, 1]);
+    expect(brokers.map(level)).toEqual([10, 10, 10]);
     await pass(cluster, LAST_HOUR_MS);
-    expect(brokers.map(level)).toEqual([3, 3, 3]);
+    expect(brokers.map(level)).toEqual([12, 12, 12]);
   });
 
   it("leaves a whole day for the way back to the release in between", async () => {
@@ -193,18 +193,18 @@ describe("an upgrade over two levels", () => {
     await pass(cluster, 23 * HOUR_MS);
     brokers[2] = await cluster.restart(brokers[2]!, NEWER, 2);
     await pass(cluster, 23 * HOUR_MS);
-    expect(brokers.map(level)).toEqual([1, 1, 1]);
+    expect(brokers.map(level)).toEqual([10, 10, 10]);
     await pass(cluster, LAST_HOUR_MS);
-    expect(brokers.map(level)).toEqual([3, 3, 3]);
+    expect(brokers.map(level)).toEqual([12, 12, 12]);
   });
 
   it("takes one finish, which raises nothing while a broker lacks the last level", async () => {
     const { cluster, brokers } = await clusterOf(NEWER, NEWER, NEW);
-    const finish = () => done(cluster, brokers[0]!.upgrade?.change("finish", timeout));
-    await expect(finish()).rejects.toThrow("broker 3 runs a release that knows level 2");
-    expect(brokers.map(level)).toEqual([1, 1, 1]);
+    const finish = () => done(cluster, brokers[0]!.upgrade.change("finish", timeout));
+    await expect(finish()).rejects.toThrow("broker 3 runs a release that knows level 11");
+    expect(brokers.map(level)).toEqual([10, 10, 10]);
     brokers[2] = await cluster.restart(brokers[2]!, NEWER, 2);
     await cluster.time.advanceAsync(SOON_MS);
-    expect(await finish()).toMatchObject({ featureLevel: 3 });
+    expect(await finish()).toMatchObject({ featureLevel: 12 });
   });
 });

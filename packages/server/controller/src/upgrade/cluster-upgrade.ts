@@ -87,9 +87,9 @@ export class BrokerUpgrade implements ClusterUpgrade {
     });
     if (notes.answeredCount > 0) return this.#viewOf(notes);
     throw new CodedError(
-      "UNSUPPORTED_VERSION",
+      "BROKER_NOT_AVAILABLE",
       `none of the brokers ${this.#options.voters().join(", ")}, which vote on the ` +
-        "controller, can store this request: start the new release on one of them first",
+        "controller, answers to store this request: start one of them first",
     );
   }
 

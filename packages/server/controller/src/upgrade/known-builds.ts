@@ -1,11 +1,10 @@
-import { type BrokerId, brokerId, FIRST_FEATURE_LEVELS, type Shaped, shape } from "@stratalog/base";
+import { type BrokerId, brokerId, type Shaped, shape } from "@stratalog/base";
 import {
   type BuildClaim,
   type ClusterView,
   type UpgradeReadiness,
   upgradeReadiness,
 } from "@stratalog/metadata";
-import { startNumberOf } from "../formation/incarnation.ts";
 
 /** What one run of a broker's process supports, as brokers tell it to each other. */
 export const buildShape = shape.object({
@@ -57,10 +56,6 @@ export class KnownBuilds {
       const claims = [this.#claims().get(id), this.#heard.get(id)];
       const claim = claims.find((each) => each?.incarnation === incarnation);
       if (claim !== undefined) known.set(id, claim);
-      // Only the first release does not count its starts.
-      else if (startNumberOf(incarnation) === undefined) {
-        known.set(id, { incarnation, featureLevels: FIRST_FEATURE_LEVELS });
-      }
     }
     return known;
   }

@@ -30,8 +30,7 @@ const KEY = "upgrade/note";
 
 /**
  * What a controller voter remembers of an upgrade. It is no part of the cluster's metadata, because
- * a voter that runs the previous release would drop it from the metadata. The first release does
- * not read the key.
+ * a voter that runs the previous release would drop it from the metadata.
  */
 export class UpgradeNote {
   readonly #store: KeyValueStore;

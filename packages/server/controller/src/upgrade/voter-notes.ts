@@ -20,8 +20,7 @@ const answerShape = shape.object({
 /**
  * Peer call that exchanges notes with the controller's voters. A voter's note says how long it
  * still waits before the feature level may rise, and has an operator's latest decision to hold or
- * resume the rise (`hold`). The call also spreads which levels each broker supports (`builds`). The
- * first release does not answer it.
+ * resume the rise (`hold`). The call also spreads which levels each broker supports (`builds`).
  */
 const UPGRADE_NOTE = declareCall({
   method: "upgrade.note",

@@ -11,7 +11,7 @@ import {
 } from "@stratalog/base";
 import { type BrokerIdentity, createIncarnation, type IdentityStore } from "@stratalog/controller";
 import { type FileSystem, FileSystemError, makeDurableDirectory } from "@stratalog/log-store";
-import { LEVEL } from "@stratalog/metadata";
+import { STORED_LEVEL } from "@stratalog/metadata";
 import { crc32c } from "@stratalog/record-batch";
 import { nextStartNumber } from "./start-count.ts";
 
@@ -21,10 +21,7 @@ const META_BYTES_MAX = 65_536;
 
 const versionShape = shape.object({ formatVersion: shape.integer(1) });
 const metaShape = shape.object({
-  /**
-   * The highest feature level (version of the stored formats) that the directory was used at. The
-   * first release refuses any value but 1 before it opens a log.
-   */
+  /** The highest feature level (version of the stored formats) that the directory was used at. */
   formatVersion: shape.integer(1),
   brokerId: shape.integer(1, 0xffff),
   directoryId: shape.text,
@@ -129,6 +126,12 @@ export class BrokerDirectory implements IdentityStore {
     });
   }
 
+  /** The feature level of the directory at this path, read without its lock; undefined if there is none. */
+  static async featureLevelAt(fileSystem: FileSystem, path: string): Promise<number | undefined> {
+    const bytes = await readMeta(fileSystem, path);
+    return bytes && decodeMeta(bytes, { path, featureLevelMax: Infinity }).featureLevel;
+  }
+
   get identity(): BrokerIdentity {
     return this.#identity;
   }
@@ -146,6 +149,14 @@ export class BrokerDirectory implements IdentityStore {
     if (level <= this.#featureLevel) return;
     await writeMeta(this.fileSystem, this.path, { identity: this.#identity, featureLevel: level });
     this.#featureLevel = level;
+  }
+
+  /**
+   * Must precede opening the log store, which writes today's forms even before the cluster has
+   * migrated. The mark stays as low as it can, so that the directory's release can take it back.
+   */
+  markForLogStore(): Promise<void> {
+    return this.raiseFeatureLevel(STORED_LEVEL.logStore);
   }
 
   /** Records the cluster id if there is none yet. Rejects another id with CLUSTER_ID_MISMATCH. */
@@ -194,7 +205,7 @@ async function readOrMakeMeta(options: BrokerDirectoryOptions): Promise<Meta> {
       );
     }
     const identity = { brokerId, directoryId: randomUuid(random), clusterId: undefined };
-    const meta = { identity, featureLevel: LEVEL.firstRelease };
+    const meta = { identity, featureLevel: STORED_LEVEL.first };
     await writeMeta(fileSystem, path, meta);
     return meta;
   }
@@ -237,8 +248,8 @@ function decodeMeta(
 function checksumOf({ identity, featureLevel }: Meta): number {
   const { brokerId, directoryId, clusterId } = identity;
   const fields: unknown[] = [brokerId, directoryId, clusterId ?? null];
-  // The first release computes the checksum without the level.
-  if (featureLevel > LEVEL.firstRelease) fields.push(featureLevel);
+  // At the first level, the stored checksum does not cover the level.
+  if (featureLevel > STORED_LEVEL.first) fields.push(featureLevel);
   return crc32c(encodeJson(fields));
 }
 

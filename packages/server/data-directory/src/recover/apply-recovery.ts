@@ -13,7 +13,7 @@ import {
 } from "@stratalog/controller";
 import { snapshotPrefix } from "@stratalog/coordinators";
 import type { GroupDescriptor, LogStore } from "@stratalog/log-store";
-import { LEVEL, metadataFormat } from "@stratalog/metadata";
+import { BASE_LEVEL, metadataFormat } from "@stratalog/metadata";
 import { forceMembership } from "@stratalog/raft-host";
 import { StateSnapshotStore } from "@stratalog/state-machine";
 import { forgetState } from "../directory/forget-state.ts";
@@ -63,10 +63,9 @@ export async function applyRecovery(
   const { directory } = stopped;
   const { clusterId, formerClusterId, image } = plan;
   const { featureLevel } = image;
-  await directory.raiseFeatureLevel(featureLevel);
-  if (featureLevel >= LEVEL.clockHistory) {
-    await inheritClocks(directory.keyValue, slowClocksOf(plan), Math.floor(stopped.clock.wallMs()));
-  }
+  // Older metadata migrates at the first start, but the files are written in today's forms already.
+  await directory.raiseFeatureLevel(Math.max(featureLevel, BASE_LEVEL));
+  await inheritClocks(directory.keyValue, slowClocksOf(plan), Math.floor(stopped.clock.wallMs()));
   await setOthersAside(stopped, plan);
   for (const group of plan.groups) {
     if (group.restart?.replica.brokerId !== directory.identity.brokerId) continue;

@@ -105,7 +105,7 @@ export function encodeSurveys(surveys: readonly DirectorySurvey[]): Uint8Array {
   return encodeJson(decodeSurveys(encodeJson(sorted.map(withoutObjectNames)), "a survey"));
 }
 
-/** No plan depends on the names of lost objects, and release 0.3.0 refuses a survey that has them. */
+/** No plan depends on the names of lost objects, so they must not change the digest of the surveys. */
 function withoutObjectNames(survey: DirectorySurvey): DirectorySurvey {
   const { archive } = survey;
   if (archive === undefined) return survey;

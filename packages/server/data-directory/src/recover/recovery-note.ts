@@ -43,10 +43,7 @@ export function noteDone(store: KeyValueStore): Promise<void> {
   return store.write([{ type: "put", key: DONE_KEY, value: Uint8Array.of(1) }], { sync: true });
 }
 
-/**
- * The last change of a restore. It moves the survey to a key that brokers before 0.5.0 do not
- * read, because they would refuse its newer fields and not start.
- */
+/** The last change of a restore. It moves the survey to a key of its own. */
 export function noteRestored(store: KeyValueStore, survey: DirectorySurvey): Promise<void> {
   const changes = [
     { type: "put", key: SURVEYS_KEY, value: encodeSurveys([]) },

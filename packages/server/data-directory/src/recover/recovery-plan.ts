@@ -14,12 +14,12 @@ import { type PartitionKey, toPartitionKey } from "@stratalog/groups";
 import {
   allGroups,
   brokerStateOf,
-  LEVEL,
   markGrowingTopics,
   type MetadataImage,
   type MetadataRecord,
   type PlacedGroup,
   refuseDirectory,
+  STORED_LEVEL,
   replayMetadata,
   restartedSchedules,
 } from "@stratalog/metadata";
@@ -167,7 +167,7 @@ function jumpRecords(image: MetadataImage): readonly MetadataRecord[] {
     nextEpoch: image.nextEpoch + JUMP.epochs,
     nextProducerId: image.nextProducerId + JUMP.producerIds,
   } as const;
-  const level = LEVEL.replicaChanges;
+  const level = STORED_LEVEL.replicaChanges;
   if (image.featureLevel >= level) return [counters];
   return [counters, { type: "feature-level-raised", level }, ...markGrowingTopics(image)];
 }
@@ -177,7 +177,7 @@ function jumpRecords(image: MetadataImage): readonly MetadataRecord[] {
  * next one it counts as deleted: it holds no records, and no new queue inherits its jobs.
  */
 function queueRecords(image: MetadataImage): readonly MetadataRecord[] {
-  if (image.featureLevel < LEVEL.queues) return [];
+  if (image.featureLevel < STORED_LEVEL.queues) return [];
   return [...image.topics.values()]
     .filter(({ kind }) => kind === "clients")
     .map(({ topicId, queues = [], nextQueueNumber = 1 }) => {
@@ -186,7 +186,7 @@ function queueRecords(image: MetadataImage): readonly MetadataRecord[] {
 }
 
 function scheduleRecords(image: MetadataImage): readonly MetadataRecord[] {
-  if (image.featureLevel < LEVEL.schedules) return [];
+  if (image.featureLevel < STORED_LEVEL.schedules) return [];
   return [...image.topics.values()]
     .filter(({ kind }) => kind === "clients")
     .flatMap((topic) => [...restartedSchedules(topic, JUMP.scheduleRevisions)]);

@@ -1,6 +1,6 @@
 import { TRANSACTIONS_TOPIC } from "@stratalog/coordinators";
 import { GROUPS_TOPIC, type PartitionKey } from "@stratalog/groups";
-import { isArchived, LEVEL, staysWhole, topicsByName } from "@stratalog/metadata";
+import { isArchived, staysWhole, STORED_LEVEL, topicsByName } from "@stratalog/metadata";
 import { type ArchivedRange, rangeOf } from "../restore/restore-report.ts";
 import { type PlannedGroup, keyOfPartition, type RecoveryPlan } from "./recovery-plan.ts";
 import { lowestFeatureLevel } from "./surviving-metadata.ts";
@@ -90,7 +90,7 @@ export function reportOfPlan(plan: RecoveryPlan, isWanted: boolean): RecoveryRep
       .map(({ name }) => name),
     mayTearTransactions: hasLoss && hasTransactions,
     mayConfuseTransactions:
-      hasLoss && hasTransactions && lowestFeatureLevel(surveys) < LEVEL.transactionNumbers,
+      hasLoss && hasTransactions && lowestFeatureLevel(surveys) < STORED_LEVEL.transactionNumbers,
     maySkipWork:
       hasConsumers &&
       groups.some(({ topic, remains }) => topic?.kind === "clients" && !remains.isComplete),

@@ -6,13 +6,7 @@ import {
   restoreSetAside,
   type SetAsideLog,
 } from "@stratalog/log-store";
-import {
-  allGroups,
-  isArchived,
-  LEVEL,
-  type MetadataImage,
-  type TopicImage,
-} from "@stratalog/metadata";
+import { allGroups, isArchived, type MetadataImage, type TopicImage } from "@stratalog/metadata";
 import { rebuiltSnapshot } from "@stratalog/replicas";
 import { type ArchivedPartition, queueOffsetIn } from "../restore/archive-survey.ts";
 import type { SetAsideSurvey } from "./directory-survey.ts";
@@ -27,8 +21,6 @@ export async function surveySetAside(
   { fileSystem, directory }: StoppedDirectory,
   image: MetadataImage,
 ): Promise<readonly SetAsideSurvey[]> {
-  // A broker reads the surveys at its first start after a recovery.
-  if (image.featureLevel < LEVEL.setAsideSurveys) return [];
   const topics = new Map(allGroups(image).map(({ group, topic }) => [group, topic]));
   const surveys: SetAsideSurvey[] = [];
   for (const log of await listSetAside(fileSystem, directory.path)) {

@@ -73,6 +73,7 @@ export async function openLogs(
   const failure = deferred<never>();
   // Prevents an unhandled rejection: only callers that write await `failure`.
   failure.promise.catch(() => {});
+  await directory.markForLogStore();
   const logs = await LogStore.open({
     fileSystem,
     keyValue: directory.keyValue,

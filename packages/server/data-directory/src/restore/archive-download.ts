@@ -2,7 +2,7 @@ import { readBackup, skipGap, StoredPartition } from "@stratalog/archive";
 import { CodedError, formatBytes, present } from "@stratalog/base";
 import { backupOfProgress, groupsBackupShape, snapshotOfBackup } from "@stratalog/coordinators";
 import { type BatchRun, fillWithBatches, type GroupDescriptor } from "@stratalog/log-store";
-import { LEVEL, resolveTopicConfig, type TopicImage } from "@stratalog/metadata";
+import { resolveTopicConfig, type TopicImage } from "@stratalog/metadata";
 import { rebuiltSnapshot, smallSegmentMsOf } from "@stratalog/replicas";
 import type { StoppedDirectory } from "../recover/stopped-directory.ts";
 import { type ArchivedPartition, queueOffsetIn, type SurveyedBackup } from "./archive-survey.ts";
@@ -58,8 +58,7 @@ export class ArchiveDownload {
           segmentMs,
           smallSegmentMs: smallSegmentMsOf(config),
         },
-        isCompressed:
-          compressionDelayMs !== undefined && directory.featureLevel >= LEVEL.compressedHistory,
+        isCompressed: compressionDelayMs !== undefined,
         tombstonesRemovedBelow: Math.min(cleanOffset, state.endOffset),
         stateAt: (lastIndex) =>
           rebuiltSnapshot(descriptor.group, topic, {

@@ -32,7 +32,7 @@ const partitionShape = shape.exact({
   upToMs: shape.optional(count),
   /** Above the end when objects are missing. */
   knownEndOffset: count,
-  /** The records below it were deleted after the time of the restore. Feature level 7. */
+  /** The records below it were deleted after the time of the restore. */
   deletedEndOffset: shape.optional(count),
   lostObjects: shape.optional(shape.list(lostObjectShape)),
   /** Compaction may have removed values whose successors lie beyond the end. */

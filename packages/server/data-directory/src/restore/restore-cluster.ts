@@ -1,5 +1,5 @@
 import { brokerId as toBrokerId, CodedError, present } from "@stratalog/base";
-import { LEVEL, recordsOf } from "@stratalog/metadata";
+import { recordsOf } from "@stratalog/metadata";
 import { BrokerDirectory } from "../directory/broker-directory.ts";
 import { applyRecovery, downloadFor } from "../recover/apply-recovery.ts";
 import type { DirectorySurvey } from "../recover/directory-survey.ts";
@@ -76,11 +76,8 @@ async function surveyOfBackup(options: ClusterRestore): Promise<DirectorySurvey>
   const nowMs = Math.floor(options.directory.environment.clock.wallMs());
   const surveyed = await surveyArchive(options, image, { nowMs, backupsAtMs, allowsGaps });
   const { archive, resumption } = await planResumption(image, surveyed, options);
-  // The new cluster has no other broker yet that would have to agree to a higher level.
-  const hasGaps = archive.partitions.some(({ state }) => state.gaps !== undefined);
-  const featureLevel = Math.max(image.featureLevel, allowsGaps || hasGaps ? LEVEL.archiveGaps : 0);
   // Without the former brokers' addresses, neither this broker nor its clients can reach them.
-  const alone = { ...image, featureLevel, brokers: new Map(), brokerStates: new Map() };
+  const alone = { ...image, brokers: new Map(), brokerStates: new Map() };
   return {
     version: 1,
     clusterId: present(image.clusterId, "the id of a cluster with a backup"),

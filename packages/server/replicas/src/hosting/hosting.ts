@@ -66,6 +66,8 @@ export interface HostedReplica {
   endTransaction?(producerId: number, decided?: TransactionStatus): Promise<void>;
   /** Does periodic work, such as retention. Called about once a second. */
   maintain?(mayExpire?: boolean): void;
+  /** Whether retention pauses, because the migration must not delete records. */
+  keepsOverdueRecords?(): boolean;
   /** The records below it are deleted or archived, so no replica's disk must keep them. */
   droppableOffset?(): number;
   /** Drops records below the `droppableOffset` of a leader. */

@@ -58,6 +58,7 @@ export interface PartitionOpenerOptions {
   readonly pressure: (replicas: readonly ReplicaIdentity[]) => StoragePressure;
   /** The cluster's feature level now. */
   readonly featureLevel: () => number;
+  readonly recentMigrationMs?: PartitionReplicaOptions["recentMigrationMs"];
   readonly queues: QueueOptions & SharedScheduleOptions;
   readonly indexes: ReplicaIndexes;
   readonly archives: ReplicaArchives;
@@ -145,6 +146,7 @@ function forwardedCalls(replica: PartitionReplica): Partial<HostedReplica> {
   return {
     admitTransaction: (producerId, opened) => replica.admitTransaction(producerId, opened),
     endTransaction: (producerId, decided) => replica.endTransaction(producerId, decided),
+    keepsOverdueRecords: () => replica.keepsOverdueRecords(),
     droppableOffset: () => replica.droppableOffset(),
     forgetBelow: (offset) => replica.forgetBelow(offset),
     snapshotAt: (end) => replica.snapshotAt(end),
@@ -179,6 +181,7 @@ function fixedOptions(
       featureLevel() >= LEVEL.largeBatches ? STORED_RECORDS_MAX : BATCH_RECORDS_MAX,
     askCoordinator: options.askCoordinator?.(group),
     numbersTransactions: () => featureLevel() >= LEVEL.transactionNumbers,
+    recentMigrationMs: options.recentMigrationMs,
     racks: options.racks?.(group),
     snapshots: { store: keyValue, key: snapshotKey(group) },
   };

@@ -191,7 +191,8 @@ export class SimNetwork {
         if (isUnlisted) this.dial(connection.to, connection.from);
         return;
       }
-      link.handleDown(connection.to, "rejected", refusal ?? ownRefusal);
+      // As over TCP, the dialling side reports its own objection first.
+      link.handleDown(connection.to, "rejected", ownRefusal ?? refusal);
     } else if (isReachable && target === undefined) {
       link.handleDown(connection.to, "refused");
     }

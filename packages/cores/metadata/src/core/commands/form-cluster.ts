@@ -1,6 +1,6 @@
 import { ACCESS_MODES, verifierShape } from "@stratalog/access";
 import { accept, refuse, shape, type Shaped } from "@stratalog/base";
-import { LEVEL } from "../feature-level.ts";
+import { STORED_LEVEL } from "../feature-level.ts";
 import { brokerIdShape, clusterIdShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
 import type { MetadataRecord } from "../records.ts";
@@ -14,7 +14,7 @@ export const formClusterShape = shape.object({
   voters: shape.list(brokerIdShape),
   /** The feature level to begin at; absent: the first one. */
   featureLevel: shape.optional(shape.integer(1)),
-  /** The first administrator and the mode. Ignored at a level without access control. */
+  /** The first administrator and the mode. */
   administrator: shape.optional(
     shape.object({
       name: shape.text,
@@ -36,10 +36,10 @@ export function handleFormCluster(
   if (image.clusterId !== undefined) {
     return refuse("CLUSTER_ID_MISMATCH", `this cluster is ${image.clusterId}, not ${clusterId}`);
   }
-  const mark = level >= LEVEL.relay && { formedAtLevel: level };
+  const mark = level >= STORED_LEVEL.relay && { formedAtLevel: level };
   const records: MetadataRecord[] = [{ type: "cluster-formed", clusterId, voters, ...mark }];
   // Access and level come first, so that no image shows the formed cluster without them.
-  if (command.administrator !== undefined && level >= LEVEL.accessControl) {
+  if (command.administrator !== undefined) {
     const change = { ...command.administrator, type: "init" } as const;
     const decision = handleChangeAccess({ ...image, featureLevel: level }, { change }, context);
     if (!decision.ok) return decision;

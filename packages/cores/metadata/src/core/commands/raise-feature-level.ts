@@ -1,10 +1,7 @@
 import { accept, refuse, shape, type Shaped } from "@stratalog/base";
-import { LEVEL } from "../feature-level.ts";
 import { uuidShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
-import type { MetadataRecord } from "../records.ts";
 import type { CommandResult } from "./command-result.ts";
-import { defaultReplicationFactor } from "./create-topic.ts";
 
 /** Allows every broker to store and send what a feature level adds. */
 export const raiseFeatureLevelShape = shape.object({
@@ -35,24 +32,5 @@ export function handleRaiseFeatureLevel(
     const message = `broker ${brokerId} has not reported that it runs at feature level ${level}`;
     return refuse("UNSUPPORTED_VERSION", message);
   }
-  const migration = level === LEVEL.replicaChanges ? markGrowingTopics(image) : [];
-  return accept([{ type: "feature-level-raised", level }, ...migration], { featureLevel: level });
-}
-
-/**
- * Marks the topics whose replication factor rises from 1 to 3 once there are three brokers. The
- * first release did not store whether a user chose the factor. So a factor of 1 counts as not
- * chosen for internal topics, and for all topics of a cluster with fewer than three brokers.
- */
-export function markGrowingTopics(image: MetadataImage): readonly MetadataRecord[] {
-  const isSmall = defaultReplicationFactor(image) === 1;
-  const topicIds = [...image.topics.values()]
-    .filter(
-      ({ replicationFactor, kind }) => replicationFactor === 1 && (isSmall || kind !== "clients"),
-    )
-    .map(({ topicId }) => topicId);
-  if (topicIds.length === 0) return [];
-  return [
-    { type: "replication-factor-changed", topicIds, replicationFactor: 1, growsWithCluster: true },
-  ];
+  return accept([{ type: "feature-level-raised", level }], { featureLevel: level });
 }

@@ -1,0 +1,50 @@
+import { accept, shape, type Shaped } from "@stratalog/base";
+import { STORED_LEVEL } from "../feature-level.ts";
+import type { MetadataImage } from "../image.ts";
+import { migrationRecord } from "../migration.ts";
+import type { MetadataRecord } from "../records.ts";
+import type { CommandResult } from "./command-result.ts";
+import { defaultReplicationFactor } from "./create-topic.ts";
+
+/** Takes a cluster with older data to the lowest level of the controller's build. */
+export const migrateShape = shape.object({
+  level: shape.integer(1),
+  /** The time by the brokers' wall clocks. */
+  nowMs: shape.integer(),
+});
+type Migrate = Shaped<typeof migrateShape>;
+
+/**
+ * Migrates in one entry, which a crash cannot tear. No broker has to report that it is ready: a
+ * majority that supports the level has elected the controller, and refuses every other broker.
+ * Repeating the command changes nothing.
+ */
+export function handleMigrate(
+  image: MetadataImage,
+  { level, nowMs }: Migrate,
+): CommandResult<{ readonly featureLevel: number }> {
+  const { featureLevel } = image;
+  if (level <= featureLevel) return accept([], { featureLevel });
+  const marks = featureLevel < STORED_LEVEL.replicaChanges ? markGrowingTopics(image) : [];
+  return accept([{ type: "feature-level-raised", level }, ...marks, migrationRecord(nowMs)], {
+    featureLevel: level,
+  });
+}
+
+/**
+ * Marks the topics whose replication factor rises from 1 to 3 once there are three brokers. The
+ * first release did not store whether a user chose the factor. So a factor of 1 counts as not
+ * chosen for internal topics, and for all topics of a cluster with fewer than three brokers.
+ */
+export function markGrowingTopics(image: MetadataImage): readonly MetadataRecord[] {
+  const isSmall = defaultReplicationFactor(image) === 1;
+  const topicIds = [...image.topics.values()]
+    .filter(
+      ({ replicationFactor, kind }) => replicationFactor === 1 && (isSmall || kind !== "clients"),
+    )
+    .map(({ topicId }) => topicId);
+  if (topicIds.length === 0) return [];
+  return [
+    { type: "replication-factor-changed", topicIds, replicationFactor: 1, growsWithCluster: true },
+  ];
+}
