@@ -1,8 +1,7 @@
 // What clients may do while brokers start, crash and lose their controller.
 import { ADMINISTRATION, isAdministrator, type UserChange } from "@stratalog/access";
-import { CodedError, decodeUtf8, FIRST_FEATURE_LEVELS } from "@stratalog/base";
+import { CodedError, decodeUtf8 } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
-import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { decodeRequest, PEER_MESSAGE } from "@stratalog/raft-host/testing";
 import { describe, expect, it, onTestFailed } from "vitest";
 import { ADM, callOf, enforce } from "./administrator.ts";
@@ -95,17 +94,12 @@ describe("access.admin.file", () => {
     expect(cluster.image.access).toMatchObject({ mode: "enforce", revision: 1 });
   });
 
-  it("waits for the feature level, and takes a cluster with topics only to report", async () => {
+  it("takes a cluster with topics only to report", async () => {
     using cluster = unstarted(1);
-    cluster.machine(1).featureLevels = FIRST_FEATURE_LEVELS;
-    giveFile(cluster, 1);
     await cluster.start(1);
     await cluster.createTopic();
-    cluster.machine(1).featureLevels = BUILD_FEATURE_LEVELS;
+    giveFile(cluster, 1);
     await restart(cluster, 1);
-    expect(cluster.image.access.revision).toBe(0);
-    expect(countLines(cluster, "the cluster is open")).toBe(2);
-    await cluster.settled(cluster.services.cluster.changeUpgrade("finish", CALL));
     await cluster.pass(1_000);
     expect(cluster.image.access.mode).toBe("report");
     expect(countLines(cluster, "so that its clients keep working")).toBe(1);

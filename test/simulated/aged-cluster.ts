@@ -1,4 +1,4 @@
-import { encodeUtf8 } from "@stratalog/base";
+import { BASE_LEVEL, encodeUtf8 } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
 import { MemoryObjectStore } from "@stratalog/object-store";
 import { BatchBuilder } from "@stratalog/record-batch";
@@ -31,7 +31,7 @@ export async function agedCluster(
     if (options.keepsSmallSegments === true) {
       machine.storageLimits = { ...machine.storageLimits, segmentBytesMin: 1024 * 1024 };
     }
-    if (levelMax !== undefined) machine.featureLevels = { min: 1, max: levelMax };
+    if (levelMax !== undefined) machine.featureLevels = { min: BASE_LEVEL, max: levelMax };
   }
   await cluster.start(...cluster.machines.slice(0, founders).map(({ id }) => id));
   await cluster.createTopic(config);

@@ -290,7 +290,7 @@ test("no entry is given up below feature level 11", async () => {
   damage(cluster, [1]);
   await cluster.scrubAll();
   expect(await warningsOf(cluster)).toContain("needs feature level 11");
-  cluster.machine(1).featureLevels = { min: 1, max: 11 };
+  cluster.machine(1).featureLevels = { min: 10, max: 11 };
   await cluster.crashAndRestart();
   await cluster.settled(cluster.services.cluster.changeUpgrade("finish", CALL));
   await cluster.repaired(1);

@@ -138,19 +138,6 @@ describe("a backoff of five minutes", () => {
   });
 });
 
-it("stores no history of the clock below feature level 4, and still notices a jump", async () => {
-  using cluster = new ClockCluster(testSeed(), 1);
-  cluster.machine(1).featureLevels = { min: 1, max: 3 };
-  await cluster.open({ "message.id.window.ms": String(MINUTE_MS) });
-  cluster.setClocks(-2);
-  await cluster.calls.send("payment");
-  await write(cluster);
-  cluster.setClocks(2);
-  await write(cluster);
-  expect(await cluster.calls.send("payment")).toBe(false);
-  expect(await cluster.diskOf(1).keyValue.get("clock-history")).toBeUndefined();
-});
-
 it.each([
   ["is set forward", 0, 2],
   ["was behind when the job died", -2, 0],

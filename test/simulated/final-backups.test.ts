@@ -10,7 +10,7 @@ const RESERVE_BYTES = 1024 * 1024;
 const KEEPS_RECORDS = "remote.backup.retention.ms=7d";
 
 /** Three brokers with default intervals, and a young topic of which nothing is uploaded. */
-async function found(config = {}, settings = [KEEPS_RECORDS], level?: number) {
+async function found(config = {}, settings = [KEEPS_RECORDS]) {
   const seed = testSeed();
   const store = new MemoryObjectStore();
   const all = [
@@ -25,7 +25,6 @@ async function found(config = {}, settings = [KEEPS_RECORDS], level?: number) {
   for (const machine of cluster.machines) {
     const { onLine } = machine;
     machine.store = store;
-    if (level !== undefined) machine.featureLevels = { min: 1, max: level };
     machine.onLine = (fields, message) => {
       if (message === "the backup before a deletion is incomplete") warnings.push(fields);
       onLine(fields, message);
@@ -118,11 +117,8 @@ describe.each([
     });
   });
 
-  it.each([
-    ["that the backup would not keep", "remote.delete.delay.ms=0", undefined],
-    ["below feature level 8", KEEPS_RECORDS, 7],
-  ])("uploads nothing %s", async (_, setting, level) => {
-    const rig = await found({}, [setting], level);
+  it("uploads nothing that the backup would not keep", async () => {
+    const rig = await found({}, ["remote.delete.delay.ms=0"]);
     await rig[deletion]();
     expect(rig.store.names().filter((name) => name.includes("/0/0"))).toEqual([]);
     expect(rig.warnings).toEqual([]);

@@ -84,17 +84,13 @@ test("followers stay in sync under a steady load", async () => {
   for (const writer of writers) await writer.finish();
 });
 
-test.each([
-  { level: 3, isFenced: false },
-  { level: 2, isFenced: true },
-])("a leader that is cut off from the controller serves at level $level", async (expected) => {
+test("a leader that is cut off from the controller serves, and is not fenced", async () => {
   using cluster = new OperatedCluster({
     seed: testSeed(),
     founders: 3,
     joiners: 0,
     settings: NO_REPAIRS,
   });
-  for (const machine of cluster.machines) machine.featureLevels = { min: 1, max: expected.level };
   await cluster.start(1, 2, 3);
   await cluster.createTopic();
   await cluster.pass(2_000);
@@ -104,7 +100,7 @@ test.each([
   cluster.network.cut(controller, cutOff);
   cluster.network.cut(cutOff, controller);
   await cluster.pass(20_000);
-  expect(third.metadata.image.brokers.get(brokerId(cutOff))?.isFenced).toBe(expected.isFenced);
+  expect(third.metadata.image.brokers.get(brokerId(cutOff))?.isFenced).toBe(false);
   expect(third.cluster.availability().isServing(brokerId(cutOff))).toBe(true);
 });
 

@@ -179,19 +179,11 @@ describe("a key index", () => {
     expect(await entities.read("a")).toMatchObject({ revision: "none" });
   });
 
-  it("is refused below feature level 3, as are message ids", async () => {
+  it("is refused in a topic without an index, as are message ids", async () => {
     using cluster = new ChangingCluster({ seed: testSeed(), founders: 1, joiners: 0 });
     const entities = new Entities(cluster);
-    cluster.machine(1).featureLevels = { min: 1, max: 2 };
     await cluster.start(1);
-    for (const config of [INDEXED, WINDOW]) {
-      await expect(entities.create(config)).rejects.toThrow("feature level 3");
-    }
     await entities.create({});
-    for (const set of [INDEXED, WINDOW]) {
-      const change = cluster.services.topics.alterConfig({ name: TOPIC, set, reset: [] }, CALL);
-      await expect(cluster.settled(change)).rejects.toThrow("feature level 3");
-    }
     await expect(entities.read("a")).rejects.toThrow("has no key index");
     await expect(entities.append("a", {}, "none")).rejects.toThrow("has no key index");
     await expect(entities.append("a", { id: "x" })).rejects.toThrow("message.id.window.ms");

@@ -13,15 +13,12 @@ const SETTINGS = ["remote.storage.url=file:///archive", "auto.replica.rebalance.
 const BROKERS = [1, 2, 3];
 
 /** Three brokers, whose partition `orders/0` has archived the records a, b and c. */
-async function found(config = {}, levelMax = 4) {
+async function found(config = {}) {
   const seed = testSeed();
   const store = new MemoryObjectStore();
   const cluster = new OperatedCluster({ seed, founders: 3, joiners: 0, settings: SETTINGS });
   onTestFailed(() => console.log([`seed ${seed}`, ...cluster.lines.slice(-40)].join("\n")));
-  for (const machine of cluster.machines) {
-    machine.store = store;
-    machine.featureLevels = { min: 1, max: levelMax };
-  }
+  for (const machine of cluster.machines) machine.store = store;
   await cluster.start(...BROKERS);
   await cluster.pass(2_000);
   await cluster.createTopic({ ...ARCHIVED, ...config });
@@ -176,11 +173,5 @@ describe("a replacement", () => {
     await rig.write("d", "e");
     expect(topicByName(cluster.image, "orders")?.archiveGeneration).toBe(1);
     expect(await rig.restored(store)).toEqual(Array.from("abcde"));
-  });
-
-  it("is refused below feature level 4", async () => {
-    using rig = await found({}, 3);
-    rig.store.objects.clear();
-    await expect(rig.replace()).rejects.toMatchObject({ code: "UNSUPPORTED_VERSION" });
   });
 });

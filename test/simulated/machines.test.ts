@@ -1,5 +1,4 @@
 import { testSeed } from "@stratalog/base/testing";
-import { LEVEL } from "@stratalog/metadata";
 import { expect, it } from "vitest";
 import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 
@@ -25,13 +24,6 @@ it("a cluster forms with its voters on different machines, and tells of a move o
   await cluster.until(() => risks().length > 0);
   expect(risks()).toEqual([{ machine: "a", groupCount: 1, names: ["orders/0"] }]);
   expect(cluster.lines.join("\n")).toContain("orders/0 gets several replicas on machine a");
-});
-
-it("a broker with a configured machine ends in a cluster that cannot store it yet", async () => {
-  using cluster = clusterOn("a");
-  const broker = cluster.machine(1);
-  broker.featureLevels = { min: LEVEL.firstRelease, max: LEVEL.namedMachines - 1 };
-  await expect(cluster.start(1)).rejects.toThrow("machine can be set from feature level 3 on");
 });
 
 it.each([

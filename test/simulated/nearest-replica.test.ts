@@ -16,12 +16,11 @@ import { enforce } from "./administrator.ts";
 
 const place = { topic: "orders", partition: 0 };
 
-async function threeRacks({ level = 5, settings = [], config = {}, values = ["first"] } = {}) {
+async function threeRacks({ settings = [], config = {}, values = ["first"] } = {}) {
   const cluster = new ChangingCluster({ seed: 1, founders: 3, joiners: 0, settings });
   const store = new MemoryObjectStore();
   for (const machine of cluster.machines) {
     machine.settings = [...machine.settings, `rack=rack-${machine.id}`];
-    machine.featureLevels = { min: 1, max: level };
     machine.store = store;
   }
   await cluster.start(1, 2, 3);
@@ -261,14 +260,11 @@ test("a busy reader keeps its unread records when it leaves a follower", async (
   expect(reader.values).toEqual(["first", "unread", "last"]);
 });
 
-test.for([
-  { level: 4, rack: undefined, warning: "feature level 5" },
-  { level: 5, rack: "elsewhere", warning: 'no broker is in rack "elsewhere"' },
-])("the leader serves, with one warning: $warning", async ({ level, rack, warning }) => {
-  using cluster = await threeRacks({ level });
-  const reader = readerOf(cluster, rack);
+test("the leader serves an unknown rack, with one warning", async () => {
+  using cluster = await threeRacks();
+  const reader = readerOf(cluster, "elsewhere");
   expect(await reader.senderOf("second", 1_000)).toBe(cluster.far);
-  expect(reader.warnings).toEqual([expect.stringContaining(warning)]);
+  expect(reader.warnings).toEqual([expect.stringContaining('no broker is in rack "elsewhere"')]);
 });
 
 test("the follower applies quotas and permissions", async () => {

@@ -314,13 +314,4 @@ describe("a whole replica is still replaced", () => {
     await cluster.repaired(2);
     expect(cluster.replica(2).log.descriptor.replicaEpoch).toBeGreaterThan(0);
   });
-
-  it("below feature level 6", async () => {
-    using cluster = await agedCluster({ levelMax: 5 });
-    cluster.flip(present(cluster.leaderId(0), "a leader"), 7);
-    expect(await cluster.read(0)).toEqual(VALUES);
-    expect(cluster.losses).toHaveLength(1);
-    expect(await cluster.until(() => cluster.countLines("orders/0 aside") > 0)).toBe(true);
-    expect(cluster.countLines("replaced by an intact copy")).toBe(0);
-  });
 });

@@ -391,20 +391,6 @@ describe("with a backup retention", () => {
     expect(await committed(cluster)).toBe(1);
   });
 
-  it("brokers warn until the cluster is upgraded", async () => {
-    const settings = ["remote.storage.url=file:///archive", ...KEPT];
-    using cluster = new OperatedCluster({ seed: testSeed(), founders: 1, joiners: 0, settings });
-    const store = new MemoryObjectStore();
-    Object.assign(cluster.machine(1), { store, featureLevels: { min: 1, max: 6 } });
-    await cluster.start(1);
-    await cluster.pass(2_000);
-    await cluster.createTopic(ARCHIVED);
-    await cluster.pass(4_000);
-    expect(cluster.lines.join()).toContain("remote.backup.retention.ms needs feature level 7");
-    expect(store.names().join()).toContain("/mark-");
-    expect(store.names().join()).not.toContain("/start-");
-  });
-
   it("a take-over without a time leaves the earlier cluster restorable", async () => {
     using rig = await found(1, 0, {}, KEPT);
     const { cluster } = rig;

@@ -137,11 +137,3 @@ it("a broker that joins a recovered cluster learns of a lost broker's slow clock
   expect(joiners).toContain(cluster.leaderId(0));
   expect(await cluster.deadCount()).toBe(1);
 });
-
-it("backs up no clocks below feature level 6", async () => {
-  using cluster = new ArchivedCluster(1);
-  cluster.machine(1).featureLevels = { min: 1, max: 5 };
-  await cluster.open(ARCHIVED);
-  await cluster.write("a");
-  expect(cluster.store.names().filter((name) => name.includes("/clocks-"))).toEqual([]);
-});

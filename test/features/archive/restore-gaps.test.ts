@@ -42,7 +42,7 @@ function restore(folder: string, ...options: readonly string[]) {
   return promisify(execFile)(process.execPath, args, { env: localEnvironment() });
 }
 
-async function start(folder: string, featureLevel?: number) {
+async function start(folder: string) {
   const config = loadBrokerConfig({
     flags: [
       "node.id=1",
@@ -55,8 +55,7 @@ async function start(folder: string, featureLevel?: number) {
     ],
   });
   const environment = nodeEnvironment(config, { logger: silentLogger });
-  const featureLevels = { min: 1, max: featureLevel ?? environment.featureLevels.max };
-  const broker = await startBroker({ ...environment, featureLevels }, config);
+  const broker = await startBroker(environment, config);
   await broker.ready;
   const log = connect({ brokers: [`127.0.0.1:${broker.ports.client}`] });
   return {
@@ -92,7 +91,7 @@ beforeAll(async () => {
     20,
     S3_FAULTS.filter((fault) => fault !== "503"),
   );
-  await using original = await start("original", 3);
+  await using original = await start("original");
   const admin = original.log.admin();
   for (const [name, { config }] of Object.entries(TOPICS)) {
     await admin.createTopic({ name, partitions: 1, config: { ...ARCHIVED, ...config } });
@@ -137,7 +136,6 @@ describe("with --allow-gaps", () => {
   let restored: Awaited<ReturnType<typeof start>>;
   beforeAll(async () => {
     report = await restore("restored", "--allow-gaps", "--execute", "--json");
-    await expect(start("restored", 3)).rejects.toThrow("feature level 4");
     restored = await start("restored");
   });
   afterAll(() => restored[Symbol.asyncDispose]());

@@ -68,10 +68,6 @@ export class QueueReplicas {
       ...options,
       limits: { snapshotFrames: 20 },
       clock: run.clocks.watch(options.clock, () => this.#opened.get(id)?.replica.isLeader === true),
-      featureLevel: () => {
-        run.featureLevel = Math.max(run.featureLevel, options.featureLevel());
-        return options.featureLevel();
-      },
       queues: {
         ...options.queues,
         limits: shape.limits,

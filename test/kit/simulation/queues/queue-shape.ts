@@ -17,8 +17,8 @@ export interface QueueShape {
   readonly keepsResults: boolean;
   /** Adds unique, fair and colliding keys, limits, aborts, and jobs with their own attempts. */
   readonly hasQueueOptions: boolean;
-  /** The cluster begins at this earlier feature level, and is upgraded during the faults. */
-  readonly firstLevel: number | undefined;
+  /** The cluster begins at the base level, and is upgraded during the faults. */
+  readonly isUpgraded: boolean;
   readonly limits: Partial<QueueLimits>;
   /** What the topic keeps of its records. */
   readonly keeps: "all" | "undone" | "bytes" | "time";
@@ -27,13 +27,13 @@ export interface QueueShape {
 /** Each small limit is in some runs only: all at once would leave a queue little to do. */
 export function drawQueueShape(dice: Dice): QueueShape {
   const hasFewEntries = dice.oneIn(4);
-  const firstLevel = dice.oneIn(8) ? dice.pick([3, 4]) : undefined;
-  const hasSchedules = firstLevel === undefined && dice.oneIn(3);
+  const isUpgraded = dice.oneIn(8);
+  const hasSchedules = dice.oneIn(3);
   return {
-    firstLevel,
+    isUpgraded,
     hasSchedules,
-    keepsResults: firstLevel === undefined && dice.oneIn(3),
-    hasQueueOptions: firstLevel === undefined && !dice.oneIn(3),
+    keepsResults: dice.oneIn(3),
+    hasQueueOptions: !dice.oneIn(3),
     delayRate: hasFewEntries ? dice.pick([1, 2]) : dice.pick([3, 8, 1000]),
     names: dice.pick([["a"], ["a"], ["a"], ["a", "b"]]),
     hasClockJumps: dice.oneIn(hasSchedules ? 2 : 5),

@@ -1,4 +1,3 @@
-import { LEVEL } from "@stratalog/metadata";
 import type { Faults } from "../faults/faults.ts";
 import type { Simulation } from "../runner/simulation.ts";
 import type { World } from "../runner/world.ts";
@@ -26,8 +25,6 @@ export class QueueWorld {
   readonly outcomes: OutcomeLedger;
   readonly jobs: JobLedger;
   readonly answers: AnswerRules;
-  /** The highest feature level that a replica has seen. */
-  featureLevel = 0;
   moveCount = 0;
   readonly #faults: Faults;
   #skewMsMax = 0;
@@ -52,7 +49,6 @@ export class QueueWorld {
       clocks: this.clocks,
       hasRoom: limits.entriesMax === undefined,
       lookAheadMax: limits.lookAheadMax ?? Infinity,
-      allowsExtendedFormat: () => this.featureLevel >= LEVEL.jobMarks,
       hasRetention: keeps === "time" || keeps === "bytes",
       removesDone: keeps === "undone",
     });

@@ -1,4 +1,4 @@
-import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
+import { BASE_LEVEL, BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { type Dice, must } from "@stratalog/simulator";
 import { USUAL_FAULTS, weighted } from "../faults/fault-list.ts";
 import { type ClientProcess, expectedCode } from "../runner/client-process.ts";
@@ -79,7 +79,7 @@ class QueueWorkload implements WorkloadRun {
     for (const machine of world.cluster.machines) {
       // Retention and copies need sealed segments. Otherwise small files mostly cost time.
       machine.hasTinyFiles = shape.keeps !== "all" || world.plan.hasSpare === true;
-      if (shape.firstLevel !== undefined) machine.featureLevels = { min: 1, max: shape.firstLevel };
+      if (shape.isUpgraded) machine.featureLevels = { min: BASE_LEVEL, max: BASE_LEVEL };
       machine.node.skew.monotonicMs = world.dice.below(DAY_MS);
     }
   }
@@ -98,7 +98,7 @@ class QueueWorkload implements WorkloadRun {
     world.spawn(produceJobs(run, this.#producer));
     world.spawn(new QueueOperator(run, this.#operator).operate());
     if (world.dice.oneIn(3)) world.spawn(this.#workPlainly(this.#simulation.process("plain")));
-    if (shape.firstLevel !== undefined) world.spawn(this.#upgrade(this.#operator));
+    if (shape.isUpgraded) world.spawn(this.#upgrade(this.#operator));
     for (const caller of this.#callers) world.spawn(caller.askDuringFaults());
   }
 

@@ -1,6 +1,5 @@
 import { CodedError } from "@stratalog/base";
 import { json, type Stratalog } from "@stratalog/client";
-import { LEVEL } from "@stratalog/metadata";
 import { type ClientProcess, expectedCode } from "../../runner/client-process.ts";
 import type { QueueWorld } from "../queue-world.ts";
 import type { JobQuery, SimResult } from "../rules/outcome-ledger.ts";
@@ -42,8 +41,7 @@ export class JobCaller {
   }
 
   #ask(offset: number, call: Call): void {
-    const { world, featureLevel } = this.#run;
-    if (featureLevel < LEVEL.jobOutcomes) return;
+    const { world } = this.#run;
     const query = { name: this.#queue.name, offset, askedMs: world.nowMs };
     this.open.add(query);
     const { isStormy } = world;

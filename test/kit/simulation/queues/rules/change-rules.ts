@@ -28,8 +28,6 @@ export interface ChangeContext {
   /** At its bound of entries a queue passes over jobs that would need another one. */
   readonly hasRoom: boolean;
   readonly lookAheadMax: number;
-  /** Whether the feature level allows marks on locks and jobs by now. */
-  readonly allowsExtendedFormat: () => boolean;
   readonly logStartOffset: number;
   onLocked(queue: number, lock: LedgerLock): void;
   onFinished(queue: number, offset: number): void;
@@ -87,8 +85,7 @@ export class ChangeRules {
   }
 
   shiftBackoffs(shiftMs: number): void {
-    const { clocks, coverage, allowsExtendedFormat } = this.#context;
-    must(allowsExtendedFormat(), "a reading of the clock waits for its feature level");
+    const { clocks, coverage } = this.#context;
     if (shiftMs === 0) return;
     must(clocks.isSkewed, `backoffs move only for a wrong clock: by ${shiftMs} ms`);
     for (const job of this.queue.jobs.values()) {
@@ -140,11 +137,7 @@ export class ChangeRules {
   }
 
   #take({ ranges, token, worker, lockMs, start }: Change<"take">, term: number): void {
-    const { clocks, coverage, hasRoom, lookAheadMax, allowsExtendedFormat } = this.#context;
-    must(
-      start === undefined || allowsExtendedFormat(),
-      `marks wait for their feature level: lock ${token}`,
-    );
+    const { clocks, coverage, hasRoom, lookAheadMax } = this.#context;
     const jobs = this.#jobsIn(ranges);
     for (const job of jobs) {
       const name = this.#name(job);
@@ -297,8 +290,7 @@ export class ChangeRules {
     if (action === "done" || action === "begin") return false;
     if (change.isCounted !== (action !== "release")) return false;
     const hasYielded = change.state === "yielded" || change.state === "resting";
-    if (hasYielded && !(verdict.yields === true && this.#context.allowsExtendedFormat()))
-      return false;
+    if (hasYielded && verdict.yields !== true) return false;
     const isLast = action === "fail" || (action === "retry" && job.failedCount + 1 >= attempts);
     if (isLast) return change.state === "dead";
     const usualMs = action === "retry" ? backoffMs << job.failedCount : 0;

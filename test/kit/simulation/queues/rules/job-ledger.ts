@@ -30,7 +30,6 @@ export interface JobLedgerOptions
     | "outcomes"
     | "hasRoom"
     | "lookAheadMax"
-    | "allowsExtendedFormat"
   > {
   readonly topic: TopicHistory;
   readonly hasRetention: boolean;
@@ -57,7 +56,6 @@ export class JobLedger implements ChangeContext {
   readonly outcomes: OutcomeLedger;
   readonly hasRoom: boolean;
   readonly lookAheadMax: number;
-  readonly allowsExtendedFormat: () => boolean;
   /** By offset. */
   readonly stored: SimJob[] = [];
   logStartOffset = 0;
@@ -81,7 +79,6 @@ export class JobLedger implements ChangeContext {
     this.outcomes = options.outcomes;
     this.hasRoom = options.hasRoom;
     this.lookAheadMax = options.lookAheadMax;
-    this.allowsExtendedFormat = options.allowsExtendedFormat;
   }
 
   get queues(): readonly LedgerQueue[] {
