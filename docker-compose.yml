@@ -40,10 +40,7 @@ x-broker: &broker
   # With this check, --wait returns once the broker has caught up, so it is safe to restart the next
   # one. The image's own check only tests that the process is alive.
   healthcheck:
-    # Images before 0.7.0 have only health.mjs.
-    test: >-
-      if [ -x /app/health.sh ]; then /app/health.sh '/readyz?replicas=caught-up';
-      else node /app/health.mjs '/readyz?replicas=caught-up'; fi
+    test: /app/health.sh '/readyz?replicas=caught-up'
   init: true
   restart: unless-stopped
   stop_grace_period: 20s

@@ -177,13 +177,11 @@ describe("the health check", () => {
     expect(await check(settings)).toMatch(/^1 no response .*ECONNREFUSED/);
   });
 
-  it("is health.sh in Compose, or health.mjs with an older image", async () => {
+  it("is health.sh in Compose", async () => {
     const folder = await temporaryFolder();
     const { test } = composeServices("docker-compose.yml")["broker-1"].healthcheck;
     const args = ["-c", test.toString().replaceAll("/app/", "./")];
     const run = () => execFileSync("sh", args, { cwd: folder, env: { PATH } }).toString();
-    await writeFile(join(folder, "health.mjs"), 'console.log("node", process.argv[2])');
-    expect(run()).toBe("node /readyz?replicas=caught-up\n");
     await writeFile(join(folder, "health.sh"), '#!/bin/sh\necho sh "$1"', { mode: 0o755 });
     expect(run()).toBe("sh /readyz?replicas=caught-up\n");
   });

@@ -174,26 +174,17 @@ describe("a new deployment", () => {
     });
   });
 
-  it.each(["stratalog:0.6.0", "localhost:5000/stratalog:live", "stratalog", "log:2.1"])(
-    "warns, and leaves out the settings that %s might refuse",
+  it.each(["stratalog:latest", "localhost:5000/stratalog:1.0.0", "stratalog"])(
+    "protects its topic and the backup's records with the image %s",
     async (image) => {
-      const result = await init(`--image ${image} --backup s3://logs --backup-aws-role`);
-      expect(result.stderr).toContain("older than 0.7.0");
-      expect(result.stderr).toContain("no deletion protection");
-      expect(text("stratalog.yaml")).not.toMatch(/profile|deletionProtection/);
-      expect(text("broker/broker.yaml")).not.toMatch(/console.cluster.name|backup.retention/);
+      const { stderr } = await init(`--image ${image} --backup s3://logs --backup-aws-role`);
+      expect(stderr).not.toContain("warning");
+      expect(parse(text("stratalog.yaml")).topics).toMatchObject([{ deletionProtection: true }]);
+      expect(parse(text("broker/broker.yaml"))["remote.backup.retention.ms"]).toBe(7 * 86_400_000);
     },
   );
 
-  it.each(["localhost:5000/stratalog:0.7.0", "log:v0.10.1-arm64"])(
-    "protects its topic with the image %s",
-    async (image) => {
-      expect((await init(`--image ${image}`)).stderr).not.toContain("warning");
-      expect(text("stratalog.yaml")).toContain("deletionProtection: true");
-    },
-  );
-
-  it("checks health as docker-compose.yml does, which works with an older image too", async () => {
+  it("checks health as docker-compose.yml does", async () => {
     await init("");
     const { healthcheck } = composeServices("docker-compose.yml")["broker-1"];
     expect(services()["broker-1"].healthcheck.test).toBe(healthcheck.test);
@@ -227,7 +218,6 @@ describe("a new deployment", () => {
     ["--hosts a,b,c --address d", "cannot be used with"],
     ["--address 0.0.0.0", "is not a host name"],
     ["--name My$Cluster", "lower-case letters"],
-    ["--http --image stratalog:0.8.0", "needs an image of 0.9.0"],
     ["--renew", "no deployment to renew"],
     ["--backup-region eu", "need --backup"],
     ["--backup s3://logs", "needs --backup-keys-file"],

@@ -36,10 +36,7 @@ mem_limit: 1g
 ${LOGGING}
 # Passes once the broker has caught up, so that it is safe to restart the next one.
 healthcheck:
-  # Images before 0.7.0 have only health.mjs.
-  test: >-
-    if [ -x /app/health.sh ]; then /app/health.sh '/readyz?replicas=caught-up';
-    else node /app/health.mjs '/readyz?replicas=caught-up'; fi
+  test: /app/health.sh '/readyz?replicas=caught-up'
   interval: 10s
   timeout: 20s
   start_period: 5m`;

@@ -5,7 +5,7 @@ import { readSecret } from "../shared/secret-input.ts";
 import { createCa, issueCertificate, type KeyPair } from "./certificates.ts";
 import { clusterScript } from "./cluster-script.ts";
 import { composeFile, hostFile } from "./compose-file.ts";
-import { ADMINISTRATOR, type Deployment, FILES, mayHaveOldImage, peerHosts } from "./deployment.ts";
+import { ADMINISTRATOR, type Deployment, FILES, peerHosts } from "./deployment.ts";
 import { type DeploymentDirectory, type DeploymentFile, MODE } from "./deployment-directory.ts";
 import { newGatewayFiles } from "./gateway-files.ts";
 import { settingsFile } from "./settings-file.ts";
@@ -129,13 +129,11 @@ function secret(path: string, text: string): DeploymentFile {
 }
 
 function resourcesFile(deployment: Deployment): string {
-  const mayBeOld = mayHaveOldImage(deployment);
-  const profile = `profile: ${JSON.stringify(deployment.name)} # the cluster that this file is meant for`;
   return `# What the cluster contains. Replace these examples, then run: strata apply ${FILES.resources}
-${mayBeOld ? "" : profile}
+profile: ${JSON.stringify(deployment.name)} # the cluster that this file is meant for
 
 topics:
-  - { name: orders, partitions: 6${mayBeOld ? "" : ", deletionProtection: true"} }
+  - { name: orders, partitions: 6, deletionProtection: true }
 
 # To generate the password file of another user, run: ./cluster.sh password NAME
 users:

@@ -92,17 +92,3 @@ export function publicAddresses(deployment: Deployment, port: number): readonly 
     ? deployment.hosts.map((host) => `${bracketed(host)}:${port}`)
     : SERVICES.map((_, index) => `${bracketed(deployment.address)}:${port + index}`);
 }
-
-/**
- * Whether the image may be from before 0.7.0, and so refuse later settings. A tag such as `latest`
- * or a team's own `2.1` does not rule that out.
- */
-export function mayHaveOldImage({ image }: Deployment): boolean {
-  return (minorVersionOf(image) ?? 0) < 7;
-}
-
-/** The 8 of a tag such as 0.8.1; undefined if the tag names no release. */
-export function minorVersionOf(image: string): number | undefined {
-  const digits = /:v?0\.(\d+)[^/]*$/.exec(image)?.[1];
-  return digits === undefined ? undefined : Number(digits);
-}

@@ -17,8 +17,6 @@ import {
   FILES,
   GATEWAY,
   IMAGE_USER,
-  mayHaveOldImage,
-  minorVersionOf,
   PORTS,
   publicAddresses,
 } from "./deployment.ts";
@@ -66,9 +64,6 @@ async function create(
   }
   checkHosts(hosts ?? []);
   const hasGateway = options.http === true;
-  if (hasGateway && (minorVersionOf(image) ?? Infinity) < 9) {
-    throw refusal(`--http needs an image of 0.9.0 or later, and not ${image}`);
-  }
   const name = options.name ?? nameOf(directory.path);
   const common = { name, image, hasGateway, backup: await backupSettings(options) };
   const keys = await backupKeys(options.backupKeysFile);
@@ -99,13 +94,6 @@ async function create(
       [FILES.certificate, FILES.trusted].map((path) => directory.read(path)),
     );
     if (!isSignedBy(certificate, trusted)) output.note(UNTRUSTED_CERTIFICATE);
-  }
-  if (mayHaveOldImage(deployment)) {
-    output.note(
-      `warning: the deployment has no deletion protection, because ${image} may be older than ` +
-        `0.7.0. If it is not, add \`deletionProtection: true\` to the topics in ${FILES.resources}. ` +
-        `With a backup, also add \`remote.backup.retention.ms: 7d\` to ${FILES.settings}.`,
-    );
   }
   const hasProfile = await saveProfile(directory, deployment, output);
   output.note(nextSteps(directory, deployment, hasProfile));

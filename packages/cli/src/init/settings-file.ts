@@ -5,7 +5,6 @@ import {
   type Deployment,
   EXTERNAL_PORTS,
   FILES,
-  mayHaveOldImage,
   mounted,
   type OneMachine,
   PORTS,
@@ -44,10 +43,11 @@ export function settingsFile(deployment: Deployment): string {
     JSON.stringify(`${index + 1}@${bracketed(host)}:${PORTS.peer}`),
   );
   const backup = settingsYaml(deployment.backup);
-  const mayBeOld = mayHaveOldImage(deployment);
   return `# The settings of all brokers. \`strata broker --settings\` lists what you can add.
 # After a change, run: ./cluster.sh restart
-${mayBeOld ? "" : `\nconsole.cluster.name: ${JSON.stringify(deployment.name)}\n`}
+
+console.cluster.name: ${JSON.stringify(deployment.name)}
+
 # The brokers that found the cluster. Those that join later need no entry.
 seeds: [${seeds.join(", ")}]
 
@@ -55,7 +55,7 @@ seeds: [${seeds.join(", ")}]
 access.admin.file: ${mounted(FILES.admin)}
 
 ${deployment.kind === "hosts" ? HOST_LISTENERS : machineListeners(deployment)}
-${backup === "" ? "" : `\n# Backs up every new topic, the groups' offsets and the users.\n${backup}\n${mayBeOld ? "" : KEPT_RECORDS}\n`}`;
+${backup === "" ? "" : `\n# Backs up every new topic, the groups' offsets and the users.\n${backup}\n${KEPT_RECORDS}\n`}`;
 }
 
 function machineListeners({ address }: OneMachine): string {

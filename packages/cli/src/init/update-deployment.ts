@@ -108,7 +108,7 @@ async function addGateway(
     ...((await textOf(FILES.script)).includes(GATEWAY)
       ? []
       : [`Delete ${FILES.script}, and run this command again to get one that starts the gateway.`]),
-    `With an image of 0.9.0 or later, then run: ./${FILES.script} start`,
+    `Then run: ./${FILES.script} start`,
   ];
   output.note(steps.join("\n"));
   return true;
