@@ -326,8 +326,12 @@ test("a take-over asks first, and the original can repair its backup after a mis
     const takeOver = () => run("cluster take-over --profile practice");
     const stderr = expect.stringContaining(`deletes the backup of cluster ${clusterId}`);
     expect(await atTerminal("n\n", takeOver)).toMatchObject({ code: 2, stderr });
-    // Scripts written for 0.7.0 pass no --yes.
-    expect(await takeOver()).toMatchObject({ code: 0, stderr });
+    expect(await takeOver()).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("confirm with --yes"),
+    });
+    const confirmed = await run("cluster take-over --profile practice --yes");
+    expect(confirmed).toMatchObject({ code: 0, stderr });
     await expect
       .poll(async () => (await run("archive verify")).stdout, SELDOM)
       .toMatch(/topic alter carts[^]*orders: .*1 fault[^]*topic alter prices/);

@@ -1,7 +1,7 @@
 import type { Admin } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
 import type { LossOptions } from "../shared/client-command.ts";
-import { confirmLosses, hasTerminal } from "../safety/confirm-losses.ts";
+import { confirmLosses } from "../safety/confirm-losses.ts";
 import type { AcceptedChange, ChangeCall } from "./run-change.ts";
 
 /** Makes the change of `strata cluster take-over`. */
@@ -16,9 +16,7 @@ export async function takeOver(
       `this deletes the backup of cluster ${id}: at once for topics with erasure or compaction, ` +
       "and the rest over time. Do not take over from a cluster that still runs.",
   );
-  // Scripts written for 0.7.0 take over without --yes, also under a profile with `confirm`.
-  const yes = options.yes === true || !hasTerminal();
-  await confirmLosses(losses, async () => {}, { ...options, yes }, context);
+  await confirmLosses(losses, async () => {}, options, context);
   const clusterIds = await admin.takeOverArchive(call);
   const text =
     clusterIds.length === 0

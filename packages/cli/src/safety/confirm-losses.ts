@@ -1,5 +1,4 @@
 import { createInterface } from "node:readline";
-import { CodedError } from "@stratalog/base";
 import { CommanderError } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
 import { type LossOptions, selectedCluster } from "../shared/client-command.ts";
@@ -16,16 +15,13 @@ export async function confirmLosses(
   { output, signal }: CliContext,
 ): Promise<void> {
   if (losses.length === 0) return;
-  await check().catch((error: unknown) => {
-    // Brokers before 0.4.0 have no dry runs.
-    if (CodedError.from(error).code !== "UNSUPPORTED_VERSION") throw error;
-  });
+  await check();
   const { label, profile } = await selectedCluster(options);
   if (options.notice === undefined) output.note(label);
   else options.notice.show();
   for (const loss of losses) output.note(`warning: ${loss}`);
   if (profile.confirm !== true || options.yes === true || options.dryRun === true) return;
-  const canAsk = hasTerminal();
+  const canAsk = process.stdin.isTTY && process.stderr.isTTY;
   if (canAsk && (await isAgreed(signal))) return;
   const message = canAsk
     ? "nothing was changed"
@@ -33,10 +29,6 @@ export async function confirmLosses(
   output.note(message);
   signal.throwIfAborted();
   throw new CommanderError(EXIT.usage, "strata.unconfirmed", message);
-}
-
-export function hasTerminal(): boolean {
-  return process.stdin.isTTY && process.stderr.isTTY;
 }
 
 async function isAgreed(signal: AbortSignal): Promise<boolean> {
