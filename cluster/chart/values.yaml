@@ -62,7 +62,7 @@ http:
   serviceMonitor: false
 
 # Access from outside of Kubernetes, through the one Service NAME-shared in front of all brokers.
-# It turns relaying on, and serves the SDK and strata from 0.6.0 on, and plain gRPC clients.
+# It turns relaying on, and serves the SDK, strata and plain gRPC clients.
 sharedService:
   enabled: false
   # LoadBalancer or NodePort.
@@ -75,8 +75,7 @@ sharedService:
   # With LoadBalancer, the networks that may connect. If empty, all may.
   sourceRanges: []
 
-# Access from outside of Kubernetes, through one Service for each broker. Kafka clients and SDKs
-# before 0.6.0 need this.
+# Access from outside of Kubernetes, through one Service for each broker. Kafka clients need this.
 external:
   enabled: false
   # NodePort or LoadBalancer.

@@ -95,7 +95,7 @@ listeners.{{ $name }}.tls.client.auth: {{ ternary "optional" $.Values.tls.client
 {{- end }}
 {{- end }}
 {{- with include "stratalog.sharedService" . | fromJson }}
-{{- /* A cluster that was created before 0.6.0 relays only with this setting. */}}
+{{- /* A cluster that is older than relaying has it off by default. */}}
 listeners.{{ .listener }}.relay: true
 {{- end }}
 {{- if .Values.admin.enabled }}

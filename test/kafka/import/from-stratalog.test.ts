@@ -1,5 +1,5 @@
 // The import, with the Kafka port of a second cluster as its source.
-import { CodedError, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import { loadBrokerConfig } from "@stratalog/broker";
 import type { Stratalog } from "@stratalog/client";
 import { finishKafkaImport, planKafkaImport, runKafkaImport } from "@stratalog/kafka-import";
@@ -152,15 +152,6 @@ it("a wrong command line, or a wrong address, says so and creates nothing", asyn
   expect(intoItself.stderr).toContain("are the same cluster");
   const { stderr } = await strata("import kafka run x --from-user me");
   expect(stderr).toContain("STRATALOG_FROM_PASSWORD");
-});
-
-it("a cluster of an older release is told to upgrade", async () => {
-  await old.admin().createTopic({ name: "early", partitions: 1 });
-  const admin = log.admin();
-  const refusal = new CodedError("INVALID_CONFIG", 'unknown topic configuration "import.source"');
-  admin.createTopic = () => Promise.reject(refusal);
-  const options = importOf("early", { client: { admin: () => admin } });
-  await expect(runKafkaImport(options)).rejects.toThrow("needs feature level 3");
 });
 
 it("a broker takes none of the source's variables for a setting", () => {

@@ -3,7 +3,7 @@ import { deferred } from "@stratalog/base";
 import { type ProducerRecord, partitionOfKey, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import type { Browser } from "playwright-core";
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { eventually } from "../../kit/waits/eventually.ts";
 import { isRequired } from "../../kit/skips.ts";
 import { expectAccessible } from "./accessibility.ts";
@@ -327,17 +327,6 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       await tab.press("Revive");
       await tab.sees("Revived 1 job");
       expect(await counts()).toMatchObject({ dead: 0, waiting: 7 });
-    });
-
-    it("says that a cluster is too old, where the list is refused", async () => {
-      const error = { code: "UNSUPPORTED_VERSION", message: "", details: {} };
-      await tab.page.route("**/calls", async (route) => {
-        const { calls }: { calls: unknown[] } = route.request().postDataJSON();
-        await route.fulfill({ json: { outcomes: calls.map(() => ({ error })), readOnly: false } });
-      });
-      onTestFinished(() => tab.page.unrouteAll({ behavior: "wait" }));
-      await tab.go("queues");
-      await tab.sees("This cluster cannot have queues yet");
     });
 
     it("cancels a job, pauses and resumes", async () => {

@@ -4,7 +4,7 @@ import type { CliContext } from "../shared/cli-context.ts";
 import type { FormatOptions } from "../shared/client-command.ts";
 import { formatTable } from "../output/table.ts";
 import { noteSilent, printResult, timeText, useAccess } from "./access-run.ts";
-import { isGrantedSince, isWithoutFields } from "./granted-since.ts";
+import { isGrantedSince } from "./granted-since.ts";
 import { unlessDenied } from "./unless-denied.ts";
 
 const MODES: Readonly<Record<AccessMode, string>> = {
@@ -18,10 +18,6 @@ const TITLES = {
   denied: "refused",
   "log-in-failed": "failed logins",
 };
-
-const OLDER_BROKERS =
-  "strata: brokers older than 0.3.0 keep listing a denied request after its permission is " +
-  "granted";
 
 /** Runs `strata access mode`. */
 export async function setMode(
@@ -61,7 +57,6 @@ export async function showAccess(options: FormatOptions, context: CliContext): P
     const json = { ...own, refusals, silentBrokers: activity.silentBrokers };
     printResult(context, options, json, [...lines, ...tablesOf(refusals)]);
     noteSilent(context, activity);
-    if (refusals.some(isWithoutFields)) context.output.note(OLDER_BROKERS);
   });
 }
 

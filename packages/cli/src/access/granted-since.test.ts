@@ -1,6 +1,6 @@
 import type { AccessRefusal } from "@stratalog/client";
 import { expect, test } from "vitest";
-import { isGrantedSince, isWithoutFields } from "./granted-since.ts";
+import { isGrantedSince } from "./granted-since.ts";
 
 const grants = [{ right: "read", resource: "group", pattern: "night shift" }] as const;
 const shop = { name: "shop", isEnabled: true, grants };
@@ -19,12 +19,4 @@ test.each<[Partial<AccessRefusal>, boolean]>([
   const refusal = { ...seen, ...fields };
   expect(isGrantedSince(refusal, shop)).toBe(isGranted);
   expect(isGrantedSince(refusal, { ...shop, isEnabled: false })).toBe(false);
-  expect(isWithoutFields(refusal)).toBe(false);
-});
-
-test("a refusal by a broker that sends no fields stays listed, whatever its words say", () => {
-  const refusal = { ...seen, needs: "read on group night shift" };
-  expect(isGrantedSince(refusal, shop)).toBe(false);
-  expect(isWithoutFields(refusal)).toBe(true);
-  expect(isWithoutFields({ ...refusal, event: "log-in-failed" })).toBe(false);
 });

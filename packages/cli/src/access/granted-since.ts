@@ -19,8 +19,3 @@ export function isGrantedSince(
     ? index.allowsAny(right, resource)
     : index.allows(right, resource, name);
 }
-
-/** Whether a refusal is of a broker that says only in words what was missing. */
-export function isWithoutFields({ event, right, needsLogIn }: AccessRefusal): boolean {
-  return event !== "log-in-failed" && right === undefined && needsLogIn === undefined;
-}

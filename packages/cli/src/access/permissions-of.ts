@@ -1,19 +1,12 @@
 import { Permissions, type PlannedOperation } from "@stratalog/access";
-import { CodedError } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 
 /** Asks what the command's user may do. */
 export async function permissionsOf(client: Stratalog, signal: AbortSignal): Promise<Permissions> {
   const access = client.access();
-  try {
-    const { mode, user } = await access.describe({ signal });
-    if (mode !== "enforce") return Permissions.unlimited();
-    return new Permissions(user, (await access.describeUser(undefined, { signal })).grants);
-  } catch (error) {
-    // The first release has no access control.
-    if (CodedError.from(error).code === "UNSUPPORTED_VERSION") return Permissions.unlimited();
-    throw error;
-  }
+  const { mode, user } = await access.describe({ signal });
+  if (mode !== "enforce") return Permissions.unlimited();
+  return new Permissions(user, (await access.describeUser(undefined, { signal })).grants);
 }
 
 /** Warns if the user may not make the change that a dry run describes. */

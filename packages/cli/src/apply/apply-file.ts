@@ -17,8 +17,6 @@ import { performStep } from "./perform-step.ts";
 import { readState } from "./read-state.ts";
 
 const PAUSE_MS = 500;
-/** Brokers have dry runs for all changes from this feature level on. */
-const DRY_RUN_LEVEL = 4;
 
 /** Another run has created the thing since the plan was made. */
 const TAKEN: readonly ErrorCode[] = [
@@ -108,8 +106,7 @@ class Application {
     const { client, file, options, output, signal } = this.#deps;
     const state = await readState(client, file.content, signal);
     const { steps, notes, problems } = planChanges(file.content, state, machineClock.wallMs());
-    const refusals =
-      problems.length > 0 ? problems : await this.#checkAll(steps, state.featureLevel);
+    const refusals = problems.length > 0 ? problems : await this.#checkAll(steps);
     if (refusals.length > 0) {
       const sorted = refusals.toSorted((a, b) => a.line - b.line);
       throw refusalOf(file.name, sorted, this.#hasChanged);
@@ -129,14 +126,14 @@ class Application {
     return true;
   }
 
-  async #checkAll(steps: readonly PlanStep[], featureLevel: number): Promise<readonly Problem[]> {
+  async #checkAll(steps: readonly PlanStep[]): Promise<readonly Problem[]> {
     const { client, signal } = this.#deps;
-    const refused = await inGroups(steps, (step) => this.#check(step, featureLevel));
+    const refused = await inGroups(steps, (step) => this.#check(step));
     return [...refused.flat(), ...(await missingPermissions(client, steps, signal))];
   }
 
   /** Reads the step's password, and asks a broker whether it would accept the step. */
-  async #check(step: PlanStep, featureLevel: number): Promise<Problem[]> {
+  async #check(step: PlanStep): Promise<Problem[]> {
     const { client, file, signal } = this.#deps;
     const passwordFile = step.call.type === "createUser" ? step.call.passwordFile : undefined;
     if (passwordFile !== undefined && !this.#passwords.has(step.name)) {
@@ -155,8 +152,6 @@ class Application {
     } catch (thrown) {
       signal.throwIfAborted();
       const error = CodedError.from(thrown);
-      // The plan has checked the feature level, so this broker only lacks the dry run.
-      if (error.code === "UNSUPPORTED_VERSION" && featureLevel < DRY_RUN_LEVEL) return [];
       if (await this.#isOvertaken(step, error)) return [];
       if (mayPass(error)) throw this.#failureOf(step, error);
       return [

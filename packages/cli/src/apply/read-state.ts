@@ -1,8 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import type { QueueSummary, Stratalog } from "@stratalog/client";
-import { erasureMsOf, LEVEL, queueRetention, wantsKeyIndex } from "@stratalog/metadata";
+import { erasureMsOf, queueRetention, wantsKeyIndex } from "@stratalog/metadata";
 import { unlessDenied } from "../access/unless-denied.ts";
-import { queuesIfAny } from "../shared/find-queues.ts";
 import type { ClusterFile } from "./core/cluster-file.ts";
 import {
   type ClusterState,
@@ -24,17 +23,15 @@ export async function readState(
 ): Promise<ClusterState> {
   // This call comes first, because it waits until the cluster has formed.
   const listed = await client.admin().listTopics({ signal });
-  const featureLevel = await readFeatureLevel(client, signal);
   const { brokers } = await client.admin().describeCluster({ signal });
-  const summaries = featureLevel < LEVEL.queues ? [] : await queuesIfAny(client, { signal });
+  const summaries = await client.admin().listQueues({ signal });
   const wantedQueues = new Map(file?.queues.map((queue) => [queue.name, queue]));
   const queues = await inGroups(summaries, async (queue): Promise<QueueInCluster> => {
     const isWanted =
       file === undefined
         ? queue.origin === "created"
         : wantedQueues.get(queue.name)?.schedules !== undefined;
-    const hasSchedules = isWanted && featureLevel >= LEVEL.schedules;
-    return { ...queue, schedules: hasSchedules ? await readSchedules(client, queue, signal) : [] };
+    return { ...queue, schedules: isWanted ? await readSchedules(client, queue, signal) : [] };
   });
   const named = new Set([
     ...(file?.topics ?? listed).map(({ name }) => name),
@@ -52,26 +49,14 @@ export async function readState(
     },
   );
   const needsAccess = file === undefined || file.users.length + file.quotas.length > 0;
-  const reading =
-    needsAccess && featureLevel >= LEVEL.accessControl ? readAccess(client, signal) : undefined;
+  const reading = needsAccess ? readAccess(client, signal) : undefined;
   const access = await (file === undefined && reading ? unlessDenied(reading) : reading);
   return {
-    featureLevel,
     brokerCount: brokers.length,
     topics: new Map(topics.map((each) => [each.name, each])),
     queues,
     access,
   };
-}
-
-async function readFeatureLevel(client: Stratalog, signal: AbortSignal): Promise<number> {
-  try {
-    const upgrade = await unlessDenied(client.admin().describeUpgrade({ signal }));
-    return upgrade?.featureLevel ?? Infinity;
-  } catch (error) {
-    if (CodedError.from(error).code === "UNSUPPORTED_VERSION") return LEVEL.firstRelease;
-    throw error;
-  }
 }
 
 async function readTopic(

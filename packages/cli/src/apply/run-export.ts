@@ -1,4 +1,3 @@
-import { LEVEL } from "@stratalog/metadata";
 import type { CliContext } from "../shared/cli-context.ts";
 import { type ConnectionOptions, useClient } from "../shared/client-command.ts";
 import { formatCounted } from "../output/figures.ts";
@@ -20,10 +19,10 @@ export interface ExportOptions extends ConnectionOptions {
 export async function runExport(options: ExportOptions, context: CliContext): Promise<void> {
   const { output, signal } = context;
   const state = await useClient(options, (client) => readState(client, undefined, signal));
-  const { access, featureLevel, queues } = state;
+  const { access, queues } = state;
   const joinedCount = queues.filter(({ origin }) => origin === "joined").length;
   const gaps = [
-    ...(access === undefined && featureLevel >= LEVEL.accessControl
+    ...(access === undefined
       ? [
           "users and quotas, which only an administrator may read",
           "any topics and queues that this user may not see",

@@ -7,10 +7,6 @@ import { formatDuration, formatSpan } from "../output/figures.ts";
 /** The store's answer is one small object, which takes milliseconds. */
 const SLOW_MS = 2_000;
 const TROUBLES_MAX = 5;
-/** Brokers before 0.5.0 do not say why uploads are overdue. */
-const LIKELY_REASONS =
-  "the store is slower than the producers, or an open transaction blocks the uploads " +
-  "(see `strata transaction list`)";
 
 type NamedArchive = PartitionArchive & { readonly topic: string; readonly name: string };
 
@@ -79,8 +75,10 @@ function overdueLines(
   isExplained: boolean,
 ): readonly string[] {
   const overdue = partitions.filter(({ isOverdue }) => isOverdue);
-  const byAdvice = groupBy(overdue, ({ trouble, overdueReason = LIKELY_REASONS }) =>
-    isExplained || trouble !== undefined ? "they stay on the disks" : overdueReason,
+  const byAdvice = groupBy(overdue, ({ trouble, overdueReason }) =>
+    isExplained || trouble !== undefined || overdueReason === undefined
+      ? "they stay on the disks"
+      : overdueReason,
   );
   return Array.from(byAdvice, ([advice, some]) => {
     const { pendingBytes, pendingMs } = totalsOf(some);

@@ -1,6 +1,5 @@
 // What the commands that delete say about the archive. No deletion fails for want of an answer here.
 import type { Admin, BrokerStore, DeleteRecordsOptions, PartitionArchive } from "@stratalog/client";
-import { LEVEL } from "@stratalog/metadata";
 import { optionalAnswer } from "../shared/optional-answer.ts";
 import { formatSpan } from "../output/figures.ts";
 import { holdLines } from "../transaction/hold-text.ts";
@@ -19,7 +18,6 @@ interface Uploads {
   /** A partition is missing until its archive has begun. */
   readonly partitions: ReadonlyMap<number, PartitionArchive>;
   readonly brokers: readonly BrokerStore[];
-  readonly featureLevel: number;
 }
 
 /** For a topic that is about to be deleted. */
@@ -82,26 +80,22 @@ async function describeUploads(
   );
   const enable = described?.config.find(({ name }) => name === "remote.storage.enable");
   if (described === undefined || enable?.value.trim().toLowerCase() !== "true") return undefined;
-  const [ofTopic, ofCluster, upgrade] = await Promise.all([
+  const [ofTopic, ofCluster] = await Promise.all([
     optionalAnswer((call) => admin.describeTopicArchive(topic, call), signal),
     // This call needs the permission to see the cluster, but also answers while a leader is missing.
     optionalAnswer((call) => admin.describeArchive({ ...call, topic }), signal),
-    optionalAnswer((call) => admin.describeUpgrade(call), signal),
   ]);
   const partitions = ofTopic.value ?? ofCluster.value?.topics[0]?.partitions ?? [];
   return {
     partitionCount: described.partitions.length,
     partitions: new Map(partitions.map((each) => [each.partition, each])),
     brokers: ofCluster.value?.brokers ?? [],
-    featureLevel: upgrade.value?.featureLevel ?? Infinity,
   };
 }
 
 /** Why the deletion will not upload what the partitions in `behind` still lack. */
 function uploadObstacle(uploads: Uploads, behind: readonly number[]): string | undefined {
   if (behind.length === 0) return undefined;
-  if (uploads.featureLevel < LEVEL.finalBackups)
-    return `below feature level ${LEVEL.finalBackups}, a deletion does not upload them first`;
   const archives = behind.flatMap((partition) => uploads.partitions.get(partition) ?? []);
   if (archives.some(({ isPaused }) => isPaused))
     return "remote.log.copy.disable has paused the uploads";

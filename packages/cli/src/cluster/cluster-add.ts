@@ -50,10 +50,7 @@ export async function runAdd(id: number, options: AddOptions, context: CliContex
     output.note(`Publish the port ${port} of the ${name} listener as ${bracketed(host)}:${port}.`);
   }
   if (cluster.removedBrokers?.includes(id) === true) {
-    output.note(
-      `Broker ${id} was decommissioned. It needs an empty data directory, and cannot rejoin ` +
-        "if it left below feature level 3.",
-    );
+    output.note(`Broker ${id} was decommissioned. It needs an empty data directory.`);
   }
   if (options.rack === undefined && cluster.brokers.some(({ rack }) => rack !== "")) {
     output.note("The other brokers have racks. Use --rack to set one for this broker.");
@@ -79,10 +76,8 @@ export function newBrokerSettings(
     ({ name, isControllerVoter }) => name === "peer" && isControllerVoter,
   );
   if (seeds.length === 0) {
-    const message =
-      "this broker runs the first release, which does not report its seeds: upgrade the " +
-      "cluster first";
-    throw new CodedError("UNSUPPORTED_VERSION", message);
+    const message = "no voter of the controller has registered: check `strata cluster health`";
+    throw new CodedError("BROKER_NOT_AVAILABLE", message);
   }
   const apart = seeds.find((seed) => isLocalOnly(seed.host) !== isLocalOnly(host));
   if (apart !== undefined) {

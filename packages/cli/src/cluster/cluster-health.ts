@@ -109,10 +109,8 @@ async function askArchive(admin: Admin, signal: AbortSignal): Promise<Findings> 
 }
 
 async function askRepairs(admin: Admin, signal: AbortSignal): Promise<readonly string[]> {
-  const { value, error } = await optionalAnswer((call) => admin.describeRepairs(call), signal);
-  if (value !== undefined) return repairProblemsOf(value.repairs);
-  // A cluster that does not support repairs yet can still be healthy.
-  return error?.code === "UNSUPPORTED_VERSION" ? [] : ["the controller does not answer"];
+  const { value } = await optionalAnswer((call) => admin.describeRepairs(call), signal);
+  return value === undefined ? ["the controller does not answer"] : repairProblemsOf(value.repairs);
 }
 
 /** The problems of a cluster, a line each; none when it is healthy. */

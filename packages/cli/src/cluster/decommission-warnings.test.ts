@@ -6,7 +6,7 @@ const MINUTE_MS = 60_000;
 const STORE = { url: "s3://bucket", isUsable: true };
 
 /** The warnings when brokers 4 and 5 stay. "down" stands for a broker that does not answer. */
-async function warningsFor(uptimesMs: (number | undefined | "down")[], stores: object[] = []) {
+async function warningsFor(uptimesMs: (number | "down")[], stores: object[] = []) {
   const admin = {
     describeBroker: async (id: number) => {
       if (uptimesMs[id - 4] === "down") throw new Error("no answer");
@@ -26,7 +26,6 @@ it("warns of idle clients only while no remaining broker has run for five minute
   expect(await warningsFor([MINUTE_MS, "down"])).toEqual(warning);
   expect(await warningsFor(["down", "down"])).toEqual([expect.stringContaining("may have")]);
   expect(await warningsFor([MINUTE_MS, 5 * MINUTE_MS])).toEqual([]);
-  expect(await warningsFor([MINUTE_MS, undefined])).toEqual([]);
 });
 
 it("names the remaining brokers that lack the archive or cannot reach it", async () => {

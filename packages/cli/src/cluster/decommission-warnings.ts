@@ -24,11 +24,8 @@ async function archiveWarning(
   staying: readonly number[],
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const answer = await optionalAnswer((call) => admin.describeArchive(call), signal);
-  const archive = answer.value;
-  if (archive === undefined) {
-    return answer.error?.code === "UNSUPPORTED_VERSION" ? undefined : uncheckedWarning(staying);
-  }
+  const { value: archive } = await optionalAnswer((call) => admin.describeArchive(call), signal);
+  if (archive === undefined) return uncheckedWarning(staying);
   // Without an archived topic, the archive still has the backup of users, settings and offsets.
   const isUsed = archive.topics.length > 0 || archive.brokers.some(({ url }) => url !== undefined);
   if (!isUsed) return undefined;
@@ -58,9 +55,8 @@ async function clientWarning(
   const answers = await Promise.all(
     staying.map((id) => optionalAnswer((call) => admin.describeBroker(id, call), signal)),
   );
-  const uptimesMs = answers.flatMap(({ value }) => (value ? [value.uptimeMs] : []));
-  // A broker of an older release reports no uptime, and is hardly one that was just added.
-  if (uptimesMs.some((ms) => ms === undefined || ms >= DISCOVERY_MS)) return undefined;
+  const uptimesMs = answers.flatMap(({ value }) => value?.uptimeMs ?? []);
+  if (uptimesMs.some((ms) => ms >= DISCOVERY_MS)) return undefined;
   const verb = uptimesMs.length === staying.length ? "started" : "may have started";
   return (
     `every remaining broker ${verb} less than five minutes ago. An idle client that knows only ` +

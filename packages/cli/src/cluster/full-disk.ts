@@ -2,7 +2,7 @@ import type { BrokerDescription, ReplicationDescription } from "@stratalog/clien
 
 /**
  * Whether a broker's disk refuses producers. The broker's own word comes first and needs no
- * controller; the controller's mark covers brokers that do not answer or are of an earlier release.
+ * controller; the controller's mark covers brokers that do not answer.
  */
 export function hasFullDisk(
   { brokerId, isFull }: BrokerDescription,

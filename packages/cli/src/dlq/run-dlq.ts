@@ -9,7 +9,7 @@ import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { formatTable } from "../output/table.ts";
-import { describeQueues, queuesIfAny } from "../shared/find-queues.ts";
+import { describeQueues } from "../shared/find-queues.ts";
 import { CopyChecks } from "../records/copy-checks.ts";
 import { holdLines } from "../transaction/hold-text.ts";
 import { type DeadLetterTopic, describeDeadLetters, waitingCount } from "./dead-letter-topic.ts";
@@ -40,7 +40,7 @@ export async function runDlqList(
     const states = await Promise.all(
       named.toSorted().map((topic) => describeDeadLetters(client, topic, signal)),
     );
-    const listed = await queuesIfAny(client, { signal });
+    const listed = await client.admin().listQueues({ signal });
     const wanted = listed.filter(({ topic }) => topics.length === 0 || topics.includes(topic));
     if (topics.length === 0)
       await noteLimitedList(client, { things: "topics and queues" }, context);

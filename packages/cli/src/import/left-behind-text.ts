@@ -30,7 +30,7 @@ export function remainingSteps(finished: FinishedImport): readonly string[] {
   return [
     ...queueWarning(queues),
     ...section(
-      "warning: this cluster has not noted where these topics come from, which needs feature level 9.\n" +
+      "warning: this cluster has not noted where these topics come from.\n" +
         "Before a projection on them starts here, set the origin of its stored positions to null, as in\n" +
         "`UPDATE stratalog_offsets SET origin = NULL WHERE topic = '...'`. It then needs no rebuild,\n" +
         "unless it has applied records in the source after this import.",

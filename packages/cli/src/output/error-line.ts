@@ -70,8 +70,8 @@ export function errorLine(error: unknown, strata = "strata"): string {
 
 function adviceFor({ code, message, details }: CodedError): string | undefined {
   if (details["subcode"] === SUBCODE.ofImport || details["isOfStore"] === true) return undefined;
-  // These two have the subcode of a missing setting only so that the SDK asks again.
-  if (details["isImporting"] === true || code === "UNSUPPORTED_VERSION") return undefined;
+  // This error has the subcode of a missing setting only so that the SDK asks again.
+  if (details["isImporting"] === true) return undefined;
   const problem = details["certificateProblem"];
   if (ADVICE_BY_CERTIFICATE_PROBLEM.has(problem)) return ADVICE_BY_CERTIFICATE_PROBLEM.get(problem);
   const isAnonymous = code === "ACCESS_DENIED" && details["user"] === ANONYMOUS_USER;

@@ -42,7 +42,6 @@ describe("errorLine", () => {
     );
     expect(line("BROKER_NOT_AVAILABLE", { subcode: "hung-up" })).toContain("(add --tls if");
     expect(line("INVALID_REQUEST", { subcode: "setting-missing" })).toContain("topic alter");
-    expect(line("UNSUPPORTED_VERSION", { subcode: "setting-missing" })).not.toContain("alter");
     expect(line("ACCESS_DENIED", { user: "anonymous" })).toContain("with --user or --token-file");
     expect(line("ACCESS_DENIED", { user: "shop" })).toContain("`strata access grant`");
   });

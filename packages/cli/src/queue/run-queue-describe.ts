@@ -123,10 +123,7 @@ async function schedulesOf(
 ): Promise<readonly Schedule[]> {
   const queue = client.queue({ name, topic });
   const { value = [], error } = await optionalAnswer((call) => queue.schedules(call), signal);
-  // A cluster that is too old for schedules has none to show.
-  if (error !== undefined && error.code !== "UNSUPPORTED_VERSION") {
-    output.note(`strata: schedules are not shown: ${error.message}`);
-  }
+  if (error !== undefined) output.note(`strata: schedules are not shown: ${error.message}`);
   return value;
 }
 

@@ -2,7 +2,6 @@ import { CodedError, type Logger, machineClock } from "@stratalog/base";
 import { type ArchiveSource, findArchivedTopic } from "@stratalog/broker";
 import type { Stratalog } from "@stratalog/client";
 import { ImportTarget } from "@stratalog/kafka-import";
-import { LEVEL } from "@stratalog/metadata";
 import { permissionsOf } from "../access/permissions-of.ts";
 import { rangeTable, timeOfFlag, timeText } from "../cluster/cluster-restore.ts";
 import { useStore } from "../cluster/use-store.ts";
@@ -35,7 +34,6 @@ export async function runTopicRestore(
     const note = (text: string): void => output.note(text);
     const target = new ImportTarget({ client, signal, note });
     note((await selectedCluster(options)).label);
-    const featureLevel = await checkedLevel(target);
     // A wrong profile must not copy a topic into another cluster, so that takes --cluster-id.
     const clusterId =
       options.clusterId ?? (await target.admin.describeCluster({ signal })).clusterId;
@@ -48,7 +46,7 @@ export async function runTopicRestore(
     if (options.output !== "json") output.line(rangeTable(plan.partitions));
     for (const text of planNotes(archived, plan)) note(text);
     checkRecords(plan, allowsGaps);
-    const restore = new TopicRestore(target, archived, plan, { atMs: metadataAtMs, featureLevel });
+    const restore = new TopicRestore(target, archived, plan, metadataAtMs);
     const permissions = await permissionsOf(client, signal);
     const lack = permissions.lackOf(plannedOperations(plan));
     if (lack !== undefined) {
@@ -76,15 +74,6 @@ export async function runTopicRestore(
   };
   const cluster = { ...options, logger: { ...clientWarnings, warn } };
   await useStore(options, context, (source) => useClient(cluster, (client) => run(source, client)));
-}
-
-async function checkedLevel({ admin, call }: ImportTarget): Promise<number> {
-  const { featureLevel } = await admin.describeUpgrade(call);
-  if (featureLevel >= LEVEL.topicRestore) return featureLevel;
-  const message =
-    `restoring a topic needs feature level ${LEVEL.topicRestore}, and the cluster is at ` +
-    `${featureLevel}: upgrade it first, or use \`strata cluster restore\``;
-  throw new CodedError("UNSUPPORTED_VERSION", message);
 }
 
 /** A topic that is open cannot be completed later, so it is never restored in part by default. */

@@ -13,7 +13,6 @@ import {
 import {
   formerTopicIds,
   idWindowMsOf,
-  LEVEL,
   RESTORE_SOURCE,
   staysWhole,
   type TopicConfigOverrides,
@@ -50,24 +49,17 @@ export class TopicRestore {
   readonly #archived: ArchivedTopic;
   readonly #plan: TopicRestorePlan;
   readonly #atMs: number;
-  readonly #featureLevel: number;
   /**
    * Restores with the same identity write the same records. After an erasure or a compaction in the
    * archive it differs, because the part that is already copied may have records that are gone now.
    */
   readonly #identity: string;
 
-  constructor(
-    target: ImportTarget,
-    archived: ArchivedTopic,
-    plan: TopicRestorePlan,
-    { atMs, featureLevel }: { readonly atMs: number; readonly featureLevel: number },
-  ) {
+  constructor(target: ImportTarget, archived: ArchivedTopic, plan: TopicRestorePlan, atMs: number) {
     this.#target = target;
     this.#archived = archived;
     this.#plan = plan;
     this.#atMs = atMs;
-    this.#featureLevel = featureLevel;
     const { clusterId, topic, version } = archived;
     const identity = [clusterId, topic.topicId, version, plan.config, plan.replicationFactor];
     const digest = createHash("sha256").update(JSON.stringify(identity)).digest("hex");
@@ -88,7 +80,7 @@ export class TopicRestore {
     const { name, partitions, config } = this.#plan;
     this.#checkTopic(await this.#create({ dryRun: false }));
     // Kafka's classic groups read their offsets as soon as they see the topic.
-    if (this.#featureLevel >= LEVEL.restoredTopics) await this.#commitGroups();
+    await this.#commitGroups();
     const writers = await this.#startPartitions();
     const deleted = partitions.reduce((sum, { startOffset }) => sum + startOffset, 0);
     const total = partitions.reduce((sum, { endOffset }) => sum + endOffset, -deleted);
@@ -122,7 +114,6 @@ export class TopicRestore {
   }
 
   get #formerIds(): TopicConfigOverrides {
-    if (this.#featureLevel < LEVEL.restoredTopics) return {};
     const { topicId, config } = this.#archived.topic;
     const ids = [topicId, ...formerTopicIds(config)];
     return { "restored.from": ids.slice(0, FORMER_IDS_MAX).join() };

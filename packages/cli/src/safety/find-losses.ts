@@ -5,7 +5,6 @@ import { checkTopicSetting, queueRetention, topicLosses } from "@stratalog/metad
 import { unlessDenied } from "../access/unless-denied.ts";
 import { changeInWords } from "./core/change-in-words.ts";
 import { firstHolderLoss, queueLoss } from "./core/queue-loss.ts";
-import { queuesIfAny } from "../shared/find-queues.ts";
 
 type Config = TopicDescription["config"];
 
@@ -30,7 +29,7 @@ export async function lossesOfQueue(
   signal: AbortSignal,
 ): Promise<string[]> {
   if (action === "create" && wanted.removeDone !== true && wanted.from !== "latest") return [];
-  const queues = (await unlessDenied(queuesIfAny(client, { signal }))) ?? [];
+  const queues = (await unlessDenied(client.admin().listQueues({ signal }))) ?? [];
   const found = queues.find(
     ({ name, topic }) => name === wanted.name && topic === (wanted.topic ?? topic),
   );

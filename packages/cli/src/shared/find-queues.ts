@@ -9,19 +9,6 @@ import type { Output } from "../output/output.ts";
 /** Each description makes a broker ask every leader of its queue. */
 const DESCRIPTIONS_AT_ONCE = 8;
 
-/** The queues of a topic, or all; none on a cluster that is too old to have any. */
-export async function queuesIfAny(
-  client: Stratalog,
-  filter: { readonly topic?: string; readonly signal: AbortSignal },
-): Promise<readonly QueueSummary[]> {
-  try {
-    return await client.admin().listQueues(filter);
-  } catch (error) {
-    if (CodedError.from(error).code === "UNSUPPORTED_VERSION") return [];
-    throw error;
-  }
-}
-
 /** Describes queues, without those that were deleted meanwhile. Says which counts are partial. */
 export async function describeQueues(
   client: Stratalog,

@@ -6,8 +6,7 @@ const ANSWER_MS = 4_000;
 
 /**
  * Makes a call that a report can do without, and resolves to its answer or its error. The report
- * must still be printed when the cluster has no controller, or when a broker of the first release
- * lacks the method.
+ * must still be printed when the cluster has no controller.
  */
 export async function optionalAnswer<T>(
   ask: (options: AdminCallOptions) => Promise<T>,

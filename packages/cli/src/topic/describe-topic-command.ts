@@ -121,8 +121,7 @@ export async function queuesOf(
   topic: string,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const { queuesIfAny } = await import("../shared/find-queues.ts");
-  return (await queuesIfAny(client, { topic, signal })).map(({ name }) => name);
+  return (await client.admin().listQueues({ topic, signal })).map(({ name }) => name);
 }
 
 function replicasText({ replicas, move }: PartitionDescription): string {

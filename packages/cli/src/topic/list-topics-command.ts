@@ -63,7 +63,7 @@ async function listTopics(
     topic.partitionCount,
     topic.replicationFactor,
   ];
-  // Scripts of earlier releases take the last field of a line for the number of replicas.
+  // The manual promises scripts that a pipe gets these three columns.
   if (!(options.sizes ?? (options.output === "json" || process.stdout.isTTY)))
     return printOutput(context, options, { json: topics, headings, rows: topics.map(cellsOf) });
 

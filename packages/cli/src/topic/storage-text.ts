@@ -14,7 +14,6 @@ export function storageLines(topic: TopicDescription, answer: SizesAnswer): read
   const { uncompressedReason } = topic;
   const off = uncompressedReason && `compression: off, because ${uncompressedReason}`;
   const size = sizeOf(topic, answer);
-  // Without sizes the brokers may be of a release that neither compresses nor gives a reason.
   if (size === undefined) return [...sizeNotes(answer), ...(off ? [off] : [])];
   return [
     `size: ${sizeText(size.sizeBytes, size)} in one copy, ` +

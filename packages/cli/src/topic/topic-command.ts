@@ -282,10 +282,7 @@ async function alterSettings(
   const before = await describe();
   output.note(indexNotice(name));
   if (dryRun === true) {
-    // Brokers before 0.4.0 cannot check a change, so there the notice is the whole preview.
-    await alter().catch((error: unknown) => {
-      if (CodedError.from(error).code !== "UNSUPPORTED_VERSION") throw error;
-    });
+    await alter();
     return output.note("nothing was changed");
   }
   const changed = await alter();

@@ -8,8 +8,6 @@ import type { ScheduleRequest } from "@stratalog/services";
 
 /** What a cluster has, as far as a file or an export needs it. */
 export interface ClusterState {
-  /** Infinity if the user may not ask for it. Then only the brokers' dry runs check it. */
-  readonly featureLevel: number;
   readonly brokerCount: number;
   readonly topics: ReadonlyMap<string, TopicInCluster>;
   readonly queues: readonly QueueInCluster[];

@@ -1,25 +1,16 @@
-import {
-  ANONYMOUS_USER,
-  type Grant,
-  grantText,
-  isAdministration,
-  isSimpleUserName,
-} from "@stratalog/access";
+import { ANONYMOUS_USER, type Grant, grantText, isAdministration } from "@stratalog/access";
 import { nearestName } from "@stratalog/base";
 import type { UserDescription } from "@stratalog/client";
-import { LEVEL } from "@stratalog/metadata";
 import type { ClusterFile, WantedQuota, WantedUser } from "./cluster-file.ts";
 import type { AccessInCluster } from "./cluster-state.ts";
 import { DEFAULT_QUOTA } from "./read-users.ts";
-import { type Planning, requireLevel, type PlanStep } from "./plan-step.ts";
+import type { Planning, PlanStep } from "./plan-step.ts";
 
 /** The steps for users, their permissions, and quotas. */
 export function planAccess(file: ClusterFile, planning: Planning): readonly PlanStep[] {
   const { access } = planning.state;
   const [first] = [...file.users, ...file.quotas];
-  if (first === undefined) return [];
-  const what = { value: "a user or quota", line: first.line };
-  if (!requireLevel(planning, LEVEL.accessControl, what) || access === undefined) return [];
+  if (first === undefined || access === undefined) return [];
   const users = file.users.flatMap((user) => planUser(user, access, planning));
   if (users.length > 0 && access.mode !== "enforce") {
     const value = `the access mode is ${access.mode}, so permissions are not enforced`;
@@ -61,9 +52,6 @@ function planUser(user: WantedUser, access: AccessInCluster, planning: Planning)
   }
   // The cluster makes the anonymous user with its first permission.
   if (found !== undefined || name === ANONYMOUS_USER) return userChanges(user, found);
-  if (!isSimpleUserName(name)) {
-    requireLevel(planning, LEVEL.anyUserName, { value: "a user with such a name", line });
-  }
   // A disabled user gets its permissions only once it cannot use them.
   const isDisabled = disabled?.value === true;
   const initial = isDisabled ? [] : grants;

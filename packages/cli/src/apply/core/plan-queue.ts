@@ -1,14 +1,8 @@
 import { QUEUE_SETTINGS, type QueueSetting } from "@stratalog/base";
-import {
-  checkQueueName,
-  isCompacted,
-  isProtected,
-  LEVEL,
-  queueRetention,
-} from "@stratalog/metadata";
+import { checkQueueName, isCompacted, isProtected, queueRetention } from "@stratalog/metadata";
 import { type QueueInCluster, ownSettings } from "./cluster-state.ts";
 import { valuesOf } from "./read-fields.ts";
-import { type Loss, type Planning, requireLevel, type PlanStep } from "./plan-step.ts";
+import type { Loss, Planning, PlanStep } from "./plan-step.ts";
 import { finalOption, hasQueueLimit, type QueueGoal, type TopicGoal } from "./topic-goal.ts";
 import { changeInWords } from "../../safety/core/change-in-words.ts";
 import { firstHolderLoss, queueLoss } from "../../safety/core/queue-loss.ts";
@@ -20,14 +14,6 @@ export function planQueue(
   planning: Planning,
 ): readonly PlanStep[] {
   const { wanted, found } = queue;
-  if (!requireLevel(planning, LEVEL.queues, { value: "a queue", line: wanted.line })) return [];
-  for (const setting of QUEUE_SETTINGS) {
-    const given = wanted.options.get(setting.option);
-    if (given === undefined || setting.level === undefined) continue;
-    if (comparable(setting, given.value) === comparable(setting, null)) continue;
-    const what = { value: `the queue setting ${setting.option}`, line: given.line };
-    requireLevel(planning, setting.level, what);
-  }
   const partitions = topic.wanted.partitions?.value ?? topic.found?.partitionCount ?? 1;
   if (hasQueueLimit(queue) && partitions > 1 && !hasQueueLimit({ found })) {
     const { line } = wanted.options.get("rate") ?? wanted.options.get("maxRunning") ?? wanted;

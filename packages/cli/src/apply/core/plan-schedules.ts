@@ -1,4 +1,3 @@
-import { LEVEL } from "@stratalog/metadata";
 import {
   checkedTiming,
   checkScheduledJob,
@@ -7,7 +6,7 @@ import {
 } from "@stratalog/services";
 import type { WantedSchedule } from "./cluster-file.ts";
 import { scheduleOptions } from "./schedule-options.ts";
-import { type Difference, type Planning, requireLevel, type PlanStep } from "./plan-step.ts";
+import type { Difference, Planning, PlanStep } from "./plan-step.ts";
 import type { QueueGoal, TopicGoal } from "./topic-goal.ts";
 
 /** The steps that give a queue exactly the schedules that the file lists for it, if it has a list. */
@@ -18,12 +17,6 @@ export function planSchedules(
 ): readonly PlanStep[] {
   if (wanted.schedules === undefined) return [];
   const { value: listed, line } = wanted.schedules;
-  if (
-    listed.length > 0 &&
-    !requireLevel(planning, LEVEL.schedules, { value: "a schedule", line })
-  ) {
-    return [];
-  }
   const queue = { name: wanted.name, topic: topic.wanted.name };
   const stored = new Map(found?.schedules.map((each) => [each.name, each]));
   const settings = listed.flatMap((schedule): PlanStep[] => {

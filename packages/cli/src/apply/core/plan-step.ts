@@ -96,17 +96,3 @@ export interface Planning {
   /** What is worth knowing, but stops nothing. */
   readonly notes: Given<string>[];
 }
-
-/** Reports a feature that the cluster is too old for. Returns whether the cluster has it. */
-export function requireLevel(
-  { state: { featureLevel }, problems }: Planning,
-  level: number,
-  what: Given<string>,
-): boolean {
-  if (featureLevel >= level) return true;
-  const message =
-    `${what.value} needs feature level ${level}, and the cluster is at ${featureLevel}: upgrade ` +
-    "every broker, then run `strata cluster upgrade finish`";
-  problems.add(what.line, message, "UNSUPPORTED_VERSION");
-  return false;
-}

@@ -2,7 +2,6 @@ import {
   erasureMsOf,
   isCompacted,
   isProtected,
-  LEVEL,
   PINNED_SETTINGS,
   refuseConfig,
   topicLosses,
@@ -11,7 +10,7 @@ import {
 import { briefRetentionWarning, changeInWords } from "../../safety/core/change-in-words.ts";
 import type { WantedSetting } from "./cluster-file.ts";
 import { type TopicInCluster, ownSettings } from "./cluster-state.ts";
-import { type Difference, type Planning, requireLevel, type PlanStep } from "./plan-step.ts";
+import type { Difference, Planning, PlanStep } from "./plan-step.ts";
 import { currentValue, hasQueueLimit, type TopicGoal } from "./topic-goal.ts";
 
 type ExistingGoal = TopicGoal & { readonly found: TopicInCluster };
@@ -31,7 +30,7 @@ export function planTopic(goal: TopicGoal, planning: Planning): readonly PlanSte
   }
   const existing = { ...goal, found };
   return [
-    ...replicaChange(existing, planning),
+    ...replicaChange(existing),
     ...growth(existing, planning),
     ...settingsChanges(existing, planning),
   ];
@@ -94,12 +93,11 @@ function creation({ wanted, changes, settings, queues }: TopicGoal): PlanStep {
   };
 }
 
-function replicaChange({ wanted, found, changes }: ExistingGoal, planning: Planning): PlanStep[] {
+function replicaChange({ wanted, found, changes }: ExistingGoal): PlanStep[] {
   const before = found.replicationFactor;
   if (wanted.replicationFactor === undefined || wanted.replicationFactor.value === before)
     return [];
   const { value: after, line } = wanted.replicationFactor;
-  requireLevel(planning, LEVEL.replicaChanges, { value: "changing replicationFactor", line });
   const isFewer = after < before;
   return [
     {

@@ -123,14 +123,9 @@ export function keptBy(partitions: readonly PartitionOverview[]): Kept | undefin
     recordCount: totalOf(reports, (each) => each.highWatermark - each.logStartOffset),
     countPrefix: reports.some((each) => each.compacted) ? "≤ " : "",
     sizeBytes: totalOf(reports, historyBytes),
-    storedBytes: totalOf(reports, leaderStoredBytes),
+    storedBytes: totalOf(reports, (each) => each.storedBytes ?? 0),
     compressionBacklogBytes: totalOf(reports, (each) => each.compressionBacklogBytes),
   };
-}
-
-/** Brokers before 0.10.0 compress nothing, and report only the plain size. */
-export function leaderStoredBytes({ storedBytes, sizeBytes }: LedPartition): number {
-  return storedBytes ?? sizeBytes;
 }
 
 function historyBytes({ sizeBytes, archive }: LedPartition): number {

@@ -1,4 +1,3 @@
-import { CodedError } from "@stratalog/base";
 import { browserClock } from "../browser/browser-time.ts";
 import { type ActivitySpan, type ActivitySums, sumActivity } from "../core/queue-activity.ts";
 import { answered, callApi } from "./api.ts";
@@ -11,7 +10,8 @@ const TIMEOUT_MS = 2_000;
 export interface ActivityOverview {
   /** Undefined when no broker has answered. */
   readonly sums: ActivitySums | undefined;
-  readonly missing: readonly { readonly broker: number; readonly isTooOld: boolean }[];
+  /** The brokers that have not answered. */
+  readonly missing: readonly number[];
   /** The broker whose counts begin last, if that is within the span. */
   readonly latest: { readonly broker: number; readonly sinceMs: number } | undefined;
 }
@@ -31,16 +31,10 @@ async function loadActivity(
   span: ActivitySpan,
   brokers: readonly number[],
 ): Promise<ActivityOverview> {
-  const tooOld = new Set<number>();
   const request = { queue: name, topic, ...span };
   const ask = async (broker: number) => {
-    try {
-      const routing = { broker, timeoutMs: TIMEOUT_MS };
-      return { broker, ...(await callApi("getQueueActivity", request, routing)) };
-    } catch (error) {
-      if (CodedError.from(error).code === "UNSUPPORTED_VERSION") tooOld.add(broker);
-      throw error;
-    }
+    const routing = { broker, timeoutMs: TIMEOUT_MS };
+    return { broker, ...(await callApi("getQueueActivity", request, routing)) };
   };
   const shares = await answered(brokers.map(ask));
   const nowMs = browserClock.wallMs();
@@ -49,9 +43,7 @@ async function loadActivity(
     .sort((a, b) => a.coveredMs - b.coveredMs);
   return {
     sums: shares.length === 0 ? undefined : sumActivity(shares, span, nowMs),
-    missing: brokers
-      .filter((broker) => !shares.some((share) => share.broker === broker))
-      .map((broker) => ({ broker, isTooOld: tooOld.has(broker) })),
+    missing: brokers.filter((broker) => !shares.some((share) => share.broker === broker)),
     latest: latest && { broker: latest.broker, sinceMs: nowMs - latest.coveredMs },
   };
 }

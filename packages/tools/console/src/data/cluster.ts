@@ -58,7 +58,7 @@ export function describeBrokers(
   );
 }
 
-/** Leaves out the brokers that do not answer or refuse, as all do below feature level 6. */
+/** Leaves out the brokers that do not answer or refuse. */
 export async function describeScrubs(ids: readonly number[]): Promise<readonly ScrubDescription[]> {
   const answers = await answered(
     ids.map((broker) => callApi("describeScrub", {}, { broker, timeoutMs: TIMEOUT_MS })),
@@ -79,7 +79,7 @@ export interface ClusterWatch {
   readonly overview: ClusterOverview;
   readonly before: ClusterOverview;
   readonly rate: Trend;
-  /** Why a broker that was reached gave no report, as one of an earlier release does. */
+  /** Why a broker that was reached has refused to report. */
   readonly refusal: string | undefined;
   /** Newest first. */
   readonly events: readonly ClusterEvent[];

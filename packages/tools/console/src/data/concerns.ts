@@ -1,4 +1,4 @@
-import { CodedError, sleep } from "@stratalog/base";
+import { sleep } from "@stratalog/base";
 import { deadLetterTopicOf, redriveGroupOf } from "@stratalog/client";
 import { browserClock, browserTimers } from "../browser/browser-time.ts";
 import { totalOf } from "../core/count-text.ts";
@@ -32,7 +32,7 @@ export interface Concerns {
 
 export async function loadConcerns(scope: CheckScope): Promise<Concerns> {
   const [allQueues, { groups: allGroups, silentCount }, { topics }] = await Promise.all([
-    listVisibleQueues().catch(noneIfTooOld),
+    listVisibleQueues(),
     listAllGroups(),
     callApi("getMetadata", { allTopics: true }),
   ]);
@@ -90,9 +90,4 @@ async function check<Item, State>(
   for (let at = 0; at < count; at += STEP_ITEMS)
     states.push(...(await load(items.slice(at, at + STEP_ITEMS))));
   return { states, skippedCount: items.length - count, isPartial: states.length < count };
-}
-
-function noneIfTooOld(error: unknown): readonly never[] {
-  if (CodedError.from(error).code === "UNSUPPORTED_VERSION") return [];
-  throw error;
 }

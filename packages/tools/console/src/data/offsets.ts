@@ -57,7 +57,6 @@ export async function lookUpOffsets(
   places: readonly PlaceWithLeader[],
   at: OffsetAt | "stable",
 ): Promise<FoundOffsets> {
-  // Earlier releases refuse a query for the stable offset, and have no transactions.
   const found = await offsetAnswers(places, at === "stable" ? "latest" : at);
   const offsetOf = ({ offset, stableOffset }: OffsetAnswer): number =>
     at === "stable" ? (stableOffset ?? offset) : offset;

@@ -16,8 +16,6 @@ import { may, type RequiredPermission } from "./session.ts";
 /** A broker waits half of a call's time for a partition without a leader. */
 const DESCRIBE_TIMEOUT_MS = 4_000;
 export const PAGE_JOBS = 25;
-const JOB_OPTIONS_LEVEL = 4;
-const OUTCOMES_LEVEL = 5;
 
 /** Share groups can use one name on several topics, so it takes both to name a queue. */
 export type QueueName = Pick<QueueDescription, "name" | "topic">;
@@ -26,10 +24,6 @@ export type JobFilter = NonNullable<ApiRequest<"peekJobs">["filter"]>;
 /** A queue's settings, with what currently applies to all of its jobs. */
 export interface LiveQueue extends QueueDescription {
   readonly throttle: QueueThrottle | null;
-  /** Whether the cluster's feature level allows looking up and aborting a job. */
-  readonly hasJobOptions: boolean;
-  /** Whether the cluster's feature level lets queues remember how their jobs have ended. */
-  readonly hasOutcomes: boolean;
 }
 
 /** A queue and its jobs. The counts leave out the partitions in `failures`. */
@@ -58,18 +52,13 @@ export async function listVisibleQueues(topic = ""): Promise<readonly QueueDescr
 }
 
 export async function loadQueue({ name, topic }: QueueName): Promise<QueueOverview> {
-  const { queue, counts, throttle, featureLevel, ...rest } = await callApi(
+  const { queue, counts, throttle, ...rest } = await callApi(
     "describeQueue",
     { queue: name, topic },
     { timeoutMs: DESCRIBE_TIMEOUT_MS },
   );
   return {
-    queue: {
-      ...present(queue ?? undefined, "an answer has the queue"),
-      throttle,
-      hasJobOptions: featureLevel >= JOB_OPTIONS_LEVEL,
-      hasOutcomes: featureLevel >= OUTCOMES_LEVEL,
-    },
+    queue: { ...present(queue ?? undefined, "an answer has the queue"), throttle },
     counts: present(counts ?? undefined, "an answer has the counts"),
     ...rest,
   };
@@ -89,22 +78,14 @@ export function filterOfPlace({ partition, offset }: PlaceInTopic): JobFilter {
   return { partition, fromOffset: offset, endOffset: offset + 1 };
 }
 
-/** The job at a place; without a job and without a failure, the queue does not list it. */
+/** The job at a place, if the queue has one there. */
 export async function loadJob(
-  queue: LiveQueue,
+  { name, topic }: QueueName,
   place: PlaceInTopic,
-): Promise<{
-  readonly job: QueuedJob | undefined;
-  readonly outcome?: string;
-  readonly failures: readonly QueueFailure[];
-}> {
-  if (queue.hasJobOptions) {
-    const request = { queue: queue.name, topic: queue.topic, job: place, withoutRecord: true };
-    const { job, outcome } = await callApi("getJob", request);
-    return { job: job ?? undefined, outcome, failures: [] };
-  }
-  const { jobs, failures } = await loadJobs(queue, filterOfPlace(place));
-  return { job: jobs[0], failures };
+): Promise<{ readonly job: QueuedJob | undefined; readonly outcome: string }> {
+  const request = { queue: name, topic, job: place, withoutRecord: true };
+  const { job, outcome } = await callApi("getJob", request);
+  return { job: job ?? undefined, outcome };
 }
 
 /** The newest unfinished or dead job of a key, in a queue with unique keys. */

@@ -89,11 +89,6 @@ export function SettingsPage() {
   );
 }
 
-/** An origin in one word. Brokers before 0.3.0 send only the whole of it. */
-function sourceOf({ source, origin }: BrokerConfigEntry): string {
-  return source || origin || "default";
-}
-
 function SettingValue({ entry }: { entry: BrokerConfigEntry & { readonly brokerId?: number } }) {
   const { name, value, origin, brokerId } = entry;
   return (
@@ -108,7 +103,7 @@ function SettingValue({ entry }: { entry: BrokerConfigEntry & { readonly brokerI
           </code>
         )}
       </div>
-      <small title={origin}>{sourceOf(entry)}</small>
+      <small title={origin}>{entry.source || "default"}</small>
       {value !== "" && (
         <CopyButton
           label={`Copy ${name} as YAML`}

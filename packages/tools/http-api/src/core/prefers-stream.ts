@@ -1,6 +1,6 @@
 /**
  * Whether the header `Accept` asks for server-sent events instead of a page. The higher `q` wins,
- * and a tie gives a stream, as in 0.9.0. Generated clients are the exception: they list every type
+ * and a tie gives a stream. Generated clients are the exception: they list every type
  * of the OpenAPI document in its order, and would wait for ever for the end of a stream.
  */
 export function prefersStream(accept = ""): boolean {

@@ -139,7 +139,7 @@ async function openCopy(
   try {
     await session.open(name, copySettings(source, copy, endOffsets));
   } catch (error) {
-    // A cluster below feature level 9 refuses the settings. The result then names the topic.
+    // The ends of thousands of partitions do not fit into a setting. The result then names the topic.
     if (CodedError.from(error).code !== "INVALID_CONFIG") throw error;
     await session.open(name);
   }

@@ -1,6 +1,5 @@
 import { CodedError } from "@stratalog/base";
 import type { TopicDescription } from "@stratalog/client";
-import { LEVEL } from "@stratalog/metadata";
 import { importError } from "../core/import-error.ts";
 import { keptSettings, SOURCE_SETTING } from "../core/kept-settings.ts";
 import type { SourceSetting, SourceTopic } from "../core/source-info.ts";
@@ -17,15 +16,7 @@ export async function validateTopic(
 ): Promise<number> {
   // Settings that are valid for one replica are valid for any number.
   const { config } = keptSettings(settings, 1);
-  try {
-    return (await create(session, topic, { config, validateOnly: true })).replicationFactor;
-  } catch (thrown) {
-    const { code, message } = CodedError.from(thrown);
-    // Older brokers refuse `import.source`. The user never set that, so explain the real cause.
-    if (code !== "INVALID_CONFIG" || !message.includes(SOURCE_SETTING)) throw thrown;
-    const level = `feature level ${LEVEL.kafkaTopicSettings}`;
-    throw importError(code, `an import needs ${level} here: upgrade this cluster first`, thrown);
-  }
+  return (await create(session, topic, { config, validateOnly: true })).replicationFactor;
 }
 
 /** Creates or finds the target topic, and gives it as many partitions as the source has. */

@@ -1,6 +1,6 @@
 import { formatBytes } from "@stratalog/base";
 import { linkTo, setParameters } from "../../browser/route.ts";
-import { type PartitionOverview, leaderStoredBytes } from "../../core/cluster-overview.ts";
+import type { PartitionOverview } from "../../core/cluster-overview.ts";
 import { countText } from "../../core/count-text.ts";
 import { DataTable } from "../../components/data-table.tsx";
 import { DetailList, SidePanel } from "../../components/layout.tsx";
@@ -39,7 +39,7 @@ export function PartitionPanel(props: { partition: PartitionOverview }) {
                       : formatBytes(leaderState.archive.archivedBytes),
                 }
               : { Size: formatBytes(leaderState.sizeBytes) }),
-            "On disk": formatBytes(leaderStoredBytes(leaderState)),
+            "On disk": formatBytes(leaderState.storedBytes ?? 0),
             "To compress": formatBytes(leaderState.compressionBacklogBytes),
           }}
         />

@@ -57,7 +57,7 @@ const RANGE_COLUMNS: readonly TableColumn<RangeRow>[] = [
   { title: "Time", variant: "extra", cell: ({ atMs }) => atMs && <Moment timeMs={atMs} /> },
 ];
 
-/** Shows nothing in a cluster whose feature level has no scrub. */
+/** Shows nothing until a broker has reported on its scrub. */
 export function ScrubSection({ brokerIds }: { brokerIds: readonly number[] }) {
   const { data: scrubs = [] } = useLoaded(
     () => describeScrubs(brokerIds),

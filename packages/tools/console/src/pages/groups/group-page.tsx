@@ -8,7 +8,6 @@ import { durationText } from "../../core/time-text.ts";
 import { slopeOf, type Trend } from "../../core/trend.ts";
 import { callApi } from "../../data/api.ts";
 import { type GroupProgress, type PartitionLag, progressOfGroups } from "../../data/groups.ts";
-import { may } from "../../data/session.ts";
 import { Button } from "../../components/controls.tsx";
 import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
 import { DeleteDialog, openDialog } from "../../components/dialog.tsx";
@@ -113,16 +112,12 @@ export function GroupPage({ groupId }: { groupId: string }) {
 }
 
 function HiddenTopicsNote({ group }: Pick<GroupProgress, "group">) {
-  if (group.hasHiddenTopics) {
-    return (
-      <Callout tone="warn">
-        This group reads topics that you have no permission to see. Their lag is not included.
-      </Callout>
-    );
-  }
-  // A coordinator before 0.9.0 does not say whether it has left topics out.
-  if (may("describeTopic", "*")) return null;
-  return <Callout tone="plain">The lag covers only the topics that you may see.</Callout>;
+  if (!group.hasHiddenTopics) return null;
+  return (
+    <Callout tone="warn">
+      This group reads topics that you have no permission to see. Their lag is not included.
+    </Callout>
+  );
 }
 
 function MissedNote({ partitions }: Pick<GroupProgress, "partitions">) {

@@ -46,10 +46,9 @@ export function ActivityTab({ queue }: { queue: QueueDescription }) {
         )}
       </div>
       <LoadNote of={loaded} />
-      {missing.map(({ broker, isTooOld }) => (
+      {missing.map((broker) => (
         <Callout key={broker} tone="warn">
-          The charts leave out the jobs of broker {broker}:{" "}
-          {isTooOld ? "it runs a release before 0.4.0" : "it does not respond"}.
+          The charts leave out the jobs of broker {broker}: it does not respond.
         </Callout>
       ))}
       {overview && sums && (

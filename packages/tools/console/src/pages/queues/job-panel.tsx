@@ -16,14 +16,13 @@ import { FinishedJobDetails } from "./job-outcome.tsx";
 import { ProgressView } from "./progress-view.tsx";
 import { AbortJobDialog, CancelJobDialog, ReviveJobDialog } from "./queue-dialogs.tsx";
 import { JobStateBadge, QUEUE_POLL_MS } from "./queue-details.tsx";
-import { MissingPartitions } from "./queue-problems.tsx";
 
 /** One job with its record. Both are read by their place, so a link to a job needs no list. */
 export function JobPanel({ queue, place }: { queue: LiveQueue; place: PlaceInTopic }) {
   const { topic } = queue;
   const loaded = useLoaded(() => loadJob(queue, place), [placeText(place)], QUEUE_POLL_MS);
   const read = useLoaded(() => inWorker("loadDecoded", topic, [place]), [placeText(place)]);
-  const { job, outcome = "", failures = [] } = loaded.data ?? {};
+  const { job, outcome = "" } = loaded.data ?? {};
   const record = read.data?.[0];
   return (
     <SidePanel
@@ -32,18 +31,13 @@ export function JobPanel({ queue, place }: { queue: LiveQueue; place: PlaceInTop
       onClose={() => setParameters({ job: undefined })}
     >
       <LoadNote of={loaded} />
-      <MissingPartitions things="These details" failures={failures} />
       {job?.state === "finished" ? (
         <FinishedJobDetails queue={queue} place={place} outcome={outcome} />
       ) : (
         job && <JobDetails queue={queue} job={job} />
       )}
-      {loaded.data && job === undefined && failures.length === 0 && (
-        <Callout tone="plain">
-          The queue has no job at this offset.
-          {!queue.hasJobOptions &&
-            " The job is done or was cancelled, or the queue has not reached it yet."}
-        </Callout>
+      {loaded.data && job === undefined && (
+        <Callout tone="plain">The queue has no job at this offset.</Callout>
       )}
       <hr />
       <h3>
@@ -78,7 +72,7 @@ function JobDetails({ queue, job }: { queue: LiveQueue; job: QueuedJob }) {
             onClick={() => openDialog(<ReviveJobDialog queue={queue} job={job} />)}
           />
         )}
-        {(state !== "locked" || (queue.hasJobOptions && !job.isAborted)) && (
+        {(state !== "locked" || !job.isAborted) && (
           <Button
             changesCluster
             label="Cancel job"

@@ -1,10 +1,9 @@
-import type { CodedError } from "@stratalog/base";
 import type { JobCounts, QueueDescription, QueueRate } from "@stratalog/protocol";
 import { linkTo, type RouteParameters } from "../../browser/route.ts";
 import { countText, plural } from "../../core/count-text.ts";
 import { durationText, exactDurationText } from "../../core/time-text.ts";
 import type { QueueOverview } from "../../data/queues.ts";
-import { Badge, EmptyState, type Tone } from "../../components/notes.tsx";
+import { Badge, type Tone } from "../../components/notes.tsx";
 import { ClientText } from "../../components/texts.tsx";
 
 export const QUEUE_POLL_MS = 3_000;
@@ -84,21 +83,4 @@ export function rateLimitText({ max, perMs }: QueueRate): string {
 
 export function partitionChoices({ partitionCount: length }: QueueDescription) {
   return Array.from({ length }, (_, number) => [`${number}`, `Partition ${number}`] as const);
-}
-
-export function isTooOld(error: CodedError | undefined): boolean {
-  return error?.code === "UNSUPPORTED_VERSION";
-}
-
-export function TooOldForQueues() {
-  return (
-    <div class="card">
-      <EmptyState title="This cluster cannot have queues yet">
-        <p>
-          Queues need feature level 3, which requires 0.3.0 or later on every broker.{" "}
-          <code>strata cluster upgrade</code> shows what the cluster is waiting for.
-        </p>
-      </EmptyState>
-    </div>
-  );
 }

@@ -21,13 +21,11 @@ import { JobsTab } from "./jobs-tab.tsx";
 import { PauseDialog, ReviveDialog } from "./queue-dialogs.tsx";
 import {
   figureText,
-  isTooOld,
   STATE_BADGES,
   QUEUE_LIST_MS,
   QUEUE_POLL_MS,
   QueueBadges,
   queueLink,
-  TooOldForQueues,
 } from "./queue-details.tsx";
 import { QueueProblems } from "./queue-problems.tsx";
 import { BusiestKeysTab, PartitionsTab, SettingsTab } from "./queue-tabs.tsx";
@@ -54,7 +52,7 @@ export function QueuePage({ name, tab }: { name: string; tab: string }) {
   return (
     <>
       <PageHead title={name} parent={PARENT} />
-      {isTooOld(listed.error) ? <TooOldForQueues /> : <LoadNote of={listed} />}
+      <LoadNote of={listed} />
       {named && (
         <div class="card">
           {named.length === 0 ? (
@@ -139,10 +137,8 @@ function FoundQueue({ listed, tab }: { listed: QueueDescription; tab: string }) 
   );
 }
 
-function tabsOf({ hasOutcomes, fairByKey }: LiveQueue) {
-  return Object.entries(TABS).filter(
-    ([path]) => (path !== "completed" || hasOutcomes) && (path !== "keys" || fairByKey),
-  );
+function tabsOf({ fairByKey }: LiveQueue) {
+  return Object.entries(TABS).filter(([path]) => path !== "keys" || fairByKey);
 }
 
 function QueueActions({ state: { queue, counts } }: { state: QueueOverview }) {

@@ -16,14 +16,12 @@ import { Badge, EmptyState, ErrorNote, LoadNote } from "../../components/notes.t
 import { NoneVisible } from "../../components/rights.tsx";
 import {
   figureText,
-  isTooOld,
   STATE_BADGES,
   QUEUE_LIST_MS,
   QUEUE_POLL_MS,
   QueueBadges,
   QueueLink,
   queueLink,
-  TooOldForQueues,
 } from "./queue-details.tsx";
 
 /** The rates are averages over about half a minute. */
@@ -101,7 +99,7 @@ export function QueuesPage() {
         title="Queues"
         status={listed.data && <Badge>{plural(queues.length, "queue")}</Badge>}
       />
-      {isTooOld(listed.error) ? <TooOldForQueues /> : <LoadNote of={listed} />}
+      <LoadNote of={listed} />
       <ErrorNote error={states.error ?? activities.error} />
       {listed.data?.length === 0 && (
         <div class="card">

@@ -15,7 +15,7 @@ import { DataTable, paged, type TableColumn } from "../../components/data-table.
 import { FormDialog, openDialog } from "../../components/dialog.tsx";
 import { Badge, EmptyState, LoadNote, showToast } from "../../components/notes.tsx";
 import { ClientText } from "../../components/texts.tsx";
-import { isTooOld, QUEUE_POLL_MS, queueLink } from "./queue-details.tsx";
+import { QUEUE_POLL_MS, queueLink } from "./queue-details.tsx";
 import { MissingPartitions } from "./queue-problems.tsx";
 
 export function SchedulesTab({ queue }: { queue: QueueDescription }) {
@@ -23,7 +23,6 @@ export function SchedulesTab({ queue }: { queue: QueueDescription }) {
   const loaded = useLoaded(() => callApi("listSchedules", request), [], QUEUE_POLL_MS);
   const { schedules = [], failures = [] } = loaded.data ?? {};
   const { rows, pager } = paged(schedules.filter(({ name }) => isSearched(name)));
-  if (isTooOld(loaded.error)) return <TooOldForSchedules />;
   return (
     <>
       <LoadNote of={loaded} />
@@ -183,19 +182,6 @@ function NoSchedules({ queue }: { queue: QueueDescription }) {
           A schedule adds a job by a cron pattern or at an interval, even while no application runs.
         </p>
         <CodeSample snippet={scheduleSnippet(queue)} />
-      </EmptyState>
-    </div>
-  );
-}
-
-function TooOldForSchedules() {
-  return (
-    <div class="card">
-      <EmptyState title="This cluster cannot have schedules yet">
-        <p>
-          Schedules need feature level 4, which requires 0.4.0 or later on every broker.{" "}
-          <code>strata cluster upgrade</code> shows what the cluster is waiting for.
-        </p>
       </EmptyState>
     </div>
   );

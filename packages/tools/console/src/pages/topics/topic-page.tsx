@@ -54,7 +54,6 @@ function tabsOf(topic: TopicDescription | undefined): readonly [path: string, la
 export function TopicPage({ name, tab }: { name: string; tab: string }) {
   const loaded = useLoaded(() => loadTopic(name), [name], POLL_MS);
   const topic = loaded.data;
-  // A cluster that is too old for queues refuses the list, and has none.
   const queues = useLoaded(() => listVisibleQueues(name), [name], QUEUE_LIST_MS).data ?? [];
   const [sentCount, setSentCount] = useState(0);
   const onSent = (): void => setSentCount((count) => count + 1);

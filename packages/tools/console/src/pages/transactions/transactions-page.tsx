@@ -58,7 +58,6 @@ export function TransactionsPage() {
   const hasTable = transactions.length > 0 || prefix !== "";
   const toggleIdle = (): void =>
     setParameters({ idle: includeIdle ? undefined : "on", page: undefined });
-  if (listed.error?.code === "UNSUPPORTED_VERSION") return <TooOldForTransactions />;
   return (
     <>
       <PageHead
@@ -116,21 +115,5 @@ function NoTransactions() {
         <NoneVisible things="transactions" />
       )}
     </div>
-  );
-}
-
-function TooOldForTransactions() {
-  return (
-    <>
-      <PageHead title="Transactions" />
-      <div class="card">
-        <EmptyState title="This cluster cannot have transactions yet">
-          <p>
-            Transactions need feature level 3, which requires 0.3.0 or later on every broker.{" "}
-            <code>strata cluster upgrade</code> shows what the cluster is waiting for.
-          </p>
-        </EmptyState>
-      </div>
-    </>
   );
 }
