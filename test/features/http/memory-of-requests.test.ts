@@ -20,13 +20,10 @@ beforeAll(async () => {
   cluster = await startTestCluster();
   await using log = cluster.connect();
   await log.admin().createTopic({ name: "shop", partitions: 1, keyIndex: true });
-  gateway = await startGateway(128);
-});
-
-function startGateway(heapMiB: number): Promise<GatewayProcess> {
   const flags = ["--brokers", cluster.addresses.join(), "--memory", "32MiB"];
-  return GatewayProcess.start(flags, { env: { NODE_OPTIONS: `--max-old-space-size=${heapMiB}` } });
-}
+  const env = { NODE_OPTIONS: "--max-old-space-size=128" };
+  gateway = await GatewayProcess.start(flags, { env });
+});
 
 afterEach(async ({ onTestFailed }) => {
   onTestFailed(() => console.log(gateway.log.slice(-4_000)));
@@ -91,18 +88,21 @@ it("connections that send thousands of requests ahead are closed", async () => {
   expect(await gateway.call("/healthz")).toMatchObject({ status: 200 });
 });
 
-it("a connection in a crowd may send few headers, and none is dropped in silence", async () => {
-  // The 128 connections that have no limit bring the heap to about 115 MiB, so near to 128 that V8
-  // may abort. If no connection had a limit, the crowd would take 300 MiB.
-  await gateway.stop("SIGKILL");
-  gateway = await startGateway(192);
-  const crowd = Array.from({ length: 600 }, () => open(requestHead("GET /healthz")).resume());
-  await Promise.all(crowd.map((socket) => once(socket, "data")));
-  for (const socket of crowd) socket.write(`GET /healthz HTTP/1.1\r\n${"ab:cd\r\n".repeat(8_000)}`);
-  const answerWith = (count: number) => {
-    const headers = ["connection: close", ...Array(count - 2).fill("a: b")];
-    return text(open(requestHead("GET /healthz", ...headers)));
-  };
-  expect(await answerWith(256)).toMatch(/^HTTP\/1.1 200 /);
-  expect(await answerWith(257)).toMatch(/^HTTP\/1.1 503 .*256 headers/s);
-});
+it.each([0, 600])(
+  "a request may have 256 headers, beside %i that send thousands",
+  async (count) => {
+    // Without the limit, the crowd would take 300 MiB.
+    const crowd = Array.from({ length: count }, () => open(requestHead("GET /healthz")).resume());
+    await Promise.all(crowd.map((socket) => once(socket, "data")));
+    for (const socket of crowd)
+      socket.write(`GET /healthz HTTP/1.1\r\n${"ab:cd\r\n".repeat(8_000)}`);
+    const answerWith = (headerCount: number) => {
+      const headers = ["connection: close", ...Array(headerCount - 2).fill("a: b")];
+      return text(open(requestHead("GET /healthz", ...headers)));
+    };
+    expect(await answerWith(256)).toMatch(/^HTTP\/1.1 200 /);
+    for (const tooMany of [257, 258, 3_000]) {
+      expect(await answerWith(tooMany)).toMatch(/^HTTP\/1.1 431 .*256 headers/s);
+    }
+  },
+);

@@ -42,10 +42,6 @@ export class HttpConnections {
     this.#countMax = countMax;
   }
 
-  get count(): number {
-    return this.#open.size;
-  }
-
   /** Returns false if the port is full, and no connection is idle. */
   admit(socket: Socket): boolean {
     if (this.#open.size >= this.#countMax && !this.#closeIdle()) return false;

@@ -9,6 +9,8 @@ export const GATEWAY_LIMITS = {
   bodyBytes: 4 * MIB,
   /** The URL and the headers of a request. */
   headerBytes: 32 * 1024,
+  /** The headers of a request. Thousands of short ones would take 16 times their size in memory. */
+  headerCount: 256,
   /** The records of a batch or a page. */
   recordCount: 1_000,
   /** The headers of one record. Readers refuse more than 65,536, and the SDK adds a few. */

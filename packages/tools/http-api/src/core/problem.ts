@@ -16,7 +16,10 @@ export const FAILURE_STATUSES = {
   417: ["Expectation Failed", "`Expect` is not `100-continue`."],
   421: ["Misdirected Request", "The gateway is not served under the name in `Host`."],
   429: ["Too Many Requests", "A quota, or the limit on tokens, was reached."],
-  431: ["Request Header Fields Too Large", "The URL and the headers are too long."],
+  431: [
+    "Request Header Fields Too Large",
+    "There are too many headers, or they and the URL are too long.",
+  ],
   500: ["Internal Server Error", "An unexpected error, probably a bug."],
   501: ["Not Implemented", "The cluster's release or feature level is too low."],
   502: ["Bad Gateway", "The cluster has failed the call in another way."],

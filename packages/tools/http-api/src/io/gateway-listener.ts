@@ -14,15 +14,10 @@ import {
   tlsServerOptions,
 } from "@stratalog/gateways";
 import { GATEWAY_LIMITS } from "../core/limits.ts";
-import { badRequest, problemOf, unavailable } from "../core/problem.ts";
+import { badRequest, problemOf } from "../core/problem.ts";
 import { Exchange } from "./exchange.ts";
 
 const HEADERS_MS = 10_000;
-/**
- * Thousands of short headers take 16 times their size before any code sees their request. So only a
- * few connections may have that many, and those that are opened beyond them get a limit.
- */
-const CROWD = { connectionCount: 128, headerCount: 256 };
 
 const SERVER_LIMITS = {
   maxHeaderSize: GATEWAY_LIMITS.headerBytes,
@@ -52,7 +47,6 @@ export class GatewayListener {
   readonly #refusals: RefusalLog;
   /** By connection, because Node emits no `close` for a response that waits behind another. */
   readonly #exchanges = new Map<Socket, Set<Exchange>>();
-  readonly #inCrowd = new WeakSet<Socket>();
   #stopReason: CodedError | undefined;
   #stopFollowingCertificates: () => void = () => {};
 
@@ -69,8 +63,8 @@ export class GatewayListener {
       .on("clientError", (error, socket) =>
         this.#connections.endBroken(error, socket as Socket, refusalOf),
       );
-    const opened = options.tls === undefined ? "connection" : "secureConnection";
-    this.#server.prependListener(opened, (socket: Socket) => this.#limitHeaders(socket));
+    // Before version 26, Node drops further headers in silence. One more shows that there were some.
+    this.#server.maxHeadersCount = GATEWAY_LIMITS.headerCount + 1;
   }
 
   get openCount(): number {
@@ -116,13 +110,6 @@ export class GatewayListener {
     socket.destroy();
   }
 
-  /** Node reads its limit once for each connection, and drops further headers in silence. */
-  #limitHeaders(socket: Socket): void {
-    const isInCrowd = this.#connections.count >= CROWD.connectionCount;
-    if (isInCrowd) this.#inCrowd.add(socket);
-    this.#server.maxHeadersCount = isInCrowd ? CROWD.headerCount + 1 : 0;
-  }
-
   #begin(
     request: IncomingMessage,
     response: ServerResponse,
@@ -142,9 +129,8 @@ export class GatewayListener {
       if (this.#stopReason !== undefined && exchanges.size === 0) socket.destroySoon();
     });
     if (this.#stopReason !== undefined) this.#wrapUp(exchange, this.#stopReason);
-    if (request.rawHeaders.length > 2 * CROWD.headerCount && this.#inCrowd.has(socket)) {
-      const message = `the gateway is too busy for more than ${CROWD.headerCount} headers`;
-      this.#wrapUp(exchange, unavailable(`${message}: put those of records into a batch's lines`));
+    if (request.rawHeaders.length > 2 * GATEWAY_LIMITS.headerCount) {
+      this.#wrapUp(exchange, headTooLarge());
     }
     if (expects === "other") exchange.interrupt(badRequest("Expect must be 100-continue", 417));
     void this.#options.handle(exchange);
@@ -176,8 +162,13 @@ function refusalOf(fault: RequestFault, code: string): FaultAnswer {
 
 function errorOf(fault: RequestFault, code: string): CodedError {
   if (fault === "tooSlow") return badRequest("the request took too long", 408);
-  if (fault === "headTooLarge") {
-    return badRequest(`the URL and headers may have ${GATEWAY_LIMITS.headerBytes} bytes`, 431);
-  }
+  if (fault === "headTooLarge") return headTooLarge();
   return badRequest(`this is not HTTP/1 (${code}): check the scheme, and percent-encode the URL`);
+}
+
+/** Names both limits, because Node 26 reports them with one code. */
+function headTooLarge(): CodedError {
+  const { headerCount, headerBytes } = GATEWAY_LIMITS;
+  const limits = `a request may have ${headerCount} headers, and ${headerBytes} bytes in them and its URL`;
+  return badRequest(`${limits}: put further headers of records into a batch's lines`, 431);
 }
