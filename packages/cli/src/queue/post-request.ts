@@ -1,6 +1,7 @@
 import http from "node:http";
 import https from "node:https";
 import { RESULT_BYTES_MAX } from "@stratalog/record-batch";
+import type { AgentSignal } from "./push-agent.ts";
 
 const HTTP = { request: http.request, ready: "connect" };
 const HTTPS = { request: https.request, ready: "secureConnect" };
@@ -51,8 +52,10 @@ export function post(
   const { request, ready } = url.protocol === "https:" ? HTTPS : HTTP;
   return new Promise((resolve) => {
     let [isSent, hasResponse, code] = [false, false, "ECONNRESET"];
+    const forAgent: AgentSignal = { connectionSignal: options.signal };
     const call = request(url, {
       ...options,
+      ...forAgent,
       method: "POST",
       headers,
       maxHeaderSize: RESPONSE_HEADERS_BYTES_MAX,
