@@ -102,6 +102,15 @@ describe("a partly failing endpoint", () => {
     expect([await backlog.deadCount(), [...backlog.states]]).toEqual([4, ["healthy"]]);
   });
 
+  it.each([500, 502, 429])("starts all new jobs after one job has kept getting %i", async (end) => {
+    const backlog = await PushedBacklog.open(1, always(end));
+    await backlog.run(MINUTE_MS);
+    backlog.endpoint = () => ({ end: 204, afterMs: MINUTE_MS });
+    await backlog.add(9);
+    await backlog.run(500);
+    expect(backlog.pushes.filter(({ job }) => job > 0)).toHaveLength(9);
+  });
+
   it.each([1, 8])("lets %i jobs that cause a 502 die once others succeed", async (count) => {
     const backlog = await PushedBacklog.open(
       count,
@@ -113,6 +122,7 @@ describe("a partly failing endpoint", () => {
       await backlog.add(1);
       await backlog.run(5_000);
       expect(backlog.doneAtMs.size).toBe(added);
+      await backlog.run(30_000);
     }
     expect(await backlog.deadCount()).toBe(count);
   });
@@ -186,6 +196,13 @@ describe("an endpoint that is down", () => {
     await expectRecovery(backlog, 21);
   });
 
+  it("gets a single job that cannot be sent at growing pauses", async () => {
+    const backlog = await PushedBacklog.open(1, always("unsent"));
+    await backlog.run(10 * MINUTE_MS);
+    expect(backlog.pushes.length).toBeLessThan(15 + 2 * 10);
+    await expectRecovery(backlog, 1);
+  });
+
   it("costs even a job with one attempt nothing while no request is sent", async () => {
     const backlog = await PushedBacklog.open(200, always("unsent"), ONE_ATTEMPT);
     await backlog.run(10 * MINUTE_MS);
@@ -211,7 +228,7 @@ describe("a broken endpoint", () => {
     const backlog = await PushedBacklog.open(200, always(500), options);
     await backlog.run(MINUTE_MS);
     expect(await backlog.deadCount()).toBe(0);
-    expect(backlog.pushes.length).toBeLessThan(10 + 60);
+    expect(backlog.pushes.length).toBeLessThan(5 * 10 + 60);
   });
 
   it("kills no job after a restart of the worker, or after a single success", async () => {

@@ -134,9 +134,11 @@ describe("an outage", { timeout: 180_000 }, () => {
   test("is probed with another job each time, although the queue offers the same", async () => {
     await queueOf("probed", numbered(20), { retry: { attempts: 10, backoffMs: 0 } });
     const { url, pushes } = await serve(() => 500);
-    await work(`probed --url ${url} --max 8`).finished;
-    const probes = pushes.slice(5).map(({ headers }) => headers["stratalog-attempt"]);
+    // Four jobs use all attempts but their last, and the fifth shows the outage.
+    await work(`probed --url ${url} --max 40`).finished;
+    const probes = pushes.slice(-3).map(({ headers }) => headers["stratalog-attempt"]);
     expect(probes).toEqual(["1", "1", "1"]);
+    expect(await deadOf("probed")).toEqual([]);
   });
 
   test("that outlasts all attempts and a restart of the worker leaves the jobs alive", async () => {
@@ -517,6 +519,26 @@ describe("NODE_USE_ENV_PROXY", { timeout: 180_000 }, () => {
       expect(await deadOf("tunnel")).toMatchObject([{ code: "ECONNRESET" }]);
     },
   );
+
+  test.runIf(hasProxies).each([
+    { queue: "silent", response: "HTTP/1.1 200 OK\r\n\r\n" },
+    { queue: "denied", response: "HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n" },
+  ])("closes a $queue tunnel when its request ends", async ({ queue, response }) => {
+    await queueOf(queue, ["a"]);
+    let closedCount = 0;
+    const proxy = createServer().on("connect", (_, socket) => {
+      cleanUps.push(() => socket.destroy());
+      const onClosed = () => closedCount++;
+      socket.on("error", onClosed).on("end", onClosed).resume().write(response);
+    });
+    await once(proxy.listen(0, "127.0.0.1"), "listening");
+    cleanUps.push(() => proxy.close());
+    const env = through(`127.0.0.1:${proxy.address().port}`);
+    const worker = work(`${queue} --url https://${HOST} --timeout 1s`, SECRET, env);
+    await worker.says("given back after");
+    await eventually("a closed tunnel", () => closedCount > 0);
+    expect(await worker.stop()).toMatchObject({ code: 0 });
+  });
 });
 
 // The queue does not exist, so no request is made even if a check is missing.

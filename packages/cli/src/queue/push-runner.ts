@@ -133,18 +133,13 @@ class PushRunner implements JobRunner {
   #noteChange(before: EndpointPace["state"], output: Output): void {
     const { state } = this.pace;
     const note = (news: string): void => output.note(`${this.#target.url.origin} ${news}.`);
-    const wasProbing = before === "failing" || before === "down";
     const nowMs = machineClock.monotonicMs();
-    if (state === "failing" || state === "down") {
-      if (wasProbing) return;
-      note(`has failed ${FAILURES_IN_ROW} times in a row, so it gets one job at a time`);
-    } else if (wasProbing) {
+    if (state === before) return;
+    if (state === "failing") {
+      note(`has failed for ${FAILURES_IN_ROW} jobs in a row, so it gets one job at a time`);
+    } else if (before === "failing") {
       note("works again");
-    } else if (
-      state === "throttled" &&
-      before === "healthy" &&
-      nowMs >= this.#nextThrottledNoteMs
-    ) {
+    } else if (state === "throttled" && nowMs >= this.#nextThrottledNoteMs) {
       this.#nextThrottledNoteMs = nowMs + THROTTLED_NOTE_INTERVAL_MS;
       note("responds with 429, so the worker slows down");
     }

@@ -30,21 +30,18 @@ class Driver {
   }
 }
 
-it.each([
-  [500, "failing"],
-  ["timed out", "failing"],
-  [429, "failing"],
-  [503, "down"],
-  ["unsent", "down"],
-] as const)("five times %s in a row mean that the endpoint is %s", (end, state) => {
-  const driver = new Driver().each("a b c d", end).each("e", 422).each("f g h i", end);
-  expect(driver.pace.state).not.toBe(state);
-  expect([driver.each("j", end).pace.state, driver.waitMs]).toEqual([state, 1_000]);
-  const probe = driver.send("k");
-  expect(driver.waitMs).toBe(Infinity);
-  probe(200);
-  expect([driver.pace.state, driver.waitMs]).toEqual(["healthy", 0]);
-});
+it.each([500, "timed out", 429, 503, "unsent"] as const)(
+  "five jobs in a row with %s are an outage",
+  (end) => {
+    const driver = new Driver().each("a b c d", end).each("e", 422).each("f g h i f2 g2", end);
+    expect(driver.pace.state).toBe("healthy");
+    expect([driver.each("j", end).pace.state, driver.waitMs]).toEqual(["failing", 1_000]);
+    const probe = driver.send("k");
+    expect(driver.waitMs).toBe(Infinity);
+    probe(200);
+    expect([driver.pace.state, driver.waitMs]).toEqual(["healthy", 0]);
+  },
+);
 
 it("only failed probes double the pause, up to 30 seconds, and a success starts over", () => {
   const driver = new Driver();
@@ -76,19 +73,13 @@ it("Retry-After extends the pause after failures in a row, up to five minutes", 
   expect(new Driver().each("a b c d e", 503, { retryAfterMs: 3_600_000 }).waitMs).toBe(300_000);
 });
 
-it("each earlier request that still runs allows one more failure, and its success ends no outage", () => {
+it("each earlier request that still runs allows two more failures, and its success ends no outage", () => {
   const driver = new Driver();
   const [first] = [driver.send("x"), driver.send("y")];
-  expect(driver.each("a b c d e f", 503).pace.state).toBe("healthy");
-  expect(driver.each("g", 503).pace.state).toBe("down");
+  expect(driver.each("a b c d e f g h", 503).pace.state).toBe("healthy");
+  expect(driver.each("i", 503).pace.state).toBe("failing");
   first(200);
-  expect(driver.pace.state).toBe("down");
-});
-
-it("failures are not in a row if a request between them still runs", () => {
-  const driver = new Driver().each("a b c d", 500);
-  driver.send("x");
-  expect(driver.each("e f g h", 500).pace.state).toBe("healthy");
+  expect(driver.pace.state).toBe("failing");
 });
 
 it("interrupted requests say nothing about the endpoint", () => {
@@ -109,7 +100,6 @@ it("a 429 lowers the concurrency to what runs, and successes raise it after a se
   expect([driver.pace.state, driver.waitMs]).toEqual(["throttled", 0]);
   replies.pop()(200);
   expect(driver.pace.state).toBe("healthy");
-  expect(new Driver().each("a", 429).waitMs).toBe(250);
 });
 
 it("a 502 takes the last attempt once a request sent after the job's failure has just succeeded", () => {

@@ -1,4 +1,4 @@
-/** So many failures in a row mean that the endpoint is the cause, and not the jobs. */
+/** So many jobs that fail in a row mean that the endpoint is the cause, and not the jobs. */
 export const FAILURES_IN_ROW = 5;
 /** A job that is forgotten only counts once more against the endpoint. */
 const REMEMBERED_JOBS_MAX = 10_000;
@@ -10,89 +10,59 @@ export interface NumberedRequest {
 }
 
 /**
- * Tells failing jobs from a failing endpoint. It judges requests in the order in which they were
- * sent. In the order of their replies, a few quick failures among slow successes would look like an
- * outage, and an old request that succeeds during an outage would look like its end.
+ * Tells failing jobs from a failing endpoint. A success clears only the failures of requests that
+ * were sent before it, because an old request that succeeds during an outage is not its end.
  */
 export class FailureHistory {
-  /** The requests after the newest successful one that still run or have counted as failures. */
-  #recent: { readonly request: NumberedRequest; hasFailed: boolean }[] = [];
-  /** For the address of each job that has failed, the number of its first failed request. */
-  readonly #firstFailures = new Map<string, number>();
+  readonly #firstFailures = new Map<string, { readonly number: number; readonly atMs: number }>();
+  /** The numbers of the first failures that no success has cleared. */
+  #inRow: number[] = [];
   #newestSuccess = -1;
-  /** The number of the first of the failures in a row that have put the endpoint at fault. */
-  #faultStart = -1;
+  #isEndpointAtFault = false;
 
-  /** Whether enough requests in a row have failed, and no later one has succeeded. */
   get isEndpointAtFault(): boolean {
-    return this.#faultStart > this.#newestSuccess;
-  }
-
-  get hasEverSucceeded(): boolean {
-    return this.#newestSuccess >= 0;
-  }
-
-  hasFailed(address: string): boolean {
-    return this.#firstFailures.has(address);
+    return this.#isEndpointAtFault;
   }
 
   /** Whether the job has failed, and a request that was sent after that one has succeeded. */
   isJobAtFault(address: string): boolean {
-    return (this.#firstFailures.get(address) ?? Infinity) < this.#newestSuccess;
+    return (this.#firstFailures.get(address)?.number ?? Infinity) < this.#newestSuccess;
   }
 
-  onSent(request: NumberedRequest): void {
-    this.#recent.push({ request, hasFailed: false });
+  /** Whether the job has failed, and it is still open whether the endpoint is the cause. */
+  isInDoubt(address: string): boolean {
+    return this.#firstFailures.has(address) && !this.isJobAtFault(address);
+  }
+
+  /** The time since the job's first failure, or 0. */
+  failingMs(address: string, nowMs: number): number {
+    return nowMs - (this.#firstFailures.get(address)?.atMs ?? nowMs);
   }
 
   onSuccess({ number, address }: NumberedRequest): void {
     this.#firstFailures.delete(address);
     this.#newestSuccess = Math.max(this.#newestSuccess, number);
-    this.#recent = this.#recent.filter(({ request }) => request.number > number);
+    const later = this.#inRow.filter((failed) => failed > number);
+    if (later.length < this.#inRow.length) this.#isEndpointAtFault = false;
+    this.#inRow = later;
   }
 
-  /** Notes a failure of the job, which the endpoint is not charged with. */
-  onJobFailure(request: NumberedRequest): void {
-    this.#remember(request);
-    this.leaveOut(request);
-  }
-
-  /**
-   * Notes a failure that counts against the endpoint. Each of the `earlierCount` requests that were
-   * sent before it and still run suggests that the endpoint works, so it takes one failure more.
-   */
-  onEndpointFailure(request: NumberedRequest, earlierCount: number): void {
-    this.#remember(request);
-    const recent = this.#recent;
-    const entry = recent.find((each) => each.request === request);
-    if (entry === undefined) return;
-    entry.hasFailed = true;
-    let [start, end] = [recent.indexOf(entry), recent.indexOf(entry)];
-    while (recent[start - 1]?.hasFailed === true) start--;
-    while (recent[end]?.hasFailed === true) end++;
-    if (end - start >= FAILURES_IN_ROW + earlierCount) this.#startFaultAt(end - FAILURES_IN_ROW);
-  }
-
-  /** Continues as if the request had not been sent. */
-  leaveOut(request: NumberedRequest): void {
-    this.#recent = this.#recent.filter((entry) => entry.request !== request);
-  }
-
-  #remember({ number, address }: NumberedRequest): void {
+  /** Remembers a job's failure, and returns whether it is the job's first. */
+  remember({ number, address }: NumberedRequest, atMs: number): boolean {
+    // Otherwise one success would put a whole backlog at fault, and nothing would protect it.
+    if (this.#isEndpointAtFault || this.#firstFailures.has(address)) return false;
     if (this.#firstFailures.size >= REMEMBERED_JOBS_MAX) this.#firstFailures.clear();
-    if (!this.hasFailed(address)) this.#firstFailures.set(address, number);
+    this.#firstFailures.set(address, { number, atMs });
+    return true;
   }
 
   /**
-   * Forgets the earlier failures of an outage. Otherwise one success would put a whole backlog at
-   * fault, and nothing would protect it if the endpoint failed again.
+   * Counts each job once against the endpoint. Failures are often quicker than successes, so each
+   * of the `earlierCount` requests that were sent before this one and still run outweighs two.
    */
-  #startFaultAt(index: number): void {
-    const earlier = this.#recent.splice(0, index);
-    this.#faultStart = this.#recent[0]?.request.number ?? this.#faultStart;
-    for (const { address } of earlier.map(({ request }) => request)) {
-      const isRecent = this.#recent.some(({ request }) => request.address === address);
-      if (!isRecent && !this.isJobAtFault(address)) this.#firstFailures.delete(address);
-    }
+  onFailure(request: NumberedRequest, earlierCount: number, atMs: number): void {
+    if (!this.remember(request, atMs) || request.number < this.#newestSuccess) return;
+    this.#isEndpointAtFault =
+      this.#inRow.push(request.number) >= FAILURES_IN_ROW + 2 * earlierCount;
   }
 }

@@ -6,7 +6,7 @@ const PASSES_MAX = 32;
 const SEARCH_MS_MAX = 5_000;
 
 /**
- * Chooses the job that tests an endpoint which is failing or down. A queue offers its oldest job
+ * Chooses the job that tests an endpoint which may be failing. A queue offers its oldest job
  * again and again, so the search passes over jobs that have failed, for one with fewer failures.
  */
 export class ProbeSearch {
