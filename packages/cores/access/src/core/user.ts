@@ -72,11 +72,6 @@ export function checkUserName(name: string): string | undefined {
   return "a user's name has 1 to 255 characters, none of them invisible, and no space at its ends";
 }
 
-/** Whether release 0.2.0 takes the name too. */
-export function isSimpleUserName(name: string): boolean {
-  return /^\w[\w.@-]{0,127}$/.test(name);
-}
-
 /** Advice for a name that is a certificate's whole subject, as Kafka's principals are. */
 export function commonNameHint(name: string): string | undefined {
   const commonName = /(?:^|, ?)CN=((?:\\.|[^,\\])+)/i.exec(name)?.[1]?.replace(/\\(.)/g, "$1");
