@@ -54,7 +54,7 @@ const EDITS_MAX = 2;
 /** A time in 1970 is most likely given in seconds. Jobs can be due until the year 2500. */
 const START_MS = { min: Date.UTC(1971, 0), end: Date.UTC(2400, 0) };
 
-/** Warns of unknown options and values. It refuses none, because earlier releases started anyway. */
+/** Warns of unknown options and values. It refuses none. */
 export function checkClusterOptions(options: TestClusterOptions): void {
   if (typeof options !== "object") {
     warn(

@@ -93,7 +93,7 @@ describe.each([
     const cursor = await endCursor();
     await refuses(cursor.slice(0, -1), "cursor-malformed", "INVALID_REQUEST");
     const { topicId } = await log.admin().describeTopic(topic);
-    await refuses(formatCursor({ topicId }, [0, 1], 5), "cursor-beyond-end");
+    await refuses(formatCursor({ origin: topicId }, [0, 1]), "cursor-beyond-end");
     await send(0, 1);
     await writer.admin().deleteRecords(topic, { before: "latest" });
     await refuses(cursor, "cursor-expired");

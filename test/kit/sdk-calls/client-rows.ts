@@ -350,6 +350,6 @@ export const INTERNAL: Readonly<Record<string, readonly string[]>> = {
   EventStream: ["idle"],
   MaterializedView: ["load"],
   Producer: ["appendAtomically", "idle"],
-  Queue: ["checkOwnRetry", "drain"],
+  Queue: ["drain"],
   Worker: ["drain"],
 };

@@ -38,7 +38,6 @@ export async function runQueueAdd(
   const { run, isPaused } = await useClient(options, async (client) => {
     const queue = client.queue({ name, topic: options.topic });
     const { topic, isPaused } = await queue.settings({ signal });
-    if ((options.attempts ?? options.backoff) !== undefined) await queue.checkOwnRetry(signal);
     const request = { topic, options, context, headersOf, onPlace };
     return { run: await sendInput(client, request), isPaused };
   });

@@ -1,15 +1,8 @@
 import { CodedError, present } from "@stratalog/base";
-import { isUnknownMethod } from "../connection/core/access-errors.ts";
 import type { DryRunOptions } from "../core/options/dry-run.ts";
 import type { OptionSet } from "../core/options/option-check.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
-import {
-  explainDryRunFailure,
-  gatherSettings,
-  takeChange,
-  type TakenChange,
-  takeRead,
-} from "../admin/admin-call.ts";
+import { gatherSettings, takeChange, type TakenChange, takeRead } from "../admin/admin-call.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { takeOptions } from "../runtime/take-options.ts";
@@ -245,9 +238,7 @@ export class AccessAdmin {
       effect: "read",
       signal,
     } as const;
-    await this.#cluster
-      .callAny({ ...call, request: { [method]: request } })
-      .catch(explainDryRunFailure);
+    await this.#cluster.callAny({ ...call, request: { [method]: request } });
   }
 
   #checked<Options extends object>(rules: OptionSet, options: Options): Options {
@@ -260,18 +251,12 @@ export class AccessAdmin {
     signal: AbortSignal | undefined,
   ): Promise<MethodResponse<"AccessService", M>> {
     const effect = READS.includes(method) ? "read" : "change";
-    try {
-      return await this.#cluster.callAny({
-        service: "AccessService",
-        method,
-        request,
-        effect,
-        signal,
-      });
-    } catch (error) {
-      if (!isUnknownMethod(CodedError.from(error))) throw error;
-      const message = "a broker runs a release without users: upgrade the cluster first";
-      throw new CodedError("UNSUPPORTED_VERSION", message);
-    }
+    return await this.#cluster.callAny({
+      service: "AccessService",
+      method,
+      request,
+      effect,
+      signal,
+    });
   }
 }

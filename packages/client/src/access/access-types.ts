@@ -111,18 +111,16 @@ export interface AccessRefusal {
   readonly user: string;
   /** What was missing, in readable form, such as "read on topic payroll". */
   readonly needs: string;
-  /** The missing permission, as in {@link UserGrant}. Brokers before 0.3.0 do not send it. */
+  /** The missing permission, as in {@link UserGrant}. */
   readonly right?: string;
-  /** The kind of resource, as in {@link UserGrant}. Brokers before 0.3.0 do not send it. */
+  /** The kind of resource, as in {@link UserGrant}. */
   readonly resource?: string;
   /**
    * The name of the resource. It is absent for the cluster, and if a permission on any name would
    * do.
    */
   readonly name?: string;
-  /**
-   * True if the client was not authenticated as a valid user. Brokers before 0.3.0 do not send it.
-   */
+  /** True if the client was not authenticated as a valid user. */
   readonly needsLogIn?: boolean;
   /** How many times this has happened. */
   readonly count: number;

@@ -1,5 +1,3 @@
-import { CodedError } from "@stratalog/base";
-import { isUnknownMethod } from "../connection/core/access-errors.ts";
 import { dryRunPartOf, isDryRun, turnsDryRunOff } from "../core/options/dry-run.ts";
 import type { OptionSet } from "../core/options/option-check.ts";
 import type { Cluster } from "../connection/cluster.ts";
@@ -77,15 +75,6 @@ export function withTrailingDryRun<Options>(options: Options, further: unknown):
     ([, value]) => value !== undefined && !turnsDryRunOff(value),
   );
   return asked.length === 0 ? options : { ...options, ...Object.fromEntries(asked) };
-}
-
-/** Rethrows the failure of a dry run. A broker before 0.4.0 only says that it lacks the method. */
-export function explainDryRunFailure(thrown: unknown): never {
-  const cause = CodedError.from(thrown);
-  if (!isUnknownMethod(cause)) throw cause;
-  const message =
-    "a dry run of this call needs brokers of release 0.4.0 or later; nothing was changed";
-  throw new CodedError(cause.code, message, { cause });
 }
 
 function isObject(value: unknown): boolean {

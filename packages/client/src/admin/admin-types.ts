@@ -57,7 +57,7 @@ export interface TopicDescription {
   readonly config: readonly ConfigValue[];
   /**
    * Why brokers do not compress the topic's closed segments, such as "the topic is compacted". It
-   * is absent if they do, and from brokers before 0.10.0, which compress nothing.
+   * is absent if they do.
    */
   readonly uncompressedReason?: string;
 }
@@ -106,10 +106,7 @@ export interface BrokerDescription {
   readonly address: string;
   /** The broker's `rack` setting, or an empty string. */
   readonly rack: string;
-  /**
-   * The broker's `machine` setting, or else the host of its peer listener. Brokers before 0.3.0 do
-   * not send it.
-   */
+  /** The broker's `machine` setting, or else the host of its peer listener. */
   readonly machine?: string;
   /** True if the controller considers the broker to be down. */
   readonly isFenced: boolean;
@@ -129,7 +126,7 @@ export interface BrokerDescription {
   readonly isReplaced?: boolean;
   /** True if the broker's disk has no room for more replicas. */
   readonly isFull?: boolean;
-  /** The broker's advertised addresses, including "peer". Brokers of 0.1.0 do not send them. */
+  /** The broker's advertised addresses, including "peer". */
   readonly listeners?: readonly {
     readonly name: string;
     readonly host: string;
@@ -154,7 +151,7 @@ export interface ClusterDescription {
   readonly machineRisks?: readonly MachineRisk[];
   /**
    * The racks whose failure would stop partitions or the controller. It is absent if there are
-   * none. Not reported before 0.5.0.
+   * none.
    */
   readonly rackRisks?: readonly RackRisk[];
   /** The number of topics. */
@@ -163,7 +160,7 @@ export interface ClusterDescription {
   readonly partitionCount: number;
   /**
    * True if the risks and all counts, those of the brokers too, cover only the topics that the user
-   * may describe. Not reported before 0.9.0.
+   * may describe.
    */
   readonly hasHiddenTopics?: boolean;
 }
@@ -266,7 +263,7 @@ export interface GroupMember {
   readonly owned: readonly TopicPartitions[];
   /** The partitions that the member will have when the rebalance is complete. */
   readonly target: readonly TopicPartitions[];
-  /** The time until the member's session expires, in milliseconds. Older brokers send 0. */
+  /** The time until the member's session expires, in milliseconds. */
   readonly expiresInMs: number;
 }
 
@@ -288,7 +285,7 @@ export interface GroupDescription {
   readonly offsets: readonly CommittedOffset[];
   /**
    * True if the group also reads topics that the user may not describe. Their offsets and
-   * partitions are left out. Not reported before 0.9.0.
+   * partitions are left out.
    */
   readonly hasHiddenTopics?: boolean;
 }

@@ -29,7 +29,7 @@ export interface PartitionArchive {
    * True if uploads are a minute later than `remote.upload.interval.ms` allows, and are not paused.
    */
   readonly isOverdue: boolean;
-  /** What overdue uploads are waiting for. Not reported before 0.5.0. */
+  /** What overdue uploads are waiting for. */
   readonly overdueReason?: string;
   /** True if uploads are paused by the topic's `remote.log.copy.disable`. */
   readonly isPaused: boolean;

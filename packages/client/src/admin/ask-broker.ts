@@ -7,20 +7,16 @@ export interface BrokerTarget {
   readonly signal: AbortSignal | undefined;
 }
 
-interface Query<Answer> {
-  send(
-    broker: NonNullable<ReturnType<Cluster["broker"]>>,
-    limits: { readonly timeoutMs: number; readonly signal: AbortSignal | undefined },
-  ): Promise<Answer>;
-  /** Completes "broker N runs an older release, which". */
-  readonly ifUnsupported: string;
-}
+type Send<Answer> = (
+  broker: NonNullable<ReturnType<Cluster["broker"]>>,
+  limits: { readonly timeoutMs: number; readonly signal: AbortSignal | undefined },
+) => Promise<Answer>;
 
 /** Asks one broker, without a retry. The errors name that broker. */
 export async function askBroker<Answer>(
   cluster: Cluster,
   { brokerId, signal }: BrokerTarget,
-  query: Query<Answer>,
+  send: Send<Answer>,
 ): Promise<Answer> {
   await cluster.refresh([], signal);
   const connection = cluster.broker(brokerId);
@@ -29,17 +25,13 @@ export async function askBroker<Answer>(
     throw new CodedError("INVALID_REQUEST", message, { details: { isMissing: true } });
   }
   try {
-    return await query.send(connection, { timeoutMs: cluster.options.requestTimeoutMs, signal });
+    return await send(connection, { timeoutMs: cluster.options.requestTimeoutMs, signal });
   } catch (error) {
-    throw brokerFailure(brokerId, CodedError.from(error), query.ifUnsupported);
+    throw brokerFailure(brokerId, CodedError.from(error));
   }
 }
 
-function brokerFailure(brokerId: number, cause: CodedError, ifUnsupported: string): CodedError {
-  if (cause.code === "UNSUPPORTED_VERSION") {
-    const message = `broker ${brokerId} runs an older release, which ${ifUnsupported}`;
-    return new CodedError(cause.code, message, { cause });
-  }
+function brokerFailure(brokerId: number, cause: CodedError): CodedError {
   if (cause.code !== "BROKER_NOT_AVAILABLE") return cause;
   const message = `broker ${brokerId} does not answer: ${cause.message}`;
   const subcode = cause.details["subcode"] ?? SUBCODE.silentBroker;

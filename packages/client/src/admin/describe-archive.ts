@@ -41,7 +41,7 @@ export async function describeArchive(
   const refusal =
     failures.find(({ error }) => !error.retriable) ??
     (answers.length === 0 ? failures[0] : undefined);
-  if (refusal !== undefined) throw explainedRefusal(refusal.error);
+  if (refusal !== undefined) throw refusal.error;
   return {
     brokers: answers.map(({ brokerId, url, usable, trouble, answerMs, deleteDelayMs }) => {
       return { brokerId, url, isUsable: usable, trouble, answerMs, deleteDelayMs };
@@ -61,15 +61,6 @@ export async function describeTopicArchive(
   return found.flatMap(({ partition, archive }) =>
     archive ? partitionArchive(partition, archive) : [],
   );
-}
-
-/** A broker of an earlier release only says that it lacks the method. */
-export function explainedRefusal(cause: CodedError): CodedError {
-  if (cause.code !== "UNSUPPORTED_VERSION") return cause;
-  const message =
-    "tiered storage needs feature level 3: upgrade every broker, then run " +
-    "`strata cluster upgrade finish`";
-  return new CodedError(cause.code, message, { cause });
 }
 
 function topicsOf(answers: readonly DescribeArchiveResponse[]): readonly TopicArchive[] {

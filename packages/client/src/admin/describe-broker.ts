@@ -7,11 +7,9 @@ export async function describeBroker(
   cluster: Cluster,
   target: BrokerTarget,
 ): Promise<BrokerDetails> {
-  const { uptimeMs, settings } = await askBroker(cluster, target, {
-    send: (broker, limits) =>
-      broker.call("AdminService", "describeBroker", { includeSettings: true }, limits),
-    ifUnsupported: "does not report its settings",
-  });
+  const { uptimeMs, settings } = await askBroker(cluster, target, (broker, limits) =>
+    broker.call("AdminService", "describeBroker", { includeSettings: true }, limits),
+  );
   return {
     brokerId: target.brokerId,
     uptimeMs,

@@ -7,7 +7,7 @@ import { Admin } from "../api/admin.ts";
 const BROKERS = [1, 2, 3].map((brokerId) => ({ brokerId, host: `b${brokerId}`, port: 1 }));
 const drain = { untilMs: 60_000, leaderCount: 2, stuckCount: 1, stuck: ["orders/0"] };
 
-/** A cluster whose broker 1 is away, and broker 3 of an older release. */
+/** A cluster whose broker 1 is away. */
 function openAdmin() {
   const calls: unknown[] = [];
   const answer = (address: string, method: string, request: object): Promise<object> => {
@@ -15,7 +15,6 @@ function openAdmin() {
       return Promise.resolve({ clusterId: "one", version: 1, brokers: BROKERS, topics: [] });
     }
     if (address === "b1:1") return Promise.reject(new CodedError("BROKER_NOT_AVAILABLE", "gone"));
-    if (address === "b3:1") return Promise.reject(new CodedError("UNSUPPORTED_VERSION", method));
     calls.push([address, method, request]);
     return Promise.resolve({ drain });
   };
@@ -43,16 +42,12 @@ describe("a drain", () => {
     ]);
   });
 
-  it("says that a broker is unknown, away, or too old", async () => {
+  it("says that a broker is unknown or away", async () => {
     const { admin, outcome } = openAdmin();
     expect(await outcome(admin.endDrain(9))).toMatchObject({ details: { isMissing: true } });
     expect(await outcome(admin.endDrain(1))).toMatchObject({
       code: "BROKER_NOT_AVAILABLE",
       message: "broker 1 does not answer: gone",
-    });
-    expect(await outcome(admin.startDrain(3, 1))).toMatchObject({
-      code: "UNSUPPORTED_VERSION",
-      message: expect.stringContaining("broker 3 runs an older release"),
     });
   });
 });

@@ -43,10 +43,9 @@ async function askForDrain(
   method: "describeDrain" | "changeDrain",
   request: { readonly brokerId: number },
 ): Promise<DrainDescription> {
-  const { drain } = await askBroker(cluster, target, {
-    send: (broker, limits) => broker.call("AdminService", method, request, limits),
-    ifUnsupported: "cannot be drained; it hands its leaderships over when it is stopped",
-  });
+  const { drain } = await askBroker(cluster, target, (broker, limits) =>
+    broker.call("AdminService", method, request, limits),
+  );
   return descriptionOf(target.brokerId, drain);
 }
 

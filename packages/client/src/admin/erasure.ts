@@ -1,7 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { forgetLeader } from "../connection/ask-leaders.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { isUnknownMethod } from "../connection/core/access-errors.ts";
 import { LEADER_BACKOFF } from "../connection/core/backoff.ts";
 import { retryUntil } from "../connection/retry-until.ts";
 import { publicResult } from "../core/public-result.ts";
@@ -74,10 +73,6 @@ async function ask(
     } catch (thrown) {
       cluster.scope.check(signal);
       const error = CodedError.from(thrown);
-      if (isUnknownMethod(error)) {
-        const message = "erasure needs brokers of release 0.6.0 or later";
-        throw new CodedError(error.code, message, { cause: error });
-      }
       if (!error.retriable) throw error;
       forgetLeader(cluster, query, error);
       return { ok: false, error };

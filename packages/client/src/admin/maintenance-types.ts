@@ -36,7 +36,7 @@ export type UpgradeAction = "finish" | "hold" | "resume";
 export interface BrokerDetails {
   /** The id of the broker. */
   readonly brokerId: number;
-  /** The time since the broker started, in milliseconds. Brokers before 0.9.0 do not report it. */
+  /** The time since the broker started, in milliseconds. */
   readonly uptimeMs: number | undefined;
   /** All of its settings. They name the files that hold secrets, but contain no secret. */
   readonly settings: readonly ReportedSetting[];

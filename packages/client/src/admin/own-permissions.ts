@@ -1,13 +1,11 @@
 import { Permissions, type PlannedOperation } from "@stratalog/access/permissions";
-import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
-import { isUnknownMethod } from "../connection/core/access-errors.ts";
 
 type Grants = ConstructorParameters<typeof Permissions>[1];
 
 /**
  * Warns if the user may not make the change that a dry run describes. A dry run that only reads
- * must not fail then, because released programs make it with the permission to describe alone.
+ * must not fail then, because the permission to describe is enough for it.
  */
 export async function warnUnlessAllowed(
   cluster: Cluster,
@@ -31,15 +29,9 @@ export async function ownPermissions(
   signal: AbortSignal | undefined,
 ): Promise<Permissions> {
   const call = { service: "AccessService", request: {}, effect: "read", signal } as const;
-  try {
-    const { mode, user: name } = await cluster.callAny({ ...call, method: "describeAccess" });
-    if (mode !== "enforce") return Permissions.unlimited();
-    const { user } = await cluster.callAny({ ...call, method: "describeUser" });
-    // The cast is safe: the controller has checked each grant.
-    return new Permissions(name, (user?.grants ?? []) as Grants);
-  } catch (error) {
-    // The first release has no access control.
-    if (isUnknownMethod(CodedError.from(error))) return Permissions.unlimited();
-    throw error;
-  }
+  const { mode, user: name } = await cluster.callAny({ ...call, method: "describeAccess" });
+  if (mode !== "enforce") return Permissions.unlimited();
+  const { user } = await cluster.callAny({ ...call, method: "describeUser" });
+  // The cast is safe: the controller has checked each grant.
+  return new Permissions(name, (user?.grants ?? []) as Grants);
 }

@@ -28,7 +28,7 @@ export async function describeEnds(
   );
 }
 
-/** The stable offset in an answer for "latest". Released brokers have no transactions, and send none. */
+/** The stable offset in an answer for "latest". */
 export function stableOffsetAt({ offset, stableOffset = offset }: FoundOffset): number {
   return Math.min(offset, stableOffset);
 }

@@ -18,8 +18,7 @@ const DESCRIBE_TIMEOUT_MS = 5_000;
 
 /**
  * Implements the calls of `Admin` that move replicas. Each resolves when the controller has accepted
- * the change, before any data has moved, and is safe to repeat. They reject with
- * UNSUPPORTED_VERSION below feature level 2.
+ * the change, before any data has moved, and is safe to repeat.
  */
 export class RepairAdmin {
   readonly #cluster: Cluster;
@@ -158,24 +157,14 @@ export class RepairAdmin {
     const effect = method === "describeRepairs" ? "read" : "change";
     // Learns all brokers first, because the change may remove the only one that this client knows.
     if (effect === "change") await this.#cluster.refresh([], signal);
-    try {
-      return await this.#cluster.callAny({
-        service: "AdminService",
-        method,
-        request,
-        effect,
-        attemptTimeoutMs: DESCRIBE_TIMEOUT_MS,
-        signal,
-      });
-    } catch (cause) {
-      if (!CodedError.is(cause) || cause.code !== "UNSUPPORTED_VERSION") throw cause;
-      if (method === "takeOverArchive") throw cause;
-      // A broker of the first release only says that it lacks the method.
-      const message =
-        "moving replicas needs feature level 2: upgrade every broker, then run " +
-        "`strata cluster upgrade finish`";
-      throw new CodedError(cause.code, message, { cause });
-    }
+    return await this.#cluster.callAny({
+      service: "AdminService",
+      method,
+      request,
+      effect,
+      attemptTimeoutMs: DESCRIBE_TIMEOUT_MS,
+      signal,
+    });
   }
 }
 

@@ -1,4 +1,3 @@
-import { CodedError } from "@stratalog/base";
 import { toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
 import type { Cluster } from "../connection/cluster.ts";
@@ -12,16 +11,14 @@ export async function replaceArchive(
   cluster: Cluster,
   { isDryRun, signal }: { readonly isDryRun: boolean; readonly signal: AbortSignal | undefined },
 ): Promise<ArchiveReplacement> {
-  const { url, needed, partitions } = await cluster
-    .callAny({
-      service: "AdminService",
-      method: "replaceArchive",
-      request: { validateOnly: isDryRun },
-      effect: isDryRun ? "read" : "change",
-      attemptTimeoutMs: ATTEMPT_TIMEOUT_MS,
-      signal,
-    })
-    .catch(explainRefusal);
+  const { url, needed, partitions } = await cluster.callAny({
+    service: "AdminService",
+    method: "replaceArchive",
+    request: { validateOnly: isDryRun },
+    effect: isDryRun ? "read" : "change",
+    attemptTimeoutMs: ATTEMPT_TIMEOUT_MS,
+    signal,
+  });
   return {
     url,
     isNeeded: needed,
@@ -35,13 +32,4 @@ export async function replaceArchive(
       }),
     ),
   };
-}
-
-/** A broker of an earlier release only says that it lacks the method. */
-function explainRefusal(cause: unknown): never {
-  if (!CodedError.is(cause) || cause.code !== "UNSUPPORTED_VERSION") throw cause;
-  const message =
-    "replacing the object store needs feature level 4: upgrade every broker, then run " +
-    "`strata cluster upgrade finish`";
-  throw new CodedError(cause.code, message, { cause });
 }

@@ -40,20 +40,16 @@ export interface ReplicationDescription {
   readonly leaderlessCount: number;
   /** The number of replicas that are offline because their files are damaged. */
   readonly damagedReplicaCount: number;
-  /** The brokers that reject writes because their disk is full. Not reported before 0.3.0. */
+  /** The brokers that reject writes because their disk is full. */
   readonly fullBrokers?: readonly number[];
-  /** The brokers on which compaction keeps failing. Not reported before 0.3.0. */
+  /** The brokers on which compaction keeps failing. */
   readonly failingCompactions?: readonly { readonly brokerId: number; readonly logCount: number }[];
-  /**
-   * The internal partitions, or "controller", that have a replica out of sync. Not reported before
-   * 0.3.0.
-   */
+  /** The internal partitions, or "controller", that have a replica out of sync. */
   readonly underReplicatedInternal?: readonly string[];
   /**
    * Signs of data that the cluster has lost, such as another cluster's backup in its object store,
    * addresses that several brokers advertise, topics whose compaction does not advance,
-   * certificates that could not be renewed, and certificates and tokens that expire soon. Not
-   * reported before 0.4.0.
+   * certificates that could not be renewed, and certificates and tokens that expire soon.
    */
   readonly warnings?: readonly string[];
   /** The brokers that did not respond, with the reason. */

@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
-import { isAccessError, isUnknownMethod } from "../connection/core/access-errors.ts";
+import { isAccessError } from "../connection/core/access-errors.ts";
 import type { MethodResponse } from "../ports/transport.ts";
 import type { BrokerDescription } from "./admin-types.ts";
 import { splitAddress } from "./replication.ts";
@@ -51,11 +51,7 @@ async function ask(
   } catch (error) {
     cluster.scope.check(signal);
     if (isAccessError(error)) throw error;
-    const cause = CodedError.from(error);
-    if (cause.code !== "UNSUPPORTED_VERSION") return { brokerId, reason: cause.message };
-    if (!isUnknownMethod(cause)) throw cause;
-    const message = `broker ${brokerId} runs a release before 0.6.0, which cannot scrub`;
-    throw new CodedError(cause.code, message, { cause });
+    return { brokerId, reason: CodedError.from(error).message };
   }
 }
 

@@ -12,7 +12,7 @@ export interface TopicSizesOptions extends AdminCallOptions {
 export interface TopicSizes {
   /** The topics that the user may describe, sorted by name. */
   readonly topics: readonly TopicSize[];
-  /** The brokers that did not respond or run a release before 0.10.0, with the reason. */
+  /** The brokers that did not respond, with the reason. */
   readonly silentBrokers: readonly { readonly brokerId: number; readonly reason: string }[];
   /** True if the user's permissions do not cover every topic name that was asked for. */
   readonly hasHiddenTopics?: true;

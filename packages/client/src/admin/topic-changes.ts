@@ -4,7 +4,7 @@ import { dryRunPartOf } from "../core/options/dry-run.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { takeOptions } from "../runtime/take-options.ts";
-import { explainDryRunFailure, gatherSettings, takeChange } from "./admin-call.ts";
+import { gatherSettings, takeChange } from "./admin-call.ts";
 import { ADMIN_OPTIONS, CONFIG_CHANGES } from "./admin-options.ts";
 import type {
   AdminChangeOptions,
@@ -138,7 +138,7 @@ function validate(
   change: MethodRequest<"AdminService", "validateTopicChange">,
   signal: AbortSignal | undefined,
 ): Promise<MethodResponse<"AdminService", "validateTopicChange">> {
-  return call(cluster, "validateTopicChange", change, signal).catch(explainDryRunFailure);
+  return call(cluster, "validateTopicChange", change, signal);
 }
 
 function call<M extends Method>(

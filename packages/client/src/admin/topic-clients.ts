@@ -4,10 +4,7 @@ import type { AdminCallOptions, TopicClient } from "./admin-types.ts";
 
 const BROKER_TIMEOUT_MS = 2_000;
 
-/**
- * The Kafka clients of a topic, sorted by client id. A broker whose call fails is skipped, since
- * the first release lacks the method.
- */
+/** The Kafka clients of a topic, sorted by client id. A broker whose call fails is skipped. */
 export async function listTopicClients(
   cluster: Cluster,
   topic: string,

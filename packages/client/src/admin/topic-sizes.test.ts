@@ -29,7 +29,7 @@ function sizesOf(...answers: readonly object[]) {
   return new Admin(cluster).describeTopicSizes();
 }
 
-const OLD = new CodedError("UNSUPPORTED_VERSION", "no such method", { cause: new Error("12") });
+const DOWN = new CodedError("BROKER_NOT_AVAILABLE", "refused");
 
 it("takes each partition's largest replica for one copy, and adds up all replicas", async () => {
   const answers = [answerOf(1, { 0: 100, 1: 5 }), answerOf(2, { 0: 90, 1: 20 }), answerOf(3, {})];
@@ -54,8 +54,7 @@ it("takes each partition's largest replica for one copy, and adds up all replica
 });
 
 it.each([
-  ["runs an older release", OLD, "before 0.10.0"],
-  ["is down", new CodedError("BROKER_NOT_AVAILABLE", "refused"), "refused"],
+  ["is down", DOWN, "refused"],
   ["has the address of another", answerOf(1, { 0: 1, 1: 2 }), "another broker answers"],
 ])("says that the sizes are incomplete if a broker %s", async (_, second, reason) => {
   expect(await sizesOf(answerOf(1, { 0: 1, 1: 2 }), second)).toMatchObject({
@@ -65,7 +64,7 @@ it.each([
 });
 
 it("keeps a topic complete if the silent broker has none of its replicas", async () => {
-  const { topics } = await sizesOf(answerOf(1, { 0: 1, 1: 2 }), answerOf(2, { 0: 1, 1: 2 }), OLD);
+  const { topics } = await sizesOf(answerOf(1, { 0: 1, 1: 2 }), answerOf(2, { 0: 1, 1: 2 }), DOWN);
   expect(topics).toMatchObject([{ isComplete: true }]);
 });
 
@@ -78,5 +77,5 @@ it("does not add a deleted topic to a new one of the same name", async () => {
 });
 
 it("rejects if no broker reports sizes", async () => {
-  await expect(sizesOf(OLD, OLD)).rejects.toMatchObject({ code: "UNSUPPORTED_VERSION" });
+  await expect(sizesOf(DOWN, DOWN)).rejects.toMatchObject({ code: "BROKER_NOT_AVAILABLE" });
 });

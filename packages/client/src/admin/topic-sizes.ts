@@ -5,7 +5,7 @@ import type {
   TopicReplicaSizes,
 } from "@stratalog/protocol";
 import type { Cluster } from "../connection/cluster.ts";
-import { isAccessError, isUnknownMethod } from "../connection/core/access-errors.ts";
+import { isAccessError } from "../connection/core/access-errors.ts";
 import type { BrokerDescription } from "./admin-types.ts";
 import { splitAddress } from "./replication.ts";
 import type { TopicSize, TopicSizeOnBroker, TopicSizes, TopicSizesOptions } from "./size-types.ts";
@@ -113,9 +113,6 @@ async function ask(
   } catch (error) {
     cluster.scope.check(signal);
     if (isAccessError(error)) throw error;
-    const cause = CodedError.from(error);
-    if (!isUnknownMethod(cause)) return { brokerId, failure: cause };
-    const message = "brokers before 0.10.0 do not report the sizes of topics";
-    return { brokerId, failure: new CodedError(cause.code, message, { cause }) };
+    return { brokerId, failure: CodedError.from(error) };
   }
 }

@@ -27,10 +27,7 @@ const OUTCOMES = {
   TRANSACTION_OUTCOME_ABORTED: "aborted",
 } as const;
 
-/**
- * Implements the calls of `Admin` for transactions. All except `describeEnds` reject with
- * UNSUPPORTED_VERSION below feature level 3.
- */
+/** Implements the calls of `Admin` for transactions. */
 export class TransactionAdmin {
   readonly #cluster: Cluster;
 
@@ -48,7 +45,7 @@ export class TransactionAdmin {
       each.status === "rejected" ? [CodedError.from(each.reason)] : [],
     );
     for (const error of failures) {
-      if (!error.retriable || failures.length === outcomes.length) explainRefusal(error);
+      if (!error.retriable || failures.length === outcomes.length) throw error;
       const message = `the transactions of one broker are missing: ${error.message}`;
       cluster.environment.logger.warn({ error: error.message }, message);
     }
@@ -102,15 +99,13 @@ export class TransactionAdmin {
     const isRead = method === "describeTransaction";
     const request = { transactionalId };
     return retryUntil(cluster, { backoff: RETRY_BACKOFF, leftMs, signal }, async (attempt) => {
-      const found = await cluster
-        .callAny({
-          service: "TransactionService",
-          method: "findTransactionCoordinator",
-          request,
-          effect: "read",
-          signal,
-        })
-        .catch(explainRefusal);
+      const found = await cluster.callAny({
+        service: "TransactionService",
+        method: "findTransactionCoordinator",
+        request,
+        effect: "read",
+        signal,
+      });
       const coordinator = cluster.brokerAt(found.brokerId, found.host, found.port);
       const limits = {
         timeoutMs: isRead ? answerTimeoutMs(attempt, leftMs()) : Math.max(1, leftMs()),
@@ -132,15 +127,6 @@ export class TransactionAdmin {
       }
     });
   }
-}
-
-/** A broker of an earlier release only says that it lacks the method. */
-function explainRefusal(cause: unknown): never {
-  if (!CodedError.is(cause) || cause.code !== "UNSUPPORTED_VERSION") throw cause;
-  const message =
-    "transactions need feature level 3: upgrade every broker, then run " +
-    "`strata cluster upgrade finish`";
-  throw new CodedError(cause.code, message, { cause });
 }
 
 async function listAt(

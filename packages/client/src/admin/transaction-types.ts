@@ -26,7 +26,7 @@ export interface TransactionSummary {
   readonly coordinator: number;
   /**
    * True if the transaction also writes to topics that the user may not describe. Their partitions
-   * are neither counted nor listed. Not reported before 0.9.0.
+   * are neither counted nor listed.
    */
   readonly hasHiddenTopics?: boolean;
 }

@@ -7,7 +7,6 @@ import { forgetLeader } from "../connection/ask-leaders.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { retryUntil } from "../connection/retry-until.ts";
 import type { ArchiveFault, ArchiveVerification, VerifyArchiveOptions } from "./archive-types.ts";
-import { explainedRefusal } from "./describe-archive.ts";
 
 const PARTITIONS_AT_ONCE = 4;
 /** Extra time for a step, in which the leader can retry a request that the store does not answer. */
@@ -75,7 +74,7 @@ async function askStep(
   } catch (thrown) {
     cluster.scope.check(signal);
     const error = CodedError.from(thrown);
-    if (!error.retriable) throw explainedRefusal(error);
+    if (!error.retriable) throw error;
     return error.message;
   }
 }

@@ -297,7 +297,7 @@ export class Admin {
 
   /**
    * Returns how far each broker has verified its files, and which damaged ranges it has repaired or
-   * could not repair. Rejects with UNSUPPORTED_VERSION below feature level 6.
+   * could not repair.
    */
   async describeScrub(options: ScrubOptions = {}): Promise<ScrubDescription> {
     const taken = this.#read("describeScrub", options);
@@ -429,8 +429,7 @@ export class Admin {
 
   /**
    * Returns whether each broker can use the object store, and how far each topic is uploaded. A
-   * broker that does not respond within two seconds is listed in `silentBrokers`. Rejects with
-   * UNSUPPORTED_VERSION below feature level 3.
+   * broker that does not respond within two seconds is listed in `silentBrokers`.
    */
   async describeArchive(options: DescribeArchiveOptions = {}): Promise<ArchiveDescription> {
     return await describeArchive(this.#cluster, this.#read("describeArchive", options));
@@ -530,7 +529,7 @@ export class Admin {
   /**
    * Deletes a group's offsets in one topic, and returns them. The group may keep reading other
    * topics. Rejects with GROUP_NOT_EMPTY while a member subscribes to this topic or an open
-   * transaction has offsets of it, and with UNSUPPORTED_VERSION on brokers before 0.6.0.
+   * transaction has offsets of it.
    */
   deleteOffsets(
     groupId: string,
@@ -744,7 +743,7 @@ export class Admin {
   /**
    * Gives up a lost object store, and continues with the empty one that all brokers are configured
    * with. Records that are on no broker's disk are gone for good, so preview them with `dryRun`.
-   * Rejects with INVALID_REQUEST if a broker or its store does not respond. Needs feature level 4.
+   * Rejects with INVALID_REQUEST if a broker or its store does not respond.
    */
   async replaceArchive(options: ReplicaChangeOptions = {}): Promise<ArchiveReplacement> {
     return await this.#repairs.replaceArchive(options);

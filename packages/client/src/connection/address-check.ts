@@ -1,6 +1,7 @@
-import { CodedError, present, SUBCODE, type Time } from "@stratalog/base";
+import { BASE_LEVEL, CodedError, present, SUBCODE, type Time } from "@stratalog/base";
 import type { GetMetadataResponse } from "@stratalog/protocol";
 import { AddressTrust } from "./core/address-trust.ts";
+import { belowBaseLevel } from "./core/base-level.ts";
 import { isForeign, otherClusterError, unknownClusterError } from "./core/foreign-address.ts";
 import type { MetadataCache } from "./core/metadata-cache.ts";
 import type { Responder } from "./core/route-texts.ts";
@@ -19,11 +20,8 @@ export interface OwnCluster {
   readonly requestTimeoutMs: number;
   /** The first broker that names its cluster sets the id. */
   readonly cache: MetadataCache;
-  /**
-   * Whether the brokers would list an anonymous probe as a violation, which their operator could
-   * not tell from a real one. Those before 0.6.0 do so in the mode "report".
-   */
-  reportsProbes?: Promise<boolean> | undefined;
+  /** Whether any broker has reported the base level or a higher one. A level never falls. */
+  hasBaseLevel?: boolean;
   /** How long the latest successful request for metadata took, at any address. */
   probeMs?: number;
 }
@@ -35,8 +33,6 @@ interface SharedProbe {
   callerCount: number;
 }
 
-/** Probes wait for the access mode, so a silent broker must not hold it up for long. */
-const ACCESS_MODE_LIMITS = { timeoutMs: 2_000 };
 /** A probe in the background has this long, and the time of a few other probes. */
 const BRIEF_PROBE_MS = 1_000;
 const BRIEF_PROBE_MARGIN = 3;
@@ -88,8 +84,12 @@ export class AddressCheck implements ConnectionGuard {
     return isKnown && this.isTrusted && !this.scope.isClosed;
   }
 
+  get hasBaseLevel(): boolean {
+    return this.#own.hasBaseLevel === true;
+  }
+
   get #hasCredentials(): boolean {
-    return this.#connection().probeAccessMode !== undefined;
+    return this.#connection().hasCredentials === true;
   }
 
   get #nowMs(): number {
@@ -103,6 +103,12 @@ export class AddressCheck implements ConnectionGuard {
 
   admit(limits: CallLimits, isForNewSocket = false): Promise<void> | undefined {
     return this.#trust.holds(this.#nowMs, isForNewSocket) ? undefined : this.#awaitProbe(limits);
+  }
+
+  /** Probes again, because the level may have risen, and rejects if it is still too low. */
+  async requireBaseLevel(limits: CallLimits): Promise<void> {
+    await this.#awaitProbe(limits);
+    if (!this.hasBaseLevel) throw belowBaseLevel();
   }
 
   /** Who listens at the address. Probes it, unless that is known. */
@@ -175,17 +181,12 @@ export class AddressCheck implements ConnectionGuard {
       this.refusal = unknownClusterError(this.#address, error);
       throw this.refusal;
     });
-    const isFirst = this.clusterId === undefined;
     const refusal = this.#compare(response.clusterId);
     if (refusal !== undefined) throw refusal;
     const { brokerId, relays, relayObstacle } = response;
     this.identity = { brokerId, relays, relayObstacle };
     this.#own.probeMs = this.#nowMs - startMs;
-    // Only brokers before 0.6.0 leave the feature level out.
-    if (isFirst && response.featureLevel === 0) {
-      const mode = this.#connection().probeAccessMode?.(ACCESS_MODE_LIMITS);
-      this.#own.reportsProbes = mode?.then((name) => name === "report").catch(() => false);
-    }
+    if (response.featureLevel >= BASE_LEVEL) this.#own.hasBaseLevel = true;
     return response;
   }
 
@@ -272,18 +273,16 @@ export class AddressCheck implements ConnectionGuard {
     const connection = this.#connection();
     // The first contact is with an address that the program has given along with its credentials.
     if (this.clusterId === undefined) return await connection.probeCluster(limits, "session");
-    if ((await this.#own.reportsProbes) !== true) {
-      try {
-        return await connection.probeCluster(limits, "none");
-      } catch (thrown) {
-        if (!this.#hasCredentials || !mayWantCredentials(CodedError.from(thrown))) throw thrown;
-      }
+    try {
+      return await connection.probeCluster(limits, "none");
+    } catch (thrown) {
+      if (!this.#hasCredentials || !mayWantCredentials(CodedError.from(thrown))) throw thrown;
     }
     return await connection.probeCluster(limits, "trial");
   }
 }
 
-/** Brokers before 0.6.0 refuse anonymous calls without naming their cluster, and so do proxies. */
+/** A proxy may refuse an anonymous probe, which then names no cluster. */
 function mayWantCredentials(error: CodedError): boolean {
   const { httpStatus } = error.details;
   if (httpStatus === 401 || httpStatus === 403) return true;

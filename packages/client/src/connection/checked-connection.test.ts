@@ -1,4 +1,4 @@
-import { CodedError, silentLogger } from "@stratalog/base";
+import { BASE_LEVEL, CodedError, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { MetadataCache } from "./core/metadata-cache.ts";
@@ -6,6 +6,8 @@ import { connect } from "../api/connect.ts";
 import { FakeCluster } from "../testing/fake-cluster.ts";
 import { authTransport } from "./auth/auth-transport.ts";
 import { ConnectionPool } from "./connection-pool.ts";
+
+const OWN = { clusterId: "own", featureLevel: BASE_LEVEL };
 
 /** A user's connection to a broker of the cluster "own", which responds to probes with `probe`. */
 function setUp(probe: (token?: string) => Promise<object>) {
@@ -45,7 +47,7 @@ it("sends no token to another cluster", async () => {
 it("repeats a probe with credentials after a refusal that names no cluster", async () => {
   const { sent, change } = setUp(async (token) => {
     if (token === undefined) throw new CodedError("AUTHENTICATION_FAILED", "log in");
-    return { clusterId: "own" };
+    return OWN;
   });
   await change();
   expect(sent).toEqual([
@@ -57,7 +59,7 @@ it("repeats a probe with credentials after a refusal that names no cluster", asy
 
 it("lets calls share a slow probe, each for its whole timeout", async () => {
   const { clock, sent, change } = setUp(
-    () => new Promise((resolve) => void clock.after(20_000, () => resolve({ clusterId: "own" }))),
+    () => new Promise((resolve) => void clock.after(20_000, () => resolve(OWN))),
   );
   const [short, long] = [change(300), change()];
   await clock.advanceAsync(25_000);

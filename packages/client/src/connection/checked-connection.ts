@@ -1,5 +1,6 @@
 import { type Clock, CodedError } from "@stratalog/base";
 import type { GetMetadataResponse, ServiceName } from "@stratalog/protocol";
+import { belowBaseLevel, isUpgradeCall } from "./core/base-level.ts";
 import { isForeign } from "./core/foreign-address.ts";
 import type { Responder } from "./core/route-texts.ts";
 import type { CheckableConnection } from "../ports/checkable-connection.ts";
@@ -29,7 +30,8 @@ interface CheckedOptions extends Pick<OwnCluster, "time"> {
 
 /**
  * A connection whose calls and streams wait until the address is known to lead to the client's
- * cluster. Naming the cluster in each call is not enough, because brokers before 0.6.0 ignore that.
+ * cluster, so that no other cluster gets a token or a record. It refuses calls to a cluster below
+ * the base level. Streams need no such check, because a call has to find their broker first.
  */
 export class CheckedConnection implements Connection {
   readonly address: string;
@@ -56,8 +58,13 @@ export class CheckedConnection implements Connection {
       const admitted = isMetadata && check.takesMetadataCall ? undefined : check.admit(limits);
       const { clock } = this.#options.time;
       const left = admitted === undefined ? limits : await admitted.then(leftAfter(clock, limits));
+      if (!check.hasBaseLevel && !isMetadata && !isUpgradeCall(method))
+        await check.requireBaseLevel(left);
       const asking = this.#inner.call(service, method, request, left);
-      if (isMetadata) await check.examine(asking as Promise<GetMetadataResponse>);
+      if (isMetadata) {
+        await check.examine(asking as Promise<GetMetadataResponse>);
+        if (!check.hasBaseLevel) throw belowBaseLevel();
+      }
       return await asking;
     } catch (thrown) {
       throw this.#failure(thrown);

@@ -2,6 +2,7 @@ import { CodedError, type ErrorCode } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
 import { doubtAfter, doubtOf, mayBlameBroker } from "./core/address-order.ts";
 import { LEADER_BACKOFF, RETRY_BACKOFF } from "./core/backoff.ts";
+import { BASE_LEVEL_WAIT_MS, isBelowBaseLevel } from "./core/base-level.ts";
 import { FirstContact } from "./core/first-contact.ts";
 import { checkNotReplaced } from "./core/foreign-address.ts";
 import { isAbortedWait, isOutOfTime } from "./core/hold-up.ts";
@@ -266,8 +267,13 @@ export class Cluster {
     };
     const noteTimer = timers.after(WAIT_LOGGED_MS + (call.maxWaitMs ?? 0), noteWait);
     const deadlineMs = startMs + budgetMs;
+    let levelDeadlineMs: number | undefined;
     const leftMs = (): number => {
       if (!isAwaited()) return 0;
+      if (error !== undefined && isBelowBaseLevel(error)) {
+        levelDeadlineMs ??= Math.min(deadlineMs, clock.monotonicMs() + BASE_LEVEL_WAIT_MS);
+        return levelDeadlineMs - clock.monotonicMs();
+      }
       const contactMs = this.firstContact.limitMs(budgetMs, error);
       return startMs + contactMs - clock.monotonicMs();
     };
@@ -379,7 +385,8 @@ export class Cluster {
           // The other brokers would get no time to answer, and then be blamed for that.
           if (isTimeUp) break;
         } else {
-          if (!error.retriable || FINAL.includes(error.code)) throw error;
+          const mayPass = error.retriable ? !FINAL.includes(error.code) : isBelowBaseLevel(error);
+          if (!mayPass) throw error;
           this.#markGood(candidate);
           refusal ??= error;
         }

@@ -40,7 +40,7 @@ export async function listOffsets(
     ask: async (connection, group, limits) => {
       const queries = group.map(({ topic, partition, at }) => {
         if (at === "earliest") return { topic, partition, earliest: {} };
-        // Released brokers refuse a query for the stable offset.
+        // The answer for "latest" has the stable offset too.
         if (at === "latest" || at === "stable") return { topic, partition, latest: {} };
         return { topic, partition, timestampMs: at.timestampMs };
       });

@@ -3,7 +3,7 @@ import type { TokenConnection } from "../ports/token-connection.ts";
 import type { CallLimits } from "../ports/transport.ts";
 import type { Scope } from "../runtime/scope.ts";
 
-/** Asks a broker for its ids. One before 0.6.0 takes this for a request for the list of brokers. */
+/** Asks a broker for its ids. */
 export function askIdentity(
   connection: TokenConnection,
   options: CallLimits & { readonly token?: string },

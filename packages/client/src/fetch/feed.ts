@@ -35,7 +35,7 @@ export interface Feed {
   /** How many of the offsets that it has passed were aborted, at least. */
   abortedCount: number;
   readonly inbox: FeedInbox;
-  /** Of the topic, as the latest subscription reports it. Brokers before 0.5.0 do not. */
+  /** Of the topic, as the latest subscription reports it. */
   partitionCount: number | undefined;
   logStartOffset: number;
   leaderEpoch: number;

@@ -23,7 +23,7 @@ export interface KeyQuery<Key, Value> {
   readonly maxBytes?: number | undefined;
   /** Asks for `liveOffset`. */
   readonly findsDeletion?: boolean;
-  /** Asks to begin at the newest tombstone. Brokers before 0.6.0 do not. */
+  /** Asks to begin at the newest tombstone. */
   readonly skipsDeleted?: boolean;
   readonly serdes: ConsumerSerdes<Key, Value>;
   readonly signal: AbortSignal | undefined;
@@ -38,7 +38,7 @@ export interface KeyPage<Key, Value> {
   readonly nextOffset: number | undefined;
   /** The end of the partition, as the read saw it. */
   readonly endOffset: number;
-  /** The page's records below it are deleted. Undefined from brokers before 0.4.0. */
+  /** The page's records below it are deleted. Only with `findsDeletion`. */
   readonly liveOffset?: number | undefined;
   readonly origin?: Origin | undefined;
 }
@@ -51,7 +51,7 @@ const EARLY_ATTEMPTS_MAX = 10;
 const STORED_BATCH = {
   maxBytes: Number.MAX_SAFE_INTEGER,
   sparseBatches: "accept",
-  // Brokers before 0.6.0 pass on the flag of a batch that has their append time.
+  // A stored batch may have flags that no producer may set.
   controlBatches: "accept",
 } as const;
 const WHOLE_BATCH = { from: 0, to: Infinity };

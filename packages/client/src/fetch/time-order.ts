@@ -2,7 +2,6 @@ import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import { listOffsets } from "../connection/list-offsets.ts";
 import { isTemporary, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
-import { needsLevel } from "../core/needs-level.ts";
 import { oneOf, orLeftOut } from "../core/options/option-kind.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import type { Scope } from "../runtime/scope.ts";
@@ -11,11 +10,9 @@ import { FeedMerge } from "./core/feed-merge.ts";
 import { disorderText } from "./disorder-text.ts";
 import type { Feed } from "./feed.ts";
 
-/** The values of `orderBy`. Before 0.8.0, any value caused only a warning. */
+/** The values of `orderBy`. */
 export const READ_ORDER = orLeftOut(oneOf("partition", "time"));
 
-/** Older brokers have no credit for each partition, so nothing would bound a merge's memory. */
-const CREDIT_LEVEL = 6;
 const WAIT_LOGGED_MS = 2_000;
 
 interface Listener {
@@ -36,13 +33,11 @@ export class TimeOrder {
   #isAsking = false;
   #waitsSinceMs: number | undefined;
 
-  /** The client must have metadata. */
   constructor(cluster: Cluster, scope: Scope, listener: Listener) {
     this.#cluster = cluster;
     this.#scope = scope;
     this.#listener = listener;
     this.#watch = new DisorderWatch(() => cluster.environment.clock.wallMs());
-    if (cluster.cache.featureLevel < CREDIT_LEVEL) throw needsLevel(CREDIT_LEVEL, "time order");
   }
 
   /** The feed whose next batch may be taken. */

@@ -137,8 +137,7 @@ export class GroupSession {
 
   /**
    * Reports the partitions that the member owns after it has applied an assignment. The report
-   * waits for the welcome: coordinators of earlier releases end a member that sends anything before
-   * it.
+   * waits for the welcome, because a coordinator may end a member that sends anything before it.
    */
   acknowledge(revision: number, owned: readonly TopicPartition[]): void {
     this.#revision = revision;

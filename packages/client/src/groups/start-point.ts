@@ -28,10 +28,7 @@ interface StartOptions {
   readonly assign?: unknown;
 }
 
-/**
- * Why a consumer's `from` is ignored, if it is. Earlier releases ignored it always, so the options
- * that decided then still do, and a contradiction is no error.
- */
+/** Why a consumer's `from` is ignored, if it is. The other options that choose a start override it. */
 export function whyFromIsIgnored(options: StartOptions): string | undefined {
   const { from, autoOffsetReset, fromBeginning, assign } = options;
   if (from === undefined) return undefined;

@@ -18,7 +18,7 @@ export class PagedReplay {
   readonly #path: string;
   #position: { readonly cursor: string | undefined };
   #starting: Promise<string> | undefined;
-  /** Gateways of 0.9.0 refuse `to`, and so does a proxy if it makes the URL too long. */
+  /** A proxy refuses `to` if it makes the URL too long. */
   #sendsEnd = true;
 
   constructor(gateway: GatewayConnection, options: HttpReplayOptions) {

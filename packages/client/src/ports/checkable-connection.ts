@@ -28,8 +28,8 @@ export type ProbeCredentials = "none" | "session" | "trial";
 export interface CheckableConnection extends Connection {
   /** Asks for the ids of cluster and broker, on a new socket that is closed afterwards. */
   probeCluster(limits: CallLimits, credentials: ProbeCredentials): Promise<GetMetadataResponse>;
-  /** Asks for the cluster's access mode in the same way. Only a client with credentials has this. */
-  probeAccessMode?(limits: CallLimits): Promise<string>;
+  /** Whether a probe can authenticate. */
+  readonly hasCredentials?: boolean;
 }
 
 /** A transport as the client uses it. A custom one ignores the guard, and cannot be probed. */

@@ -131,11 +131,11 @@ export class BatchFiller {
     };
     const append = new KeyAppend(records, options, outcome);
     const { monotonicMs: nowMs } = this.#time;
-    // A producer that only appends must learn of a higher feature level too.
+    // A producer that only appends must learn that the index has become ready.
     this.#cluster.refreshIfOld(known, nowMs);
     // Without a ready index, one append's wait for it or for a transaction would hold up the others.
     const goesAlone = call.isProbe === true || call.erases === true;
-    const mayShare = known.takesConditionLists && known.keyIndex === "ready" && !goesAlone;
+    const mayShare = known.keyIndex === "ready" && !goesAlone;
     const queues = this.topic(known).keyQueues(known, key);
     const { queue, grownBytes } = queues.add({ append, records }, mayShare, nowMs);
     this.#memory.take(grownBytes);

@@ -43,7 +43,7 @@ export interface OffsetStore<Tx> {
   advanceAll?(
     keys: readonly PositionKey[],
     work: (
-      // With `Tx`, a store of 0.7.0 that spreads one with another `Tx` would no longer compile.
+      // With `Tx` here, a store could not spread one that has another `Tx`.
       tx: unknown,
       stored: readonly (StoredPosition | undefined)[],
     ) => Promise<readonly StoredPosition[]>,

@@ -20,13 +20,3 @@ it("a projection whose cluster is replaced stops, and says to rebuild", async ()
   for (const broker of cluster.brokers) await broker.start();
   await expect(finished).rejects.toThrow("After a restore, also rebuild");
 });
-
-it("time order is refused by a cluster whose brokers may lack credit for each partition", async () => {
-  const orders = await FakeOrders.start();
-  onTestFinished(() => orders.stop());
-  const store = { advance: vi.fn(), advanceAll: (_keys, work) => work(undefined, []) };
-  const options = { group: "billing", topics: ["orders"], store, apply: vi.fn(), orderBy: "time" };
-  await expect(orders.log.project(options)).rejects.toThrow("needs feature level 6");
-  const batches = orders.log.replay({ topic: "orders", orderBy: "time" }).batches();
-  await expect(batches.next()).rejects.toThrow("needs feature level 6");
-});

@@ -9,14 +9,11 @@ import { type ProducerRecord, SERIALIZED, serializerFor } from "../produce/produ
 import { checkKey, encodeFieldCopy } from "../produce/field-encoding.ts";
 import { newProducer } from "../tracing/traced-producer.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
-import { hasOwnRetry } from "./new-job.ts";
 import { awaitQueue } from "./queue-calls.ts";
-import { hasQueueLevel, requireQueueLevel } from "./queue-level.ts";
 import { QueueTopic } from "./queue-topic.ts";
 import type { QueueName } from "./queue-types.ts";
 
 interface WaitingCall {
-  readonly needsLevel: boolean;
   go(topic: string): void;
   fail(error: unknown): void;
 }
@@ -28,7 +25,7 @@ export class JobSender<Key, Value> {
   readonly #name: Exclude<QueueName, string>;
   readonly #options: ProducerOptions<Key, Value>;
   readonly #topic: QueueTopic;
-  /** Calls that wait for the topic or the feature level, in their order. */
+  /** Calls that wait for the topic, in their order. */
   readonly #waiting = new Set<WaitingCall>();
   #search: Promise<void> | undefined;
   /** A queue that goes missing after this was deleted, so no call waits for its creation. */
@@ -48,26 +45,15 @@ export class JobSender<Key, Value> {
 
   /**
    * Calls `send`, which must not throw, as soon as the topic is known. Rejects with QUEUE_NOT_FOUND
-   * if the queue turns out to have left that topic. With `needsLevel`, it first passes `checkLevel`.
+   * if the queue turns out to have left that topic.
    */
-  withTopic<T>(
-    send: (topic: string) => Promise<T>,
-    signal: AbortSignal | undefined,
-    needsLevel: boolean,
-  ): Promise<T> {
+  withTopic<T>(send: (topic: string) => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
     const topic = this.#topic.known;
-    const mustWait = this.#search !== undefined || (needsLevel && !hasQueueLevel(this.#cluster));
-    if (topic === undefined || mustWait) return this.#whenFound(send, signal, needsLevel);
+    if (topic === undefined || this.#search !== undefined) return this.#whenFound(send, signal);
     const check = this.#topic.check();
     // The job does not wait for the check, because its caller may change it once `add` returns.
     const sent = send(topic);
     return check === undefined ? sent : this.#confirmed(sent, check, topic);
-  }
-
-  /** Rejects with UNSUPPORTED_VERSION unless jobs may have their own retry settings. */
-  checkLevel(signal?: AbortSignal): Promise<void> {
-    const what = "a job with its own attempts or backoff";
-    return requireQueueLevel(this.#cluster, this.#name, { what, signal });
   }
 
   /** The record with its topic, and with key and value as this producer would write them. */
@@ -94,7 +80,6 @@ export class JobSender<Key, Value> {
       serialize(record.key, this.#options.key),
       serialize(record.value, this.#options.value),
       found,
-      hasOwnRetry(record) ? this.checkLevel() : undefined,
     ]);
     return { ...record, topic, key, value, [SERIALIZED]: true };
   }
@@ -110,16 +95,12 @@ export class JobSender<Key, Value> {
     }
   }
 
-  #whenFound<T>(
-    send: (topic: string) => Promise<T>,
-    signal: AbortSignal | undefined,
-    needsLevel = false,
-  ): Promise<T> {
+  #whenFound<T>(send: (topic: string) => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
     // One search serves all waiting calls, but each job belongs to the trace of its own caller.
     const resume = this.#cluster.environment.telemetry === undefined ? send : isolateCalls(send);
     let call: WaitingCall;
     const result = new Promise<T>((resolve, fail) => {
-      call = { needsLevel, go: (topic) => resolve(resume(topic)), fail };
+      call = { go: (topic) => resolve(resume(topic)), fail };
       this.#waiting.add(call);
     });
     this.#search ??= this.#find();
@@ -134,13 +115,7 @@ export class JobSender<Key, Value> {
         ? find()
         : awaitQueue(this.#cluster, this.#name, { scope: this.producer.scope }, find));
       this.#wasFound = true;
-      const refusal = [...this.#waiting].some(({ needsLevel }) => needsLevel)
-        ? await this.checkLevel().catch((error: unknown) => CodedError.from(error))
-        : undefined;
-      for (const call of this.#waiting) {
-        if (call.needsLevel && refusal !== undefined) call.fail(refusal);
-        else call.go(topic);
-      }
+      for (const call of this.#waiting) call.go(topic);
     } catch (error) {
       for (const call of this.#waiting) call.fail(error);
     }

@@ -1,5 +1,4 @@
 import { CodedError, type Logger, machineClock } from "@stratalog/base";
-import { ATTEMPTS_HEADER, BACKOFF_HEADER } from "@stratalog/record-batch";
 import { forbid, guard, guardSpelling, warn } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import { checkedLater } from "../core/options/option-kind.ts";
@@ -108,12 +107,6 @@ export function recordOf<Key, Value>(
   // A job that is added again from a record has that record's headers.
   const kept = own.filter(({ key }) => !Object.hasOwn(timing, key));
   return { ...record, headers: [...kept, ...headerList(timing)] };
-}
-
-/** Whether a job's record has its own attempts or backoff, which need feature level 4. */
-export function hasOwnRetry({ headers }: Pick<ProducerRecord, "headers">): boolean {
-  if (headers === undefined) return false;
-  return headerList(headers).some(({ key }) => key === ATTEMPTS_HEADER || key === BACKOFF_HEADER);
 }
 
 function hasTiming(timing: JobTiming): boolean {

@@ -5,8 +5,6 @@ import {
   type QueueDescription as WireQueue,
   type QueueFailure,
 } from "@stratalog/protocol";
-import { needsLevel } from "../core/needs-level.ts";
-import { isUnknownMethod } from "../connection/core/access-errors.ts";
 import { LEADER_BACKOFF } from "../connection/core/backoff.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
 import type { AnyCall } from "../connection/any-call.ts";
@@ -30,19 +28,6 @@ const REPEATABLE: readonly Method[] = [
   "setSchedule",
   "getJobResult",
   "listJobResults",
-];
-const OF_LEVEL_5: readonly Method[] = ["waitJobs"];
-/** The methods that came with queues. Those in neither list need feature level 4. */
-const OF_LEVEL_3: readonly Method[] = [
-  "createQueue",
-  "alterQueue",
-  "deleteQueue",
-  "listQueues",
-  "describeQueue",
-  "peekJobs",
-  "reviveJobs",
-  "purgeJobs",
-  "cancelJob",
 ];
 /** Brokers hear of a new queue with a delay. */
 export const UNKNOWN_QUEUE_MS = 500;
@@ -83,13 +68,7 @@ export async function callQueueWith<M extends Method>(
     } catch (thrown) {
       const error = CodedError.from(thrown);
       if (error.code === "QUEUE_NOT_FOUND") return { ok: false, error };
-      if (!isUnknownMethod(error)) throw error;
-      if (OF_LEVEL_5.includes(method)) throw needsLevel(5, "this call", error);
-      if (!OF_LEVEL_3.includes(method)) throw needsLevel(4, "this call", error);
-      const message =
-        "this broker has no queues, which need feature level 3: upgrade every broker, then run " +
-        "`strata cluster upgrade finish`";
-      throw new CodedError(error.code, message, { cause: error });
+      throw error;
     }
   });
 }

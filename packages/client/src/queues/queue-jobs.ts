@@ -297,20 +297,8 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
     { partition, offset }: WirePlace,
     signal: AbortSignal | undefined,
   ): Promise<CancelOutcome> {
-    try {
-      const plan = { ...name, job: { partition, offset }, dryRun: true };
-      return (await callQueue(this.#cluster, "cancelJobs", plan, signal)).outcome as CancelOutcome;
-    } catch (error) {
-      if (CodedError.from(error).code !== "UNSUPPORTED_VERSION") throw error;
-    }
-    // Below feature level 4 a peek has to do, although it misses jobs that are not scanned yet.
-    const filter = { partition, fromOffset: offset, endOffset: offset + 1 };
-    const request = { ...name, filter, maxJobs: 1, withoutRecords: true };
-    const { jobs } = await readAllPartitions(this.#cluster, signal, () =>
-      callQueue(this.#cluster, "peekJobs", request, signal),
-    );
-    if (jobs[0] === undefined) return "not-found";
-    return jobs[0].state === "locked" ? "locked" : "cancelled";
+    const plan = { ...name, job: { partition, offset }, dryRun: true };
+    return (await callQueue(this.#cluster, "cancelJobs", plan, signal)).outcome as CancelOutcome;
   }
 
   async #change(call: "revive" | "purge", given: JobSelection): Promise<{ count: number }> {

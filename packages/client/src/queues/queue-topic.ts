@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
-import { findTopicAndLevel } from "./queue-level.ts";
+import { findQueue } from "./queue-calls.ts";
 import type { QueueName } from "./queue-types.ts";
 
 /** After this time the next job starts a check, so that a steady flow of jobs never waits for one. */
@@ -33,7 +33,7 @@ export class QueueTopic {
 
   /** Asks a broker. Rejects with QUEUE_NOT_FOUND. */
   async find(signal?: AbortSignal): Promise<string> {
-    const topic = await findTopicAndLevel(this.#cluster, this.#name, signal);
+    const { topic } = await findQueue(this.#cluster, this.#name, signal);
     this.#known = topic;
     this.#checkedMs = this.#cluster.environment.clock.monotonicMs();
     return topic;

@@ -29,7 +29,7 @@ import { JobSender } from "./job-sender.ts";
 import type { AddedJob } from "./job-status.ts";
 import type { JobFetcherOptions } from "./worker/job-fetcher.ts";
 import type { JobTiming } from "./job-timing.ts";
-import { hasOwnRetry, type NewJob, recordOf } from "./new-job.ts";
+import { type NewJob, recordOf } from "./new-job.ts";
 import { QueueAdmin, summaryOf } from "./admin/queue-admin.ts";
 import { awaitQueue, findQueue } from "./queue-calls.ts";
 import { QueueJobs } from "./queue-jobs.ts";
@@ -144,7 +144,6 @@ export class Queue<
       return sender.withTopic(
         (topic) => sender.producer.send({ topic, ...record }, wait) as Promise<AddedJob>,
         wait.signal,
-        hasOwnRetry(record),
       );
     } catch (error) {
       return Promise.reject(CodedError.from(error));
@@ -174,7 +173,6 @@ export class Queue<
       (topic) =>
         sender.producer.sendBatch({ topic, records }, wait) as Promise<readonly AddedJob[]>,
       wait.signal,
-      records.some(hasOwnRetry),
     );
   }
 
@@ -197,14 +195,6 @@ export class Queue<
   /** Lists the jobs that were done within `keepResultsMs`, newest first, with their results. */
   history(options: JobHistoryOptions = {}): Promise<readonly CompletedJob<Result>[]> {
     return this.#results.history(options) as Promise<readonly CompletedJob<Result>[]>;
-  }
-
-  /**
-   * @internal Rejects unless jobs may have their own retry settings, for other producers.
-   * @deprecated Use `add`, which makes this check itself.
-   */
-  checkOwnRetry(signal?: AbortSignal): Promise<void> {
-    return this.#sender.checkLevel(signal);
   }
 
   /**

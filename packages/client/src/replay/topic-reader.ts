@@ -82,7 +82,7 @@ export class TopicReader<Key, Value> {
   /** The positions as a string. Before the start it is the cursor of `from`, if there is one. */
   get cursor(): string | undefined {
     if (this.#topic === undefined) return cursorIn(this.#options.from);
-    return formatCursor(this.#topic, this.#positions, this.#cluster.cache.featureLevel);
+    return formatCursor(this.#topic, this.#positions);
   }
 
   get positions(): CursorOffsets {

@@ -12,8 +12,8 @@ function recordOf(value: string | null, offset: number) {
   return new ConsumedRecord(origin, { offset, views, ...fields });
 }
 
-/** A reader of one key at a broker that, like 0.3.0, names no deletion unless `named` does. */
-function readerOf(values: readonly (string | null)[], named = {}) {
+/** A reader of one key. */
+function readerOf(values: readonly (string | null)[]) {
   const all = values.map(recordOf);
   const requests = [];
   const readPage = async (query) => {
@@ -27,13 +27,13 @@ function readerOf(values: readonly (string | null)[], named = {}) {
       records: wanted.slice(0, maxRecords),
       revision: values.length - 1,
       nextOffset,
-      ...named,
+      liveOffset: query.findsDeletion ? values.lastIndexOf(null) + 1 : undefined,
     };
   };
   return { reader: new EventReader(readPage, new Scope("stream", new ManualTime())), requests };
 }
 
-describe("pages of a broker that does not name deletions", () => {
+describe("pages", () => {
   it.each(["forwards", "backwards"] as const)("have no deleted events: %s", async (direction) => {
     const live = ["e", "f", "g", "h", "i", "j"];
     const { reader, requests } = readerOf(["a", "b", "c", null, "d", null, ...live]);
@@ -45,17 +45,6 @@ describe("pages of a broker that does not name deletions", () => {
       from = page.next;
     } while (from !== undefined);
     expect(found).toEqual(direction === "forwards" ? live : live.toReversed());
-    // Twelve pages, and one search of three requests for all of them.
-    expect(requests).toHaveLength(15);
-  });
-});
-
-describe("a read that skips deleted events", () => {
-  it("goes on at the tombstone when a broker before 0.6.0 returns them anyway", async () => {
-    const values = [...Array(1_000).fill("old"), null, "new"];
-    const { reader, requests } = readerOf(values, { liveOffset: 1_001 });
-    const { events, records } = await reader.read(Uint8Array.of(1), {}, "skips");
-    expect([events, records.length]).toEqual([["new"], 256 + 2]);
-    expect(requests.map(({ findsDeletion }) => findsDeletion)).toEqual([true, false]);
+    expect(requests).toHaveLength(12);
   });
 });

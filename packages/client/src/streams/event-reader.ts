@@ -18,20 +18,10 @@ export type ReadPage<Event> = (
  */
 export type DeletionMode = "all" | "skips" | "continues";
 
-/** A backward search for the newest tombstone of a key at one revision. */
-interface TombstoneSearch {
-  readonly name: string;
-  /** Where it goes on; undefined when it has ended. */
-  readonly nextOffset: number | undefined;
-  readonly liveOffset: number;
-}
-
 /** Reads the events of entities, without those that a deletion has ended. */
 export class EventReader<Event> {
   readonly #readPage: ReadPage<Event>;
   readonly #scope: Scope;
-  /** Kept so that a reader of many pages does not repeat the search for each. */
-  #lastSearch: TombstoneSearch | undefined;
 
   constructor(readPage: ReadPage<Event>, scope: Scope) {
     this.#readPage = readPage;
@@ -57,20 +47,20 @@ export class EventReader<Event> {
       const skipsDeleted = isFirst && mode === "skips";
       // Only a read that leaves the newest records out can miss the deletion of its events.
       const mayBeLast = maxBytes !== undefined || (maxRecords === leftCount && max < Infinity);
-      const mayMiss = backwards ? isFirst && from !== undefined : mode !== "continues" && mayBeLast;
-      const findsDeletion = mayMiss || skipsDeleted;
+      const findsDeletion = backwards
+        ? isFirst && from !== undefined
+        : mode !== "continues" && mayBeLast;
       const query = { key, backwards, fromOffset, maxRecords, findsDeletion, skipsDeleted, signal };
       const page: KeyPage<string, Event> = await this.#readPage({ ...query, maxBytes });
       for (const record of page.records) records.push(record);
       if (maxBytes !== undefined) maxBytes -= valueBytesOf(page.records);
       if (!backwards || newest === undefined) newest = page;
-      fromOffset = skipsDeleted ? fromTombstone(page.nextOffset, page.liveOffset) : page.nextOffset;
+      fromOffset = page.nextOffset;
     } while (fromOffset !== undefined && records.length < max && (maxBytes ?? 1) > 0);
     const { revision } = newest;
     const ascending = backwards ? records.toReversed() : records;
     const last = mode === "continues" ? undefined : ascending.at(-1);
-    const liveOffset = await this.#liveOffset(key, newest, last, signal);
-    if (mode === "skips" && revision !== "none") fromOffset = fromTombstone(fromOffset, liveOffset);
+    const liveOffset = liveOffsetOf(newest, last);
     const live = ascending
       .slice(ascending.findLastIndex(isTombstone) + 1)
       .filter(({ position }) => position >= liveOffset);
@@ -91,38 +81,15 @@ export class EventReader<Event> {
     const { records } = await this.#readPage(query);
     return records[0]?.position === offset;
   }
-
-  /** Records below this offset are deleted by a tombstone that may lie after `last`. */
-  async #liveOffset(
-    key: Uint8Array,
-    { revision, liveOffset }: KeyPage<string, Event>,
-    last: EventRecord<Event> | undefined,
-    signal: AbortSignal | undefined,
-  ): Promise<number> {
-    if (revision === "none") return Infinity;
-    if (last === undefined || last.position >= revision) return 0;
-    if (liveOffset !== undefined) return liveOffset;
-    // Brokers before 0.4.0 do not name the deletion, so the later records have to be read.
-    const name = `${key.join()}@${revision}`;
-    let search: TombstoneSearch = { name, nextOffset: revision, liveOffset: 0 };
-    if (this.#lastSearch?.name === name) search = this.#lastSearch;
-    while (search.nextOffset !== undefined && search.nextOffset > last.position) {
-      this.#scope.check(signal);
-      const query = { key, backwards: true, fromOffset: search.nextOffset, signal };
-      const { records, nextOffset } = await this.#readPage(query);
-      const tombstone = records.find(isTombstone);
-      search = tombstone
-        ? { name, nextOffset: undefined, liveOffset: tombstone.position + 1 }
-        : { name, nextOffset, liveOffset: 0 };
-    }
-    this.#lastSearch = search;
-    return search.liveOffset;
-  }
 }
 
-/** Moves a forward read on to the tombstone before `liveOffset`, for brokers that do not skip. */
-function fromTombstone(nextOffset: number | undefined, liveOffset = 0): number | undefined {
-  return nextOffset === undefined ? undefined : Math.max(nextOffset, liveOffset - 1);
+/** Records below this offset are deleted by a tombstone that may lie after `last`. */
+function liveOffsetOf<Event>(
+  { revision, liveOffset = 0 }: KeyPage<string, Event>,
+  last: EventRecord<Event> | undefined,
+): number {
+  if (revision === "none") return Infinity;
+  return last === undefined || last.position >= revision ? 0 : liveOffset;
 }
 
 function valueBytesOf(records: readonly EventRecord<unknown>[]): number {

@@ -274,7 +274,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     const { signal } = options;
     this.#scope.check(signal);
     const hasOwnFold = options.fold !== undefined;
-    // Released programs may pass `expected: undefined` beside their own fold.
+    // A program may pass `expected: undefined` beside its own fold.
     const expected = hasOwnFold && raw.expected === undefined ? undefined : expectedOf(raw);
     const command = { key: streamKey(key), expected, options: { ...options } };
     // The check leaves null out, which is a state like any other.

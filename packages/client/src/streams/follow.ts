@@ -83,7 +83,7 @@ async function* itemsOf<Event>(
 function caughtUpAt(positions: CursorOffsets): FollowItem<never> {
   const entries = positions.map((at, partition) => [partition, BigInt(at ?? 0)] as const);
   const item = { kind: "caughtUp", offsets: publicResult(Object.fromEntries(entries)) } as const;
-  // Programs written against 0.4.0 compare the item with `{ kind: "caughtUp" }`.
+  // Hidden, so that the item equals `{ kind: "caughtUp" }`.
   return Object.defineProperty(item, "offsets", { enumerable: false });
 }
 

@@ -13,10 +13,9 @@ import { streamKey } from "../fetch/read-key.ts";
 import type { ListedEntity, ListOptions, ListResult } from "./list-types.ts";
 import type { StreamDependencies } from "./stream-dependencies.ts";
 
-const LISTING_LEVEL = 6;
 const DEFAULT_ENTITIES = 1_000;
 const REQUEST_ENTITIES_MAX = 10_000;
-/** Requests to a leader that does not know the index or the level, which the client has seen. */
+/** Requests to a leader that does not know the index, which the client has seen. */
 const EARLY_ATTEMPTS_MAX = 10;
 
 /** The rules of `list`, with the names that other stores use. */
@@ -69,7 +68,6 @@ async function askLeader(
   const { topic, cursor } = request;
   const wanted = cursor === undefined ? 0 : parseListingCursor(cursor).partition;
   const limits = { backoff: LEADER_BACKOFF, leftMs: cluster.timeLeft(), signal };
-  await checkLevel(cluster, topic, signal);
   return await retryUntil(cluster, limits, async (attempt) => {
     if (attempt > 1) await cluster.refresh([topic], signal);
     const { leaders } = await cluster.topicWith(topic, { keyIndex: true }, signal);
@@ -90,16 +88,6 @@ async function askLeader(
       return { ok: false, error };
     }
   });
-}
-
-/** A broker before 0.6.0 would only say that it lacks the method. */
-async function checkLevel(cluster: Cluster, topic: string, signal: AbortSignal | undefined) {
-  if (cluster.cache.featureLevel < LISTING_LEVEL) await cluster.refresh([topic], signal);
-  if (cluster.cache.featureLevel >= LISTING_LEVEL) return;
-  const message =
-    `listing entities needs feature level ${LISTING_LEVEL}: upgrade every broker to 0.6.0 or ` +
-    "later, then run `strata cluster upgrade finish`";
-  throw new CodedError("UNSUPPORTED_VERSION", message, { details: { topic } });
 }
 
 function entityOf({ key, revision, timestampMs }: StreamEntity): ListedEntity {

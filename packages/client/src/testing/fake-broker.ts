@@ -40,6 +40,7 @@ export interface PendingAppend {
 /** The state that the fake brokers share. */
 export interface SharedByBrokers extends FakeTopics {
   readonly clusterId: string;
+  readonly featureLevel: number;
   readonly version: number;
   readonly configs: ReadonlyMap<string, readonly object[]>;
   readonly brokers: readonly FakeBroker[];
@@ -192,6 +193,7 @@ export class FakeBroker {
     const { topics, topicIds, brokers, version } = this.#cluster;
     return {
       clusterId: this.#cluster.clusterId,
+      featureLevel: this.#cluster.featureLevel,
       brokerId: this.id,
       controllerId: 1,
       version,

@@ -1,4 +1,4 @@
-import { present } from "@stratalog/base";
+import { BASE_LEVEL, present } from "@stratalog/base";
 import {
   type AppendFate,
   FakeBroker,
@@ -21,6 +21,7 @@ export class FakeCluster implements SharedByBrokers {
   blockOf: SharedByBrokers["blockOf"] = () => undefined;
   nextProducerId = 1;
   clusterId = "fake";
+  featureLevel: number = BASE_LEVEL;
   version = 1;
   /** Bytes of credit that consumers have granted and brokers have not used. */
   grantedBytes = 0;

@@ -44,7 +44,6 @@ export class ScriptedQueue {
   /** The jobs that a peek finds. */
   peeked: readonly object[] = [];
   queueAttempts = 5;
-  featureLevel = 3;
   roundTripMs = 1;
   #leader = { leaderId: 1, leaderEpoch: 1 };
   readonly #priorities: number[] = [];
@@ -119,7 +118,6 @@ export class ScriptedQueue {
         if (this.refusal !== undefined) throw this.refusal;
         if (method === "peekJobs") return decoded("PeekJobsResponse", { jobs: this.peeked });
         return decoded("DescribeQueueResponse", {
-          featureLevel: this.featureLevel,
           queue: { name: "mail", topic: "mail", attempts: this.queueAttempts, lockMs: 30_000 },
         });
       },

@@ -1,5 +1,4 @@
 import { CodedError, type ErrorCode, newUnnamedId } from "@stratalog/base";
-import { isUnknownMethod } from "../connection/core/access-errors.ts";
 import type { ProducerIdentity } from "../produce/core/produce-batch.ts";
 import { groupByTopic, type TopicPartition } from "../core/topic-partition.ts";
 import type { CallLimits } from "../ports/transport.ts";
@@ -188,23 +187,14 @@ export class WriterSession {
   }
 
   async #find(limits: CallLimits): Promise<Coordinator> {
-    try {
-      const { brokerId, host, port } = await this.#cluster.callAny({
-        service: "TransactionService",
-        method: "findTransactionCoordinator",
-        request: { transactionalId: this.#transactionalId },
-        effect: "read",
-        isLookUp: true,
-        ...limits,
-      });
-      return { brokerId, connection: this.#cluster.brokerAt(brokerId, host, port) };
-    } catch (thrown) {
-      if (!isUnknownMethod(CodedError.from(thrown))) throw thrown;
-      throw new CodedError(
-        "UNSUPPORTED_VERSION",
-        "a broker runs a release without transactions: upgrade all brokers, then the cluster " +
-          "to feature level 3",
-      );
-    }
+    const { brokerId, host, port } = await this.#cluster.callAny({
+      service: "TransactionService",
+      method: "findTransactionCoordinator",
+      request: { transactionalId: this.#transactionalId },
+      effect: "read",
+      isLookUp: true,
+      ...limits,
+    });
+    return { brokerId, connection: this.#cluster.brokerAt(brokerId, host, port) };
   }
 }

@@ -134,12 +134,8 @@ class AuthConnection implements CheckableConnection {
     return await ask(await keeper.obtain(this, limits));
   }
 
-  async probeAccessMode(limits: CallLimits): Promise<string> {
-    const token = await this.#token(limits);
-    const { mode } = await useOnce(this.connectSeparately(), this.scope, (separate) =>
-      separate.call("AccessService", "describeAccess", {}, { ...limits, token }),
-    );
-    return mode;
+  get hasCredentials(): boolean {
+    return true;
   }
 
   connectSeparately(): TokenConnection {

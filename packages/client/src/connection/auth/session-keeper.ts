@@ -1,5 +1,4 @@
 import { CodedError, type Time } from "@stratalog/base";
-import { isUnknownMethod } from "../core/access-errors.ts";
 import type { TokenConnection } from "../../ports/token-connection.ts";
 import type { CallLimits } from "../../ports/transport.ts";
 import type { Scope } from "../../runtime/scope.ts";
@@ -116,7 +115,7 @@ export class SessionKeeper {
       this.#unreported = undefined;
       return token;
     } catch (thrown) {
-      const error = errorForCaller(CodedError.from(thrown), place);
+      const error = errorForCaller(CodedError.from(thrown));
       if (error.code === "AUTHENTICATION_FAILED") {
         this.#unreported = { error, untilMs: clock.monotonicMs() + UNREPORTED_MS };
       }
@@ -132,12 +131,6 @@ function lateError(): CodedError {
 }
 
 /** The error for a call that waited for a failed login. That call was never sent. */
-function errorForCaller(error: CodedError, { address }: LogInPlace): CodedError {
-  if (isUnknownMethod(error)) {
-    const remedy = "upgrade the cluster, or connect without a user or token";
-    const message = `the broker at ${address} runs a release without users: ${remedy}`;
-    return new CodedError("UNSUPPORTED_VERSION", message);
-  }
-  const { code, message, details, cause } = error;
+function errorForCaller({ code, message, details, cause }: CodedError): CodedError {
   return new CodedError(code, message, { details, cause, outcomeUnknown: false });
 }

@@ -17,7 +17,7 @@ export function otherClusterError(
   );
 }
 
-/** The error for a broker before 0.6.0 that refuses the client, and so does not name its cluster. */
+/** The error for an address that refuses the client without naming its cluster, as a proxy may. */
 export function unknownClusterError(foreignAddress: string, refusal: CodedError): CodedError {
   const message = `${refusal.message} (at ${foreignAddress}, which may lead to another cluster)`;
   return new CodedError(refusal.code, message, { details: { ...refusal.details, foreignAddress } });

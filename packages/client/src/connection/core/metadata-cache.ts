@@ -26,8 +26,6 @@ export interface KnownTopic {
   readonly isRestoring: boolean;
   /** The ids that the topic had before it was restored. */
   readonly formerTopicIds: readonly string[];
-  /** Whether the cluster's feature level allows a batch with conditions on several keys. */
-  readonly takesConditionLists: boolean;
   /** The size to which batches may grow behind a backlog; 0 when they should not. */
   readonly backlogBatchBytes: number;
   /** When the client last asked for its metadata, on the monotonic clock. */
@@ -79,10 +77,7 @@ export class MetadataCache {
   #sharedAddresses: ReadonlySet<string> = new Set();
   #version = -1;
   #racks: readonly string[] = [];
-  #hasFollowerReads = false;
   clusterId: string | undefined;
-  /** The highest that a broker has reported. Brokers before 0.6.0 report none, which leaves 0. */
-  featureLevel = 0;
   /** From the last answer, even a stale one. */
   controllerId: number | undefined;
 
@@ -100,14 +95,12 @@ export class MetadataCache {
       this.clusterId = response.clusterId;
     }
     this.controllerId = response.controllerId;
-    if (response.featureLevel > this.featureLevel) this.featureLevel = response.featureLevel;
     // An answer from a broker with older metadata may add brokers and topics, but replaces none.
     const isStale = response.version < this.#version;
     if (!isStale) {
       this.#version = response.version;
       this.#brokers.clear();
       this.#racks = response.brokers.map(({ rack }) => rack);
-      this.#hasFollowerReads = response.hasFollowerReads;
     }
     for (const broker of response.brokers) {
       if (broker.host === "" || broker.port === 0) continue;
@@ -183,7 +176,6 @@ export class MetadataCache {
 
   /** Why no follower can serve the readers in a rack; undefined when one may. */
   rackObstacle(rack: string): string | undefined {
-    if (!this.#hasFollowerReads) return "the option rack needs a cluster at feature level 5";
     if (this.#racks.includes(rack)) return undefined;
     return `no broker is in rack "${rack}"; compare it with the brokers' setting rack`;
   }
@@ -254,7 +246,6 @@ export class MetadataCache {
       hasErasure: topic.hasErasure,
       isRestoring: topic.isRestoring,
       formerTopicIds: topic.formerTopicIds,
-      takesConditionLists: topic.takesConditionLists,
       backlogBatchBytes: topic.backlogBatchBytes,
       askedMs,
     });

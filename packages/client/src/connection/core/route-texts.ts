@@ -12,8 +12,7 @@ export interface KnownEntry {
 
 /** Why an entry does not relay, and how to change that. */
 export function obstacleText({ address, identity }: KnownEntry): string {
-  const why = identity.relayObstacle || "the brokers are too old to relay; upgrade them to 0.6.0";
-  return `${address} does not relay calls to other brokers: ${why}`;
+  return `${address} does not relay calls to other brokers: ${identity.relayObstacle}`;
 }
 
 /** The failure at an advertised address, with the reason why there is no way around it. */
@@ -25,10 +24,9 @@ export function withObstacle(error: CodedError, relayObstacle: string): CodedErr
 
 /** The error of a client that may only use entries, if they do not relay. */
 export function noRelayError(entry: KnownEntry): CodedError {
-  const code = entry.identity.relayObstacle ? "INVALID_CONFIG" : "UNSUPPORTED_VERSION";
   const relayObstacle = obstacleText(entry);
   const message = `the route is set to "entry", but ${relayObstacle}`;
-  return new CodedError(code, message, { details: { relayObstacle } });
+  return new CodedError("INVALID_CONFIG", message, { details: { relayObstacle } });
 }
 
 /** What the client logs when it first avoids an advertised address. */

@@ -1,15 +1,11 @@
 import { CodedError, SUBCODE } from "@stratalog/base";
 import { hasPartition, type KnownTopic, unknownPartition } from "./metadata-cache.ts";
 
-/**
- * What a call needs of its topic. The client checks it by the metadata, because brokers before
- * 0.3.0 would ignore an id or an expected revision.
- */
+/** What a call needs of its topic. The client checks it by the metadata, before it sends anything. */
 export interface TopicNeeds {
   readonly partition?: number | undefined;
   readonly idWindow?: boolean;
   readonly keyIndex?: boolean;
-  /** Brokers before 0.6.0 would store an erasure mark as a plain tombstone. */
   readonly erasure?: boolean;
   /** An atomic append to any keys, whose success must not depend on what they hash to. */
   readonly severalKeys?: boolean;
@@ -22,7 +18,7 @@ export function meetsNeeds(topic: KnownTopic, needs: TopicNeeds): boolean {
     (needs.idWindow !== true || topic.hasIdWindow) &&
     (needs.keyIndex !== true || topic.keyIndex !== "off") &&
     (needs.erasure !== true || topic.hasErasure) &&
-    (needs.severalKeys !== true || (topic.takesConditionLists && topic.leaders.length === 1))
+    (needs.severalKeys !== true || topic.leaders.length === 1)
   );
 }
 
@@ -33,8 +29,7 @@ export function unmetNeed(topic: KnownTopic, needs: TopicNeeds): CodedError {
   if (!hasPartition(topic, partition)) return unknownPartition(topic, partition);
   const advice =
     needs.erasure === true && !topic.hasErasure
-      ? "does not have erasure turned on: set erasure.ms on it, which needs brokers of release " +
-        "0.6.0 or later at feature level 6"
+      ? "does not have erasure turned on: set erasure.ms on it"
       : idWindow === true && !topic.hasIdWindow
         ? "does not have deduplication turned on: set message.id.window.ms on it"
         : "has no key index: set index.keys=true on it";
@@ -43,15 +38,9 @@ export function unmetNeed(topic: KnownTopic, needs: TopicNeeds): CodedError {
   });
 }
 
-function refuseSeveralKeys({ name, leaders, takesConditionLists }: KnownTopic): CodedError {
-  const details = { topic: name };
-  if (!takesConditionLists) {
-    const message =
-      "an append to several keys needs feature level 5: finish the upgrade of all brokers";
-    return new CodedError("UNSUPPORTED_VERSION", message, { details });
-  }
+function refuseSeveralKeys({ name, leaders }: KnownTopic): CodedError {
   const message =
     `topic ${name} has ${leaders.length} partitions, and an append to several keys is atomic ` +
     "only within one: use a topic with one partition";
-  return new CodedError("INVALID_REQUEST", message, { details });
+  return new CodedError("INVALID_REQUEST", message, { details: { topic: name } });
 }

@@ -1,7 +1,6 @@
 // The calls of `Admin` that change a group. Their dry runs change nothing on any broker.
 import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../../connection/cluster.ts";
-import { isUnknownMethod } from "../../connection/core/access-errors.ts";
 import { innerOffset } from "../committer.ts";
 import type { OffsetCommit } from "../consumer-options.ts";
 import { callCoordinator } from "../../connection/group-calls.ts";
@@ -96,15 +95,8 @@ export async function deleteOffsets(
     throw new CodedError("INVALID_REQUEST", "partitions is empty: leave it out to select all");
   }
   const request = { groupId, topic, partitions, validateOnly: isDryRun };
-  try {
-    const call = { method: "deleteOffsets", request, signal } as const;
-    return publicCommits((await callCoordinator(cluster, groupId, call)).offsets);
-  } catch (thrown) {
-    const cause = CodedError.from(thrown);
-    if (!isUnknownMethod(cause)) throw cause;
-    const message = "deleting offsets needs brokers of release 0.6.0 or later; nothing was changed";
-    throw new CodedError(cause.code, message, { cause });
-  }
+  const call = { method: "deleteOffsets", request, signal } as const;
+  return publicCommits((await callCoordinator(cluster, groupId, call)).offsets);
 }
 
 /** Sets offsets of a group without members. */

@@ -18,7 +18,7 @@ export interface DeadLetter {
   readonly code: string;
   /**
    * The stack traces of the error and its causes, each cut to 2,000 characters. It is missing if
-   * the dead letter had no room for it, or was written by an older SDK.
+   * the dead letter had no room for it, or was stored without it.
    */
   readonly stack?: string | undefined;
   /** How many times the handler was called. */

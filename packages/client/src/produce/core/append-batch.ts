@@ -10,7 +10,7 @@ export class AppendBatch extends OpenBatch {
   roomBytes = 0;
   readonly #hashes = new Set<number>();
 
-  /** A lone append to one key has the form that brokers below feature level 5 know. */
+  /** A lone append to one key needs no list of conditions. */
   get condition(): AppendCondition {
     const keys = this.appends.flatMap(({ options }) => options.conditions);
     const isOneKey = this.appends.length === 1 && this.appends[0]?.options.hasSeveralKeys === false;

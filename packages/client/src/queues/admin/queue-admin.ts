@@ -1,10 +1,4 @@
-import {
-  CodedError,
-  decodeUtf8,
-  isQueueSettingOn,
-  newestQueueSetting,
-  type QueueSetting,
-} from "@stratalog/base";
+import { CodedError, decodeUtf8 } from "@stratalog/base";
 import type {
   BusyKey as WireBusyKey,
   Input,
@@ -13,18 +7,11 @@ import type {
   QueueThrottle as WireThrottle,
 } from "@stratalog/protocol";
 import { asBuffer } from "../../runtime/as-buffer.ts";
-import { isUnknownMethod } from "../../connection/core/access-errors.ts";
 import type { DryRunOptions } from "../../core/options/dry-run.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
 import type { MethodRequest } from "../../ports/transport.ts";
-import {
-  explainDryRunFailure,
-  gatherSettings,
-  takeChange,
-  type TakenChange,
-  takeRead,
-} from "../../admin/admin-call.ts";
+import { gatherSettings, takeChange, type TakenChange, takeRead } from "../../admin/admin-call.ts";
 import { ADMIN_OPTIONS } from "../../admin/admin-options.ts";
 import type {
   AdminCallOptions,
@@ -45,14 +32,11 @@ import {
   findQueue,
   nameFields,
 } from "../queue-calls.ts";
-import { needsLevel } from "../../core/needs-level.ts";
 import {
   applyTopicOptions,
   checkTopicOptions,
   compareDeduplication,
-  requireProtectionLevel,
 } from "./queue-topic-options.ts";
-import { hasQueueLevel, requireQueueLevel } from "../queue-level.ts";
 import type {
   BusyKey,
   CreatedQueue,
@@ -71,7 +55,7 @@ import {
   settingsFromWire,
 } from "./setting-messages.ts";
 
-/** Implements the calls of `Admin` for queues. They need feature level 3. */
+/** Implements the calls of `Admin` for queues. */
 export class QueueAdmin {
   readonly #cluster: Cluster;
 
@@ -94,9 +78,6 @@ export class QueueAdmin {
       ...fixedSettingsToWire(wanted),
       settings: changesToWire(settings, wanted),
     };
-    const need = levelNeedOf(wanted);
-    if (need !== undefined) await this.#requireLevelToCreate(request, need, signal);
-    if (wanted.deletionProtection === true) await requireProtectionLevel(cluster, wanted, signal);
     try {
       const response = isDryRun
         ? await this.#validate({ createQueue: request }, signal)
@@ -113,7 +94,6 @@ export class QueueAdmin {
         // The name is taken on another topic than the one that was asked for.
         throw CodedError.is(failure) && failure.code === "QUEUE_NOT_FOUND" ? error : failure;
       });
-      if (need !== undefined) await requireQueueLevel(cluster, found, { ...need, signal });
       await this.#warnOfDifferences(wanted, summaryOf(found), signal);
       return { ...summaryOf(found), isNew: false };
     }
@@ -129,9 +109,6 @@ export class QueueAdmin {
     const wanted = takeOptions(ALTER_QUEUE_OPTIONS, settings, cluster.environment.logger);
     const change = takeChange(cluster, ADMIN_OPTIONS.alterQueue, rest, name, wanted);
     const fields = changesToWire(settings, withRetrySettings(wanted));
-    const need = levelNeedOf(wanted);
-    if (need !== undefined)
-      await requireQueueLevel(cluster, name, { ...need, signal: change.signal });
     const altered = await this.#alter(name, fields, change);
     if (wanted.removeDone === true || wanted.holdsRecords === true) {
       await this.#warnOfRisks(altered, change.signal);
@@ -205,32 +182,11 @@ export class QueueAdmin {
     return summaryOf(queue);
   }
 
-  /** There is no queue yet to ask for the feature level, but a dry run is refused below it. */
-  async #requireLevelToCreate(
-    createQueue: MethodRequest<"QueueService", "createQueue">,
-    { what, level, wire }: SettingNeed,
-    signal: AbortSignal | undefined,
-  ): Promise<void> {
-    if (hasQueueLevel(this.#cluster, level)) return;
-    try {
-      const plan = await callQueue(this.#cluster, "validateQueueChange", { createQueue }, signal);
-      if (isQueueSettingOn(plan.queue?.[wire])) return;
-    } catch (error) {
-      if (!CodedError.is(error)) throw error;
-      // Brokers check the level first. Whether the name is taken is for the controller to say.
-      if (error.code === "QUEUE_ALREADY_EXISTS") return;
-      throw isUnknownMethod(error) ? needsLevel(level, what, error) : error;
-    }
-    // A broker of an earlier release has dropped the field that it does not know.
-    throw needsLevel(level, what);
-  }
-
   #validate(
     change: MethodRequest<"QueueService", "validateQueueChange">,
     signal: AbortSignal | undefined,
   ): Promise<{ readonly queue: WireQueue | null }> {
-    const answer = callQueue(this.#cluster, "validateQueueChange", change, signal);
-    return answer.catch(explainDryRunFailure);
+    return callQueue(this.#cluster, "validateQueueChange", change, signal);
   }
 
   async #warnOfRisks(queue: QueueSummary, signal: AbortSignal | undefined): Promise<void> {
@@ -265,22 +221,6 @@ export class QueueAdmin {
   ): Promise<TopicDescription | undefined> {
     return askForTopic(this.#cluster, topic, signal).catch(() => undefined);
   }
-}
-
-interface SettingNeed {
-  readonly what: string;
-  readonly level: number;
-  readonly wire: QueueSetting["wire"];
-}
-
-/** The feature level that the settings need, unless every cluster with queues has them. */
-function levelNeedOf(wanted: Partial<NewQueue>): SettingNeed | undefined {
-  const newest = newestQueueSetting(({ option }) => {
-    const value = wanted[option];
-    return typeof value === "string" ? value === "key" : value;
-  });
-  if (newest === undefined) return undefined;
-  return { what: `the queue setting ${newest.option}`, level: newest.level, wire: newest.wire };
 }
 
 /** A queue of the wire as users see it. */

@@ -5,28 +5,14 @@ import { type ComparedSetting, warnOfDifferences } from "../../admin/setting-war
 import { alterConfig, askForTopic } from "../../admin/topic-changes.ts";
 import { windowMsOf } from "../../admin/topic-settings.ts";
 import type { Cluster } from "../../connection/cluster.ts";
-import { needsLevel } from "../../core/needs-level.ts";
 import type { NewQueue } from "../queue-types.ts";
 import { ownPermissions } from "../../admin/own-permissions.ts";
 
 const WINDOW = "message.id.window.ms";
-const PROTECTION_LEVEL = 7;
-
-/** Rejects if the cluster could not protect a queue's topic, so that nothing is created. */
-export async function requireProtectionLevel(
-  cluster: Cluster,
-  { name, topic = name }: NewQueue,
-  signal: AbortSignal | undefined,
-): Promise<void> {
-  if (cluster.cache.featureLevel < PROTECTION_LEVEL) await cluster.refresh([topic], signal);
-  if (cluster.cache.featureLevel < PROTECTION_LEVEL)
-    throw needsLevel(PROTECTION_LEVEL, "deletionProtection");
-}
 
 /**
  * Protects the topic of a new queue, and turns deduplication on if the broker has not. That happens
- * when the topic existed, or the broker is older than 0.5.0. Other writers may rely on a window
- * that is already set, so that one stays.
+ * when the topic existed. Other writers may rely on a window that is already set, so that one stays.
  */
 export async function applyTopicOptions(
   cluster: Cluster,

@@ -71,7 +71,7 @@ export class JobFetcher implements Settler {
     this.logger = cluster.environment.logger;
     this.locks = new LockWatch(queue.name, this.logger, this.#now());
     this.failures = new FailureLog(jobWording(queue.name), cluster.environment);
-    this.#progress = new ProgressReports(cluster, queue);
+    this.#progress = new ProgressReports(queue.name, this.logger);
     const tooLate = "the broker has ended it";
     this.#reports = new ReportBox({
       onLockEnded: (lock) => this.locks.lose(lock, this.#now(), tooLate),
@@ -84,8 +84,7 @@ export class JobFetcher implements Settler {
     const { random } = cluster.environment;
     const workerId = 1 + random.below(2 ** 16) * 2 ** 32 + random.uint32();
     this.links = new LeaderLinks(cluster, { ...open, workerId }, lockMs ?? queue.lockMs, {
-      onLayout: ({ layout }) => {
-        this.#holds.isSupported ||= layout?.supportsHold === true;
+      onLayout: () => {
         this.#accepted.resolve();
         this.#progress.repeat(this.locks.jobs());
       },

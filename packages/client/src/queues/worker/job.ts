@@ -162,8 +162,8 @@ export class Job<
    * jobs take turns with other waiting jobs, so they cannot starve them.
    *
    * With `holdQueue`, the whole queue delivers no job for `delayMs`, for example after an HTTP 429.
-   * That needs a queue with one partition, and feature level 4. Otherwise only this job is delayed,
-   * and the call rejects with INVALID_REQUEST or UNSUPPORTED_VERSION.
+   * That needs a queue with one partition. Otherwise only this job is delayed,
+   * and the call rejects with INVALID_REQUEST.
    */
   release(
     options: { readonly delayMs?: number; readonly holdQueue?: boolean } = {},

@@ -1,35 +1,26 @@
-import { CodedError } from "@stratalog/base";
+import type { Logger } from "@stratalog/base";
 import { encodeProgress } from "../core/job-progress.ts";
-import type { Cluster } from "../../connection/cluster.ts";
-import { warnOnce } from "../../runtime/warn-once.ts";
 import type { HeldJob } from "./held-job.ts";
-import { hasQueueLevel, requireQueueLevel } from "../queue-level.ts";
 import type { Reported } from "./report-box.ts";
 
 /** Keeps a message to a broker small, however many jobs report their progress. */
 const UNANSWERED_MAX = 2_000;
-/** How long a worker waits before it asks for the cluster's feature level again. */
-const LEVEL_PAUSE_MS = 2_000;
 
 /**
  * Brings the newest progress of a worker's jobs to their leaders, at most once per tick. A job has
  * one report on its way at a time, so a report that is sent again cannot overwrite a newer one.
  */
 export class ProgressReports {
-  readonly #cluster: Cluster;
-  readonly #queue: { readonly name: string; readonly topic: string };
+  readonly #queue: string;
+  readonly #logger: Logger;
   readonly #unsent = new Set<HeldJob>();
   readonly #unanswered = new Set<HeldJob>();
   #isDue = true;
   #hasWarned = false;
-  #nextLevelCheckMs = Number.NEGATIVE_INFINITY;
 
-  constructor(
-    cluster: Cluster,
-    { name, topic }: { readonly name: string; readonly topic: string },
-  ) {
-    this.#cluster = cluster;
-    this.#queue = { name, topic };
+  constructor(queue: string, logger: Logger) {
+    this.#queue = queue;
+    this.#logger = logger;
   }
 
   get unansweredCount(): number {
@@ -60,13 +51,11 @@ export class ProgressReports {
   take(nowMs: number): readonly Reported[] {
     if (!this.#isDue || this.#unsent.size === 0) return [];
     this.#isDue = false;
-    const isSupported = hasQueueLevel(this.#cluster);
-    if (!isSupported && nowMs >= this.#nextLevelCheckMs) void this.#checkLevel();
     const reports: Reported[] = [];
     for (const job of this.#unsent) {
       const hasRoom = !this.#unanswered.has(job) && this.#unanswered.size < UNANSWERED_MAX;
       if (job.isSettled) this.#unsent.delete(job);
-      else if (isSupported && hasRoom) reports.push(this.#report(job, nowMs));
+      else if (hasRoom) reports.push(this.#report(job, nowMs));
     }
     return reports;
   }
@@ -74,9 +63,9 @@ export class ProgressReports {
   #warn({ lock: { partition }, offset }: HeldJob, problem: string): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;
-    const queue = this.#queue.name;
+    const queue = this.#queue;
     const text = `a report of job ${partition}/${offset} of queue ${queue} is dropped: ${problem}`;
-    this.#cluster.environment.logger.warn({ queue, partition, offset }, text);
+    this.#logger.warn({ queue, partition, offset }, text);
   }
 
   #report(job: HeldJob, settledMs: number): Reported {
@@ -95,20 +84,5 @@ export class ProgressReports {
       answer: undefined,
       isRepeated: false,
     };
-  }
-
-  /** An old cluster gets a warning and not a throw, which would turn every job into a dead one. */
-  async #checkLevel(): Promise<void> {
-    const { clock, logger } = this.#cluster.environment;
-    this.#nextLevelCheckMs = Number.POSITIVE_INFINITY;
-    try {
-      await requireQueueLevel(this.#cluster, this.#queue, { what: "job.progress" });
-    } catch (error) {
-      const { code, message } = CodedError.from(error);
-      this.#nextLevelCheckMs = clock.monotonicMs() + LEVEL_PAUSE_MS;
-      if (code !== "UNSUPPORTED_VERSION") return;
-      const queue = this.#queue.name;
-      warnOnce(logger, { queue, code }, `the jobs of queue ${queue} show no progress: ${message}`);
-    }
   }
 }

@@ -9,19 +9,6 @@ async function start(script: ScriptedQueue, handler: WorkOptions["handler"]): Pr
   await starting;
 }
 
-it("a hold that the broker would ignore is refused, and its job is delayed", async () => {
-  const script = new ScriptedQueue();
-  let release: Promise<void> | undefined;
-  await start(script, (job) => void (release = job.release({ delayMs: 500, holdQueue: true })));
-  script.add(1);
-  await script.time.advanceAsync(10);
-  await expect(release).rejects.toMatchObject({ code: "UNSUPPORTED_VERSION" });
-  expect(script.reports.flatMap(({ settlements }) => settlements)).toMatchObject([
-    { action: "JOB_ACTION_RELEASE", delayMs: 500, holdQueue: false },
-  ]);
-  expect(script.warnings).toEqual([expect.stringContaining("holdQueue needs feature level 4")]);
-});
-
 it("a worker gives back its prefetched jobs when another one holds the queue", async () => {
   const script = new ScriptedQueue();
   await start(script, () => sleep(script.time, 1));

@@ -2,7 +2,6 @@ import { CodedError } from "@stratalog/base";
 import type { Outcome } from "../core/settlement.ts";
 import { warnOnce } from "../../runtime/warn-once.ts";
 import type { HeldJob } from "./held-job.ts";
-import { needsLevel } from "../../core/needs-level.ts";
 
 /**
  * A worker's releases with `holdQueue`, until a leader has answered them.
@@ -11,8 +10,6 @@ import { needsLevel } from "../../core/needs-level.ts";
  * the error on would make the job dead, and one that ignores it would mark the job as done.
  */
 export class QueueHolds {
-  /** True once a broker has said so. A broker before 0.4.0 would ignore a hold. */
-  isSupported = false;
   /** Each job has the function that turns its hold into a plain release. */
   readonly #pending = new Map<object, (refusal: CodedError) => void>();
 
@@ -39,13 +36,12 @@ export class QueueHolds {
     });
     // A handler need not await the answer, since a refusal is logged.
     answer.catch(() => {});
-    if (!this.isSupported) this.refuse([job], needsLevel(4, "holdQueue"));
     return answer;
   }
 
   /** Drops the holds of jobs whose report has failed, if they can be the reason. Says if it did. */
   refuse(jobs: readonly object[], error: CodedError): boolean {
-    if (error.code !== "INVALID_REQUEST" && error.code !== "UNSUPPORTED_VERSION") return false;
+    if (error.code !== "INVALID_REQUEST") return false;
     const { size } = this.#pending;
     for (const job of jobs) {
       this.#pending.get(job)?.(error);

@@ -6,7 +6,6 @@ import type { WorkOptions } from "./work-options.ts";
 /** A worker whose handlers never return, except those of the first `quickCount` jobs. */
 async function start(options: Partial<WorkOptions> = {}, quickCount = 0) {
   const script = new ScriptedQueue();
-  script.featureLevel = 4;
   const jobs: Job[] = [];
   const handler = (job: Job) => (jobs.push(job) > quickCount ? new Promise(() => {}) : undefined);
   const starting = script.log.queue({ name: "mail" }).work({ handler, ...options });

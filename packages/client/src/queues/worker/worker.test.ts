@@ -193,12 +193,4 @@ describe("a worker ends", () => {
     await closing;
     expect(script.warnings.join()).toContain("they may run again");
   });
-
-  it("at its start against a broker without queues, as does an add", async () => {
-    const script = new ScriptedQueue();
-    script.refusal = new CodedError("UNSUPPORTED_VERSION", "no such method", { cause: "gRPC" });
-    const queue = script.log.queue({ name: "mail" });
-    await expect(queue.work({ handler: () => {} })).rejects.toThrow("need feature level 3");
-    await expect(queue.add({ value: 1 })).rejects.toThrow("need feature level 3");
-  });
 });

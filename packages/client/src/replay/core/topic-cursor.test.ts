@@ -10,14 +10,11 @@ const topic = (length: number) => ({
 const refusal = (subcode: string) =>
   expect.objectContaining({ details: expect.objectContaining({ subcode }) });
 const OFFSETS = [0, undefined, 1_000_000, Number.MAX_SAFE_INTEGER];
-const cursor = formatCursor(topic(4), OFFSETS, 5);
+/** A stored cursor with a hash of the topic's id. */
+const cursor = "c1.1fz0gf3.0..lfls.2gosa7pa2gv.1qfg5ou";
 
-it("keeps the form that applications have stored", () => {
-  expect(cursor).toMatchInlineSnapshot(`"c1.1fz0gf3.0..lfls.2gosa7pa2gv.1qfg5ou"`);
-});
-
-it("names its cluster from feature level 6 on", () => {
-  const newer = formatCursor(topic(4), OFFSETS, 6);
+it("names its cluster, unlike some that applications have stored", () => {
+  const newer = formatCursor(topic(4), OFFSETS);
   const restored = { ...topic(4), origin: "second/id" };
   expect(newer).toMatchInlineSnapshot(`"c1.18i8wu1.0..lfls.2gosa7pa2gv.15683yz"`);
   expect(offsetsOfCursor(newer, topic(4))).toEqual(OFFSETS);
@@ -34,13 +31,13 @@ it("refuses every truncation, every changed character and what is no cursor", ()
     const head = cursor.slice(0, at);
     return [head, head + (old === "7" ? "8" : "7") + cursor.slice(at + 1)];
   });
-  const impossible = [-1, 2 ** 53, Number.NaN].map((offset) => formatCursor(topic(1), [offset], 6));
+  const impossible = [-1, 2 ** 53, Number.NaN].map((offset) => formatCursor(topic(1), [offset]));
   for (const bad of [...damaged, ...impossible, `${cursor}\n`, ".".repeat(200_000), 7, [cursor]]) {
     expect(() => offsetsOfCursor(bad, topic(4))).toThrow(refusal("cursor-malformed"));
   }
 });
 
 it("refuses an unknown partition only if something of it was read", () => {
-  expect(offsetsOfCursor(formatCursor(topic(2), [3, 0], 6), topic(1))).toEqual([3]);
+  expect(offsetsOfCursor(formatCursor(topic(2), [3, 0]), topic(1))).toEqual([3]);
   expect(() => offsetsOfCursor(cursor, topic(3))).toThrow(refusal("cursor-beyond-end"));
 });

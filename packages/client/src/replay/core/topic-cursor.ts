@@ -1,7 +1,5 @@
 // A cursor is "c1.TOPIC.OFFSET.OFFSET….CHECKSUM", with numbers in base 36. TOPIC is a hash of the
-// topic's origin, or below feature level 6 of its id. Applications store cursors, so every later
-// release must read both. They share a prefix so that SDK 0.5.0 takes the newer one for a cursor of
-// another topic, from which programs recover, and not for a malformed one.
+// topic's origin. Applications store cursors, so those that have a hash of its id stay readable.
 import { CodedError, encodeUtf8, SUBCODE } from "@stratalog/base";
 import { murmur2 } from "@stratalog/record-batch";
 import type { KnownTopic } from "../../connection/core/metadata-cache.ts";
@@ -10,17 +8,15 @@ import type { KnownTopic } from "../../connection/core/metadata-cache.ts";
 export type CursorOffsets = readonly (number | undefined)[];
 
 const VERSION = "c1";
-const ORIGIN_LEVEL = 6;
 /** Enough for 10,000 partitions with the largest offsets. */
 const LENGTH_MAX = 128 * 1024;
 
 /** Writes a position in a topic as a string that needs no escaping in a header, URL or shell. */
 export function formatCursor(
-  { topicId, origin }: Pick<KnownTopic, "topicId" | "origin">,
+  { origin }: Pick<KnownTopic, "origin">,
   offsets: CursorOffsets,
-  featureLevel: number,
 ): string {
-  return joinCursor(hashOf(featureLevel >= ORIGIN_LEVEL ? origin : topicId), offsets);
+  return joinCursor(hashOf(origin), offsets);
 }
 
 /** The offsets of a cursor, for every partition that the topic has now. Throws if it is unusable. */

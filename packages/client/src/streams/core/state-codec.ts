@@ -8,8 +8,8 @@ export type PackedState = string | Uint8Array;
 
 /**
  * Begins a state that has undefined fields. Their numbers follow, and then a line of JSON that has
- * null in their place. The whole is not JSON, so that an older SDK, which would keep the nulls,
- * ignores such a snapshot.
+ * null in their place. The whole is not JSON, so that no reader of plain JSON takes those nulls
+ * for the state.
  */
 const UNDEFINED_AT = "undefined at ";
 

@@ -1,6 +1,6 @@
 // JSON loses -0, and that two fields refer to one object. A view's snapshot keeps both as links after
 // the JSON of a state. Each number is a line of binary digits, written as spaces and tabs, so that
-// the bytes are still the same JSON to a snapshot store and to earlier releases.
+// the bytes are still the same JSON to a snapshot store.
 import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
 
 /**
