@@ -63,12 +63,6 @@ interface RunningBroker {
  * {@link startTestCluster}. Stop it with `stop()` or `await using`.
  */
 export class TestCluster implements AsyncDisposable {
-  // Optional, and so not a getter of the class, because test doubles of earlier releases lack it.
-  /**
-   * The address of the HTTP gateway, such as "http://127.0.0.1:40123". It is undefined unless the
-   * cluster has `http: true`.
-   */
-  declare readonly httpUrl?: string;
   readonly #directory: string;
   readonly #storage: "memory" | "directory";
   readonly #flags: readonly (readonly string[])[];
@@ -97,7 +91,6 @@ export class TestCluster implements AsyncDisposable {
     this.#flags = options.flags;
     this.#time = options.clock === "virtual" ? new VirtualTime(options.startMs) : machineTime;
     this.#pacer = new SchedulePacer(this.#time.clock, () => this.#probeSchedules());
-    Object.defineProperty(this, "httpUrl", { get: () => this.#gateway?.url, configurable: true });
   }
 
   /** The "host:port" addresses of the running brokers, for the SDK and other gRPC clients. */
@@ -113,6 +106,14 @@ export class TestCluster implements AsyncDisposable {
   /** The URLs of the running brokers' web consoles. */
   get consoleUrls(): string[] {
     return this.brokerIds.map((id) => `http://${LOOPBACK}:${this.#ports.get(id)?.http}/`);
+  }
+
+  /**
+   * The address of the HTTP gateway, such as "http://127.0.0.1:40123". It is undefined unless the
+   * cluster has `http: true`.
+   */
+  get httpUrl(): string | undefined {
+    return this.#gateway?.url;
   }
 
   /** The ids of the running brokers. Ids start at 1. */

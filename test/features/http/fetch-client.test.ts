@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { silentLogger } from "@stratalog/base";
-import { CodedError, connect, connectExtended, PartialBatchError } from "@stratalog/client/fetch";
+import { CodedError, connect, PartialBatchError } from "@stratalog/client/fetch";
 import { startHttpGateway } from "@stratalog/http-api";
 import { startTestCluster } from "@stratalog/testing";
 import { afterAll, expect, it } from "vitest";
@@ -18,7 +18,7 @@ const [port = 0] = await freePorts(1);
 const where = { cluster: { brokers: cluster.addresses }, host: "127.0.0.1", port };
 const startGateway = () => startHttpGateway({ ...where, logger: silentLogger });
 let gateway = await startGateway();
-const log = connectExtended({ url: gateway.url });
+const log = connect({ url: gateway.url });
 
 afterAll(async () => {
   await gateway.stop();

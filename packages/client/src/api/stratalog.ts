@@ -38,7 +38,6 @@ import { type Closable, closeChecked, closeInOrder } from "../connection/shutdow
 import { EventStream } from "../streams/event-stream.ts";
 import { FOLDED_STREAM_OPTIONS, STREAM_OPTIONS } from "../streams/stream-options.ts";
 import type {
-  DeletingStreamTransaction,
   StreamTransaction,
   UpdateStreamsOptions,
   UpdateStreamsResult,
@@ -287,27 +286,10 @@ export class Stratalog implements AsyncDisposable {
    * });
    * ```
    */
-  updateStreams<Result, Tx extends DeletingStreamTransaction = DeletingStreamTransaction>(
-    work: (tx: Tx) => Result | PromiseLike<Result>,
-    options?: UpdateStreamsOptions,
-  ): Promise<UpdateStreamsResult<Result>>;
-  /** @hidden No call matches this. It lets a test double pass a `tx` that has no `delete`. */
-  updateStreams<Result, _Tx extends DeletingStreamTransaction = DeletingStreamTransaction>(
-    // oxlint-disable-next-line typescript/no-explicit-any -- it absorbs the other overloads' types
-    work: any,
-    options: never,
-  ): Promise<UpdateStreamsResult<Result>>;
-  /** The same, for a function that deletes nothing. */
-  updateStreams<Result, _Tx extends DeletingStreamTransaction = DeletingStreamTransaction>(
+  updateStreams<Result>(
     work: (tx: StreamTransaction) => Result | PromiseLike<Result>,
     options?: UpdateStreamsOptions,
-  ): Promise<UpdateStreamsResult<Result>>;
-  updateStreams<Result>(
-    work: (tx: DeletingStreamTransaction) => Result | PromiseLike<Result>,
-    options?: UpdateStreamsOptions,
   ): Promise<UpdateStreamsResult<Result>> {
-    // Test doubles for 0.5.0 still fit, because the compiler does not compare the type parameters
-    // of overloads, and mocking libraries use the last overload.
     this.#streamTransactions ??= this.#keep(new StreamTransactions(this.#cluster));
     return this.#streamTransactions.run(work, options);
   }

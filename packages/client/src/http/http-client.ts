@@ -5,12 +5,7 @@ import { checkStrictly, pathSegment } from "./core/strict-options.ts";
 import { GatewayConnection } from "./gateway-connection.ts";
 import { httpQueue } from "./http-queue.ts";
 import { httpStream } from "./http-stream.ts";
-import type {
-  ExtendedHttpClient,
-  HttpClient,
-  HttpConnectOptions,
-  HttpProducer,
-} from "./http-types.ts";
+import type { HttpClient, HttpConnectOptions, HttpProducer } from "./http-types.ts";
 import { openReplay, warnOfAbsentKey } from "./open-reader.ts";
 import { writeRecords } from "./write-records.ts";
 
@@ -19,14 +14,6 @@ import { writeRecords } from "./write-records.ts";
  * `@stratalog/client/fetch`. It makes no request until you call it.
  */
 export function connect(options: HttpConnectOptions): HttpClient {
-  return connectExtended(options);
-}
-
-/**
- * Like `connect`, but the types also have `followEntity`, `delete` and `cancel`. The types of
- * `connect` never gain a method, because test doubles that lack it would no longer compile.
- */
-export function connectExtended(options: HttpConnectOptions): ExtendedHttpClient {
   const gateway = new GatewayConnection(options);
   return {
     producer(unwanted: unknown = {}) {

@@ -7,7 +7,7 @@ import { TEXT_KEY } from "./read-options.ts";
 import { checkStrictly, pathSegment } from "./core/strict-options.ts";
 import type { GatewayConnection } from "./gateway-connection.ts";
 import type {
-  ExtendedHttpQueue,
+  HttpQueue,
   HttpAddedJob,
   HttpCallOptions,
   HttpCancelOutcome,
@@ -29,7 +29,7 @@ interface JobAnswer extends Omit<HttpJobStatus, "offset"> {
 export function httpQueue<Value, Result>(
   gateway: GatewayConnection,
   queueOptions: { readonly name: string; readonly topic?: string | undefined },
-): ExtendedHttpQueue<Value, Result> {
+): HttpQueue<Value, Result> {
   checkStrictly("queue", queueOptions, { name: aText, topic: aText });
   const { name, topic } = queueOptions;
   const path = `/queues/${pathSegment("queue", name)}/jobs`;

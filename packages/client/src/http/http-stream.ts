@@ -13,7 +13,7 @@ import { cursorIn, FOLLOW_OPTIONS, TEXT_KEY } from "./read-options.ts";
 import { checkStrictly, pathSegment, textMatching } from "./core/strict-options.ts";
 import type { GatewayConnection } from "./gateway-connection.ts";
 import type {
-  ExtendedHttpEventStream,
+  HttpEventStream,
   HttpAppendOptions,
   HttpAppendResult,
   HttpFollowItem,
@@ -55,7 +55,7 @@ interface EventPage {
 export function httpStream<Event>(
   gateway: GatewayConnection,
   streamOptions: { readonly topic: string },
-): ExtendedHttpEventStream<Event> {
+): HttpEventStream<Event> {
   checkStrictly("stream", streamOptions, { topic: aText });
   const { topic } = streamOptions;
   const path = `/topics/${pathSegment("topic", topic)}/events`;

@@ -43,21 +43,6 @@ export interface HttpClient {
   }): HttpQueue<Value, Result>;
 }
 
-/**
- * What `connectExtended` returns: an {@link HttpClient} whose streams and queues also have the calls
- * that need a gateway of 0.10.0 or later. Later releases may add methods to the extended types, so
- * write a test double against a `Pick` of them.
- */
-export interface ExtendedHttpClient extends HttpClient {
-  /** Opens the entities of a topic with a key index. Events are JSON, and `Event` is not checked. */
-  stream<Event = unknown>(options: { readonly topic: string }): ExtendedHttpEventStream<Event>;
-  /** Opens a queue. It needs `topic` only if several topics have a queue of this name. */
-  queue<Value = unknown, Result = unknown>(options: {
-    readonly name: string;
-    readonly topic?: string | undefined;
-  }): ExtendedHttpQueue<Value, Result>;
-}
-
 /** The option that every call has. */
 export interface HttpCallOptions {
   /** Ends the call with ABORTED. A write that is in flight may still be stored. */
@@ -210,6 +195,13 @@ export interface HttpEventStream<Event> {
   ): Promise<HttpAppendResult>;
   /** Yields the stored events and then new ones. Once it has started, it outlasts any outage. */
   follow(options?: HttpFollowOptions): HttpReader<HttpFollowItem<Event>>;
+  /**
+   * Deletes an entity by appending a tombstone, so that its revision becomes "none". Its records
+   * stay in the topic. Only the SDK and the command line can erase them.
+   */
+  delete(key: string, options?: Omit<HttpAppendOptions, "headers">): Promise<HttpAppendResult>;
+  /** Like `follow`, for one entity. Pass the revision of a `read` to get only what has come since. */
+  followEntity(key: string, options?: HttpFollowEntityOptions): HttpReader<HttpFollowItem<Event>>;
 }
 
 /** The options of `followEntity`. */
@@ -221,17 +213,6 @@ export interface HttpFollowEntityOptions extends HttpCallOptions {
   readonly after?: string | bigint | undefined;
   /** Continues from the `cursor` of an earlier `followEntity`. It overrides `after`. */
   readonly from?: { readonly cursor: string } | undefined;
-}
-
-/** The entities of a topic, with the calls that need a gateway of 0.10.0 or later. */
-export interface ExtendedHttpEventStream<Event> extends HttpEventStream<Event> {
-  /**
-   * Deletes an entity by appending a tombstone, so that its revision becomes "none". Its records
-   * stay in the topic. Only the SDK and the command line can erase them.
-   */
-  delete(key: string, options?: Omit<HttpAppendOptions, "headers">): Promise<HttpAppendResult>;
-  /** Like `follow`, for one entity. Pass the revision of a `read` to get only what has come since. */
-  followEntity(key: string, options?: HttpFollowEntityOptions): HttpReader<HttpFollowItem<Event>>;
 }
 
 /** A job to add. */
@@ -302,6 +283,14 @@ export interface HttpQueue<Value, Result> {
    * result has expired or could not be kept.
    */
   result(job: string | { readonly job: string }, options?: HttpCallOptions): Promise<Result>;
+  /**
+   * Removes one job. In a queue with unique keys, `{ key }` names a job too. If the answer is lost,
+   * the call is not repeated, and throws an error with `outcomeUnknown`.
+   */
+  cancel(
+    job: string | { readonly job: string } | { readonly key: string },
+    options?: HttpCancelOptions,
+  ): Promise<HttpCancelOutcome>;
 }
 
 /** The options of `cancel`. */
@@ -315,15 +304,3 @@ export interface HttpCancelOptions extends HttpCallOptions {
  * goes on with, and "not-found" for one that is done or does not exist.
  */
 export type HttpCancelOutcome = "cancelled" | "aborted" | "locked" | "not-found";
-
-/** A queue, with the calls that need a gateway of 0.10.0 or later. */
-export interface ExtendedHttpQueue<Value, Result> extends HttpQueue<Value, Result> {
-  /**
-   * Removes one job. In a queue with unique keys, `{ key }` names a job too. If the answer is lost,
-   * the call is not repeated, and throws an error with `outcomeUnknown`.
-   */
-  cancel(
-    job: string | { readonly job: string } | { readonly key: string },
-    options?: HttpCancelOptions,
-  ): Promise<HttpCancelOutcome>;
-}

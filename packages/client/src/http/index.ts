@@ -2,5 +2,5 @@
 export { CodedError, type ErrorCode } from "@stratalog/base";
 export { PartialBatchError } from "../produce/core/partial-batch-error.ts";
 export type { HttpRecord } from "./core/http-record.ts";
-export { connect, connectExtended } from "./http-client.ts";
+export { connect } from "./http-client.ts";
 export type * from "./http-types.ts";

@@ -49,19 +49,6 @@ type FullCommand<Event, Input, State> = Command<Input, State> & {
   readonly options: Stream.UpdateOptions<Event, State, State, Input>;
 };
 
-// oxlint-disable-next-line typescript/no-explicit-any -- no other type fits every test double
-type Unchecked = any;
-
-/**
- * What `follow` returns for a stream. The compiler compares overloads with `any` as `Self`, which
- * lets the test doubles for 0.4.0 return a plain generator.
- */
-type FollowingOf<Self> = 0 extends 1 & Self
-  ? Unchecked
-  : Self extends { follow(): infer Items }
-    ? Items
-    : unknown;
-
 /**
  * Uses a topic as an event store, in which each key is an entity with its own stream of events and
  * a revision. Created by {@link Stratalog.stream}.
@@ -290,18 +277,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
    * events of each entity are in order. It ends when you leave the loop, the signal aborts, or this
    * object closes.
    */
-  follow<Self>(options?: Stream.FollowOptions): Stream.Following<Event> & FollowingOf<Self>;
-  /** The same for a union of streams with different types of events. */
-  follow<Self>(this: Self, options?: Stream.FollowOptions): FollowingOf<Self>;
-  /** Follows only some entities, or starts at a given position. */
-  follow<Self>(
-    this: Unchecked,
-    options?: Stream.FollowOptions,
-  ): Stream.Following<Event> & FollowingOf<Self>;
   follow(options: Stream.FollowOptions = {}): Stream.Following<Event> {
-    // A union has only those generic overloads that do not mention `Event`. A test double gets the
-    // types of its parameters from all overloads, which needs equal type parameters. The last
-    // overload is the one that `ReturnType` sees, and it leaves a double its own `this`.
     const taken = takeOptions(FOLLOW_OPTIONS, options, this.#cluster.environment.logger);
     this.#scope.check();
     const source = { topic: this.topic, serdes: this.#serdes, parent: this.#scope };

@@ -50,13 +50,6 @@ export interface StreamTransaction {
     key: StreamKey,
     revision: Revision | number | "some",
   ): void;
-}
-
-/**
- * The `tx` that {@link Stratalog.updateStreams} passes to your function. A function that deletes
- * nothing can take a {@link StreamTransaction} instead.
- */
-export interface DeletingStreamTransaction extends StreamTransaction {
   /**
    * Deletes an entity without reading it. For later calls of this transaction it has no events, so
    * they can create it again. A revision in `expected` is the one before the transaction.

@@ -10,7 +10,7 @@ import { Tracer } from "../tracing/tracer.ts";
 import { Precedence } from "./precedence.ts";
 import { UPDATE_STREAMS_OPTIONS } from "./stream-options.ts";
 import type {
-  DeletingStreamTransaction,
+  StreamTransaction,
   UpdateStreamsOptions,
   UpdateStreamsResult,
 } from "./stream-transaction-types.ts";
@@ -18,7 +18,7 @@ import { TransactionDraft } from "./transaction-draft.ts";
 import { endTransaction } from "./transaction-ending.ts";
 import { ATTEMPTS, CONFLICT_BACKOFF } from "./update.ts";
 
-type Work<Result> = (tx: DeletingStreamTransaction) => Result | PromiseLike<Result>;
+type Work<Result> = (tx: StreamTransaction) => Result | PromiseLike<Result>;
 
 /** Runs a client's calls of `updateStreams`, each until it is stored or refused. */
 export class StreamTransactions implements Closable {

@@ -16,7 +16,7 @@ import {
 } from "./stream-options.ts";
 import { type StreamDependencies, statesOf } from "./stream-dependencies.ts";
 import type { Folded, Step, StreamStates, TopicIdentity } from "./stream-states.ts";
-import type { DeletingStreamTransaction } from "./stream-transaction-types.ts";
+import type { StreamTransaction } from "./stream-transaction-types.ts";
 import type { AppendOptions, CommandOptions, DeleteOptions, StreamKey } from "./stream-types.ts";
 import { keyName, KeyedMutex } from "./keyed-mutex.ts";
 import { eventsOf } from "./update.ts";
@@ -86,7 +86,7 @@ export class TransactionDraft {
 
   /** Resolves when `work` and its calls have ended. It never rejects, but sets `failure`. */
   async collect<Result>(
-    work: (tx: DeletingStreamTransaction) => Result | PromiseLike<Result>,
+    work: (tx: StreamTransaction) => Result | PromiseLike<Result>,
   ): Promise<Result | undefined> {
     const update = this.#guarded(this.#update.bind(this));
     const rejecting: typeof update = async (...call) => await update(...call);
@@ -101,7 +101,7 @@ export class TransactionDraft {
     let result: Result | undefined;
     try {
       // The types of events and states only have to agree within each call.
-      result = await work(tx as DeletingStreamTransaction);
+      result = await work(tx as StreamTransaction);
       // The code that awaits such an update may have further writes, which would be left out.
       if (this.#runningUpdates > 0) throw refusal("await each tx.update; nothing was stored");
     } catch (error) {

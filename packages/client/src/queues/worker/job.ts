@@ -118,13 +118,8 @@ export class Job<
    * A handler that computes should await the call between its steps, which lets the worker renew
    * its locks. Other handlers can ignore the result, because it never rejects.
    */
-  progress<Sent extends PromiseLike<void> & void>(progress: number): Sent;
-  /** Reports the progress as a JSON value. */
-  progress<Sent extends PromiseLike<void> & void>(progress: JobProgress): Sent;
-  progress(progress: JobProgress): PromiseLike<void> & void {
-    // Programs for 0.4.0, where the result was void, must still compile and pass their linters.
-    // Their test doubles fit too, because the compiler does not compare generic results of overloads.
-    return this.#handle.setProgress(progress) as Promise<void> & void;
+  progress(progress: JobProgress): PromiseLike<void> {
+    return this.#handle.setProgress(progress);
   }
 
   /** Marks the job as done, and stores its result if the queue has `keepResultsMs`. */
