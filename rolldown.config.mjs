@@ -9,7 +9,7 @@ import { testBundleBuild } from "./scripts/tests/test-bundle.mjs";
 /** Packages that users never see by name. */
 const OURS = [/^@stratalog\//, "raft-ts"];
 /** Input is taken from `dist`, also where the SDK is inside of another package. */
-const sdk = `${import.meta.dirname}/packages/client/dist/index`;
+const sdk = `${import.meta.dirname}/packages/client/dist`;
 
 /**
  * A class with private fields fits no other copy of itself. Without them in its type, the client of a test cluster is one of
@@ -18,6 +18,19 @@ const sdk = `${import.meta.dirname}/packages/client/dist/index`;
 const structuralClasses = {
   name: "structural-classes",
   renderChunk: (code) => code.replaceAll(/^ +#private;\n/gm, ""),
+};
+
+/** A member whose comment begins with `@internal`, with the further lines of its declaration. */
+const INTERNAL_MEMBER =
+  /^( +)\/\*\*[\s*]*@internal(?:(?!\*\/)[^])*\*\/\n\1(?!constructor).*\n(?:\1[ })\]].*\n)*/gm;
+
+/**
+ * Editors would offer users the members that only our packages call. A constructor stays, because a class without one
+ * could be called with no arguments.
+ */
+const withoutInternals = {
+  name: "without-internals",
+  renderChunk: (code) => code.replaceAll(INTERNAL_MEMBER, ""),
 };
 
 /** Copies the gRPC contract into the SDK's package, for those who generate clients in other languages. */
@@ -54,7 +67,12 @@ function bundle({ name, entries, format, below = "", plugins = [] }) {
     input: Object.fromEntries(
       Object.entries(entries).map(([entry, path]) => [entry, `${folder}/dist/${path}.${ending}`]),
     ),
-    resolve: { alias: { "@stratalog/client": `${sdk}.${ending}` } },
+    resolve: {
+      alias: {
+        "@stratalog/client/internal": `${sdk}/internal.${ending}`,
+        "@stratalog/client": `${sdk}/index.${ending}`,
+      },
+    },
     platform: "node",
     external,
   });
@@ -68,7 +86,11 @@ function bundle({ name, entries, format, below = "", plugins = [] }) {
     {
       ...from("d.ts"),
       output: to(types),
-      plugins: [dts({ dtsInput: true, tsconfig: false, resolve: OURS }), structuralClasses],
+      plugins: [
+        dts({ dtsInput: true, tsconfig: false, resolve: OURS }),
+        structuralClasses,
+        withoutInternals,
+      ],
     },
   ];
 }
@@ -106,7 +128,6 @@ export default [
     name: "client",
     entries: {
       index: "index",
-      testing: "testing/index",
       level: "level/index",
       opentelemetry: "opentelemetry/index",
       postgres: "postgres/index",

@@ -63,8 +63,6 @@ These pages list everything that \`@stratalog/client\` and \`@stratalog/testing\
 [\`connect\`](client.md#connect). It returns a [\`Stratalog\`](client.md#stratalog) client, which creates producers,
 consumers, queues and everything else.
 
-The entry \`@stratalog/client/testing\` is not listed: it has fakes for the SDK's own tests. Applications test with \`@stratalog/testing\`.
-
 | page | contents |
 | --- | --- |
 ${rows.join("\n")}

@@ -25,7 +25,7 @@ const ENTRY_POINTS = [
 ];
 
 /** The classes that users construct. The client makes all others, from internal arguments. */
-const CONSTRUCTED = new Set(["CodedError", "MemorySnapshotStore", "Stratalog"]);
+const CONSTRUCTED = new Set(["CodedError", "MemorySnapshotStore"]);
 
 const OPTIONS: TypeDocOptions & PluginOptions = {
   plugin: [load],

@@ -2,14 +2,14 @@
 import { posix } from "node:path";
 
 /**
- * A manifest without what works only in a clone: its scripts, and the export conditions that lead
- * to `src` and `dist`.
+ * A manifest without what works only in a clone: its scripts, and the entries and export conditions
+ * that lead to `src` and `dist`.
  * @param {string} text
  */
 export function publishedManifest(text) {
   const { scripts: _scripts, ...manifest } = JSON.parse(text);
   const exported = JSON.stringify(manifest.exports, (key, value) =>
-    key.startsWith("@stratalog/") ? undefined : value,
+    key.startsWith("@stratalog/") || value.default?.startsWith("./dist/") ? undefined : value,
   );
   return `${JSON.stringify({ ...manifest, exports: JSON.parse(exported) }, undefined, 2)}\n`;
 }

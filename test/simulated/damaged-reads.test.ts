@@ -1,6 +1,7 @@
 // Brokers leave the checksums of a replay to the SDK, and must still learn of damage on their disks.
 import { present, silentLogger } from "@stratalog/base";
-import { type Connection, type ReplayOptions, Stratalog } from "@stratalog/client";
+import { type ReplayOptions, Stratalog } from "@stratalog/client";
+import type { Connection } from "@stratalog/client/internal";
 import { MemoryObjectStore } from "@stratalog/object-store";
 import { expect, test } from "vitest";
 import { LocalPort } from "../../packages/server/gateways/src/local/local-port.ts";

@@ -1,6 +1,7 @@
 // The SDK, with its default timeouts, far over its quota at a whole broker in simulated time.
 import { silentLogger } from "@stratalog/base";
-import { type Connection, Stratalog } from "@stratalog/client";
+import { Stratalog } from "@stratalog/client";
+import type { Connection } from "@stratalog/client/internal";
 import { expect, test } from "vitest";
 import { LocalPort } from "../../packages/server/gateways/src/local/local-port.ts";
 import { OperatedCluster } from "./operated-cluster.ts";

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { machineClock, machineTimers, present, silentLogger } from "@stratalog/base";
-import type { Connection, Stratalog } from "@stratalog/client";
+import type { Stratalog } from "@stratalog/client";
+import type { Connection } from "@stratalog/client/internal";
 import type { HistoryEvent } from "@stratalog/simulator";
 import { grpcTransport } from "../../../packages/client/src/grpc/grpc-connection.ts";
 import { eventually } from "../../../test/kit/waits/eventually.ts";

@@ -10,9 +10,7 @@ export {
   deadLetterTopicOf,
   originalHeaders,
   readDeadLetter,
-  redriveGroupOf,
 } from "./groups/core/dead-letter.ts";
-export { type ResetRule, resetTarget } from "./groups/core/offset-reset.ts";
 export { murmur2, partitionOfKey } from "@stratalog/record-batch";
 export type { TopicPartition } from "./core/topic-partition.ts";
 export {
@@ -36,7 +34,6 @@ export { AccessAdmin } from "./access/access-admin.ts";
 export type * from "./access/access-types.ts";
 export type { ClientAuth, PasswordAuth, TokenAuth } from "./connection/auth/client-auth.ts";
 export { Admin } from "./api/admin.ts";
-export { optionDeclarations } from "./api/option-declarations.ts";
 export type * from "./admin/admin-types.ts";
 export type * from "./admin/archive-types.ts";
 export type { DescribeCompactionOptions, PartitionCompaction } from "./admin/compaction.ts";
@@ -159,5 +156,3 @@ export type {
 export type { TransformOptions, TransformResult } from "./transactions/transform-options.ts";
 export type { StartPoint } from "./groups/start-point.ts";
 export { type ClientOptions, Stratalog } from "./api/stratalog.ts";
-export type { ClientEnvironment } from "./ports/environment.ts";
-export type { Connection, OutgoingStream, StreamListener, Transport } from "./ports/transport.ts";

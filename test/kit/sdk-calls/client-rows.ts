@@ -330,8 +330,6 @@ export const WITHOUT_OPTIONS: Readonly<Record<string, readonly string[]>> = {
     "partitionOfKey",
     "perRecord",
     "readDeadLetter",
-    "redriveGroupOf",
-    "resetTarget",
   ],
   CodedError: ["from", "is", "withOutcomeUnknown"],
   ConsumedRecord: ["header", "json", "keyText", "text", "toJSON"],
@@ -349,7 +347,7 @@ export const INTERNAL: Readonly<Record<string, readonly string[]>> = {
   Consumer: ["claimOffsets", "drain", "pass"],
   EventStream: ["idle"],
   MaterializedView: ["load"],
-  Producer: ["appendAtomically", "idle"],
+  Producer: ["idle"],
   Queue: ["drain"],
   Worker: ["drain"],
 };

@@ -1,4 +1,5 @@
-import { CodedError, type PartitionEnds, redriveGroupOf, type Stratalog } from "@stratalog/client";
+import { CodedError, type PartitionEnds, type Stratalog } from "@stratalog/client";
+import { redriveGroupOf } from "@stratalog/client/internal";
 
 /** The records of a dead-letter topic and the progress of its redrive. */
 export interface DeadLetterTopic {

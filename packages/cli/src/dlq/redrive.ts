@@ -3,9 +3,9 @@ import {
   type ConsumedRecord,
   type Producer,
   readDeadLetter,
-  redriveGroupOf,
   type Stratalog,
 } from "@stratalog/client";
+import { redriveGroupOf } from "@stratalog/client/internal";
 import { noteUnlessAllowed } from "../access/permissions-of.ts";
 import { whenAborted } from "../shared/when-aborted.ts";
 import { formatCounted } from "../output/figures.ts";

@@ -327,10 +327,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     await this.#commits.commit(what, signal);
   }
 
-  /**
-   * @internal The offsets for `Transaction.commitOffsets`.
-   * @deprecated Only the SDK calls this. Use `tx.commitOffsets(consumer)` instead.
-   */
+  /** @internal The offsets for `Transaction.commitOffsets`. */
   claimOffsets(what: OffsetsToCommit | undefined): OffsetClaim {
     if (!this.#isReleased) this.#scope.check();
     if (what === undefined) this.#controls.warnOfUnstoredSeeks();
@@ -400,7 +397,6 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   /**
    * @internal Begins to close, and resolves when the application works on no record. A loop is
    * awaited only with a `timeoutMs`, because programs also close their client inside of a loop.
-   * @deprecated Only the SDK calls this. Use `close` instead, or `pause` to stop for a while.
    */
   drain(timeoutMs: number | undefined): Promise<void> {
     this.#closing ??= this.#close(timeoutMs, timeoutMs !== undefined);

@@ -5,12 +5,7 @@ import { judgeName } from "../core/options/mistakes.ts";
 import { NEW_QUEUE_OPTIONS, withRetrySettings } from "../queues/admin/new-queue-options.ts";
 import { SCHEDULE_FIELDS } from "../queues/schedules/schedule-options.ts";
 
-/**
- * The options of the calls that create things, from which `strata apply` derives its file format.
- * It is not part of the SDK's API, and may change in any release.
- *
- * @internal
- */
+/** The options of the calls that create things, from which `strata apply` derives its file format. */
 export const optionDeclarations = {
   topic: NEW_TOPIC_OPTIONS,
   queue: NEW_QUEUE_OPTIONS,

@@ -5,7 +5,6 @@ import type { ProducerOptions } from "../produce/producer-options.ts";
 import type { ProducerRecord } from "../produce/producer-record.ts";
 import type {
   AppendRequest,
-  AtomicAppend,
   EnqueueOptions,
   SendBatch,
   WaitOptions,
@@ -31,11 +30,6 @@ import { TransactionRunner } from "../transactions/transaction-runner.ts";
  * on disk. Its retries never duplicate records or change their order within a partition.
  */
 export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable {
-  /**
-   * @internal
-   * @deprecated This has no effect. A producer stays in memory until its records are stored.
-   */
-  holder: object | undefined;
   readonly #cluster: Cluster;
   readonly #options: ProducerOptions;
   readonly #logger: Logger;
@@ -58,10 +52,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     return this.#records.scope.closed;
   }
 
-  /**
-   * @internal
-   * @deprecated Use the promise `closed`.
-   */
+  /** @internal The client leaves a closed producer alone when it closes. */
   get isClosed(): boolean {
     return this.#records.scope.isClosed;
   }
@@ -132,17 +123,6 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
   }
 
   /**
-   * @internal Resolves with the place of each record.
-   * @deprecated Use `append`, or `transaction`.
-   */
-  appendAtomically(
-    append: AtomicAppend<Key, Value>,
-    options: WaitOptions,
-  ): Promise<readonly SendResult[]> {
-    return this.#records.appendAtomically(append, options);
-  }
-
-  /**
    * Runs `work` in a transaction, so that either all or none of its writes through `tx` become
    * visible. The transaction commits when `work` returns, and the call resolves with the returned
    * value. It aborts if `work` throws or a write fails.
@@ -200,10 +180,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     return this.#records.close(options, (timeoutMs) => this.#transactions?.close(timeoutMs));
   }
 
-  /**
-   * @internal Resolves when the transactions that have been called so far have ended.
-   * @deprecated Await each `transaction`. To wait for sent records, use `flush`.
-   */
+  /** @internal Resolves when the transactions that have been called so far have ended. */
   async idle(): Promise<void> {
     await this.#transactions?.idle();
   }

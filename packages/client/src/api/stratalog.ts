@@ -107,10 +107,7 @@ export class Stratalog implements AsyncDisposable {
   #streamTransactions: StreamTransactions | undefined;
   #closing: Promise<void> | undefined;
 
-  /**
-   * Creates a client with a custom environment, such as a simulated one. Applications use
-   * {@link connect} instead.
-   */
+  /** @internal Use {@link connect}. Simulations pass an environment of their own. */
   constructor(environment: ClientEnvironment, options: ClientOptions) {
     this.#logger = environment.logger;
     this.#scope = new Scope("client", environment.timers);

@@ -56,7 +56,6 @@ export interface EnqueueOptions extends WaitOptions {
   /**
    * @internal Gets the outcome of the record once it is taken: cheaper than a promise for each of
    * millions of records.
-   * @deprecated Use `send` to get a record's outcome, or `flush` to learn of failures.
    */
   readonly waiter?: RecordWaiter;
   /**

@@ -197,10 +197,7 @@ export class Queue<
     return this.#results.history(options) as Promise<readonly CompletedJob<Result>[]>;
   }
 
-  /**
-   * @internal The record that a transaction sends for a job.
-   * @deprecated Use `tx.add(queue, job)`.
-   */
+  /** @internal The record that a transaction sends for a job. */
   async recordFor(
     job: NewJob<Written<KeyInput>, Written<ValueInput>>,
     options: JobTiming = {},
@@ -356,11 +353,7 @@ export class Queue<
     return closeChecked(options, logger, (timeoutMs) => (this.#closing ??= this.#close(timeoutMs)));
   }
 
-  /**
-   * @internal Closes the workers and loops, while jobs can still be added.
-   * @deprecated Unlike BullMQ's `drain`, this removes no job, and `work` fails after it. Use
-   * `purge` to remove jobs, or `close` to stop the workers.
-   */
+  /** @internal Closes the workers and loops, while jobs can still be added. */
   async drain(timeoutMs: number | undefined): Promise<void> {
     this.#isDraining = true;
     await Promise.all([...this.#executors].map((executor) => executor.drain(timeoutMs)));

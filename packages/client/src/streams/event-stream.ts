@@ -58,10 +58,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
 {
   /** The name of the topic. */
   readonly topic: string;
-  /**
-   * @internal
-   * @deprecated Use the stream's methods, or pass the stream to `log.updateStreams`.
-   */
+  /** @internal */
   readonly parts: StreamDependencies<Event, Input, State>;
   readonly #cluster: Cluster;
   readonly #scope: Scope;
@@ -295,10 +292,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     });
   }
 
-  /**
-   * @internal Resolves when the updates that have been called so far have ended.
-   * @deprecated Await each `update`, or use `close`.
-   */
+  /** @internal Resolves when the updates that have been called so far have ended. */
   idle(): Promise<void> {
     return this.#updates.idle();
   }

@@ -1,7 +1,6 @@
 export { BatchWaiters } from "../produce/core/batch-waiters.ts";
 export type { ProduceBatch } from "../produce/core/produce-batch.ts";
-// Releases have exported the sequencer as `ProduceLane`.
-export { BatchSequencer, BatchSequencer as ProduceLane } from "../produce/core/batch-sequencer.ts";
+export { BatchSequencer } from "../produce/core/batch-sequencer.ts";
 export { FakeBroker } from "./fake-broker.ts";
 export { FakeCluster } from "./fake-cluster.ts";
 export type { AppendFate, PendingAppend } from "./fake-broker.ts";

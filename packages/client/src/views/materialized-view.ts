@@ -192,11 +192,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
     return this.close();
   }
 
-  /**
-   * @internal Builds the view from its snapshot and the stored records, and starts to follow.
-   * @deprecated `log.materialize` returns a view that is loaded. Use `waitFor` to wait for newer
-   * records.
-   */
+  /** @internal Builds the view from its snapshot and the stored records, and starts to follow. */
   async load(): Promise<void> {
     const { to = "end", signal } = this.#options;
     const scope = this.#scope;

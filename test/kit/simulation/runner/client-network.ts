@@ -1,5 +1,5 @@
 import { CodedError, deferred } from "@stratalog/base";
-import type { Connection, OutgoingStream, StreamListener } from "@stratalog/client";
+import type { Connection, OutgoingStream, StreamListener } from "@stratalog/client/internal";
 import type { ConsumePush, ConsumeResponse, ServiceName } from "@stratalog/protocol";
 import type { Services } from "@stratalog/services";
 import type { SimNode } from "@stratalog/simulator";

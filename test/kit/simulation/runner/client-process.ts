@@ -1,5 +1,6 @@
 import { CodedError, silentLogger, SUBCODE } from "@stratalog/base";
-import { type Connection, Stratalog } from "@stratalog/client";
+import { Stratalog } from "@stratalog/client";
+import type { Connection } from "@stratalog/client/internal";
 import { SimNode } from "@stratalog/simulator";
 import type { ClientNetwork, ServicesCall } from "./client-network.ts";
 import { BALANCER } from "./client-routes.ts";

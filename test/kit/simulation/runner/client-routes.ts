@@ -1,5 +1,5 @@
 import { CodedError, deferred } from "@stratalog/base";
-import type { Connection } from "@stratalog/client";
+import type { Connection } from "@stratalog/client/internal";
 import { type SimNode, Violation } from "@stratalog/simulator";
 import { NEVER_GREETED } from "../../../../packages/client/src/connection/core/unreachable-error.ts";
 import { WaitingStream } from "../../../../packages/client/src/connection/waiting-stream.ts";

@@ -1,5 +1,5 @@
 import { CodedError, deferred, encodeUtf8, present } from "@stratalog/base";
-import type { Connection } from "@stratalog/client";
+import type { Connection } from "@stratalog/client/internal";
 import { type BatchAppend, fromWireError, type TransactionWriter } from "@stratalog/protocol";
 import { BatchBuilder } from "@stratalog/record-batch";
 import { type ClientProcess, expectedCode } from "../runner/client-process.ts";

@@ -13,6 +13,8 @@ const OTHER_ENTRIES = [
   // Browsers cannot load the rest of that package.
   "@stratalog/access/permissions",
   "@stratalog/access/scram-client",
+  // The SDK does not ship these.
+  "@stratalog/client/internal",
   // A broker without an archive must not load these.
   "@stratalog/object-store/adapters",
   // A broker must not load the decoders, and a browser cannot load this.

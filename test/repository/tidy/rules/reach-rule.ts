@@ -10,7 +10,7 @@ import {
 const ENTRIES = [
   /\/src\/(?:testing\/)?index\.ts$/,
   /\/object-store\/src\/adapters\.ts$/,
-  /^packages\/client\/src\/opentelemetry\/index\.ts$/,
+  /^packages\/client\/src\/(?:opentelemetry\/index|internal)\.ts$/,
   /(?:^|\/)main\.tsx?$/,
   /-thread\.ts$/,
   /\.test\.ts$/,

@@ -1,5 +1,6 @@
 import { QUEUE_SETTINGS } from "@stratalog/base";
-import { optionDeclarations, type UserDescription } from "@stratalog/client";
+import type { UserDescription } from "@stratalog/client";
+import { optionDeclarations } from "@stratalog/client/internal";
 import { HISTORY_SETTINGS } from "@stratalog/metadata";
 import {
   type ClusterState,

@@ -1,6 +1,6 @@
 // Reads lists, maps and options of the file. Unlike the SDK, it refuses every unknown name.
 import { type Measure, measureOf, nearestName, parseAmount, unitAdvice } from "@stratalog/base";
-import { optionDeclarations } from "@stratalog/client";
+import { optionDeclarations } from "@stratalog/client/internal";
 import type { NamedEntry } from "./cluster-file.ts";
 import { type FileNode, type Given, isBlank, isNull, shownNode } from "./file-node.ts";
 import type { Problems } from "./problems.ts";

@@ -1,5 +1,5 @@
 import { QUEUE_SETTINGS } from "@stratalog/base";
-import { optionDeclarations } from "@stratalog/client";
+import { optionDeclarations } from "@stratalog/client/internal";
 import { checkTopicName } from "@stratalog/metadata";
 import type { GivenOptions, WantedQueue } from "./cluster-file.ts";
 import type { FileNode } from "./file-node.ts";

@@ -1,5 +1,6 @@
 import { CodedError, decodeBase64, encodeUtf8 } from "@stratalog/base";
-import { jobHeaders, optionDeclarations } from "@stratalog/client";
+import { jobHeaders } from "@stratalog/client";
+import { optionDeclarations } from "@stratalog/client/internal";
 import type { RecordHeader } from "@stratalog/record-batch";
 import { checkedTiming, checkScheduleName } from "@stratalog/services";
 import type { WantedSchedule } from "./cluster-file.ts";

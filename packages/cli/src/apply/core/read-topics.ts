@@ -1,5 +1,5 @@
 import { measureOf, nearestName, unitAdvice, withoutUnit } from "@stratalog/base";
-import { optionDeclarations } from "@stratalog/client";
+import { optionDeclarations } from "@stratalog/client/internal";
 import {
   ALL_TOPIC_SETTINGS,
   checkTopicName,

@@ -7,7 +7,7 @@ import {
   newUser,
 } from "@stratalog/access";
 import { nearestName } from "@stratalog/base";
-import { optionDeclarations } from "@stratalog/client";
+import { optionDeclarations } from "@stratalog/client/internal";
 import type { WantedQuota, WantedUser } from "./cluster-file.ts";
 import { type FileNode, type Given, shownNode } from "./file-node.ts";
 import type { Problems } from "./problems.ts";

@@ -1,4 +1,4 @@
-import { optionDeclarations } from "@stratalog/client";
+import { optionDeclarations } from "@stratalog/client/internal";
 import { topicSettingRule } from "@stratalog/metadata";
 import type { ClusterFile, WantedQueue, WantedSetting, WantedTopic } from "./cluster-file.ts";
 import { type QueueInCluster, type TopicInCluster, ownSettings } from "./cluster-state.ts";

@@ -146,10 +146,7 @@ export class Worker implements AsyncDisposable {
     return closeChecked(options, logger, (timeoutMs) => this.#close(timeoutMs).closed);
   }
 
-  /**
-   * @internal Begins to close, and resolves when no handler counts as running any more.
-   * @deprecated Use `close`, or `pause` to wait for the running jobs and keep the worker.
-   */
+  /** @internal Begins to close, and resolves when no handler counts as running any more. */
   drain(timeoutMs: number | undefined): Promise<void> {
     return this.#close(timeoutMs).drained;
   }

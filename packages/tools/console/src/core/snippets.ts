@@ -1,4 +1,4 @@
-import type { ResetRule } from "@stratalog/client";
+import type { ResetRule } from "@stratalog/client/internal";
 import { visible, visibleJson } from "./byte-text.ts";
 import { bytesAsJson, partsAsJson, type RecordParts } from "./record-export.ts";
 

@@ -1,5 +1,6 @@
 import { sleep } from "@stratalog/base";
-import { deadLetterTopicOf, redriveGroupOf } from "@stratalog/client";
+import { deadLetterTopicOf } from "@stratalog/client";
+import { redriveGroupOf } from "@stratalog/client/internal";
 import { browserClock, browserTimers } from "../browser/browser-time.ts";
 import { totalOf } from "../core/count-text.ts";
 import { answered, callApi } from "./api.ts";

@@ -1,5 +1,6 @@
 import { CodedError } from "@stratalog/base";
-import { originalHeaders, readDeadLetter, redriveGroupOf } from "@stratalog/client";
+import { originalHeaders, readDeadLetter } from "@stratalog/client";
+import { redriveGroupOf } from "@stratalog/client/internal";
 import type { DescribeGroupResponse } from "@stratalog/protocol";
 import { inWorker } from "../browser/worker-client.ts";
 import { totalOf } from "../core/count-text.ts";

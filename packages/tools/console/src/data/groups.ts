@@ -1,11 +1,6 @@
 import { CodedError, lagWithin } from "@stratalog/base";
-import {
-  deadLetterTopicOf,
-  type ResetRule,
-  redriveGroupOf,
-  resetTarget,
-  type TopicPartition,
-} from "@stratalog/client";
+import { deadLetterTopicOf, type TopicPartition } from "@stratalog/client";
+import { type ResetRule, redriveGroupOf, resetTarget } from "@stratalog/client/internal";
 import type { DescribeGroupResponse, GroupMember, GroupSummary } from "@stratalog/protocol";
 import { browserClock } from "../browser/browser-time.ts";
 import { partitionLabel } from "../core/cluster-overview.ts";

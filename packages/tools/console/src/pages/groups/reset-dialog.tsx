@@ -1,5 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import type { ResetRule } from "@stratalog/client";
+import type { ResetRule } from "@stratalog/client/internal";
 import { useState } from "preact/hooks";
 import { readMoment, utcText } from "../../browser/calendar.ts";
 import { useLoaded } from "../../browser/loading.ts";

@@ -1,4 +1,5 @@
-import { originalHeaders, readDeadLetter, redriveGroupOf } from "@stratalog/client";
+import { originalHeaders, readDeadLetter } from "@stratalog/client";
+import { redriveGroupOf } from "@stratalog/client/internal";
 import { useMemo, useState } from "preact/hooks";
 import { useLoaded } from "../../browser/loading.ts";
 import { linkTo, linkWith, parameter, setParameters } from "../../browser/route.ts";

@@ -1,0 +1,6 @@
+// `@stratalog/client/internal`: what the command line, the console and the simulations need beyond
+// the SDK's API. The SDK's archive does not have this entry.
+export { optionDeclarations } from "./api/option-declarations.ts";
+export { redriveGroupOf } from "./groups/core/dead-letter.ts";
+export { type ResetRule, resetTarget } from "./groups/core/offset-reset.ts";
+export type { Connection, OutgoingStream, StreamListener } from "./ports/transport.ts";
