@@ -1,5 +1,4 @@
-import { CodedError, deferred, type Deferred, type Timer } from "@stratalog/base";
-import { isCodecLoaded, loadCodec } from "@stratalog/record-batch";
+import { type CodedError, deferred, type Deferred, type Timer } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import { ByteCopier } from "../core/byte-copier.ts";
 import type { ConsumerSerdes, RecordOrigin } from "../core/consumed-record.ts";
@@ -62,8 +61,6 @@ export class BatchQueue<Key, Value> {
   #failure: CodedError | undefined;
   /** Fires when records have waited long enough for their batch to fill. */
   #fillTimer: Timer | undefined;
-  /** Older versions of Node lack zstd, and its replacement loads asynchronously. */
-  #zstd: "unasked" | "loading" | "asked" = isCodecLoaded("zstd") ? "asked" : "unasked";
 
   constructor(options: BatchQueueOptions<Key, Value>) {
     this.#options = options;
@@ -134,7 +131,6 @@ export class BatchQueue<Key, Value> {
    */
   take(size: BatchSize, sizeOf?: (feed: Feed) => BatchSize): FeedBatch<Key, Value> | undefined {
     this.#check();
-    if (this.#zstd === "loading") return undefined;
     this.#wasCrowded = undefined;
     try {
       if (this.#timeOrder !== undefined) return this.#takeEarliest(this.#timeOrder, size);
@@ -154,9 +150,7 @@ export class BatchQueue<Key, Value> {
     } catch (error) {
       // A reader that tries again gets the other partitions first.
       this.#endRound();
-      const lacksCodec = CodedError.from(error).code === "UNSUPPORTED_COMPRESSION";
-      if (!lacksCodec || this.#zstd === "asked") throw error;
-      void this.#loadZstd();
+      throw error;
     }
     return undefined;
   }
@@ -279,13 +273,5 @@ export class BatchQueue<Key, Value> {
     // Other partitions may be waiting for the memory of its split batch.
     if (feed.inbox.unpackedBytes > 0 && this.#isCrowded) return 0;
     return oldestMs + maxWaitMs - this.#options.cluster.environment.clock.monotonicMs();
-  }
-
-  async #loadZstd(): Promise<void> {
-    this.#zstd = "loading";
-    // Without the codec, the next `take` reports the batch that needs it.
-    await Promise.allSettled([loadCodec("zstd")]);
-    this.#zstd = "asked";
-    this.wake();
   }
 }

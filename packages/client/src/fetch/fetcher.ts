@@ -1,14 +1,19 @@
 import type { CodedError } from "@stratalog/base";
 import { type ConsumePush, fromWireError } from "@stratalog/protocol";
-import { JoinedBatches } from "@stratalog/record-batch";
+import {
+  isCodecLoaded,
+  JoinedBatches,
+  loadCodec,
+  loadedBlockCodec,
+  openBlocks,
+} from "@stratalog/record-batch";
 import { asBuffer } from "../runtime/as-buffer.ts";
 import { backoffMs, LEADER_BACKOFF, waitAfter } from "../connection/core/backoff.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { BacklogWatch } from "./backlog-watch.ts";
-import { BlockOpener } from "./block-opener.ts";
 import type { Share, Sharing } from "./core/fetch-buffer.ts";
-import { FetchStream } from "./fetch-stream.ts";
+import { FetchStream, MESSAGE_BYTES } from "./fetch-stream.ts";
 import {
   abortedBefore,
   becomesSuspect,
@@ -61,7 +66,8 @@ export class Fetcher {
   readonly #streams = new Map<number, FetchStream>();
   #lastSubscription = 0;
   #isScheduled = false;
-  readonly #blocks: BlockOpener;
+  /** Node 20 loads zstd asynchronously. Subscriptions wait for that, so that no push has to. */
+  #awaitsZstd = !isCodecLoaded("zstd");
   readonly #silence: SilenceWatch;
   readonly #backlogs: BacklogWatch | undefined;
   readonly #followers: FollowerRoutes | undefined;
@@ -70,7 +76,7 @@ export class Fetcher {
     this.#options = options;
     this.#cluster = options.cluster;
     this.#scope = options.scope;
-    this.#blocks = new BlockOpener(options.scope, () => this.#scheduleRoute());
+    if (this.#awaitsZstd) void this.#loadZstd();
     const onRefreshed = (feeds: readonly Feed[]): void => this.#rerouteIfLeaderMoved(feeds);
     this.#silence = new SilenceWatch({ ...options, feeds: this.#feeds, onRefreshed });
     if (options.sharing === "paced") {
@@ -171,6 +177,13 @@ export class Fetcher {
     return withHold(error, this.#feeds);
   }
 
+  /** Without zstd, the fetcher asks for no blocks, and a batch that needs it fails when it is read. */
+  async #loadZstd(): Promise<void> {
+    await loadCodec("zstd");
+    this.#awaitsZstd = false;
+    this.#scheduleRoute();
+  }
+
   #start(feed: Feed): void {
     this.#feeds.add(feed);
     this.#scheduleRoute();
@@ -209,7 +222,7 @@ export class Fetcher {
   /** Subscribes every unrouted feed at its leader or follower, one message per broker. */
   #route(): void {
     this.#isScheduled = false;
-    if (this.#scope.isClosed || this.#blocks.isLoading) return;
+    if (this.#scope.isClosed || this.#awaitsZstd) return;
     const nowMs = this.#nowMs();
     const groups = new Map<FetchStream, Feed[]>();
     const leaderless = new Set<string>();
@@ -242,7 +255,7 @@ export class Fetcher {
     }
     for (const [stream, feeds] of groups) {
       const wanted = feeds.map((feed) => subscriptionOf(feed, this.#followers?.rackFor(feed)));
-      stream.subscribe(wanted, this.#blocks.mayOpen);
+      stream.subscribe(wanted, loadedBlockCodec() !== undefined);
     }
     if (leaderless.size > 0) this.#findLeaders([...leaderless]);
   }
@@ -285,12 +298,7 @@ export class Fetcher {
 
   #onPush(stream: FetchStream, push: ConsumePush): void {
     const sizeBytes = push.batches.reduce((sum, { length }) => sum + length, push.plainBytes);
-    // The share is looked up at once, because a later push may end the subscription.
     const share = stream.buffer.receive(push.subscription, sizeBytes);
-    this.#blocks.whenReady(push, () => this.#deliver(push, share, sizeBytes));
-  }
-
-  #deliver(push: ConsumePush, share: Share, sizeBytes: number): void {
     const subscribed = this.#bySubscription.get(push.subscription);
     const fetched = subscribed
       ? this.#batchesOf(subscribed, push, share).map((bytes) => new JoinedBatches(asBuffer(bytes)))
@@ -327,15 +335,18 @@ export class Fetcher {
   /** If the blocks of a push cannot be opened, this ends the feed's subscription. */
   #batchesOf(feed: Feed, push: ConsumePush, share: Share): readonly Uint8Array[] {
     if (push.blocks.length === 0) return push.batches;
-    if (!share.readsBlocks) {
+    const codec = loadedBlockCodec();
+    if (!share.readsBlocks || codec === undefined) {
       // Another subscription would meet the same blocks, and so on for ever.
       this.#fail(feed, unaskedBlocks(feed));
       return [];
     }
-    const opened = this.#blocks.open(push);
-    if (typeof opened !== "string") return opened;
-    if (opened === "damaged") feed.isSuspect = true;
-    this.#reroute(feed, opened === "no-zstd" ? feed.follower : undefined);
+    const { blocks, plainBytes } = push;
+    // A few bytes can stand for a whole block, so the size of the message bounds nothing.
+    const opened = plainBytes > MESSAGE_BYTES ? undefined : openBlocks(codec, blocks, plainBytes);
+    if (opened !== undefined) return opened;
+    feed.isSuspect = true;
+    this.#reroute(feed);
     return [];
   }
 

@@ -84,7 +84,6 @@ export { BatchCutter } from "./node/batch-cutter.ts";
 export { BatchFilter, emptiedBatch, type FilteredRecord } from "./node/batch-filter.ts";
 export { OPENED_BLOCK_BYTES_MAX, type BlockCodec } from "./core/codec.ts";
 export {
-  lacksBlockCodec,
   loadBlockCodec,
   loadedBlockCodec,
   openBlocks,

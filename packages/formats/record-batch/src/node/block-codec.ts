@@ -7,13 +7,6 @@ import { decompressTogether } from "./zstd.ts";
 /** Node's zstd and the WebAssembly one have different defaults, and give equal bytes at one level. */
 const LEVEL = 1;
 
-let hasFailedToLoad = false;
-
-/** Whether `loadBlockCodec` has found that this installation lacks zstd. */
-export function lacksBlockCodec(): boolean {
-  return hasFailedToLoad;
-}
-
 /** The codec of compressed history; undefined until `loadBlockCodec` or `loadCodec` has loaded zstd. */
 export function loadedBlockCodec(): BlockCodec | undefined {
   const zstd = encoderOf("zstd");
@@ -35,7 +28,6 @@ export async function loadBlockCodec(): Promise<BlockCodec> {
   await loadCodec("zstd");
   const codec = loadedBlockCodec();
   if (codec !== undefined) return codec;
-  hasFailedToLoad = true;
   throw new CodedError(
     "UNSUPPORTED_COMPRESSION",
     "compressed history needs zstd: install @bokuweb/zstd-wasm, or use Node 22.15 or later",

@@ -1,7 +1,7 @@
 import { createRequire } from "node:module";
 import { encodeUtf8 } from "@stratalog/base";
 import fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { BatchBuilder } from "../core/batch-builder.ts";
 import { replaceRecords } from "../core/codec.ts";
 import { zstdContentSize } from "../core/zstd-frame.ts";
@@ -60,6 +60,14 @@ describe("codecs", () => {
     if (codec === undefined) throw new Error("the optional zstd is installed in this workspace");
     const frame = new Uint8Array([0x28, 0xb5, 0x2f, 0xfd, 0xe0, 0, 0, 0, 0, 8, 0, 0, 0, 1, 0, 0]);
     expect(codec.decompress(frame, 1 << 30)).toMatchObject({ code: "MESSAGE_TOO_LARGE" });
+  });
+
+  test("a WebAssembly zstd that cannot start counts as missing", async () => {
+    const failing = vi
+      .spyOn(WebAssembly, "instantiate")
+      .mockRejectedValue(new RangeError("memory"));
+    onTestFinished(() => failing.mockRestore());
+    expect(await loadWasmZstd()).toBeUndefined();
   });
 
   test("an application can use the WebAssembly zstd beside this package", async () => {

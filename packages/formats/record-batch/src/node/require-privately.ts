@@ -1,13 +1,11 @@
 import { createRequire } from "node:module";
 
-type FileBody = (exports: object, require: (name: string) => unknown, folder: string) => void;
-
 /**
  * Loads a separate copy of a CommonJS package, so that no other user of the package shares its
  * state. Its files may only add to `exports`. Removing them from `require.cache` would not do,
- * because jest ignores that.
+ * because jest ignores that. The copy sees `globals` in place of the global variables of those names.
  */
-export function requirePrivately(packageName: string): unknown {
+export function requirePrivately(packageName: string, globals: object): unknown {
   const require = createRequire(import.meta.url);
   // These are not imported, because most processes never get here, and some runtimes lack them.
   const { readFileSync } = require("node:fs") as typeof import("node:fs");
@@ -24,8 +22,8 @@ export function requirePrivately(packageName: string): unknown {
     const own = (name: string): unknown =>
       name.startsWith(".") ? load(shared.resolve(name)) : shared(name);
     const source = readFileSync(filename, "utf8");
-    const body = compileFunction(source, ["exports", "require", "__dirname"], { filename });
-    (body as FileBody)(exports, own, path.dirname(filename));
+    const given = { ...globals, exports, require: own, __dirname: path.dirname(filename) };
+    compileFunction(source, Object.keys(given), { filename })(...Object.values(given));
     return exports;
   };
   return load(require.resolve(packageName));

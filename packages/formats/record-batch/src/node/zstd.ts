@@ -94,7 +94,7 @@ function zlibDecompress(bytes: Uint8Array, maxBytes: number, statedBytes?: numbe
   }
 }
 
-/** Zstd with WebAssembly; undefined when the optional dependency is not installed. */
+/** Zstd with WebAssembly; undefined when the optional dependency is missing or cannot start. */
 export async function loadWasmZstd(): Promise<Codec | undefined> {
   // Under `node --jitless` the module would print a line about its abort.
   if (!("WebAssembly" in globalThis)) return undefined;
@@ -102,8 +102,12 @@ export async function loadWasmZstd(): Promise<Codec | undefined> {
   try {
     // The application may use this package too. After a second `init` of one copy, its functions
     // read the wrong memory, and `compress` returns zeros or the data of another caller.
-    module = requirePrivately("@bokuweb/zstd-wasm") as WasmModule;
-    await module.init();
+    module = await new Promise<WasmModule>((resolve, reject) => {
+      // If it fails to compile, as under `ulimit -v`, the module only warns, and `init` never settles.
+      const globals = { console: { warn: reject } };
+      const copy = requirePrivately("@bokuweb/zstd-wasm", globals) as WasmModule;
+      copy.init().then(() => resolve(copy), reject);
+    });
   } catch {
     // Without the dependency zstd is reported as unsupported.
     return undefined;
