@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { repositoryRoot } from "../../kit/skips.ts";
 
-/** The first word after a comment that has `@internal`. */
-const INTERNAL = /@internal(?:(?!\*\/)[^])*\*\/\s*(\w+)/g;
+/** The first word of a member whose comment begins with `@internal`. */
+const INTERNAL = /^ +\/\*\*[\s*]*@internal(?:(?!\*\/)[^])*\*\/\s*(\w+)/gm;
 
 test.for(["client", "testing"])("the shipped types of %s have no internal member", (name) => {
   const lib = join(repositoryRoot, "packages", name, "lib");

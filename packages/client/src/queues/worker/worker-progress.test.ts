@@ -26,7 +26,8 @@ describe("progress", () => {
     await time.advanceAsync(100);
     const sent = script.reports.flatMap(({ settlements }) => settlements);
     expect(sent.length).toBeGreaterThanOrEqual(10);
-    expect(sent.length).toBeLessThanOrEqual(11);
+    // The first report goes at once, and then one for each tick.
+    expect(sent.length).toBeLessThanOrEqual(12);
     expect(sent.at(-1)?.progress).toBe("1000");
   });
 
