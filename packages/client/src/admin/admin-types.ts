@@ -367,11 +367,6 @@ export interface OffsetResetOptions extends AdminChangeOptions {
   readonly partition?: number;
 }
 
-/** @internal {@link OffsetResetOptions} with their group. */
-export interface ResetRequest extends OffsetResetOptions {
-  readonly groupId: string;
-}
-
 /** What a reset changes, or would change, in one partition. */
 export interface PartitionReset {
   /** The name of the topic. */

@@ -55,7 +55,8 @@ function isAllowedInCore(
   workspaceNames: ReadonlySet<string>,
 ): boolean {
   if (!specifier.startsWith(".")) {
-    return workspaceNames.has(specifier) || PURE_LIBRARIES.has(specifier);
+    const name = specifier.replace(/\/internal$/, "");
+    return workspaceNames.has(name) || PURE_LIBRARIES.has(specifier);
   }
   const target = new URL(specifier, `file:///${path}`).pathname;
   return IN_CORE.test(target) || target.includes("/src/ports/");

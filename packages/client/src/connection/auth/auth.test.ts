@@ -161,8 +161,8 @@ describe("a login", () => {
   });
 
   it.each<[unknown, string]>([
-    [adm, "runs a release without users"],
-    [{ token: "slt_s3cret" }, "runs a release without users"],
+    [adm, "does not implement the method"],
+    [{ token: "slt_s3cret" }, "does not implement the method"],
     ["s3cret", "auth is of type string"],
     [{ user: "adm", password: 424_242 }, "password is of type number"],
     [{ username: "adm", password: "s3cret" }, 'write "user"'],

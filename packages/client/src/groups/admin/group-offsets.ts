@@ -11,13 +11,17 @@ import { listOffsets, type OffsetSpec } from "../../connection/list-offsets.ts";
 import type {
   GroupDescription,
   GroupLag,
+  OffsetResetOptions,
   PartitionReset,
   ResetPoint,
-  ResetRequest,
 } from "../../admin/admin-types.ts";
 import { allPartitions } from "../../admin/all-partitions.ts";
 import { holderAt, stableOffsetAt } from "../../admin/partition-ends.ts";
 import { warnOnce } from "../../runtime/warn-once.ts";
+
+interface ResetRequest extends OffsetResetOptions {
+  readonly groupId: string;
+}
 
 const RESET_PLACE = placeOf(["earliest", "latest"], ["offset", "timestamp", "shift"]);
 

@@ -12,7 +12,7 @@ const WINDOW = "message.id.window.ms";
 
 /**
  * Protects the topic of a new queue, and turns deduplication on if the broker has not. That happens
- * when the topic existed. Other writers may rely on a window that is already set, so that one stays.
+ * when the topic existed. Other writers may rely on a window that is already set, so that stays.
  */
 export async function applyTopicOptions(
   cluster: Cluster,
