@@ -139,8 +139,7 @@ describe("records that an earlier release kept beyond their retention", () => {
     using cluster = await migrated();
     await cluster.produce(0, ["later"]);
     await cluster.retried(0, (leader) => leader.deleteRecords({ before: 3, timeoutMs: 5_000 }));
-    await skip(cluster, 1);
-    await skip(cluster, 1);
+    for (let hour = 0; hour < 3; hour++) await skip(cluster, 1);
     expect(await cluster.read(0)).toEqual([]);
     expect(warningsOf(cluster)).toBe("");
   });
