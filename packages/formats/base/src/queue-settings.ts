@@ -23,12 +23,10 @@ interface Declaration {
   readonly kind: keyof ValueOfKind;
   readonly range?: { readonly min: number; readonly max: number };
   /**
-   * A new setting must be "if-set": absent while it is off, so that earlier releases can read the
-   * queue. In a change, zero removes it.
+   * A new setting must be "if-set": absent while it is off, so that the previous release can
+   * read the queue. In a change, zero removes it.
    */
   readonly stored: "always" | "if-set" | "in-topic";
-  /** The feature level that turning it on needs, if that is later than the level of queues. */
-  readonly level?: number;
   /** Its name in the SDK and in messages. Default: the stored name. */
   readonly option?: string;
   /** Its name in the gRPC messages. Default: the name in the SDK. */
@@ -100,7 +98,6 @@ export const QUEUE_SETTING = {
   isUniqueByKey: {
     kind: "key",
     stored: "if-set",
-    level: 4,
     option: "unique",
     wire: "uniqueByKey",
     flag: "unique",
@@ -109,7 +106,6 @@ export const QUEUE_SETTING = {
   rate: {
     kind: "rate",
     stored: "if-set",
-    level: 4,
     flag: "rate",
     help: "how fast jobs may start over all workers, such as 10/1s",
   },
@@ -117,7 +113,6 @@ export const QUEUE_SETTING = {
     kind: "count",
     range: JOB_COUNT,
     stored: "if-set",
-    level: 4,
     flag: "max-running",
     help: "how many jobs may run at a time over all workers",
   },
@@ -125,7 +120,6 @@ export const QUEUE_SETTING = {
     kind: "duration",
     range: KEEP_MS,
     stored: "if-set",
-    level: 4,
     flag: "keep-dead",
     help: "how long a dead job is kept, such as 14d",
     offWord: "forever",
@@ -134,14 +128,12 @@ export const QUEUE_SETTING = {
     kind: "duration",
     range: KEEP_MS,
     stored: "if-set",
-    level: 5,
     flag: "keep-results",
     help: "how long the values that handlers return are kept, such as 1d",
   },
   isFairByKey: {
     kind: "key",
     stored: "if-set",
-    level: 5,
     option: "fairBy",
     wire: "fairByKey",
     flag: "fair-by",
@@ -151,14 +143,12 @@ export const QUEUE_SETTING = {
     kind: "count",
     range: JOB_COUNT,
     stored: "if-set",
-    level: 5,
     flag: "max-running-per-key",
     help: "how many jobs of one key may run at a time (needs --fair-by)",
   },
   keepFirst: {
     kind: "flag",
     stored: "if-set",
-    level: 5,
     flag: "keep-first",
     help: "in a unique queue, keep a key's waiting job and drop the new one",
     helpIfOff: "in a unique queue, let a new job replace its key's waiting one",
@@ -237,13 +227,4 @@ export function pickQueueSettings<Setting extends QueueSetting, By extends Namin
 export function isQueueSettingOn(value: QueueSettingValue | null | undefined): boolean {
   if (typeof value !== "object" || value === null) return Boolean(value);
   return value.max !== 0 || value.perMs !== 0;
-}
-
-/** Of the settings that are turned on, the first one that needs the highest feature level. */
-export function newestQueueSetting(
-  valueOf: (setting: QueueSetting) => QueueSettingValue | null | undefined,
-): (QueueSetting & { readonly level: number }) | undefined {
-  return QUEUE_SETTINGS.filter((setting) => setting.stored === "if-set")
-    .filter((setting) => isQueueSettingOn(valueOf(setting)))
-    .toSorted((a, b) => b.level - a.level)[0];
 }
