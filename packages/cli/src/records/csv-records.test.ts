@@ -42,6 +42,7 @@ it.each<[string, string | Uint8Array, CsvFormat?]>([
   ["commas", TABLE],
   ["semicolons", between(";")],
   ["bars", between("|")],
+  ["a space after each separator", between(", ")],
   ["tabs in UTF-16", Buffer.from(`\uFEFF${between("\t")}`, "utf16le")],
   ["a byte order mark before a quote", `\uFEFF"name"${TABLE.slice(4)}`],
   ["a line that names the separator", `sep=:\r\n${between(":")}`],
@@ -108,8 +109,8 @@ it.each<[string, unknown, CsvFormat?]>([
   expect(await read(saved, format)).toMatchObject({ keys: [null], values: [value], error: "" });
 });
 
-it("keeps the blanks of cells, and says so", async () => {
-  const { keys, notes } = await read("name, id\nAnn, 7\n", { keyField: "id" });
+it("keeps the blanks of cells if the separator is given, and says so", async () => {
+  const { keys, notes } = await read("name, id\nAnn, 7\n", { keyField: "id", separator: "," });
   expect(keys).toEqual([" 7"]);
   expect(notes.join()).toMatch(/spaces are kept in cells.*the key " 7" is stored with its spaces/);
 });
@@ -117,7 +118,7 @@ it("keeps the blanks of cells, and says so", async () => {
 it.each<[string, CsvFormat, number]>([
   ["name,city,id\nAnn, Oslo, 7\nBo, Rome, 8\n", {}, 1],
   ["Ann, Oslo, 7\n", { columns: "name,city,id" }, 1],
-  ["name, city, id\nAnn, Oslo, 7\n", {}, 1],
+  ["name, city, id\nAnn, Oslo, 7\n", {}, 0],
   ["name,city,id\nAnn, Oslo,7\nBo, , \n", {}, 0],
 ])(
   "warns once if every separator of a row has a space after it: %j",

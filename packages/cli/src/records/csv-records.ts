@@ -12,8 +12,6 @@ const TITLE_HINT = "use --heading-line to skip a title, or --separator to set th
 
 /** How the rows of a table become records. */
 export interface CsvFormat extends CsvLayout {
-  /** Names with commas between. They replace a heading only where `headingLine` names one. */
-  readonly columns?: string | undefined;
   /** The column that is the key. */
   readonly keyField?: string | undefined;
   /** The column that is the message id. */

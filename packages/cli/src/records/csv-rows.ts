@@ -1,6 +1,13 @@
 import { CsvError, Parser } from "csv-parse";
 import { badLine } from "./bad-line.ts";
-import { headingOf, LINE_END, namedSeparator, SEPARATORS, separatorOf } from "./csv-separator.ts";
+import {
+  headingOf,
+  isSpaced,
+  LINE_END,
+  namedSeparator,
+  SEPARATORS,
+  separatorOf,
+} from "./csv-separator.ts";
 
 const ROW_BYTES_MAX = 64 * 1024 * 1024;
 const START_BYTES_MAX = 1024 * 1024;
@@ -21,6 +28,8 @@ export interface CsvLayout {
   readonly separator?: string | undefined;
   /** The lines above this one are no part of the table. */
   readonly headingLine?: number | undefined;
+  /** Names with commas between. They replace a heading only where `headingLine` names one. */
+  readonly columns?: string | undefined;
 }
 
 /** A row of a table. */
@@ -66,6 +75,8 @@ interface TableStart {
   /** Undefined until its line has ended. */
   readonly heading: string | undefined;
   readonly namedSeparator: string | undefined;
+  /** Whether a space after each separator of the heading counts as a part of the separator. */
+  readonly mayBeSpaced: boolean;
 }
 
 function tableIn(start: string, layout: CsvLayout): TableStart {
@@ -76,7 +87,14 @@ function tableIn(start: string, layout: CsvLayout): TableStart {
     firstLine,
     heading: headingOf(lines.join("\n")),
     namedSeparator: layout.separator ?? named,
+    mayBeSpaced: (layout.separator ?? layout.columns) === undefined,
   };
+}
+
+/** csv-parse takes the first delimiter that matches. */
+function delimitersOf(separator: string, { heading = "", mayBeSpaced }: TableStart): Buffer[] {
+  const spaced = mayBeSpaced && isSpaced(heading, separator) ? [`${separator} `] : [];
+  return [...spaced, separator].map((each) => Buffer.from(each));
 }
 
 /** Drives csv-parse chunk by chunk. Read as a stream, it would drop the rows before an error. */
@@ -93,7 +111,7 @@ class RowSplitter {
     this.#firstLine = table.firstLine;
     this.#hasOneColumn = separator === undefined;
     this.#parser = new Parser({
-      delimiter: separator === undefined ? [...SEPARATORS] : Buffer.from(separator),
+      delimiter: separator === undefined ? [...SEPARATORS] : delimitersOf(separator, table),
       record_delimiter: ["\r\n", "\n", "\r"],
       encoding: "latin1",
       relax_column_count: true,

@@ -19,8 +19,8 @@ export function headingOf(table: string): string | undefined {
 }
 
 /**
- * The separator in a heading; undefined if it has none. Errors: INVALID_REQUEST when it has several.
- * csv-parse's own detection would pick one in silence.
+ * The separator in a heading; undefined if it has none. Errors: INVALID_REQUEST when it has
+ * several. csv-parse's own detection would pick one in silence.
  */
 export function separatorOf(heading: string): string | undefined {
   const found = SEPARATORS.filter((separator) => heading.includes(separator));
@@ -31,4 +31,13 @@ export function separatorOf(heading: string): string | undefined {
     "INVALID_REQUEST",
     `the cells may be separated by ${choices}; choose one with --separator`,
   );
+}
+
+/** Whether a heading has a space after its separators, as in `id, name`. A quoted name needs none. */
+export function isSpaced(heading: string, separator: string): boolean {
+  const names = heading
+    .split(separator)
+    .slice(1)
+    .filter((name) => name !== "" && name !== '""');
+  return names.length > 0 && names.every((name) => name.startsWith(" "));
 }
