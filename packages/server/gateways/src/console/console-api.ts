@@ -107,10 +107,7 @@ export class ConsoleApi {
     const request = { ...decoded(body, READ), wholeBatches: true };
     // The method's codec has decoded the response.
     const response = (await this.#call({ method: "fetch", request })) as FetchResponse;
-    const { records, batches, nextOffset, highWatermark, logStartOffset } = response;
-    if (records.length > 0) {
-      throw new CodedError("UNSUPPORTED_VERSION", "the partition's leader runs an earlier release");
-    }
+    const { batches, nextOffset, highWatermark, logStartOffset } = response;
     return joinEnvelope({ nextOffset, highWatermark, logStartOffset }, batches);
   }
 

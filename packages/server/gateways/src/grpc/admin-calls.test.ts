@@ -328,7 +328,6 @@ describe("the metadata service", () => {
     async (settings, backlogBatchBytes) => {
       const config = Object.entries(settings).map(([name, value]) => ({ name, value }));
       await using api = await startPort();
-      api.cluster.apply({ type: "feature-level-raised", level: 3 });
       const [admin, client] = [api.client("AdminService"), api.client("MetadataService")];
       await callUnary(admin.createTopic.bind(admin), { name: "new", config }, options());
       const answer = await callUnary(

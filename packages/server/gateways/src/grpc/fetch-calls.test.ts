@@ -128,14 +128,12 @@ describe("consume", () => {
   });
 
   it.each([
-    { joinedBatches: true, featureLevel: 6, counts: [3, 1, 1, 1, 2] },
-    { joinedBatches: true, featureLevel: 5, counts: [1, 1, 1, 1, 1, 1, 1, 1] },
-    { joinedBatches: false, featureLevel: 6, counts: [1, 1, 1, 1, 1, 1, 1, 1] },
+    { joinedBatches: true, counts: [3, 1, 1, 1, 2] },
+    { joinedBatches: false, counts: [1, 1, 1, 1, 1, 1, 1, 1] },
   ])(
-    "pushes elements of $counts batches at level $featureLevel with joined_batches $joinedBatches",
-    async ({ joinedBatches, featureLevel, counts }) => {
+    "pushes elements of $counts batches with joined_batches $joinedBatches",
+    async ({ joinedBatches, counts }) => {
       await using api = await startPort();
-      vi.spyOn(api.services.finder, "featureLevel", "get").mockReturnValue(featureLevel);
       const fetched = vi.spyOn(api.metrics, "fetched");
       const large = "x".repeat(20_000);
       const values = ["a", "b", "c", large, "d", large, "e", "f"];
@@ -153,14 +151,12 @@ describe("consume", () => {
   );
 
   it.each([
-    { joinedBatches: true, featureLevel: 6, counts: [3] },
-    { joinedBatches: true, featureLevel: 5, counts: [1, 1, 1] },
-    { joinedBatches: false, featureLevel: 6, counts: [1, 1, 1] },
+    { joinedBatches: true, counts: [3] },
+    { joinedBatches: false, counts: [1, 1, 1] },
   ])(
-    "reads elements of $counts batches from disk at level $featureLevel with joined_batches $joinedBatches",
-    async ({ joinedBatches, featureLevel, counts }) => {
+    "reads elements of $counts batches from disk with joined_batches $joinedBatches",
+    async ({ joinedBatches, counts }) => {
       await using api = await startPort();
-      vi.spyOn(api.services.finder, "featureLevel", "get").mockReturnValue(featureLevel);
       const fetched = vi.spyOn(api.metrics, "fetched");
       api.cluster.harness("orders", 0).log.readMode = "later";
       // The stream itself would not join batches of this size, so only the read can.
@@ -176,13 +172,12 @@ describe("consume", () => {
   );
 
   it.each([
-    { readsBlocks: true, sparseBatches: true, featureLevel: 10, getsBlocks: true },
-    { readsBlocks: false, sparseBatches: true, featureLevel: 10, getsBlocks: false },
-    { readsBlocks: true, sparseBatches: false, featureLevel: 10, getsBlocks: false },
+    { readsBlocks: true, sparseBatches: true, getsBlocks: true },
+    { readsBlocks: false, sparseBatches: true, getsBlocks: false },
+    { readsBlocks: true, sparseBatches: false, getsBlocks: false },
   ])("pushes blocks, and counts their plain size: %o", async (given) => {
-    const { readsBlocks, sparseBatches, featureLevel, getsBlocks } = given;
+    const { readsBlocks, sparseBatches, getsBlocks } = given;
     await using api = await startPort();
-    vi.spyOn(api.services.finder, "featureLevel", "get").mockReturnValue(featureLevel);
     const fetched = vi.spyOn(api.metrics, "fetched");
     for (const letter of "abc") await append(api, 0, letter.repeat(1_000));
     const { log } = api.cluster.harness("orders", 0);
@@ -329,7 +324,7 @@ describe("consume", () => {
       consumer.stream.cancel();
       return consumer;
     };
-    // As each released client, which does not know the field.
+    // A plain gRPC client that names no codecs.
     const old = await open({ credit: { bytes: MIB } });
     const knowing = await open({ open: { codecs: ["CODEC_SNAPPY", "CODEC_LZ4", "CODEC_ZSTD"] } });
     for (const [consumer, compression] of [

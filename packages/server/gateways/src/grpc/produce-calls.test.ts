@@ -1,6 +1,5 @@
 import type { ClientDuplexStream } from "@grpc/grpc-js";
 import { encodeUtf8 } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import { testBatch } from "@stratalog/partition/testing";
 import {
   type AppendResult,
@@ -338,9 +337,8 @@ describe("produce", () => {
 describe("produce with keyed records", () => {
   const keyed = (...keys: string[]) => keys.map((key) => ({ key: encodeUtf8(key) }));
 
-  async function startAt(featureLevel: number = LEVEL.keyedProduce) {
+  async function startKeyed() {
     const api = await startPort();
-    api.cluster.image = { ...api.cluster.image, featureLevel };
     const client = api.client("ProduceService");
     const produce = (request: Input<ProduceRequest>) =>
       callUnary(
@@ -353,7 +351,7 @@ describe("produce with keyed records", () => {
   }
 
   it("stores them in the key's partition, and other records where the caller says", async () => {
-    await using api = await startAt();
+    await using api = await startKeyed();
     // Of two partitions, the SDK chooses 1 for "d" and the empty key, and 0 for "a".
     expect(await api.produce({ keyedRecords: keyed("d", "d") })).toMatchObject({
       partition: 1,
@@ -366,7 +364,7 @@ describe("produce with keyed records", () => {
   });
 
   it("compares an expected offset with the end of the key's partition", async () => {
-    await using api = await startAt();
+    await using api = await startKeyed();
     const request = { keyedRecords: keyed("d"), expectedOffset: 0 };
     await api.produce(request);
     await expect(api.produce(request)).rejects.toMatchObject({ code: "WRONG_EXPECTED_OFFSET" });
@@ -379,7 +377,7 @@ describe("produce with keyed records", () => {
     ["set either", { keyedRecords: keyed("d"), records: keyed("d") }],
     ["keyed_records has 10001 items", { keyedRecords: keyed(...Array<string>(10_001).fill("d")) }],
   ])("stores nothing and says: %s", async (words, request) => {
-    await using api = await startAt();
+    await using api = await startKeyed();
     const refusal = { code: "INVALID_REQUEST", message: expect.stringContaining(words) };
     await expect(api.produce(request)).rejects.toMatchObject(refusal);
     expect(api.ends()).toEqual([0, 0]);

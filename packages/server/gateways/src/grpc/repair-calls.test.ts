@@ -19,7 +19,6 @@ function caller(api: RunningPort) {
 async function fourBrokers(): Promise<RunningPort> {
   const api = await startPort();
   api.cluster.register(4);
-  api.cluster.apply({ type: "feature-level-raised", level: 2 });
   return api;
 }
 

@@ -1,5 +1,4 @@
-// The calls about transactions up to the coordinator's port: the feature level, form and pages.
-import { LEVEL } from "@stratalog/metadata";
+// The calls about transactions up to the coordinator's port: their form and pages.
 import { callUnary } from "@stratalog/protocol";
 import type { TransactionCoordinator } from "@stratalog/services";
 import { expect, it } from "vitest";
@@ -11,12 +10,10 @@ const orders = [{ topic: "orders", partitions: [0] }];
 const COMMIT = "TRANSACTION_OUTCOME_COMMITTED";
 
 /** A port whose coordinator can only list, so that any other call which reaches it is INTERNAL. */
-async function setUp(level: number, ids: readonly string[] = []) {
+async function setUp(ids: readonly string[] = []) {
   const listed = ids.map((transactionalId) => ({ transactionalId, phase: "open", partitions: [] }));
   const transactionCoordinator = { list: async () => listed } as unknown as TransactionCoordinator;
   const api = await startPort({ transactionCoordinator });
-  for (let next = 2; next <= level; next++)
-    api.cluster.apply({ type: "feature-level-raised", level: next });
   const client = api.client("TransactionService");
   const call = (method: string, request: object) =>
     callUnary(Reflect.get(client, method).bind(client), request, {
@@ -26,7 +23,7 @@ async function setUp(level: number, ids: readonly string[] = []) {
 }
 
 it("a malformed request is refused before it reaches the coordinator", async () => {
-  await using api = await setUp(LEVEL.transactions);
+  await using api = await setUp();
   const many = [{ topic: "orders", partitions: Array.from({ length: 10_001 }, (_, at) => at) }];
   const add = (topic: string, partition = 0) => ({
     writer,
@@ -59,7 +56,7 @@ it("a malformed request is refused before it reaches the coordinator", async () 
 
 it("a long list comes in pages", async () => {
   const ids = Array.from({ length: 1_001 }, (_, at) => `id-${1_000 + at}`);
-  await using api = await setUp(LEVEL.transactions, ids);
+  await using api = await setUp(ids);
   const first = { transactions: { length: 1_000 }, nextPageToken: "id-1999" };
   expect(await api.call("listTransactions", {})).toMatchObject(first);
   const rest = { transactions: [{ transactionalId: "id-2000" }], nextPageToken: "" };

@@ -15,7 +15,6 @@ import { startKafkaPort } from "../testing/running-kafka-port.ts";
 import { startSecuredKafkaPort } from "../testing/secured-kafka-port.ts";
 
 it.each([
-  [1, "TRANSACTIONAL_ID_AUTHORIZATION_FAILED", "feature level 3"],
   [2, "CLUSTER_AUTHORIZATION_FAILED", "share groups"],
   [9, "INVALID_REQUEST", "type 9"],
 ] as const)(

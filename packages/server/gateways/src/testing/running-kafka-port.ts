@@ -1,6 +1,5 @@
 import { type LogFields, type Logger, machineTime, silentLogger, type Time } from "@stratalog/base";
 import { testRandom } from "@stratalog/base/testing";
-import { LEVEL } from "@stratalog/metadata";
 import type { Services, TokenIssuer, TransactionCoordinator } from "@stratalog/services";
 import {
   fakeAccessHost,
@@ -33,7 +32,6 @@ export async function startKafkaPort(
       /** The time of quotas, tokens and connections. */
       readonly time?: Time;
       readonly issuer?: TokenIssuer;
-      /** With one, the cluster has the feature level of transactions. */
       readonly transactionCoordinator?: TransactionCoordinator;
     } = {},
 ): Promise<RunningKafkaPort> {
@@ -43,9 +41,6 @@ export async function startKafkaPort(
     accessHost,
     ...(transactionCoordinator && { transactionCoordinator }),
   });
-  if (transactionCoordinator !== undefined) {
-    cluster.apply({ type: "feature-level-raised", level: LEVEL.transactions });
-  }
   const warnings: LogFields[] = [];
   const logger: Logger = {
     ...silentLogger,

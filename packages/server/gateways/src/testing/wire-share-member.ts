@@ -6,7 +6,7 @@ import {
   shareFetchApi,
   shareGroupHeartbeatApi,
 } from "@stratalog/kafka-protocol";
-import { LEVEL, topicByName } from "@stratalog/metadata";
+import { topicByName } from "@stratalog/metadata";
 import { BatchBuilder } from "@stratalog/record-batch";
 import type { RunningKafkaPort } from "./running-kafka-port.ts";
 import type { WireClient } from "./wire-client.ts";
@@ -24,12 +24,6 @@ interface Fetched extends Fetch {
   readonly partition: Fetch["responses"][number]["partitions"][number] | undefined;
   /** The first offset, the last offset and the delivery count of each of its ranges. */
   readonly acquired: readonly (readonly number[])[] | undefined;
-}
-
-/** Raises a port's cluster to the level of queues. */
-export function withQueues<Port extends RunningKafkaPort>(port: Port): Port {
-  port.cluster.apply({ type: "feature-level-raised", level: LEVEL.queues });
-  return port;
 }
 
 /** Appends one batch to partition 0 of "orders", with a record for each set of headers. */

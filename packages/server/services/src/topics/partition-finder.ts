@@ -52,11 +52,6 @@ export class PartitionFinder {
     this.#watchGrowth();
   }
 
-  /** The cluster's feature level, as far as this broker knows. */
-  get featureLevel(): number {
-    return this.#metadata.image.featureLevel;
-  }
-
   get clusterId(): string | undefined {
     return this.#metadata.image.clusterId;
   }

@@ -1,6 +1,4 @@
 import type { handleBidiStreamingCall } from "@grpc/grpc-js";
-import { CodedError } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import {
   type CallService,
   type CallsRequest,
@@ -34,10 +32,6 @@ export function callService(
   return {
     calls: (call) => {
       const serve: Serve<CallsRequest, CallsResponse> = (open) => {
-        if (environment.services.metadata.image.featureLevel < LEVEL.callStreams) {
-          const message = `call streams need feature level ${LEVEL.callStreams}; use unary calls`;
-          throw new CodedError("UNSUPPORTED_VERSION", message);
-        }
         const { connection } = environment.guards.of(call.metadata);
         if (connections.has(connection)) throw invalidRequest("this connection has a call stream");
         connections.add(connection);

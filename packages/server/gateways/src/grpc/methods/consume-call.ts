@@ -1,5 +1,4 @@
 import { afterPeriod, CodedError, type Timer } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import {
   type ConsumeCredit,
   type ConsumeOpen,
@@ -120,9 +119,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
     const stream = this.#stream;
     const { services, timers } = this.#environment;
     const readPartition = readerFor(services, open, this.#closed.signal);
-    // The level may rise while the stream is open.
-    const mayJoin = (): boolean =>
-      open.joinedBatches === true && services.finder.featureLevel >= LEVEL.joinedBatches;
+    const mayJoin = open.joinedBatches === true;
     return new ConsumeSession({
       finder: services.finder,
       access: services.access,
@@ -137,11 +134,9 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
         get isWritable() {
           return stream.isWritable;
         },
-        get mayJoin() {
-          return mayJoin();
-        },
+        mayJoin,
         send: (pushes) => {
-          const message = { pushes: pushes.map((push) => this.#encode(push, mayJoin())) };
+          const message = { pushes: pushes.map((push) => this.#encode(push, mayJoin)) };
           stream.write(message, () => releaseAll(pushes));
           const session = this.#session;
           // An ended subscription stops counting once its last push is sent.

@@ -5,7 +5,6 @@ import {
   idWindowMsOf,
   isRestoring,
   keyIndexState,
-  LEVEL,
   type KeyIndexState,
 } from "@stratalog/metadata";
 import {
@@ -42,7 +41,7 @@ export function metadataMethods(
       return {
         ...view,
         ...identityResponse(environment),
-        hasFollowerReads: services.metadata.image.featureLevel >= LEVEL.followerReads,
+        hasFollowerReads: true,
         brokers: brokers.map((broker) => brokerToWire(broker, listener)),
         topics: topics.map((answer) => topicToWire(answer, services)),
       };
@@ -55,10 +54,7 @@ function namesOf(request: GetMetadataRequest): readonly string[] | "all" | "all-
   return request.includeInternal ? "all-and-internal" : "all";
 }
 
-function topicToWire(
-  answer: TopicAnswer,
-  { leaders, topics, metadata }: Services,
-): Input<TopicMetadata> {
+function topicToWire(answer: TopicAnswer, { leaders, topics }: Services): Input<TopicMetadata> {
   const { name } = answer;
   if ("error" in answer) return { name, error: toWireError(answer.error) };
   const { topic } = answer;
@@ -67,14 +63,14 @@ function topicToWire(
     name,
     topicId: topic.topicId,
     internal: isInternal(topic),
-    // Released SDKs then follow keys by a fetch, which outlasts a restore, and not by the index.
+    // SDKs then follow keys by a fetch, which outlasts a restore, and not by the index.
     keyIndex: keyIndexToWire(index === "ready" && isRestoring(topic.config) ? "building" : index),
     hasIdWindow: idWindowMsOf(topic.config) > 0,
     hasErasure: erasureMsOf(topic.config) !== undefined,
     isRestoring: isRestoring(topic.config),
     formerTopicIds: formerTopicIds(topic.config),
     backlogBatchBytes: topics.backlogBatchBytes(topic),
-    takesConditionLists: metadata.image.featureLevel >= LEVEL.conditionLists,
+    takesConditionLists: true,
     // Includes a leader that has not reported lately: the client may reach it even if this broker
     // cannot.
     partitions: topic.partitions.map((partition) => {

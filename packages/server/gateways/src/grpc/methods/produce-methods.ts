@@ -16,7 +16,7 @@ import {
   recordFromWire,
   type Contract,
   safeInteger,
-  toWireAppendError,
+  toWireError,
 } from "@stratalog/protocol";
 import { type ProduceOptions, type AppendOutcome, ProduceSession } from "@stratalog/services";
 import {
@@ -184,7 +184,7 @@ function resultOf(environment: MethodEnvironment, outcome: AppendOutcome): Input
   return {
     correlation,
     baseOffset: -1,
-    error: toWireAppendError(localized(environment, error)),
+    error: toWireError(localized(environment, error)),
     knownIds: Array.from(known?.offsets ?? [], ([recordIndex, offset]) => {
       return { recordIndex, offset, hasOtherKey: known?.ofOtherKeys.has(recordIndex) || undefined };
     }),

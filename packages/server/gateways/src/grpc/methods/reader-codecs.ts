@@ -18,8 +18,8 @@ const PLAIN_BYTES_MAX = 2 * 1024 * 1024;
 
 /**
  * Returns a read function that recodes the batches that the client cannot read; undefined when the
- * client reads all. `codecs` is the client's list; an empty one stands for the codecs of
- * the first release. `signal` aborts at the end of the stream.
+ * client reads all. `codecs` is the client's list; an empty one stands for the default
+ * codecs. `signal` aborts at the end of the stream.
  */
 export function readerFor(
   services: Services,

@@ -22,9 +22,6 @@ import type { Answer, UnaryAnswer } from "../methods/method.ts";
 import { notRelayed } from "./client-tunnels.ts";
 import type { Relay } from "./relay.ts";
 
-/** The receive window that the SDKs from 0.1.0 to 0.5.0 announce. */
-const RELEASED_SDK_WINDOW_BYTES = 8 * 1024 * 1024;
-
 interface UnaryCall {
   readonly path: string;
   readonly metadata: Metadata;
@@ -43,7 +40,7 @@ export function followingHints(
 ): Answer<unknown, unknown> {
   // A guard's key for its connection is the HTTP/2 session.
   const connection = environment.guards.of(metadata).connection as Http2Session | undefined;
-  if (connection === undefined || routesItself(metadata, connection)) return method.answer;
+  if (connection === undefined || routesItself(metadata)) return method.answer;
   const { services, clock, metrics } = environment;
   const { requestSerialize, responseDeserialize } = methodAt(path);
   const ask = async (target: number, request: unknown, leftMs: number, call: Call) => {
@@ -79,13 +76,8 @@ export function followingHints(
 }
 
 /** SDKs learn of new leaders from these refusals, and would otherwise be relayed for ever. */
-function routesItself(metadata: Metadata, connection: Http2Session): boolean {
-  if (metadata.get(CLUSTER_HEADER).length + metadata.get(BROKER_HEADER).length > 0) return true;
-  // SDKs before 0.6.0 send no header of their own, so only their settings give them away.
-  return (
-    String(metadata.get("user-agent")[0]).startsWith("grpc-node-js/") &&
-    connection.remoteSettings.initialWindowSize === RELEASED_SDK_WINDOW_BYTES
-  );
+function routesItself(metadata: Metadata): boolean {
+  return metadata.get(CLUSTER_HEADER).length + metadata.get(BROKER_HEADER).length > 0;
 }
 
 function isNotRelayed(error: unknown): boolean {

@@ -6,7 +6,7 @@ import type {
   ServerHttp2Stream,
 } from "node:http2";
 import { brokerId, messageOf, present } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
+import { STORED_LEVEL } from "@stratalog/metadata";
 import { BROKER_HEADER, CLUSTER_HEADER } from "@stratalog/protocol";
 import { checkFormed } from "@stratalog/services";
 import type { ConnectionCounter } from "../../sockets/connection-counter.ts";
@@ -135,17 +135,11 @@ export class Relay {
   /** Relaying makes brokers behind a firewall reachable, so an upgrade must not turn it on. */
   #whyOff(): string | undefined {
     const { services, listener } = this.#environment;
-    const { featureLevel, formedAtLevel = 0 } = services.metadata.image;
+    const { formedAtLevel = 0 } = services.metadata.image;
     const { isEnabled } = this.#options;
     const setting = `listeners.${listener}.relay`;
     if (isEnabled === false) return `${setting} is false on broker ${services.brokerId}`;
-    const steps = [
-      ...(isEnabled || formedAtLevel >= LEVEL.relay
-        ? []
-        : [`set ${setting} to true on every broker`]),
-      ...(featureLevel >= LEVEL.relay ? [] : ["run `strata cluster upgrade finish`"]),
-    ];
-    if (steps.length === 0) return undefined;
-    return `a cluster from before 0.6.0 relays calls only after you ${steps.join(" and ")}`;
+    if (isEnabled || formedAtLevel >= STORED_LEVEL.relay) return undefined;
+    return `a cluster from before 0.6.0 relays calls only after you set ${setting} to true on every broker`;
   }
 }

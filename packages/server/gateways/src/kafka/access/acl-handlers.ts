@@ -1,7 +1,6 @@
 import type { Grant } from "@stratalog/access";
 import { CodedError, groupBy } from "@stratalog/base";
 import { createAclsApi, deleteAclsApi, describeAclsApi } from "@stratalog/kafka-protocol";
-import { LEVEL } from "@stratalog/metadata";
 import { DONE, failure, outcomeOf, type PartOutcome } from "../admin/resource-calls.ts";
 import { type KafkaCall, kafkaHandler, type KafkaHandler } from "../handler.ts";
 import {
@@ -61,7 +60,7 @@ const deleteHandler = kafkaHandler(deleteAclsApi, "manageAccess", async ({ filte
     const outcomes = new Map<string, PartOutcome>();
     for (const [name, held] of groupBy(selections.flat(), ({ user }) => user)) {
       // An empty `givenAs` spares the same right where another ACL has given it.
-      const revoked = held.map(({ grant }) => inClusterForm({ givenAs: "", ...grant }, call));
+      const revoked = held.map(({ grant }) => ({ givenAs: "", ...grant }));
       const change = { type: "change-user", name, expected: "existing", revoked } as const;
       outcomes.set(name, await outcomeOf(call.services.users.change(change, call), call));
     }
@@ -89,13 +88,6 @@ function heldAcls(call: KafkaCall): readonly Acl[] {
   return call.services.users.storedGrants(call).flatMap(({ name, grants }) => aclsOf(name, grants));
 }
 
-/** Leaves out how a right was given while a broker may run a release that cannot read that. */
-function inClusterForm(grant: Grant, { services }: KafkaCall): Grant {
-  if (services.metadata.image.featureLevel >= LEVEL.aclsAsGiven) return grant;
-  const { right, resource, pattern } = grant;
-  return { right, resource, pattern };
-}
-
 /**
  * Gives one user all of its ACLs or none: an Allow without the Deny beside it would give more than
  * was meant. `known` has the keys of the stored ACLs and of those in the request.
@@ -106,9 +98,9 @@ async function grantAll(
   call: KafkaCall,
 ): Promise<void> {
   const name = userOfPrincipal(acls[0].principal);
-  const granted = acls
-    .flatMap((acl) => grantsOfAcl(acl, (operation) => known.has(aclKey({ ...acl, operation }))))
-    .map((grant) => inClusterForm(grant, call));
+  const granted = acls.flatMap((acl) =>
+    grantsOfAcl(acl, (operation) => known.has(aclKey({ ...acl, operation }))),
+  );
   if (granted.length === 0) return;
   await call.services.users.change({ type: "change-user", name, expected: "any", granted }, call);
 }

@@ -1,5 +1,4 @@
 import { createAclsApi, deleteAclsApi, describeAclsApi } from "@stratalog/kafka-protocol";
-import { LEVEL } from "@stratalog/metadata";
 import { ANONYMOUS } from "@stratalog/services";
 import { grantsOf } from "@stratalog/services/testing";
 import { expect, it } from "vitest";
@@ -11,11 +10,8 @@ const { All, Read, Write, Create, Delete, Alter, AlterConfigs, Describe, Describ
 const MANAGING = [Create, Delete, Alter, AlterConfigs];
 
 /** The ACLs of the user "adm" on the topic or group "pay". */
-async function aclsOn(resource: "topic" | "group", level: number = LEVEL.aclsAsGiven) {
+async function aclsOn(resource: "topic" | "group") {
   const port = await startSecuredKafkaPort();
-  if (port.cluster.image.featureLevel < level) {
-    port.cluster.apply({ type: "feature-level-raised", level });
-  }
   const admin = await port.connectAs("admin");
   const common = { principal: "User:adm", host: "*", permissionType: ACL_ALLOW };
   const pattern = { resourceName: "pay", resourcePatternType: ACL_PATTERN.literal };
@@ -103,13 +99,4 @@ it("the other gateways see each right once, and revoke it however it was given",
   const revoked = grantsOf("read group pay");
   await users.change({ type: "change-user", name: "adm", expected: "existing", revoked }, call);
   expect(await acls.list()).toEqual([Delete]);
-});
-
-it("before the feature level has risen, rights are stored as before and listed as All", async () => {
-  await using acls = await aclsOn("topic", LEVEL.accessControl);
-  await acls.create(All);
-  expect(acls.stored()).toEqual(grantsOf("read topic pay", "write topic pay", "manage topic pay"));
-  expect(await acls.list()).toEqual([All]);
-  expect(await acls.remove(Write)).toEqual([Write]);
-  expect(await acls.remove(All)).toEqual([Read, ...MANAGING]);
 });

@@ -1,6 +1,6 @@
 import { brokerId } from "@stratalog/base";
 import { electLeadersApi, KAFKA_ERRORS, type RequestTo } from "@stratalog/kafka-protocol";
-import { LEVEL, topicByName } from "@stratalog/metadata";
+import { topicByName } from "@stratalog/metadata";
 import { expect, it } from "vitest";
 import { startKafkaPort } from "../../testing/running-kafka-port.ts";
 import { startSecuredKafkaPort } from "../../testing/secured-kafka-port.ts";
@@ -9,10 +9,9 @@ const { NONE, ELECTION_NOT_NEEDED, UNKNOWN_TOPIC_OR_PARTITION } = KAFKA_ERRORS;
 const orders = (...partitions: number[]) => [{ topic: "orders", partitions }];
 
 /** Partition 0 of "orders" is led by its second replica, and partition 1 by its first. */
-async function withLeaderAway(level: number = LEVEL.preferredElections) {
+async function withLeaderAway() {
   const port = await startKafkaPort();
   const { cluster } = port;
-  cluster.apply({ type: "feature-level-raised", level });
   const [away, home] = topicByName(cluster.image, "orders")!.partitions;
   cluster.lead(away!.group, away!.replicas[1]!.brokerId);
   cluster.lead(home!.group, home!.replicas[0]!.brokerId);

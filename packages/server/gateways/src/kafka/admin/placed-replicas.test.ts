@@ -1,15 +1,14 @@
 import { brokerId } from "@stratalog/base";
 import { createPartitionsApi, createTopicsApi, KAFKA_ERRORS } from "@stratalog/kafka-protocol";
-import { LEVEL, topicByName } from "@stratalog/metadata";
+import { topicByName } from "@stratalog/metadata";
 import { describe, expect, it } from "vitest";
 import { startKafkaPort } from "../../testing/running-kafka-port.ts";
 
 const { NONE, INVALID_REQUEST, INVALID_REPLICA_ASSIGNMENT } = KAFKA_ERRORS;
 
 /** A port of a cluster with the brokers 1, 2 and 3, and calls for the topic "placed". */
-async function start(level: number = LEVEL.placedReplicas) {
+async function start() {
   const port = await startKafkaPort();
-  port.cluster.apply({ type: "feature-level-raised", level });
   const client = await port.connect();
   const name = "placed";
   return {

@@ -18,7 +18,6 @@ it("a reassignment is begun, listed and cancelled, and its new replica may lead 
   await using port = await startKafkaPort();
   const { cluster } = port;
   cluster.register(4);
-  cluster.apply({ type: "feature-level-raised", level: 2 });
   const client = await port.connect();
   const alter = async (replicas: number[] | null) => {
     const topics = [{ name: "orders", partitions: [{ partitionIndex: 0, replicas }] }];

@@ -5,7 +5,6 @@ import {
   KAFKA_ERRORS,
   listConfigResourcesApi,
 } from "@stratalog/kafka-protocol";
-import { LEVEL } from "@stratalog/metadata";
 import { expect, it } from "vitest";
 import { startKafkaPort } from "../../testing/running-kafka-port.ts";
 import { type ConfigResource, RESOURCE } from "./setting-codes.ts";
@@ -17,9 +16,8 @@ const RATE = "follower.replication.throttled.rate";
 const group = (resourceName = "shop") => ({ resourceType: RESOURCE.group, resourceName });
 const broker = (resourceName = "1") => ({ resourceType: RESOURCE.broker, resourceName });
 
-async function startAt(level: number = LEVEL.storedSettings) {
+async function startAdmin() {
   const port = await startKafkaPort();
-  port.cluster.apply({ type: "feature-level-raised", level });
   const client = await port.connect();
   return {
     port,
@@ -46,7 +44,7 @@ async function startAt(level: number = LEVEL.storedSettings) {
 }
 
 it("a group has the broker's settings until it gets its own, also before it exists", async () => {
-  await using admin = await startAt();
+  await using admin = await startAdmin();
   expect(await admin.edit(group(), { [SESSION]: "9000" }, true)).toBe(NONE);
   expect(await admin.read(group(), SESSION)).toEqual([["45000", 5]]);
   expect(await admin.edit(group(), { [SESSION]: "9000" })).toBe(NONE);
@@ -66,7 +64,7 @@ it.each([
   [broker("01"), { [RATE]: "5" }, INVALID_REQUEST, "by its id"],
   [{ resourceType: 8, resourceName: "1" }, { root: "INFO" }, INVALID_REQUEST, "type 8"],
 ])("%j with %j is refused whole, and logged", async (resource, values, errorCode, reason) => {
-  await using admin = await startAt();
+  await using admin = await startAdmin();
   const { image } = admin.port.cluster;
   expect(await admin.edit(resource, values)).toBe(errorCode);
   expect(admin.port.cluster.image).toBe(image);
@@ -74,7 +72,7 @@ it.each([
 });
 
 it("a broker's throttle overrides that of all brokers, and is described while it is set", async () => {
-  await using admin = await startAt();
+  await using admin = await startAdmin();
   await admin.edit(broker(""), { [RATE]: "300" });
   await admin.edit(broker(), { [RATE]: "100" });
   expect(await admin.read(broker(), RATE)).toEqual([["100", 2]]);
@@ -84,17 +82,14 @@ it("a broker's throttle overrides that of all brokers, and is described while it
   expect(await admin.read(broker(), RATE)).toEqual([]);
 });
 
-it.each([[LEVEL.storedSettings, NONE]])(
-  "at feature level %i a broker loses what it does not have",
-  async (level, ofSetting) => {
-    await using admin = await startAt(level);
-    expect(await admin.edit(broker(), { [RATE]: null, "log.cleaner.threads": null })).toBe(NONE);
-    expect(await admin.edit(broker(), { [RATE]: "100" })).toBe(ofSetting);
-  },
-);
+it("a broker loses a setting that it does not have", async () => {
+  await using admin = await startAdmin();
+  expect(await admin.edit(broker(), { [RATE]: null, "log.cleaner.threads": null })).toBe(NONE);
+  expect(await admin.edit(broker(), { [RATE]: "100" })).toBe(NONE);
+});
 
 it("an empty list of names gets all settings, and a broker's have its address", async () => {
-  await using admin = await startAt();
+  await using admin = await startAdmin();
   const topic = { resourceType: RESOURCE.topic, resourceName: "orders" };
   expect((await admin.read(topic))?.length).toBeGreaterThan(30);
   expect(await admin.read(broker(), "advertised.listeners")).toEqual([
@@ -103,7 +98,7 @@ it("an empty list of names gets all settings, and a broker's have its address", 
 });
 
 it("groups with settings are listed, and with no types named also topics and brokers", async () => {
-  await using admin = await startAt();
+  await using admin = await startAdmin();
   await admin.edit(group(), { [SESSION]: "9000" });
   const list = async (...resourceTypes: number[]) => {
     const answer = await admin.client.call(listConfigResourcesApi, 1, { resourceTypes });

@@ -1,13 +1,12 @@
 import { apiVersionsApi, KAFKA_ERRORS } from "@stratalog/kafka-protocol";
-import { LEVEL } from "@stratalog/metadata";
 import type { KafkaHandler } from "../handler.ts";
 
 /** Software names and versions as Kafka allows them. */
 const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
-/** Kafka's features, each with the feature level from which the cluster has it. */
+/** The features of Kafka that the cluster has. */
 const FEATURES = [
-  { name: "share.version", version: 1, since: LEVEL.queues },
-  { name: "transaction.version", version: 2, since: LEVEL.transactions },
+  { name: "share.version", version: 1 },
+  { name: "transaction.version", version: 2 },
 ];
 
 /** Lists the served APIs. */
@@ -44,16 +43,14 @@ export function apiVersionsHandler(others: readonly KafkaHandler[]): KafkaHandle
   return self;
 }
 
-/** The APIs of a feature are always listed, as in Kafka: a client that finds one missing gives up. */
+/** The feature level serves as the features' epoch, which must never fall. */
 function featuresAt(featureLevel: number) {
-  const features = FEATURES.filter(({ since }) => featureLevel >= since);
-  if (features.length === 0) return {};
   return {
-    supportedFeatures: features.map(({ name, version }) => {
+    supportedFeatures: FEATURES.map(({ name, version }) => {
       return { name, minVersion: version, maxVersion: version };
     }),
     finalizedFeaturesEpoch: featureLevel,
-    finalizedFeatures: features.map(({ name, version }) => {
+    finalizedFeatures: FEATURES.map(({ name, version }) => {
       return { name, minVersionLevel: version, maxVersionLevel: version };
     }),
   };

@@ -182,8 +182,8 @@ function partitionToWire(partition: PartitionImage, call: MetadataCall): Partiti
   // a leader fails kafkajs's request for all topics. A wrong guess only costs a retry.
   const leader = known?.leader ?? availability.expectedLeaderOf(partition);
   const { replicaIds, inSyncIds, offlineIds } = availability.replicasOf(partition, leader);
-  // Clients fail on a leader that is not among the answer's brokers. A broker of an earlier release
-  // has no port for Kafka's clients.
+  // Clients fail on a leader that is not among the answer's brokers. A broker may lack this
+  // listener.
   const isReachable =
     leader !== undefined &&
     !offlineIds.includes(leader) &&

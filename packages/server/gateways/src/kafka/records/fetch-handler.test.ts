@@ -6,7 +6,7 @@ import {
   NO_UUID,
   type RequestTo,
 } from "@stratalog/kafka-protocol";
-import { LEVEL, topicByName } from "@stratalog/metadata";
+import { topicByName } from "@stratalog/metadata";
 import { testBatch } from "@stratalog/partition/testing";
 import { compressBatch, countBatches, loadCodec } from "@stratalog/record-batch";
 import { describe, expect, it, vi } from "vitest";
@@ -67,31 +67,22 @@ describe("Fetch", () => {
   const refused = [KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER, -1];
 
   it.each([
-    ["names the leader", LEVEL.followerReads, false, [NONE, 2]],
-    ["below level 5 names no broker", LEVEL.followerReads - 1, false, refused],
-    ["names no broker to kafkajs", LEVEL.followerReads, true, refused],
-  ])(
-    "%s when a refused fetch with a rack is repeated",
-    async (_, featureLevel, isKafkajs, repeated) => {
-      await using port = await startKafkaPort();
-      port.cluster.image = { ...port.cluster.image, featureLevel };
-      const client = await port.connect();
-      if (!isKafkajs) await client.call(apiVersionsApi, 0, {});
-      port.cluster.harness("orders", 0).raft.becomeFollower({ leader: 2, truncate: false });
-      port.cluster.lead(topicByName(port.cluster.image, "orders").partitions[0].group, 2);
-      const answers = [];
-      for (const rackId of ["", "", "a", "a", "a"]) {
-        const { responses } = await client.call(
-          fetchApi,
-          11,
-          fetchOf([0, -1], { 0: 0 }, { rackId }),
-        );
-        const [{ errorCode, preferredReadReplica }] = responses[0].partitions;
-        answers.push([errorCode, preferredReadReplica]);
-      }
-      expect(answers).toEqual([refused, refused, refused, repeated, refused]);
-    },
-  );
+    ["names the leader", false, [NONE, 2]],
+    ["names no broker to kafkajs", true, refused],
+  ])("%s when a refused fetch with a rack is repeated", async (_, isKafkajs, repeated) => {
+    await using port = await startKafkaPort();
+    const client = await port.connect();
+    if (!isKafkajs) await client.call(apiVersionsApi, 0, {});
+    port.cluster.harness("orders", 0).raft.becomeFollower({ leader: 2, truncate: false });
+    port.cluster.lead(topicByName(port.cluster.image, "orders").partitions[0].group, 2);
+    const answers = [];
+    for (const rackId of ["", "", "a", "a", "a"]) {
+      const { responses } = await client.call(fetchApi, 11, fetchOf([0, -1], { 0: 0 }, { rackId }));
+      const [{ errorCode, preferredReadReplica }] = responses[0].partitions;
+      answers.push([errorCode, preferredReadReplica]);
+    }
+    expect(answers).toEqual([refused, refused, refused, repeated, refused]);
+  });
 
   it.each([
     ["heeds the rack of a client that has asked for versions", { asksVersions: true }, "a"],

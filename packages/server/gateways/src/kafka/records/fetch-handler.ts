@@ -1,5 +1,5 @@
 import { fetchApi, KAFKA_ERRORS, NO_UUID, type ResponseTo } from "@stratalog/kafka-protocol";
-import { LEVEL, topicByName } from "@stratalog/metadata";
+import { topicByName } from "@stratalog/metadata";
 import { compressionTypeOf, someBatch } from "@stratalog/record-batch";
 import type { PolledResult, RackReader } from "@stratalog/services";
 import { partitionErrorOf } from "../error-codes.ts";
@@ -99,8 +99,6 @@ function backToLeader(
   if (!("error" in result) || result.error.code !== "NOT_LEADER") return undefined;
   if (!reader.mayRedirect) return undefined;
   const { metadata, leaders, brokerId } = call.services;
-  // A broker before 0.5.0 would not send the client on after it has lost the leadership.
-  if (metadata.image.featureLevel < LEVEL.followerReads) return undefined;
   const name = visibleTopicName(result.topicId, call) ?? result.topic;
   const group = topicByName(metadata.image, name)?.partitions[result.partition]?.group;
   const leader = group === undefined ? undefined : leaders.leaderOf(group)?.leader;

@@ -1,6 +1,5 @@
 import { encodeUtf8 } from "@stratalog/base";
 import { KAFKA_ERRORS, produceApi } from "@stratalog/kafka-protocol";
-import { LEVEL } from "@stratalog/metadata";
 import { PARTITION_CONFIG_DEFAULTS } from "@stratalog/partition/testing";
 import {
   BatchBuilder,
@@ -40,7 +39,6 @@ async function produce(port: RunningKafkaPort, records: Uint8Array) {
 
 async function portWith(set: Readonly<Record<string, string>>): Promise<RunningKafkaPort> {
   const port = await startKafkaPort();
-  port.cluster.image = { ...port.cluster.image, featureLevel: LEVEL.kafkaTopicSettings };
   await port.cluster.submit({ type: "alter-topic-config", name: "orders", set, reset: [] });
   return port;
 }

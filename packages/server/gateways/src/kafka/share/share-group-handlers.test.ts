@@ -11,7 +11,7 @@ import {
   listGroupsApi,
   shareGroupDescribeApi,
 } from "@stratalog/kafka-protocol";
-import { LEVEL, queuesNamed } from "@stratalog/metadata";
+import { queuesNamed } from "@stratalog/metadata";
 import { grantsOf } from "@stratalog/services/testing";
 import { describe, expect, it, vi } from "vitest";
 import { startKafkaPort } from "../../testing/running-kafka-port.ts";
@@ -22,7 +22,6 @@ import {
   REJECT,
   SHARE_GROUP as groupId,
   WireShareMember,
-  withQueues,
 } from "../../testing/wire-share-member.ts";
 import { RESOURCE } from "../admin/setting-codes.ts";
 
@@ -32,7 +31,7 @@ const LOCK = "share.record.lock.duration.ms";
 const ATTEMPTS = "share.delivery.count.limit";
 
 async function start() {
-  const port = withQueues(await startKafkaPort());
+  const port = await startKafkaPort();
   const client = await port.connect();
   const resource = { resourceType: RESOURCE.group, resourceName: groupId };
   return {
@@ -153,7 +152,7 @@ describe("a member of a share group", () => {
   });
 
   it("needs to read each of its topics, also a missing one, at every heartbeat", async () => {
-    await using port = withQueues(await startSecuredKafkaPort());
+    await using port = await startSecuredKafkaPort();
     const client = await port.connectAs("ann", "read group *", "read topic orders");
     const ann = new WireShareMember(port, client);
     const denied = KAFKA_ERRORS.TOPIC_AUTHORIZATION_FAILED;
@@ -164,14 +163,12 @@ describe("a member of a share group", () => {
     expect((await ann.heartbeat()).errorCode).toBe(denied);
   });
 
-  it("is refused, and finds no features, until the cluster has queues", async () => {
+  it("finds the features of share groups and transactions", async () => {
     await using port = await startKafkaPort();
     const ann = new WireShareMember(port, await port.connect());
     const software = { clientSoftwareName: "wire", clientSoftwareVersion: "1" };
     const features = async () =>
       (await ann.client.call(apiVersionsApi, 4, software)).finalizedFeatures;
-    expect(await features()).toEqual([]);
-    withQueues(port);
     expect(await features()).toMatchObject([
       { name: "share.version", maxVersionLevel: 1 },
       { name: "transaction.version", maxVersionLevel: 2 },
@@ -270,12 +267,11 @@ describe("the settings of a share group", () => {
   });
 
   it.each([
-    ["latest", "earliest", LEVEL.shareGroupStart],
-    ["earliest", "latest", LEVEL.shareGroupStart],
-  ])("hold when the coordinator still sees %s for %s, at level %i", async (old, from, level) => {
+    ["latest", "earliest"],
+    ["earliest", "latest"],
+  ])("hold when the coordinator still sees %s for %s", async (old, from) => {
     await using port = await start();
     const { cluster } = port;
-    if (level > LEVEL.queues) cluster.apply({ type: "feature-level-raised", level });
     await port.set({ "share.auto.offset.reset": old });
     vi.spyOn(cluster, "submit").mockImplementationOnce((command) => {
       const settings = { "share.auto.offset.reset": from };

@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { KAFKA_ERRORS, NO_UUID, produceApi } from "@stratalog/kafka-protocol";
-import { LEVEL, topicByName } from "@stratalog/metadata";
+import { topicByName } from "@stratalog/metadata";
 import { testBatch } from "@stratalog/partition/testing";
 import { describe, expect, it, vi } from "vitest";
 import { startKafkaPort } from "../../testing/running-kafka-port.ts";
@@ -15,7 +15,6 @@ import {
   RENEW,
   SHARE_GROUP,
   WireShareMember,
-  withQueues,
 } from "../../testing/wire-share-member.ts";
 
 const { NONE, INVALID_REQUEST, INVALID_RECORD_STATE } = KAFKA_ERRORS;
@@ -23,7 +22,7 @@ const AT_ONCE = { maxWaitMs: 0 };
 
 /** Two members, and `jobCount` jobs in one batch. */
 async function startWithJobs(jobCount: number) {
-  const port = withQueues(await startKafkaPort());
+  const port = await startKafkaPort();
   const ann = new WireShareMember(port, await port.connect(), "ann");
   const bob = new WireShareMember(port, await port.connect(), "bob");
   await ann.join();
@@ -75,7 +74,6 @@ describe("ShareFetch", () => {
 
   it("keeps to the queue's limits, and goes on as soon as they allow it", async () => {
     await using port = await startWithJobs(0);
-    port.cluster.apply({ type: "feature-level-raised", level: LEVEL.queueOptions });
     await port.cluster.addTopic("hooks", 1);
     const member = new WireShareMember(port, await port.connect(), "eve", "hooks");
     await member.join("hooks");
@@ -163,7 +161,7 @@ describe("ShareFetch", () => {
   });
 
   it("over its quota takes nothing, and its acknowledgements count", async () => {
-    await using port = withQueues(await startSecuredKafkaPort());
+    await using port = await startSecuredKafkaPort();
     const principal = await port.secured.user("ann", { quota: { fetch: 1_000 } });
     const ann = new WireShareMember(
       port,
