@@ -102,7 +102,6 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
     defaults: config.topicDefaults,
     pressure: (replicas) =>
       fullDisks.leaveNoMajority(replicas) ? "full" : pressureOf(storage.logs),
-    featureLevel: () => view.image.featureLevel,
     recentMigrationMs: () => grace.recentMigrationMs(),
     queues: queues.options,
     askCoordinator: (group) => (producerId, joiner) => link.ask(group, producerId, joiner),

@@ -142,7 +142,6 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
       bucket: undefined,
       isDiskShort: () => false,
       firstGenerationOf: () => 0,
-      canRenew: () => true,
     },
     clock,
     deadlines,
@@ -150,7 +149,6 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
     logger,
     defaults: topicDefaults,
     pressure: () => "none",
-    featureLevel: () => options.image.featureLevel,
     queues: shared,
     indexes: new ReplicaIndexes({
       rowsMax: Infinity,

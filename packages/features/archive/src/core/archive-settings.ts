@@ -14,7 +14,7 @@ export interface ArchiveSettings {
   readonly isCompacted: boolean;
   readonly hasErasure?: boolean;
   readonly isPaused: boolean;
-  /** Whether new objects are compressed, once the feature level allows it. */
+  /** Whether new objects are compressed. */
   readonly allowsCompression?: boolean;
   /** A committed record is uploaded within this time. */
   readonly uploadIntervalMs: number;

@@ -34,7 +34,7 @@ const baseShape = shape.exact({
   /** The offset up to which the log was compacted when the base was made. */
   cleanOffset: count,
   madeMs: count,
-  /** The base has no record that an erasure mark below this offset removes. Feature level 6. */
+  /** The base has no record that an erasure mark below this offset removes. */
   erasedOffset: shape.optional(count),
 });
 
@@ -62,7 +62,7 @@ export const archiveStateShape = shape.exact({
    * may lack records that are not uploaded yet.
    */
   lostEndOffset: shape.optional(count),
-  /** Offsets that a restore has given up. They are sorted and do not touch. Feature level 4. */
+  /** Offsets that a restore has given up. They are sorted and do not touch. */
   gaps: shape.optional(shape.list(shape.exact({ fromOffset: count, endOffset: count }))),
 });
 

@@ -8,7 +8,7 @@ import { crc32c } from "@stratalog/record-batch";
 import type { ArchivePlace, StoredObject } from "./object-name.ts";
 import { damagedObject, sealedBytesOf, sealJson, unsealJson } from "./sealed-json.ts";
 
-/** The version of an object with a compressed block. Releases before 0.10.0 refuse it. */
+/** The version of an object with a compressed block. */
 const COMPRESSED_VERSION = 2;
 /** More than a full block and the largest batch. No head can make a reader allocate more for one. */
 const PLAIN_BYTES_MAX = 64 * 1024 * 1024;
@@ -24,7 +24,7 @@ const headShape = shape.object({
       sizeBytes: count,
       maxTimestampMs: count,
       crc: count,
-      /** The size of the batches, if the block is compressed. Feature level 10. */
+      /** The size of the batches, if the block is compressed. */
       plainBytes: shape.optional(shape.integer(1, PLAIN_BYTES_MAX)),
     }),
   ),

@@ -51,7 +51,7 @@ export const savedJobsShape = shape.exact({
       ),
     }),
   ),
-  /** How the jobs that have left ended, as far as that is known. It needs feature level 5. */
+  /** How the jobs that have left ended, as far as that is known. */
   outcomes: shape.optional(shape.list(shape.exact({ ...range, outcome }))),
 });
 

@@ -161,9 +161,7 @@ export class ArchivePart implements KeyedPart, ArchiveChecks, ArchivedErasures {
     this.#replica = replica;
   }
 
-  /**
-   * Applies the topic's settings. The caller must not turn the archive on below feature level 3.
-   */
+  /** Applies the topic's settings. */
   update(settings: ArchiveSettings): void {
     this.#settings = settings;
   }

@@ -35,10 +35,6 @@ export interface BucketOptions {
   readonly storeId?: () => string | undefined;
   /** How far back in time a restore can go. Default: 0. */
   readonly backupRetentionMs?: number;
-  /** Whether every broker keeps the objects that start notes ask for. Default: true. */
-  readonly canNoteStarts?: () => boolean;
-  /** Whether every broker reads compressed objects. Default: true. */
-  readonly canCompress?: () => boolean;
   /** Default: the work is done in the calling thread. */
   readonly blockTasks?: BlockTasks | undefined;
   readonly limits?: Partial<ArchiveLimits> | undefined;

@@ -37,11 +37,11 @@ const fetchAt = ({ partition }, offset) =>
 test.each([
   ["whole", WHOLE],
   ["block by block", BY_BLOCKS],
-])("the level and the setting decide, and both kinds are read %s", async (_, archiveLimits) => {
+])("the setting decides, and both kinds are read %s", async (_, archiveLimits) => {
   const harness = await archived(40, { archiveLimits });
-  harness.canCompress = false;
+  harness.update({ allowsCompression: false });
   await upload(harness, 40);
-  harness.canCompress = true;
+  harness.update({ allowsCompression: true });
   await upload(harness, 40);
   harness.update({ allowsCompression: false });
   await upload(harness, 40);
@@ -119,7 +119,7 @@ test("retention.bytes counts the objects as they are stored, for every leader", 
   expect(sizeOf(harness)).toBeGreaterThanOrEqual(4_000);
   expect(sizeOf(harness) - objectsOf(harness)[0].length).toBeLessThan(4_000);
   raft.becomeFollower({ leader: 2, truncate: false });
-  harness.canCompress = false;
+  harness.update({ allowsCompression: false });
   raft.becomeLeader();
   await harness.run(8);
   expect(replica.logStartOffset).toBe(logStartOffset);

@@ -101,14 +101,3 @@ test("turning erasure on drops them, and a confirmation waits for objects and no
     expect(await waitOf()).toBeUndefined();
   }
 });
-
-test("nothing is noted before the upgrade, and stale metadata drops nothing after it", async () => {
-  let isUpgraded = false;
-  const { harness, restart } = await archived({ canNoteStarts: () => isUpgraded });
-  await deleteBefore(harness, 4);
-  expect([harness.ranges(), notesOf(harness)]).toEqual([ALL.slice(1), []]);
-  isUpgraded = true;
-  await deleteBefore(harness, 8);
-  await restart({ canNoteStarts: () => false });
-  expect([harness.ranges(), await startAt(harness, 0)]).toEqual([ALL.slice(1), 4]);
-});

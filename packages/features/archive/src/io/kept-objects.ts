@@ -33,11 +33,10 @@ export class KeptObjects {
     this.#prefix = startNotesPrefix(context.bucket.clusterId, context.stored.place);
   }
 
-  get mode(): "off" | "awaits-upgrade" | "on" {
+  get isOn(): boolean {
     const { bucket } = this.#context;
     const { isCompacted, hasErasure = false } = this.#context.settings();
-    if (bucket.backupRetentionMs === 0 || isCompacted || hasErasure) return "off";
-    return bucket.options.canNoteStarts?.() === false ? "awaits-upgrade" : "on";
+    return bucket.backupRetentionMs !== 0 && !isCompacted && !hasErasure;
   }
 
   /** Whether a note has expired since the last update. */
@@ -47,13 +46,14 @@ export class KeptObjects {
 
   /** Notes the partition's start, and says what stays. Call it before old restore points go. */
   async update(startOffset: number): Promise<KeptRange | "everything"> {
-    const { mode } = this;
+    if (!this.isOn) {
+      this.#oldestMs = Infinity;
+      return { startOffset };
+    }
     const { restorableSinceMs } = this.#context.bucket;
-    const notes = mode === "off" ? [] : await this.#oldestNotes(startOffset, restorableSinceMs);
+    const notes = await this.#oldestNotes(startOffset, restorableSinceMs);
     this.#oldestMs = Infinity;
     if (notes.length === 0) {
-      // A note shows that the cluster is upgraded, even if this broker's metadata is stale.
-      if (mode !== "on") return { startOffset };
       notes.push(await this.#note(Math.min(startOffset, await this.#formerStart())));
     }
     if (notes.at(-1)?.startOffset !== startOffset) notes.push(await this.#note(startOffset));

@@ -52,7 +52,7 @@ export async function makeObject(
     read.release?.();
   }
   const blocks = builder.end(endOffset);
-  if (context.settings().allowsCompression === true && bucket.options.canCompress?.() !== false) {
+  if (context.settings().allowsCompression === true) {
     for (const [at, block] of blocks.entries()) {
       signal.throwIfAborted();
       const frame = await bucket.blockTasks.compress(block);

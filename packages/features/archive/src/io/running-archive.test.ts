@@ -13,14 +13,8 @@ test("an archive is turned off and on while a window of ids needs some records",
   await harness.time.advanceAsync(100_000);
   expect(harness.status.isOverdue).toBe(false);
 
-  harness.canRenew = false;
   harness.update({ isOn: true });
-  await harness.run(2);
-  expect(harness.status.overdueReason).toContain("message.id.window.ms");
-  expect(harness.ranges()).not.toEqual([]);
-
-  harness.canRenew = true;
-  await harness.run(15);
+  await harness.run(17);
   expect(harness.part.state).toMatchObject({ turn: 1, startOffset: 4, endOffset: 10 });
   expect(harness.status).toMatchObject({ isOverdue: false, trouble: undefined });
   expect(harness.ranges()).toEqual([]);

@@ -56,8 +56,6 @@ export interface ArchiveOptions {
    * never be older than the id of the bucket's store.
    */
   readonly firstGeneration?: () => number;
-  /** Whether every replica knows the command `renew`. */
-  readonly canRenew?: () => boolean;
 }
 
 interface ArchiveHost {
@@ -259,7 +257,7 @@ export class RunningArchive implements ArchivedRecords {
     if (this.#isEnding) {
       return this.#ending === undefined
         ? "the archive was turned off before, and message.id.window.ms keeps its records from " +
-            "being deleted; shorten the window, or finish the upgrade to feature level 4"
+            "being deleted; shorten the window"
         : "the archive was turned off before, and its objects are still being deleted";
     }
     return stableOffset <= this.state.endOffset && stableOffset < highWatermark
@@ -347,7 +345,7 @@ export class RunningArchive implements ArchivedRecords {
       if (keepsLocalCopy) return;
       const keptOffset = replica.proposedStartOffset;
       const isKept = keptOffset < endOffset && keptOffset >= this.#context.state.log.logStartOffset;
-      if (isOn && isKept && this.#options.canRenew?.() === true) this.#renew(generation);
+      if (isOn && isKept) this.#renew(generation);
       return;
     }
     const { signal } = this.#leading;

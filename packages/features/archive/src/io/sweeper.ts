@@ -56,7 +56,7 @@ export class Sweeper {
     const nowMs = bucket.options.clock.monotonicMs();
     const owned = state.homes.filter(({ clusterId }) => bucket.mayDeleteUnder(clusterId)).length;
     const restorePoint = restorePointName("", stored.place, state);
-    const wanted = `${restorePoint} ${owned} ${firstOpenAttempt} ${this.#kept.mode}`;
+    const wanted = `${restorePoint} ${owned} ${firstOpenAttempt} ${this.#kept.isOn}`;
     if (this.#kept.isDue) this.repeat();
     const startLimited = (work: () => Promise<void>): void =>
       this.task.start(() => bucket.upkeep.run(work));

@@ -33,7 +33,6 @@ interface ArchiveHarnessOptions extends HarnessOptions {
   readonly takenOver?: readonly string[];
   readonly cacheBytes?: number;
   readonly backupRetentionMs?: number;
-  readonly canNoteStarts?: () => boolean;
   readonly blockTasks?: BlockTasks;
   readonly settings?: Partial<ArchiveSettings>;
   readonly archiveLimits?: Partial<ArchiveLimits>;
@@ -47,8 +46,6 @@ export function valueAt(offset: number): string {
 /** The leader of an archived partition, with a store in memory. Its log has segments of four batches. */
 export class ArchiveHarness {
   isDiskShort = false;
-  canRenew = true;
-  canCompress = true;
   /** Stands in for a window of message ids. */
   firstNeededOffset: number | undefined;
   readonly time: ManualTime;
@@ -73,8 +70,6 @@ export class ArchiveHarness {
       clusterId: options.clusterId ?? "cluster",
       cacheBytes: options.cacheBytes ?? 1e6,
       backupRetentionMs: options.backupRetentionMs ?? 0,
-      canNoteStarts: options.canNoteStarts ?? (() => true),
-      canCompress: () => this.canCompress,
       blockTasks: options.blockTasks,
       takenOverIds: () => takenOver,
       limits: { ...LIMITS, ...options.archiveLimits },
@@ -92,7 +87,6 @@ export class ArchiveHarness {
         bucket,
         isDiskShort: () => harness.isDiskShort,
         queues: () => [],
-        canRenew: () => harness.canRenew,
       });
     const window = {
       name: "window",

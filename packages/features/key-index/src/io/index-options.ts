@@ -43,8 +43,6 @@ export interface IndexOptions extends RunLocation {
   readonly revisionLists: RevisionLists;
   /** Whether the in-memory tables of all the broker's indexes together have too many rows. */
   readonly isShortOfMemory?: () => boolean;
-  /** Whether the cluster's feature level lets the log write piece tables. */
-  readonly allowsPieces?: () => boolean;
   /** Called after each maintenance, so that the broker can read the index's status. */
   readonly onMaintained?: () => void;
   /** Called when the index begins to close. */

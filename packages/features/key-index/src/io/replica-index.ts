@@ -151,8 +151,7 @@ export class ReplicaIndex implements FollowerHost {
     const hasOldMarks = settings.idWindowMs > 0 && mark.wallMs - savedMs >= MARKS_UNSAVED_MS_MAX;
     if (isSealed || hasOldMarks || !canStayInMemory) this.#startFlush();
     this.#startCleanUp();
-    if (settings.keys !== "off" && this.#options.allowsPieces?.() === true)
-      state.log.buildPieces?.();
+    if (settings.keys !== "off") state.log.buildPieces?.();
     this.store.shrinkIfSparse();
     this.#options.revisionLists.dropIdle(clock.monotonicMs());
     for (const run of runs) void run.closeIfIdle();

@@ -31,8 +31,6 @@ export interface ScanRequest {
   /** With `wantsKeys`, the records without a key share the hash 0, which no key has. */
   readonly groupsKeyless?: boolean;
   readonly wantsKeyBytes: boolean;
-  /** Treats the headers for a job's own retries as ordinary ones. */
-  readonly ignoresRetry?: boolean;
   /** True when the records belong to folded jobs, which were scanned before. */
   readonly isRepeated: boolean;
   /** The scan ends early once it has found `runsMax` runs or `jobsMax` jobs. */
@@ -83,7 +81,7 @@ function scanBatch(
 
 function add(found: FoundJobs[], cursor: RecordCursor, request: ScanRequest): void {
   const { offset } = cursor;
-  const { priority, dueMs, retry, failure } = readJobOptions(cursor, request.ignoresRetry);
+  const { priority, dueMs, retry, failure } = readJobOptions(cursor);
   const key = request.wantsKeyBytes ? keyOf(cursor) : undefined;
   const keyHash = key ? uniqueHashOf(key) : request.wantsKeys ? keyHashOf(cursor, request) : 0;
   const last = key === undefined ? found.at(-1) : undefined;

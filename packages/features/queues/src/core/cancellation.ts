@@ -51,10 +51,7 @@ function checkRoomAhead(aheadCount: number, partition: string): void {
   );
 }
 
-function checkAbort({ state, allowsExtendedFormat }: QueueDraft, partition: string): void {
-  if (!allowsExtendedFormat) {
-    throw new CodedError("UNSUPPORTED_VERSION", "aborting a job needs feature level 4");
-  }
+function checkAbort({ state }: QueueDraft, partition: string): void {
   if (state.aborted.size < ABORTED_JOBS_MAX) return;
   throw new CodedError(
     "THROTTLED",

@@ -18,8 +18,7 @@ const TYPES = [
   "due",
   "revive",
   "skip",
-  // These need feature level 4. Two encode a "take" with its `start`, and "crash" encodes a
-  // "back" with `isCrash`.
+  // Two encode a "take" with its `start`, and "crash" encodes a "back" with `isCrash`.
   "take-at-once",
   "take-ahead",
   "crash",
@@ -28,14 +27,12 @@ const TYPES = [
   "replace",
   "abort",
   "throttle",
-  // The rest need feature level 5.
   "outcomes",
   // A "take" with its `start` and `workerId`.
   "take-by",
 ] as const;
-/** The last two need feature level 4. */
 const BACK_STATES = ["waiting", "retrying", "dead", "yielded", "resting"] as const;
-/** Set in the kind of a scanned run if its retry settings follow. It needs feature level 4. */
+/** Set in the kind of a scanned run if its retry settings follow. */
 const HAS_RETRY = 0x80;
 
 export function isQueueCommand(payload: Uint8Array): boolean {

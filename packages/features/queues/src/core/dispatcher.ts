@@ -137,9 +137,8 @@ export class Dispatcher {
     if (picked.length === 0) return undefined;
     const token = draft.set.lastToken + 1;
     const ranges = ascending(picked);
-    const { lockMs, workerId } = request;
+    const { lockMs, workerId, start } = request;
     const worker = truncateUtf8(request.worker, WORKER_BYTES_MAX);
-    const start = draft.allowsExtendedFormat ? request.start : undefined;
     draft.decide({ type: "take", ranges, token, worker, lockMs, timeMs: nowMs, start, workerId });
     draft.count("taken", countOf(ranges));
     this.#lockRanges.set(token, ranges);
@@ -330,7 +329,7 @@ export class Dispatcher {
       draft.decide({ type: "done", ranges: ascending(held) });
       draft.count("done", countOf(held));
     } else if (action === "release") {
-      const yields = answer.yields === true && draft.allowsExtendedFormat;
+      const yields = answer.yields === true;
       this.#requeue(ascending(held), now, delayMs ?? 0, { yields });
       draft.count("released", countOf(held));
     } else {

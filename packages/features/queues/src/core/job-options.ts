@@ -29,7 +29,6 @@ export interface JobOptions {
 const NAMES = [DUE_HEADER, PRIORITY_HEADER, ATTEMPTS_HEADER, BACKOFF_HEADER].map((name) =>
   encodeUtf8(name),
 );
-const NAMES_WITHOUT_RETRY = NAMES.slice(0, 2);
 const SHOWN_BYTES_MAX = 40;
 const PLAIN: JobOptions = {
   priority: PRIORITY_DEFAULT,
@@ -39,8 +38,8 @@ const PLAIN: JobOptions = {
 };
 
 /** Reads the options of the cursor's current record. */
-export function readJobOptions(cursor: RecordCursor, ignoresRetry = false): JobOptions {
-  const values = cursor.headersNamed(ignoresRetry ? NAMES_WITHOUT_RETRY : NAMES);
+export function readJobOptions(cursor: RecordCursor): JobOptions {
+  const values = cursor.headersNamed(NAMES);
   return values === undefined ? PLAIN : parseOptions(values);
 }
 

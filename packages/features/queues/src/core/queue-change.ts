@@ -19,7 +19,6 @@ export type JobChange =
       readonly lockMs: number;
       readonly timeMs: number;
       readonly start?: JobStart | undefined;
-      /** Needs feature level 5. */
       readonly workerId?: number | undefined;
     }
   /** The worker is about to run these locked suspects alone. */
@@ -71,7 +70,7 @@ export interface ClockChange {
 export type QueueChange = { readonly queue: number } & (
   | { readonly type: "open"; readonly offset: number; readonly isOrderedByKey: boolean }
   | { readonly type: "drop" }
-  /** From here on all queues keep the outcomes of their jobs. It needs feature level 5. */
+  /** From here on all queues keep the outcomes of their jobs. */
   | { readonly type: "outcomes"; readonly queue: 0 }
   | ClockChange
   | ThrottleChange
@@ -79,8 +78,8 @@ export type QueueChange = { readonly queue: number } & (
 );
 
 /**
- * Whether a change needs the extended format of feature level 4, which adds the `start` of a lock,
- * the suspicion and the retry settings of a job, and the states "yielded" and "resting".
+ * Whether a change needs the extended format, which adds the `start` of a lock, the suspicion and
+ * the retry settings of a job, and the states "yielded" and "resting".
  */
 export function needsExtendedFormat(change: JobChange): boolean {
   if (change.type === "scan") return change.runs.some(({ retry }) => retry !== undefined);

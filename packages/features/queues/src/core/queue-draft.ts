@@ -14,8 +14,6 @@ export interface QueueDraft {
   readonly state: QueueState;
   /** All queues of the partition. */
   readonly set: QueueSet;
-  /** Whether the cluster's feature level allows changes that need the extended format. */
-  readonly allowsExtendedFormat: boolean;
   /** Applies a change to the draft, and has it replicated. */
   decide(change: JobChange | ThrottleChange): void;
   count(event: JobEvent, jobCount: number): void;

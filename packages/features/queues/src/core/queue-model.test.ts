@@ -131,7 +131,6 @@ class ModelRun {
       limits: QUEUE_LIMITS,
       state: present(set.queues.get(1), "the queue"),
       set,
-      allowsExtendedFormat: true,
       decide: (change) => {
         set.apply({ queue: 1, ...change });
         writeChange(this.#command, { queue: 1, ...change });

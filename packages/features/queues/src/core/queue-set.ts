@@ -15,11 +15,9 @@ export class QueueSet {
   /** The last reading of the wall clock that the ends of backoffs refer to; 0 before the first. */
   clockMs = 0;
   throttles = new ThrottleStates();
-  /**
-   * True once any change has needed the extended format. Releases before 0.4.0 cannot read that.
-   */
+  /** True once any change has needed the extended format. It decides the version of snapshots. */
   usesExtendedFormat = false;
-  /** True once every queue has an outcome table. Releases before 0.5.0 cannot read that. */
+  /** True once every queue has an outcome table. */
   keepsOutcomes = false;
 
   /** What counts against `entriesMax`, which limits the size of the snapshot. */

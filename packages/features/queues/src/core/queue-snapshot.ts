@@ -13,14 +13,14 @@ import { VarintReader, VarintWriter } from "./varints.ts";
 type Chunks = ReadonlyMap<string, Uint8Array>;
 
 const FIRST_VERSION = 1;
-/** Feature level 4. Adds `clockMs`, the `start` of locks, wide rows, suspicions and newer states. */
+/** Adds `clockMs`, the `start` of locks, wide rows, suspicions and newer states. */
 const EXTENDED_VERSION = 2;
-/** Feature level 5. Adds the outcome tables, with "<number>.outcomes.<id>" for each page. */
+/** Adds the outcome tables, with "<number>.outcomes.<id>" for each page. */
 const OUTCOMES_VERSION = 3;
 const ROOT = "root";
 /** Present only in the extended format, once a queue has had a rate or a hold. */
 const THROTTLES = "throttles";
-/** The worker id of each lock, or 0. Present while a lock has one, which needs feature level 5. */
+/** The worker id of each lock, or 0. Present while a lock has one. */
 const WORKER_IDS = "workers";
 
 /**

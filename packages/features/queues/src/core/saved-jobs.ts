@@ -22,7 +22,7 @@ export interface SavedJobs {
   readonly scannedTo: number;
   readonly unfinished: readonly JobRange[];
   readonly dead: readonly DeadJobs[];
-  /** How the jobs that have left ended. It needs feature level 5. */
+  /** How the jobs that have left ended. Older backups lack it. */
   readonly outcomes?: readonly OutcomeRange[];
 }
 

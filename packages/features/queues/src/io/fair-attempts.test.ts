@@ -28,7 +28,6 @@ function begin(queue: QueueHarness, taken: TakenJobs | undefined, offset: number
   return queue.run(queue.queues.settle(1, [{ offset, count: 1, holder, action: "begin" }]));
 }
 
-const savedVersion = (queue: QueueHarness) => queue.queues.save()?.get("root")?.[0];
 
 describe("an expired lock", () => {
   it("costs no attempt for jobs that were locked ahead, also under a new leader", async () => {
@@ -164,15 +163,6 @@ describe("jobs that are released again and again", () => {
     await queue.settle(again, YIELD);
     expect(await queue.run(queue.queues.purge(1, { states: ["waiting", "retrying"] }))).toBe(4);
   });
-});
-
-it("below feature level 4, every expired job fails and the state keeps its first format", async () => {
-  const queue = await QueueHarness.open({ attempts: 1 }, {}, { allowsExtendedFormat: false });
-  await queue.add(plain(3));
-  await queue.settle(await queue.take(3, AHEAD), YIELD);
-  await begin(queue, await queue.take(3, AHEAD), 0);
-  await expire(queue);
-  expect([await queue.counts(), savedVersion(queue)]).toEqual([{ dead: 3 }, 1]);
 });
 
 it.each([1_000, 4_000])("jitter keeps a back-off of %i ms within its limit", async (backoffMs) => {

@@ -141,11 +141,4 @@ describe("an aborted job", () => {
     await queue.settle(taken, { action: "done" });
     expect(await abort(queue, ABORTED_JOBS_MAX)).toBe("aborted");
   });
-
-  it("needs the extended format", async () => {
-    const queue = await QueueHarness.open({}, {}, { allowsExtendedFormat: false });
-    await queue.add(plain(1));
-    await queue.take();
-    await expect(abort(queue, 0)).rejects.toMatchObject({ code: "UNSUPPORTED_VERSION" });
-  });
 });

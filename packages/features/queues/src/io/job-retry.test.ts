@@ -5,7 +5,7 @@ import { initialQueueChunks } from "../core/initial-queues.ts";
 import { JOB_STATES } from "../core/job.ts";
 import { restoreQueues } from "../core/queue-snapshot.ts";
 import { saveJobs } from "../core/saved-jobs.ts";
-import { jobBatch, MAIL, offsetsOf, QueueHarness } from "../testing/queue-harness.ts";
+import { MAIL, offsetsOf, QueueHarness } from "../testing/queue-harness.ts";
 
 const RETRY = { action: "retry" } as const;
 const MIXED = [{ attempts: 1 }, {}, { attempts: 5 }, { attempts: 5 }, { attempts: 2 }];
@@ -135,34 +135,6 @@ describe("a job is dead at once", () => {
     await queue.add([{}, job, {}]);
     expect(await queue.counts()).toEqual({ waiting: 2, dead: 1 });
     expect((await peek(queue))[1]?.failure?.code).toBe("INVALID_HEADER");
-  });
-});
-
-describe("below feature level 4", () => {
-  async function openWith(jobs: Parameters<typeof jobBatch>[0]) {
-    const level = { allowsExtendedFormat: false };
-    const queue = await QueueHarness.open({ backoffMs: 0 }, {}, level);
-    const request = { batch: jobBatch(jobs), acks: "all", timeoutMs: 1_000 } as const;
-    await queue.run(queue.partition.replica.produce(request));
-    await queue.pass(100);
-    return { queue, level };
-  }
-
-  it("jobs with retry headers run as under 0.3.0, with a warning", async () => {
-    const jobs = [{ attempts: 1 }, { attempts: 0 }, { backoffMs: "soon" }, { priority: 10 }];
-    const { queue } = await openWith(jobs);
-    using warn = vi.spyOn(queue.context.logger, "warn");
-    await queue.pass(1_000);
-    expect(await exhaust(queue)).toEqual([3, 3, 3, 0]);
-    expect(restoreQueues(saved(queue)).usesExtendedFormat).toBe(false);
-    expect(warn).toHaveBeenCalledWith(expect.anything(), expect.stringContaining("level 4"));
-  });
-
-  it("a leader that hears of the new level a moment late still applies them", async () => {
-    const { queue, level } = await openWith([{ attempts: 1 }, {}]);
-    level.allowsExtendedFormat = true;
-    await queue.pass(1_000);
-    expect(await exhaust(queue)).toEqual([1, 3]);
   });
 });
 

@@ -107,26 +107,6 @@ describe("an outcome", () => {
     expect(heard).toHaveBeenCalledWith("lost");
   });
 
-  it("is not stored below feature level 5, and is known for jobs that end later", async () => {
-    const level = { allowsExtendedFormat: true, allowsOutcomes: false };
-    const rig = await QueueHarness.open({}, {}, level);
-    await rig.add([{}, {}, {}]);
-    await rig.addIn(0, [{}]);
-    for (const offset of [1, 3]) await rig.run(rig.queues.cancel(1, offset));
-    const taken = await rig.take(1);
-    expect(stored(rig).keepsOutcomes).toBe(false);
-    expect(rig.queues.backup.save()[0].jobs).not.toHaveProperty("outcomes");
-    level.allowsOutcomes = true;
-    await rig.settle(taken, DONE);
-    // The next leader has not heard of the new level yet.
-    level.allowsOutcomes = false;
-    await rig.failOver();
-    await rig.run(rig.queues.cancel(1, 2));
-    await rig.end(0, "committing");
-    await rig.counts();
-    expect(await outcomes(rig, 4)).toBe("done unknown cancelled cancelled");
-  });
-
   it("comes back from a backup, where no dropped lock counts as done", async () => {
     const rig = await openUnique();
     await rig.add(keyed("a", "b", "c", "d", "e"));

@@ -25,10 +25,6 @@ export interface QueueOptions {
     event: JobEvent,
     jobCount: number,
   ) => void;
-  /** Whether the cluster's feature level allows the extended format. Default: it does not. */
-  readonly allowsExtendedFormat?: () => boolean;
-  /** Whether it allows outcome tables. Default: it does not. */
-  readonly allowsOutcomes?: () => boolean;
   readonly limits?: Partial<QueueLimits>;
 }
 
@@ -225,11 +221,7 @@ export class QueueLeaderState implements LeaderTools {
   #lead(queue: number): void {
     const definitionOf = (): QueueDefinition => this.#definitionOf(queue);
     const identity = definitionOf();
-    const { allowsExtendedFormat } = this.#options;
     const leaderQueue = new LeaderQueue(this, {
-      get allowsExtendedFormat() {
-        return allowsExtendedFormat?.() ?? false;
-      },
       get definition() {
         return definitionOf();
       },
@@ -248,15 +240,13 @@ export class QueueLeaderState implements LeaderTools {
   }
 
   #checkClock(backoff: "beginning" | "running"): void {
-    if (this.#options.allowsExtendedFormat?.() !== true && !this.draft.usesExtendedFormat) return;
     const change = this.#backoffClock.check(backoff);
     if (change !== undefined) this.#decide(change);
   }
 
   #decide(change: QueueChange): void {
-    // Replicas learn of a feature level at different times, so the switch goes through the log.
-    const isBeforeSwitch = !this.draft.keepsOutcomes && change.type !== "outcomes";
-    if (isBeforeSwitch && this.#options.allowsOutcomes?.() === true) {
+    // Stored state may lack outcome tables. A change starts them, so that all replicas agree.
+    if (!this.draft.keepsOutcomes && change.type !== "outcomes") {
       this.#decide({ type: "outcomes", queue: 0 });
     }
     if (change.type === "back" && BACKOFF_STATES.includes(change.state)) {

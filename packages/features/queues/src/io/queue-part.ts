@@ -127,9 +127,7 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     this.#replica = replica;
   }
 
-  /**
-   * Applies the topic's queues and settings. The caller must pass no queue below feature level 3.
-   */
+  /** Applies the topic's queues and settings. */
   update({ topic, retention, awaitsBackup }: QueuePartSettings): void {
     this.#topic = topic;
     this.#retention = retention;

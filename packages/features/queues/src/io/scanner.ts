@@ -1,13 +1,12 @@
 import { CodedError, type Deferred, deferred } from "@stratalog/base";
 import type { PartContext } from "@stratalog/partition";
 import { endOffsetOf } from "@stratalog/record-batch";
-import type { ScanRequest, ScanResult } from "../core/batch-scan.ts";
+import { scanPlainBatch, type ScanRequest, type ScanResult } from "../core/batch-scan.ts";
 import { admit, newRecordsScan, nextScan } from "../core/intake.ts";
 import { hasSpareAttempts, proposedScan } from "../core/proposed-scan.ts";
 import type { QueueDraft } from "../core/queue-draft.ts";
 import type { ArchivedJobs } from "./archived-jobs.ts";
 import type { JobRecords } from "./job-records.ts";
-import { LEVEL_LAG_MS, RetryHeaderGate } from "./retry-header-gate.ts";
 import type { UniqueKeys } from "./unique/unique-keys.ts";
 
 const FAILED_PAUSE_MS = 1_000;
@@ -28,7 +27,6 @@ export class Scanner {
   readonly #records: JobRecords;
   readonly #archived: ArchivedJobs;
   readonly #keys: UniqueKeys | undefined;
-  readonly #gate: RetryHeaderGate;
   readonly #wake: () => void;
   #isBusy = false;
   #isClosed = false;
@@ -46,7 +44,6 @@ export class Scanner {
     this.#records = records;
     this.#archived = archived;
     this.#keys = keys;
-    this.#gate = new RetryHeaderGate(context, draft);
     this.#wake = wake;
   }
 
@@ -69,7 +66,7 @@ export class Scanner {
     const draft = this.#draft;
     for (const batch of batches) {
       const request = proposedScan(draft, batch);
-      const result = request && this.#gate.scan(batch, request);
+      const result = request && scanPlainBatch(batch, request);
       if (result === undefined || !hasSpareAttempts(draft, result)) return;
       admit(draft, result, this.#context.clock.wallMs());
     }
@@ -109,8 +106,7 @@ export class Scanner {
         const plain = opening instanceof Promise ? await opening : opening;
         const rest = this.#restOf(request);
         if (rest === undefined) break;
-        const result = isAborted ? noJobs(stored) : this.#gate.scan(plain, rest);
-        if (result === undefined) return void deadlines.add(LEVEL_LAG_MS, () => this.#resume());
+        const result = isAborted ? noJobs(stored) : scanPlainBatch(plain, rest);
         const admitting = result.endOffset <= rest.fromOffset || this.#admit(result);
         if (admitting !== true && !(await admitting)) break;
         if (result.endOffset < endOffsetOf(stored, 0) || result.endOffset >= rest.endOffset) break;

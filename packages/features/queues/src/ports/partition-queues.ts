@@ -96,7 +96,7 @@ export interface TakeRequest {
    * At most `WORKER_BYTES_MAX`.
    */
   readonly worker: string;
-  /** Is stored for `lockedFor`. The caller must pass none below feature level 5. */
+  /** Is stored for `lockedFor`. */
   readonly workerId?: number | undefined;
   readonly maxJobs: number;
   /** The most bytes of records to return. The first job is returned even if it is larger. */
@@ -104,8 +104,8 @@ export interface TakeRequest {
   /** Default: the queue's. */
   readonly lockMs?: number | undefined;
   /**
-   * A worker that sets this must run suspects alone. Without it, and below feature level 4, an
-   * expired lock is a failed attempt for all of its jobs.
+   * A worker that sets this must run suspects alone. Without it, an expired lock is a failed
+   * attempt for all of its jobs.
    */
   readonly start?: JobStart | undefined;
   /** How many requests wait, this one included. They share what the queue's limits allow. */

@@ -42,7 +42,6 @@ export interface TestJob {
 }
 
 type BatchOptions = ConstructorParameters<typeof BatchBuilder>[0];
-type Level = { readonly allowsExtendedFormat: boolean; readonly allowsOutcomes?: boolean };
 type Phase = "open" | "committing" | "aborting";
 
 /** A batch of jobs. */
@@ -64,19 +63,12 @@ export function jobBatch(jobs: readonly TestJob[], options: BatchOptions = {}): 
 }
 
 /** A part on manual time, with the real decompression. */
-export function testPart(
-  context: PartContext,
-  time: ManualTime,
-  limits?: Partial<QueueLimits>,
-  level: Level = { allowsExtendedFormat: true },
-) {
+export function testPart(context: PartContext, time: ManualTime, limits?: Partial<QueueLimits>) {
   return new QueuePart(context, {
     timers: time,
     random: new SeededRandom(1),
     inflate: (batch) => batchTasks.recode(batch, Infinity),
     limits: limits ?? {},
-    allowsExtendedFormat: () => level.allowsExtendedFormat,
-    allowsOutcomes: () => level.allowsOutcomes ?? level.allowsExtendedFormat,
   });
 }
 
@@ -101,16 +93,12 @@ export class QueueHarness {
     this.queues = queues;
   }
 
-  static async open(
-    queue: Partial<QueueDefinition> = {},
-    limits?: Partial<QueueLimits>,
-    level: Level = { allowsExtendedFormat: true },
-  ) {
+  static async open(queue: Partial<QueueDefinition> = {}, limits?: Partial<QueueLimits>) {
     const time = new ManualTime();
     let context: PartContext | undefined;
     const create = (given: PartContext): QueuePart => {
       context = given;
-      return testPart(given, time, limits, level);
+      return testPart(given, time, limits);
     };
     const phases = new Map<number, Phase>();
     const status = {

@@ -5,7 +5,7 @@ import { STORED_RECORDS_MAX, validateBatch } from "@stratalog/record-batch";
 const GAP_SPAN_MAX = 0x7fff_ffff;
 /** The most offsets that one call passes without records. */
 const HOLE_MAX = 10_000 * GAP_SPAN_MAX;
-/** No released SDK reads a larger batch. */
+/** The SDK does not read a larger batch. */
 const BATCH_BYTES_MAX = 16 * 1024 * 1024;
 const NO_PAYLOAD = new Uint8Array(0);
 

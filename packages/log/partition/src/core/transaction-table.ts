@@ -47,11 +47,6 @@ export class TransactionTable {
     return this.#oldest;
   }
 
-  /** Whether a begin command is applied, and its batch is not. */
-  get awaitsBatch(): boolean {
-    return this.#begin !== undefined;
-  }
-
   /** Open transactions, proposed ones included. */
   get size(): number {
     return this.#open.size + this.#proposed.size;

@@ -6,7 +6,6 @@ import {
 } from "@stratalog/base";
 import {
   BATCH_HEADER_BYTES,
-  COMPRESSIONS,
   isTransactional,
   patchBaseOffset,
   patchLeaderEpoch,
@@ -15,7 +14,7 @@ import {
   STORED_RECORDS_MAX,
   validateBatch,
 } from "@stratalog/record-batch";
-import type { BatchHeader, Compression } from "@stratalog/record-batch";
+import type { BatchHeader } from "@stratalog/record-batch";
 import { AppendQueue, type AppendWaiter, type PendingAppend } from "../core/append-queue.ts";
 import { identityOf } from "../core/batch-identity.ts";
 import type { BatchIdentity, ProducerBatch } from "../core/producer-history.ts";
@@ -71,8 +70,6 @@ export class Appender {
   readonly #clock: Clock;
   readonly #limits: PartitionLimits;
   readonly #pressure: () => StoragePressure;
-  readonly #compressions: () => readonly Compression[];
-  readonly #recordsMax: () => number;
   readonly #queue = new AppendQueue();
   readonly #delayed: DelayedAppends;
   readonly #refusal: () => CodedError | undefined;
@@ -89,16 +86,12 @@ export class Appender {
     readonly limits: PartitionLimits;
     readonly config: PartitionConfig;
     readonly pressure: (() => StoragePressure) | undefined;
-    readonly compressions: (() => readonly Compression[]) | undefined;
-    readonly recordsMax: (() => number) | undefined;
     /** Why the partition takes no records now, such as a full queue. */
     readonly refusal: () => CodedError | undefined;
   }) {
     this.#refusal = options.refusal;
     this.#state = options.state;
     this.#pressure = options.pressure ?? (() => "none");
-    this.#compressions = options.compressions ?? (() => COMPRESSIONS);
-    this.#recordsMax = options.recordsMax ?? (() => STORED_RECORDS_MAX);
     this.#producers = options.producers;
     this.#transactions = options.transactions;
     this.#deadlines = options.deadlines;
@@ -236,8 +229,7 @@ export class Appender {
     const maxBytes = this.config.maxMessageBytes;
     const validation = validateBatch(batch, {
       maxBytes,
-      maxRecords: this.#recordsMax(),
-      compressions: this.#compressions(),
+      maxRecords: STORED_RECORDS_MAX,
     });
     if (validation.ok) return validation.header;
     const details = batch.length > maxBytes ? { maxBytes } : {};

@@ -89,7 +89,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     store: PartStore | undefined,
     snapshot: PartitionSnapshot | undefined,
   ) {
-    const { log, clock, deadlines, logger, askCoordinator, numbersTransactions } = options;
+    const { log, clock, deadlines, logger, askCoordinator } = options;
     this.#compaction = options.compaction;
     this.#recentMigrationMs = options.recentMigrationMs;
     this.#closesSegments = options.closesSegments;
@@ -107,19 +107,16 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     this.#parts = new PartSet(shared, {
       definitions,
       askCoordinator,
-      numbersTransactions,
       producerBudget: options.producerBudget,
       ...stored,
     });
-    const { config, pressure, compressions, recordsMax } = options;
+    const { config, pressure } = options;
     const producers = this.#parts.producers.table;
     const { transactions } = this.#parts;
     this.#appender = new Appender({
       refusal: () => this.#parts.refusal,
       config,
       pressure,
-      compressions,
-      recordsMax,
       producers,
       transactions,
       ...shared,

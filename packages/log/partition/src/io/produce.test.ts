@@ -1,10 +1,4 @@
-import {
-  baseOffsetOf,
-  type Compression,
-  decodeBatch,
-  leaderEpochOf,
-  validateBatch,
-} from "@stratalog/record-batch";
+import { baseOffsetOf, decodeBatch, leaderEpochOf, validateBatch } from "@stratalog/record-batch";
 import { FOREIGN_BATCHES } from "@stratalog/record-batch/testing";
 import { describe, expect, it } from "vitest";
 import type { StoragePressure } from "./overload-errors.ts";
@@ -248,13 +242,9 @@ describe("produce is refused", () => {
     expect(log.nextOffset).toBe(0);
   });
 
-  it("in a codec that the cluster cannot read yet; later the bytes are stored as they come", async () => {
+  it("in no codec of Kafka's: the bytes are stored as they come", async () => {
     for (const { bytes } of FOREIGN_BATCHES) {
-      let compressions: readonly Compression[] = ["none", "gzip", "zstd"];
-      const { replica, raft } = await openLeader({ compressions: () => compressions });
-      const early = replica.produce({ ...acksAll, batch: bytes.slice() });
-      await expect(early).rejects.toMatchObject({ code: "UNSUPPORTED_COMPRESSION" });
-      compressions = ["none", "gzip", "snappy", "lz4", "zstd"];
+      const { replica, raft } = await openLeader();
       const stored = replica.produce({ ...acksAll, batch: bytes.slice() });
       raft.commit();
       await stored;

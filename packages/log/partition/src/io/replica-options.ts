@@ -1,6 +1,5 @@
 import type { Clock, Logger } from "@stratalog/base";
 import type { CompactionStatus } from "@stratalog/log-store";
-import type { Compression } from "@stratalog/record-batch";
 import type { AskCoordinator } from "@stratalog/transactions";
 import type { ProducerBudget } from "../core/producer-budget.ts";
 import type { PartitionConfig, PartitionLimits } from "../partition-config.ts";
@@ -24,8 +23,6 @@ export interface PartitionReplicaOptions {
   readonly producerBudget?: ProducerBudget | undefined;
   /** Asks about a producer in the name of this partition. Without it transactions are refused. */
   readonly askCoordinator?: AskCoordinator | undefined;
-  /** Whether the feature level lets the log store the numbers of transactions. Default: no. */
-  readonly numbersTransactions?: (() => boolean) | undefined;
   /** Whether segments close without a further append, so that the newest expire too. Default: no. */
   readonly closesSegments?: (() => boolean) | undefined;
   /** The time of the cluster's migration, for as long as the records that were overdue then stay. */
@@ -41,8 +38,4 @@ export interface PartitionReplicaOptions {
   readonly pressure?: () => StoragePressure;
   /** How far the log is compacted, for `describe`. */
   readonly compaction?: () => CompactionStatus | undefined;
-  /** Codecs in which producers may send now. Called before each append. Default: all. */
-  readonly compressions?: () => readonly Compression[];
-  /** Records that a batch may have now. Called before each append. Default `STORED_RECORDS_MAX`. */
-  readonly recordsMax?: () => number;
 }

@@ -33,14 +33,12 @@ export interface HarnessOptions {
   readonly log?: MemoryLog;
   readonly snapshots?: SnapshotPlace;
   readonly askCoordinator?: AskCoordinator;
-  readonly numbersTransactions?: () => boolean;
   readonly closesSegments?: () => boolean;
   readonly racks?: RackRoutes;
   readonly limits?: Partial<PartitionLimits>;
   readonly producerBudget?: ProducerBudget;
   readonly config?: Partial<PartitionConfig>;
   readonly pressure?: () => StoragePressure;
-  readonly compressions?: () => readonly Compression[];
   readonly time?: ManualTime;
 }
 
@@ -62,11 +60,9 @@ export async function openReplica<Definitions extends PartDefinitions>(
     racks: options.racks,
     producerBudget: options.producerBudget,
     askCoordinator: options.askCoordinator,
-    numbersTransactions: options.numbersTransactions,
     closesSegments: options.closesSegments,
     ...(options.limits === undefined ? {} : { limits: options.limits }),
     ...(options.pressure === undefined ? {} : { pressure: options.pressure }),
-    ...(options.compressions === undefined ? {} : { compressions: options.compressions }),
     ...(options.snapshots === undefined ? {} : { snapshots: options.snapshots }),
   };
   const { replica, parts } = await PartitionReplica.open(replicaOptions, definitions);

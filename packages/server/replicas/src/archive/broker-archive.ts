@@ -9,7 +9,7 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import type { FileSystem } from "@stratalog/log-store";
-import { LEVEL, type ControllerCommand } from "@stratalog/metadata";
+import type { ControllerCommand } from "@stratalog/metadata";
 import type { ObjectStore } from "@stratalog/object-store";
 import type { BlockTasks } from "@stratalog/record-batch";
 import type { Controller } from "@stratalog/services";
@@ -26,9 +26,6 @@ const TICK_MS = 1_000;
 const SUBMIT_TIMEOUT_MS = 5_000;
 /** Below this share of free space, archived records leave the disk. */
 const FREE_SHARE_MIN = 0.2;
-const RETENTION_AWAITS_UPGRADE =
-  `remote.backup.retention.ms needs feature level ${LEVEL.backupRetention}: until you finish the ` +
-  "upgrade, deleted records leave the archive at once";
 
 /** An object store. One that has a thread also compresses and opens the archive's blocks there. */
 export interface ArchiveStore extends ObjectStore {
@@ -82,7 +79,6 @@ export class BrokerArchive implements ReplicaArchives {
   readonly #stopping = new AbortController();
   #deletions: ArchiveDeletions | undefined;
   #isDiskShort = false;
-  #hasWarnedOfLevel = false;
   #timer: Timer | undefined;
 
   constructor(local: LocalBroker, options: BrokerArchiveOptions) {
@@ -97,11 +93,9 @@ export class BrokerArchive implements ReplicaArchives {
         .map((one) => one.clusterId);
     const storeId = () => local.view.image.archive?.storeId;
     const { configured } = options;
-    const canNoteStarts = () => !this.#awaitsUpgrade;
-    const canCompress = () => local.view.image.featureLevel >= LEVEL.compressedHistory;
-    const ofCluster = { takenOverIds, storeId, canNoteStarts, canCompress };
     const blockTasks = configured?.store.blockTasks;
-    this.bucket = configured && new Bucket({ ...options, ...configured, ...ofCluster, blockTasks });
+    this.bucket =
+      configured && new Bucket({ ...options, ...configured, takenOverIds, storeId, blockTasks });
     serveProgress(local.calls, options.progress);
     const collector = new ProgressCollector(local, options.progress.groupsTopic);
     this.#others = configured && new OtherClusters({ ...options, ...configured });
@@ -113,8 +107,6 @@ export class BrokerArchive implements ReplicaArchives {
 
   readonly firstGenerationOf = (topicId: TopicId): number =>
     this.#local.view.image.topics.get(topicId)?.firstArchiveGeneration ?? 0;
-
-  readonly canRenew = (): boolean => this.#local.view.image.featureLevel >= LEVEL.storeReplacement;
 
   /** Aborts when the archive stops. */
   get stopping(): AbortSignal {
@@ -129,14 +121,7 @@ export class BrokerArchive implements ReplicaArchives {
   }
 
   get warnings(): readonly string[] {
-    const ofLevel = this.#awaitsUpgrade ? [RETENTION_AWAITS_UPGRADE] : [];
-    return [...ofLevel, ...(this.#others?.warnings ?? [])];
-  }
-
-  /** Whether a backup retention is set that older brokers would not respect. */
-  get #awaitsUpgrade(): boolean {
-    const isSet = (this.#options.configured?.backupRetentionMs ?? 0) > 0;
-    return isSet && this.#local.view.image.featureLevel < LEVEL.backupRetention;
+    return this.#others?.warnings ?? [];
   }
 
   start(): void {
@@ -169,10 +154,6 @@ export class BrokerArchive implements ReplicaArchives {
     const leads = this.#local.controller.group?.role === "leader";
     if (leads && this.#differs()) this.#metadata.start(() => this.#publish());
     if (bucket === undefined || archive === undefined) return;
-    if (this.#awaitsUpgrade && !this.#hasWarnedOfLevel) {
-      this.#options.logger.warn({}, RETENTION_AWAITS_UPGRADE);
-      this.#hasWarnedOfLevel = true;
-    }
     this.#space.start(() => this.#measureDisk());
     if (archive.claimedBy === this.clusterId) bucket.maintain();
     else if (leads) {
@@ -198,11 +179,10 @@ export class BrokerArchive implements ReplicaArchives {
   }
 
   #differs(): boolean {
-    const { archive, featureLevel } = this.#local.view.image;
+    const { archive } = this.#local.view.image;
     const { isConfigured = false, isDefault = false } = archive ?? {};
     const own = this.#own;
-    const isSame = own.isConfigured === isConfigured && own.isDefault === isDefault;
-    return !isSame && featureLevel >= LEVEL.archive;
+    return own.isConfigured !== isConfigured || own.isDefault !== isDefault;
   }
 
   get #own() {

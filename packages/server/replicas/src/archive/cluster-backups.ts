@@ -5,13 +5,7 @@ import {
   type ClockBackup,
   nextClockBackup,
 } from "@stratalog/archive";
-import {
-  archiveNumbers,
-  isArchived,
-  LEVEL,
-  type MetadataImage,
-  recordsOf,
-} from "@stratalog/metadata";
+import { archiveNumbers, isArchived, type MetadataImage, recordsOf } from "@stratalog/metadata";
 import type { BackupLag } from "@stratalog/partition";
 import type { LocalBroker } from "../local-broker.ts";
 import type { ProgressCollector } from "./progress-collector.ts";
@@ -115,9 +109,8 @@ export class ClusterBackups {
   }
 
   #stepClocks(): void {
-    const { view, controller } = this.#local;
-    const { group } = controller;
-    if (group?.isLeaderReady !== true || view.image.featureLevel < LEVEL.clockBackups) {
+    const { group } = this.#local.controller;
+    if (group?.isLeaderReady !== true) {
       this.#clocks = undefined;
       return;
     }
@@ -136,9 +129,8 @@ export class ClusterBackups {
   }
 
   #stepProgress(): void {
-    const { view, controller } = this.#local;
-    const { group } = controller;
-    if (group?.isLeaderReady !== true || view.image.featureLevel < LEVEL.progressBackups) {
+    const { group } = this.#local.controller;
+    if (group?.isLeaderReady !== true) {
       this.#progress = undefined;
       return;
     }

@@ -14,7 +14,6 @@ import {
   isArchived,
   isImporting,
   groupShape,
-  LEVEL,
   topicByName,
   type TopicImage,
 } from "@stratalog/metadata";
@@ -88,7 +87,6 @@ export class FinalBackups implements DeletionBackups {
     const { topic: name, records, spentMs = 0 } = deletion;
     const topic = topicByName(view.image, name);
     if (topic === undefined || configured === undefined) return 0;
-    if (view.image.featureLevel < LEVEL.finalBackups) return 0;
     if (!isUndoable(deletion, topic, configured)) return 0;
 
     const startMs = steadyTime.clock.monotonicMs();

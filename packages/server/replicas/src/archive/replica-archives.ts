@@ -21,12 +21,11 @@ export interface ReplicaArchives {
   readonly isDiskShort: () => boolean;
   /** See `ArchiveOptions.firstGeneration`. */
   readonly firstGenerationOf: (topicId: TopicId) => number;
-  readonly canRenew: () => boolean;
 }
 
 /** The archive of a replica. `topic` returns the topic's current metadata. */
 export function defineArchivePart(
-  { clusterId, bucket, isDiskShort, firstGenerationOf, canRenew }: ReplicaArchives,
+  { clusterId, bucket, isDiskShort, firstGenerationOf }: ReplicaArchives,
   topic: () => TopicImage,
   {
     queuePart,
@@ -36,7 +35,7 @@ export function defineArchivePart(
   const queues = () => queuePart().doneOffsets;
   const { topicId } = topic();
   const firstGeneration = () => firstGenerationOf(topicId);
-  const options = { clusterId, topicId, firstGeneration, canRenew, bucket, isDiskShort, queues };
+  const options = { clusterId, topicId, firstGeneration, bucket, isDiskShort, queues };
   return {
     create: (context) => new ArchivePart(context, options),
     settings: () => archiveSettingsOf(topic(), retentionBytes()),

@@ -1,6 +1,6 @@
 import { CodedError, encodeUtf8, replicaNumber, silentLogger, sleep } from "@stratalog/base";
 import { ManualTime, settle } from "@stratalog/base/testing";
-import { LEVEL } from "@stratalog/metadata";
+import { emptyImage } from "@stratalog/metadata";
 import { expect, it } from "vitest";
 import { ReplicaAudits } from "./replica-audits.ts";
 
@@ -27,7 +27,7 @@ function followerOf(time: ManualTime, readMs: number): ReplicaAudits {
     logs: { groups: () => GROUPS.map((group) => ({ group, descriptor })), group: () => log },
     timers: time,
     logger: silentLogger,
-    image: () => ({ featureLevel: LEVEL.witnesses }),
+    image: emptyImage,
   });
   audits.start();
   replica.leader = replicaNumber({ brokerId: LEADER, replicaEpoch: 1 });

@@ -12,7 +12,7 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import { contradictionReason, type LogStore } from "@stratalog/log-store";
-import { LEVEL, type MetadataImage, resolveTopicConfig } from "@stratalog/metadata";
+import { type MetadataImage, resolveTopicConfig } from "@stratalog/metadata";
 import type { PeerHub, RaftHost } from "@stratalog/raft-host";
 import { answerAudit, AUDIT, type AuditQuery } from "./audit-call.ts";
 import { LogAudit, type Verdict } from "./log-audit.ts";
@@ -90,7 +90,7 @@ export class ReplicaAudits {
    */
   holds(group: GroupNumber, leader: BrokerId): boolean {
     const open = this.#open.get(group);
-    if (open === undefined || open.agreedLeader === leader || !this.#isAllowed) return false;
+    if (open === undefined || open.agreedLeader === leader) return false;
     const isPartition = this.#options.logs.group(group)?.descriptor.kind === "partition";
     return !isPartition || (open.audit.mustWait && this.#isRewritten(group));
   }
@@ -114,11 +114,7 @@ export class ReplicaAudits {
     const reason = contradictionReason(detail);
     this.#tails.noteRollback();
     logs.group(group)?.markDamaged(reason);
-    if (this.#isAllowed) hub.gossip.broadcast(CONTRADICTION, encodeJson({ group, reason }));
-  }
-
-  get #isAllowed(): boolean {
-    return this.#options.image().featureLevel >= LEVEL.witnesses;
+    hub.gossip.broadcast(CONTRADICTION, encodeJson({ group, reason }));
   }
 
   #isRewritten(group: GroupNumber): boolean {
@@ -142,7 +138,7 @@ export class ReplicaAudits {
   }
 
   #hasPending(): boolean {
-    return this.#isAllowed && [...this.#open].some(([group, open]) => !this.#standsBy(group, open));
+    return [...this.#open].some(([group, open]) => !this.#standsBy(group, open));
   }
 
   #openAll(origin: { readonly isFromDisk: boolean }): void {
@@ -163,7 +159,7 @@ export class ReplicaAudits {
   /** A peer that connects may come with any past. */
   #meet(peer: BrokerId): void {
     this.#timeoutsMs.delete(peer);
-    if (this.#isAllowed) this.#openAll({ isFromDisk: false });
+    this.#openAll({ isFromDisk: false });
     for (const open of this.#open.values()) {
       open.standbySweeps = STANDBY_SWEEPS;
       if (open.agreedLeader === peer) open.agreedLeader = undefined;
@@ -188,7 +184,7 @@ export class ReplicaAudits {
       const hasEnded = logs.group(group) !== open.audit.log;
       if (hasEnded) this.#open.delete(group);
       if (hasEnded || leader === undefined) continue;
-      if (this.#standsBy(group, open) || !this.#isAllowed) {
+      if (this.#standsBy(group, open)) {
         if (open.standbySweeps-- === 0) this.#open.delete(group);
       } else if (!this.#asked.has(leader)) {
         const groups = byLeader.get(leader) ?? [];

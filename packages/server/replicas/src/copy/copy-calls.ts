@@ -23,7 +23,7 @@ const asker = { group, replicaEpoch: count };
 const range = {
   baseIndex: count,
   generation: shape.optional(count),
-  /** The positions are those of a compressed file. Only brokers at feature level 10 have one. */
+  /** The positions are those of a compressed file. */
   isCompressed: shape.optional(shape.flag),
   position: count,
   endPosition: count,

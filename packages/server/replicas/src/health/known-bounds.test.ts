@@ -1,6 +1,5 @@
 import { deferred, encodeJson, type GroupNumber } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
-import { LEVEL } from "@stratalog/metadata";
 import { expect, it, vi } from "vitest";
 import { KnownBounds } from "./known-bounds.ts";
 
@@ -8,12 +7,11 @@ const GROUPS = Array.from({ length: 3_000 }, (_, group) => group as GroupNumber)
 const endsAt = (offset: number) => encodeJson({ offsets: Array(1_000).fill(offset) });
 
 /** Broker 1 of three that lead in turn. It has replicas of the first two groups, which end at 5. */
-function broker(featureLevel: number = LEVEL.partitionEnds) {
+function broker() {
   const time = new ManualTime();
   const call = vi.fn(async () => endsAt(70));
   const local = {
     brokerId: 1,
-    view: { image: { featureLevel } },
     leaders: { leaderOf: (group: number) => ({ leader: 1 + (group % 3) }) },
     isUp: () => true,
     calls: { handle() {}, call },
@@ -50,11 +48,4 @@ it("a slow leader is not waited for or asked again, and its late answer counts",
   late.resolve(endsAt(90));
   await new Promise(setImmediate);
   expect(first()).toEqual([5, 90, 90]);
-});
-
-it("only the broker's own replicas count until the upgrade is finished", async () => {
-  const { call, first, refresh } = broker(LEVEL.partitionEnds - 1);
-  await refresh();
-  expect(call).not.toHaveBeenCalled();
-  expect(first()).toEqual([5, 5, undefined]);
 });

@@ -59,9 +59,8 @@ export class KnownBounds {
    * does not save the query, because it may be far behind. Never rejects.
    */
   async refresh(groups: ReadonlySet<GroupNumber>): Promise<void> {
-    const { brokerId, view, leaders, isUp, steadyTime } = this.#local;
+    const { brokerId, leaders, isUp, steadyTime } = this.#local;
     for (const group of this.#reported.keys()) if (!groups.has(group)) this.#reported.delete(group);
-    if (view.image.featureLevel < LEVEL.partitionEnds) return;
     const answers: Promise<void>[] = [];
     for (const [leader, ledGroups] of groupBy(
       [...groups],

@@ -1,5 +1,4 @@
 import type { BrokerId, GroupNumber } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import type { Cleaner } from "@stratalog/partition";
 import type { RaftGroup } from "@stratalog/raft-host";
 import type { Health, OwnStore, OwnTroubles } from "@stratalog/services";
@@ -25,7 +24,7 @@ export class ReplicaHealth implements Health {
     cleaner: Cleaner,
     storage: { readonly ownStore: Health["ownStore"]; readonly warnings: () => readonly string[] },
   ) {
-    const { view, leaders, gossip, steadyTime } = local;
+    const { leaders, gossip, steadyTime } = local;
     this.#local = local;
     this.#replicas = replicas;
     this.#cleaner = cleaner;
@@ -34,7 +33,6 @@ export class ReplicaHealth implements Health {
     this.#reports = new ReplicaReports({
       channel: gossip,
       timers: steadyTime.timers,
-      isEnabled: () => view.image.featureLevel >= LEVEL.replicaReports,
       troubled: () => this.#troubled(),
       leaderOf: (group) => leaders.leaderOf(group)?.leader,
     });

@@ -8,7 +8,7 @@ const GROUP = groupNumber(4);
 /** Brokers 1 and 2 report what `troubled` has for them, and 3 listens. */
 function createFixture() {
   const time = new ManualTime();
-  const state = { leader: 1, isEnabled: true, troubled: new Map<number, readonly number[]>() };
+  const state = { leader: 1, troubled: new Map<number, readonly number[]>() };
   let receive: (from: BrokerId, body: Uint8Array) => void = () => {};
   const start = (id: number): ReplicaReports => {
     const reports = new ReplicaReports({
@@ -17,7 +17,6 @@ function createFixture() {
         on: (_topic, handler) => void (id === 3 && (receive = handler)),
       },
       timers: time,
-      isEnabled: () => state.isEnabled,
       troubled: () =>
         (state.troubled.get(id) ?? []).map((each) => ({ group: GROUP, brokerId: brokerId(each) })),
       leaderOf: () => brokerId(state.leader),
@@ -51,14 +50,6 @@ describe("ReplicaReports", () => {
     expect(listener.laggingBrokers(GROUP)).toEqual([3]);
     second.start();
     time.advance(1_000);
-    expect(listener.laggingBrokers(GROUP)).toEqual([]);
-  });
-
-  it("are not sent below their feature level", () => {
-    const { time, state, listener } = createFixture();
-    state.isEnabled = false;
-    state.troubled.set(1, [3]);
-    time.advance(2_000);
     expect(listener.laggingBrokers(GROUP)).toEqual([]);
   });
 });

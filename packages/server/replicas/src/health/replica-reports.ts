@@ -20,8 +20,6 @@ export interface ReportedReplica {
 export interface ReplicaReportsOptions {
   readonly channel: GossipChannel;
   readonly timers: Timers;
-  /** Whether the cluster's feature level allows reports. */
-  isEnabled(): boolean;
   /** The followers that are out of sync in groups led here, and this broker's damaged replicas. */
   troubled(): readonly ReportedReplica[];
   leaderOf(group: GroupNumber): BrokerId | undefined;
@@ -89,7 +87,6 @@ export class ReplicaReports {
   #schedule(): void {
     this.#timer = afterPeriod(this.#options.timers, REPORT_INTERVAL_MS, () => {
       this.#schedule();
-      if (!this.#options.isEnabled()) return;
       const troubled = this.#options.troubled();
       const entries = troubled.map(({ group, brokerId }) => ({ group, value: brokerId }));
       this.#options.channel.broadcast(TOPIC, encodeGroupValues(entries));

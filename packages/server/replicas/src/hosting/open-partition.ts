@@ -2,7 +2,6 @@ import type { Clock, GroupNumber, KeyValueStore, Logger, ReplicaIdentity } from 
 import {
   defaultSegmentBytes,
   isResultsTopic,
-  LEVEL,
   resolveTopicConfig,
   type TopicConfig,
   type TopicImage,
@@ -17,12 +16,6 @@ import {
   type StoragePressure,
 } from "@stratalog/partition";
 import type { QueueOptions, QueuePart } from "@stratalog/queues";
-import {
-  BATCH_RECORDS_MAX,
-  COMPRESSIONS,
-  FIRST_COMPRESSIONS,
-  STORED_RECORDS_MAX,
-} from "@stratalog/record-batch";
 import type { AskCoordinator } from "@stratalog/transactions";
 import { defineArchivePart, type ReplicaArchives } from "../archive/replica-archives.ts";
 import type { ReplicaCleaning } from "../cleaner/replica-cleaning.ts";
@@ -56,8 +49,6 @@ export interface PartitionOpenerOptions {
   readonly limits?: PartitionReplicaOptions["limits"];
   /** Whether the disks of these replicas can take more records, or are busy or full. */
   readonly pressure: (replicas: readonly ReplicaIdentity[]) => StoragePressure;
-  /** The cluster's feature level now. */
-  readonly featureLevel: () => number;
   readonly recentMigrationMs?: PartitionReplicaOptions["recentMigrationMs"];
   readonly queues: QueueOptions & SharedScheduleOptions;
   readonly indexes: ReplicaIndexes;
@@ -72,15 +63,14 @@ export interface PartitionOpenerOptions {
 
 /** Opens replicas of topics with client records. */
 export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener {
-  const { defaults, indexes, archives, featureLevel } = options;
-  const queueOptions = queueOptionsOf(options);
+  const { defaults, indexes, archives } = options;
   const producerBudget = new ProducerBudget();
   return async (place) => {
     const { group, partition: number } = place.partition;
     let { topic, partition } = place;
     let config = effectiveConfig(topic, defaults);
     const cleaning = options.cleaning?.(group);
-    let rule = configureLog(place.log, config, featureLevel());
+    let rule = configureLog(place.log, config);
     const replicaOptions = {
       ...fixedOptions(options, place),
       config,
@@ -91,10 +81,9 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
     };
     const currentTopic = (): TopicImage => topic;
     const { replica, parts } = await PartitionReplica.open(replicaOptions, {
-      queues: defineQueuePart(queueOptions, number, {
+      queues: defineQueuePart(options.queues, number, {
         topic: currentTopic,
         retention: () => config,
-        featureLevel,
       }),
       keys: indexes.definePart(group, currentTopic),
       schedules: defineSchedulePart(options.queues, number, {
@@ -124,14 +113,9 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
         topic = changed;
         partition = changed.partitions[number] ?? partition;
         config = effectiveConfig(changed, defaults);
-        rule = configureLog(place.log, config, featureLevel());
+        rule = configureLog(place.log, config);
         replica.updateConfig(config);
         cleaning?.update({ replica, keys: parts.keys }, config, partition);
-      },
-      maintain: (mayExpire) => {
-        // The level can rise without a change of the topic.
-        if (rule.level !== featureLevel()) rule = configureLog(place.log, config, featureLevel());
-        replica.maintain(mayExpire);
       },
       isCompacted: () => config.compaction !== undefined,
       close: (reason) => {
@@ -147,18 +131,11 @@ function forwardedCalls(replica: PartitionReplica): Partial<HostedReplica> {
     admitTransaction: (producerId, opened) => replica.admitTransaction(producerId, opened),
     endTransaction: (producerId, decided) => replica.endTransaction(producerId, decided),
     keepsOverdueRecords: () => replica.keepsOverdueRecords(),
+    maintain: (mayExpire) => replica.maintain(mayExpire),
     droppableOffset: () => replica.droppableOffset(),
     forgetBelow: (offset) => replica.forgetBelow(offset),
     snapshotAt: (end) => replica.snapshotAt(end),
     saveSnapshot: () => replica.saveSnapshot(),
-  };
-}
-
-function queueOptionsOf({ queues, featureLevel }: PartitionOpenerOptions) {
-  return {
-    ...queues,
-    allowsExtendedFormat: () => featureLevel() >= LEVEL.jobMarks,
-    allowsOutcomes: () => featureLevel() >= LEVEL.jobOutcomes,
   };
 }
 
@@ -167,7 +144,7 @@ function fixedOptions(
   options: PartitionOpenerOptions,
   { topic, partition: { group, partition }, log }: Parameters<ReplicaOpener>[0],
 ): Omit<PartitionReplicaOptions, "config"> {
-  const { clock, deadlines, keyValue, logger, featureLevel, limits = {} } = options;
+  const { clock, deadlines, keyValue, logger, limits = {} } = options;
   return {
     topic: topic.name,
     partition,
@@ -176,11 +153,7 @@ function fixedOptions(
     deadlines,
     logger,
     limits,
-    compressions: () => (featureLevel() >= LEVEL.kafkaClients ? COMPRESSIONS : FIRST_COMPRESSIONS),
-    recordsMax: () =>
-      featureLevel() >= LEVEL.largeBatches ? STORED_RECORDS_MAX : BATCH_RECORDS_MAX,
     askCoordinator: options.askCoordinator?.(group),
-    numbersTransactions: () => featureLevel() >= LEVEL.transactionNumbers,
     recentMigrationMs: options.recentMigrationMs,
     racks: options.racks?.(group),
     snapshots: { store: keyValue, key: snapshotKey(group) },
@@ -210,15 +183,11 @@ function effectiveConfig(topic: TopicImage, defaults: LogDefaults): TopicConfig 
   });
 }
 
-function configureLog(
-  log: HostedLog,
-  config: TopicConfig,
-  level: number,
-): SegmentRule & { readonly level: number } {
-  const rule = segmentRuleOf(config, level);
+function configureLog(log: HostedLog, config: TopicConfig): SegmentRule {
+  const rule = segmentRuleOf(config);
   log.segmentBytes = rule.segmentBytes;
   log.segmentMs = rule.segmentMs;
   log.smallSegmentMs = rule.smallSegmentMs;
   log.compressionDelayMs = rule.compressionDelayMs;
-  return { ...rule, level };
+  return rule;
 }

@@ -7,7 +7,7 @@ import {
   shape,
   type Timer,
 } from "@stratalog/base";
-import { LEVEL, targetReplicas } from "@stratalog/metadata";
+import { targetReplicas } from "@stratalog/metadata";
 import type { RackRoutes } from "@stratalog/partition";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
 import type { LocalBroker } from "../local-broker.ts";
@@ -103,10 +103,10 @@ export class ReadLeases {
   }
 
   #route(group: GroupNumber, rack: string, offset: number): ReturnType<RackRoutes["route"]> {
-    const { brokerId, view } = this.#broker;
+    const { brokerId } = this.#broker;
     if (this.#rackOf(brokerId) === rack || this.#isStopped) return "here";
     const leader = this.#running(group);
-    if (leader === undefined || view.image.featureLevel < LEVEL.followerReads) return "here";
+    if (leader === undefined) return "here";
     for (const follower of this.#candidates(leader)) {
       if (this.#rackOf(follower.brokerId) !== rack) continue;
       const lease = this.#leaseOf(leader, follower.brokerId, replicaNumber(follower));

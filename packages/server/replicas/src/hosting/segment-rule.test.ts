@@ -1,11 +1,10 @@
-import { LEVEL, resolveTopicConfig } from "@stratalog/metadata";
+import { resolveTopicConfig } from "@stratalog/metadata";
 import { expect, it } from "vitest";
 import { segmentRuleOf } from "./segment-rule.ts";
 
 const [MIB, DAY_MS] = [2 ** 20, 86_400_000];
 const USUAL = { segmentBytes: 1024 * MIB, segmentMs: 7 * DAY_MS, closesSegments: true };
-const ruleOf = (config: Record<string, string>, level: number = LEVEL.closingSegments) =>
-  segmentRuleOf(resolveTopicConfig(config), level);
+const ruleOf = (config: Record<string, string>) => segmentRuleOf(resolveTopicConfig(config));
 
 it.each([
   [{}, {}],
@@ -19,15 +18,6 @@ it.each([
   [{ "cleanup.policy": "compact,delete", "retention.ms": "5000" }, { segmentMs: 5_000 }],
 ])("the settings %j change the usual rule by %j", (config, changes) => {
   expect(ruleOf(config)).toMatchObject({ ...USUAL, ...changes });
-});
-
-it("retention has no effect on segments while brokers can be rolled back", () => {
-  const config = { "retention.ms": "5000", "retention.bytes": "0" };
-  expect(ruleOf(config, LEVEL.closingSegments - 1)).toEqual({
-    ...USUAL,
-    smallSegmentMs: 0,
-    closesSegments: false,
-  });
 });
 
 const [DELAY, ARCHIVED] = ["segment.compression.delay.ms", { "remote.storage.enable": "true" }];
@@ -58,5 +48,4 @@ it.each([
   [{ "import.source": "kafka", "cleanup.policy": "compact" }, undefined],
 ])("with the settings %j, closed segments are compressed after %s ms", (config, delayMs) => {
   expect(ruleOf(config).compressionDelayMs).toBe(delayMs);
-  expect(ruleOf(config, LEVEL.compressedHistory - 1).compressionDelayMs).toBeUndefined();
 });

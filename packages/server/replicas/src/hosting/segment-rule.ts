@@ -1,4 +1,4 @@
-import { LEVEL, TOPIC_CONFIG, type TopicConfig } from "@stratalog/metadata";
+import { TOPIC_CONFIG, type TopicConfig } from "@stratalog/metadata";
 
 /** A very short retention or `max.compaction.lag.ms` must not make a file of each write. */
 const SEGMENT_MS_MIN = 1_000;
@@ -18,19 +18,13 @@ export interface SegmentRule {
   readonly compressionDelayMs?: number | undefined;
 }
 
-/**
- * The rule for a topic. Releases before 0.10.0 promised that the newest segment stays, so retention
- * affects the rule only once there is no way back to them.
- */
-export function segmentRuleOf(config: TopicConfig, featureLevel: number): SegmentRule {
+/** The rule for a topic. */
+export function segmentRuleOf(config: TopicConfig): SegmentRule {
   const { segmentBytes, retentionMs, retentionBytes, compaction } = config;
   // The cleaner seals an overdue segment only between two writes, which a busy log may never allow.
   const lagMs = Math.max(SEGMENT_MS_MIN, compaction?.maxLagMs ?? Infinity);
   const segmentMs = Math.min(config.segmentMs, lagMs);
   const isOnlyCompacted = compaction !== undefined && retentionMs < 0 && retentionBytes < 0;
-  if (featureLevel < LEVEL.closingSegments) {
-    return { segmentBytes, segmentMs, smallSegmentMs: 0, closesSegments: false };
-  }
   const smallSegmentMs = Math.min(smallSegmentMsOf(config), lagMs);
   if (isOnlyCompacted) return { segmentBytes, segmentMs, smallSegmentMs, closesSegments: false };
   const agedMs = retentionMs < 0 ? Infinity : Math.max(SEGMENT_MS_MIN, retentionMs);
@@ -42,8 +36,7 @@ export function segmentRuleOf(config: TopicConfig, featureLevel: number): Segmen
     segmentMs: Math.min(segmentMs, agedMs),
     smallSegmentMs,
     closesSegments: true,
-    compressionDelayMs:
-      featureLevel < LEVEL.compressedHistory ? undefined : config.compressionDelayMs,
+    compressionDelayMs: config.compressionDelayMs,
   };
 }
 

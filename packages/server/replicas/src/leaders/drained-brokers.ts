@@ -19,7 +19,7 @@ interface Report {
 
 /**
  * The other brokers that are drained: kept without leaderships for maintenance. Each reports it
- * once a second, and nothing stores it. A broker of an older release ignores the reports.
+ * once a second, and nothing stores it.
  */
 export class DrainedBrokers {
   readonly #channel: GossipChannel;

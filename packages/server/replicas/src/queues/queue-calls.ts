@@ -130,7 +130,6 @@ const selectorShape = shape.tagged({
   key: shape.object({ base64: shape.text }),
 });
 
-/** Needs feature level 4. */
 export const GET = declareCall({
   method: "queue.get",
   callers: "members",
@@ -145,7 +144,6 @@ export const GET = declareCall({
   ),
 });
 
-/** Needs feature level 4. */
 export const CANCEL_JOBS = declareCall({
   method: "queue.cancel-jobs",
   callers: "members",
@@ -160,7 +158,6 @@ export const CANCEL_JOBS = declareCall({
   answer: jsonBody(shape.oneOf(CANCEL_OUTCOMES)),
 });
 
-/** Needs feature level 4. */
 export const END_HOLD = declareCall({
   method: "queue.end-hold",
   callers: "members",
@@ -168,7 +165,6 @@ export const END_HOLD = declareCall({
   answer: EMPTY_BODY,
 });
 
-/** Needs feature level 5. */
 export const WAIT = declareCall({
   method: "queue.wait",
   callers: "members",

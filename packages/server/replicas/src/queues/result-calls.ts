@@ -1,4 +1,4 @@
-// The calls by which any broker reaches the leader of a queue's results. They need feature level 5.
+// The calls by which any broker reaches the leader of a queue's results.
 import { shape } from "@stratalog/base";
 import { groupShape as group } from "@stratalog/metadata";
 import { declareCall, EMPTY_BODY, jsonBody } from "@stratalog/raft-host";

@@ -1,29 +1,21 @@
-import {
-  archiveFlag,
-  isArchived,
-  LEVEL,
-  queueRetention,
-  type TopicImage,
-} from "@stratalog/metadata";
+import { archiveFlag, isArchived, queueRetention, type TopicImage } from "@stratalog/metadata";
 import type { PartDefinition, RetentionPolicy } from "@stratalog/partition";
 import { type QueueOptions, QueuePart, type TopicQueues } from "@stratalog/queues";
 
 interface CurrentSettings {
   readonly topic: () => TopicImage;
   readonly retention: () => RetentionPolicy;
-  readonly featureLevel: () => number;
 }
 
 /** The queues of a replica. */
 export function defineQueuePart(
   options: QueueOptions,
   partition: number,
-  { topic, retention, featureLevel }: CurrentSettings,
+  { topic, retention }: CurrentSettings,
 ): PartDefinition<QueuePart> {
   const awaitsBackup = (): boolean => {
     const { config } = topic();
-    const isUploaded = isArchived(config) && !archiveFlag(config, "remote.log.copy.disable");
-    return isUploaded && featureLevel() >= LEVEL.progressBackups;
+    return isArchived(config) && !archiveFlag(config, "remote.log.copy.disable");
   };
   return {
     create: (context) => new QueuePart(context, options),

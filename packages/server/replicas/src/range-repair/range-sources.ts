@@ -1,6 +1,6 @@
 import { type BrokerId, CodedError } from "@stratalog/base";
 import { type LentFrames, type RangeRequest, type RangeSource } from "@stratalog/log-store";
-import { joiningReplicas, LEVEL, placedReplicas } from "@stratalog/metadata";
+import { joiningReplicas, placedReplicas } from "@stratalog/metadata";
 import type { RunningReplica } from "../hosting/hosting.ts";
 import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
 import type { LocalBroker } from "../local-broker.ts";
@@ -11,7 +11,7 @@ const CALL_TIMEOUT_MS = 30_000;
 
 /** Lends this broker's intact entries to the other replicas of their partitions. */
 export function serveRanges(
-  { brokerId, calls, logs, view }: LocalBroker,
+  { brokerId, calls, logs }: LocalBroker,
   replicas: Pick<ReplicaRegistry, "runningReplica">,
 ): void {
   LEND_RANGE.serve(calls, async ({ group, replicaEpoch, ...request }, from) => {
@@ -28,8 +28,7 @@ export function serveRanges(
     if (joiningReplicas(running.wanted.partition).some((one) => one.brokerId === brokerId)) {
       return { ...lent, isDamaged: true };
     }
-    const isDamageDeleted =
-      repairer.isDamageDeleted && view.image.featureLevel >= LEVEL.deletedDamage;
+    const { isDamageDeleted } = repairer;
     return { ...lent, isDamaged: repairer.isNeeded, ...(isDamageDeleted && { isDamageDeleted }) };
   });
 }

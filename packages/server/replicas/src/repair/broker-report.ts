@@ -24,7 +24,6 @@ const reportShape = shape.object({
   roomBytes: count,
   /** Whether its disk refuses producers. */
   isFull: shape.flag,
-  /** From `LEVEL.diskUse` on, as is `peakBytes` below. */
   disk: shape.optional(diskShape),
   /** Logs in its data directory, the controller's included. */
   logCount: count,
@@ -34,7 +33,7 @@ const reportShape = shape.object({
       group: groupShape,
       replica: replicaShape,
       kind: shape.oneOf(["behind", "damaged"]),
-      /** Committed entries that a follower lacks; from `LEVEL.followerLags` on. */
+      /** Committed entries that a follower lacks. */
       lagEntries: shape.optional(count),
     }),
   ),

@@ -1,5 +1,4 @@
 import { brokerId, type ReplicaEpoch, replicaNumber } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import { expect, it } from "vitest";
 import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
 import type { LocalBroker } from "../local-broker.ts";
@@ -8,7 +7,7 @@ import { ownReport } from "./own-report.ts";
 const FOLLOWER = { brokerId: brokerId(2), replicaEpoch: 1 as ReplicaEpoch };
 
 /** What a leader reports whose one follower has 300 of 1,000 committed entries. */
-function troublesAt(featureLevel: number) {
+function troubles() {
   const progress = [{ id: replicaNumber(FOLLOWER), match: 300, isLearner: false }];
   const group = {
     group: 0,
@@ -19,15 +18,14 @@ function troublesAt(featureLevel: number) {
   const local = {
     controller: { group },
     logs: { stats: () => ({ isDiskFull: false }) },
-    view: { image: { featureLevel, brokers: new Map([[2, { isFenced: false }]]) } },
+    view: { image: { brokers: new Map([[2, { isFenced: false }]]) } },
     isUp: () => true,
   } as unknown as LocalBroker;
   const none = { running: () => [], copies: new Map(), damagedCount: 0, unopened: [] };
   return ownReport(local, none as unknown as ReplicaRegistry, false).troubles;
 }
 
-it("a leader reports the lag of a follower that is behind, once the feature level allows it", () => {
+it("a leader reports the lag of a follower that is behind", () => {
   const behind = { group: 0, replica: FOLLOWER, kind: "behind" };
-  expect(troublesAt(LEVEL.followerLags)).toEqual([{ ...behind, lagEntries: 700 }]);
-  expect(troublesAt(LEVEL.followerLags - 1)).toEqual([behind]);
+  expect(troubles()).toEqual([{ ...behind, lagEntries: 700 }]);
 });

@@ -4,7 +4,6 @@ import {
   type ReplicaEpoch,
   replicaIdentity,
 } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import type { RaftGroup } from "@stratalog/raft-host";
 import { isInSync } from "../hosting/follower-progress.ts";
 import { isJoining } from "../hosting/replica-plan.ts";
@@ -87,7 +86,6 @@ function followersBehind(
 ): readonly UnhealthyReplica[] {
   // Followers on fenced brokers are left out: the controller knows that those brokers are gone.
   const isUnfenced = (id: BrokerId): boolean => view.image.brokers.get(id)?.isFenced === false;
-  const tellsLag = view.image.featureLevel >= LEVEL.followerLags;
   const status = raft.status();
   return status.progress.flatMap((follower) => {
     const replica = replicaIdentity(follower.id);
@@ -98,6 +96,6 @@ function followersBehind(
     const keepsUp = isLearning || isInSync(status, follower, isUp);
     if (keepsUp) return [];
     const lagEntries = Math.max(0, status.commit - follower.match);
-    return { group: raft.group, replica, kind: "behind", ...(tellsLag && { lagEntries }) };
+    return { group: raft.group, replica, kind: "behind", lagEntries };
   });
 }

@@ -1,6 +1,6 @@
 import { encodeJson, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
-import { type ClusterView, LEVEL } from "@stratalog/metadata";
+import { type ClusterView } from "@stratalog/metadata";
 import { modelOf } from "@stratalog/metadata/testing";
 import type { Calls } from "@stratalog/raft-host";
 import type { Controller } from "@stratalog/services";
@@ -21,7 +21,7 @@ const REPORT = {
 /** The controller of a cluster without topics, after it has become quiet. */
 async function quietController() {
   const time = new ManualTime();
-  const image = { ...modelOf(BROKER_COUNT).image, featureLevel: LEVEL.replicaChanges };
+  const { image } = modelOf(BROKER_COUNT);
   const state = { image, isAnswering: true, callCount: 0, onChange: () => {} };
   const call = (): Promise<Uint8Array> => {
     state.callCount++;

@@ -1,5 +1,4 @@
 import { CodedError, type Timer, type Timers } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import type { RepairRequest, RepairsView } from "@stratalog/services";
 import { RepairTerm, type RepairTermOptions } from "./repair-term.ts";
 import type { RepairInfo } from "./repairs-view.ts";
@@ -75,12 +74,11 @@ export class Repairer {
   }
 
   /**
-   * The repairs of the current term; undefined unless this broker is the controller and may run
-   * them. Each term starts with fresh state.
+   * The repairs of the current term; undefined unless this broker is the controller. Each term
+   * starts with fresh state.
    */
   #repairs(): RepairTerm | undefined {
-    const isAllowed = this.#options.view.image.featureLevel >= LEVEL.replicaChanges;
-    const term = isAllowed && !this.#isStopped ? this.#options.controllerTerm() : undefined;
+    const term = this.#isStopped ? undefined : this.#options.controllerTerm();
     if (term === undefined) this.#current = undefined;
     else if (term !== this.#current?.term) {
       this.#current = { term, repairs: new RepairTerm(this.#options) };

@@ -1,6 +1,5 @@
 import { type BrokerId, type Clock, CONTROLLER_GROUP, type Logger } from "@stratalog/base";
 import type { FileSystem } from "@stratalog/log-store";
-import { LEVEL } from "@stratalog/metadata";
 import type { Controller, Repairs, RepairsView } from "@stratalog/services";
 import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
 import type { LocalBroker } from "../local-broker.ts";
@@ -91,7 +90,7 @@ export function startRepairs(local: LocalBroker, options: RepairOptions): Runnin
       ...ownReport(local, replicas, withSizes),
       steps: members.steps,
     };
-    const disk = view.image.featureLevel >= LEVEL.diskUse ? ownDisk.report() : undefined;
+    const disk = ownDisk.report();
     if (disk === undefined) return report;
     const sizes = report.sizes.map((size) => ({
       ...size,

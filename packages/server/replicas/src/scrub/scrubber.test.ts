@@ -21,7 +21,6 @@ class Rig {
   readonly reads: string[] = [];
   readonly faults = new Map<string, "damaged" | "fails">();
   settled = Promise.resolve();
-  isAllowed = true;
   wallShiftMs = 0;
   segmentCount = 3;
   onRepaired: (range: RepairedRangeView) => void = () => {};
@@ -49,7 +48,6 @@ class Rig {
         settled: () => this.settled,
       },
       stored,
-      isAllowed: () => this.isAllowed,
       openPace: (signal) => ({ admit: () => sleep(time, MINUTE_MS, signal) }),
       wallClock,
       time: { clock: time, timers: time },
@@ -106,17 +104,14 @@ it("reads everything soon after the first start, and again a week after that pas
   expect(rig.reads).toEqual([...ALL, ...ALL]);
 });
 
-it("reads and stores nothing below the feature level, or while it is turned off", async () => {
-  for (const isEnabled of [true, false]) {
-    const rig = new Rig();
-    rig.isAllowed = !isEnabled;
-    const scrubber = await rig.start({ isEnabled });
-    rig.time.advance(3 * WEEK_MS);
-    await rig.pass(30);
-    expect(scrubber.isOverdue).toBe(false);
-    await scrubber.stop();
-    expect([rig.reads, await rig.store.get("scrub")]).toEqual([[], undefined]);
-  }
+it("reads and stores nothing while it is turned off", async () => {
+  const rig = new Rig();
+  const scrubber = await rig.start({ isEnabled: false });
+  rig.time.advance(3 * WEEK_MS);
+  await rig.pass(30);
+  expect(scrubber.isOverdue).toBe(false);
+  await scrubber.stop();
+  expect([rig.reads, await rig.store.get("scrub")]).toEqual([[], undefined]);
 });
 
 it.each(["stop", "crash"])("continues where it was after a %s", async (end) => {

@@ -25,8 +25,6 @@ export interface ScrubberOptions {
   readonly repairs: RangeRepairs;
   /** Already loaded. */
   readonly stored: StoredScrub;
-  /** Whether the feature level allows ranges to be repaired. */
-  readonly isAllowed: () => boolean;
   /** The budget of a run, which ends when `signal` aborts. */
   readonly openPace: (signal: AbortSignal) => VerifyPace;
   readonly wallClock: Clock;
@@ -120,13 +118,13 @@ export class Scrubber implements Scrub {
   }
 
   #checkLater(): void {
-    const { config, stored, time, isAllowed } = this.#options;
+    const { config, stored, time } = this.#options;
     const delayMs = Math.min(CHECK_MS, config.intervalMs);
     this.#checksAtMs = time.clock.monotonicMs() + delayMs;
     this.#timer = time.timers.after(delayMs, () => {
       this.#checkLater();
       const isDue = stored.state.running !== undefined || this.#dueInMs() === 0;
-      if (isDue && isAllowed()) this.startPass();
+      if (isDue) this.startPass();
     });
   }
 
@@ -136,12 +134,12 @@ export class Scrubber implements Scrub {
   }
 
   async #read(): Promise<void> {
-    const { replicas, stored, time, logger, isAllowed, openPace } = this.#options;
+    const { replicas, stored, time, logger, openPace } = this.#options;
     const ended = new AbortController();
     const signal = AbortSignal.any([this.#stopping.signal, ended.signal]);
     try {
       do await sleep(time.timers, OPENING_POLL_MS, signal);
-      while (!isAllowed() || !replicas.isComplete());
+      while (!replicas.isComplete());
       const pace = openPace(signal);
       this.#run = new ScrubRun({ replicas, stored, pace, clock: time.clock, signal, logger });
       await this.#run.continuePass();

@@ -1,5 +1,4 @@
 import type { Clock, GroupNumber, KeyValueStore, Logger } from "@stratalog/base";
-import { LEVEL } from "@stratalog/metadata";
 import { LoadWatch } from "../copy/load-watch.ts";
 import { nameOf } from "../hosting/replica-plan.ts";
 import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
@@ -23,7 +22,7 @@ export async function startScrub(
   local: LocalBroker,
   options: StartScrubOptions,
 ): Promise<Scrubber> {
-  const { view, logs, steadyTime: time } = local;
+  const { logs, steadyTime: time } = local;
   const stored = new StoredScrub(options.store, options.logger);
   await stored.load();
   const scrubber = new Scrubber({
@@ -31,7 +30,6 @@ export async function startScrub(
     replicas: scrubbedReplicas(local, options.replicas),
     stored,
     time,
-    isAllowed: () => view.image.featureLevel >= LEVEL.rangeRepair,
     openPace: (signal) => {
       const watch = new LoadWatch(time, () => logs.stats());
       signal.addEventListener("abort", () => watch.stop(), { once: true });

@@ -58,7 +58,7 @@ export class ArchiveReplicas implements ReplicaExtension {
       archive: { create: (context) => new ArchivePart(context, { ...archive, isDiskShort }) },
     });
     const part = parts.archive;
-    part.update(topic.viewOf(member.id).settings);
+    part.update(topic.settingsOf(member.id));
     this.#served.set(replica, { member, replica, log, part, bucket, store });
     const isNew = !this.#seenKeys.has(snapshots?.key);
     if (isNew && log.logStartOffset > history.startOffset) coverage.add("short copy");
@@ -112,7 +112,6 @@ export class ArchiveReplicas implements ReplicaExtension {
       if (under === clusterId || (change === "delete" && topic.mayDeleteUnder(under))) return;
       kernel.fail(new Violation(`a cluster leaves another's objects alone: ${change} ${name}`));
     });
-    const choice = node.random.fork("compression");
     const bucket = new Bucket({
       store,
       clusterId,
@@ -122,7 +121,6 @@ export class ArchiveReplicas implements ReplicaExtension {
       random: node.random.fork("archive"),
       logger: silentLogger,
       takenOverIds: () => topic.viewOf(id).takenOver,
-      canCompress: () => shape.compresses === "all" || choice.below(2) === 0,
       limits: shape.limits,
     });
     return { bucket, store };

@@ -155,7 +155,7 @@ export class ArchiveRun implements ArchiveWorld {
     if (this.isCalm || !isStale) topic.inform(member.id);
     const view = topic.viewOf(member.id);
     if (view !== topic.newest && replica.isLeader) this.coverage.add("metadata late");
-    part.update(view.settings);
+    part.update(topic.settingsOf(member.id));
   }
 
   #maintain(served: Served): void {

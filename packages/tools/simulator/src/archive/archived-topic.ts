@@ -16,14 +16,15 @@ export class ArchivedTopic {
   clusterIds: readonly string[] = ["cluster-1"];
   newest: TopicView;
   readonly #first: TopicView;
+  readonly #compresses: ArchiveShape["compresses"];
   readonly #views = new Map<number, TopicView>();
 
   constructor({ kind, isOnAtFirst, uploadIntervalMs, local, compresses }: ArchiveShape) {
     const whole = { keepsLocalCopy: kind !== "tiered", isCompacted: kind === "compacted" };
     const settings = { isOn: isOnAtFirst, generation: 0, isPaused: false, uploadIntervalMs, local };
-    const allowsCompression = compresses !== "none";
+    this.#compresses = compresses;
     this.newest = this.#first = {
-      settings: { ...settings, ...whole, allowsCompression },
+      settings: { ...settings, ...whole },
       takenOver: [],
     };
   }
@@ -38,6 +39,13 @@ export class ArchivedTopic {
 
   viewOf(broker: number): TopicView {
     return this.#views.get(broker) ?? this.#first;
+  }
+
+  /** The settings in a broker's view. Where only some uploads compress, those of odd ids do. */
+  settingsOf(broker: number): ArchiveSettings {
+    const allowsCompression =
+      this.#compresses === "some" ? broker % 2 === 1 : this.#compresses === "all";
+    return { ...this.viewOf(broker).settings, allowsCompression };
   }
 
   inform(broker: number): void {

@@ -190,7 +190,6 @@ class World {
       limits: { ...QUEUE_LIMITS, stepJobsMax: this.#oneOf([1, 1_000, 1_000]) },
       state: set.queues.get(1)!,
       set,
-      allowsExtendedFormat: true,
       decide: (change) => set.apply({ queue: 1, ...change }),
       count() {},
     };

@@ -46,7 +46,6 @@ export class SchedulePart implements KeyedPart, ScheduleReports {
     this.#produce = this.#options.produce ?? ((request) => replica.produce(request));
   }
 
-  /** Below feature level 4 the caller must pass no schedule, and revision 0. */
   update(settings: PartitionSchedules): void {
     this.#settings = settings;
     this.#leader?.update(settings);

@@ -70,7 +70,6 @@ export class PartSet {
     options: {
       readonly definitions: PartDefinitions;
       readonly askCoordinator: AskCoordinator | undefined;
-      readonly numbersTransactions: (() => boolean) | undefined;
       readonly producerBudget: ProducerBudget | undefined;
       readonly store: PartStore | undefined;
       /** The stored snapshot, if it is valid for this log. */
@@ -87,11 +86,7 @@ export class PartSet {
       firstHeldOffset: () => this.firstHeldOffset(),
       onMoved: () => this.#saveBeforeRemoval(),
     });
-    this.transactions = new Transactions(
-      context,
-      options.askCoordinator,
-      options.numbersTransactions,
-    );
+    this.transactions = new Transactions(context, options.askCoordinator);
     this.#added = Object.entries(options.definitions).map(([key, definition]) => {
       return { key, definition, part: definition.create(context) };
     });

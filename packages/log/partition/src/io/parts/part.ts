@@ -62,7 +62,7 @@ export interface Part<State> {
  * returns another array for it than before.
  *
  * `save` returns undefined until the part's first frame, and never afterwards. Until then snapshots
- * are those that every release reads. So the feature level of a part is checked where that frame is
+ * do not mention the part. So the feature level of a new part is checked where that frame is
  * proposed.
  */
 export interface KeyedPart extends Part<Chunks | undefined> {

@@ -346,14 +346,11 @@ function beginEntry(producerId: number, number: number) {
 }
 
 describe("the number of a transaction", () => {
-  it.each([
-    { isNumbered: true, frameCount: 3 },
-    { isNumbered: false, frameCount: 2 },
-  ])("is stored once, if the level allows it: $isNumbered", async ({ isNumbered, frameCount }) => {
-    const { store, log } = await setUp({ numbersTransactions: () => isNumbered });
+  it("is stored once", async () => {
+    const { store, log } = await setUp();
     const before = log.lastIndex;
     expect([await store(from(A, 0)), await store(from(A, 1))]).toEqual([0, 1]);
-    expect(log.lastIndex - before).toBe(frameCount);
+    expect(log.lastIndex - before).toBe(3);
   });
 
   it("does not pass from a lost batch to the next transaction", async () => {
@@ -513,7 +510,7 @@ describe("an announced transaction", () => {
   });
 
   it("is not aborted by the answer to an earlier query", async () => {
-    const { replica, send, commit, end, offsets, statuses, delayAnswers } = await setUpCommitted();
+    const { replica, send, commit, offsets, statuses, delayAnswers } = await setUpCommitted();
     const gate = delayAnswers();
     void replica.endTransaction(A);
     statuses.set(A, NEXT);
@@ -521,7 +518,7 @@ describe("an announced transaction", () => {
     void send(from(A, 1));
     gate.resolve();
     await commit();
-    await end(A, "committing");
+    await Promise.all([replica.endTransaction(A, { ...NEXT, phase: "committing" }), commit()]);
     expect(await offsets()).toEqual([0, 1]);
   });
 

@@ -38,18 +38,12 @@ export class Transactions implements KeyedPart {
   readonly #participant: Participant;
   /** Ends that this leader has proposed, by producer. */
   readonly #ending = new Map<number, Deferred<void>>();
-  readonly #storesNumbers: () => boolean;
   #proposedBegin: PlacedBegin | undefined;
   #oldestOpen: OpenTransaction | undefined;
 
-  constructor(
-    context: PartContext,
-    ask: AskCoordinator = refuseTransactions,
-    storesNumbers: () => boolean = () => false,
-  ) {
+  constructor(context: PartContext, ask: AskCoordinator = refuseTransactions) {
     const { state, clock } = context;
     this.#context = context;
-    this.#storesNumbers = storesNumbers;
     this.#table = state.transactions;
     const host: ParticipantHost = {
       checkReady: () => checkReadyLeader(state, undefined),
@@ -137,8 +131,6 @@ export class Transactions implements KeyedPart {
    */
   begin({ isTransactional, producerId }: BatchHeader): ProposalResult | undefined {
     if (!isTransactional || this.#table.find(producerId) !== undefined) return undefined;
-    // A former leader's command proves the feature level, and its number must not pass to this batch.
-    if (!this.#storesNumbers() && !this.#table.awaitsBatch) return undefined;
     const { replication } = this.#context.state;
     const { number } = present(this.#participant.statusOf(producerId), "the admitted transaction");
     const firstOffset = replication.nextOffset;
