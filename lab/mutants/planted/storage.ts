@@ -98,12 +98,6 @@ const ROWS: readonly Row[] = [
     "",
   ],
   [
-    "a bypass ignores the feature level",
-    `${STORE}/io/wal/wal-bypass.ts`,
-    " || !this.#settings.mayBypassWal()",
-    "",
-  ],
-  [
     "the parts of a small uncached write overwrite each other",
     `${STORE}/io/files/aligned-memory.ts`,
     "slab.set(part, filled);",

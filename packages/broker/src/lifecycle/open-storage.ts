@@ -2,7 +2,6 @@ import type { GroupNumber } from "@stratalog/base";
 import { EarlierRuns } from "@stratalog/controller";
 import { BrokerDirectory, endRecovery } from "@stratalog/data-directory";
 import { type CompactionFilter, LogStore } from "@stratalog/log-store";
-import { LEVEL } from "@stratalog/metadata";
 import type { ArchiveStore } from "@stratalog/replicas";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import { DiskBallast } from "../directory/disk-ballast.ts";
@@ -81,7 +80,6 @@ export async function openStorage(
     ...(filter.compress && { compress: filter.compress }),
     openFilesMax: fileShares(environment.openFileLimit).segmentFiles,
     ...config.storage,
-    ...logFeaturesOf(directory),
     indexCacheBytes: config.buffers.segmentIndexBytes,
     segmentBytes: config.topicDefaults.segmentBytes,
     onKept: () => keptFiles.refresh(),
@@ -139,13 +137,4 @@ function recoveredBatch(logs: LogStore): number {
     logs.groups().length > 0 && logs.groups().every(({ state }) => state === "damaged");
   // Opening has added one batch.
   return isAllDamaged ? Number.MAX_SAFE_INTEGER : Math.max(1, logs.syncedBatch - 1);
-}
-
-/** What the log store may do at the directory's feature level, which can rise at any time. */
-function logFeaturesOf(directory: BrokerDirectory) {
-  return {
-    mayBypassWal: () => directory.featureLevel >= LEVEL.walBypass,
-    mayMarkTimes: () => directory.featureLevel >= LEVEL.segmentTimes,
-    mayRepair: () => directory.featureLevel >= LEVEL.rangeRepair,
-  };
 }

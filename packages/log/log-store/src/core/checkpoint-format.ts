@@ -67,7 +67,7 @@ export interface GroupCheckpoint {
   readonly hardState: StoredHardState;
   /** Why the replica may not vote, lead or acknowledge. Stays set until the group is dropped. */
   readonly damage?: string;
-  /** Base indexes of the segments that wait for a repair. From feature level 6 on. */
+  /** Base indexes of the segments that wait for a repair. */
   readonly damagedSegments?: readonly number[];
   /** Absent while the log was never compacted. */
   readonly cleaning?: CleaningState;
@@ -87,7 +87,7 @@ export type Stored<T> = T | "later" | undefined;
 const VERSION = 1;
 /** For a value with a membership or a generation: an older release must not ignore these fields. */
 const EXTENDED_VERSION = 2;
-/** For a compressed segment, which a release before 0.10.0 would take for a damaged one. */
+/** For a compressed segment. */
 const COMPRESSED_VERSION = 3;
 const GROUP_DIGITS = 10;
 const INDEX_DIGITS = 20;

@@ -4,7 +4,7 @@ import { type Frame, LogFrame } from "./frame.ts";
 
 // A gap frame stands for consecutive entries of one term that compaction has removed: batches, and
 // the commands that ended transactions. Its header has the index and base offset of the first
-// entry, and the span of all together. That is 0 for commands alone, from feature level 3 on.
+// entry, and the span of all together. That is 0 for commands alone.
 //
 // The payload of a single entry is empty. Otherwise it is the number of entries (u32), then runs of
 // entries with equal spans, in unsigned varints: 2 × span for one entry, 2 × span + 1 and a count

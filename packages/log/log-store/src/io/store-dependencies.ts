@@ -117,7 +117,6 @@ export function createStoreDependencies(options: LogStoreOptions): OpenStoreDepe
       compress: settings.compress,
       indexIntervalBytes: indexInterval(settings.indexIntervalBytes),
       indexLagBytes: settings.indexLagBytes,
-      mayMarkTimes: () => settings.mayMarkTimes(),
       nextIdentity: () => {
         identityCounter = (identityCounter + 1) % IDENTITY_COUNTER_MAX;
         return clock.wallMs() * IDENTITY_COUNTER_MAX + identityCounter;

@@ -41,18 +41,6 @@ export interface LogStoreOptions {
    * it. Default 48 KiB.
    */
   readonly walBypassBytes?: number;
-  /** Whether the directory may have such writes, which release 0.1.0 cannot recover. Default yes. */
-  mayBypassWal?(): boolean;
-  /**
-   * Whether checkpoints may say that a segment's batches all have their largest timestamp, which
-   * spares searches by time a reading of it. Default yes.
-   */
-  mayMarkTimes?(): boolean;
-  /**
-   * Whether a partition goes on with damage in its applied history, which the owner then repairs
-   * through `repairers`. Default no: any damage ends the replica.
-   */
-  mayRepair?(): boolean;
   /** Maximum time between checkpoints while there are changes. Default 30,000. */
   readonly checkpointIntervalMs?: number;
   /** Default 1 GiB; a group's own value replaces it. */
@@ -112,9 +100,6 @@ export function logStoreSettings(options: LogStoreOptions): LogStoreSettings {
     walFileBytes: 64 * MIB,
     walFilesMax: 4,
     walBypassBytes: 48 * KIB,
-    mayBypassWal: () => true,
-    mayMarkTimes: () => true,
-    mayRepair: () => false,
     checkpointIntervalMs: 30_000,
     segmentBytes: 1024 * MIB,
     segmentBytesMin: SEGMENT_BYTES_MIN,

@@ -8,7 +8,7 @@ import { keyedFrame, type Update } from "./keyed-log.ts";
 import { StoreFixture } from "./store-fixture.ts";
 
 export const EVENT_GROUP = groupNumber(1);
-const OPTIONS = { segmentBytes: 200_000, walFileBytes: 1 << 20, mayRepair: () => true };
+const OPTIONS = { segmentBytes: 200_000, walFileBytes: 1 << 20 };
 
 /** A replica whose closed segments have several blocks each, and whose frames are only on the disk. */
 export class EventLog {

@@ -131,7 +131,7 @@ export class GroupStorage {
 
 /**
  * The membership of a snapshot; undefined while the group has its initial members. Those are never
- * stored, so that the first release, which knows no such record, can still read the log.
+ * stored.
  */
 function changedMembership({ data }: Snapshot): Membership | undefined {
   const { membership } = snapshotData(data);

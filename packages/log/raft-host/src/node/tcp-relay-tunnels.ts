@@ -29,8 +29,8 @@ const DIALS_MAX = 8;
 
 /**
  * Connections between members that each carry the calls of one client, in the client's protocol.
- * Brokers below feature level 6 do not know them. A tunnel belongs to one run of a peer that is up,
- * so the checks of that peer's hello, and the pings on its control lane, cover the tunnel too.
+ * A tunnel belongs to one run of a peer that is up, so the checks of that peer's hello, and the
+ * pings on its control lane, cover the tunnel too.
  */
 export class TcpRelayTunnels {
   readonly #options: RelayTunnelsOptions;

@@ -6,7 +6,7 @@ import type { BrokerId, FeatureLevels } from "@stratalog/base";
  * replica. No lane waits for another.
  *
  * The copy lane is connected only while it is used, and may lose messages although the peer stays
- * up. Brokers below feature level 2 do not know it.
+ * up.
  */
 export type Lane = "control" | "bulk" | "copy";
 
@@ -55,12 +55,9 @@ export interface PeerHello {
   readonly address?: PeerAddress | undefined;
   /** The feature levels that its build supports; absent: {@link FIRST_FEATURE_LEVELS}. */
   readonly featureLevels?: FeatureLevels | undefined;
-  /**
-   * The last start of each controller voter in its metadata; absent when it has no metadata yet, or
-   * when its release does not send it.
-   */
+  /** The last start of each controller voter in its metadata; absent when it has no metadata yet. */
   readonly registeredStarts?: readonly RegisteredStart[] | undefined;
-  /** How far the data directory came in its last runs, oldest first. From feature level 3 on. */
+  /** How far the data directory came in its last runs, oldest first. */
   readonly earlierRuns?: readonly DirectoryRun[] | undefined;
   /** Incarnations that the sender refuses, because they show less than they had confirmed to it. */
   readonly rolledBack?: readonly string[] | undefined;

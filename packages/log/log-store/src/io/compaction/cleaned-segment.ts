@@ -33,7 +33,7 @@ export async function writeCleanedSegment(
     identity,
     isSealed: true,
     generation,
-    ...(hasAllTimes && context.mayMarkTimes() && { hasAllTimes }),
+    ...(hasAllTimes && { hasAllTimes }),
   };
   const frames = blocks.map(({ bytes }) => bytes);
   const parts = isCompressed

@@ -78,7 +78,7 @@ export class CompressedCopy {
     const sizeBytes = await this.#plainBytes();
     const shape = new LogShape(before.group, before.bounds());
     const index = new SparseIndex(file.info.baseIndex, file.info.baseOffset);
-    let [maxTimestampMs, hasAllTimes, nextRowPosition] = [-1, context.mayMarkTimes(), 0];
+    let [maxTimestampMs, hasAllTimes, nextRowPosition] = [-1, true, 0];
     const range = { file, group: shape.group, position: SEGMENT_HEADER_BYTES };
     const reading = { endPosition: sizeBytes, blockBytes: SCAN_BLOCK_BYTES, isUncached: true };
     await new SegmentScanner(context)

@@ -12,7 +12,7 @@ import {
 import { StoreFixture } from "../../testing/store-fixture.ts";
 
 const group = groupNumber(1);
-const OPTIONS = { segmentBytes: 2_000, indexIntervalBytes: 256, mayRepair: () => true };
+const OPTIONS = { segmentBytes: 2_000, indexIntervalBytes: 256 };
 const NOTHING = { random: new SeededRandom(1), keep: 0 };
 const SECRET = "the secret of ann";
 const mark = (key: string): Update => [key, null, "erase"];

@@ -136,7 +136,7 @@ it("reads around a hole that waits for its repair, also without the segment's in
   const fill = async (own: StoreFixture) => {
     for (let count = 0; count < 3; count++) await append(own, 500);
   };
-  const { fixture, log } = await coldLog(fill, { mayRepair: () => true });
+  const { fixture, log } = await coldLog(fill);
   log.appliedIndex = log.lastIndex;
   const named = (end: string) =>
     [...fixture.fileSystem.files().keys()].find((name) => name.endsWith(end));

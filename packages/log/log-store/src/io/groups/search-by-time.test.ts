@@ -68,9 +68,9 @@ describe("batches whose headers have a wrong largest timestamp", () => {
   /** 50 batches of two records. The record at an offset has the time 1,000 + offset. */
   async function logWith(
     headerMsOf: (firstMs: number) => number,
-    { compression = "none", ...more }: { compression?: Compression; mayMarkTimes?(): boolean } = {},
+    { compression = "none" }: { compression?: Compression } = {},
   ) {
-    const fixture = await StoreFixture.open({ ...options, ...more });
+    const fixture = await StoreFixture.open(options);
     const group = await fixture.group(1);
     const log = fixture.store.view(group);
     for (let firstMs = 1_000; firstMs < 1_100; firstMs += 2) {
@@ -125,18 +125,10 @@ describe("batches whose headers have a wrong largest timestamp", () => {
     expect((await log.findByTimestamp(1_090, 100))?.offset).toBeLessThanOrEqual(90);
   });
 
-  test.each([true, false])(
-    "are ruled out by checkpoints where they may say so: %s",
-    async (may) => {
-      const marking = { mayMarkTimes: () => may };
-      const { fixture, group } = await logWith((firstMs) => firstMs + 1, marking);
-      await fixture.store.close();
-      const segments = (await fixture.restart({ ...options, ...marking })).store
-        .view(group)
-        .segments();
-      expect(new Set(segments.map(({ hasAllTimes }) => hasAllTimes === true))).toEqual(
-        new Set([may]),
-      );
-    },
-  );
+  test("are ruled out by checkpoints where each header has its time", async () => {
+    const { fixture, group } = await logWith((firstMs) => firstMs + 1);
+    await fixture.store.close();
+    const segments = (await fixture.restart(options)).store.view(group).segments();
+    expect(new Set(segments.map(({ hasAllTimes }) => hasAllTimes))).toEqual(new Set([true]));
+  });
 });

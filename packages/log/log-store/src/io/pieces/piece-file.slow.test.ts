@@ -23,7 +23,7 @@ import { FIXTURE_DIRECTORY, StoreFixture } from "../../testing/store-fixture.ts"
 import { inspectLogs } from "../recovery/log-inspector.ts";
 
 const group = groupNumber(1);
-const OPTIONS = { walFileBytes: 2 ** 20, segmentBytes: 250_000, mayRepair: () => true };
+const OPTIONS = { walFileBytes: 2 ** 20, segmentBytes: 250_000 };
 /** Records of a large batch, which has about 100 KB. */
 const LARGE = 1_000;
 const EVENT_BYTES_MAX = 10 * 1024;

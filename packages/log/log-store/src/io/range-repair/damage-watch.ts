@@ -257,12 +257,12 @@ export class DamageWatch {
   }
 
   get #mayRepair(): boolean {
-    const { store, isPartition, state } = this.#deps;
+    const { isPartition, state } = this.#deps;
     // Until its replica is open, the store does not know how much of a log is applied.
     const isRunning = isPartition
       ? Number.isFinite(state.appliedIndex)
       : this.saveState !== undefined;
-    return isRunning && state.damage === undefined && store.settings.mayRepair();
+    return isRunning && state.damage === undefined;
   }
 
   get #hasJustScanned(): boolean {

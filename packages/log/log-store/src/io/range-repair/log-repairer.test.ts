@@ -16,7 +16,7 @@ import { FIXTURE_DIRECTORY, StoreFixture } from "../../testing/store-fixture.ts"
 import { inspectLogs } from "../recovery/log-inspector.ts";
 
 const group = groupNumber(1);
-const OPTIONS = { segmentBytes: 2_000, indexIntervalBytes: 256, mayRepair: () => true };
+const OPTIONS = { segmentBytes: 2_000, indexIntervalBytes: 256 };
 const COUNT = 40;
 const ALL = Array.from({ length: COUNT }, (_, offset) => offset);
 const frameAt = (offset: number, keyCount = COUNT) =>
@@ -206,20 +206,15 @@ describe("A damaged range", () => {
     await replica.expectIntact();
   });
 
-  it("ends the replica when it is not applied, or repairs are off", async () => {
-    const [behind, old] = [
-      await Replica.open(),
-      await Replica.open(COUNT, { mayRepair: () => false }),
-    ];
-    behind.log.appliedIndex = 5;
-    for (const replica of [behind, old]) {
-      const { path, position } = replica.placeOf(5);
-      replica.flip(5);
-      const read = replica.offsets();
-      await expect(read).rejects.toThrow("the replica has to be replaced");
-      await expect(read).rejects.toThrow(`${path} at byte ${position}`);
-      expect(replica.state).toBe("damaged");
-    }
+  it("ends the replica when it is not applied", async () => {
+    const replica = await Replica.open();
+    replica.log.appliedIndex = 5;
+    const { path, position } = replica.placeOf(5);
+    replica.flip(5);
+    const read = replica.offsets();
+    await expect(read).rejects.toThrow("the replica has to be replaced");
+    await expect(read).rejects.toThrow(`${path} at byte ${position}`);
+    expect(replica.state).toBe("damaged");
   });
 
   it("is filled only with entries that the source has applied", async () => {

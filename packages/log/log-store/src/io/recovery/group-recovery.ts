@@ -44,9 +44,7 @@ export async function cutGroup(
   const kept = segments.list.filter((segment) => segment.info.baseIndex < cutFrom);
   if (kept.length === 0) await context.fileSystem.makeDirectory(context.directory);
   const anyTerm = { termAt: () => undefined, admit: () => Promise.resolve() };
-  const salvageIndexOf = deps.settings.mayRepair()
-    ? (segment: Segment) => SalvageIndex.take(context, segment, anyTerm)
-    : undefined;
+  const salvageIndexOf = (segment: Segment) => SalvageIndex.take(context, segment, anyTerm);
   const files = await verifyKept(plan, kept, salvageIndexOf).catch((error: unknown) => {
     // A later file of the same name must not get the handle of this one.
     for (const segment of kept) segment.close();
@@ -112,7 +110,7 @@ function damagedGroup(plan: GroupPlan, reason: string): CodedError {
 async function verifyKept(
   plan: GroupPlan,
   kept: readonly Segment[],
-  salvageIndexOf: ((segment: Segment) => Promise<SalvageIndex>) | undefined,
+  salvageIndexOf: (segment: Segment) => Promise<SalvageIndex>,
 ): Promise<ReadonlyMap<Segment, VerifiedFile>> {
   const { firstIndex } = plan.synced;
   const lastIndex = plan.reset === undefined ? plan.cutIndex : firstIndex - 1;
@@ -130,8 +128,7 @@ async function verifyKept(
       throw damagedGroup(plan, `${segment.path} ends at byte ${onDisk}, ${sizeBytes} were synced`);
     }
     await verifyPlaced(plan, segment, onDisk).catch(async (error: unknown) => {
-      if (salvageIndexOf === undefined || CodedError.from(error).code !== "STORAGE_DAMAGED")
-        throw error;
+      if (CodedError.from(error).code !== "STORAGE_DAMAGED") throw error;
       // The scan may have begun among older frames, whose damage can be repaired later.
       await verifyPlaced(plan, await salvageIndexOf(segment), onDisk);
     });

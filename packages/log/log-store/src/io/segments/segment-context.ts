@@ -25,8 +25,6 @@ export interface SegmentResources {
   /** Bytes of segment between two rows of its index. */
   readonly indexIntervalBytes: number;
   readonly indexLagBytes: number;
-  /** Whether new segments may have `hasAllTimes` in their checkpoints. */
-  mayMarkTimes(): boolean;
   /** Returns a number that no earlier segment has. */
   nextIdentity(): number;
 }

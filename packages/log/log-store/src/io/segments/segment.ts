@@ -110,7 +110,7 @@ export class Segment implements SegmentFile {
       nextOffset: base.offset,
       sizeBytes: SEGMENT_HEADER_BYTES,
       maxTimestampMs: -1,
-      hasAllTimes: context.mayMarkTimes() || undefined,
+      hasAllTimes: true,
       createdMs: base.createdMs,
       identity: context.nextIdentity(),
       isSealed: false,

@@ -63,14 +63,11 @@ describe("a large append", () => {
     await expectDurable(fixture);
   });
 
-  test.each([{ mayBypassWal: () => false }, { walBypassBytes: 0 }])(
-    "passes the WAL with %o",
-    async (options) => {
-      const fixture = await open(options);
-      await fixture.appendData(GROUP, 3, LARGE_BYTES);
-      expect(fixture.store.stats().walBypassedBytes).toBe(0);
-    },
-  );
+  test("passes the WAL when the bypass is turned off", async () => {
+    const fixture = await open({ walBypassBytes: 0 });
+    await fixture.appendData(GROUP, 3, LARGE_BYTES);
+    expect(fixture.store.stats().walBypassedBytes).toBe(0);
+  });
 
   test("makes the segments before its own durable too", async () => {
     const fixture = await open({ segmentBytes: 5_000 });

@@ -26,7 +26,7 @@ export class WalBypass {
   /** Takes the large groups' payloads out of a closed batch; undefined when it has no such group. */
   divert(batch: WalBatch): Promise<void> | undefined {
     const { walBypassBytes } = this.#settings;
-    if (walBypassBytes === 0 || !this.#settings.mayBypassWal()) return undefined;
+    if (walBypassBytes === 0) return undefined;
     const groups = batch.groupsWith(walBypassBytes);
     return groups.length === 0 ? undefined : this.#divert(batch, groups);
   }
