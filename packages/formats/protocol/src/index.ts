@@ -54,7 +54,6 @@ export {
   fromCallError,
   fromWireError,
   toCallStatus,
-  toWireAppendError,
   toWireError,
 } from "./status.ts";
 export { isStreamed, STREAMED_REQUEST_BYTES_MAX } from "./streamed-methods.ts";

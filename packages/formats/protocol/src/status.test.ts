@@ -10,7 +10,6 @@ import {
   fromCallError,
   fromWireError,
   toCallStatus,
-  toWireAppendError,
   toWireError,
 } from "./status.ts";
 
@@ -45,10 +44,10 @@ describe("status mapping", () => {
     }
   });
 
-  it("gives released producers a code that they know in place of QUEUE_FULL", () => {
-    const full = new CodedError("QUEUE_FULL", "the job at offset 7", { details: { offset: 7 } });
-    const wire = codec.decode(codec.encode(toWireAppendError(full)));
-    expect(wire).toMatchObject({ code: "INVALID_REQUEST", message: full.message });
+  it("restores QUEUE_FULL from the form in which brokers of 0.10.0 send it", () => {
+    const details = { subcode: "queue-full", offset: 7 };
+    const sent = new CodedError("INVALID_REQUEST", "the job at offset 7", { details });
+    const wire = codec.decode(codec.encode(toWireError(sent)));
     expect(fromWireError(wire)).toMatchObject({ code: "QUEUE_FULL", details: { offset: 7 } });
   });
 

@@ -136,23 +136,11 @@ export function toWireError(error: unknown): Input<WireError> {
   return { code: error.code, message, details, leader };
 }
 
-/** Refusals of appends that released SDKs can get and do not know, each with its subcode. */
+/** Refusals of appends that brokers of 0.10.0 send as INVALID_REQUEST, each with its subcode. */
 const DISGUISED: readonly (readonly [ErrorCode, string])[] = [
   ["QUEUE_FULL", SUBCODE.queueFull],
   ["WRONG_PARTITION", SUBCODE.wrongPartition],
 ];
-
-/**
- * Encodes the error of an append on a produce stream. A code that released SDKs do not know travels
- * under one that they do not retry, and `fromWireError` restores it.
- */
-export function toWireAppendError(error: unknown): Input<WireError> {
-  if (!CodedError.is(error)) return toWireError(error);
-  const subcode = DISGUISED.find(([code]) => code === error.code)?.[1];
-  if (subcode === undefined) return toWireError(error);
-  const details = { subcode, ...error.details };
-  return toWireError(new CodedError("INVALID_REQUEST", error.message, { details }));
-}
 
 /** Decodes an error. A code from a later release becomes INTERNAL and is named in the message. */
 export function fromWireError(wire: WireError): CodedError {

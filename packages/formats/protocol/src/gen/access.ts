@@ -36,10 +36,7 @@ export interface AccessService {
   readonly revokeToken: UnaryMethod<RevokeTokenRequest, AccessChanged>;
   /** Changes the limits of users who have none of their own. */
   readonly changeDefaultQuota: UnaryMethod<ChangeDefaultQuotaRequest, AccessChanged>;
-  /**
-   * Checks a change as its own method would, permissions included, and does not make it. This is a
-   * method and not a flag, because a broker before 0.4.0 would ignore a flag and make the change.
-   */
+  /** Checks a change as its own method would, permissions included, and does not make it. */
   readonly validateAccessChange: UnaryMethod<ValidateAccessChangeRequest, AccessChanged>;
 }
 
@@ -125,10 +122,7 @@ export interface AccessRefusal {
   readonly lastMs: number;
   /** Number of refusals. */
   readonly count: number;
-  /**
-   * The permission that was missing, as in a grant. Absent when none was, and from brokers before
-   * 0.3.0.
-   */
+  /** The permission that was missing, as in a grant. Absent when none was. */
   readonly right?: string;
   /** The kind of resource that the permission was missing on, as in a grant. */
   readonly resource?: string;
@@ -137,7 +131,7 @@ export interface AccessRefusal {
    * suffice.
    */
   readonly name?: string;
-  /** True when the client had no valid user. Absent otherwise, and from brokers before 0.3.0. */
+  /** True when the client had no valid user. Absent otherwise. */
   readonly needsLogIn?: boolean;
 }
 
@@ -231,7 +225,7 @@ export interface DescribeUserResponse {
 
 /** A user, without secrets. */
 export interface UserEntry {
-  /** 1 to 255 visible characters; before feature level 3, up to 128 letters, digits and _ . @ - */
+  /** 1 to 255 visible characters. */
   readonly name: string;
   /** False: the user cannot log in. */
   readonly enabled: boolean;

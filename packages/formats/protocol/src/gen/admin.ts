@@ -27,7 +27,7 @@ export interface AdminService {
   readonly listTopics: UnaryMethod<ListTopicsRequest, ListTopicsResponse>;
   /**
    * Sizes of the replicas on the answering broker, for the topics that the caller may describe. For
-   * all replicas, ask every broker. Brokers before 0.10.0 do not have this method.
+   * all replicas, ask every broker.
    */
   readonly describeTopicSizes: UnaryMethod<DescribeTopicSizesRequest, DescribeTopicSizesResponse>;
   /**
@@ -37,10 +37,7 @@ export interface AdminService {
   readonly addPartitions: UnaryMethod<AddPartitionsRequest, AddPartitionsResponse>;
   /** Sets and resets configuration of a topic; other settings stay. */
   readonly alterTopicConfig: UnaryMethod<AlterTopicConfigRequest, AlterTopicConfigResponse>;
-  /**
-   * Checks a change as its own method would, permissions included, and does not make it. This is a
-   * method and not a flag, because a broker before 0.4.0 would ignore a flag and make the change.
-   */
+  /** Checks a change as its own method would, permissions included, and does not make it. */
   readonly validateTopicChange: UnaryMethod<ValidateTopicChangeRequest, ValidateTopicChangeResponse>;
   /**
    * Permanently deletes the oldest records of partitions, on all replicas. Each partition succeeds
@@ -49,16 +46,12 @@ export interface AdminService {
   readonly deleteRecords: UnaryMethod<DeleteRecordsRequest, DeleteRecordsResponse>;
   /**
    * Tells whether the records that erasure marks remove have left all brokers and the archive. Only
-   * the partition's leader answers. Another broker relays the call there if it can. It needs
-   * feature level 6; brokers before 0.6.0 do not have this method.
+   * the partition's leader answers. Another broker relays the call there if it can.
    */
   readonly describeErasure: UnaryMethod<DescribeErasureRequest, DescribeErasureResponse>;
   /** Describes the cluster and its brokers. */
   readonly describeCluster: UnaryMethod<DescribeClusterRequest, DescribeClusterResponse>;
-  /**
-   * Describes the answering broker: its disk, its console and its settings. The first release does not
-   * have this method.
-   */
+  /** Describes the answering broker: its disk, its console and its settings. */
   readonly describeBroker: UnaryMethod<DescribeBrokerRequest, DescribeBrokerResponse>;
   /**
    * Progress of the replicas of the partitions that the answering broker leads. For all partitions,
@@ -67,8 +60,7 @@ export interface AdminService {
   readonly describeReplication: UnaryMethod<DescribeReplicationRequest, DescribeReplicationResponse>;
   /**
    * Returns the cluster's feature level, which decides what is stored and sent, and what the next
-   * level is waiting for. The first release does not have this method, so ask a broker of a later
-   * one.
+   * level is waiting for.
    */
   readonly describeUpgrade: UnaryMethod<DescribeUpgradeRequest, DescribeUpgradeResponse>;
   /**
@@ -89,22 +81,21 @@ export interface AdminService {
   readonly changeDrain: UnaryMethod<ChangeDrainRequest, ChangeDrainResponse>;
   /**
    * How far the answering broker has verified its files, and what it has repaired. For all, ask
-   * every broker. This method and the next answer UNSUPPORTED_VERSION below feature level 6.
+   * every broker.
    */
   readonly describeScrub: UnaryMethod<DescribeScrubRequest, DescribeScrubResponse>;
   /** Makes the answering broker verify its files now. A pass that is running continues instead. */
   readonly startScrub: UnaryMethod<StartScrubRequest, StartScrubResponse>;
   /**
    * The object store of the answering broker, and the archived partitions that it leads. For all,
-   * ask every broker. This method and the next answer UNSUPPORTED_VERSION below feature level 3.
+   * ask every broker.
    */
   readonly describeArchive: UnaryMethod<DescribeArchiveRequest, DescribeArchiveResponse>;
   /** Checks some of a partition's objects in the store. Only its leader answers. */
   readonly verifyArchive: UnaryMethod<VerifyArchiveRequest, VerifyArchiveResponse>;
   /**
-   * Returns which replicas are moving or waiting, and why. This method and the next seven fail with
-   * UNSUPPORTED_VERSION below feature level 2. Those that change replicas respond before the
-   * replicas have moved.
+   * Returns which replicas are moving or waiting, and why. The methods below that change replicas
+   * respond before the replicas have moved.
    */
   readonly describeRepairs: UnaryMethod<DescribeRepairsRequest, DescribeRepairsResponse>;
   /** Replaces the replicas that are down or damaged now, without waiting for repair.after.ms. */
@@ -266,9 +257,7 @@ export interface TopicDescription {
   readonly keyIndex: KeyIndexState;
   /** Present when the key index has failed. */
   readonly misplacedKey: MisplacedKey | null;
-  /**
-   * Why brokers do not compress its closed segments. Absent if they do, and before release 0.10.0.
-   */
+  /** Why brokers do not compress its closed segments. Absent if they do. */
   readonly uncompressedReason?: string;
 }
 
@@ -436,7 +425,7 @@ export interface AlterTopicConfigResponse {
 export interface DescribeClusterRequest {
   /**
    * Milliseconds to wait for an election later than election_mark. Default 0: respond immediately.
-   * At most 30,000. The first release does not wait.
+   * At most 30,000.
    */
   readonly maxWaitMs: number;
   /** The value from the same broker's last response. With 0 the broker responds immediately. */
@@ -462,18 +451,18 @@ export interface DescribeClusterResponse {
   /** With max_wait_ms: a number that changes when the answering broker learns of a new leader. */
   readonly electionMark: number;
   /**
-   * Machines whose loss would stop partitions or the controller, by name. Empty for a cluster on one
-   * machine, and from brokers before 0.3.0.
+   * Machines whose loss would stop partitions or the controller, by name. Empty for a cluster on
+   * one machine.
    */
   readonly machineRisks: readonly MachineRisk[];
   /**
    * Racks whose loss would stop partitions or the controller, by name. Empty for a cluster in one
-   * rack, and from brokers before 0.5.0.
+   * rack.
    */
   readonly rackRisks: readonly RackRisk[];
   /**
    * True if the counts and risks cover only the topics that the caller may describe, because it may
-   * describe neither the cluster nor all topics. Always false from brokers before 0.9.0.
+   * describe neither the cluster nor all topics.
    */
   readonly hasHiddenTopics: boolean;
 }
@@ -531,7 +520,7 @@ export interface BrokerDescription {
   readonly full: boolean;
   /** Its advertised addresses: those for clients, and "peer" for other brokers. */
   readonly listeners: readonly BrokerListener[];
-  /** Its setting "machine", else the host of its peer listener. Empty from brokers before 0.3.0. */
+  /** Its setting "machine", else the host of its peer listener. */
   readonly machine: string;
 }
 
@@ -563,7 +552,7 @@ export interface DescribeBrokerResponse {
   readonly consoleUrl: string;
   /** With include_settings: every setting. */
   readonly settings: readonly BrokerConfigEntry[];
-  /** Milliseconds since the broker started. Absent from brokers before 0.9.0. */
+  /** Milliseconds since the broker started. */
   readonly uptimeMs?: number;
 }
 
@@ -577,9 +566,7 @@ export interface BrokerConfigEntry {
   readonly origin: string;
   /** What it means, for display. */
   readonly meaning: string;
-  /**
-   * Kind of the origin: "default", "file", "environment" or "flag". Empty from brokers before 0.3.0.
-   */
+  /** Kind of the origin: "default", "file", "environment" or "flag". */
   readonly source: string;
 }
 
@@ -595,7 +582,7 @@ export interface DescribeReplicationResponse {
   readonly partitions: readonly LedPartition[];
   /** Number of replicas on this broker that stay closed because their files are damaged. */
   readonly damagedReplicaCount: number;
-  /** True while its disk refuses producers. This field and the next two are empty before 0.3.0. */
+  /** True while its disk refuses producers. */
   readonly diskFull: boolean;
   /** Number of logs on this broker whose compaction has failed at least twice in a row. */
   readonly failingCompactionCount: number;
@@ -607,9 +594,8 @@ export interface DescribeReplicationResponse {
   /** Why it cannot use its object store, as a sentence; otherwise absent. */
   readonly storeTrouble?: string;
   /**
-   * Messages about data that the cluster may have lost, misconfigured brokers, stalled
-   * compaction, or certificates and tokens that expire. Several brokers may send the same one. Empty
-   * before 0.4.0.
+   * Messages about data that the cluster may have lost, misconfigured brokers, stalled compaction,
+   * or certificates and tokens that expire. Several brokers may send the same one.
    */
   readonly warnings: readonly string[];
 }
@@ -624,9 +610,7 @@ export interface LedPartition {
   readonly leaderEpoch: number;
   /** Its replicas without the leader's own. */
   readonly followers: readonly ReplicaProgress[];
-  /**
-   * Index of the last committed Raft entry. This field and the next four are 0 in the first release.
-   */
+  /** Index of the last committed Raft entry. */
   readonly commitIndex: number;
   /** Index of the last entry in the leader's Raft log. */
   readonly lastIndex: number;
@@ -640,10 +624,7 @@ export interface LedPartition {
   readonly compacted: boolean;
   /** Present when the topic is archived. */
   readonly archive: PartitionArchive | null;
-  /**
-   * Bytes that the leader's replica takes on its disk. Absent before release 0.10.0, where that is
-   * size_bytes.
-   */
+  /** Bytes that the leader's replica takes on its disk. */
   readonly storedBytes?: number;
   /** Plain bytes of the leader's closed segments that wait for compression. */
   readonly compressionBacklogBytes: number;
@@ -694,7 +675,7 @@ export type UpgradeAction =
 
 /** The feature level, and what the next one waits for. */
 export interface UpgradeDescription {
-  /** The level of the cluster, from 1. */
+  /** The level of the cluster. */
   readonly featureLevel: number;
   /** True when the next level begins only on command. */
   readonly held: boolean;

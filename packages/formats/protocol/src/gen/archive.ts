@@ -27,7 +27,7 @@ export interface PartitionArchive {
   readonly whole: boolean;
   /** Why the leader cannot upload, delete or read, as a sentence; otherwise absent. */
   readonly trouble?: string;
-  /** What overdue uploads wait for. Absent unless they are overdue, and before 0.5.0. */
+  /** What overdue uploads wait for. Absent unless they are overdue. */
   readonly overdueReason?: string;
 }
 

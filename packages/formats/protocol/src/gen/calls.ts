@@ -5,7 +5,7 @@ import type { WireError } from "./error.ts";
 
 /**
  * Carries small unary calls over one stream that stays open, which is faster than an HTTP/2 stream
- * for each. No client needs it: every call has the same result as its unary method. Since 0.4.0.
+ * for each. No client needs it: every call has the same result as its unary method.
  */
 export interface CallService {
   /**

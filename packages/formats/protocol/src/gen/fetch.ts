@@ -83,7 +83,7 @@ export interface ConsumeOpen {
   /**
    * Whether an element of ConsumePush.batches may hold several whole batches, one after the other.
    * That is faster for a log of small batches. Each batch has its length in its header. Default
-   * false. Since 0.6.0; brokers use it from feature level 6 on.
+   * false.
    */
   readonly joinedBatches: boolean;
 }
@@ -132,25 +132,23 @@ export interface ConsumePartition {
   /**
    * The client verifies the checksum of each batch, so the broker may send what it reads from disk
    * unverified. When one is wrong, the client must subscribe again at that offset without this: the
-   * broker then finds the damage, and another replica takes over. Default false. Since 0.3.0.
+   * broker then finds the damage, and another replica takes over. Default false.
    */
   readonly readerChecks: boolean;
   /**
    * The client's rack, of at most 255 characters. The leader may then end the subscription with
    * ConsumePush.read_replica. Subscribe at that broker with the same rack, and return to the leader
-   * after any error there. Empty: the leader serves the subscription. Since 0.5.0.
+   * after any error there. Empty: the leader serves the subscription.
    */
   readonly rack: string;
   /**
    * Credit of this subscription alone, which keeps it from using up that of the stream. Its pushes
-   * then need both, and spend both: see ConsumeCredit. 0: it needs only the stream's credit. Since
-   * 0.6.0.
+   * then need both, and spend both: see ConsumeCredit. 0: it needs only the stream's credit.
    */
   readonly creditBytes: number;
   /**
    * The client reads ConsumePush.blocks, so the broker may send compressed history as it is stored.
    * This has no effect unless ConsumeOpen names all codecs and sets sparse_batches. Default false.
-   * Since 0.10.0; brokers use it from feature level 10 on.
    */
   readonly readsBlocks: boolean;
 }
@@ -197,7 +195,7 @@ export interface ConsumeCredit {
    * still passes. Unspent credit is at most 67,108,864.
    */
   readonly bytes: number;
-  /** Changes to the credit of subscriptions that have their own. At most 10,000. Since 0.6.0. */
+  /** Changes to the credit of subscriptions that have their own. At most 10,000. */
   readonly subscriptions: readonly SubscriptionCredit[];
 }
 
@@ -218,7 +216,7 @@ export interface ConsumeResponse {
   readonly pushes: readonly ConsumePush[];
   /**
    * True in a message without pushes that comes every second while a follower serves one of the
-   * subscriptions. Return to the leader when no message arrives for several seconds. Since 0.5.0.
+   * subscriptions. Return to the leader when no message arrives for several seconds.
    */
   readonly heartbeat: boolean;
 }
@@ -258,10 +256,7 @@ export interface ConsumePush {
    * below it may miss the deletion of a record that it read earlier: see agreed_clean_offset.
    */
   readonly tombstonesRemovedBelow: number;
-  /**
-   * First offset of the oldest open transaction; without one, high_watermark. Absent from brokers
-   * before 0.3.0, which have no transactions.
-   */
+  /** First offset of the oldest open transaction; without one, high_watermark. */
   readonly stableOffset?: number;
   /** Offsets between the last push and next_offset that were left out because they are aborted. */
   readonly abortedCount: number;
@@ -272,24 +267,24 @@ export interface ConsumePush {
   readonly openTransaction: OpenTransaction | null;
   /**
    * Number of a broker in the subscription's rack at which to continue at next_offset; 0 for none.
-   * The push has no batches then, and the subscription is removed. Since 0.5.0.
+   * The push has no batches then, and the subscription is removed.
    */
   readonly readReplica: number;
   /**
    * Number of partitions of the topic, in the first push after a subscribe or seek, and in a push
-   * that follows when partitions are added. Otherwise 0. Since 0.5.0.
+   * that follows when partitions are added. Otherwise 0.
    */
   readonly partitionCount: number;
   /**
-   * In place of batches, and only with ConsumePartition.reads_blocks: compressed batches in order of
-   * offset. Each block is one Zstandard frame that states its content size, and has whole batches of
-   * at most 65,536 bytes together. If one cannot be opened, subscribe again without reads_blocks.
-   * Since 0.10.0.
+   * In place of batches, and only with ConsumePartition.reads_blocks: compressed batches in order
+   * of offset. Each block is one Zstandard frame that states its content size, and has whole
+   * batches of at most 65,536 bytes together. If one cannot be opened, subscribe again without
+   * reads_blocks.
    */
   readonly blocks: readonly Uint8Array[];
   /**
    * Size of the batches in blocks after decompression, in bytes. Credit, quotas and the limits of
-   * ConsumeOpen count this size. 0 without blocks. Since 0.10.0.
+   * ConsumeOpen count this size. 0 without blocks.
    */
   readonly plainBytes: number;
 }
@@ -338,7 +333,7 @@ export interface FetchRequest {
   readonly leaderEpoch?: number;
   /**
    * Answers with the stored batches, in any codec, instead of records; max_records does not apply.
-   * Default false. The first release ignores it.
+   * Default false.
    */
   readonly wholeBatches: boolean;
   /** Also reads the records of open and aborted transactions. Default false. */
@@ -397,7 +392,7 @@ export interface OffsetQuery {
    * when there is none. The record may belong to an open or aborted transaction.
    */
   readonly timestampMs?: number;
-  /** The stable offset, confirmed like `latest`. Brokers before 0.3.0 refuse the request. */
+  /** The stable offset, confirmed like `latest`. */
   readonly stable?: Stable;
 }
 
@@ -470,7 +465,7 @@ export interface IndexStatus {
   readonly memoryBytes: number;
   /**
    * Records from this offset on are within message.id.window.ms, and cannot be deleted. Absent
-   * without a window, and before release 0.8.0.
+   * without a window.
    */
   readonly firstNeededOffset?: number;
 }

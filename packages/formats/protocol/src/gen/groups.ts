@@ -33,7 +33,7 @@ export interface GroupService {
   readonly deleteGroup: UnaryMethod<DeleteGroupRequest, DeleteGroupResponse>;
   /**
    * Deletes a group's committed offsets in one topic. GROUP_NOT_EMPTY while a member subscribes to
-   * the topic, or an open transaction has offsets of it. Brokers before 0.6.0 lack this method.
+   * the topic, or an open transaction has offsets of it.
    */
   readonly deleteOffsets: UnaryMethod<DeleteOffsetsRequest, DeleteOffsetsResponse>;
 }
@@ -375,7 +375,7 @@ export interface DescribeGroupRequest {
   /**
    * Leaves out the offsets, and lists only a few of the members that own partitions. Some that have
    * no connection and some that must give up partitions are among them, if there are any. That
-   * tells a member why it has none. Brokers before 0.5.0 describe the whole group.
+   * tells a member why it has none.
    */
   readonly brief: boolean;
 }
@@ -405,7 +405,7 @@ export interface DescribeGroupResponse {
   readonly coordinatorId: number;
   /**
    * True if offsets, subscriptions or partitions were left out because the caller may not describe
-   * their topics. Always false from brokers before 0.9.0.
+   * their topics.
    */
   readonly hasHiddenTopics: boolean;
 }

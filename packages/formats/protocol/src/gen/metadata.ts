@@ -25,7 +25,7 @@ export interface GetMetadataRequest {
   readonly includeInternal: boolean;
   /**
    * Requests only cluster_id, broker_id and feature_level, which needs no authentication. Default
-   * false. Since 0.6.0; earlier brokers respond as they do without it.
+   * false.
    */
   readonly identityOnly: boolean;
 }
@@ -50,16 +50,16 @@ export interface GetMetadataResponse {
    * version than an earlier one is stale.
    */
   readonly version: number;
-  /** True when the cluster's feature level lets ConsumePartition.rack take effect. Since 0.5.0. */
+  /** Always true: ConsumePartition.rack takes effect. */
   readonly hasFollowerReads: boolean;
-  /** The cluster's feature level; 0 from a broker before 0.6.0. */
+  /** The cluster's feature level. */
   readonly featureLevel: number;
   /**
    * True when this listener passes a call on to the broker whose number is in the call's header
-   * "stratalog-broker". Since 0.6.0.
+   * "stratalog-broker".
    */
   readonly relays: boolean;
-  /** Why `relays` is false, and how to change that; empty from a broker before 0.6.0. */
+  /** Why `relays` is false, and how to change that. */
   readonly relayObstacle: string;
 }
 
@@ -89,7 +89,7 @@ export interface TopicMetadata {
   readonly partitions: readonly PartitionMetadata[];
   /** Present when the topic is unknown or its name is not allowed. */
   readonly error: WireError | null;
-  /** Whether it has a key index. This field and the next two are empty before 0.3.0. */
+  /** Whether it has a key index. */
   readonly keyIndex: KeyIndexState;
   /** True when message.id.window.ms is above 0. */
   readonly hasIdWindow: boolean;
@@ -98,15 +98,13 @@ export interface TopicMetadata {
    * a topic with a key index, message ids or queues, where a broker reads a batch for one record.
    */
   readonly backlogBatchBytes: number;
-  /** True when the cluster's feature level allows BatchAppend.conditions. Since 0.5.0. */
+  /** Always true: BatchAppend.conditions is supported. */
   readonly takesConditionLists: boolean;
-  /** True when the topic has erasure.ms, and so carries out erasure marks. Since 0.6.0. */
+  /** True when the topic has erasure.ms, and so carries out erasure marks. */
   readonly hasErasure: boolean;
-  /**
-   * True until `strata topic restore` has finished, so the partitions' ends are too low. Since 0.8.0.
-   */
+  /** True until `strata topic restore` has finished, so the partitions' ends are too low. */
   readonly isRestoring: boolean;
-  /** The ids that the topic had before it was restored, the latest first. Since 0.8.0. */
+  /** The ids that the topic had before it was restored, the latest first. */
   readonly formerTopicIds: readonly string[];
 }
 

@@ -26,8 +26,7 @@ export interface ProduceService {
   readonly produce: UnaryMethod<ProduceRequest, ProduceResponse>;
   /**
    * Appends batches of another log at their own offsets, to a topic with the setting import.source.
-   * Answers once all is committed. A call that fails may have stored its beginning. Brokers before
-   * 0.3.0 do not have this method.
+   * Answers once all is committed. A call that fails may have stored its beginning.
    */
   readonly importBatches: UnaryMethod<ImportBatchesRequest, ImportBatchesResponse>;
 }
@@ -64,9 +63,8 @@ export interface BatchAppend {
   readonly partition: number;
   /**
    * Exactly one RecordBatch v2, big-endian, as in Kafka: magic 2, CRC-32C over what follows it,
-   * count equal to lastOffsetDelta + 1, not a control batch. Compression none, gzip or zstd; snappy
-   * and lz4 once all brokers run a release that reads them, before that UNSUPPORTED_COMPRESSION.
-   * Base offset and leader epoch are overwritten by the broker. At most the topic's
+   * count equal to lastOffsetDelta + 1, not a control batch. Compression none, gzip, snappy, lz4 or
+   * zstd. Base offset and leader epoch are overwritten by the broker. At most the topic's
    * max.message.bytes (default 1 MiB). With the transactional bit it needs an open transaction that
    * lists the partition (TransactionService), else INVALID_TRANSACTION_STATE.
    */
@@ -93,10 +91,7 @@ export interface BatchAppend {
    * one, and the append fails with UNKNOWN_TOPIC_OR_PARTITION. Empty: not checked.
    */
   readonly topicId: string;
-  /**
-   * For records of one key in a topic with a key index. Brokers before 0.3.0 ignore this field and
-   * the next, so send them only where TopicMetadata shows the feature.
-   */
+  /** For records of one key in a topic with a key index. */
   readonly expectedRevision: ExpectedRevision | null;
   /**
    * Refuses the batch with MESSAGE_ID_CONFLICT when the header `message.id` of one of its records
@@ -105,8 +100,8 @@ export interface BatchAppend {
   readonly checkMessageIds: boolean;
   /**
    * The batch is stored only if all of these hold. At most 10,000, each for another key of this
-   * partition, which need not have a record in the batch. They need feature level 5, the permission
-   * to read the topic, and `listed` in expected_revision.
+   * partition, which need not have a record in the batch. They need the permission to read the
+   * topic, and `listed` in expected_revision.
    */
   readonly conditions: readonly KeyCondition[];
 }
@@ -137,10 +132,7 @@ export interface ExpectedRevision {
   readonly none?: boolean;
   /** True: the key has a revision. */
   readonly some?: boolean;
-  /**
-   * True: BatchAppend.conditions has the conditions. Brokers of 0.3.0 and 0.4.0 would ignore that
-   * list, and this field makes them refuse the batch instead. Not allowed anywhere else.
-   */
+  /** True: BatchAppend.conditions has the conditions. Not allowed anywhere else. */
   readonly listed?: boolean;
 }
 
@@ -225,9 +217,7 @@ export interface ProduceRequest {
   readonly timeoutMs: number;
   /**
    * In place of `partition` and `records`: records that all have the same key. The broker chooses
-   * the partition as the SDK does: (murmur2(key) & 0x7fffffff) % partition count. It needs feature
-   * level 6. This is a list and not a flag, because a broker before 0.6.0 would ignore a flag and
-   * write to partition 0, whereas it refuses a request without `records`.
+   * the partition as the SDK does: (murmur2(key) & 0x7fffffff) % partition count.
    */
   readonly keyedRecords: readonly WireRecord[];
 }
@@ -242,7 +232,7 @@ export interface ProduceResponse {
   readonly leaderEpoch: number;
   /** Offset of the earliest remaining record. */
   readonly logStartOffset: number;
-  /** Number of the partition. Absent from brokers before 0.6.0. */
+  /** Number of the partition. */
   readonly partition?: number;
 }
 

@@ -9,12 +9,11 @@ import type { DeleteScheduleRequest, DeleteScheduleResponse, ListSchedulesReques
 /**
  * Hands out the records of a topic as jobs, each to one worker at a time. A job is added by
  * producing a record. Its header `deliver.at` (milliseconds since 1970 in digits, or ISO 8601 with
- * a zone) delays it, and `deliver.priority` (one digit, default 4) lets it go first. From feature
- * level 4 on, `deliver.attempts` and `deliver.backoff.ms` (digits) override the queue's settings.
+ * a zone) delays it, and `deliver.priority` (one digit, default 4) lets it go first.
+ * `deliver.attempts` and `deliver.backoff.ms` (digits) override the queue's settings.
  * 
  * The brokers that lead the topic's partitions answer Take, Settle, Renew and Work. Another broker
- * relays Settle and Renew there if it can. Any broker answers the other calls. Below feature level 3
- * all fail with UNSUPPORTED_VERSION.
+ * relays Settle and Renew there if it can. Any broker answers the other calls.
  */
 export interface QueueService {
   /**
@@ -39,10 +38,7 @@ export interface QueueService {
   readonly alterQueue: UnaryMethod<AlterQueueRequest, AlterQueueResponse>;
   /** Deletes a queue. Its topic and the records stay. */
   readonly deleteQueue: UnaryMethod<DeleteQueueRequest, DeleteQueueResponse>;
-  /**
-   * Checks a change as its own method would, permissions included, and does not make it. This is a
-   * method and not a flag, because a broker before 0.4.0 would ignore a flag and make the change.
-   */
+  /** Checks a change as its own method would, permissions included, and does not make it. */
   readonly validateQueueChange: UnaryMethod<ValidateQueueChangeRequest, ValidateQueueChangeResponse>;
   /** Lists the queues that the caller may describe. */
   readonly listQueues: UnaryMethod<ListQueuesRequest, ListQueuesResponse>;
@@ -50,7 +46,7 @@ export interface QueueService {
   readonly describeQueue: UnaryMethod<DescribeQueueRequest, DescribeQueueResponse>;
   /**
    * What became of a queue's jobs over time, in the partitions that this broker led at the time.
-   * Add up the answers of all brokers for the whole queue. Since 0.4.0, at any level with queues.
+   * Add up the answers of all brokers for the whole queue.
    */
   readonly getQueueActivity: UnaryMethod<GetQueueActivityRequest, GetQueueActivityResponse>;
   /** Lists jobs without locking them. */
@@ -61,32 +57,27 @@ export interface QueueService {
   readonly purgeJobs: UnaryMethod<PurgeJobsRequest, PurgeJobsResponse>;
   /** Removes one job, unless a worker holds it. */
   readonly cancelJob: UnaryMethod<CancelJobRequest, CancelJobResponse>;
-  /**
-   * Like CancelJob, but also for the jobs of a key, and for a job that a worker holds. It needs
-   * feature level 4, and is a separate method because a broker before 0.4.0 would ignore new fields.
-   */
+  /** Like CancelJob, but also for the jobs of a key, and for a job that a worker holds. */
   readonly cancelJobs: UnaryMethod<CancelJobsRequest, CancelJobsResponse>;
-  /** Tells what has become of one job. It needs feature level 4. */
+  /** Tells what has become of one job. */
   readonly getJob: UnaryMethod<GetJobRequest, GetJobResponse>;
   /**
    * Tells how jobs of one partition have ended, with an optional long poll until one of them has.
-   * It is safe to send again after any failure, and needs feature level 5.
+   * It is safe to send again after any failure.
    */
   readonly waitJobs: UnaryMethod<WaitJobsRequest, WaitJobsResponse>;
   /**
    * Creates or replaces a schedule, which adds a job at regular times. An unchanged definition
-   * changes nothing, so it is safe to send again. Schedules need feature level 4.
+   * changes nothing, so it is safe to send again.
    */
   readonly setSchedule: UnaryMethod<SetScheduleRequest, SetScheduleResponse>;
   /** Lists a queue's schedules, with their next and last runs. */
   readonly listSchedules: UnaryMethod<ListSchedulesRequest, ListSchedulesResponse>;
   /** Deletes a schedule. The jobs that it has added stay. */
   readonly deleteSchedule: UnaryMethod<DeleteScheduleRequest, DeleteScheduleResponse>;
-  /**
-   * Reads what a job has returned. It does not wait: call WaitJobs first. It needs feature level 5.
-   */
+  /** Reads what a job has returned. It does not wait: call WaitJobs first. */
   readonly getJobResult: UnaryMethod<GetJobResultRequest, GetJobResultResponse>;
-  /** Lists the jobs that are done, with their results. It needs feature level 5. */
+  /** Lists the jobs that are done, with their results. */
   readonly listJobResults: UnaryMethod<ListJobResultsRequest, ListJobResultsResponse>;
 }
 
@@ -170,10 +161,7 @@ export interface JobSettlement {
   readonly delayMs?: number;
   /** For RETRY and FAIL: why. */
   readonly failure: JobFailure | null;
-  /**
-   * For RELEASE: the jobs take turns with the other waiting jobs, instead of going first again.
-   * Below feature level 4 they go first.
-   */
+  /** For RELEASE: the jobs take turns with the other waiting jobs, instead of going first again. */
   readonly yields: boolean;
   /**
    * For PROGRESS: JSON text of at most 1,024 bytes, such as 0.5 or {"page":3}. Only the leader keeps
@@ -182,13 +170,12 @@ export interface JobSettlement {
   readonly progress: string;
   /**
    * For RELEASE with delay_ms: the whole queue hands out nothing for that long, or until it is
-   * resumed. Unless the queue has one partition and the feature level is 4, the request fails and
-   * settles nothing. A broker before 0.4.0 ignores this field.
+   * resumed. Unless the queue has one partition, the request fails and settles nothing.
    */
   readonly holdQueue: boolean;
   /**
    * For DONE: what the job has returned. A value needs a count of 1. It is dropped unless the queue
-   * has keep_results_ms. It needs feature level 5, and a broker before 0.5.0 ignores it.
+   * has keep_results_ms.
    */
   readonly result: JobResult | null;
 }
@@ -314,8 +301,8 @@ export interface WorkOpen {
   readonly lockMs: number;
   /**
    * A random number below 2^53, the same on all streams of one worker and never used again after
-   * its process has ended. A new stream ends the worker's earlier one to this broker. From feature
-   * level 5 on, locks store it, for own_jobs in WorkResponse. 0: none.
+   * its process has ended. A new stream ends the worker's earlier one to this broker. Locks store
+   * it, for own_jobs in WorkResponse. 0: none.
    */
   readonly workerId: number;
 }
@@ -328,7 +315,7 @@ export interface WorkAsk {
   readonly maxJobs: number;
   /** As in TakeRequest. */
   readonly maxWaitMs: number;
-  /** When the worker starts these jobs. Below feature level 4 it counts as unspecified. */
+  /** When the worker starts these jobs. */
   readonly start: JobStart;
 }
 
@@ -404,7 +391,7 @@ export interface WorkLayout {
    * jobs, unique keys, or a single attempt.
    */
   readonly forbidsPrefetch: boolean;
-  /** The cluster's feature level allows hold_queue. */
+  /** Always true: hold_queue is supported. */
   readonly supportsHold: boolean;
 }
 
@@ -486,8 +473,7 @@ export interface QueueChanges {
   readonly removeDone?: boolean;
   /**
    * Limits how fast jobs are handed out, over all workers. An empty message removes the limit. The
-   * topic must have one partition. This field and the next two need feature level 4. A broker before
-   * 0.4.0 ignores them, so call ValidateQueueChange first if the cluster may have one.
+   * topic must have one partition.
    */
   readonly rate: QueueRate | null;
   /**
@@ -499,8 +485,7 @@ export interface QueueChanges {
   readonly keepDeadMs?: number;
   /**
    * Milliseconds for which the results of jobs are kept, from 1,000 to 3,660 days. Default 0: none
-   * are stored. This field and the next need feature level 5. A broker before 0.5.0 ignores them, so
-   * look for them in the response of ValidateQueueChange first if the cluster may have one.
+   * are stored.
    */
   readonly keepResultsMs?: number;
   /**
@@ -510,7 +495,7 @@ export interface QueueChanges {
   readonly maxRunningPerKey?: number;
   /**
    * Keeps a key's waiting, delayed or retrying job, and drops the new one. The queue must have
-   * unique_by_key. It needs feature level 5.
+   * unique_by_key.
    */
   readonly keepFirst?: boolean;
 }
@@ -589,18 +574,17 @@ export interface CreateQueueRequest {
   readonly settings: QueueChanges | null;
   /**
    * A new job replaces the waiting, delayed or retrying one with the same key. It cannot be changed
-   * later, and the topic cannot grow. It needs feature level 4, like the rate in QueueChanges.
+   * later, and the topic cannot grow.
    */
   readonly uniqueByKey: boolean;
   /**
    * The next job comes from the key with the fewest locked jobs. It cannot be changed later or be
-   * combined with ordered_by_key or unique_by_key, and the topic cannot grow. It needs feature level
-   * 5, like keep_results_ms in QueueChanges.
+   * combined with ordered_by_key or unique_by_key, and the topic cannot grow.
    */
   readonly fairByKey: boolean;
   /**
    * For a topic that is created with the queue: its message.id.window.ms, which turns deduplication
-   * on. A topic that exists keeps its setting, and a broker before 0.5.0 ignores this field.
+   * on. A topic that exists keeps its setting.
    */
   readonly messageIdWindowMs: number;
 }
@@ -671,7 +655,7 @@ export interface DescribeQueueResponse {
   readonly partitions: readonly QueuePartition[];
   /** The others. */
   readonly failures: readonly QueueFailure[];
-  /** The cluster's feature level, which decides what can be asked of the queue. 0 before 0.4.0. */
+  /** The cluster's feature level. */
   readonly featureLevel: number;
   /** Present while a limit or a hold keeps jobs waiting. */
   readonly throttle: QueueThrottle | null;
@@ -993,7 +977,7 @@ export interface GetJobResponse {
   readonly job: QueuedJob | null;
   /** The topic of the job. */
   readonly topic: string;
-  /** For a finished or dead job: as in EndedJobs. Empty before 0.5.0. */
+  /** For a finished or dead job: as in EndedJobs. */
   readonly outcome: string;
 }
 

@@ -7,8 +7,7 @@ import type { WireHeader, WireRecord } from "./record.ts";
 /**
  * The records of one key, in a topic with index.keys=true. The broker finds the key's partition.
  * Only its leader answers. Another broker relays the call there if it can, and otherwise returns
- * NOT_LEADER with a hint. While the index is being built, calls fail with INDEX_NOT_READY. Since
- * 0.3.0.
+ * NOT_LEADER with a hint. While the index is being built, calls fail with INDEX_NOT_READY.
  */
 export interface StreamService {
   /** Reads a key's records. The response has everything that was acknowledged before the call. */
@@ -20,17 +19,16 @@ export interface StreamService {
    */
   readonly append: UnaryMethod<AppendStreamRequest, AppendStreamResponse>;
   /**
-   * Appends events to several keys of a topic with one partition: all of them or none. If conditions
-   * do not hold, it fails with WRONG_EXPECTED_REVISION. The detail failedStreams then lists their
-   * places in `streams`, such as "0,2", and key and actualRevision describe the first. Retries are
-   * as for Append. It needs feature level 5; brokers before 0.5.0 do not have this method.
+   * Appends events to several keys of a topic with one partition: all of them or none. If
+   * conditions do not hold, it fails with WRONG_EXPECTED_REVISION. The detail failedStreams then
+   * lists their places in `streams`, such as "0,2", and key and actualRevision describe the first.
+   * Retries are as for Append.
    */
   readonly appendMany: UnaryMethod<AppendManyStreamRequest, AppendManyStreamResponse>;
   /**
    * Lists the keys that have events and are not deleted, one partition after the other. Repeat the
    * call with each next_cursor, until that is empty. The leader of the cursor's partition answers.
-   * Compacted topics are refused. It needs feature level 6; brokers before 0.6.0 do not have this
-   * method.
+   * Compacted topics are refused.
    */
   readonly list: UnaryMethod<ListStreamRequest, ListStreamResponse>;
 }
@@ -61,12 +59,11 @@ export interface ReadStreamRequest {
   readonly topicId: string;
   /**
    * Asks for `live_offset`, so that a reader of pages can leave deleted events out. Default false.
-   * Since 0.4.0.
    */
   readonly findDeletion: boolean;
   /**
-   * Begins a forward read at the key's newest tombstone, if that is after from_offset. Default false.
-   * Brokers before 0.6.0 return the earlier records too, and live_offset tells where to go on.
+   * Begins a forward read at the key's newest tombstone, if that is after from_offset. Default
+   * false.
    */
   readonly skipDeleted: boolean;
 }
@@ -96,7 +93,7 @@ export interface ReadStreamResponse {
   readonly endOffset: number;
   /**
    * With find_deletion: the records of this response below this offset are tombstones, or are
-   * followed by one, which may lie outside the response. Absent from brokers before 0.4.0.
+   * followed by one, which may lie outside the response.
    */
   readonly liveOffset?: number;
 }

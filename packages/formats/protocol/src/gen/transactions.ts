@@ -10,10 +10,9 @@ import type { CommitOffsetsRequest, CommitOffsetsResponse, FindCoordinatorRespon
  * their results, and ends the transaction.
  * 
  * Only the coordinator of a transactional id answers. Another broker relays the call there if it
- * can, and otherwise returns NOT_COORDINATOR with a hint.
- * Below feature level 3: UNSUPPORTED_VERSION. A call with a writer may fail with PRODUCER_FENCED (a
- * newer instance has begun), TRANSACTION_ABORTED (by its timeout or an operator) or
- * TRANSACTION_NOT_FOUND.
+ * can, and otherwise returns NOT_COORDINATOR with a hint. A call with a writer may fail with
+ * PRODUCER_FENCED (a newer instance has begun), TRANSACTION_ABORTED (by its timeout or an operator)
+ * or TRANSACTION_NOT_FOUND.
  */
 export interface TransactionService {
   /**
@@ -197,10 +196,7 @@ export interface TransactionSummary {
   readonly partitionCount: number;
   /** Number of the broker that coordinates it. */
   readonly coordinatorId: number;
-  /**
-   * True if partitions were left out because the caller may not describe their topics. Always false
-   * from brokers before 0.9.0.
-   */
+  /** True if partitions were left out because the caller may not describe their topics. */
   readonly hasHiddenTopics: boolean;
 }
 

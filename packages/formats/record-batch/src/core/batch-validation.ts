@@ -1,5 +1,5 @@
 import { TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
-import { COMPRESSIONS, type Compression } from "./compression.ts";
+import { COMPRESSIONS } from "./compression.ts";
 import { crc32c } from "./crc32c.ts";
 import {
   ATTRIBUTES_POSITION,
@@ -21,8 +21,6 @@ export interface BatchRules {
   readonly maxRecords?: number;
   /** Position of the batch, which must end at the end of the array. Default 0. */
   readonly position?: number;
-  /** Allowed codecs. Default: all. */
-  readonly compressions?: readonly Compression[];
   /**
    * Whether control batches, log append time and the transactional bit outside a transaction are
    * allowed. Use "refuse" (the default) for a producer's batch, "accept" for one read from a log.
@@ -35,7 +33,7 @@ export interface BatchRules {
 /** The header of a valid batch, or why it is invalid. */
 export type BatchValidation = { readonly ok: true; readonly header: BatchHeader } | BatchFailure;
 
-/** Maximum number of records that the SDK puts into one batch. Brokers of every release take it. */
+/** Maximum number of records that the SDK puts into one batch. */
 export const BATCH_RECORDS_MAX = 50_000;
 
 /**
@@ -89,12 +87,10 @@ export function validateBatch(bytes: Uint8Array, rules: BatchRules): BatchValida
 }
 
 function checkHeader(header: BatchHeader, rules: BatchRules): BatchFailure | undefined {
-  const compressions = rules.compressions ?? COMPRESSIONS;
-  if (header.compression === undefined || !compressions.includes(header.compression)) {
-    const name = header.compression ?? `codec ${header.attributes & 7}`;
+  if (header.compression === undefined) {
     return batchFailure(
       "UNSUPPORTED_COMPRESSION",
-      `${name} is not supported; use one of ${compressions.join(", ")}`,
+      `codec ${header.attributes & 7} is not supported; use one of ${COMPRESSIONS.join(", ")}`,
     );
   }
   if (header.isControl && rules.controlBatches !== "accept") {

@@ -7,10 +7,7 @@ export const COMPRESSION_MASK = 0x07;
 /** All codecs, in the order of their numbers. */
 export const COMPRESSIONS: readonly Compression[] = ["none", "gzip", "snappy", "lz4", "zstd"];
 
-/**
- * The codecs of the first release. Every broker and client reads them; a client that reads others
- * must say so.
- */
+/** The codecs that every client reads. A client that reads others must say so. */
 export const FIRST_COMPRESSIONS: readonly Compression[] = ["none", "gzip", "zstd"];
 
 /** The codec with this number; undefined when the format has none. */
