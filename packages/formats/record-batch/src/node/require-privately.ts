@@ -22,8 +22,10 @@ export function requirePrivately(packageName: string, globals: object): unknown 
     const own = (name: string): unknown =>
       name.startsWith(".") ? load(shared.resolve(name)) : shared(name);
     const source = readFileSync(filename, "utf8");
-    const given = { ...globals, exports, require: own, __dirname: path.dirname(filename) };
-    compileFunction(source, Object.keys(given), { filename })(...Object.values(given));
+    // The names are strings, because bundlers replace the identifier of a module's folder.
+    const names = ["exports", "require", "__dirname", ...Object.keys(globals)];
+    const body = compileFunction(source, names, { filename });
+    body(exports, own, path.dirname(filename), ...Object.values(globals));
     return exports;
   };
   return load(require.resolve(packageName));
