@@ -45,8 +45,7 @@ export function settingsFile(deployment: Deployment): string {
   const backup = settingsYaml(deployment.backup);
   return `# The settings of all brokers. \`strata broker --settings\` lists what you can add.
 # After a change, run: ./cluster.sh restart
-
-console.cluster.name: ${JSON.stringify(deployment.name)}
+\nconsole.cluster.name: ${JSON.stringify(deployment.name)}
 
 # The brokers that found the cluster. Those that join later need no entry.
 seeds: [${seeds.join(", ")}]

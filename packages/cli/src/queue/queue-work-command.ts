@@ -44,8 +44,8 @@ another header of yours, put it into --header-file.
 A 2xx status marks the job done, and with --result the response's body is stored. Status 422 marks
 the job dead without retries. Status 429 lowers the concurrency, and costs no attempt unless the job
 has only one. Any other status fails the attempt, with an error code such as HTTP_500. Redirects are
-not followed. Once 5 jobs in a row have failed, the worker sends one job at a time and pauses between
-them, until a request succeeds.
+not followed. Once 5 jobs in a row have failed, the worker sends one job at a time and pauses
+between them, until a request succeeds.
 
 A login page or a catch-all route may respond with 200, although your handler has not run. To keep
 such jobs, let the handler respond with 204, and pass --done-status 204.`;

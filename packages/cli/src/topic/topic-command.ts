@@ -1,4 +1,4 @@
-import { CodedError, machineClock, machineTimers } from "@stratalog/base";
+import { machineClock, machineTimers } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import type { Command } from "commander";
 import { endingNotice, turnsArchiveOff } from "../archive/archive-text.ts";

@@ -26,7 +26,7 @@ export interface PacedRequest extends NumberedRequest {
 
 /**
  * Decides how many requests an endpoint gets, and when. Only a 429 shrinks the window, because
- * failing jobs would otherwise slow the others. Other failures either are an outage or change nothing.
+ * failing jobs would otherwise slow the others. Other failures matter only as an outage.
  */
 export class EndpointPace {
   readonly #concurrency: number;
