@@ -141,11 +141,7 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
   const ofStorage = () => [...ofDamage(), ...storage.keptFiles.warnings, ...archive.warnings];
   const ofErasures = watchErasures(deps, eraser, replicas);
   const ofCleaner = () => [...stalls.warnings(view.image, brokerId), ...ofErasures()];
-  const ofSettings = () => [
-    ...configWarnings(deps),
-    ...tlsWarnings(deps),
-    ...grace.warnings(replicas),
-  ];
+  const ofSettings = () => [...configWarnings(deps), ...grace.warnings(replicas)];
   const health = new ReplicaHealth(localBrokerOf(deps), replicas, cleaner, {
     ownStore: () => ownStoreOf(archive, config.archive),
     warnings: () => [...replicas.warnings, ...ofStorage(), ...ofCleaner(), ...ofSettings()],
@@ -242,9 +238,10 @@ function addGauges(
   });
 }
 
-function configWarnings({ config, controller }: JoinedDependencies): readonly string[] {
-  const { image } = controller.node.view;
-  return [...config.healthWarnings, ...sharedAddressWarnings(image), ...restoreWarnings(image)];
+function configWarnings(deps: JoinedDependencies): readonly string[] {
+  const { image } = deps.controller.node.view;
+  const ofImage = [...sharedAddressWarnings(image), ...restoreWarnings(image)];
+  return [...deps.config.healthWarnings, ...ofImage, ...tlsWarnings(deps)];
 }
 
 function tlsWarnings({ brokerId, environment }: JoinedDependencies): readonly string[] {

@@ -29,6 +29,7 @@ it.each([
   ["only an older segment was too old", segmentsAt(-5, -0.5), BY_AGE, 0, false],
   ["all records came later", segmentsAt(1, 2), BY_SIZE, 0, false],
   ["there is no retention", segmentsAt(-5), { ...BY_AGE, retentionMs: -1 }, 0, false],
-])("when %s", (_, segments, policy, startOffset, isOverdue) => {
+])("when %s", (...row) => {
+  const [, segments, policy, startOffset, isOverdue] = row;
   expect(hasOverdueRecords({ segments, startOffset }, policy, MIGRATED_MS)).toBe(isOverdue);
 });
