@@ -1,4 +1,4 @@
-// Which pages the site has: the first page, those of releases, and all that their links lead to.
+// Which pages the site has: the first page, the README, the manual, and all that their links lead to.
 import { posix } from "node:path";
 
 /**
@@ -16,18 +16,6 @@ import { posix } from "node:path";
 
 export const MANUAL_INDEX = "docs/README.md";
 export const HOME = "scripts/site/home.md";
-/**
- * Lists the paths that had a page in a release. That of a folder ends with a slash. If the file or
- * folder has moved, its line continues with " -> " and the new path.
- */
-export const RELEASED_PAGES = "scripts/site/released-pages.txt";
-/** These pages only say where their text has moved, so the index and the search leave them out. */
-export const MOVED = new Set([
-  "docs/kubernetes.md",
-  "docs/operations.md",
-  "docs/recipes/order-shop.md",
-  "docs/running.md",
-]);
 
 /** Matches escapes and code as well, so that a link inside of them is passed over. */
 const LINK = /\\.|(`+)[\s\S]*?(?<!`)\1(?!`)|\]\(([^)\s]+)\)/g;
@@ -43,26 +31,11 @@ const FOR_USERS = /^(?:examples|proto)\/.*\.(?:ts|mjs|js|py|go|proto)$|\.ya?ml$/
 export function collectPages(repository) {
   const reached = new Set([HOME, "README.md", MANUAL_INDEX]);
   const site = { pages: new Map(), images: new Set(), problems: [] };
-  const moves = releasedMoves(repository);
-  for (const [path, newPath] of moves) {
-    if (targetOf(repository, newPath) !== undefined) continue;
-    site.problems.push(`${RELEASED_PAGES} moves ${path} to ${newPath}, which is not there`);
-  }
-  for (const path of releasedPaths(repository)) {
-    const target = moves.has(path) ? undefined : targetOf(repository, path);
-    if (target === undefined && /^docs\/.*\.md$/.test(path)) {
-      site.problems.push(`${path} was released, so keep a page there that links to its new place`);
-    }
-    reached.add(target ?? path);
-  }
   // The loop also visits the paths that it adds.
   for (const path of reached) {
-    // An old address shows the whole page of the new one, so that its anchors still work.
-    const source = moves.has(path) ? (targetOf(repository, moves.get(path)) ?? path) : path;
-    const kind = repository.kindOf(source);
-    const render = { file: filePage, folder: folderPage }[kind] ?? removedPage;
-    const markdown = render(repository, source);
-    const folder = { file: posix.dirname(source), folder: source }[kind] ?? ".";
+    const kind = repository.kindOf(path);
+    const markdown = (kind === "file" ? filePage : folderPage)(repository, path);
+    const folder = kind === "file" ? posix.dirname(path) : path;
     const siteFolder = posix.dirname(sitePathOf(repository, path));
     const links = [];
     const body = markdown.replaceAll(LINK, (match, _ticks, link) => {
@@ -79,35 +52,17 @@ export function collectPages(repository) {
       const href = posix.relative(`/${siteFolder}`, `/${sitePathOf(repository, target)}`);
       return `](${href}${anchor === undefined ? "" : `#${anchor}`})`;
     });
-    const text = `---\n${frontMatterOf(path, source === path ? kind : undefined)}\n---\n\n${body}`;
+    const text = `---\n${frontMatterOf(path, kind)}\n---\n\n${body}`;
     site.pages.set(path, { title: titleOf(markdown), text, links });
   }
   return site;
-}
-
-/**
- * @param {Repository} repository
- * @returns {string[]}
- */
-export function releasedPaths(repository) {
-  return repository.read(RELEASED_PAGES).match(/^\S+/gm) ?? [];
-}
-
-/**
- * The present paths of the released pages that have moved, by their released ones.
- * @param {Repository} repository
- * @returns {Map<string, string>}
- */
-export function releasedMoves(repository) {
-  const lines = repository.read(RELEASED_PAGES).matchAll(/^(\S+) -> (\S+)$/gm);
-  return new Map(Array.from(lines, ([, path, newPath]) => [path, newPath]));
 }
 
 function frontMatterOf(path, kind) {
   if (path === HOME) return "search: false\nlayout: home";
   // The theme would end each page outside of the menu with a link to the menu's first page.
   if (kind !== "file" || !path.endsWith(".md")) return "search: false\nnext: false";
-  return `search: ${path !== MANUAL_INDEX && !MOVED.has(path)}`;
+  return `search: ${path !== MANUAL_INDEX}`;
 }
 
 /**
@@ -121,7 +76,6 @@ export function sitePathOf(repository, path) {
   if (path === "README.md") return "overview.md";
   // The generator and many web servers leave out names that begin with a dot.
   const visible = path.replaceAll(/(^|\/)\./g, "$1dot-");
-  if (path.endsWith("/")) return `${visible}index.md`;
   if (repository.kindOf(path) === "folder") return `${visible}/index.md`;
   return path.endsWith(".md")
     ? visible.replace(/(?<=^|\/)README\.md$/, "index.md")
@@ -149,16 +103,6 @@ function filePage(repository, path) {
     ? posix.extname(path).slice(1).replace("mjs", "js")
     : "text";
   return `# \`${path}\`\n\n${fence}${language}\n${text.trimEnd()}\n${fence}\n`;
-}
-
-/** Stands in for released source that is gone. It links to the nearest README, from the root. */
-function removedPage(repository, path) {
-  let readme = posix.join(path, "README.md");
-  while (readme !== "README.md" && repository.kindOf(readme) !== "file") {
-    readme = posix.join(readme, "../../README.md");
-  }
-  const link = `[${titleOf(repository.read(readme))}](${readme})`;
-  return `# \`${path}\`\n\nThis was part of an earlier release, and has been moved or removed. See ${link}.\n`;
 }
 
 /** Lists a folder, with links to its Markdown pages and to the source that users copy from. */

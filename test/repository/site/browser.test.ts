@@ -180,13 +180,6 @@ describe.skipIf(!runs)("the documentation site", () => {
     },
   );
 
-  it("forwards the released address of a section of the README", async () => {
-    await using tab = await SiteTab.open(browser, host.url);
-    await tab.page.goto(`${host.url}#limits`, { waitUntil: "commit" });
-    await tab.page.locator("h2#limits").waitFor();
-    expect(tab.page.url()).toBe(`${host.url}overview.html#limits`);
-  });
-
   it("fits the reference tables on a phone, and names their values", async () => {
     await using tab = await SiteTab.open(browser, host.url, PHONE);
     for (const path of [

@@ -4,18 +4,12 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { workingTree } from "../../../scripts/site/generator-input.mjs";
 import { menuOf } from "../../../scripts/site/menu.mjs";
-import {
-  collectPages,
-  HOME,
-  RELEASED_PAGES,
-  releasedPaths,
-  sitePathOf,
-} from "../../../scripts/site/pages.mjs";
+import { collectPages, HOME, sitePathOf } from "../../../scripts/site/pages.mjs";
 import { readSourceTree } from "../../kit/repository/source-tree.ts";
 import { repositoryRoot } from "../../kit/skips.ts";
 
 function siteOf(given: Record<string, string>) {
-  const always = { [HOME]: "# Welcome", [RELEASED_PAGES]: "", "docs/README.md": "# Manual" };
+  const always = { [HOME]: "# Welcome", "docs/README.md": "# Manual" };
   const files = new Map(Object.entries({ ...always, ...given }));
   const below = (folder: string) =>
     [...files.keys()].filter((path) => path.startsWith(`${folder}/`));
@@ -80,45 +74,6 @@ describe("the pages", () => {
     expect(site.textOf(HOME)).toContain("[limits](overview.md#limits)");
   });
 
-  it("keep a released address when its last link or its source is removed", () => {
-    const site = siteOf({
-      [RELEASED_PAGES]: "a/\na/kept.ts\na/old/\na/old/gone.ts\n",
-      "README.md": "# Home",
-      "a/README.md": "# A",
-      "a/kept.ts": "kept();",
-    });
-    expect(site.sitePaths.slice(3)).toEqual([
-      "a/index.md",
-      "a/kept.ts.md",
-      "a/old/index.md",
-      "a/old/gone.ts.md",
-    ]);
-    expect(site.textOf("a/kept.ts")).toContain("kept();");
-    expect(site.textOf("a/old/")).toContain("See [A](../index.md)");
-    expect(site.textOf("a/old/gone.ts")).toContain("See [A](../index.md)");
-    expect(site.problems).toEqual([]);
-  });
-
-  it("show a moved page at its released address too, outside of the search", () => {
-    const site = siteOf({
-      [RELEASED_PAGES]: "a/README.md -> b/c/README.md\na/x.ts -> b/gone.ts\n",
-      "README.md": "# Home",
-      "b/c/README.md": "# C\n## Rules\n[home](../../README.md)",
-    });
-    expect(site.sitePaths).toContain("a/index.md");
-    expect(site.textOf("a/README.md")).toContain("## Rules\n[home](../overview.md)");
-    expect(site.textOf("a/README.md")).toContain("search: false");
-    expect(site.problems).toEqual([
-      `${RELEASED_PAGES} moves a/x.ts to b/gone.ts, which is not there`,
-    ]);
-  });
-
-  it("have a released page of the manual reported when it is removed", () => {
-    expect(siteOf({ "README.md": "# Home", [RELEASED_PAGES]: "docs/a.md\n" }).problems).toEqual([
-      "docs/a.md was released, so keep a page there that links to its new place",
-    ]);
-  });
-
   it("get their menu from the manual's index", () => {
     const { menu } = siteOf({
       "README.md": "# Home",
@@ -144,31 +99,15 @@ describe("the site of this repository", () => {
     expect(problems).toEqual([]);
   });
 
-  it("has a page at each address of a released site", () => {
-    // This repeats how releases made their addresses, so that a change to `sitePathOf` fails.
-    const released = releasedPaths(workingTree).map((path: string) =>
-      path
-        .replace(/^\./, "dot-")
-        .replace(/README\.md$|(?<=\/)$/, "index")
-        .replace(/\.md$/, ""),
-    );
-    const current = new Set([...pages.keys()].map((path) => sitePathOf(workingTree, path)));
-    expect(released.length).toBeGreaterThan(400);
-    expect(released.filter((address: string) => !current.has(`${address}.md`))).toEqual([]);
-  });
-
-  it("has each page of the manual in its menu and its search, but not the pointers", () => {
+  it("has each page of the manual in its menu and its search, except the index", () => {
     const menu = JSON.stringify(menuOf(workingTree, pages));
     const isInMenu = (path: string) => menu.includes(`"/${path.replace(/(?:README)?\.md$/, "")}"`);
     const isSearched = (path: string) => pages.get(path).text.startsWith("---\nsearch: true");
     const wanted =
       /^(?:docs|decisions)\/.*\.md$|^packages\/(?:[^/]+\/)?(?!src\/|testdata\/|data\/|examples\/)[^/]+\/(?:README|ERRORS|METRICS)\.md$/;
     const paths = files.map(({ path }) => path).filter((path) => wanted.test(path));
-    const pointers = ["README", "kubernetes", "operations", "recipes/order-shop", "running"].map(
-      (name) => `docs/${name}.md`,
-    );
-    expect(paths.filter((path) => !isInMenu(path)).toSorted()).toEqual(pointers);
-    expect(paths.filter((path) => !isSearched(path)).toSorted()).toEqual(pointers);
+    expect(paths.filter((path) => !isInMenu(path))).toEqual(["docs/README.md"]);
+    expect(paths.filter((path) => !isSearched(path))).toEqual(["docs/README.md"]);
   });
 
   it("has its generator outside of the workspace, at exact versions with a reason", () => {

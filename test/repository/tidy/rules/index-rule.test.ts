@@ -12,6 +12,6 @@ it("the index rule finds a page without a link", () => {
   expect(unlisted("[A](guides/a.md) [B](guides/b.md#c)", pages)).toEqual(["docs/recipes/a.md"]);
 });
 
-it("the index rule leaves out generated pages, pointers and pages outside the manual", () => {
-  expect(unlisted("", ["docs/reference/api/a.md", "docs/running.md", "SECURITY.md"])).toEqual([]);
+it("the index rule leaves out generated pages and pages outside the manual", () => {
+  expect(unlisted("", ["docs/reference/api/a.md", "SECURITY.md"])).toEqual([]);
 });

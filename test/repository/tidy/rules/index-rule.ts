@@ -1,5 +1,4 @@
 import { posix } from "node:path";
-import { MOVED } from "../../../../scripts/site/pages.mjs";
 import type { SourceTree, Violation } from "../../../kit/repository/source-tree.ts";
 
 const INDEX = "docs/README.md";
@@ -15,6 +14,6 @@ export function checkIndex(tree: SourceTree): readonly Violation[] {
   return tree.files
     .map(({ path }) => path)
     .filter((path) => path.startsWith("docs/") && path.endsWith(".md") && path !== INDEX)
-    .filter((path) => !path.startsWith(GENERATED) && !MOVED.has(path) && !listed.has(path))
+    .filter((path) => !path.startsWith(GENERATED) && !listed.has(path))
     .map((path) => ({ path, problem: `add a line for this page to ${INDEX}` }));
 }

@@ -4,9 +4,8 @@ import type { SourceTree, Violation } from "../../../kit/repository/source-tree.
 /** A path from the root into `packages` or `test`. It may be a glob, or the beginning of a name. */
 const PATH = /(?<![\w/.\\@-])(?:packages|test)\/(?:[\w./*-]|\{[\w,-]+\})+/g;
 
-/** These files name the paths of earlier releases, or of invented repositories. */
+/** These files name the paths of invented repositories. */
 const EXEMPT = [
-  "scripts/site/released-pages.txt",
   "lab/explore/exploration.test.ts",
   "test/repository/scripts/setup.test.ts",
   "test/repository/scripts/test-commands.test.ts",
