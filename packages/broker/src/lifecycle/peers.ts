@@ -43,7 +43,7 @@ import { advertised } from "../config/listener-config.ts";
 import type { Environment } from "../environment.ts";
 
 /**
- * Version of the framed protocol between brokers. It never changes, because released brokers accept
+ * Version of the framed protocol between brokers. It never changes, because a broker accepts
  * only a peer with the same number. New features raise the feature level instead.
  */
 const PEER_PROTOCOL_VERSION = 1;

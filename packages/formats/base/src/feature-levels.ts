@@ -13,5 +13,5 @@ export interface FeatureLevels {
  */
 export const BASE_LEVEL = 10;
 
-/** The levels of the first release, which does not report them. */
+/** The levels of a build that reports none. The migration refuses such a broker. */
 export const FIRST_FEATURE_LEVELS: FeatureLevels = { min: 1, max: 1 };

@@ -1,7 +1,7 @@
 import { type Refusal, refuse } from "./decision.ts";
 import { SUBCODE } from "./error-subcodes.ts";
 
-/** Refuses a call on a protected topic. Every released SDK knows the code, and none retries it. */
+/** Refuses a call on a protected topic. The SDK does not retry its code. */
 export function protectionRefusal(topic: string, consequence: string): Refusal {
   return refuse(
     "INVALID_REQUEST",

@@ -23,10 +23,7 @@ export const registerBrokerShape = shape.object({
   machine: shape.optional(shape.text),
   clientListeners: shape.list(listenerShape),
   peerAddress: endpointShape,
-  /**
-   * Feature levels that the broker's build supports. The first release does not send them. Not
-   * stored.
-   */
+  /** Feature levels that the broker's build supports. Not stored. */
   featureLevels: shape.optional(shape.object({ min: shape.integer(1), max: shape.integer(1) })),
 });
 export type RegisterBroker = Shaped<typeof registerBrokerShape>;
