@@ -1,0 +1,60 @@
+import { createRequire } from "node:module";
+import { pathToFileURL } from "node:url";
+import { BASE_LEVEL, silentLogger } from "@stratalog/base";
+import { connect } from "@stratalog/client";
+import { beforeEach, describe, expect, it } from "vitest";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
+import { RELEASES } from "../../kit/repository/releases.ts";
+import {
+  expectAppend,
+  expectRestored,
+  expectTopics,
+  expectWhole,
+  readTopics,
+  writeOn,
+} from "./feature-checks.ts";
+import { allFixtures, bucketOf, dataOf, ENDINGS, OPENED_AT_MS, unpack } from "./fixture.ts";
+
+// This build opens what a single broker of each release has stored, and what its SDK gave to users.
+
+const { setClock } = createRequire(import.meta.url)("./shifted-clock.cjs");
+const FIXTURES = allFixtures().filter(({ brokers }) => brokers === 1);
+
+beforeEach(() => void setClock(OPENED_AT_MS));
+
+it("has a fixture for each released feature level", () => {
+  const levels = Array.from({ length: RELEASES.at(-1).level }, (_, index) => index + 1);
+  expect([...new Set(FIXTURES.map(({ level }) => level))]).toEqual(levels);
+});
+
+describe.for(FIXTURES)("release $version", (fixture) => {
+  it.for(ENDINGS)("was %s: all is there, work goes on, and a restart keeps it", async (ending) => {
+    await using cluster = await unpack(fixture, ending);
+    const [broker, brokers] = [cluster.broker(1), cluster.addresses];
+    await broker.start();
+    {
+      await using log = connect({ brokers, logger: silentLogger });
+      const { featureLevel } = await log.admin().describeUpgrade();
+      expect(featureLevel).toBe(Math.max(fixture.level, BASE_LEVEL));
+    }
+    await expectWhole(fixture, brokers);
+    await writeOn(fixture, brokers);
+    const written = await readTopics(brokers, fixture.topics);
+    await (ending === "killed" ? broker.stop() : broker.kill());
+    await broker.start();
+    await expectTopics(brokers, written);
+  });
+
+  if ("archive" in fixture.features) {
+    it("has lost its disk, and is restored from its bucket", async () => {
+      await using cluster = await unpack(fixture, "killed", [1]);
+      const from = pathToFileURL(bucketOf(cluster)).href;
+      const line = `cluster restore --from ${from} ${dataOf(cluster, 1)} --execute --take-over`;
+      const { code, stderr } = await runStrata(line, {});
+      expect(code, stderr).toBe(0);
+      await cluster.startAll();
+      await expectRestored(fixture, cluster.addresses);
+      await expectAppend(cluster.addresses, "segments");
+    });
+  }
+});
