@@ -8,7 +8,7 @@ import { offsetStoreOn, snapshotStoreOn } from "./user-stores.ts";
 // What this build must find of each feature in feature-writers.ts.
 
 /** `kept` is what the feature's writer returned. */
-type Step = (log: Stratalog, kept: any, brokers: string[]) => Promise<unknown>;
+type Step = (log: Stratalog, kept: unknown, brokers: string[]) => Promise<unknown>;
 
 interface FeatureCheck {
   /** Compares, and changes nothing. */

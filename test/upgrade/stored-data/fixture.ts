@@ -25,7 +25,7 @@ export interface Fixture {
   readonly level: number;
   readonly brokers: 1 | 3;
   /** Each feature that the release has, with what its SDK gave to the user to keep. */
-  readonly features: Readonly<Record<string, any>>;
+  readonly features: Readonly<Record<string, unknown>>;
   /** What the release's own SDK read from each topic. */
   readonly topics: Readonly<Record<string, TopicContents & { readonly isArchived: boolean }>>;
 }
