@@ -127,7 +127,7 @@ groups:
           description: "Partitions are electing new leaders although no broker was restarted."
           runbook_url: docs/operations/monitoring.md#stratalogleadersmove
       - alert: StratalogNoLeader
-        expr: stratalog_cluster_partitions_leaderless > 0 or stratalog_partitions_leaderless > 0
+        expr: stratalog_cluster_partitions_leaderless > 0
         for: 10s
         labels: { severity: critical }
         annotations:

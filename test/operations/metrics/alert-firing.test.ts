@@ -34,7 +34,6 @@ const TROUBLES = [
   ["SlowSyncs", "wal_sync_seconds_total", "0+1", "0+6"],
   ["LeadersMove", "raft_leader_changes_total", 5, "5+1"],
   ["NoLeader", "cluster_partitions_leaderless", 0, 1],
-  ["NoLeader", "partitions_leaderless", 0, 1],
   ["StandsStill", "event_loop_delay_seconds", 0.1, 1],
   ["StalledClients", "client_calls_stalled_total", 5, "5+1"],
   ["LogLost", "log_lines_dropped_total", 5, "5+1"],
@@ -91,9 +90,6 @@ it.skipIf(!hasPromtool)("Prometheus raises each alert for its own trouble only",
   const tests = [
     scenario({}),
     ...TROUBLES.map(([name, series, , troubled]) => scenario({ [series]: troubled }, name)),
-    scenario({ cluster_partitions_leaderless: 3, partitions_leaderless: 1 }, "NoLeader"),
-    // Brokers before 0.5.0 lack the first series.
-    scenario({ cluster_partitions_leaderless: "_", partitions_leaderless: 1 }, "NoLeader"),
     scenario({ disk_free_bytes: "100000-9" }),
     scenario({ 'access_tokens_expiring lifetime="brief"': 1 }),
     scenario({ queue_oldest_job_seconds: 601, 'queue_throttled reason="rate"': 1 }),
