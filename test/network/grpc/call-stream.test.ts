@@ -2,7 +2,7 @@
 import { CodedError, deferred, machineTime, silentLogger } from "@stratalog/base";
 import type { CallsRequest, CallsResponse, Input } from "@stratalog/protocol";
 import type { Call } from "@stratalog/services";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { BulkChannel } from "../../../packages/client/src/grpc/bulk-channel.ts";
 import { CALLS } from "../../../packages/client/src/grpc/bulk-methods.ts";
 import { grpcTransport } from "../../../packages/client/src/grpc/grpc-connection.ts";
@@ -19,11 +19,17 @@ interface Run extends Call {
   fail(error: Error): void;
 }
 
-async function start(limits: Partial<ListenerLimits> = {}, featureLevel = 4) {
+/** Makes the broker end each call stream before its greeting, as a proxy that refuses the method does. */
+function refuseCallStreams() {
+  const write = vi.spyOn(StreamWriter.prototype, "write").mockImplementation(() => {
+    throw new CodedError("UNSUPPORTED_VERSION", "the method is not allowed");
+  });
+  onTestFinished(() => write.mockRestore());
+  return write;
+}
+
+async function start(limits: Partial<ListenerLimits> = {}) {
   const api = await startPort({ limits });
-  for (let level = 2; level <= featureLevel; level++) {
-    api.cluster.apply({ type: "feature-level-raised", level });
-  }
   const runs: Run[] = [];
   const counted: string[] = [];
   const init = async ({ transactionalId }: { transactionalId: string }, call: Call) => {
@@ -73,11 +79,15 @@ async function start(limits: Partial<ListenerLimits> = {}, featureLevel = 4) {
 }
 
 describe.each([
-  { way: "on a call stream", level: 4, streamCount: 1 },
-  { way: "that falls back to its unary method", level: 3, streamCount: 0 },
-])("a call $way", ({ level, streamCount }) => {
+  { way: "on a call stream", streamCount: 1 },
+  { way: "that falls back to its unary method", streamCount: 0 },
+])("a call $way", ({ streamCount }) => {
+  beforeEach(() => {
+    if (streamCount === 0) refuseCallStreams();
+  });
+
   it("runs once, gets its own answer in any order, and is counted under its method", async () => {
-    const { api, call, runs, started, counted } = await start({}, level);
+    const { api, call, runs, started, counted } = await start();
     const names = Array.from({ length: 50 }, (_, at) => `call-${at}`);
     const calls = names.map((name) => call(name));
     await started(names.length);
@@ -89,7 +99,7 @@ describe.each([
   });
 
   it("fails alone, with the leader's address and without the text of a bug", async () => {
-    const { call, runs, started } = await start({}, level);
+    const { call, runs, started } = await start();
     const calls = ["moved", "bug", "huge", "fine"].map((name) => call(name));
     await started(4);
     runs[0]!.fail(new CodedError("NOT_COORDINATOR", "moved", { details: { leaderId: 2 } }));
@@ -105,7 +115,7 @@ describe.each([
   });
 
   it("is cancelled on the broker by its signal, and by closing the client", async () => {
-    const { call, runs, started, connection } = await start({}, level);
+    const { call, runs, started, connection } = await start();
     const controller = new AbortController();
     const [aborted, closed] = [call("a", { signal: controller.signal }), call("b")];
     await started(2);
@@ -119,7 +129,7 @@ describe.each([
   });
 
   it("times out, and its late answer reaches no other call", async () => {
-    const { call, runs } = await start({}, level);
+    const { call, runs } = await start();
     await call("quick", { timeoutMs: 200_000 });
     expect(runs[0]!.timeoutMs).toBeGreaterThan(100_000);
     expect(await call("late", { timeoutMs: 50 })).toMatchObject(IN_DOUBT);
@@ -128,7 +138,7 @@ describe.each([
   });
 
   it("is answered by a broker that stops", async () => {
-    const { api, call, runs, started } = await start({}, level);
+    const { api, call, runs, started } = await start();
     const calls = [call("done"), call("cut")];
     await started(2);
     const stopped = api.listener.stop(600_000);
@@ -139,7 +149,7 @@ describe.each([
   });
 
   it("is in doubt, and is not sent again, when its connection is cut", async () => {
-    const { api, call, started } = await start({}, level);
+    const { api, call, started } = await start();
     const cut = call("write");
     await started(1);
     await api.listener.stop(0);
@@ -161,11 +171,12 @@ describe("a call stream", () => {
     await expect.poll(() => api.listener.connectionCount).toBe(1);
   });
 
-  it("replaces the unary connection after an upgrade, whose calls are answered", async () => {
-    const { api, call, runs, started, skip } = await start({}, 3);
+  it("replaces the unary connection once a stream is allowed, and answers its calls", async () => {
+    const refusal = refuseCallStreams();
+    const { api, call, runs, started, skip } = await start();
     const unary = call("unary");
     await started(1);
-    api.cluster.apply({ type: "feature-level-raised", level: 4 });
+    refusal.mockRestore();
     skip(30_000);
     expect([await call("quick"), api.metrics.openStreamCount]).toEqual(["quick", 1]);
     runs[0]!.answer();
