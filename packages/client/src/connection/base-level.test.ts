@@ -35,7 +35,7 @@ function setUp(featureLevel: number) {
   const outcome = async (calling: Promise<unknown>) => {
     const ended = calling.catch((error) => error);
     await time.advanceAsync(10_000);
-    return await Promise.race([ended, "still waiting"]);
+    return await Promise.race([ended, Promise.resolve("still waiting")]);
   };
   return { time, cluster, sent, log, outcome };
 }

@@ -28,7 +28,6 @@ function begin(queue: QueueHarness, taken: TakenJobs | undefined, offset: number
   return queue.run(queue.queues.settle(1, [{ offset, count: 1, holder, action: "begin" }]));
 }
 
-
 describe("an expired lock", () => {
   it("costs no attempt for jobs that were locked ahead, also under a new leader", async () => {
     const queue = await QueueHarness.open({ attempts: 1 });

@@ -1,6 +1,6 @@
 import { encodeUtf8, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
-import { BatchBuilder, type Compression } from "@stratalog/record-batch";
+import { BatchBuilder } from "@stratalog/record-batch";
 import type { AskCoordinator } from "@stratalog/transactions";
 import type { StoragePressure } from "../io/overload-errors.ts";
 import type { ProducerBudget } from "../core/producer-budget.ts";

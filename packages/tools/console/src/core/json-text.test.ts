@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, it } from "vitest";
 import { indentJson, jsonTokens } from "./json-text.ts";
 
 describe("JSON as text", () => {
