@@ -145,7 +145,7 @@ describe("the dashboard", () => {
       "stratalog_queue_oldest_job_seconds",
       "stratalog_transactions_oldest_open_seconds",
       "stratalog_under_replicated_partitions",
-      "stratalog_partitions_leaderless",
+      "stratalog_cluster_partitions_leaderless",
       "stratalog_wal_sync_seconds_total",
       "stratalog_disk_free_bytes",
       "stratalog_disk_reserve_bytes",

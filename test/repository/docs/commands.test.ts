@@ -26,7 +26,7 @@ const { scripts } = manifest as { readonly scripts: Readonly<Record<string, stri
 
 /** Commands that this test cannot check by name: those of other programs, and pipes into ours. */
 const FOREIGN =
-  /^(?:npm (?:install|publish)|npx wrangler|pnpm add|docker (?:compose|build|push|run|stop)|helm|kubectl|kafka-[\w-]+|kcat|grpcurl|curl|openssl|python|go|protoc|echo|printf|cd|mkdir|rm|cp|grep|diff|ssh|alias|(?:\.|\.\.\/[\w-]+)\/cluster\.sh) /;
+  /^(?:npm (?:install|publish)|npx wrangler|pnpm add|docker (?:compose|build|push|run|stop)|git show|helm|kubectl|kafka-[\w-]+|kcat|grpcurl|curl|openssl|python|go|protoc|echo|printf|cd|mkdir|rm|cp|grep|diff|ssh|alias|(?:\.|\.\.\/[\w-]+)\/cluster\.sh) /;
 
 /** What is wrong with a command, or undefined. */
 function problemOf({ page, command, where }: ToldCommand): string | undefined {
@@ -153,7 +153,7 @@ describe("the guide to operations", () => {
     const named = [...guide.matchAll(/`([a-z]+(?:\.[a-z]+)+)`/g)]
       .map(([, name = ""]) => name)
       .filter((name) => !/\.(?:md|json|yaml|ts|crt|token|sh)$/.test(name))
-      .filter((name) => !["ca.key", "tls.key", "ops.password"].includes(name))
+      .filter((name) => !["ca.key", "tls.key", "ops.password", "stratalog.erase"].includes(name))
       .filter((name) => !JOB_HEADERS.has(name))
       .filter(
         (name) => !["consumer.run", "queue.get", "job.progress", "job.release"].includes(name),

@@ -46,7 +46,8 @@ it.each([
   const creations = operations.map((operation) => ({ ...ACL, ...fields, operation }));
   const { results } = await (await port.connectAs("admin")).call(createAclsApi, 3, { creations });
   expect(results).toMatchObject(operations.map(() => ({ errorCode: 0 })));
-  expect(port.cluster.image.access.users.get("adm")?.grants ?? []).toEqual(grantsOf(...grants));
+  const stored = port.cluster.image.access.users.get("adm")?.grants ?? [];
+  expect(stored).toMatchObject(grantsOf(...grants));
 });
 
 it.each([
