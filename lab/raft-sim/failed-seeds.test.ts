@@ -28,6 +28,8 @@ const FAILED_SEEDS = [
   { level: "all", seed: 428_352_134 },
   // The check expected old files to go, although they were set aside while the clock was a day ahead.
   { level: "queues", seed: 1_450_641_026 },
+  // A power cut brought back a removed file whose space was in use again, which no real disk does.
+  { level: "all", seed: 1_453_332_475 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {

@@ -146,6 +146,18 @@ describe("the file system in memory", () => {
     expect(await fileSystem.afterKill().afterPowerCut(NOTHING).list(D)).toEqual([]);
   });
 
+  test.for([
+    [Infinity, ["a"]],
+    [1500, []],
+  ])("with a capacity of %d, a power cut after a removal leaves %j", async ([capacity, names]) => {
+    const fileSystem = await memory();
+    await written(fileSystem, 1);
+    await fileSystem.syncDirectory(D);
+    fileSystem.capacityBytes = capacity;
+    await fileSystem.remove(`${D}/a`);
+    expect(await fileSystem.afterKill().afterPowerCut(NOTHING).list(D)).toEqual(names);
+  });
+
   test("a write beyond the capacity fails with ENOSPC", async () => {
     const fileSystem = await memory();
     fileSystem.capacityBytes = 1500;

@@ -160,6 +160,9 @@ export class MemoryFileSystem implements FileSystem {
     const node = parent.names.get(name);
     if (node === undefined) throw failure("ENOENT", "remove", path);
     if (node instanceof MemoryDirectory) throw failure("OTHER", "remove", path);
+    // A real file system reuses space only once its removal is durable. Otherwise a power cut could
+    // leave more bytes on a disk than it holds.
+    node.isFreed = Number.isFinite(this.capacityBytes);
     parent.change({ type: "unlink", name, node });
   }
 

@@ -71,6 +71,8 @@ class Content {
 /** A file: its current content, its content on the disk, and the unsynced changes. */
 export class MemoryFile {
   changeCount = 0;
+  /** The file is removed and its space may have been reused, so no power cut brings it back. */
+  isFreed = false;
   #live: Content;
   #durable: Content;
   #unsynced: UnsyncedFileChange[] = [];
@@ -112,6 +114,7 @@ export class MemoryFile {
   copy(): MemoryFile {
     const copied = new MemoryFile();
     copied.changeCount = this.changeCount;
+    copied.isFreed = this.isFreed;
     copied.#live = this.#live.copy();
     copied.#durable = this.#durable.copy();
     copied.#unsynced = this.#unsynced.map((each) => ({ ...each }));
@@ -237,6 +240,7 @@ export class MemoryDirectory {
     }
     const made = new MemoryDirectory();
     for (const [name, node] of names) {
+      if (node instanceof MemoryFile && node.isFreed) continue;
       const kept = node.survivor(survival);
       made.names.set(name, kept);
       made.#durable.set(name, kept);
