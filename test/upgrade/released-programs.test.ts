@@ -53,6 +53,7 @@ const EDITS: readonly (readonly [RegExp, string])[] = [
 const PRINTED: readonly (readonly [RegExp, string])[] = [
   [/console\.log\(\{ total \}\)/, "{ total: 12 }"],
   [/record\.offset, record\.keyText\(\)/, "0n p-1 { amount: 12 }"],
+  [/One event, although/, "event { type: 'cancelled', order: 'o-20' }"],
   [/was deleted by/, "o-1 was deleted by shop"],
   [/console\.log\(await record\.value\)/, "{ id: 'order-17' }"],
 ];
@@ -81,7 +82,8 @@ function edited(code: string, edits: typeof EDITS): string {
 }
 
 function expectedOutput(code: string): readonly string[] {
-  const comments = [...code.matchAll(/console\.log\(.*; +\/\/ (.*)/g)];
+  // A comment that is a sentence describes the output, and does not quote it.
+  const comments = [...code.matchAll(/console\.log\(.*; +\/\/ (?![A-Z].*\.$)(.*)/gm)];
   return [
     ...comments.flatMap(([, comment = ""]) => comment.split(", ")),
     ...PRINTED.filter(([pattern]) => pattern.test(code)).map(([, text]) => text),

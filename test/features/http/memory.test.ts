@@ -218,10 +218,14 @@ describe("uploads", () => {
     expect(answer).toMatchObject({ status: 413, outcomeUnknown: false });
   });
 
-  it("keep a header that follows thousands of others", async () => {
+  it("never lose a header that follows many others: it is kept, or the request is refused", async () => {
     const cursor = await endOf("small");
-    const headers = [...Array.from({ length: 2_500 }, () => "a: b"), "stratalog-header-last: 1"];
-    await text(open(`${requestHead(POST, CLOSE, "content-length: 1", ...headers)}1`));
+    const sendAfter = (count: number) => {
+      const headers = [...Array(count).fill("a: b"), "stratalog-header-last: 1"];
+      return open(`${requestHead(POST, CLOSE, "content-length: 1", ...headers)}1`);
+    };
+    expect(await statusOf(sendAfter(2_500))).toBe(431);
+    await text(sendAfter(240));
     expect(await storedAfter(cursor)).toMatchObject([{ headers: [{ key: "last" }] }]);
   });
 

@@ -231,7 +231,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       await admin.deleteRecords(topic, { before: { offset: 9 } });
       await tab.go("groups/slow");
       await tab.sees("This group has missed 7 records");
-      await tab.sees("1 records behind");
+      await tab.sees(/Lag\s+1\s+records behind/);
       await admin.deleteGroup("slow");
       await admin.deleteTopic(topic);
     });

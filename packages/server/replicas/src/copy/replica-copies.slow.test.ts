@@ -92,7 +92,7 @@ test("a flipped bit is not copied, and its source finds that it is damaged", asy
   fileSystem.damage("/data/groups/1-1/00000000000000000001.seg", 700_000, new Uint8Array([1]));
   await rig.copy();
   await expectSameLog(rig);
-  expect(store.groups()).toMatchObject([{ state: "damaged" }]);
+  expect(store.repairers.of(group)?.holes).toHaveLength(1);
 });
 
 test("a copy that retention passes begins again at the new log start", async () => {
