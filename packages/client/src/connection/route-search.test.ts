@@ -68,6 +68,12 @@ it("stays direct when a broker that has just started is slower to respond direct
   expect(await search(starting, [takes(30)])).toMatchObject({ way: "direct" });
 });
 
+it("stays direct when a broker that was starting is too busy to respond within the head start", async () => {
+  const notFormed = new CodedError("CLUSTER_NOT_FORMED", "this broker is starting");
+  const busy: Way = (nowMs) => (nowMs === 0 ? [10, notFormed] : [nowMs + 900]);
+  expect(await search(busy, [takes(30)])).toMatchObject({ way: "direct" });
+});
+
 it("finds no way to a broker that is down, as soon as both have failed", async () => {
   const outcome = await search(takes(10, REFUSED), [takes(10, NOT_RELAYED)]);
   expect(outcome).toMatchObject({ way: "none", direct: REFUSED, atMs: 20 });

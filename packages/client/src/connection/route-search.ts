@@ -32,6 +32,8 @@ const HEAD_START_MS = 250;
 const STRAGGLER_MS = 1_000;
 /** While one way is silent, those that have failed are probed again this often. */
 const REPEAT_MS = 1_000;
+/** An address at which a starting broker has answered can be reached, however busy that broker is. */
+const STARTING_MS = 5_000;
 const DIRECT = { way: "direct" } as const;
 
 /**
@@ -56,7 +58,8 @@ export async function searchRoute<Entry>(
       if (found !== undefined && "entry" in found) {
         // A broker that has just started or woken up responds on both ways at about the same time.
         const graceMs = Math.min(HEAD_START_MS, clock.monotonicMs() - startMs);
-        if (direct.is("failed")) await scope.waitFor(direct.probe(), HEAD_START_MS);
+        const retryMs = direct.failure?.code === "CLUSTER_NOT_FORMED" ? STARTING_MS : HEAD_START_MS;
+        if (direct.is("failed")) await scope.waitFor(direct.probe(), retryMs);
         else await scope.waitFor(direct.firstProbe, graceMs);
       }
       parent.check();
