@@ -6,6 +6,7 @@ import { isDueToSplit } from "../../core/roll-policy.ts";
 import { SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
 import type { CleaningPace } from "../../ports/cleaning-pace.ts";
 import type { GroupEntry, StoreDependencies } from "../groups/group-entry.ts";
+import { isIntactSegment } from "../groups/intact-segment.ts";
 import type { Segment } from "../segments/segment.ts";
 import type { SegmentContext } from "../segments/segment-context.ts";
 import { readBytes, withFile } from "../segments/segment-scan.ts";
@@ -37,7 +38,8 @@ export class LogSplitter {
         if (!(await entry.damage.checkpointThrough(segment.info.lastIndex))) continue;
         if (await entry.rewrites.run(() => this.#split(entry, segment, pace))) hasSplit = true;
       } catch (error) {
-        if (!signal.aborted && isIntact(entry, segment)) await this.#fail(entry, segment, error);
+        if (!signal.aborted && isIntactSegment(entry, segment))
+          await this.#fail(entry, segment, error);
       }
     }
     if (hasSplit && !signal.aborted) await this.#store.checkpoint();
@@ -53,14 +55,15 @@ export class LogSplitter {
     const isDue =
       isDueToSplit(segment.info, entry.segments.context.limits, now) &&
       segment.info.lastIndex <= Math.min(hardState.commit, flushedIndex, appliedIndex);
-    return isDue && isIntact(entry, segment) ? segment : undefined;
+    return isDue && isIntactSegment(entry, segment) ? segment : undefined;
   }
 
   async #split(entry: GroupEntry, old: Segment, pace: CleaningPace): Promise<boolean> {
     const { segments, writer, state, log } = entry;
     const { fileSystem, directory, diskReserveBytes } = this.#store.settings;
     const { freeBytes } = await fileSystem.space(directory);
-    if (!isIntact(entry, old) || freeBytes < diskReserveBytes + old.info.sizeBytes) return false;
+    if (!isIntactSegment(entry, old) || freeBytes < diskReserveBytes + old.info.sizeBytes)
+      return false;
     const { logStartOffset } = state;
     const frames = await framesOf(segments.context, old);
     const keptAt = frames.findIndex(({ baseOffset, span }) => baseOffset + span > logStartOffset);
@@ -78,7 +81,7 @@ export class LogSplitter {
         parts.push(await writeCleanedSegment(segments.context, [block], options));
       }
       isReplaced = await writer.rewrite(() => {
-        if (!isIntact(entry, old)) return [];
+        if (!isIntactSegment(entry, old)) return [];
         segments.replace([old], parts);
         state.filesChanged();
         return [old];
@@ -99,16 +102,6 @@ export class LogSplitter {
     // The rejection is meant for a reader. The damage has been reported by then.
     await entry.damage.recover(failure, { mayWait: false, isRepeated: false }).catch(() => {});
   }
-}
-
-/** Whether a segment is an undamaged part of its log. */
-function isIntact({ state, segments, isDropped }: GroupEntry, segment: Segment): boolean {
-  const { baseIndex } = segment.info;
-  // Segments from before a reset stay in the list until it is flushed.
-  const isInLog = baseIndex >= state.shape.firstIndex && segments.list.includes(segment);
-  return (
-    isInLog && !isDropped && state.damage === undefined && !state.damagedSegments.has(baseIndex)
-  );
 }
 
 /** Rejects with STORAGE_DAMAGED. */

@@ -17,6 +17,7 @@ import type { CleaningPace } from "../../ports/cleaning-pace.ts";
 import { isDiskFull } from "../../ports/file-system.ts";
 import type { DiskReserve } from "../files/disk-reserve.ts";
 import type { GroupEntry, StoreDependencies } from "../groups/group-entry.ts";
+import { isIntactSegment } from "../groups/intact-segment.ts";
 import type { Segment } from "../segments/segment.ts";
 import { writeCompressedSegment } from "./compressed-segment.ts";
 
@@ -248,10 +249,6 @@ async function close({ writer }: GroupEntry, open: Segment): Promise<Outcome> {
 }
 
 /** Whether a segment is an intact part of a log that is to be compressed. */
-function isWanted({ log, state, segments, isDropped }: GroupEntry, segment: Segment): boolean {
-  const { baseIndex } = segment.info;
-  if (isDropped || log.compressionDelayMs === undefined || state.damage !== undefined) return false;
-  // Segments from before a reset stay in the list until it is flushed.
-  const isInLog = baseIndex >= state.shape.firstIndex && segments.list.includes(segment);
-  return isInLog && !state.damagedSegments.has(baseIndex);
+function isWanted(entry: GroupEntry, segment: Segment): boolean {
+  return entry.log.compressionDelayMs !== undefined && isIntactSegment(entry, segment);
 }
