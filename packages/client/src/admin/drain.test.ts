@@ -7,7 +7,7 @@ import { Admin } from "../api/admin.ts";
 const BROKERS = [1, 2, 3].map((brokerId) => ({ brokerId, host: `b${brokerId}`, port: 1 }));
 const drain = { untilMs: 60_000, leaderCount: 2, stuckCount: 1, stuck: ["orders/0"] };
 
-/** A cluster whose broker 1 is away. */
+/** A cluster whose broker 1 is down. */
 function openAdmin() {
   const calls: unknown[] = [];
   const answer = (address: string, method: string, request: object): Promise<object> => {
