@@ -9,8 +9,9 @@ import {
 } from "./topic-config.ts";
 
 describe("topic configuration", () => {
-  it("has only the settings of 0.10.0, so a new one must wait for its feature level", () => {
-    expect(ALL_TOPIC_SETTINGS).toHaveLength(48);
+  it("names a feature level for each setting that 0.10.0 does not have", () => {
+    const known = ALL_TOPIC_SETTINGS.filter((name) => topicSettingRule(name).level === undefined);
+    expect(known).toHaveLength(48);
   });
 
   it.each(["index.keys", "erasure.ms", "remote.storage.enable"])(

@@ -6,6 +6,8 @@ interface Rule {
   readonly meaning: string;
   /** Kafka 4 does not describe this setting, so it is shown only on a topic that has it. */
   readonly isUnlisted?: boolean;
+  /** Below this feature level the controller refuses the setting, because a broker may ignore it. */
+  readonly level?: number;
 }
 
 interface NumberRule extends Rule {

@@ -11,7 +11,7 @@ import { beginKeyIndex } from "./build-key-index.ts";
 import { changeTopicArchive } from "./change-archive.ts";
 import { changeableTopic } from "./change-topic.ts";
 import type { CommandResult } from "./command-result.ts";
-import { refuseConfig, refuseIndexOfImport } from "./create-topic.ts";
+import { refuseConfig, refuseEarlySetting, refuseIndexOfImport } from "./create-topic.ts";
 import { refuseErasureChange } from "./erasure-rules.ts";
 
 /** Sets some of a topic's settings and resets others to their defaults. */
@@ -39,7 +39,7 @@ export function handleAlterTopicConfig(
   const wrong = refuseConfig(config, topic.replicationFactor);
   // A missing key index is explained better by the rules for changes.
   if (wrong !== undefined && wrong.details?.["name"] !== "index.keys") return wrong;
-  const refusal = refuseErasureChange(topic, config) ?? wrong;
+  const refusal = refuseErasureChange(topic, config) ?? wrong ?? refuseEarlySetting(image, config);
   if (refusal !== undefined) return refusal;
   if ((topic.queues?.length ?? 0) > 0 && hasCleanupPolicy(config, "compact")) {
     return refuse(

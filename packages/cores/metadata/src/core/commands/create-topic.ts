@@ -3,7 +3,12 @@ import { expectedBrokerCount, stayingBrokers } from "../broker-state.ts";
 import { textMapShape, topicIdShape } from "../fields.ts";
 import { type MetadataImage, topicByName } from "../image.ts";
 import { placePartitions } from "../placement.ts";
-import { checkCompactionLags, checkReplicaMinimum, checkTopicSetting } from "../topic-config.ts";
+import {
+  checkCompactionLags,
+  checkReplicaMinimum,
+  checkTopicSetting,
+  topicSettingRule,
+} from "../topic-config.ts";
 import { checkClientTopicName, checkTopicName } from "../topic-name.ts";
 import { metricsTwinOf, partitionTotal } from "../topic-totals.ts";
 import { refuseNewArchive, withArchiveDefault } from "./change-archive.ts";
@@ -89,7 +94,10 @@ export function handleCreateTopic(
   const wanted = { firstPartition: 0, partitionCount, replicationFactor };
   const named = placement && namedReplicas(image, placement, wanted);
   if (named !== undefined && "code" in named) return named;
-  const wrongConfig = refuseConfig(config, replicationFactor) ?? refuseNewArchive(image, config);
+  const wrongConfig =
+    refuseConfig(config, replicationFactor) ??
+    refuseEarlySetting(image, config) ??
+    refuseNewArchive(image, config);
   if (wrongConfig !== undefined) return wrongConfig;
 
   const { random } = context;
@@ -179,6 +187,22 @@ export function refuseConfig(
   if (ofErasure !== undefined) return ofErasure;
   const impossible = checkReplicaMinimum(config, replicationFactor) ?? checkCompactionLags(config);
   return impossible === undefined ? undefined : refuse("INVALID_CONFIG", impossible);
+}
+
+/** Refuses the first setting that needs a higher feature level than the cluster has. */
+export function refuseEarlySetting(
+  { featureLevel }: MetadataImage,
+  config: Readonly<Record<string, string>>,
+): Refusal | undefined {
+  for (const name of Object.keys(config)) {
+    const level = topicSettingRule(name)?.level ?? featureLevel;
+    if (level <= featureLevel) continue;
+    const message =
+      `${name} needs feature level ${level}, and the cluster is at ${featureLevel}: ` +
+      "finish its upgrade first";
+    return refuse("UNSUPPORTED_VERSION", message, { name });
+  }
+  return undefined;
 }
 
 /** An import can have a key index only if the importer asked for one when it created the topic. */
