@@ -110,7 +110,7 @@ function parseTarget(text: string): Target {
 
 function pointOf(target: Target): ResetPoint {
   if (target.kind === "offset") return { offset: target.offset };
-  return target.kind === "time" ? { timestamp: target.timestampMs } : target.kind;
+  return target.kind === "time" ? { timestamp: new Date(target.timestampMs) } : target.kind;
 }
 
 function parseShift(text: string): ResetPoint {

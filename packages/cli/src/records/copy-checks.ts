@@ -91,7 +91,10 @@ export class CopyChecks {
     const { value } = await optionalAnswer(async (call) => {
       // A search that finds nothing gives the end. That can only grow, so it is looked up first.
       const ends = await admin.listOffsets({ topic, at: "latest" }, call);
-      const found = await admin.listOffsets({ topic, at: { timestamp: timestamp + 1 } }, call);
+      const found = await admin.listOffsets(
+        { topic, at: { timestamp: new Date(timestamp + 1) } },
+        call,
+      );
       return found.some(({ partition, offset }) => offset < (ends[partition]?.offset ?? 0n));
     }, this.#context.signal).catch(() => ({ value: false }));
     return value === true;

@@ -1,6 +1,7 @@
 import {
   decodeUtf8,
   encodeUtf8,
+  looksLikeSeconds,
   nearestName,
   type Shape,
   ShapeError,
@@ -68,7 +69,18 @@ export function parseJsonRecord(line: Uint8Array, number: number, warn: WarnOnce
     warnOfUnread(header, "a header with the field", HEADER_FIELDS, { number, warn });
   }
   const { key, value, headers = [], timestamp } = readRecord(json, number, warn);
-  if (timestamp !== undefined && !isLikelyTime(timestamp)) {
+  // A line with an offset is the copy of a stored record, which may have any timestamp.
+  if (
+    timestamp !== undefined &&
+    !isLikelyTime(timestamp) &&
+    fieldOf(json, "offset") === undefined
+  ) {
+    if (looksLikeSeconds(timestamp)) {
+      throw badLine(
+        number,
+        `has the timestamp ${timestamp}, which looks like seconds; multiply it by 1000`,
+      );
+    }
     warn("timestamp", () => `line ${number}: the timestamp ${unitText(timestamp)}`);
   }
   return {

@@ -33,7 +33,10 @@ export async function offsetsAt(
   }
   const admin = client.admin();
   if (start.kind === "time") {
-    return await admin.listOffsets({ topic, at: { timestamp: start.timestampMs } }, { signal });
+    return await admin.listOffsets(
+      { topic, at: { timestamp: new Date(start.timestampMs) } },
+      { signal },
+    );
   }
   const starts = await admin.listOffsets({ topic, at: "earliest" }, { signal });
   if (start.kind === "earliest") return starts;

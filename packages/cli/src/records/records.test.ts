@@ -131,16 +131,20 @@ describe("parsePosition", () => {
     ["@yesterday", undefined],
     ["@0", { kind: "time", timestampMs: 0 }],
     [
-      "@1767225600",
+      "@20260131",
       {
         kind: "time",
-        timestampMs: 1_767_225_600,
+        timestampMs: 20_260_131,
         warning: expect.stringContaining("January 1970"),
       },
     ],
     ["soon", undefined],
   ])("reads %s", (input, expected) => {
     expect(parsePosition(input, nowMs)).toEqual(expected);
+  });
+
+  it("refuses seconds", () => {
+    expect(() => parsePosition("@1767225600", nowMs)).toThrow("write @1767225600000");
   });
 });
 
@@ -196,10 +200,16 @@ describe("parseJsonRecord", () => {
     expect(value).toEqual(Buffer.from("YQ+/YQ+/", "base64"));
   });
 
-  it("warns of a timestamp in seconds and of a partition that is none", () => {
+  it("refuses a timestamp in seconds, except in the copy of a stored record", () => {
+    const line = '"value":"","timestamp":1767225600}';
+    expect(() => warningsOf([`{${line}`])).toThrow("looks like seconds");
+    expect(warningsOf([`{"offset":"1",${line}`])).toEqual([]);
+  });
+
+  it("warns of an unlikely timestamp and of a partition that is none", () => {
     const printed = '{"topic":"t","partition":0,"offset":"1","timestamp":1767225600000,"value":""}';
-    expect(warningsOf([printed, '{"value":"","timestamp":1767225600,"partition":"2"}'])).toEqual([
-      expect.stringMatching(/^line 2: the timestamp 1767225600 is read as milliseconds.* 1970/),
+    expect(warningsOf([printed, '{"value":"","timestamp":20260131,"partition":"2"}'])).toEqual([
+      expect.stringMatching(/^line 2: the timestamp 20260131 is read as milliseconds.* 1970/),
       expect.stringContaining('line 2 has a "partition" that is not a non-negative integer'),
     ]);
   });

@@ -210,7 +210,9 @@ class ProduceRun {
     return id === undefined ? this.#copyChecks.checkId(topic, headers) : undefined;
   }
 
-  #checkTime(line: number, { topic, partition, timestamp }: LineRecord): Promise<void> | undefined {
+  #checkTime(line: number, record: LineRecord): Promise<void> | undefined {
+    const { topic, partition } = record;
+    const timestamp = record.timestamp?.getTime();
     if (timestamp === undefined) return undefined;
     const keepsOrder = this.#request.options.keepTimeOrder === true;
     this.#order.see({ line, timestamp, partition }, !keepsOrder && this.#sent.pendingCount > 0);
@@ -236,7 +238,7 @@ class ProduceRun {
       // The input may be a copy of a topic, whose message ids are in its headers.
       if (all.length > 0) record.keepIdHeader = true;
       if (partition !== undefined) record.partition = partition;
-      if (timestamp !== undefined) record.timestamp = timestamp;
+      if (timestamp !== undefined) record.timestamp = new Date(timestamp);
       if (id !== undefined) record.id = id;
       else if (options.id !== undefined) record.id = idOfLine(options.id, line);
       return record;
@@ -244,7 +246,7 @@ class ProduceRun {
   }
 }
 
-type LineRecord = ProducerRecord & { readonly headers: InputHeaders; readonly timestamp?: number };
+type LineRecord = ProducerRecord & { readonly headers: InputHeaders; readonly timestamp?: Date };
 type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
 
 /** Size of a file for the progress bar; undefined for a pipe. */

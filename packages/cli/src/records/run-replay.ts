@@ -116,5 +116,7 @@ type Place = Extract<ReadPosition, { kind: "offset" | "time" | "cursor" }>;
 
 function pointOf(place: Place): ReplayPoint {
   if (place.kind === "cursor") return { cursor: place.cursor };
-  return place.kind === "offset" ? { offset: place.offset } : { timestamp: place.timestampMs };
+  return place.kind === "offset"
+    ? { offset: place.offset }
+    : { timestamp: new Date(place.timestampMs) };
 }

@@ -1,3 +1,4 @@
+import { CodedError, looksLikeSeconds } from "@stratalog/base";
 import type { Output } from "../output/output.ts";
 import { isLikelyTime, parseTime, unitText } from "./time-text.ts";
 
@@ -26,7 +27,10 @@ export const POSITION_HELP =
   "start, end, an offset, -10 (the last ten of each partition), " +
   "@time (@2026-01-31T12:00, @-1h), or a cursor";
 
-/** Parses a position; undefined when it is malformed. `nowMs` is the reference for `@-1h`. */
+/**
+ * Parses a position; undefined when it is malformed. `nowMs` is the reference for `@-1h`. Throws
+ * INVALID_REQUEST for a time in seconds.
+ */
 export function parsePosition(text: string, nowMs: number): TopicPosition | undefined {
   if (text === "earliest" || text === "start") return { kind: "earliest" };
   if (text === "latest" || text === "end") return { kind: "latest" };
@@ -36,6 +40,10 @@ export function parsePosition(text: string, nowMs: number): TopicPosition | unde
   const timestampMs = parseTime(text.slice(1), nowMs);
   if (timestampMs === undefined) return undefined;
   if (!/^@\d+$/.test(text) || isLikelyTime(timestampMs)) return { kind: "time", timestampMs };
+  if (looksLikeSeconds(timestampMs)) {
+    const message = `${text} looks like seconds: write ${text}000, or a time such as @2026-01-31T12:00`;
+    throw new CodedError("INVALID_REQUEST", message);
+  }
   return { kind: "time", timestampMs, warning: `strata: @${unitText(timestampMs)}` };
 }
 

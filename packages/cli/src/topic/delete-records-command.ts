@@ -92,5 +92,5 @@ function parseEnd(text: string): End {
 
 function limitOf(end: End): DeleteRecordsOptions["before"] {
   if (end.kind === "latest") return "latest";
-  return end.kind === "offset" ? { offset: end.offset } : { timestamp: end.timestampMs };
+  return end.kind === "offset" ? { offset: end.offset } : { timestamp: new Date(end.timestampMs) };
 }

@@ -175,7 +175,7 @@ export interface OffsetLookup {
    * The start, the end, or the first record at or after a time. If no record is that recent, a time
    * gives the end.
    */
-  readonly at: "earliest" | "latest" | { readonly timestamp: number | Date };
+  readonly at: "earliest" | "latest" | { readonly timestamp: number | Date | string };
 }
 
 /** Which records of a topic to delete. */
@@ -187,7 +187,7 @@ export interface DeleteRecordsOptions extends AdminChangeOptions {
   readonly before:
     | "latest"
     | { readonly offset: bigint | number }
-    | { readonly timestamp: number | Date };
+    | { readonly timestamp: number | Date | string };
   /** The partitions to delete records from. Default: all. */
   readonly partitions?: readonly number[];
   /** A single partition, instead of `partitions`. */
@@ -348,7 +348,7 @@ export type ResetPoint =
   | "earliest"
   | "latest"
   | { readonly offset: bigint | number }
-  | { readonly timestamp: number | Date }
+  | { readonly timestamp: number | Date | string }
   | { readonly shift: number };
 
 /** Which offsets of a group to reset, and where to. */

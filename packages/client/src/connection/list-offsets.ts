@@ -15,7 +15,7 @@ export function offsetSpecOf(
   if (!PLACE.accepts(place)) {
     throw new CodedError("INVALID_REQUEST", `the position to look up must be ${PLACE.allowed}`);
   }
-  return { timestampMs: fromPublicTime(place.timestamp) };
+  return { timestampMs: Math.ceil(fromPublicTime(place.timestamp, "timestamp")) };
 }
 
 /** One offset to look up. */
@@ -34,7 +34,6 @@ export async function listOffsets(
   leaderQueries: readonly OffsetLookUp[],
   signal?: AbortSignal,
 ): Promise<readonly FoundOffset[]> {
-  for (const { at } of leaderQueries) if (typeof at === "object") checkTime(at.timestampMs);
   return await askLeaders(cluster, leaderQueries, {
     signal,
     ask: async (connection, group, limits) => {
@@ -52,13 +51,4 @@ export async function listOffsets(
       );
     },
   });
-}
-
-/** Without this check an invalid Date would be sent as 1970 and find the first record. */
-export function checkTime(timestampMs: number): void {
-  if (Number.isFinite(timestampMs)) return;
-  throw new CodedError(
-    "INVALID_REQUEST",
-    `timestamp ${timestampMs}: pass milliseconds since 1970, or a Date`,
-  );
 }

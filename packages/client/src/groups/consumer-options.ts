@@ -35,7 +35,7 @@ export interface AssignedPartition extends TopicPartition {
 /** A position in a partition, given as a time. */
 export interface SeekTime {
   /** The time, as a Date or in milliseconds since 1970. */
-  readonly timestamp: number | Date;
+  readonly timestamp: number | Date | string;
 }
 
 /**

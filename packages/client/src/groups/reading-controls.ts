@@ -1,6 +1,6 @@
 import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { checkTime, listOffsets, type OffsetSpec } from "../connection/list-offsets.ts";
+import { listOffsets, type OffsetSpec } from "../connection/list-offsets.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import type { ConsumerSettings } from "./consumer-options.ts";
@@ -97,7 +97,6 @@ export class ReadingControls {
   async seekTo(at: OffsetSpec, given: readonly TopicPartition[] | undefined): Promise<void> {
     const { table, scope } = this.#deps;
     if (this.#isEarly) {
-      if (typeof at === "object") checkTime(at.timestampMs);
       if (given !== undefined) this.#checkEarly("seekTo", given);
       return await this.#earlySeeks.add(at, given);
     }

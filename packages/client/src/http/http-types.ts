@@ -71,7 +71,7 @@ export interface HttpContent<Value> {
 /** A record to send. The value `null` makes it a tombstone. */
 export interface HttpNewRecord extends HttpContent<unknown> {
   /** The record's time, as a Date or in milliseconds since 1970. Default: now. */
-  readonly timestamp?: number | Date | undefined;
+  readonly timestamp?: number | Date | string | undefined;
 }
 
 /** Where a record was stored. `JSON.stringify` writes the offset as a string. */
@@ -111,7 +111,7 @@ export interface HttpFollowOptions extends HttpCallOptions {
     | "earliest"
     | "latest"
     | { readonly cursor: string }
-    | { readonly timestamp: number | Date }
+    | { readonly timestamp: number | Date | string }
     | undefined;
 }
 

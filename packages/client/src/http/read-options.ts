@@ -1,6 +1,6 @@
 import { type OptionKind, signal as aSignal } from "../core/options/option-kind.ts";
+import { fromPublicTime } from "../core/public-time.ts";
 import type { HttpFollowOptions } from "./http-types.ts";
-import { dateAsMs } from "./core/batch-line.ts";
 import { textMatching } from "./core/strict-options.ts";
 
 const START: OptionKind = {
@@ -9,8 +9,8 @@ const START: OptionKind = {
     if (typeof from !== "object" || from === null) return from === "earliest" || from === "latest";
     if (Object.keys(from).length !== 1) return false;
     if ("cursor" in from) return typeof from.cursor === "string" && from.cursor !== "";
-    const timeMs = "timestamp" in from ? dateAsMs(from.timestamp) : undefined;
-    return typeof timeMs === "number" && timeMs >= 0 && timeMs <= 8.64e15;
+    const timeMs = "timestamp" in from ? fromPublicTime(from.timestamp, "timestamp") : -1;
+    return timeMs >= 0 && timeMs <= 8.64e15;
   },
 };
 
@@ -28,5 +28,6 @@ export function startQueryOf(
   from: HttpFollowOptions["from"] = "earliest",
 ): { readonly cursor: string } | { readonly from: string } {
   if (typeof from === "string") return { from };
-  return "cursor" in from ? from : { from: new Date(from.timestamp).toISOString() };
+  if ("cursor" in from) return from;
+  return { from: new Date(Math.ceil(fromPublicTime(from.timestamp, "timestamp"))).toISOString() };
 }

@@ -1,4 +1,4 @@
-import { CodedError, encodeUtf8 } from "@stratalog/base";
+import { CodedError, encodeUtf8, looksLikeSeconds } from "@stratalog/base";
 import {
   BATCH_RECORDS_MAX,
   isTimestampMs,
@@ -11,7 +11,7 @@ import {
 import { withBufferValues } from "../runtime/as-buffer.ts";
 import { serializeWith, type Warn } from "../core/serdes/schema-writer.ts";
 import { hidesContent } from "../core/serdes/json-form.ts";
-import { fromPublicTime } from "../core/public-time.ts";
+import { fromPublicTime, invalidTime } from "../core/public-time.ts";
 import type { Serializer } from "../core/serdes/serde.ts";
 import { isPerRecord, serdeFor } from "../core/serdes/per-record.ts";
 import {
@@ -43,8 +43,11 @@ export interface RecordContent<Key = unknown, Value = unknown> {
   readonly value?: Value | null;
   /** Metadata that reaches readers unchanged, such as trace headers. Default: none. */
   readonly headers?: HeadersInput;
-  /** The record's time, as a Date or in milliseconds since 1970. Default: now. */
-  readonly timestamp?: number | Date;
+  /**
+   * The record's time: a Date, milliseconds since 1970, or ISO 8601 with a zone. A number that looks
+   * like seconds is refused, except in a copy with `keepIdHeader`. Default: now.
+   */
+  readonly timestamp?: number | Date | string;
   /**
    * A message id for deduplication, of at most 1,024 bytes. Within the topic's
    * `message.id.window.ms`, a second record with the same id in the same partition is not stored.
@@ -143,7 +146,8 @@ export function encodeRecord<Key, Value>(
     encoding.text,
     encoding.warn,
   );
-  const timestampMs = timestamp === undefined ? encoding.time.wallMs : timestampOf(timestamp);
+  const timestampMs =
+    timestamp === undefined ? encoding.time.wallMs : timestampOf(record, timestamp);
   const id = record.id === undefined || record.id === null ? null : encodeId(record.id);
   const own = record.headers ? encodeHeaders(record.headers) : NO_HEADERS;
   const headers = id === null ? own : withMessageId(own, id);
@@ -305,13 +309,16 @@ function encodeId(id: unknown): Uint8Array {
   throw new CodedError("INVALID_REQUEST", message);
 }
 
-function timestampOf(timestamp: number | Date): number {
-  const timestampMs = fromPublicTime(timestamp);
+/** The milliseconds of the `timestamp` that a record has. Throws INVALID_REQUEST. */
+export function timestampOf(record: RecordContent, timestamp: unknown): number {
+  // A stored record may have any timestamp, and one that a reader gave has a position.
+  const isStored =
+    typeof timestamp === "number" &&
+    looksLikeSeconds(timestamp) &&
+    (record.keepIdHeader === true || "position" in record);
+  const timestampMs = isStored ? timestamp : fromPublicTime(timestamp, "timestamp");
   if (isTimestampMs(timestampMs)) return timestampMs;
-  throw new CodedError(
-    "INVALID_REQUEST",
-    `timestamp ${String(timestamp)}: pass an integer of milliseconds since 1970, or a Date`,
-  );
+  throw invalidTime("timestamp", timestamp, "it must be a whole millisecond since 1970");
 }
 
 /** Headers as a list. Throws INVALID_REQUEST for what is neither an object nor a list. */

@@ -14,7 +14,7 @@ import {
   wholeNumberFrom,
 } from "../core/options/option-kind.ts";
 import { fromPublicOffset } from "../core/public-offset.ts";
-import { fromPublicTime } from "../core/public-time.ts";
+import { fromPublicTime, invalidTime } from "../core/public-time.ts";
 import { takeOptions } from "../runtime/take-options.ts";
 import type { JobPlace, JobState } from "./queue-types.ts";
 
@@ -31,9 +31,9 @@ export interface JobFilter {
   /** Selects jobs whose last error has this code. */
   readonly code?: string | undefined;
   /** Selects jobs whose `timeMs` is at or after this time. */
-  readonly since?: Date | number | undefined;
+  readonly since?: Date | number | string | undefined;
   /** Selects jobs whose `timeMs` is before this time. */
-  readonly until?: Date | number | undefined;
+  readonly until?: Date | number | string | undefined;
   /** Aborting this signal makes the call reject with ABORTED. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -140,11 +140,11 @@ export function wirePlace(place: JobPlace): WirePlace {
   return { partition: place.partition, offset: fromPublicOffset(place.offset) };
 }
 
-function timeOf(name: string, time: Date | number | undefined): number | undefined {
+function timeOf(name: string, time: unknown): number | undefined {
   if (time === undefined) return undefined;
-  const timeMs = Math.ceil(fromPublicTime(time));
+  const timeMs = Math.ceil(fromPublicTime(time, name));
   if (Number.isSafeInteger(timeMs) && timeMs >= 0) return timeMs;
-  throw invalid(`${name} is ${String(time)}; it must be a Date, or milliseconds since 1970`);
+  throw invalidTime(name, time, "it must not be before 1970");
 }
 
 function invalid(message: string): CodedError {

@@ -9,8 +9,8 @@ import {
   JOB_HEADERS,
   PRIORITY_HEADER,
   PRIORITY_MAX,
-  parseDueMs,
 } from "@stratalog/record-batch";
+import { fromPublicTime, invalidTime } from "../core/public-time.ts";
 
 /** When a job becomes due, its priority, and how it is retried. */
 export interface JobTiming {
@@ -50,9 +50,6 @@ const OPTION_OF_HEADER: Readonly<Record<string, string>> = {
   [ATTEMPTS_HEADER]: "attempts",
   [BACKOFF_HEADER]: "backoffMs",
 };
-
-/** As milliseconds these are days of 1970, so they are seconds, and the job would run at once. */
-const SECONDS = { min: 1e9, max: 1e10 };
 
 /** The headers that stand for a timing. Throws INVALID_REQUEST for what cannot be read. */
 export function timingHeaders(timing: JobTiming, nowMs: number): Record<string, string> {
@@ -106,17 +103,9 @@ function dueAfter(delayMs: number, nowMs: number): number {
 }
 
 function dueAt(at: Date | number | string): number {
-  const dueMs = typeof at === "string" ? parseDueMs(encodeUtf8(at)) : at.valueOf();
-  if (typeof dueMs !== "number" || !(dueMs >= 0 && dueMs <= DUE_MS_MAX)) {
-    throw invalid(
-      `at is ${shown(at)}; it must be a Date, milliseconds since 1970, or ISO 8601 with a zone, ` +
-        "up to the year 2500",
-    );
-  }
-  if (typeof at !== "object" && dueMs >= SECONDS.min && dueMs < SECONDS.max) {
-    throw invalid(`at is ${shown(at)}, which looks like seconds: pass milliseconds since 1970`);
-  }
-  return Math.ceil(dueMs);
+  const dueMs = fromPublicTime(at, "a job: at");
+  if (dueMs >= 0 && dueMs <= DUE_MS_MAX) return Math.ceil(dueMs);
+  throw invalidTime("a job: at", at, "it must lie between 1970 and the year 2500");
 }
 
 function isGiven<T>(value: T | undefined): value is T {

@@ -25,7 +25,7 @@ import type { ReplayProgress } from "./replay-progress.ts";
 export type ReplayPoint =
   | { readonly offset: bigint | number }
   | { readonly offsets: Readonly<Record<number, bigint | number>> }
-  | { readonly timestamp: number | Date }
+  | { readonly timestamp: number | Date | string }
   | { readonly cursor: string };
 
 /** The cursor that a position consists of, if any. Each other field of a position overrides it. */

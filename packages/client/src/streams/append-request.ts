@@ -34,7 +34,7 @@ export function appendOf<Value, Written>(
   return { records, condition: { revision: expectedOf(options) } };
 }
 
-function timestampOf<Value>(value: Value, given: AppendOptions<Value>["timestamp"]): number | Date {
+function timestampOf<Value>(value: Value, given: AppendOptions<Value>["timestamp"]) {
   const timestamp = typeof given === "function" ? given(value) : given;
   if (timestamp !== undefined && timestamp !== null) return timestamp;
   const advice = "return a Date or milliseconds since 1970 for each event";

@@ -1,8 +1,7 @@
 import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
 import { type RecordHeader, withMessageId } from "@stratalog/record-batch";
 import { withBufferValues } from "../runtime/as-buffer.ts";
-import { fromPublicTime } from "../core/public-time.ts";
-import { encodeHeaders, type RecordContent } from "../produce/producer-record.ts";
+import { encodeHeaders, type RecordContent, timestampOf } from "../produce/producer-record.ts";
 import type { EventMetadata } from "./stream-types.ts";
 
 /** Has only what is also known before an append, so that no fold comes to depend on an offset. */
@@ -20,12 +19,12 @@ export function eventMetadata(record: {
 
 /** The metadata of a record that is not sent yet. If it has no time, `nowMs` becomes its time. */
 export function fixMetadata(record: RecordContent<unknown, unknown>, nowMs: number): EventMetadata {
-  const { timestamp = nowMs, id } = record;
+  const { timestamp = new Date(nowMs), id } = record;
   Object.assign(record, { timestamp });
   const own = encodeHeaders(record.headers ?? []);
   const headers = id === undefined ? own : withMessageId(own, encodeUtf8(String(id)));
   return eventMetadata({
-    timestamp: fromPublicTime(timestamp),
+    timestamp: timestampOf(record, timestamp),
     headers: withBufferValues(headers),
   });
 }

@@ -193,7 +193,12 @@ export interface AppendOptions<Event> extends WriteOptions<Event> {
    * The time of every event, as a Date or in milliseconds since 1970, or a function that returns
    * the time of one event. Use it to import history. Retention by age counts from it. Default: now.
    */
-  readonly timestamp?: number | Date | ((event: Event) => number | Date) | undefined;
+  readonly timestamp?:
+    | number
+    | Date
+    | string
+    | ((event: Event) => number | Date | string)
+    | undefined;
 }
 
 /** Options of `delete`. */

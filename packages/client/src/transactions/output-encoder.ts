@@ -83,7 +83,10 @@ function outputOf(record: ProducerRecord, input: RecordInput): EncodedOutput {
   if (record.partition !== undefined) output.partition = record.partition;
   if (record.id !== undefined) output.id = record.id;
   if (record.keepIdHeader !== undefined) output.keepIdHeader = record.keepIdHeader;
-  if (record.timestamp !== undefined && timestampMs !== undefined) output.timestamp = timestampMs;
+  if (record.timestamp !== undefined && timestampMs !== undefined) {
+    // The producer reads the time again, and would refuse some numbers that came from a Date.
+    output.timestamp = new Date(timestampMs);
+  }
   if (headers !== undefined && headers.length > 0) {
     output.headers = headers.map((header) => ({ key: header.key, value: copy(header.value) }));
   }

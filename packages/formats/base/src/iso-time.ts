@@ -4,16 +4,26 @@ const CLOCK = /^(\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?)(?: ?(?:(Z)|([+-]\d\d)(?::?(\d\
 /**
  * Reads ISO 8601, with a `T` or a space before the time, as milliseconds since 1970. Returns
  * undefined for any other text, where `Date.parse` would guess: it reads 12.01.2024 as December,
- * and China's CST as America's. `defaultZone` applies to a text without a zone.
+ * and China's CST as America's. `defaultZone` applies to a text without a zone, which is otherwise
+ * refused.
  */
-export function parseIsoTime(text: string, defaultZone: "local" | "UTC"): number | undefined {
+export function parseIsoTime(text: string, defaultZone?: "local" | "UTC"): number | undefined {
   const [, month, day = "01", clock = "00:00"] = DAY.exec(text.toUpperCase()) ?? [];
   const [, time, utc, zoneHours, zoneMinutes = "00"] = CLOCK.exec(clock) ?? [];
   if (month === undefined || time === undefined) return undefined;
   // JavaScript turns 31 February into 3 March.
   if (new Date(`${month}-${day}T00:00Z`).getUTCDate() !== Number(day)) return undefined;
   const named = zoneHours === undefined ? utc : `${zoneHours}:${zoneMinutes}`;
+  if (named === undefined && defaultZone === undefined) return undefined;
   const zone = named ?? (defaultZone === "UTC" ? "Z" : "");
   const timeMs = Date.parse(`${month}-${day}T${time.replace(",", ".")}${zone}`);
   return Number.isNaN(timeMs) ? undefined : timeMs;
+}
+
+/**
+ * Whether a number that should be milliseconds since 1970 is in seconds. As seconds, these are the
+ * years 2001 to 2286. As milliseconds, they are days between January and April 1970.
+ */
+export function looksLikeSeconds(time: number): boolean {
+  return time < 1e10 && time >= 1e9;
 }

@@ -131,7 +131,8 @@ function ruleOf(to: ResetPoint): ResetRule {
     throw new CodedError("INVALID_REQUEST", `to: it must be ${RESET_PLACE.allowed}`);
   }
   if (typeof to === "string") return to;
-  if ("timestamp" in to) return { timestampMs: fromPublicTime(to.timestamp) };
+  if ("timestamp" in to)
+    return { timestampMs: Math.ceil(fromPublicTime(to.timestamp, "timestamp")) };
   const value = "offset" in to ? Number(to.offset) : to.shift;
   if (Number.isSafeInteger(value)) return to;
   throw new CodedError("INVALID_REQUEST", `to: ${String(value)} is not an integer`);

@@ -1,5 +1,6 @@
 // Every write goes to a `/batch` route, because only its lines can carry any key, header and value.
-import { CodedError, encodeBase64, encodeUtf8 } from "@stratalog/base";
+import { CodedError, encodeBase64, encodeUtf8, looksLikeSeconds } from "@stratalog/base";
+import { fromPublicTime } from "../../core/public-time.ts";
 import { bufferBytes } from "../../core/serdes/buffer-source.ts";
 import { builtInClassOf, jsonForm } from "../../core/serdes/json-form.ts";
 import { serializePlain } from "../../core/serdes/serde.ts";
@@ -31,8 +32,8 @@ export function recordLine({
     ...(keyData !== null && member("key", "keyBase64", keyData)),
     ...(data === null ? { deleted: true } : member("text", "base64", data)),
     headers: headerList(headers),
-    timestamp: dateAsMs(timestamp),
-    at: roundedUp(dateAsMs(at)),
+    timestamp: lineTime(timestamp, "timestamp"),
+    at: roundedUp(lineTime(at, "at")),
     delayMs: roundedUp(delayMs),
     backoffMs: roundedUp(backoffMs),
   });
@@ -44,9 +45,11 @@ export function eventLine(event: unknown, headers: unknown): string {
   return JSON.stringify({ text: jsonForm(event, "refused"), headers: headerList(headers) });
 }
 
-/** A Date as milliseconds since 1970, and anything else as it is. */
-export function dateAsMs(time: unknown): unknown {
-  return builtInClassOf(time) === "Date" ? Number(time) : time;
+/** A time in milliseconds, or in ISO 8601 where the gateway would take those for seconds. */
+function lineTime(time: unknown, name: string): number | string | undefined {
+  if (time === undefined) return undefined;
+  const timeMs = fromPublicTime(time, name);
+  return looksLikeSeconds(timeMs) ? new Date(timeMs).toISOString() : timeMs;
 }
 
 /** The gateway takes only integers, but a random jitter makes fractions, which the SDK takes. */

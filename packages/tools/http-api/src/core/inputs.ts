@@ -1,4 +1,5 @@
 // The schemas that validate requests. The OpenAPI document is made from the same ones.
+import { looksLikeSeconds } from "@stratalog/base";
 import { z } from "zod";
 import { GATEWAY_LIMITS } from "./limits.ts";
 import { JOB_TEXT, REVISION_TEXT } from "./positions.ts";
@@ -6,10 +7,12 @@ import { JOB_TEXT, REVISION_TEXT } from "./positions.ts";
 /** An integer, which a query has as text. */
 function integer(min: number, max: number, description: string) {
   const error = `it must be an integer from ${min} to ${max}`;
-  const fromText = (given: unknown): unknown =>
-    typeof given === "string" && /^-?\d+$/.test(given) ? Number(given) : given;
   const range = z.int({ error }).min(min, { error }).max(max, { error });
-  return z.preprocess(fromText, range).optional().describe(description);
+  return z.preprocess(integerOfText, range).optional().describe(description);
+}
+
+function integerOfText(given: unknown): unknown {
+  return typeof given === "string" && /^-?\d+$/.test(given) ? Number(given) : given;
 }
 
 function matching(pattern: RegExp, allowed: string) {
@@ -36,11 +39,6 @@ const key = z
   .describe("The key. Records with the same key stay in order.");
 const entity = key.describe("The key of the entity.");
 const partition = integer(0, 2 ** 31 - 1, "The partition. Default: chosen by the key or the id.");
-const timestamp = integer(
-  0,
-  8.64e15,
-  "The record's time in milliseconds since 1970. Default: now.",
-);
 
 /** A time in ISO 8601, or another form. */
 function timeOr<Other extends z.ZodType>(other: Other, allowed: string) {
@@ -49,6 +47,21 @@ function timeOr<Other extends z.ZodType>(other: Other, allowed: string) {
 }
 
 const MILLISECONDS = "milliseconds since 1970";
+const timestamp = timeOr(
+  z.preprocess(
+    integerOfText,
+    z
+      .int()
+      .min(0)
+      .max(8.64e15)
+      .refine((time) => !looksLikeSeconds(time), {
+        error: "it looks like seconds: multiply it by 1000, or write a day in 1970 as ISO 8601",
+      }),
+  ),
+  MILLISECONDS,
+)
+  .optional()
+  .describe("The record's time, in milliseconds since 1970 or ISO 8601. Default: now.");
 const DUE_TIME = "Delays the job until this time.";
 
 const timing = {

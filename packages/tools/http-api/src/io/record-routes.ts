@@ -71,5 +71,5 @@ function startOf({ exchange, parameters }: RouteCall<"readRecords">): ReadSubjec
   const { from = "earliest" } = parameters;
   const cursor = cursorOf(exchange, parameters.cursor);
   if (cursor !== undefined) return { cursor };
-  return from === "earliest" || from === "latest" ? from : { timestamp: Date.parse(from) };
+  return from === "earliest" || from === "latest" ? from : { timestamp: new Date(from) };
 }
