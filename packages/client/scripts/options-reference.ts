@@ -150,10 +150,9 @@ ${summaryOf(ACCESS_OPTIONS)}
 
 /** One row for each call of a class, with the options of its last argument. */
 function summaryOf(sets: Readonly<Record<string, OptionSet>>): string {
-  const rows = Object.entries(sets).map(([call, { rules, refusesDryRun }]) => {
+  const rows = Object.entries(sets).map(([call, { rules }]) => {
     const names = Object.keys(rules).filter((name) => !Object.hasOwn(DRY_RUN_RULES, name));
-    const otherwise = refusesDryRun === undefined ? "not needed" : "rejected";
-    const dryRun = Object.hasOwn(rules, "dryRun") ? "yes" : otherwise;
+    const dryRun = Object.hasOwn(rules, "dryRun") ? "yes" : "no";
     return `| \`${call}\` | ${names.map((name) => `\`${name}\``).join(", ")} | ${dryRun} |`;
   });
   return ["| Call | Options | Dry run |", "| --- | --- | --- |", ...rows].join("\n");

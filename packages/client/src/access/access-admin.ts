@@ -1,11 +1,10 @@
 import { CodedError, present } from "@stratalog/base";
 import type { DryRunOptions } from "../core/options/dry-run.ts";
-import type { OptionSet } from "../core/options/option-check.ts";
+import { takeOptions } from "../core/options/option-check.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
-import { gatherSettings, takeChange, type TakenChange, takeRead } from "../admin/admin-call.ts";
+import { takeChange, type TakenChange } from "../admin/admin-call.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { gatherActivity } from "./access-activity.ts";
 import {
   checkedGrants,
@@ -60,7 +59,7 @@ export class AccessAdmin {
    * it.
    */
   async describe(options: AdminCallOptions = {}): Promise<AccessDescription> {
-    const { signal } = takeRead(this.#cluster, ACCESS_OPTIONS.describe, options);
+    const { signal } = takeOptions(ACCESS_OPTIONS.describe, options);
     const { mode, user, credential, defaultQuota } = await this.#call("describeAccess", {}, signal);
     // The wire has the modes as text.
     return {
@@ -73,14 +72,14 @@ export class AccessAdmin {
 
   /** Returns which users the brokers have denied or throttled, or would deny in "enforce" mode. */
   async describeActivity(options: AdminCallOptions = {}): Promise<AccessActivity> {
-    const { signal } = takeRead(this.#cluster, ACCESS_OPTIONS.describeActivity, options);
+    const { signal } = takeOptions(ACCESS_OPTIONS.describeActivity, options);
     return await gatherActivity(this.#cluster, signal);
   }
 
   /** Creates the first administrator of an open cluster, and switches to "report" mode. */
   async init(admin: Omit<NewUser, "grants">, options: AdminChangeOptions = {}): Promise<void> {
-    const { name, password } = this.#checked(NEW_USER_OPTIONS, admin);
-    const change = takeChange(this.#cluster, ACCESS_OPTIONS.init, options, admin);
+    const { name, password } = takeOptions(NEW_USER_OPTIONS, admin);
+    const change = takeChange(ACCESS_OPTIONS.init, options, admin);
     const verifiers = password === undefined ? [] : await passwordToWire(password);
     await this.#change("initAccess", { name, verifiers }, change);
   }
@@ -94,23 +93,22 @@ export class AccessAdmin {
     mode: AccessMode,
     options: AdminChangeOptions & { readonly trustPeerNetwork?: boolean } = {},
   ): Promise<void> {
-    const change = takeChange(this.#cluster, ACCESS_OPTIONS.setMode, options);
+    const change = takeChange(ACCESS_OPTIONS.setMode, options);
     const trustPeerNetwork = change.options.trustPeerNetwork === true;
     await this.#change("setAccessMode", { mode, trustPeerNetwork }, change);
   }
 
   /** Creates a user. Rejects with USER_ALREADY_EXISTS if the name is taken. */
   async createUser(user: NewUser, options: AdminChangeOptions = {}): Promise<void> {
-    const [wanted, rest] = gatherSettings(NEW_USER_OPTIONS, user, options);
-    const { name, password, grants = [] } = this.#checked(NEW_USER_OPTIONS, wanted);
-    const change = takeChange(this.#cluster, ACCESS_OPTIONS.createUser, rest, wanted);
+    const { name, password, grants = [] } = takeOptions(NEW_USER_OPTIONS, user);
+    const change = takeChange(ACCESS_OPTIONS.createUser, options, user);
     const verifiers = password === undefined ? [] : await passwordToWire(password);
     await this.#change("changeUser", { name, create: true, verifiers, granted: grants }, change);
   }
 
   /** Lists all users, sorted by name. */
   async listUsers(options: AdminCallOptions = {}): Promise<readonly UserDescription[]> {
-    const { signal } = takeRead(this.#cluster, ACCESS_OPTIONS.listUsers, options);
+    const { signal } = takeOptions(ACCESS_OPTIONS.listUsers, options);
     const users: UserDescription[] = [];
     for (let page = 0; page < PAGES_MAX; page++) {
       const answer = await this.#call("listUsers", { after: users.at(-1)?.name ?? "" }, signal);
@@ -125,7 +123,7 @@ export class AccessAdmin {
    * USER_NOT_FOUND if there is no such user.
    */
   async describeUser(name?: string, options: AdminCallOptions = {}): Promise<UserDescription> {
-    const { signal } = takeRead(this.#cluster, ACCESS_OPTIONS.describeUser, options);
+    const { signal } = takeOptions(ACCESS_OPTIONS.describeUser, options);
     const { user } = await this.#call("describeUser", { name }, signal);
     return userFromWire(present(user ?? undefined, "the answer has a user"));
   }
@@ -139,7 +137,7 @@ export class AccessAdmin {
     password: string,
     options: AdminChangeOptions = {},
   ): Promise<void> {
-    const change = takeChange(this.#cluster, ACCESS_OPTIONS.setPassword, options);
+    const change = takeChange(ACCESS_OPTIONS.setPassword, options);
     await this.#change("changeUser", { name, verifiers: await passwordToWire(password) }, change);
   }
 
@@ -147,13 +145,13 @@ export class AccessAdmin {
    * Ends a user's sessions and rejects new ones. The user's permissions and credentials are kept.
    */
   async disableUser(name: string, options: AdminChangeOptions = {}): Promise<void> {
-    const change = takeChange(this.#cluster, ACCESS_OPTIONS.disableUser, options);
+    const change = takeChange(ACCESS_OPTIONS.disableUser, options);
     await this.#change("changeUser", { name, enabled: false }, change);
   }
 
   /** Allows a disabled user to authenticate again. */
   async enableUser(name: string, options: AdminChangeOptions = {}): Promise<void> {
-    const change = takeChange(this.#cluster, ACCESS_OPTIONS.enableUser, options);
+    const change = takeChange(ACCESS_OPTIONS.enableUser, options);
     await this.#change("changeUser", { name, enabled: true }, change);
   }
 
@@ -162,7 +160,7 @@ export class AccessAdmin {
    * no administrator would be left.
    */
   async deleteUser(name: string, options: AdminChangeOptions = {}): Promise<void> {
-    const change = takeChange(this.#cluster, ACCESS_OPTIONS.deleteUser, options);
+    const change = takeChange(ACCESS_OPTIONS.deleteUser, options);
     await this.#change("deleteUser", { name }, change);
   }
 
@@ -172,7 +170,7 @@ export class AccessAdmin {
     grants: readonly UserGrant[],
     options: AdminChangeOptions = {},
   ): Promise<void> {
-    const change = takeChange(this.#cluster, ACCESS_OPTIONS.grant, options);
+    const change = takeChange(ACCESS_OPTIONS.grant, options);
     await this.#change("changeUser", { name, granted: checkedGrants(grants) }, change);
   }
 
@@ -185,7 +183,7 @@ export class AccessAdmin {
     grants: readonly UserGrant[] | "all",
     options: AdminChangeOptions = {},
   ): Promise<void> {
-    const change = takeChange(this.#cluster, ACCESS_OPTIONS.revoke, options);
+    const change = takeChange(ACCESS_OPTIONS.revoke, options);
     const loss = grants === "all" ? { revokeAll: true } : { revoked: checkedGrants(grants) };
     await this.#change("changeUser", { name, ...loss }, change);
   }
@@ -195,9 +193,8 @@ export class AccessAdmin {
    * may create their own tokens.
    */
   async createToken(wanted: NewToken = {}, options: AdminCallOptions = {}): Promise<CreatedToken> {
-    const [settings, rest] = gatherSettings(NEW_TOKEN_OPTIONS, wanted, options);
-    const { user, label, lifetimeMs } = this.#checked(NEW_TOKEN_OPTIONS, settings);
-    const { signal } = takeChange(this.#cluster, ACCESS_OPTIONS.createToken, rest);
+    const { user, label, lifetimeMs } = takeOptions(NEW_TOKEN_OPTIONS, wanted);
+    const { signal } = takeChange(ACCESS_OPTIONS.createToken, options);
     const { token, entry } = await this.#call("createToken", { user, label, lifetimeMs }, signal);
     return { ...tokenFromWire(present(entry ?? undefined, "the answer has an entry")), token };
   }
@@ -207,7 +204,7 @@ export class AccessAdmin {
    * there is no such token.
    */
   async revokeToken(id: string, options: AdminChangeOptions = {}): Promise<void> {
-    const change = takeChange(this.#cluster, ACCESS_OPTIONS.revokeToken, options);
+    const change = takeChange(ACCESS_OPTIONS.revokeToken, options);
     await this.#change("revokeToken", { id }, change);
   }
 
@@ -219,8 +216,8 @@ export class AccessAdmin {
     limits: UserQuota & DryRunOptions,
     options: AdminChangeOptions = {},
   ): Promise<void> {
-    const { produce, fetch, requests, connections } = this.#checked(QUOTA_OPTIONS, limits);
-    const change = takeChange(this.#cluster, ACCESS_OPTIONS.setQuota, options, limits);
+    const { produce, fetch, requests, connections } = takeOptions(QUOTA_OPTIONS, limits);
+    const change = takeChange(ACCESS_OPTIONS.setQuota, options, limits);
     const quota = { produce, fetch, requests, connections };
     if (name === "default") await this.#change("changeDefaultQuota", { quota }, change);
     else await this.#change("changeUser", { name, quota }, change);
@@ -239,10 +236,6 @@ export class AccessAdmin {
       signal,
     } as const;
     await this.#cluster.callAny({ ...call, request: { [method]: request } });
-  }
-
-  #checked<Options extends object>(rules: OptionSet, options: Options): Options {
-    return takeOptions(rules, options, this.#cluster.environment.logger);
   }
 
   async #call<M extends UnaryName<"AccessService">>(

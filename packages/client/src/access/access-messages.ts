@@ -9,7 +9,6 @@ import type {
   AccessRefusal as WireRefusal,
 } from "@stratalog/protocol";
 import { DRY_RUN_RULES, type DryRunOptions } from "../core/options/dry-run.ts";
-import { guard, guardSpelling } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import { aText, listOf, objectWith, type OptionKind } from "../core/options/option-kind.ts";
 import type {
@@ -39,25 +38,13 @@ export const NEW_USER_OPTIONS: OptionSetOf<NewUser> = {
     grants: { kind: grantList },
     ...DRY_RUN_RULES,
   },
-  mistakes: {
-    ...guardSpelling("password"),
-    ...guard({ name: ["user", "username"], grants: ["rights"] }),
-  },
 };
 
 /** The rules of a new token. */
 export const NEW_TOKEN_OPTIONS: OptionSetOf<NewToken> = {
   owner: "createToken",
-  refusesDryRun: true,
   code: "INVALID_REQUEST",
   rules: { user: { kind: aText }, label: { kind: aText }, lifetimeMs: { kind: count } },
-  mistakes: {
-    ...guardSpelling("label"),
-    ...guard({
-      user: ["name", "username", "for"],
-      lifetimeMs: ["expires", "expiresIn", "ttl", "ttlMs"],
-    }),
-  },
 };
 
 /** The rules of a change of quota. */
@@ -70,10 +57,6 @@ export const QUOTA_OPTIONS: OptionSetOf<UserQuota & DryRunOptions> = {
     requests: { kind: count },
     connections: { kind: count },
     ...DRY_RUN_RULES,
-  },
-  mistakes: {
-    ...guardSpelling("requests", "connections"),
-    ...guard({ produce: ["producerByteRate"], fetch: ["consume", "consumerByteRate"] }),
   },
 };
 

@@ -1,5 +1,5 @@
 import type { OptionSet } from "../core/options/option-check.ts";
-import { flag, orAsGiven } from "../core/options/option-kind.ts";
+import { flag } from "../core/options/option-kind.ts";
 import { changeCall, finalCall, readCall } from "../admin/admin-options.ts";
 
 /** The rules of the last argument of each call of `AccessAdmin`. */
@@ -7,7 +7,7 @@ export const ACCESS_OPTIONS = {
   describe: readCall("describe"),
   describeActivity: readCall("describeActivity"),
   init: changeCall("init"),
-  setMode: changeCall("setMode", { trustPeerNetwork: { kind: orAsGiven(flag) } }),
+  setMode: changeCall("setMode", { trustPeerNetwork: { kind: flag } }),
   createUser: changeCall("createUser"),
   listUsers: readCall("listUsers"),
   describeUser: readCall("describeUser"),

@@ -1,6 +1,6 @@
 import { signalOptions } from "../core/options/call-options.ts";
 import { DRY_RUN_RULES } from "../core/options/dry-run.ts";
-import { forbid, guard, guardSpelling, type Mistakes, warn } from "../core/options/mistakes.ts";
+import { type Mistakes, sameAdvice } from "../core/options/mistakes.ts";
 import type { OptionSet } from "../core/options/option-check.ts";
 import {
   aFunction,
@@ -10,7 +10,6 @@ import {
   flag,
   listOf,
   objectWith,
-  orAsGiven,
   wholeNumberFrom,
 } from "../core/options/option-kind.ts";
 
@@ -24,29 +23,22 @@ export function readCall(owner: string, rules: Rules = {}, mistakes?: Mistakes):
 
 /** The rules of a call that changes something, and has a dry run. */
 export function changeCall(owner: string, rules: Rules = {}, mistakes?: Mistakes): OptionSet {
-  const { validateOnly = DRY_RUN_RULES.validateOnly } = rules;
-  return readCall(owner, { ...rules, ...DRY_RUN_RULES, validateOnly }, mistakes);
+  return readCall(owner, { ...rules, ...DRY_RUN_RULES }, mistakes);
 }
 
 /** The rules of a call that changes something, and has no dry run. */
 export function finalCall(owner: string, advice: string, rules: Rules = {}): OptionSet {
-  return { ...readCall(owner, rules), refusesDryRun: advice };
+  const noDryRun = `this call has no dry run; ${advice}`;
+  return readCall(owner, rules, sameAdvice(Object.keys(DRY_RUN_RULES), noDryRun));
 }
 
 const NUMBER = wholeNumberFrom(0);
-const NUMBERS = { kind: orAsGiven(listOf(NUMBER, "a list of integers")) };
-const NAMES = { kind: orAsGiven(listOf(aText, "a list of names")) };
-const TEXT = { kind: orAsGiven(aText) };
-const FLAG = { kind: orAsGiven(flag) };
-const PARTITION_WORDS = warn({ partitions: ["partition", "partitionIds"] });
+const NUMBERS = { kind: listOf(NUMBER, "a list of integers") };
+const NAMES = { kind: listOf(aText, "a list of names") };
+const TEXT = { kind: aText };
+const FLAG = { kind: flag };
 
 const SELECTED_PARTITIONS: Rules = { partitions: NUMBERS, partition: { kind: NUMBER } };
-/** Without a misspelt selection of partitions, the call would change all of them. */
-const SELECTION_MISTAKES = guard({ partitions: ["partitionIds"] });
-const RESET_MISTAKES = { ...guardSpelling("topics"), ...SELECTION_MISTAKES };
-
-/** These calls take any truthy `validateOnly` as a dry run. */
-const REPLICA_CHANGE: Rules = { validateOnly: { kind: orAsGiven(DRY_RUN_RULES.dryRun.kind) } };
 
 const RESET: Rules = {
   to: {
@@ -65,18 +57,10 @@ export const ADMIN_OPTIONS = {
   createTopic: changeCall("createTopic"),
   deleteTopic: changeCall("deleteTopic"),
   describeTopic: readCall("describeTopic"),
-  listTopics: readCall(
-    "listTopics",
-    { prefix: TEXT, includeInternal: FLAG },
-    warn({ includeInternal: ["internal"] }),
-  ),
+  listTopics: readCall("listTopics", { prefix: TEXT, includeInternal: FLAG }),
   addPartitions: changeCall("addPartitions"),
   alterConfig: changeCall("alterConfig"),
-  describeTopicSizes: readCall(
-    "describeTopicSizes",
-    { prefix: TEXT, includeInternal: FLAG },
-    warn({ includeInternal: ["internal"] }),
-  ),
+  describeTopicSizes: readCall("describeTopicSizes", { prefix: TEXT, includeInternal: FLAG }),
   listTopicClients: readCall("listTopicClients"),
   listOffsets: readCall("listOffsets"),
   deleteRecords: changeCall(
@@ -85,22 +69,22 @@ export const ADMIN_OPTIONS = {
       before: { kind: checkedLater('"latest", { offset } or { timestamp }'), isRequired: true },
       ...SELECTED_PARTITIONS,
     },
-    { ...forbid({ key: NOT_BY_KEY, keys: NOT_BY_KEY, after: NOT_BY_KEY }), ...SELECTION_MISTAKES },
+    sameAdvice(["key", "keys", "after"], NOT_BY_KEY),
   ),
   importBatches: finalCall("importBatches", "listOffsets tells where the partition ends"),
-  describeCompaction: readCall("describeCompaction", { partitions: NUMBERS }, PARTITION_WORDS),
+  describeCompaction: readCall("describeCompaction", { partitions: NUMBERS }),
   describeKeyIndex: readCall("describeKeyIndex"),
   describeErasure: readCall("describeErasure"),
-  describeEnds: readCall("describeEnds", { partitions: NUMBERS }, PARTITION_WORDS),
+  describeEnds: readCall("describeEnds", { partitions: NUMBERS }),
 
-  describeTopicArchive: readCall("describeTopicArchive", { partitions: NUMBERS }, PARTITION_WORDS),
+  describeTopicArchive: readCall("describeTopicArchive", { partitions: NUMBERS }),
   describeArchive: readCall("describeArchive", { topic: TEXT }),
   verifyArchive: readCall("verifyArchive", {
     deep: FLAG,
-    onProgress: { kind: orAsGiven(aFunction) },
+    onProgress: { kind: aFunction },
   }),
-  takeOverArchive: changeCall("takeOverArchive", REPLICA_CHANGE),
-  replaceArchive: changeCall("replaceArchive", REPLICA_CHANGE),
+  takeOverArchive: changeCall("takeOverArchive"),
+  replaceArchive: changeCall("replaceArchive"),
 
   listGroups: readCall("listGroups", { prefix: TEXT }),
   describeGroup: readCall("describeGroup"),
@@ -109,8 +93,8 @@ export const ADMIN_OPTIONS = {
     to: { kind: checkedLater('the result of a write, or "end"'), isRequired: true },
     topic: { kind: aText },
   }),
-  planOffsetReset: changeCall("planOffsetReset", RESET, RESET_MISTAKES),
-  resetOffsets: changeCall("resetOffsets", RESET, RESET_MISTAKES),
+  planOffsetReset: changeCall("planOffsetReset", RESET),
+  resetOffsets: changeCall("resetOffsets", RESET),
   deleteGroup: changeCall("deleteGroup"),
   deleteOffsets: changeCall(
     "deleteOffsets",
@@ -119,7 +103,7 @@ export const ADMIN_OPTIONS = {
       partitions: { kind: listOf(NUMBER, "a list of integers") },
       partition: { kind: NUMBER },
     },
-    { ...forbid({ topics: 'pass one "topic" in each call' }), ...SELECTION_MISTAKES },
+    { topics: 'pass one "topic" in each call' },
   ),
   commitOffsets: changeCall("commitOffsets"),
 
@@ -152,41 +136,34 @@ export const ADMIN_OPTIONS = {
 
   describeRepairs: readCall("describeRepairs"),
   repairNow: finalCall("repairNow", "describeRepairs lists the repairs that wait"),
-  rebalance: changeCall("rebalance", REPLICA_CHANGE),
-  movePartition: changeCall("movePartition", REPLICA_CHANGE),
+  rebalance: changeCall("rebalance"),
+  movePartition: changeCall("movePartition"),
   cancelMove: changeCall("cancelMove"),
-  decommissionBrokers: changeCall("decommissionBrokers", REPLICA_CHANGE),
+  decommissionBrokers: changeCall("decommissionBrokers"),
   cancelDecommission: changeCall("cancelDecommission"),
-  replaceBroker: changeCall("replaceBroker", { acceptLoss: FLAG, ...REPLICA_CHANGE }),
-  alterReplicationFactor: changeCall("alterReplicationFactor", REPLICA_CHANGE),
+  replaceBroker: changeCall("replaceBroker", { acceptLoss: FLAG }),
+  alterReplicationFactor: changeCall("alterReplicationFactor"),
 } as const satisfies Record<string, OptionSet>;
 
 /** The rules of the second argument of `alterConfig`. */
 export const CONFIG_CHANGES: OptionSet = {
   owner: "alterConfig",
   code: "INVALID_REQUEST",
-  isOptional: true,
   rules: {
-    set: { kind: orAsGiven(objectWith("an object")) },
+    set: { kind: objectWith("an object") },
     reset: NAMES,
     deletionProtection: { kind: flag },
     ...DRY_RUN_RULES,
   },
-  mistakes: warn({
-    set: ["config", "configEntries", "settings"],
-    reset: ["unset", "delete", "remove"],
-  }),
 };
 
 /** The rules of the first argument of `listOffsets`. */
 export const OFFSET_LOOKUP: OptionSet = {
   owner: "listOffsets",
   code: "INVALID_REQUEST",
-  isOptional: true,
   rules: {
     topic: TEXT,
     partitions: NUMBERS,
     at: { kind: checkedLater('"earliest", "latest" or { timestamp }') },
   },
-  mistakes: PARTITION_WORDS,
 };

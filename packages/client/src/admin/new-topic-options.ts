@@ -1,5 +1,4 @@
 import { DRY_RUN_RULES } from "../core/options/dry-run.ts";
-import { guard, guardSpelling, warn } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import {
   aText,
@@ -26,17 +25,13 @@ const DEDUPLICATION_OPTIONS: OptionSetOf<DeduplicationOptions> = {
   owner: "createTopic, deduplication",
   code: "INVALID_REQUEST",
   rules: { windowMs: { kind: wholeNumberFrom(1) } },
-  mistakes: guard({
-    windowMs: ["window", "ttl", "ttlMs"],
-    enabled: "write deduplication: true or false",
-  }),
+  mistakes: { enabled: "write deduplication: true or false" },
 };
 
 const ERASURE_OPTIONS: OptionSetOf<ErasureOptions> = {
   owner: "createTopic, erasure",
   code: "INVALID_REQUEST",
   rules: { withinMs: { kind: wholeNumberFrom(1_000), isRequired: true } },
-  mistakes: guard({ withinMs: ["within", "deadlineMs", "ms"] }),
 };
 
 const TIERED_STORAGE_OPTIONS: OptionSetOf<TieredStorageOptions> = {
@@ -47,13 +42,10 @@ const TIERED_STORAGE_OPTIONS: OptionSetOf<TieredStorageOptions> = {
     localRetentionBytes: { kind: wholeNumberFrom(-2) },
     uploadIntervalMs: { kind: wholeNumberFrom(1_000, 86_400_000) },
   },
-  mistakes: {
-    ...guardSpelling("localRetentionMs", "localRetentionBytes", "uploadIntervalMs"),
-    ...guard({ enabled: "write tieredStorage: true or false" }),
-  },
+  mistakes: { enabled: "write tieredStorage: true or false" },
 };
 
-/** Options of `createTopic`, with the names that other clients use for them. */
+/** Options of `createTopic`. */
 export const NEW_TOPIC_OPTIONS: OptionSetOf<NewTopic> = {
   owner: "createTopic",
   code: "INVALID_REQUEST",
@@ -74,30 +66,9 @@ export const NEW_TOPIC_OPTIONS: OptionSetOf<NewTopic> = {
     ...DRY_RUN_RULES,
   },
   mistakes: {
-    ...warn({
-      keyIndex: ["indexKeys", "index"],
-      deduplication: ["dedup", "deduplicate", "messageIds", "messageIdWindowMs"],
-      erasure: ["erase", "erasureMs"],
-      removeDone: ["removeOnComplete"],
-      deletionProtection: [
-        "protected",
-        "deleteProtection",
-        "deletionProtectionEnabled",
-        "denyDelete",
-      ],
-      tieredStorage: ["archive", "remoteStorage"],
-      compressionDelayMs: ["segmentCompression", "segmentCompressionDelayMs"],
-      compression: "choose a codec in producer(), or set compressionDelayMs for closed segments",
-      signal: "pass it in the second argument",
-      retentionMs: 'set "retention.ms" in config',
-    }),
-    ...guardSpelling("ifNotExists", "validateOnly"),
-    ...guard({
-      name: ["topic"],
-      partitions: ["numPartitions", "partitionCount"],
-      replicationFactor: ["replicas"],
-      config: ["configs", "configEntries", "settings"],
-      topics: "call it once for each topic",
-    }),
+    compression: "choose a codec in producer(), or set compressionDelayMs for closed segments",
+    retentionMs: 'set "retention.ms" in config',
+    signal: "pass it in the second argument",
+    topics: "call it once for each topic",
   },
 };

@@ -1,8 +1,9 @@
 import { CodedError } from "@stratalog/base";
 import type { TopicPartition } from "../core/topic-partition.ts";
+import { takeOptions } from "../core/options/option-check.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { takeChange, takeRead } from "./admin-call.ts";
+import { takeChange } from "./admin-call.ts";
 import { ADMIN_OPTIONS } from "./admin-options.ts";
 import type { AdminCallOptions } from "./admin-types.ts";
 import type { ArchiveReplacement } from "./archive-types.ts";
@@ -28,17 +29,17 @@ export class RepairAdmin {
   }
 
   async describeRepairs(options: AdminCallOptions): Promise<RepairsDescription> {
-    const { signal } = takeRead(this.#cluster, ADMIN_OPTIONS.describeRepairs, options);
+    const { signal } = takeOptions(ADMIN_OPTIONS.describeRepairs, options);
     return repairsDescription(await this.#call("describeRepairs", {}, signal));
   }
 
   async repairNow(options: AdminCallOptions): Promise<RepairsDescription> {
-    const { signal } = takeChange(this.#cluster, ADMIN_OPTIONS.repairNow, options);
+    const { signal } = takeChange(ADMIN_OPTIONS.repairNow, options);
     return repairsDescription(await this.#call("repairNow", {}, signal));
   }
 
   async rebalance(options: ReplicaChangeOptions): Promise<RepairsDescription> {
-    const { signal, isDryRun } = takeChange(this.#cluster, ADMIN_OPTIONS.rebalance, options);
+    const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.rebalance, options);
     return repairsDescription(await this.#call("rebalance", { validateOnly: isDryRun }, signal));
   }
 
@@ -46,12 +47,7 @@ export class RepairAdmin {
     move: TopicPartition & { readonly brokers: readonly number[] },
     options: ReplicaChangeOptions,
   ): Promise<void> {
-    const { signal, isDryRun } = takeChange(
-      this.#cluster,
-      ADMIN_OPTIONS.movePartition,
-      options,
-      move,
-    );
+    const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.movePartition, options, move);
     const request = {
       topic: move.topic,
       partition: wholeNumber("partition", move.partition),
@@ -62,12 +58,7 @@ export class RepairAdmin {
   }
 
   async cancelMove(place: TopicPartition, options: ReplicaChangeOptions): Promise<boolean> {
-    const { signal, isDryRun } = takeChange(
-      this.#cluster,
-      ADMIN_OPTIONS.cancelMove,
-      options,
-      place,
-    );
+    const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.cancelMove, options, place);
     const request = { topic: place.topic, partition: wholeNumber("partition", place.partition) };
     if (!isDryRun) return (await this.#call("cancelMove", request, signal)).wasMoving;
     await warnUnlessAllowed(this.#cluster, [{ operation: "manageCluster" }], signal);
@@ -78,11 +69,7 @@ export class RepairAdmin {
     brokerIds: readonly number[],
     options: ReplicaChangeOptions,
   ): Promise<void> {
-    const { signal, isDryRun } = takeChange(
-      this.#cluster,
-      ADMIN_OPTIONS.decommissionBrokers,
-      options,
-    );
+    const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.decommissionBrokers, options);
     const request = { brokerIds: brokerList(brokerIds), validateOnly: isDryRun };
     await this.#call("decommissionBrokers", request, signal);
   }
@@ -91,11 +78,7 @@ export class RepairAdmin {
     brokerIds: readonly number[],
     options: ReplicaChangeOptions,
   ): Promise<void> {
-    const { signal, isDryRun } = takeChange(
-      this.#cluster,
-      ADMIN_OPTIONS.cancelDecommission,
-      options,
-    );
+    const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.cancelDecommission, options);
     const request = { brokerIds: brokerList(brokerIds), cancel: true, validateOnly: isDryRun };
     await this.#call("decommissionBrokers", request, signal);
   }
@@ -104,7 +87,7 @@ export class RepairAdmin {
     brokerId: number,
     options: ReplicaChangeOptions & { readonly acceptLoss?: boolean },
   ): Promise<void> {
-    const change = takeChange(this.#cluster, ADMIN_OPTIONS.replaceBroker, options);
+    const change = takeChange(ADMIN_OPTIONS.replaceBroker, options);
     const { signal, isDryRun: validateOnly } = change;
     const { acceptLoss } = change.options;
     const request = { brokerId: wholeNumber("brokerId", brokerId), acceptLoss, validateOnly };
@@ -112,12 +95,12 @@ export class RepairAdmin {
   }
 
   async takeOverArchive(options: ReplicaChangeOptions): Promise<readonly string[]> {
-    const { signal, isDryRun } = takeChange(this.#cluster, ADMIN_OPTIONS.takeOverArchive, options);
+    const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.takeOverArchive, options);
     return (await this.#call("takeOverArchive", { validateOnly: isDryRun }, signal)).clusterIds;
   }
 
   async replaceArchive(options: ReplicaChangeOptions): Promise<ArchiveReplacement> {
-    const change = takeChange(this.#cluster, ADMIN_OPTIONS.replaceArchive, options);
+    const change = takeChange(ADMIN_OPTIONS.replaceArchive, options);
     return await replaceArchive(this.#cluster, change);
   }
 
@@ -126,11 +109,7 @@ export class RepairAdmin {
     replicationFactor: number,
     options: ReplicaChangeOptions,
   ): Promise<void> {
-    const { signal, isDryRun } = takeChange(
-      this.#cluster,
-      ADMIN_OPTIONS.alterReplicationFactor,
-      options,
-    );
+    const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.alterReplicationFactor, options);
     const request = {
       name,
       replicationFactor: wholeNumber("replicationFactor", replicationFactor),

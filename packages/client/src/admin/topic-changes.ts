@@ -1,10 +1,9 @@
 // The calls of `Admin` that create, change and delete topics.
 import { CodedError } from "@stratalog/base";
-import { dryRunPartOf } from "../core/options/dry-run.ts";
+import { takeOptions } from "../core/options/option-check.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { takeOptions } from "../runtime/take-options.ts";
-import { gatherSettings, takeChange } from "./admin-call.ts";
+import { takeChange } from "./admin-call.ts";
 import { ADMIN_OPTIONS, CONFIG_CHANGES } from "./admin-options.ts";
 import type {
   AdminChangeOptions,
@@ -37,12 +36,11 @@ export async function askForTopic(
 export async function createTopic(
   cluster: Cluster,
   topic: NewTopic,
-  given: AdminChangeOptions,
+  options: AdminChangeOptions,
 ): Promise<CreatedTopic> {
   const { logger } = cluster.environment;
-  const [settings, options] = gatherSettings(NEW_TOPIC_OPTIONS, topic, given);
-  const wanted = takeOptions(NEW_TOPIC_OPTIONS, settings, logger);
-  const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.createTopic, options, wanted);
+  const wanted = takeOptions(NEW_TOPIC_OPTIONS, topic);
+  const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.createTopic, options, wanted);
   const { name } = wanted;
   const request = {
     name,
@@ -73,7 +71,7 @@ export async function deleteTopic(
   name: string,
   options: AdminChangeOptions,
 ): Promise<void> {
-  const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.deleteTopic, options);
+  const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.deleteTopic, options);
   if (isDryRun) await validate(cluster, { deleteTopic: { name } }, signal);
   else await call(cluster, "deleteTopic", { name }, signal);
 }
@@ -84,7 +82,7 @@ export async function addPartitions(
   request: { readonly name: string; readonly partitionCount: number },
   options: AdminChangeOptions,
 ): Promise<{ readonly topic: TopicDescription; readonly warning: string }> {
-  const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.addPartitions, options);
+  const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.addPartitions, options);
   const { topic, warning } = isDryRun
     ? await validate(cluster, { addPartitions: request }, signal)
     : await call(cluster, "addPartitions", request, signal);
@@ -100,14 +98,12 @@ export async function addPartitions(
 export async function alterConfig(
   cluster: Cluster,
   name: string,
-  given: ConfigChanges,
-  givenOptions: AdminChangeOptions,
+  changes: ConfigChanges,
+  options: AdminChangeOptions,
 ): Promise<TopicDescription> {
   const { logger } = cluster.environment;
-  const [changes, options] = gatherSettings(CONFIG_CHANGES, given, givenOptions);
-  refuseBareSettings(changes);
-  const { set, reset, deletionProtection } = takeOptions(CONFIG_CHANGES, changes, logger);
-  const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.alterConfig, options, changes);
+  const { set, reset, deletionProtection } = takeOptions(CONFIG_CHANGES, changes);
+  const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.alterConfig, options, changes);
   const entries = newTopicSettings({ name, config: set ?? {}, deletionProtection }, "alterConfig");
   const request = { name, set: entries, reset };
   const response = isDryRun
@@ -116,21 +112,6 @@ export async function alterConfig(
   const topic = topicDescription(response.topic);
   warnOfRisks(logger, topic, request.set);
   return topic;
-}
-
-/** `alterConfig(name, { "retention.ms": "1000" })` would succeed and change nothing. */
-function refuseBareSettings(changes: ConfigChanges): void {
-  if (typeof changes !== "object" || changes === null) return;
-  if ((changes.set ?? changes.reset ?? undefined) !== undefined) return;
-  const allowed = { ...CONFIG_CHANGES.rules, ...dryRunPartOf(changes), signal: true };
-  const bare = Object.entries(changes).find(
-    ([name, value]) => value !== undefined && !Object.hasOwn(allowed, name),
-  );
-  if (bare === undefined) return;
-  throw new CodedError(
-    "INVALID_REQUEST",
-    `alterConfig: there is no option "${bare[0]}": write { set: { name: value } } or { reset: [name] }`,
-  );
 }
 
 function validate(

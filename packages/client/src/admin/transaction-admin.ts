@@ -1,11 +1,12 @@
 import { boundUnnamedId, CodedError, present, userOfUnnamed } from "@stratalog/base";
 import type { TransactionSummary as WireSummary } from "@stratalog/protocol";
 import { RETRY_BACKOFF } from "../connection/core/backoff.ts";
+import { takeOptions } from "../core/options/option-check.ts";
 import { ungroup } from "../core/topic-partition.ts";
 import type { Connection, MethodResponse } from "../ports/transport.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { answerTimeoutMs, retryUntil } from "../connection/retry-until.ts";
-import { takeChange, takeRead } from "./admin-call.ts";
+import { takeChange } from "./admin-call.ts";
 import { ADMIN_OPTIONS } from "./admin-options.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "./admin-types.ts";
 import { describeEnds } from "./partition-ends.ts";
@@ -37,7 +38,7 @@ export class TransactionAdmin {
 
   async listTransactions(options: ListTransactionsOptions): Promise<readonly TransactionSummary[]> {
     const cluster = this.#cluster;
-    const taken = takeRead(cluster, ADMIN_OPTIONS.listTransactions, options);
+    const taken = takeOptions(ADMIN_OPTIONS.listTransactions, options);
     await cluster.refresh([], taken.signal);
     const brokers = cluster.cache.brokerIds().flatMap((id) => cluster.broker(id) ?? []);
     const outcomes = await Promise.allSettled(brokers.map((broker) => listAt(broker, taken)));
@@ -59,7 +60,7 @@ export class TransactionAdmin {
     transactionalId: string,
     options: AdminCallOptions,
   ): Promise<TransactionDescription> {
-    const { signal } = takeRead(this.#cluster, ADMIN_OPTIONS.describeTransaction, options);
+    const { signal } = takeOptions(ADMIN_OPTIONS.describeTransaction, options);
     const answer = await this.#askCoordinator("describeTransaction", transactionalId, signal);
     const summary = summaryOf(
       present(answer.transaction ?? undefined, "the described transaction"),
@@ -68,7 +69,7 @@ export class TransactionAdmin {
   }
 
   async abortTransaction(transactionalId: string, options: AdminChangeOptions): Promise<boolean> {
-    const { signal, isDryRun } = takeChange(this.#cluster, ADMIN_OPTIONS.abortTransaction, options);
+    const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.abortTransaction, options);
     if (isDryRun) {
       const permissions = await ownPermissions(this.#cluster, signal);
       const unnamedId = boundUnnamedId(transactionalId, permissions.user);
@@ -85,7 +86,7 @@ export class TransactionAdmin {
     topic: string,
     options: DescribeEndsOptions,
   ): Promise<readonly PartitionEnds[]> {
-    const taken = takeRead(this.#cluster, ADMIN_OPTIONS.describeEnds, options);
+    const taken = takeOptions(ADMIN_OPTIONS.describeEnds, options);
     return await describeEnds(this.#cluster, topic, taken);
   }
 

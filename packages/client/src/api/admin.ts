@@ -1,5 +1,7 @@
 import { CodedError } from "@stratalog/base";
 import type { DryRunOptions } from "../core/options/dry-run.ts";
+import { takeOptions } from "../core/options/option-check.ts";
+import { refuseFurtherOptions } from "../core/options/call-options.ts";
 import { toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
 import type { TopicPartition } from "../core/topic-partition.ts";
@@ -51,7 +53,7 @@ import type {
   PartitionArchive,
   VerifyArchiveOptions,
 } from "../admin/archive-types.ts";
-import { takeChange, type TakenChange, takeRead, withTrailingDryRun } from "../admin/admin-call.ts";
+import { takeChange, type TakenChange } from "../admin/admin-call.ts";
 import { ADMIN_OPTIONS, OFFSET_LOOKUP } from "../admin/admin-options.ts";
 import {
   describeCompaction,
@@ -345,7 +347,7 @@ export class Admin {
     options: AdminCallOptions = {},
   ): Promise<readonly PartitionOffset[]> {
     const { signal } = this.#read("listOffsets", options);
-    const { topic, at, partitions: wanted } = takeRead(this.#cluster, OFFSET_LOOKUP, lookup);
+    const { topic, at, partitions: wanted } = takeOptions(OFFSET_LOOKUP, lookup);
     if (wanted !== undefined) await this.#cluster.topic(topic, signal);
     const query = { topic, at: offsetSpecOf(at), partitions: wanted };
     const found = await listTopicOffsets(this.#cluster, query, signal);
@@ -364,7 +366,8 @@ export class Admin {
    */
   deleteRecords(topic: string, options: DeleteRecordsOptions): Promise<readonly PartitionOffset[]>;
   async deleteRecords(topic: string, options: DeleteRecordsOptions, further?: unknown) {
-    const change = this.#change("deleteRecords", withTrailingDryRun(options, further));
+    refuseFurtherOptions("deleteRecords", further);
+    const change = this.#change("deleteRecords", options);
     return await deleteRecords(this.#cluster, topic, change);
   }
 
@@ -517,7 +520,8 @@ export class Admin {
    */
   resetOffsets(groupId: string, options: OffsetResetOptions): Promise<readonly PartitionReset[]>;
   async resetOffsets(groupId: string, options: OffsetResetOptions, further?: unknown) {
-    const change = this.#change("resetOffsets", withTrailingDryRun(options, further));
+    refuseFurtherOptions("resetOffsets", further);
+    const change = this.#change("resetOffsets", options);
     return await resetOffsets(this.#cluster, groupId, change);
   }
 
@@ -536,7 +540,8 @@ export class Admin {
     options: DeleteOffsetsOptions,
   ): Promise<readonly CommittedOffset[]>;
   async deleteOffsets(groupId: string, options: DeleteOffsetsOptions, further?: unknown) {
-    const change = this.#change("deleteOffsets", withTrailingDryRun(options, further));
+    refuseFurtherOptions("deleteOffsets", further);
+    const change = this.#change("deleteOffsets", options);
     return await deleteOffsets(this.#cluster, groupId, change);
   }
 
@@ -759,7 +764,7 @@ export class Admin {
   }
 
   #read<Options extends object>(call: keyof typeof ADMIN_OPTIONS, options: Options): Options {
-    return takeRead(this.#cluster, ADMIN_OPTIONS[call], options);
+    return takeOptions(ADMIN_OPTIONS[call], options);
   }
 
   #change<Options extends AdminCallOptions>(
@@ -767,7 +772,7 @@ export class Admin {
     options: Options,
     subject?: unknown,
   ): TakenChange<Options> {
-    return takeChange(this.#cluster, ADMIN_OPTIONS[call], options, subject);
+    return takeChange(ADMIN_OPTIONS[call], options, subject);
   }
 
   #ask<M extends UnaryName<"AdminService">>(

@@ -9,11 +9,11 @@ import {
   SUBCODE,
 } from "@stratalog/base";
 import { brokerAddresses } from "../connection/core/broker-addresses.ts";
-import { guard, guardSpelling, warn } from "../core/options/mistakes.ts";
-import type { OptionSetOf } from "../core/options/option-check.ts";
+import { type OptionSetOf, takeOptions } from "../core/options/option-check.ts";
 import {
   aFunction,
   aName,
+  aText,
   either,
   flag,
   listOf,
@@ -21,15 +21,13 @@ import {
   objectWith,
   oneOf,
   type OptionKind,
-  orLeftOut,
-  aText,
+  orForms,
 } from "../core/options/option-kind.ts";
 import { authTransport } from "../connection/auth/auth-transport.ts";
 import { AUTH_OPTIONS, checkAuth, type ClientAuth } from "../connection/auth/client-auth.ts";
 import { logInBy } from "../connection/auth/log-in.ts";
 import { checkRuntime } from "./check-runtime.ts";
 import { type ClientOptions, Stratalog } from "./stratalog.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import type { ClientTelemetry } from "../ports/client-telemetry.ts";
 import type { TokenTransport } from "../ports/token-connection.ts";
@@ -74,20 +72,21 @@ const aRack: OptionKind = {
   accepts: (value) => typeof value === "string" && value.length <= 255,
 };
 
-/** The rules of the options, with the names that other clients use for them. */
+/** The rules of the options. */
 export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
   owner: "connect",
   code: "INVALID_CONFIG",
-  refusesDryRun: true,
   rules: {
     brokers: { kind: listOf(aText, 'a list of "host:port"'), isRequired: true },
     clientId: { kind: aName },
-    rack: { kind: orLeftOut(aRack) },
+    rack: { kind: aRack },
     requestTimeoutMs: { kind: numberFrom(1, 300_000) },
-    route: { kind: orLeftOut(oneOf("auto", "direct", "entry")) },
+    route: { kind: oneOf("auto", "direct", "entry") },
     logger: { kind: objectWith("a logger with a warn method", "warn") },
     now: { kind: aFunction },
-    telemetry: { kind: orLeftOut(objectWith("the result of openTelemetry()", "startSpan")) },
+    telemetry: {
+      kind: orForms(objectWith("the result of openTelemetry()", "startSpan"), [false, null]),
+    },
     tls: {
       kind: either(flag, objectWith("{ ca, cert, key, serverName }")),
       isSecret: true,
@@ -98,12 +97,6 @@ export const CONNECT_OPTIONS: OptionSetOf<ConnectOptions> = {
       isSecret: true,
       parts: AUTH_OPTIONS,
     },
-  },
-  mistakes: {
-    ...warn({ sasl: 'write "auth"', rack: ["rackId", "clientRack"] }),
-    ...guardSpelling("clientId", "requestTimeoutMs", "now", "auth"),
-    ...guard({ brokers: ["bootstrapServers", "servers", "hosts"] }),
-    ...guard({ logger: ["logCreator"], tls: ["ssl"] }, { logCreator: "any", ssl: false }),
   },
 };
 
@@ -134,7 +127,7 @@ export function connect(options: ConnectOptions): Stratalog;
 export function connect(options: ConnectOptions<PemSource>): Stratalog {
   checkRuntime();
   const logger = wholeLogger((options as Partial<ConnectOptions> | undefined)?.logger);
-  const checked = takeOptions(CONNECT_OPTIONS, options, logger);
+  const checked = takeOptions(CONNECT_OPTIONS, options);
   const { tls, now, auth } = checked;
   const { addresses, warnings } = brokerAddresses(checked.brokers, { hasTls: Boolean(tls) });
   for (const text of warnings) warnOnce(logger, { option: "brokers" }, text);

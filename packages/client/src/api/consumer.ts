@@ -1,9 +1,10 @@
 import { CodedError, isError } from "@stratalog/base";
 import type { InferInputs, InputOf } from "../core/serdes/serde-types.ts";
+import { takeOptions } from "../core/options/option-check.ts";
+import { signalOptions } from "../core/options/call-options.ts";
 import { type CloseTimes, closeTimes } from "../runtime/core/close-times.ts";
 import type { ConsumedBatch } from "../fetch/core/consumed-batch.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
-import { changeOptions } from "../core/options/call-options.ts";
 import { fromPublicOffset, toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
 import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
@@ -14,7 +15,6 @@ import { BATCH_OPTIONS, type BatchOptions, batchSizeOf } from "../fetch/core/bat
 import { offsetSpecOf } from "../connection/list-offsets.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
 import { type Closing, closeChecked } from "../connection/shutdown.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import { newTransform, type RunDependencies } from "../transactions/new-transform.ts";
 import type { OffsetClaim, OffsetsToCommit } from "../groups/transactional-offsets.ts";
@@ -46,7 +46,7 @@ import { RUN_OPTIONS, type RunOptions, runSettings } from "../groups/run-options
 import { startSpecOf } from "../groups/start-offsets.ts";
 
 const DEFAULT_TIMES: CloseTimes = { drainMs: 3_000, totalMs: 5_000 };
-const COMMIT_OPTIONS = changeOptions("commit");
+const COMMIT_OPTIONS = signalOptions("commit");
 
 interface Run<Key, Value> {
   readonly reader: HandlerRun<Key, Value>;
@@ -202,7 +202,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
    * ```
    */
   batches(options?: BatchOptions): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
-    const size = batchSizeOf(takeOptions(BATCH_OPTIONS, options, this.#cluster.environment.logger));
+    const size = batchSizeOf(takeOptions(BATCH_OPTIONS, options));
     return this.#loop.batches(size) as AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void>;
   }
 
@@ -229,7 +229,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
    * ```
    */
   run(options: RunOptions<Key, Value, Null>): Promise<void> {
-    const taken = takeOptions(RUN_OPTIONS, options, this.#cluster.environment.logger);
+    const taken = takeOptions(RUN_OPTIONS, options);
     this.#checkNoRun();
     const { handler } = taken as RunOptions<Key, Value>;
     const deps = this.#runDependencies(taken);
@@ -272,7 +272,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
       InputOf<KeyIn, OutKey>
     > & { readonly producer?: InferInputs<ValueIn, KeyIn> },
   ): Promise<void> {
-    const taken = takeOptions(TRANSFORM_OPTIONS, options, this.#cluster.environment.logger);
+    const taken = takeOptions(TRANSFORM_OPTIONS, options);
     this.#checkNoRun();
     const { reader, transform } = newTransform(taken as TransformOptions<Key, Value>, {
       run: this.#runDependencies(taken),
@@ -314,7 +314,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     what?: ConsumedRecord<Key, Value> | readonly OffsetCommit[],
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
-    const { signal } = takeOptions(COMMIT_OPTIONS, options, this.#cluster.environment.logger);
+    const { signal } = takeOptions(COMMIT_OPTIONS, options);
     if (this.#isReleased) {
       await this.#cluster.scope.race(this.closed, signal);
       return await this.#commits.commitAfterLeaving(what, signal);
@@ -389,9 +389,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
    * get.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    const { logger } = this.#cluster.environment;
     this.#isReleased = false;
-    return closeChecked(options, logger, (ms) => (this.#closing ??= this.#close(ms, false)).closed);
+    return closeChecked(options, (ms) => (this.#closing ??= this.#close(ms, false)).closed);
   }
 
   /**

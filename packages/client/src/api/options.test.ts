@@ -1,9 +1,9 @@
 // Options as plain JavaScript programs pass them, without a broker.
-import { CodedError, silentLogger } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { describe, expect, test } from "vitest";
 import { MATERIALIZE_OPTIONS } from "../views/materialize-options.ts";
 import { PROJECT_OPTIONS } from "../projections/project-options.ts";
-import { checkOptions, type OptionSet } from "../core/options/option-check.ts";
+import { type OptionSet, takeOptions } from "../core/options/option-check.ts";
 import { CONNECT_OPTIONS, connect } from "./connect.ts";
 import { NEW_TOPIC_OPTIONS } from "../admin/new-topic-options.ts";
 import { CONSUMER_OPTIONS } from "../groups/consumer-options.ts";
@@ -65,46 +65,24 @@ describe("an option that does not exist", () => {
     ["materialize", { topic: "orders", reduce: handler }, "fold"],
     ["createTopic", { name: "orders", partition: 3 }, "partitions"],
     ["createTopic", { topic: "orders" }, "name"],
+    ["connect", { brokers, sasl: {} }, "auth"],
+    ["connect", { brokers, colour: "red" }, "it takes brokers, clientId"],
+    ["producer", { clientId: "shop" }, "pass it to connect"],
+    ["consumer", { ...group, readUncommitted: true }, "uncommitted"],
+    ["consumer", { ...group, groupId: "billing" }, "group"],
+    ["replay", { topic: "orders", filter: handler }, "keys"],
+    ["replay", { topic: "orders", prefix: "north-" }, "stream.follow"],
+    ["replay", { topic: "orders", direction: "backwards" }, "stream.read"],
   ])("of %s is refused with the right name: %o", async (call, options, name) => {
     expect(await refusalOf(call, options)).toMatch(
       new RegExp(`^INVALID_.* there is no option .*${name}`),
     );
   });
-
-  test("is ignored with one warning if it resembles no option", () => {
-    const said: string[] = [];
-    const logger = { ...silentLogger, warn: (_: object, text: string) => void said.push(text) };
-    const options = { ...group, partitionsMeaning: 1 };
-    const connecting = { brokers, logger, colour: "red" };
-    const log = connect(connecting);
-    for (let n = 0; n < 3; n++) log.consumer(options);
-    expect(said).toEqual([
-      'connect has no option "colour": it is ignored',
-      'consumer has no option "partitionsMeaning": it is ignored',
-    ]);
-  });
-
-  test("gets a warning with the right name if kafkajs has it", () => {
-    const said: string[] = [];
-    const logger = { ...silentLogger, warn: (_: object, text: string) => void said.push(text) };
-    const connecting = { brokers, logger, tls: true, sasl: {} };
-    const options = { ...group, readUncommitted: true };
-    connect(connecting).consumer(options);
-    expect(said).toEqual([
-      'connect has no option "sasl": it is ignored; write "auth"',
-      'consumer has no option "readUncommitted": it is ignored; write "uncommitted"',
-    ]);
-  });
-
-  test("does no harm beside the right one", async () => {
-    const options = { ...group, groupId: "billing" };
-    expect(await refusalOf("consumer", options)).toBe("is taken");
-  });
 });
 
 describe("an option of the wrong kind", () => {
   test.each<[keyof Calls, unknown, string]>([
-    ["connect", undefined, "expected an options object"],
+    ["connect", undefined, "brokers is missing"],
     ["connect", { brokers: "127.0.0.1:1" }, 'it must be a list of "host:port"'],
     ["connect", { brokers, requestTimeoutMs: "30 s" }, "it must be a number from 1 to 300000"],
     ["producer", { maxInFlight: "6" }, 'maxInFlight is "6"; it must be a number from 1 to 5'],
@@ -118,6 +96,7 @@ describe("an option of the wrong kind", () => {
     ["consumer", { ...group, keys: ["ann"] }, "only log.replay and stream.follow select keys"],
     ["replay", { topic: "orders", keys: [undefined] }, "keys[0] is undefined; keys must be a list"],
     ["consumer", { topics: ["orders"] }, "a consumer needs group and topics, or assign"],
+    ["consumer", { ...group, from: "committed" }, 'it must be "earliest"'],
     ["run", {}, "handler is missing"],
     [
       "replay",
@@ -150,7 +129,6 @@ describe("an option in another form with one meaning", () => {
     [CONSUMER_OPTIONS, { commit: true }, { commit: "after" }],
     [RUN_OPTIONS, { handler, retry: { attempts: "3" } }, { handler, retry: { attempts: 3 } }],
     [RUN_OPTIONS, { handler, retry: false }, { handler, retry: { attempts: 1 } }],
-    [CONSUMER_OPTIONS, { from: "committed" }, {}],
     [CONSUMER_OPTIONS, { from: new Date(5) }, { from: { timestamp: new Date(5) } }],
     [RUN_OPTIONS, { handler, timeoutMs: 0 }, { handler }],
     [RUN_OPTIONS, { handler, timeoutMs: Infinity }, { handler }],
@@ -158,21 +136,8 @@ describe("an option in another form with one meaning", () => {
     [REPLAY_OPTIONS, { topic: "a", partitions: [0, "1"] }, { topic: "a", partitions: [0, 1] }],
     [NEW_TOPIC_OPTIONS, { ...orders, partitions: "3" }, { ...orders, partitions: 3 }],
     [NEW_TOPIC_OPTIONS, { ...orders, partitions: Number.NaN }, orders],
-  ])("is converted, with a warning: %$", (set, given, meant) => {
-    const { options, warnings } = checkOptions(set, given);
-    expect(options).toStrictEqual(meant);
-    expect(warnings.map(({ text }) => text)).toEqual([expect.stringMatching(/treated as/)]);
-  });
-
-  test.each<[OptionSet, object]>([
-    [CONNECT_OPTIONS, { brokers, ssl: false }],
-    [PRODUCER_OPTIONS, { clientId: "shop" }],
-    [CONSUMER_OPTIONS, { ...group, autoCommit: true }],
-    [REPLAY_OPTIONS, { topic: "orders", fromBeginning: true }],
-    [NEW_TOPIC_OPTIONS, { ...orders, topic: "orders" }],
-  ])("is ignored with a warning when it asks for what happens anyway: %$", (set, given) => {
-    const { warnings } = checkOptions(set, given);
-    expect(warnings.map(({ text }) => text)).toEqual([expect.stringMatching(/it is ignored/)]);
+  ])("is converted: %$", (set, given, meant) => {
+    expect(takeOptions(set, given)).toStrictEqual(meant);
   });
 
   test.each<[OptionSet, object]>([
@@ -180,8 +145,7 @@ describe("an option in another form with one meaning", () => {
     [PROJECT_OPTIONS, { ...group, store: { advance: handler }, apply: handler }],
     [MATERIALIZE_OPTIONS, { topic: "orders", fold: handler, key: { deserialize: String } }],
   ])("is not taken for the serde if it is keys: %$", (set, given) => {
-    const { warnings } = checkOptions(set, { ...given, keys: ["ann"] });
-    expect(warnings.map(({ text }) => text)).toEqual([expect.stringMatching(/select keys$/)]);
+    expect(() => takeOptions(set, { ...given, keys: ["ann"] })).toThrow(/select keys$/);
   });
 
   test("may be a function with methods for a serde", async () => {

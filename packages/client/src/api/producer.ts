@@ -1,6 +1,7 @@
 import { CodedError, type Logger } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import type { SendResult } from "../core/send-result.ts";
+import { takeOptions } from "../core/options/option-check.ts";
 import type { ProducerOptions } from "../produce/producer-options.ts";
 import type { ProducerRecord } from "../produce/producer-record.ts";
 import type {
@@ -10,7 +11,6 @@ import type {
   WaitOptions,
 } from "../produce/producer-requests.ts";
 import type { RecordProducer } from "../produce/record-producer.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { endAfter } from "../tracing/end-after.ts";
 import { newProducer } from "../tracing/traced-producer.ts";
 import { Tracer } from "../tracing/tracer.ts";
@@ -158,7 +158,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
    * its successor.
    */
   async initTransactions(options?: InitTransactionsOptions): Promise<void> {
-    const taken = takeOptions(INIT_TRANSACTIONS_OPTIONS, options, this.#logger);
+    const taken = takeOptions(INIT_TRANSACTIONS_OPTIONS, options);
     this.#records.checkOpen(taken.signal);
     await this.#runner().init(taken);
   }
@@ -194,7 +194,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     work: (tx: Transaction<Key, Value>) => Result | PromiseLike<Result>,
     options: TransactionOptions | undefined,
   ): Promise<Result> {
-    const taken = takeOptions(TRANSACTION_OPTIONS, options, this.#logger);
+    const taken = takeOptions(TRANSACTION_OPTIONS, options);
     this.#records.checkOpen(taken.signal);
     if (typeof work !== "function") {
       const advice = "write producer.transaction(async (tx) => { await tx.send(record) })";

@@ -9,8 +9,8 @@ import type {
 import type { Uninferred } from "../core/uninferred.ts";
 import { brokerAddresses } from "../connection/core/broker-addresses.ts";
 import { signalOptions } from "../core/options/call-options.ts";
-import { warn } from "../core/options/mistakes.ts";
-import { orAsGiven, wholeNumberFrom } from "../core/options/option-kind.ts";
+import { wholeNumberFrom } from "../core/options/option-kind.ts";
+import { takeOptions } from "../core/options/option-check.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
 import type { Connection } from "../ports/transport.ts";
 import { AccessAdmin } from "../access/access-admin.ts";
@@ -22,7 +22,6 @@ import {
   type LiveViewOptions,
   MATERIALIZE_OPTIONS,
   type MaterializeOptions,
-  STORED_VIEW_OPTIONS,
 } from "../views/materialize-options.ts";
 import { MaterializedView } from "../views/materialized-view.ts";
 import { Producer } from "./producer.ts";
@@ -50,7 +49,6 @@ import type {
   StreamOptions,
 } from "../streams/stream-types.ts";
 import type { ClientMetrics } from "../connection/telemetry.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { watchBrokers } from "../connection/watch-brokers.ts";
 import { WeakMembers } from "../runtime/weak-members.ts";
 
@@ -86,10 +84,10 @@ export interface ClientOptions {
 }
 
 const REQUEST_TIMEOUT_MS = 30_000;
-const WITH_SIGNAL = signalOptions("connection", warn({ brokerId: ["broker", "nodeId", "id"] }));
+const WITH_SIGNAL = signalOptions("connection");
 const CONNECTION_OPTIONS = {
   ...WITH_SIGNAL,
-  rules: { ...WITH_SIGNAL.rules, brokerId: { kind: orAsGiven(wholeNumberFrom(0)) } },
+  rules: { ...WITH_SIGNAL.rules, brokerId: { kind: wholeNumberFrom(0) } },
 };
 
 /**
@@ -139,7 +137,7 @@ export class Stratalog implements AsyncDisposable {
     options: ProducerOptions<Key, Value> & InferInputs<ValueIn, KeyIn> = {},
   ): Producer<InputOf<KeyIn, Key>, InputOf<ValueIn, Value>> {
     this.#scope.check();
-    const taken = takeOptions(PRODUCER_OPTIONS, options, this.#logger);
+    const taken = takeOptions(PRODUCER_OPTIONS, options);
     return this.#keep(new Producer(this.#cluster, taken as ProducerOptions));
   }
 
@@ -160,7 +158,7 @@ export class Stratalog implements AsyncDisposable {
     options: ConsumerOptions<Key, Value> & InferNull<Null>,
   ): Consumer<Key, Value, Null> {
     this.#scope.check();
-    const taken = takeOptions(CONSUMER_OPTIONS, options, this.#logger);
+    const taken = takeOptions(CONSUMER_OPTIONS, options);
     // Asking for `closed` here would shorten the consumer's wait for a last commit.
     const forget = (): void => void this.#consumers.delete(consumer);
     const consumer = new Consumer<Key, Value, Null>(this.#cluster, taken, forget);
@@ -205,7 +203,7 @@ export class Stratalog implements AsyncDisposable {
     ResultInputOf<ResultIn, Result>
   > {
     this.#scope.check();
-    return this.#keep(new Queue(this.#cluster, takeOptions(QUEUE_OPTIONS, options, this.#logger)));
+    return this.#keep(new Queue(this.#cluster, takeOptions(QUEUE_OPTIONS, options)));
   }
 
   /** Returns an event store whose `fold` also gets the time and headers of each event. */
@@ -254,11 +252,7 @@ export class Stratalog implements AsyncDisposable {
   ): EventStream {
     this.#scope.check();
     const set = typeof options?.fold === "function" ? FOLDED_STREAM_OPTIONS : STREAM_OPTIONS;
-    const taken: StreamOptions<unknown, EventSerde<unknown>> = takeOptions(
-      set,
-      options,
-      this.#logger,
-    );
+    const taken: StreamOptions<unknown, EventSerde<unknown>> = takeOptions(set, options);
     return this.#keep(new EventStream(this.#cluster, taken));
   }
 
@@ -307,7 +301,7 @@ export class Stratalog implements AsyncDisposable {
     options: ReplayOptions<Key, Value> & InferNull<Null>,
   ): Replay<Key, Value, Null> {
     this.#scope.check();
-    const taken = takeOptions(REPLAY_OPTIONS, options, this.#logger);
+    const taken = takeOptions(REPLAY_OPTIONS, options);
     return new Replay(this.#cluster, taken);
   }
 
@@ -336,8 +330,7 @@ export class Stratalog implements AsyncDisposable {
   async materialize<State, Key, Value>(
     options: MaterializeOptions<State, Key, Value> | LiveViewOptions<State, Key, Value>,
   ): Promise<MaterializedView<State, Key, Value>> {
-    const set = options?.store ? STORED_VIEW_OPTIONS : MATERIALIZE_OPTIONS;
-    const taken = takeOptions(set, options, this.#logger);
+    const taken = takeOptions(MATERIALIZE_OPTIONS, options);
     this.#scope.check(taken.signal);
     const view = new MaterializedView(
       this.#cluster,
@@ -379,7 +372,7 @@ export class Stratalog implements AsyncDisposable {
   async project<Tx, Key = Uint8Array, Value = Uint8Array, Null extends null = null>(
     options: ProjectOptions<Tx, Key, Value, Uninferred<Null>> & InferNull<Null>,
   ): Promise<Projection> {
-    const taken = takeOptions(PROJECT_OPTIONS, options, this.#logger);
+    const taken = takeOptions(PROJECT_OPTIONS, options);
     this.#scope.check(taken.signal);
     const projection = new RunningProjection(
       this.#cluster,
@@ -418,7 +411,7 @@ export class Stratalog implements AsyncDisposable {
       readonly signal?: AbortSignal | undefined;
     } = {},
   ): Promise<Connection> {
-    const { brokerId, signal } = takeOptions(CONNECTION_OPTIONS, options, this.#logger);
+    const { brokerId, signal } = takeOptions(CONNECTION_OPTIONS, options);
     const cluster = this.#cluster;
     this.#scope.check(signal);
     const known = brokerId === undefined ? undefined : cluster.broker(brokerId);
@@ -449,7 +442,7 @@ export class Stratalog implements AsyncDisposable {
    * ```
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    return closeChecked(options, this.#logger, (ms) => (this.#closing ??= this.#close(ms)));
+    return closeChecked(options, (ms) => (this.#closing ??= this.#close(ms)));
   }
 
   /** Calls `close` at the end of an `await using` block. */

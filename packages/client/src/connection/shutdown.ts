@@ -1,8 +1,7 @@
-import type { Logger } from "@stratalog/base";
 import { drainShareOf } from "../runtime/core/close-times.ts";
 import { closeOptions } from "../core/options/call-options.ts";
+import { takeOptions } from "../core/options/option-check.ts";
 import type { Cluster } from "./cluster.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 
 /** A producer, consumer, queue or stream, as its client closes it. */
 export interface Closable {
@@ -36,13 +35,10 @@ const CLOSE_OPTIONS = closeOptions("close");
  */
 export function closeChecked(
   options: { readonly timeoutMs?: number },
-  logger: Logger,
   close: (timeoutMs: number | undefined) => Promise<void>,
 ): Promise<void> {
   try {
-    const { timeoutMs } = takeOptions(CLOSE_OPTIONS, options, logger);
-    // A value that is no number has had its warning, and must not become a timer that never fires.
-    return close(Number.isNaN(Number(timeoutMs)) ? undefined : Math.max(0, Number(timeoutMs)));
+    return close(takeOptions(CLOSE_OPTIONS, options).timeoutMs);
   } catch (error) {
     return Promise.reject(error);
   }

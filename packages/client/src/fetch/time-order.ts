@@ -2,7 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import { listOffsets } from "../connection/list-offsets.ts";
 import { isTemporary, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
-import { oneOf, orLeftOut } from "../core/options/option-kind.ts";
+import { oneOf } from "../core/options/option-kind.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { DisorderWatch } from "./core/disorder-watch.ts";
@@ -11,7 +11,7 @@ import { disorderText } from "./disorder-text.ts";
 import type { Feed } from "./feed.ts";
 
 /** The values of `orderBy`. */
-export const READ_ORDER = orLeftOut(oneOf("partition", "time"));
+export const READ_ORDER = oneOf("partition", "time");
 
 const WAIT_LOGGED_MS = 2_000;
 

@@ -1,7 +1,6 @@
 import { CodedError, type Logger } from "@stratalog/base";
 import { NO_KEY_FILTER } from "../core/options/call-options.ts";
 import { builtInClassOf } from "../core/serdes/json-form.ts";
-import { guard, guardSpelling, warn } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import {
   flag,
@@ -170,7 +169,7 @@ export type ConsumerOptions<Key = Uint8Array, Value = Uint8Array> =
   | GroupConsumerOptions<Key, Value>
   | AssignedConsumerOptions<Key, Value>;
 
-/** The rules of the options, with the names that other clients use for them. */
+/** The rules of the options. */
 export const CONSUMER_OPTIONS: OptionSetOf<GroupConsumerOptions> = {
   owner: "consumer",
   code: "INVALID_CONFIG",
@@ -201,33 +200,10 @@ export const CONSUMER_OPTIONS: OptionSetOf<GroupConsumerOptions> = {
     commit: { kind: orForms(oneOf("before", "after", "manual"), [true, "after"]) },
     commitIntervalMs: { kind: numberFrom(10, 3_600_000) },
   },
-  refusesDryRun: true,
   mistakes: {
-    ...warn({
-      from: ["start", "fromOffset", "fromTimestamp"],
-      clientId: "pass it to connect",
-      keys: NO_KEY_FILTER,
-      readUncommitted: 'write "uncommitted"',
-    }),
-    ...guardSpelling("topicPrefixes", "sessionTimeoutMs", "rebalanceTimeoutMs"),
-    ...guardSpelling("maxPollIntervalMs", "bufferBytes", "autoOffsetReset", "fromBeginning"),
-    ...guardSpelling("uncommitted"),
-    ...guard({
-      group: ["groupId", "consumerGroup"],
-      topics: ["topic", "subscribe"],
-      assign: ["assignments"],
-      instanceId: ["groupInstanceId"],
-      assignor: ["partitionAssigner", "partitionAssigners", "partitionAssignmentStrategy"],
-      key: ["keyDeserializer"],
-      value: ["valueDeserializer"],
-      signal: ["abortSignal"],
-      commitIntervalMs: ["autoCommitInterval"],
-      eachMessage: 'pass "handler" to consumer.run',
-    }),
-    ...guard(
-      { commit: ["autoCommit", "enableAutoCommit"] },
-      { autoCommit: true, enableAutoCommit: true },
-    ),
+    clientId: "pass it to connect",
+    eachMessage: 'pass "handler" to consumer.run',
+    keys: NO_KEY_FILTER,
   },
 };
 

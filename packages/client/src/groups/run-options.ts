@@ -1,5 +1,4 @@
 import type { ConsumedRecord } from "../core/consumed-record.ts";
-import { guard, guardSpelling, type Mistakes, warn } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import {
   aFunction,
@@ -9,7 +8,6 @@ import {
   objectWith,
   oneOf,
   orForms,
-  orLeftOut,
   signal,
   aText,
 } from "../core/options/option-kind.ts";
@@ -127,14 +125,6 @@ export const RETRY_OPTIONS: OptionSetOf<RetryOptions> = {
     maxBackoffMs: { kind: numberFrom(0, 86_400_000) },
     retriable: { kind: aFunction },
   },
-  mistakes: {
-    ...guardSpelling("retriable"),
-    ...guard({
-      attempts: ["retries", "maxRetries"],
-      backoffMs: ["initialRetryTime"],
-      maxBackoffMs: ["maxRetryTime"],
-    }),
-  },
 };
 
 const DEAD_LETTER_OPTIONS: OptionSetOf<DeadLetterOptions> = {
@@ -145,22 +135,9 @@ const DEAD_LETTER_OPTIONS: OptionSetOf<DeadLetterOptions> = {
     create: { kind: flag },
     timeoutMs: { kind: numberFrom(1, 600_000) },
   },
-  mistakes: guardSpelling("topic", "create", "timeoutMs"),
 };
 
-/** The mistakes that `run` and `transform` share. */
-export const HANDLER_MISTAKES: Mistakes = {
-  ...warn({ timeoutMs: ["timeout"] }),
-  ...guardSpelling("orderBy", "readAhead", "retry", "drainTimeoutMs"),
-  ...guard({
-    handler: ["eachMessage", "eachRecord"],
-    concurrency: ["partitionsConsumedConcurrently"],
-    deadLetter: ["dlq", "deadLetterQueue"],
-    signal: ["abortSignal"],
-  }),
-};
-
-/** The rules of the options, with the names that other clients use for them. */
+/** The rules of the options. */
 export const RUN_OPTIONS: OptionSetOf<RunOptions> = {
   owner: "run",
   code: "INVALID_CONFIG",
@@ -169,7 +146,7 @@ export const RUN_OPTIONS: OptionSetOf<RunOptions> = {
     concurrency: { kind: numberFrom(1, 10_000) },
     orderBy: { kind: oneOf("partition", "key", "none") },
     readAhead: { kind: numberFrom(1, 100_000) },
-    timeoutMs: { kind: orLeftOut(numberFrom(1, 2 ** 31 - 1)) },
+    timeoutMs: { kind: orForms(numberFrom(1, 2 ** 31 - 1), [0, null], [Infinity, null]) },
     retry: {
       kind: orForms(objectWith("an object"), [true, null], [false, { attempts: 1 }]),
       parts: RETRY_OPTIONS,
@@ -178,14 +155,10 @@ export const RUN_OPTIONS: OptionSetOf<RunOptions> = {
     drainTimeoutMs: { kind: numberFrom(0, 1_800_000) },
     signal: { kind: signal },
   },
-  refusesDryRun: true,
   mistakes: {
-    ...HANDLER_MISTAKES,
-    ...guard({
-      eachBatch: "iterate consumer.batches()",
-      autoCommitInterval: 'set "commitIntervalMs" in log.consumer',
-    }),
-    ...guard({ autoCommit: 'set "commit" in log.consumer' }, { autoCommit: true }),
+    autoCommit: 'set "commit" in log.consumer',
+    autoCommitInterval: 'set "commitIntervalMs" in log.consumer',
+    eachBatch: "iterate consumer.batches()",
   },
 };
 

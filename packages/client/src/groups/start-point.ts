@@ -1,5 +1,5 @@
 import { builtInClassOf } from "../core/serdes/json-form.ts";
-import { type OptionKind, orForms, orLeftOut } from "../core/options/option-kind.ts";
+import { type OptionKind, orForms } from "../core/options/option-kind.ts";
 import { REPLAY_START, type ReplayPoint } from "../replay/replay-options.ts";
 
 /** Where a consumer starts in a partition for which its group has no committed offset. */
@@ -15,11 +15,11 @@ const PLACE = orForms(
 );
 
 /** The values of a consumer's `from`. */
-export const START_POINT: OptionKind = orLeftOut({
+export const START_POINT: OptionKind = {
   ...PLACE,
   convert: (value) =>
     builtInClassOf(value) === "Date" ? { timestamp: value } : PLACE.convert?.(value),
-});
+};
 
 interface StartOptions {
   readonly from?: StartPoint;

@@ -3,7 +3,6 @@ import { isIP } from "node:net";
 import { checkServerIdentity } from "node:tls";
 import { type ChannelCredentials, type ChannelOptions, credentials } from "@grpc/grpc-js";
 import { type Clock, CodedError, type Logger } from "@stratalog/base";
-import { warn } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import { checkedLater } from "../core/options/option-kind.ts";
 import { refusedCertificate } from "./refused-certificate.ts";
@@ -40,11 +39,10 @@ const PEM = {
 export const TLS_OPTIONS: OptionSetOf<ClientTls> = {
   owner: "tls",
   code: "INVALID_CONFIG",
-  isOptional: true,
   rules: { ca: PEM, cert: PEM, key: PEM, serverName: { kind: checkedLater("a host name") } },
-  mistakes: warn({
+  mistakes: {
     rejectUnauthorized: 'certificates are always verified; trust the broker\'s with "ca"',
-  }),
+  },
 };
 
 /** Options of a gRPC channel and of the connections for batches. */

@@ -2,7 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { Acks } from "@stratalog/base";
 import type { Compression } from "@stratalog/record-batch";
 import { BatchBuffers } from "./core/batch-buffers.ts";
-import { guard, guardSpelling, type Mistakes, warn } from "../core/options/mistakes.ts";
+import type { Mistakes } from "../core/options/mistakes.ts";
 import {
   aName,
   checkedLater,
@@ -89,11 +89,10 @@ const GROWN_BATCH_BYTES = 1_000_000;
 /** The broker remembers this many batches of a producer. */
 const IN_FLIGHT_MAX = 5;
 
-/** The rules of the options, with the names that other clients use for them. */
+/** The rules of the options. */
 export const PRODUCER_OPTIONS: OptionSetOf<ProducerOptions> = {
   owner: "producer",
   code: "INVALID_CONFIG",
-  refusesDryRun: true,
   rules: {
     // `sendSettings` checks the codec, because its error has another code.
     compression: { kind: checkedLater('"none" or "gzip" or "lz4" or "zstd"') },
@@ -110,40 +109,13 @@ export const PRODUCER_OPTIONS: OptionSetOf<ProducerOptions> = {
     key: { kind: objectWith("a serde", "serialize") },
     value: { kind: objectWith("a serde", "serialize") },
   },
-  mistakes: {
-    ...warn({ clientId: "pass it to connect" }),
-    ...warn({ transactionalId: ["transactional.id"] }, { "transactional.id": "any" }),
-    ...warn(
-      { transactionTimeoutMs: ["transactionTimeout", "transaction.timeout.ms"] },
-      { transactionTimeout: "any", "transaction.timeout.ms": "any" },
-    ),
-    ...guardSpelling("lingerMs", "deliveryTimeoutMs", "maxBlockMs", "transactionalId"),
-    ...guardSpelling("transactionTimeoutMs"),
-    ...guard({
-      compression: ["compressionType"],
-      acks: ["requiredAcks"],
-      maxBatchBytes: ["batchSize"],
-      maxBufferBytes: ["bufferMemory"],
-      maxInFlight: ["maxInFlightRequests", "maxInFlightRequestsPerConnection"],
-      key: ["keySerializer"],
-      value: ["valueSerializer"],
-    }),
-    ...guard({ idempotent: ["enableIdempotence"] }, { enableIdempotence: true }),
-  },
+  mistakes: { clientId: "pass it to connect" },
 };
 
-/**
- * For a call that takes a producer's options inside `producer`: the mistake of passing one outside.
- * It is as severe as misspelling that option, so a new option only gets a warning.
- */
+/** For a call that takes a producer's options inside `producer`: advice for passing one outside. */
 export function outsideProducer(except: readonly string[] = []): Mistakes {
   const names = Object.keys(PRODUCER_OPTIONS.rules).filter((name) => !except.includes(name));
-  return Object.fromEntries(
-    names.map((name) => {
-      const severity = PRODUCER_OPTIONS.mistakes?.[name]?.severity ?? "warn";
-      return [name, { severity, advice: `write producer: { ${name} }` }];
-    }),
-  );
+  return Object.fromEntries(names.map((name) => [name, `write producer: { ${name} }`]));
 }
 
 /** Whether a queue may send now. If not, the gate marks it dirty once it may. */

@@ -22,7 +22,7 @@ import {
   handled,
 } from "./field-encoding.ts";
 import { BATCH_BYTES_MAX } from "./producer-options.ts";
-import { checkFields, type FieldCheck } from "./record-fields.ts";
+import { checkValue, type FieldCheck } from "./record-fields.ts";
 
 /** The value of a header. A string is sent as UTF-8. */
 type HeaderValue = string | Uint8Array | null;
@@ -75,12 +75,6 @@ export interface ProducerRecord<Key = unknown, Value = unknown> extends RecordCo
   readonly partition?: number;
 }
 
-/**
- * Number of records whose field names are checked. A misspelt name is in the program's source, so
- * the first records have it.
- */
-export const RECORDS_CHECKED = 100;
-
 /** How keys and values become bytes. */
 export interface RecordEncoding<Key, Value> extends FieldCheck {
   readonly key: Serializer<Key> | undefined;
@@ -132,7 +126,7 @@ export function encodeRecord<Key, Value>(
   topic: string,
 ): Promise<EncodedRecord> | undefined {
   const { timestamp } = record;
-  checkFields(record, encoding);
+  checkValue(record, encoding);
   checkKey(record.key, encoding.key, encoding.warn);
   const key = encodeField(
     record.key,
@@ -207,12 +201,6 @@ function checkSize(key: Uint8Array | null, value: Uint8Array | null): void {
     `a record of ${sizeBytes} bytes does not fit into a batch, ` +
       `which holds at most ${BATCH_BYTES_MAX}`,
   );
-}
-
-/** Throws INVALID_REQUEST unless `records` is a list; a caller may have named it `messages`. */
-export function checkRecords(records: unknown): void {
-  if (Array.isArray(records)) return;
-  throw new CodedError("INVALID_REQUEST", "records is missing: pass a list of records");
 }
 
 /** The records, with the partition of their batch where they name none. */

@@ -34,10 +34,7 @@ export interface AccumulatorOptions extends FillerOptions {
 }
 
 /** The part of the encoding that belongs to a producer, and moves with it between pipelines. */
-export type ProducerEncoding = Pick<
-  RecordEncoding<unknown, unknown>,
-  "key" | "value" | "checksLeft"
->;
+export type ProducerEncoding = Pick<RecordEncoding<unknown, unknown>, "key" | "value">;
 
 /** A record that waits, in memory of its own; a promise while its serde has not answered. */
 type Kept = EncodedRecord | Promise<EncodedRecord>;
@@ -51,7 +48,6 @@ export class RecordAccumulator {
   readonly #scope: Scope;
   readonly #memory: BufferMemory;
   #encoding: RecordEncoding<unknown, unknown>;
-  #producerEncoding: ProducerEncoding = { key: undefined, value: undefined, checksLeft: 0 };
   /** Serdes that are running. One may use another producer, which must not take this pipeline. */
   #encodingCount = 0;
   readonly #scratch = new TextScratch();
@@ -73,7 +69,7 @@ export class RecordAccumulator {
     this.#filler = new BatchFiller(options, this.#time);
     const text = (each: string): Uint8Array => this.#scratch.encode(each);
     const warn = (each: string): void => warnOnce(options.cluster.environment.logger, {}, each);
-    this.#encoding = { ...this.#producerEncoding, text, warn, time: this.#time };
+    this.#encoding = { key: undefined, value: undefined, text, warn, time: this.#time };
   }
 
   /** Whether no record is being encoded or waits for its batch. */
@@ -83,8 +79,6 @@ export class RecordAccumulator {
 
   /** Sets the serdes for the records that follow. */
   encodeWith(encoding: ProducerEncoding): void {
-    this.#producerEncoding.checksLeft = this.#encoding.checksLeft;
-    this.#producerEncoding = encoding;
     this.#encoding = { ...this.#encoding, ...encoding };
   }
 

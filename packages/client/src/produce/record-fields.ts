@@ -1,31 +1,27 @@
 import { CodedError } from "@stratalog/base";
-import { forbid, guard, guardSpelling, warn } from "../core/options/mistakes.ts";
-import { checkOptions, type OptionSet } from "../core/options/option-check.ts";
+import { CONDITION_NAMES, type Mistakes, sameAdvice } from "../core/options/mistakes.ts";
+import { checkUnknownName, type OptionSet, takeOptions } from "../core/options/option-check.ts";
 import { aText, checkedLater, flag } from "../core/options/option-kind.ts";
-import { conditionWords, ID_WORDS } from "../core/options/write-words.ts";
+import { isReadRecord, PLACE_FIELDS } from "../core/read-record.ts";
 
-/** What the check of a producer's records keeps and uses. */
+/** What the check of a record's value uses. */
 export interface FieldCheck {
-  /** Records whose field names are still to be checked; the check costs as much as the encoding. */
-  checksLeft: number;
   /** Logs a text once, however often it is called with it. */
   readonly warn: (text: string) => void;
 }
 
-type Fields = Readonly<Partial<Record<"key" | "value" | "id", unknown>>>;
+type Fields = Readonly<Partial<Record<"topic" | "value" | "keepIdHeader", unknown>>>;
 
-/** Advice for the words that only a job has. */
-export const FOR_JOBS = "add the job with queue.add, or send it with jobHeaders";
-
-/** Words that no call of a producer may ignore, wherever they stand. */
-export const NOT_FOR_PRODUCERS = {
-  ...conditionWords(
+/** Advice for what no call of a producer offers. */
+export const NOT_FOR_PRODUCERS: Mistakes = {
+  ...sameAdvice(
+    CONDITION_NAMES,
     "for a key's revision use stream.append(key, events, { expected }), and for a partition's end producer.append({ expectedOffset })",
   ),
-  delayMs: FOR_JOBS,
+  ...sameAdvice(["delayMs", "priority"], "add the job with queue.add, or send it with jobHeaders"),
 };
 
-/** Fields of a record, with the names that other clients use for them. */
+/** The fields of a record. */
 const RECORD_FIELDS: OptionSet = {
   owner: "a record",
   code: "INVALID_REQUEST",
@@ -37,62 +33,85 @@ const RECORD_FIELDS: OptionSet = {
     timestamp: { kind: checkedLater("milliseconds or a Date") },
     id: { kind: checkedLater("a string") },
     partition: { kind: checkedLater("a number") },
-    keepIdHeader: { kind: flag },
+    // A record is sent as it was given, so none of its values can be converted.
+    keepIdHeader: { kind: { allowed: flag.allowed, accepts: flag.accepts } },
   },
-  refusesDryRun: true,
   mistakes: {
-    // Records are often spread from objects that have a priority of their own.
-    ...warn({ priority: FOR_JOBS }),
-    ...forbid({ ...NOT_FOR_PRODUCERS, id: ID_WORDS }, { delayMs: 0 }),
-    ...guardSpelling("topic", "key", "headers", "timestamp", "id", "partition"),
-    ...guard({
-      value: ["payload", "data"],
-      messages: "send one record, or several with sendBatch({ topic, records })",
-      records: "use sendBatch to send several records",
-    }),
+    ...NOT_FOR_PRODUCERS,
+    ...sameAdvice(
+      ["messages", "records"],
+      "send several records with sendBatch({ topic, records })",
+    ),
   },
 };
 
-const REFUSED_NAMES = new Set([
-  ...Object.keys(NOT_FOR_PRODUCERS),
-  ...ID_WORDS,
-  "dryRun",
-  "validateOnly",
-]);
+/** Refuses a record with an unknown field. It runs for every record, so it compares only names. */
+export function checkFields(record: Fields): void {
+  if (typeof record !== "object" || record === null) {
+    throw new CodedError("INVALID_REQUEST", "a record must be an object, such as { key, value }");
+  }
+  for (const name in record) {
+    switch (name) {
+      case "key":
+      case "value":
+      case "headers":
+      case "timestamp":
+      case "id":
+      case "partition":
+        break;
+      case "topic":
+        if (typeof record.topic !== "string") takeOptions(RECORD_FIELDS, { topic: record.topic });
+        break;
+      default:
+        checkRareField(record, name);
+    }
+  }
+}
+
+function checkRareField(record: Fields, name: string): void {
+  if (name === "keepIdHeader") {
+    const { keepIdHeader } = record;
+    if (typeof keepIdHeader !== "boolean") takeOptions(RECORD_FIELDS, { keepIdHeader });
+  } else if (!PLACE_FIELDS.includes(name) || !isReadRecord(record)) {
+    checkUnknownName(RECORD_FIELDS, record, name);
+  } else if (!("value" in record)) {
+    const message =
+      "the record has no value, because a spread does not copy the key, value and headers of a " +
+      "record that was read: set them, as in { topic, key: record.keyBytes, value: record.valueBytes }";
+    throw new CodedError("INVALID_REQUEST", message);
+  }
+}
 
 /**
- * Refuses a record that would be stored in another way than it asks for: as a deletion because its
- * value is missing, or without its condition or id. Only the first records get the whole check.
+ * Checks all records of a call before the first is sent. A record that names another topic or
+ * partition than the call has `fixed` is refused, unless that is where it was read.
  */
-export function checkFields(record: Fields, check: FieldCheck): void {
-  if (check.checksLeft > 0 || record.value === undefined) return checkAll(record, check);
-  for (const name in record) {
-    if (name === "topic" || name === "key" || name === "value" || name === "id") continue;
-    if (!REFUSED_NAMES.has(name)) continue;
-    checkOptions(RECORD_FIELDS, { id: record.id, [name]: Reflect.get(record, name) as unknown });
+export function checkRecords(
+  records: unknown,
+  fixed: { readonly topic: string; readonly partition?: number },
+): void {
+  if (!Array.isArray(records)) {
+    throw new CodedError("INVALID_REQUEST", "records is missing: pass a list of records");
+  }
+  for (const record of records as readonly (Fields & { readonly partition?: unknown })[]) {
+    checkFields(record);
+    if (record.topic !== undefined) checkPlace(record, "topic", fixed.topic);
+    if (fixed.partition !== undefined) checkPlace(record, "partition", fixed.partition);
   }
 }
 
-function checkAll(record: Fields, check: FieldCheck): void {
-  check.checksLeft -= 1;
-  const { warnings } = checkOptions(RECORD_FIELDS, record);
-  if (record.value === undefined) checkDeletion(record, warnings[0]?.option, check);
-  for (const { text } of warnings) check.warn(text);
-  if (record.key === undefined && "key" in record) {
-    check.warn(
-      "a record's key is undefined, so it is sent without a key: leave the key out, or pass null",
-    );
-  }
-  if (record.id === undefined && "id" in record) {
-    check.warn("a record's id is undefined, so the record is not deduplicated");
-  }
+function checkPlace(record: object, name: string, fixed: string | number): void {
+  const own: unknown = Reflect.get(record, name) ?? fixed;
+  if (own === fixed || isReadRecord(record)) return;
+  const problem = `a record has the ${name} ${String(own)}, but its call writes to ${fixed}`;
+  throw new CodedError("INVALID_REQUEST", `${problem}: make one call for each ${name}`);
 }
 
-/** Refuses a value that is undefined, or missing beside a field that may be meant as it. */
-function checkDeletion(record: Fields, unknownField: string | undefined, check: FieldCheck): void {
-  if ("value" in record || unknownField !== undefined) {
-    const beside = unknownField === undefined ? "" : `, only "${unknownField}"`;
-    const message = `the record has no value${beside}: set value, or pass null for a tombstone`;
+/** Refuses a value that is undefined. */
+export function checkValue(record: Fields, check: FieldCheck): void {
+  if (record.value !== undefined) return;
+  if ("value" in record) {
+    const message = "the record has no value: set value, or pass null for a tombstone";
     throw new CodedError("INVALID_REQUEST", message);
   }
   check.warn(

@@ -1,11 +1,12 @@
-import { CodedError, type ErrorCode, type Logger, present } from "@stratalog/base";
+import { CodedError, type ErrorCode, present } from "@stratalog/base";
 import { signalOptions } from "../core/options/call-options.ts";
+import { takeOptions } from "../core/options/option-check.ts";
+import { checkFields, checkRecords } from "./record-fields.ts";
 import { fromPublicOffset } from "../core/public-offset.ts";
 import type { SendResult } from "../core/send-result.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { closeChecked } from "../connection/shutdown.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { abortableWait } from "./abortable-wait.ts";
 import { Admission } from "./admission.ts";
 import { BatchResults } from "./batch-results.ts";
@@ -16,13 +17,7 @@ import {
   type SendSettings,
   sendSettings,
 } from "./producer-options.ts";
-import {
-  checkRecords,
-  inPartition,
-  placed,
-  type ProducerRecord,
-  RECORDS_CHECKED,
-} from "./producer-record.ts";
+import { inPartition, placed, type ProducerRecord } from "./producer-record.ts";
 import type {
   AppendRequest,
   AtomicAppend,
@@ -34,12 +29,11 @@ import type { RecordAccumulator } from "./record-accumulator.ts";
 import {
   APPEND_FIELDS,
   BATCH_FIELDS,
+  type CallPartition,
   ENQUEUE_OPTIONS,
   PRODUCER_APPEND_OPTIONS,
   SEND_BATCH_OPTIONS,
   SEND_OPTIONS,
-  takeBesideRecords,
-  takeSendOptions,
 } from "./send-options.ts";
 import { type PipelineOwner, SendPipeline } from "./send-pipeline.ts";
 
@@ -58,7 +52,6 @@ export class RecordProducer<Key = unknown, Value = unknown> {
   holder: object | undefined;
   readonly scope: Scope;
   readonly #cluster: Cluster;
-  readonly #logger: Logger;
   readonly #settings: SendSettings;
   readonly #gate: SendGate | undefined;
   readonly #owner: PipelineOwner;
@@ -71,12 +64,11 @@ export class RecordProducer<Key = unknown, Value = unknown> {
     this.#settings = sendSettings(options);
     this.#cluster = cluster;
     this.scope = cluster.scope.droppableChild("producer");
-    this.#logger = cluster.environment.logger;
     this.#gate = gate;
     // The calls of this class have the types of the serdes.
     const { key, value } = options as ProducerOptions;
     this.#owner = {
-      encoding: { key, value, checksLeft: RECORDS_CHECKED },
+      encoding: { key, value },
       onFailure: (error) => this.#noteFailure(error),
     };
   }
@@ -90,7 +82,8 @@ export class RecordProducer<Key = unknown, Value = unknown> {
       const taken =
         options === undefined
           ? undefined
-          : takeSendOptions(SEND_OPTIONS, options, record, this.#logger);
+          : takeOptions<WaitOptions & CallPartition>(SEND_OPTIONS, options);
+      checkFields(record);
       const wait = abortableWait(taken?.signal);
       this.checkOpen(taken?.signal);
       const result = this.#accumulator().send(placed(record, taken?.partition), wait);
@@ -104,7 +97,8 @@ export class RecordProducer<Key = unknown, Value = unknown> {
     const taken =
       options === undefined
         ? undefined
-        : takeSendOptions(ENQUEUE_OPTIONS, options, record, this.#logger);
+        : takeOptions<EnqueueOptions & CallPartition>(ENQUEUE_OPTIONS, options);
+    checkFields(record);
     const wait = abortableWait(taken?.signal);
     this.checkOpen(taken?.signal);
     const admitted = this.#accumulator().add(placed(record, taken?.partition), taken, wait);
@@ -116,10 +110,9 @@ export class RecordProducer<Key = unknown, Value = unknown> {
     batch: SendBatch<Key, Value>,
     options: WaitOptions = {},
   ): Promise<readonly SendResult[]> {
-    const taken = takeSendOptions(SEND_BATCH_OPTIONS, options, batch.records, this.#logger);
-    takeBesideRecords(BATCH_FIELDS, batch, batch.records, this.#logger);
-    checkRecords(batch.records);
-    const { topic } = batch;
+    const taken = takeOptions<WaitOptions & CallPartition>(SEND_BATCH_OPTIONS, options);
+    const { topic } = takeOptions(BATCH_FIELDS, batch);
+    checkRecords(batch.records, { topic });
     const { signal } = taken;
     const records = inPartition(batch.records, batch.partition ?? taken.partition);
     if (records.length === 0) return [];
@@ -143,12 +136,11 @@ export class RecordProducer<Key = unknown, Value = unknown> {
   }
 
   async append(request: AppendRequest<Key, Value>, options: WaitOptions = {}): Promise<SendResult> {
-    const taken = takeSendOptions(PRODUCER_APPEND_OPTIONS, options, request.records, this.#logger);
-    takeBesideRecords(APPEND_FIELDS, request, request.records, this.#logger);
+    const taken = takeOptions(PRODUCER_APPEND_OPTIONS, options);
+    const { topic, partition, records } = takeOptions(APPEND_FIELDS, request);
     this.checkOpen(taken.signal);
-    const { topic, partition, records } = request;
     const condition = { offset: fromPublicOffset(request.expectedOffset, "expectedOffset") };
-    checkRecords(records);
+    checkRecords(records, { topic, partition });
     if (records.length === 0) throw new RangeError("append needs at least one record");
     const [first] = await this.appendAtomically({ topic, partition, records, condition }, taken);
     return present(first, "the result of a record");
@@ -167,7 +159,7 @@ export class RecordProducer<Key = unknown, Value = unknown> {
   }
 
   async flush(options: WaitOptions = {}): Promise<void> {
-    const { signal } = takeOptions(FLUSH_OPTIONS, options, this.#logger);
+    const { signal } = takeOptions(FLUSH_OPTIONS, options);
     this.scope.check(signal);
     await this.scope.race(this.#drain(), signal);
     this.#throwFirstFailure();
@@ -178,7 +170,7 @@ export class RecordProducer<Key = unknown, Value = unknown> {
     options: { readonly timeoutMs?: number } = {},
     closeBeside?: (timeoutMs: number) => Promise<void> | undefined,
   ): Promise<void> {
-    return closeChecked(options, this.#logger, (timeoutMs = CLOSE_TIMEOUT_MS) => {
+    return closeChecked(options, (timeoutMs = CLOSE_TIMEOUT_MS) => {
       this.#closing ??= this.#close(timeoutMs, closeBeside?.(timeoutMs));
       return this.#closing;
     });

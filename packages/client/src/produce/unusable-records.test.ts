@@ -91,7 +91,7 @@ describe("a record that cannot be encoded", () => {
 });
 
 describe("a record that leaves something out", () => {
-  test("is a deletion without its value, and keyless with an undefined key: one warning each", async () => {
+  test("is a deletion without its value, and keyless with an undefined key", async () => {
     const said: string[] = [];
     const logger = { ...silentLogger, warn: (_: object, text: string) => void said.push(text) };
     await using log = connect({ brokers: orders.cluster.addresses, logger });
@@ -103,15 +103,12 @@ describe("a record that leaves something out", () => {
       .partition("orders", 0)
       .batches.flatMap((batch) => [...decodeBatch(batch)]);
     expect([deletion?.key?.length, deletion?.value, keyless?.key]).toEqual([3, null, null]);
-    expect(said).toEqual([
-      expect.stringContaining("write value: null"),
-      expect.stringContaining("key is undefined"),
-    ]);
+    expect(said).toEqual([expect.stringContaining("write value: null")]);
   });
 
   test("is refused when an unknown field may be meant as its value", async () => {
     const record = { ...place, key: "o-1", body: "12" };
-    await expect(orders.log.producer().send(record)).rejects.toThrow('no value, only "body"');
+    await expect(orders.log.producer().send(record)).rejects.toThrow('"body": write "value"');
   });
 });
 

@@ -1,7 +1,6 @@
 import { CodedError, type Logger } from "@stratalog/base";
 import { NO_KEY_FILTER } from "../core/options/call-options.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
-import { forbid, guard, warn } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import { aFunction, objectWith, oneOf, wholeNumberFrom } from "../core/options/option-kind.ts";
 import { READ_ORDER } from "../fetch/time-order.ts";
@@ -61,11 +60,10 @@ export interface ProjectOptions<
 const { group, topics, key, value, instanceId, sessionTimeoutMs, bufferBytes, signal } =
   CONSUMER_OPTIONS.rules;
 
-/** The rules of the options, with the names that other calls use for them. */
+/** The rules of the options. */
 export const PROJECT_OPTIONS: OptionSetOf<ProjectOptions> = {
   owner: "project",
   code: "INVALID_CONFIG",
-  refusesDryRun: true,
   rules: {
     group: { ...group, isRequired: true },
     topics: { kind: topics.kind, isRequired: true },
@@ -87,14 +85,9 @@ export const PROJECT_OPTIONS: OptionSetOf<ProjectOptions> = {
     signal,
   },
   mistakes: {
-    ...warn({
-      max: ["batchSize", "maxRecords"],
-      timeoutMs: ["maxPollIntervalMs"],
-      keys: NO_KEY_FILTER,
-      concurrency: "start several projections with the same group",
-    }),
-    ...forbid({ deadLetter: "a projection skips no record, unless apply catches the error" }),
-    ...guard({ group: ["groupId"], topics: ["topic"], apply: ["handler", "eachBatch"] }),
+    concurrency: "start several projections with the same group",
+    deadLetter: "a projection skips no record, unless apply catches the error",
+    keys: NO_KEY_FILTER,
   },
 };
 

@@ -80,7 +80,7 @@ export class RunningProjection<Key, Value> implements Projection, Closable {
   }
 
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    return closeChecked(options, this.#cluster.environment.logger, (ms) => this.#close(ms).closed);
+    return closeChecked(options, (ms) => this.#close(ms).closed);
   }
 
   drain(timeoutMs: number | undefined): Promise<void> {

@@ -1,33 +1,22 @@
-import type { Logger } from "@stratalog/base";
-import { changeOptions, inTransaction } from "../core/options/call-options.ts";
-import { forbid, warn } from "../core/options/mistakes.ts";
-import { needsNoCheck, type OptionSet, type OptionSetOf } from "../core/options/option-check.ts";
+import { inTransaction, signalOptions } from "../core/options/call-options.ts";
+import type { OptionSetOf } from "../core/options/option-check.ts";
 import { checkedLater } from "../core/options/option-kind.ts";
-import { conditionWords, wordsWith } from "../core/options/write-words.ts";
-import { withoutContextFields } from "../produce/context-fields.ts";
+import { CONDITION_NAMES, ID_NAMES, type Mistakes, sameAdvice } from "../core/options/mistakes.ts";
 import type { WaitOptions } from "../produce/producer-requests.ts";
-import { fieldOf, type CallPartition } from "../produce/send-options.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { type JobTiming, RETRY_HINTS } from "./job-timing.ts";
 
 /** The options of `add` and `addBatch`. A job's own values take precedence. */
 export interface AddJobOptions extends WaitOptions, JobTiming {}
 
-/** Words that ask for something about a job, by the field of the job that does it. */
-const JOB_WORDS: Readonly<Record<string, readonly string[]>> = {
-  delayMs: ["delay", "delaySeconds"],
-  at: ["runAt", "deliverAt", "startAfter"],
-  id: ["id", "ids", "jobId", "deduplicationId", "deduplication", "singletonKey"],
-  key: ["key"],
-  headers: ["headers"],
-  timestamp: ["timestamp"],
+/** Advice for what neither a job nor the call that adds it offers. */
+export const NOT_FOR_JOBS: Mistakes = {
+  ...RETRY_HINTS,
+  ...sameAdvice(["repeat", "cron", "pattern", "every"], "to repeat a job, call queue.schedule"),
+  ...sameAdvice(
+    CONDITION_NAMES,
+    "jobs cannot be added conditionally; give the job an id to deduplicate it",
+  ),
 };
-/** Advice for the words with which other libraries repeat a job. */
-export const REPEAT_HINTS = wordsWith(
-  ["repeat", "cron", "pattern", "every", "everyMs"],
-  "the job runs once; to repeat it, call queue.schedule",
-);
-const NO_CONDITION = "jobs cannot be added conditionally; give the job an id to deduplicate it";
 const NO_SIGNAL: WaitOptions = {};
 
 /** `timingHeaders` checks these values. */
@@ -41,17 +30,11 @@ const TIMING_RULES = {
 
 const JOB_DEFAULTS = { ...TIMING_RULES, partition: { kind: checkedLater("a number") } };
 
-function adviceFor(field: string): string {
-  return field in TIMING_RULES ? `write "${field}"` : `set "${field}" on the job itself`;
-}
-
 function addOptions(owner: string): OptionSetOf<AddJobOptions> {
-  const advice = Object.entries(JOB_WORDS).flatMap(([field, words]) =>
-    words.map((word) => [word, adviceFor(field)] as const),
-  );
-  const base = changeOptions(owner, {
-    ...warn({ ...RETRY_HINTS, ...REPEAT_HINTS }),
-    ...forbid({ ...conditionWords(NO_CONDITION), ...Object.fromEntries(advice) }),
+  const base = signalOptions(owner, {
+    ...NOT_FOR_JOBS,
+    ...sameAdvice([...ID_NAMES, "deduplication"], 'set "id" on the job itself'),
+    ...sameAdvice(["key", "headers", "timestamp"], "set it on the job itself"),
   });
   return { ...base, rules: { ...base.rules, ...JOB_DEFAULTS } };
 }
@@ -62,32 +45,6 @@ export const ADD_OPTIONS = addOptions("add");
 export const ADD_BATCH_OPTIONS = addOptions("addBatch");
 /** The rules of the last argument of `Transaction.add`. */
 export const TRANSACTION_ADD_OPTIONS = inTransaction(addOptions("tx.add"));
-
-/**
- * Checks the last argument of a call that adds `jobs`, a job or a list of them. A word such as
- * `jobId` is refused only where ignoring it would change what is stored.
- */
-export function takeAddOptions(
-  set: OptionSet,
-  given: AddJobOptions,
-  jobs: unknown,
-  logger: Logger,
-): AddJobOptions & CallPartition {
-  if (needsNoCheck(set, given)) return given;
-  const covered: Record<string, string> = {};
-  for (const [field, words] of Object.entries(JOB_WORDS)) {
-    const fields = field in TIMING_RULES ? ["delayMs", "at"] : [field];
-    const isCovered = (holder: unknown): boolean =>
-      fields.some((name) => fieldOf(holder, name) !== undefined);
-    const isSet = [jobs].flat().every(isCovered) || (field in TIMING_RULES && isCovered(given));
-    for (const word of words) {
-      const isNoDelay = field in TIMING_RULES && fieldOf(given, word) === 0;
-      if (isSet || isNoDelay) covered[word] = adviceFor(field);
-    }
-  }
-  const mistakes = { ...set.mistakes, ...warn(covered) };
-  return takeOptions({ ...set, mistakes }, withoutContextFields(set.owner, given, logger), logger);
-}
 
 /** The part of the options that the producer takes. */
 export function waitOf({ signal }: AddJobOptions): WaitOptions {

@@ -1,8 +1,7 @@
-import { CodedError, type Logger } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { Input, JobFilter as WireFilter, JobPlace as WirePlace } from "@stratalog/protocol";
 import { DRY_RUN_RULES } from "../core/options/dry-run.ts";
-import { guard, guardSpelling } from "../core/options/mistakes.ts";
-import { checkOptions, type OptionSet, type OptionSetOf } from "../core/options/option-check.ts";
+import { type OptionSetOf, takeOptions } from "../core/options/option-check.ts";
 import {
   aText,
   checkedLater,
@@ -15,7 +14,6 @@ import {
 } from "../core/options/option-kind.ts";
 import { fromPublicOffset } from "../core/public-offset.ts";
 import { fromPublicTime, invalidTime } from "../core/public-time.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import type { JobPlace, JobState } from "./queue-types.ts";
 
 /** Selects jobs. A job must match every field that is set. */
@@ -76,12 +74,6 @@ const FILTER_RULES: OptionSetOf<JobFilter>["rules"] = {
   signal: { kind: signal },
 };
 
-const FILTER_MISTAKES = {
-  ...guardSpelling("partition", "endOffset", "signal"),
-  ...guard({ state: ["states", "status"], fromOffset: ["offset"], code: ["error", "errorCode"] }),
-  ...guard({ since: ["sinceMs"], until: ["untilMs"], max: ["count", "limit", "maxJobs"] }),
-};
-
 /** The rules of the options of `peek`. */
 export const PEEK_OPTIONS: OptionSetOf<PeekOptions> = {
   owner: "peek",
@@ -92,7 +84,6 @@ export const PEEK_OPTIONS: OptionSetOf<PeekOptions> = {
     records: { kind: flag },
     after: { kind: checkedLater("a job") },
   },
-  mistakes: { ...FILTER_MISTAKES, ...guardSpelling("records", "after") },
 };
 
 /** The rules of the options of `purge` and `revive`. */
@@ -102,18 +93,9 @@ export const SELECTION_RULES: OptionSetOf<JobSelection>["rules"] = {
   ...DRY_RUN_RULES,
 };
 
-/** Checks a selection. An unknown field is refused, because without it more jobs would be hit. */
-export function takeSelection(owner: string, given: JobSelection, logger: Logger): JobSelection {
-  const set: OptionSet = {
-    owner,
-    code: "INVALID_REQUEST",
-    rules: SELECTION_RULES,
-    mistakes: FILTER_MISTAKES,
-  };
-  const unknown = checkOptions(set, given).warnings.find(({ option }) => !(option in set.rules));
-  if (unknown === undefined) return takeOptions(set, given, logger);
-  const known = Object.keys(set.rules).join(", ");
-  throw invalid(`${owner}: there is no option "${unknown.option}"; it takes ${known}`);
+/** Checks the selection of `purge` or `revive`. */
+export function takeSelection(owner: string, given: JobSelection | undefined): JobSelection {
+  return takeOptions({ owner, code: "INVALID_REQUEST", rules: SELECTION_RULES }, given);
 }
 
 /** A checked filter for the wire. */

@@ -1,7 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { JobPlace as WirePlace } from "@stratalog/protocol";
-import { warn } from "../core/options/mistakes.ts";
-import { flag, orAsGiven, wholeNumberFrom } from "../core/options/option-kind.ts";
+import { flag, wholeNumberFrom } from "../core/options/option-kind.ts";
 import { type Origin, originIn } from "../core/origin.ts";
 import { changeCall, readCall } from "../admin/admin-options.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
@@ -34,14 +33,10 @@ export interface CancelJobOptions extends AdminChangeOptions {
   readonly abort: boolean | undefined;
 }
 
-const FLAG = { kind: orAsGiven(flag) };
-export const GET_OPTIONS = readCall("get", { records: FLAG }, warn({ records: ["record"] }));
+const FLAG = { kind: flag };
+export const GET_OPTIONS = readCall("get", { records: FLAG });
 export const WAIT_OPTIONS = readCall("wait");
-export const CANCEL_OPTIONS = changeCall(
-  "cancel",
-  { abort: FLAG },
-  warn({ abort: ["force", "running", "kill"] }),
-);
+export const CANCEL_OPTIONS = changeCall("cancel", { abort: FLAG });
 
 /** A checked reference. `topic` and `origin` are those that the reference itself names. */
 export type CheckedReference = {

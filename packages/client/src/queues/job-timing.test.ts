@@ -1,4 +1,3 @@
-import { silentLogger } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { jobHeaders, type NewJob, recordOf } from "./new-job.ts";
 
@@ -35,12 +34,12 @@ describe("the timing of a job", () => {
     [{ value: undefined }, "has no value"],
   ])("%j is refused", (fields, message) => {
     const job = { value: 1, ...fields } as NewJob;
-    expect(() => recordOf(job, NOW_MS, silentLogger)).toThrow(message);
+    expect(() => recordOf(job, NOW_MS)).toThrow(message);
   });
 
   it("replaces the header of a record that is added again, and keeps the others", () => {
     const headers = { trace: "t", "deliver.priority": "1" };
-    expect(recordOf({ value: 1, headers, priority: 9 }, NOW_MS, silentLogger).headers).toEqual([
+    expect(recordOf({ value: 1, headers, priority: 9 }, NOW_MS).headers).toEqual([
       { key: "trace", value: "t" },
       { key: "deliver.priority", value: "9" },
     ]);

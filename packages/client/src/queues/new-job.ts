@@ -1,14 +1,11 @@
-import { CodedError, type Logger, machineClock } from "@stratalog/base";
-import { forbid, guard, guardSpelling, warn } from "../core/options/mistakes.ts";
-import type { OptionSetOf } from "../core/options/option-check.ts";
+import { CodedError, machineClock } from "@stratalog/base";
+import { checkUnknownName, type OptionSetOf, takeOptions } from "../core/options/option-check.ts";
 import { checkedLater } from "../core/options/option-kind.ts";
-import { conditionWords, ID_WORDS } from "../core/options/write-words.ts";
-import { stderrLogger } from "../grpc/stderr-logger.ts";
+import { isReadRecord, PLACE_FIELDS } from "../core/read-record.ts";
 import { checkTimingHeader, type JobTiming, RETRY_HINTS, timingHeaders } from "./job-timing.ts";
 import { headerList, placed, type ProducerRecord } from "../produce/producer-record.ts";
 import type { CallPartition } from "../produce/send-options.ts";
-import { takeOptions } from "../runtime/take-options.ts";
-import { REPEAT_HINTS } from "./add-options.ts";
+import { NOT_FOR_JOBS } from "./add-options.ts";
 
 /** A job to add: the content of a record, with an optional delay, priority and retry settings. */
 export interface NewJob<Key = unknown, Value = unknown>
@@ -22,17 +19,12 @@ const TIMING_FIELDS: OptionSetOf<JobTiming> = {
   owner: "jobHeaders",
   code: "INVALID_REQUEST",
   rules: { delayMs: ANY, at: ANY, priority: ANY, attempts: ANY, backoffMs: ANY },
-  mistakes: {
-    ...warn(RETRY_HINTS),
-    ...guardSpelling("priority"),
-    ...guard({ delayMs: ["delay", "delaySeconds"], at: ["runAt", "deliverAt", "startAfter"] }),
-  },
+  mistakes: RETRY_HINTS,
 };
 
 const JOB_FIELDS: OptionSetOf<NewJob> = {
   owner: "a job",
   code: "INVALID_REQUEST",
-  refusesDryRun: true,
   rules: {
     key: ANY,
     value: ANY,
@@ -43,34 +35,19 @@ const JOB_FIELDS: OptionSetOf<NewJob> = {
     keepIdHeader: ANY,
     ...TIMING_FIELDS.rules,
   },
-  mistakes: {
-    ...TIMING_FIELDS.mistakes,
-    ...warn(REPEAT_HINTS),
-    ...forbid({ id: ID_WORDS }),
-    ...forbid(
-      conditionWords("jobs cannot be added conditionally; give the job an id to deduplicate it"),
-    ),
-    ...guardSpelling("key", "headers", "timestamp", "partition", "keepIdHeader"),
-    ...guard({
-      value: ["payload", "data", "body"],
-      id: ["jobId", "deduplicationId", "singletonKey"],
-      attempts: 'write "attempts"',
-      backoff: RETRY_HINTS.backoff,
-      topic: "a job goes to the topic of its queue",
-    }),
-  },
+  mistakes: { ...NOT_FOR_JOBS, topic: "a job goes to the topic of its queue" },
 };
 
 /**
  * Returns the headers that give a record a delay, a priority or retry settings in the queues of its
  * topic. Use it to add jobs with an ordinary producer. `delayMs` counts from `nowMs`. Invalid values
- * throw INVALID_REQUEST, and unknown options cause a warning on stderr.
+ * and unknown options throw INVALID_REQUEST.
  */
 export function jobHeaders(
   timing: JobTiming,
   nowMs: number = machineClock.wallMs(),
 ): Record<string, string> {
-  return timingHeaders(takeOptions(TIMING_FIELDS, timing, stderrLogger), nowMs);
+  return timingHeaders(takeOptions(TIMING_FIELDS, timing), nowMs);
 }
 
 /**
@@ -80,11 +57,10 @@ export function jobHeaders(
 export function recordOf<Key, Value>(
   given: NewJob<Key, Value>,
   nowMs: number,
-  logger: Logger,
   defaults: JobTiming & CallPartition = {},
 ): Omit<ProducerRecord<Key, Value>, "topic"> {
   // The whole check costs more than sending, so it runs only for a job with a strange field.
-  const known = hasKnownFields(given) ? given : withKnownFields(given, logger);
+  const known = hasKnownFields(given) ? given : withKnownFields(given);
   const job = placed(known, defaults.partition);
   if (job.value === undefined) {
     throw new CodedError("INVALID_REQUEST", "a job has no value: write add({ value })");
@@ -119,9 +95,16 @@ function hasTiming(timing: JobTiming): boolean {
   );
 }
 
-/** Leaves out the fields that the check has warned of, or the producer would warn of them again. */
-function withKnownFields<Key, Value>(job: NewJob<Key, Value>, logger: Logger): NewJob<Key, Value> {
-  takeOptions(JOB_FIELDS, job, logger);
+/** Refuses unknown fields. Of a record or a job that was read, it leaves out where that was. */
+function withKnownFields<Key, Value>(job: NewJob<Key, Value>): NewJob<Key, Value> {
+  if (typeof job !== "object" || job === null) {
+    throw new CodedError("INVALID_REQUEST", "a job must be an object, such as { value }");
+  }
+  const wasRead = isReadRecord(job);
+  for (const name in job) {
+    if (name in JOB_FIELDS.rules || (wasRead && PLACE_FIELDS.includes(name))) continue;
+    checkUnknownName(JOB_FIELDS, job, name);
+  }
   const names = Object.keys(JOB_FIELDS.rules).filter((name) => name in job);
   return Object.fromEntries(names.map((name) => [name, Reflect.get(job, name)]));
 }

@@ -2,6 +2,8 @@ import { CodedError } from "@stratalog/base";
 import type { JobPlace as WirePlace, QueuedJob as WireJob } from "@stratalog/protocol";
 import type { ConsumerSerdes } from "../core/consumed-record.ts";
 import { isDryRun } from "../core/options/dry-run.ts";
+import { takeOptions } from "../core/options/option-check.ts";
+import { refuseFurtherOptions } from "../core/options/call-options.ts";
 import { originIn } from "../core/origin.ts";
 import { isPerRecord } from "../core/serdes/per-record.ts";
 import { toPublicOffset } from "../core/public-offset.ts";
@@ -9,13 +11,12 @@ import { withOrigin } from "../core/public-result.ts";
 import type { JobProgress } from "./core/job-progress.ts";
 import { consumedRecordOf } from "./peeked-record.ts";
 import type { Serializer } from "../core/serdes/serde.ts";
-import { takeChange, withTrailingDryRun } from "../admin/admin-call.ts";
+import { takeChange } from "../admin/admin-call.ts";
 import { readCall } from "../admin/admin-options.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { serializerFor } from "../produce/producer-record.ts";
 import type { Scope } from "../runtime/scope.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { encodeFieldCopy } from "../produce/field-encoding.ts";
 import {
   type JobSelection,
@@ -86,7 +87,7 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
    */
   async counts(options: AdminCallOptions = {}): Promise<QueueCounts> {
     const cluster = this.#cluster;
-    const { signal } = takeOptions(COUNTS_OPTIONS, options, cluster.environment.logger);
+    const { signal } = takeOptions(COUNTS_OPTIONS, options);
     const { counts } = await readAllPartitions(cluster, signal, () =>
       callQueue(cluster, "describeQueue", nameFields(this.#name), signal),
     );
@@ -98,7 +99,7 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
    */
   async peek(options: PeekOptions = {}): Promise<readonly QueuedJob<Key, Value, Null>[]> {
     const cluster = this.#cluster;
-    const taken = takeOptions(PEEK_OPTIONS, options, cluster.environment.logger);
+    const taken = takeOptions(PEEK_OPTIONS, options);
     const { max = PEEK_JOBS, after, signal } = taken;
     const asked = { filter: wireFilter(taken), withoutRecords: taken.records === false };
     const last = after === undefined ? undefined : wirePlace(after);
@@ -129,7 +130,7 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
    */
   revive(selection: JobSelection): Promise<{ readonly count: number }>;
   revive(selection: JobSelection, further?: unknown): Promise<{ readonly count: number }> {
-    return this.#change("revive", withTrailingDryRun(selection ?? {}, further));
+    return this.#change("revive", selection, further);
   }
 
   /**
@@ -137,7 +138,7 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
    */
   purge(selection?: JobSelection): Promise<{ readonly count: number }>;
   purge(selection: JobSelection = {}, further?: unknown): Promise<{ readonly count: number }> {
-    return this.#change("purge", withTrailingDryRun(selection, further));
+    return this.#change("purge", selection, further);
   }
 
   /**
@@ -149,7 +150,7 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
     options: GetJobOptions = {},
   ): Promise<JobStatus<Key, Value, Null> | undefined> {
     const cluster = this.#cluster;
-    const { records, signal } = takeOptions(GET_OPTIONS, options, cluster.environment.logger);
+    const { records, signal } = takeOptions(GET_OPTIONS, options);
     const reference = checkReference(job);
     const asked = {
       ...(await this.#targetOf(reference, signal)),
@@ -174,7 +175,7 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
    */
   async wait(job: JobPlace | string, options: AdminCallOptions = {}): Promise<EndedJob> {
     const [cluster, scope] = [this.#cluster, this.#scope];
-    const { signal } = takeOptions(WAIT_OPTIONS, options, cluster.environment.logger);
+    const { signal } = takeOptions(WAIT_OPTIONS, options);
     const reference = checkReference(job);
     if (!("place" in reference)) {
       const message = "a key passes from job to job: wait for the result of add, or its address";
@@ -224,12 +225,8 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
     const cluster = this.#cluster;
     const reference = checkReference(job);
     // `cancel({ key, abort: true })` is easy to write, and must not leave the job running.
-    const inline = takeOptions(
-      CANCEL_OPTIONS,
-      { abort: (job as Partial<CancelJobOptions>).abort },
-      cluster.environment.logger,
-    );
-    const { options, signal, isDryRun: dryRun } = takeChange(cluster, CANCEL_OPTIONS, given, job);
+    const inline = takeOptions(CANCEL_OPTIONS, { abort: (job as Partial<CancelJobOptions>).abort });
+    const { options, signal, isDryRun: dryRun } = takeChange(CANCEL_OPTIONS, given, job);
     const abort = options.abort ?? inline.abort ?? false;
     const target = await this.#targetOf(reference, signal);
     return await this.#onTopicOf(reference, signal, async (name) => {
@@ -301,8 +298,13 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
     return (await callQueue(this.#cluster, "cancelJobs", plan, signal)).outcome as CancelOutcome;
   }
 
-  async #change(call: "revive" | "purge", given: JobSelection): Promise<{ count: number }> {
-    const selection = takeSelection(call, given, this.#cluster.environment.logger);
+  async #change(
+    call: "revive" | "purge",
+    given: JobSelection,
+    further: unknown,
+  ): Promise<{ count: number }> {
+    refuseFurtherOptions(call, further);
+    const selection = takeSelection(call, given);
     const { max, signal } = selection;
     const dryRun = isDryRun(selection);
     const request = {

@@ -1,4 +1,3 @@
-import { guard, guardSpelling, warn } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import { aText, objectWith } from "../core/options/option-kind.ts";
 import type { Serde } from "../core/serdes/serde.ts";
@@ -25,13 +24,11 @@ export interface QueueOptions<Key = Uint8Array, Value = Uint8Array, Result = unk
 
 const NOT_FOR_JOBS = ["key", "value", "transactionalId", "transactionTimeoutMs"] as const;
 const SERDE = objectWith("a serde", "serialize", "deserialize");
-const OF_THE_QUEUE = "it is a setting of the queue: pass it to createQueue or alterQueue";
 
 /** The rules of the options. */
 export const QUEUE_OPTIONS: OptionSetOf<QueueOptions> = {
   owner: "queue",
   code: "INVALID_CONFIG",
-  refusesDryRun: true,
   rules: {
     name: { kind: aText, isRequired: true },
     topic: { kind: aText },
@@ -42,18 +39,8 @@ export const QUEUE_OPTIONS: OptionSetOf<QueueOptions> = {
   },
   mistakes: {
     ...outsideProducer(NOT_FOR_JOBS),
-    ...warn({
-      retry: OF_THE_QUEUE,
-      ...SETTING_ADVICE,
-      limiter: "pass rate to createQueue or alterQueue",
-      defaultJobOptions: "pass delayMs, at and priority to queue.add",
-    }),
-    ...guardSpelling("topic", "key", "value", "producer"),
-    ...guard({
-      name: ["queue"],
-      attempts: OF_THE_QUEUE,
-      lockMs: OF_THE_QUEUE,
-      concurrency: "pass it to queue.work",
-    }),
+    ...SETTING_ADVICE,
+    concurrency: "pass it to queue.work",
+    defaultJobOptions: "pass delayMs, at and priority to queue.add",
   },
 };

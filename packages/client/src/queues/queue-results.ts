@@ -1,7 +1,7 @@
 import { CodedError, messageOf } from "@stratalog/base";
 import type { CompletedJob as WireJob } from "@stratalog/protocol";
-import { warn } from "../core/options/mistakes.ts";
 import { wholeNumberFrom } from "../core/options/option-kind.ts";
+import { takeOptions } from "../core/options/option-check.ts";
 import { toPublicOffset } from "../core/public-offset.ts";
 import { withOrigin } from "../core/public-result.ts";
 import type { Serde } from "../core/serdes/serde.ts";
@@ -10,7 +10,6 @@ import type { AdminCallOptions } from "../admin/admin-types.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { isOutage, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
 import type { Scope } from "../runtime/scope.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { type LocatedQueue, locateQueue } from "./job-origin.ts";
 import type { EndedJob, JobLocation } from "./job-status.ts";
 import { jobError, notDone } from "./core/missing-result.ts";
@@ -43,11 +42,9 @@ export interface JobHistoryOptions extends AdminCallOptions {
 const HISTORY_JOBS = 100;
 const PAGE_JOBS = 500;
 const RESULT_OPTIONS = readCall("result");
-const HISTORY_OPTIONS = readCall(
-  "history",
-  { max: { kind: wholeNumberFrom(1, Number.MAX_SAFE_INTEGER) } },
-  warn({ max: ["limit", "count"] }),
-);
+const HISTORY_OPTIONS = readCall("history", {
+  max: { kind: wholeNumberFrom(1, Number.MAX_SAFE_INTEGER) },
+});
 
 /** Reads the results of a queue. */
 export class QueueResults {
@@ -68,7 +65,7 @@ export class QueueResults {
   /** Like a wait, this outlasts any outage. */
   async get(wait: (signal?: AbortSignal) => Promise<EndedJob>, options: AdminCallOptions) {
     const [cluster, scope] = [this.#cluster, this.#scope];
-    const { signal } = takeOptions(RESULT_OPTIONS, options, cluster.environment.logger);
+    const { signal } = takeOptions(RESULT_OPTIONS, options);
     scope.check(signal);
     this.#finding ??= this.#find(scope.signal).finally(() => (this.#finding = undefined));
     const { name: queue, topic, queueId } = await scope.race(this.#finding, signal);
@@ -96,11 +93,7 @@ export class QueueResults {
 
   async history(options: JobHistoryOptions): Promise<readonly CompletedJob[]> {
     const cluster = this.#cluster;
-    const taken: JobHistoryOptions = takeOptions(
-      HISTORY_OPTIONS,
-      options,
-      cluster.environment.logger,
-    );
+    const taken: JobHistoryOptions = takeOptions(HISTORY_OPTIONS, options);
     const { max = HISTORY_JOBS, signal } = taken;
     const located = await this.#find(signal);
     const { name: queue, topic } = located;

@@ -2,6 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { Uninferred } from "../core/uninferred.ts";
 import type { ConsumerSerdes } from "../core/consumed-record.ts";
 import { signalOptions } from "../core/options/call-options.ts";
+import { takeOptions } from "../core/options/option-check.ts";
 import { json, type Serde } from "../core/serdes/serde.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
@@ -11,13 +12,11 @@ import type { ProducerRecord } from "../produce/producer-record.ts";
 import { abortedError, type Scope } from "../runtime/scope.ts";
 import { closeChecked } from "../connection/shutdown.ts";
 import { interruptible } from "../runtime/interruptible.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import {
   ADD_BATCH_OPTIONS,
   ADD_OPTIONS,
   type AddJobOptions,
-  takeAddOptions,
   TRANSACTION_ADD_OPTIONS,
   waitOf,
 } from "./add-options.ts";
@@ -93,7 +92,7 @@ export class Queue<
     const scope = cluster.scope.droppableChild("queue");
     super(cluster, { name, topic }, { key, value }, { keySerde: key, scope });
     const { logger } = cluster.environment;
-    const producer = takeOptions(PRODUCER_OPTIONS, options.producer ?? {}, logger);
+    const producer = takeOptions(PRODUCER_OPTIONS, options.producer ?? {});
     if ((producer as ProducerOptions).transactionalId !== undefined) {
       const text =
         "a queue's producer has no transactionalId: it is ignored; use tx.add(queue, job)";
@@ -132,13 +131,13 @@ export class Queue<
    */
   add(
     job: NewJob<Written<KeyInput>, Written<ValueInput>>,
-    options: AddJobOptions = {},
+    options?: AddJobOptions,
   ): Promise<AddedJob> {
     try {
       this.#scope.check();
-      const { clock, logger } = this.#cluster.environment;
-      const taken = takeAddOptions(ADD_OPTIONS, options, job, logger);
-      const record = recordOf(job, clock.wallMs(), logger, taken);
+      const { clock } = this.#cluster.environment;
+      const taken = takeOptions(ADD_OPTIONS, options);
+      const record = recordOf(job, clock.wallMs(), taken);
       const wait = waitOf(taken);
       const sender = this.#sender;
       return sender.withTopic(
@@ -163,10 +162,10 @@ export class Queue<
   ): Promise<readonly AddedJob[]> {
     this.#scope.check();
     if (!Array.isArray(jobs)) throw new CodedError("INVALID_REQUEST", "pass a list of jobs");
-    const { clock, logger } = this.#cluster.environment;
+    const { clock } = this.#cluster.environment;
     const nowMs = clock.wallMs();
-    const taken = takeAddOptions(ADD_BATCH_OPTIONS, options, jobs, logger);
-    const records = jobs.map((job: NewJob) => recordOf(job, nowMs, logger, taken));
+    const taken = takeOptions(ADD_BATCH_OPTIONS, options);
+    const records = jobs.map((job: NewJob) => recordOf(job, nowMs, taken));
     const wait = waitOf(taken);
     const sender = this.#sender;
     return await sender.withTopic(
@@ -202,9 +201,9 @@ export class Queue<
     job: NewJob<Written<KeyInput>, Written<ValueInput>>,
     options: JobTiming = {},
   ): Promise<ProducerRecord> {
-    const { clock, logger } = this.#cluster.environment;
-    const taken = takeAddOptions(TRANSACTION_ADD_OPTIONS, options, job, logger);
-    return await this.#sender.serialized(recordOf(job, clock.wallMs(), logger, taken));
+    const { clock } = this.#cluster.environment;
+    const taken = takeOptions(TRANSACTION_ADD_OPTIONS, options);
+    return await this.#sender.serialized(recordOf(job, clock.wallMs(), taken));
   }
 
   /**
@@ -262,7 +261,7 @@ export class Queue<
   async work(options: WorkOptions<Key, Value, Null, ResultInput>): Promise<Worker> {
     const cluster = this.#cluster;
     const { logger, timers } = cluster.environment;
-    const taken = takeOptions(WORK_OPTIONS, options, logger);
+    const taken = takeOptions(WORK_OPTIONS, options);
     const { concurrency = 1, timeoutMs, drainTimeoutMs, signal } = taken;
     // The fetcher reads the jobs with this queue's serdes.
     const handler = taken.handler as JobHandler<unknown, unknown>;
@@ -297,7 +296,7 @@ export class Queue<
     options: JobsOptions,
     left: AbortSignal,
   ): AsyncGenerator<Job<Key, Value, Null, ResultInput>, void, void> {
-    const taken = takeOptions(JOBS_OPTIONS, options, this.#cluster.environment.logger);
+    const taken = takeOptions(JOBS_OPTIONS, options);
     const { signal } = taken;
     this.#scope.check(signal);
     const fetcherOptions = await this.#fetcherOptions(taken).catch((error: unknown) => {
@@ -330,7 +329,7 @@ export class Queue<
    * needs permission to add jobs.
    */
   async settings(options: AdminCallOptions = {}): Promise<QueueSummary> {
-    const { signal } = takeOptions(SETTINGS_OPTIONS, options, this.#cluster.environment.logger);
+    const { signal } = takeOptions(SETTINGS_OPTIONS, options);
     return summaryOf(await findQueue(this.#cluster, this.#address, signal));
   }
 
@@ -349,8 +348,7 @@ export class Queue<
    * are stored. The queue itself continues to exist.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    const { logger } = this.#cluster.environment;
-    return closeChecked(options, logger, (timeoutMs) => (this.#closing ??= this.#close(timeoutMs)));
+    return closeChecked(options, (timeoutMs) => (this.#closing ??= this.#close(timeoutMs)));
   }
 
   /** @internal Closes the workers and loops, while jobs can still be added. */

@@ -1,4 +1,3 @@
-import { guard, guardSpelling, type Mistakes } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import {
   aFunction,
@@ -7,7 +6,6 @@ import {
   listOf,
   numberFrom,
   objectWith,
-  orLeftOut,
   placeOf,
   signal,
   aText,
@@ -93,14 +91,7 @@ export const REPLAY_START = placeOf(["earliest", "latest"], PLACE_FIELDS);
 /** Where a replay or a fold may end. */
 export const REPLAY_END = placeOf(["end", "stable"], PLACE_FIELDS);
 
-/** The mistakes that `replay` and `materialize` share. */
-export const SOURCE_MISTAKES: Mistakes = {
-  ...guardSpelling("bufferBytes", "onProgress"),
-  ...guard({ topic: ["topics"], partitions: ["partition"], signal: ["abortSignal"] }),
-  ...guard({ key: ["keyDeserializer"], value: ["valueDeserializer"] }),
-};
-
-/** The rules of the options, with the names that other clients use for them. */
+/** The rules of the options. */
 export const REPLAY_OPTIONS: OptionSetOf<ReplayOptions> = {
   owner: "replay",
   code: "INVALID_REQUEST",
@@ -110,7 +101,7 @@ export const REPLAY_OPTIONS: OptionSetOf<ReplayOptions> = {
     keys: { kind: listOf(either(aText, objectWith("bytes")), "a list of strings or bytes") },
     from: { kind: REPLAY_START },
     to: { kind: REPLAY_END },
-    follow: { kind: orLeftOut(flag) },
+    follow: { kind: flag },
     orderBy: { kind: READ_ORDER },
     uncommitted: { kind: flag },
     signal: { kind: signal },
@@ -121,12 +112,8 @@ export const REPLAY_OPTIONS: OptionSetOf<ReplayOptions> = {
     value: { kind: objectWith("a serde", "deserialize") },
   },
   mistakes: {
-    ...SOURCE_MISTAKES,
-    ...guardSpelling("keys", "uncommitted", "progressIntervalMs"),
-    ...guard({ to: ["end", "until", "toOffset"] }),
-    ...guard(
-      { from: ["start", "fromBeginning", "fromOffset", "fromTimestamp", "offset", "timestamp"] },
-      { fromBeginning: true, offset: 0, fromOffset: 0 },
-    ),
+    direction: "a replay reads forwards; stream.read can read one key backwards",
+    filter: 'select with "keys", or skip records in your loop',
+    prefix: 'select with "keys", or use stream.follow({ prefix })',
   },
 };

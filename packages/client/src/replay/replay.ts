@@ -1,5 +1,6 @@
 import { CodedError, type Logger } from "@stratalog/base";
 import { ConsumedBatch } from "../fetch/core/consumed-batch.ts";
+import { takeOptions } from "../core/options/option-check.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import { KeyFilter } from "./core/key-filter.ts";
 import type { Cluster } from "../connection/cluster.ts";
@@ -11,7 +12,6 @@ import {
 } from "../fetch/core/batch-size.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
 import { interruptible } from "../runtime/interruptible.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import type { ReplayOptions } from "./replay-options.ts";
 import type { ReplayProgress } from "./replay-progress.ts";
@@ -86,7 +86,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
    * skips them. With `whole`, the replay scans the topic instead of using its key index.
    */
   batches(options?: BatchOptions): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
-    const size = batchSizeOf(takeOptions(BATCH_OPTIONS, options, this.#logger));
+    const size = batchSizeOf(takeOptions(BATCH_OPTIONS, options));
     if (this.#isByTime && size.maxWaitMs > 0) {
       const message = "batches: leave maxWaitMs out, because batches in time order do not fill";
       throw new CodedError("INVALID_REQUEST", message);

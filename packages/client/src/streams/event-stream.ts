@@ -1,7 +1,8 @@
 import { CodedError } from "@stratalog/base";
 import { nullable } from "../core/serdes/non-null.ts";
 import { roundTrips } from "../core/serdes/schema-writer.ts";
-import type { OptionSet } from "../core/options/option-check.ts";
+import { type OptionSet, takeOptions } from "../core/options/option-check.ts";
+import { refuseFurtherOptions } from "../core/options/call-options.ts";
 import { publicResult, withOrigin } from "../core/public-result.ts";
 import { withPlace } from "../core/send-result.ts";
 import { type Deserializer, json, string } from "../core/serdes/serde.ts";
@@ -11,7 +12,6 @@ import { PRODUCER_OPTIONS } from "../produce/producer-options.ts";
 import type { WaitOptions } from "../produce/producer-requests.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { closeChecked } from "../connection/shutdown.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { newProducer } from "../tracing/traced-producer.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import { expectedOf } from "./append-request.ts";
@@ -29,7 +29,6 @@ import { LogStartWatch } from "./log-start-watch.ts";
 import { Precedence } from "./precedence.ts";
 import { readKey, streamKey } from "../fetch/read-key.ts";
 import {
-  AFTER_UPDATE_OPTIONS,
   APPEND_OPTIONS,
   DELETE_OPTIONS,
   FOLLOW_OPTIONS,
@@ -76,7 +75,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
   ) {
     const { environment } = cluster;
     const { topic, value = json<Event>(), readBack = true } = options;
-    const sending = takeOptions(PRODUCER_OPTIONS, options.producer ?? {}, environment.logger);
+    const sending = takeOptions(PRODUCER_OPTIONS, options.producer ?? {});
     this.topic = topic;
     this.#cluster = cluster;
     this.#scope = cluster.scope.droppableChild("stream");
@@ -121,7 +120,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     options: Stream.ReadOptions = {},
   ): Promise<Stream.ReadResult<Event>> {
     const { logger } = this.#cluster.environment;
-    const taken = takeOptions(READ_OPTIONS, options, logger);
+    const taken = takeOptions(READ_OPTIONS, options);
     warnIfTime(logger, Number(taken.from), "read: from");
     return await this.#reader.read(streamKey(key), taken);
   }
@@ -129,7 +128,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
   /** Returns an entity's newest event and its current revision. */
   async last(key: Stream.StreamKey, options: WaitOptions = {}): Promise<Stream.LastResult<Event>> {
     // The copy turns what is no object, such as the index that `Array.map` passes, into no options.
-    const taken = takeOptions(LAST_OPTIONS, { ...options }, this.#cluster.environment.logger);
+    const taken = takeOptions(LAST_OPTIONS, { ...options });
     const newest = { ...taken, direction: "backwards", max: 1 } as const;
     const { events, records, revision } = await this.#reader.read(streamKey(key), newest);
     const record = events.length === 0 ? undefined : records[0];
@@ -142,7 +141,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
    * recently changed entity comes first. The topic needs a key index, and must not be compacted.
    */
   async list(options: ListOptions = {}): Promise<ListResult> {
-    const taken = takeOptions(LIST_OPTIONS, options, this.#cluster.environment.logger);
+    const taken = takeOptions(LIST_OPTIONS, options);
     return await listPage(this.parts, taken);
   }
 
@@ -205,7 +204,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     key: Stream.StreamKey,
     options?: Stream.DatedLoadOptions,
   ): Promise<Stream.LoadResult<State>> {
-    const taken = takeOptions(LOAD_OPTIONS, options, this.#cluster.environment.logger);
+    const taken = takeOptions(LOAD_OPTIONS, options);
     this.#scope.check(taken.signal);
     const range = loadRangeOf(taken, this.#cluster.environment.logger);
     const { state, folded } = await statesOf(this.parts, "load").load(streamKey(key), range);
@@ -251,10 +250,9 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     given: object,
     further?: object,
   ): Promise<Stream.UpdateResult<Input, unknown>> {
-    const { logger } = this.#cluster.environment;
-    takeOptions(AFTER_UPDATE_OPTIONS, further, logger);
+    refuseFurtherOptions("update", further);
     const raw = given as Stream.UpdateOptions<Event, State, State, Input>;
-    const options = takeOptions(UPDATE_OPTIONS, raw, logger);
+    const options = takeOptions(UPDATE_OPTIONS, raw);
     const { signal } = options;
     this.#scope.check(signal);
     const hasOwnFold = options.fold !== undefined;
@@ -275,7 +273,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
    * object closes.
    */
   follow(options: Stream.FollowOptions = {}): Stream.Following<Event> {
-    const taken = takeOptions(FOLLOW_OPTIONS, options, this.#cluster.environment.logger);
+    const taken = takeOptions(FOLLOW_OPTIONS, options);
     this.#scope.check();
     const source = { topic: this.topic, serdes: this.#serdes, parent: this.#scope };
     return follow(this.#cluster, source, taken);
@@ -283,7 +281,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
 
   /** Waits up to `timeoutMs` (default 10,000) for pending appends, and fails any that remain. */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    return closeChecked(options, this.#cluster.environment.logger, (timeoutMs) => {
+    return closeChecked(options, (timeoutMs) => {
       const closed = this.#producer.close(timeoutMs === undefined ? {} : { timeoutMs });
       const saved = this.parts.states?.close(timeoutMs);
       return Promise.allSettled([closed, saved])
@@ -366,7 +364,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
   }
 
   #takeWrite<Written>(set: OptionSet, options: Stream.AppendOptions<Written>) {
-    const taken = takeOptions(set, options, this.#cluster.environment.logger);
+    const taken = takeOptions(set, options);
     this.#scope.check(taken.signal);
     // The check leaves null out, but a revision that is null must be refused.
     return options.expected === null ? options : taken;

@@ -5,7 +5,6 @@ import { awaitLeader, forgetLeader } from "../connection/ask-leaders.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { LEADER_BACKOFF } from "../connection/core/backoff.ts";
 import { answerTimeoutMs, retryUntil } from "../connection/retry-until.ts";
-import { guard, guardSpelling, warn } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import * as kind from "../core/options/option-kind.ts";
 import { publicResult } from "../core/public-result.ts";
@@ -18,7 +17,7 @@ const REQUEST_ENTITIES_MAX = 10_000;
 /** Requests to a leader that does not know the index, which the client has seen. */
 const EARLY_ATTEMPTS_MAX = 10;
 
-/** The rules of `list`, with the names that other stores use. */
+/** The rules of `list`. */
 export const LIST_OPTIONS: OptionSetOf<ListOptions> = {
   owner: "list",
   code: "INVALID_REQUEST",
@@ -27,15 +26,6 @@ export const LIST_OPTIONS: OptionSetOf<ListOptions> = {
     max: { kind: kind.wholeNumberFrom(1) },
     from: { kind: kind.checkedLater("the next of an earlier page") },
     signal: { kind: kind.signal },
-  },
-  mistakes: {
-    ...warn({ timeoutMs: "to limit the wait, pass signal: AbortSignal.timeout(ms)" }),
-    ...guardSpelling("signal"),
-    ...guard({
-      prefix: ["keyPrefix", "startsWith"],
-      max: ["maxCount", "limit", "count", "pageSize"],
-      from: ["cursor", "next", "after", "pageToken"],
-    }),
   },
 };
 

@@ -1,10 +1,10 @@
 import { CodedError } from "@stratalog/base";
 import { backoffMs } from "../connection/core/backoff.ts";
+import { takeOptions } from "../core/options/option-check.ts";
 import { publicResult } from "../core/public-result.ts";
 import { withPlace } from "../core/send-result.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { Closable } from "../connection/shutdown.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { endAfter } from "../tracing/end-after.ts";
 import { Tracer } from "../tracing/tracer.ts";
 import { Precedence } from "./precedence.ts";
@@ -33,7 +33,7 @@ export class StreamTransactions implements Closable {
     work: Work<Result>,
     given: UpdateStreamsOptions | undefined,
   ): Promise<UpdateStreamsResult<Result>> {
-    const options = takeOptions(UPDATE_STREAMS_OPTIONS, given, this.#cluster.environment.logger);
+    const options = takeOptions(UPDATE_STREAMS_OPTIONS, given);
     if (typeof work !== "function") {
       const advice = "write log.updateStreams(async (tx) => { await tx.update(...) })";
       throw new CodedError("INVALID_REQUEST", `updateStreams needs a function: ${advice}`);

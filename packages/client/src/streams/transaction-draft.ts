@@ -1,19 +1,15 @@
 import { CodedError, present } from "@stratalog/base";
+import { takeOptions } from "../core/options/option-check.ts";
+import { refuseFurtherOptions } from "../core/options/call-options.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { handled } from "../produce/field-encoding.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { appendOf, expectedOf } from "./append-request.ts";
 import { asErasureMark } from "./erasure-mark.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import { stricterOf, conflictError, type Expected } from "./expected-revision.ts";
 import type { Precedence } from "./precedence.ts";
 import { streamKey } from "../fetch/read-key.ts";
-import {
-  AFTER_TX_UPDATE_OPTIONS,
-  TX_APPEND_OPTIONS,
-  TX_DELETE_OPTIONS,
-  TX_UPDATE_OPTIONS,
-} from "./stream-options.ts";
+import { TX_APPEND_OPTIONS, TX_DELETE_OPTIONS, TX_UPDATE_OPTIONS } from "./stream-options.ts";
 import { type StreamDependencies, statesOf } from "./stream-dependencies.ts";
 import type { Folded, Step, StreamStates, TopicIdentity } from "./stream-states.ts";
 import type { StreamTransaction } from "./stream-transaction-types.ts";
@@ -113,9 +109,8 @@ export class TransactionDraft {
   }
 
   #update(stream: unknown, key: StreamKey, given: CommandOptions<unknown, unknown>, more?: object) {
-    const { logger } = this.#cluster.environment;
-    takeOptions(AFTER_TX_UPDATE_OPTIONS, more, logger);
-    const options = { ...takeOptions(TX_UPDATE_OPTIONS, given, logger) };
+    refuseFurtherOptions("tx.update", more);
+    const options = { ...takeOptions(TX_UPDATE_OPTIONS, given) };
     const expected = expectedOf(given);
     const call = this.#begin(stream, key);
     if (options.id !== undefined) call.ids = [options.id];
@@ -130,7 +125,7 @@ export class TransactionDraft {
     events: readonly unknown[],
     given: AppendOptions<unknown> = {},
   ): void {
-    const options = takeOptions(TX_APPEND_OPTIONS, given, this.#cluster.environment.logger);
+    const options = takeOptions(TX_APPEND_OPTIONS, given);
     const expected = expectedOf(given);
     const call = this.#begin(stream, key);
     call.ids = idsIn(options);
@@ -143,7 +138,7 @@ export class TransactionDraft {
   }
 
   #delete(stream: unknown, key: StreamKey, given: DeleteOptions = {}): void {
-    const options = takeOptions(TX_DELETE_OPTIONS, given, this.#cluster.environment.logger);
+    const options = takeOptions(TX_DELETE_OPTIONS, given);
     const expected = expectedOf(given);
     const call = this.#begin(stream, key);
     const { entity } = call;

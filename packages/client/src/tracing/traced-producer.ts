@@ -1,4 +1,4 @@
-import { type Logger, present } from "@stratalog/base";
+import { present } from "@stratalog/base";
 import type { SendResult } from "../core/send-result.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { RecordProducer } from "../produce/record-producer.ts";
@@ -10,14 +10,6 @@ import type {
   SendBatch,
   WaitOptions,
 } from "../produce/producer-requests.ts";
-import {
-  BATCH_FIELDS,
-  ENQUEUE_OPTIONS,
-  SEND_BATCH_OPTIONS,
-  SEND_OPTIONS,
-  takeBesideRecords,
-  takeSendOptions,
-} from "../produce/send-options.ts";
 import { endAfter } from "./end-after.ts";
 import { describeSent, withTraceHeaders } from "./trace-headers.ts";
 import { Tracer } from "./tracer.ts";
@@ -36,27 +28,20 @@ export function newProducer<Key, Value>(
  * Gives each write a span, and its records that span's context. It is a subclass so that a producer
  * without telemetry pays nothing. The spans of writes are never made active, because the timers and
  * streams that a write starts go on to serve other calls.
- *
- * Options are checked against the original records first. Misplaced `headers` are refused only
- * beside records that have none, and the traced copies always have some.
  */
 class TracedProducer<Key, Value> extends RecordProducer<Key, Value> {
   readonly #tracer: Tracer;
-  readonly #logger: Logger;
 
   constructor(cluster: Cluster, options: ProducerOptions<Key, Value>, gate?: SendGate) {
     super(cluster, options, gate);
-    this.#logger = cluster.environment.logger;
     this.#tracer = present(Tracer.of(cluster), "the telemetry of a traced producer");
   }
 
   override send(record: ProducerRecord<Key, Value>, options?: WaitOptions): Promise<SendResult> {
     const sent = describeSent([record]);
     const span = this.#tracer.start({ type: "send", topic: record?.topic, ...sent });
-    const send = (): Promise<SendResult> => {
-      takeSendOptions(SEND_OPTIONS, options, record, this.#logger);
-      return super.send(withTraceHeaders(record, span.headers()), options);
-    };
+    const send = (): Promise<SendResult> =>
+      super.send(withTraceHeaders(record, span.headers()), options);
     return endAfter(span, send, (stored) => stored);
   }
 
@@ -64,7 +49,6 @@ class TracedProducer<Key, Value> extends RecordProducer<Key, Value> {
     record: ProducerRecord<Key, Value>,
     options?: EnqueueOptions,
   ): void | Promise<void> {
-    takeSendOptions(ENQUEUE_OPTIONS, options, record, this.#logger);
     return this.#tracer.create(record, (traced) => super.enqueue(traced, options));
   }
 
@@ -72,11 +56,7 @@ class TracedProducer<Key, Value> extends RecordProducer<Key, Value> {
     batch: SendBatch<Key, Value>,
     options?: WaitOptions,
   ): Promise<readonly SendResult[]> {
-    return this.#sendAll(batch, (traced) => {
-      takeSendOptions(SEND_BATCH_OPTIONS, options, batch.records, this.#logger);
-      takeBesideRecords(BATCH_FIELDS, batch, batch.records, this.#logger);
-      return super.sendBatch(traced, options);
-    });
+    return this.#sendAll(batch, (traced) => super.sendBatch(traced, options));
   }
 
   override appendAtomically(

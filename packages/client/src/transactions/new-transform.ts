@@ -1,10 +1,10 @@
 import { assert, type CodedError } from "@stratalog/base";
+import { takeOptions } from "../core/options/option-check.ts";
 import type { ConsumerSettings } from "../groups/consumer-options.ts";
 import type { DeadLetterSink } from "../groups/dead-letter-sink.ts";
 import { HandlerRun, type HandlerRunOptions } from "../groups/handler-run.ts";
 import type { PartitionOwner } from "../groups/partition-owner.ts";
 import { PRODUCER_OPTIONS } from "../produce/producer-options.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { Tracer } from "../tracing/tracer.ts";
 import { OutputEncoder } from "./output-encoder.ts";
 import { Transform } from "./transform.ts";
@@ -29,7 +29,7 @@ export function newTransform<Key, Value>(
 ): { readonly reader: HandlerRun<Key, Value>; readonly transform: Transform } {
   const { run, consumer, owner, onDoubt } = deps;
   const { logger } = run.cluster.environment;
-  const producer = takeOptions(PRODUCER_OPTIONS, options.producer ?? {}, logger);
+  const producer = takeOptions(PRODUCER_OPTIONS, options.producer ?? {});
   const commitIntervalMs = checkTransform({ ...options, producer }, consumer);
   const { committer, reading } = owner;
   assert(committer !== undefined, "a member of a group has a committer");

@@ -1,12 +1,12 @@
 import { CodedError, type Logger } from "@stratalog/base";
 import type { RecordInput } from "@stratalog/record-batch";
+import { checkFields } from "../produce/record-fields.ts";
 import { handled } from "../produce/field-encoding.ts";
 import type { ProducerOptions } from "../produce/producer-options.ts";
 import {
   emptyInput,
   encodeRecord,
   type ProducerRecord,
-  RECORDS_CHECKED,
   type RecordEncoding,
 } from "../produce/producer-record.ts";
 import type { Tracer } from "../tracing/tracer.ts";
@@ -29,7 +29,6 @@ export class OutputEncoder {
   constructor({ key, value }: ProducerOptions, logger: Logger, tracer?: Tracer) {
     this.#tracer = tracer;
     this.#encoding = {
-      checksLeft: RECORDS_CHECKED,
       key,
       value,
       text: (text) => Buffer.from(text, "utf8"),
@@ -67,6 +66,7 @@ export class OutputEncoder {
 
 function checked(record: unknown): ProducerRecord {
   if (typeof (record as Partial<ProducerRecord> | undefined)?.topic === "string") {
+    checkFields(record as ProducerRecord);
     return record as ProducerRecord;
   }
   const message = "a handler of transform must return records with a topic, or nothing";

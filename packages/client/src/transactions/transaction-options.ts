@@ -1,7 +1,7 @@
-import { changeOptions } from "../core/options/call-options.ts";
-import { warn } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
-import { numberFrom, orLeftOut } from "../core/options/option-kind.ts";
+import { numberFrom } from "../core/options/option-kind.ts";
+import { sameAdvice } from "../core/options/mistakes.ts";
+import { signalOptions } from "../core/options/call-options.ts";
 
 /** Options of `Producer.transaction`. */
 export interface TransactionOptions {
@@ -23,14 +23,11 @@ export interface InitTransactionsOptions {
   readonly timeoutMs?: number;
 }
 
-const TIMEOUT = orLeftOut(numberFrom(1, 2 ** 31 - 1));
-const MISTAKES = warn({
-  timeoutMs: ["timeout", "transactionTimeout", "transactionTimeoutMs"],
-  transactionalId: "pass it to log.producer",
-});
+const TIMEOUT = numberFrom(1, 2 ** 31 - 1);
+const MISTAKES = sameAdvice(["transactionalId", "transactionTimeoutMs"], "pass it to log.producer");
 
 function withTimeout(owner: string): OptionSetOf<TransactionOptions> {
-  const set = changeOptions(owner, MISTAKES);
+  const set = signalOptions(owner, MISTAKES);
   return { ...set, rules: { ...set.rules, timeoutMs: { kind: TIMEOUT } } };
 }
 

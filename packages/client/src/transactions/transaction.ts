@@ -1,14 +1,14 @@
 import { CodedError, type Logger } from "@stratalog/base";
-import { changeOptions, inTransaction } from "../core/options/call-options.ts";
+import { inTransaction, signalOptions } from "../core/options/call-options.ts";
+import { takeOptions } from "../core/options/option-check.ts";
 import type { TopicPartition } from "../core/topic-partition.ts";
 import type { Uninferred } from "../core/uninferred.ts";
 import type { OffsetClaim, OffsetsToCommit } from "../groups/transactional-offsets.ts";
 import { placed, type ProducerRecord } from "../produce/producer-record.ts";
 import type { SendBatch } from "../produce/producer-requests.ts";
-import { lastArgument, takeSendOptions } from "../produce/send-options.ts";
+import { type CallPartition, lastArgument } from "../produce/send-options.ts";
 import type { SendResult } from "../core/send-result.ts";
 import type { JobTiming } from "../queues/job-timing.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import type { RunningTransaction } from "./running-transaction.ts";
 
 /** The part of a {@link Consumer} that a transaction uses. */
@@ -29,7 +29,7 @@ interface JobQueue<Job> {
 
 const SEND_OPTIONS = inTransaction(lastArgument("tx.send"));
 const SEND_BATCH_OPTIONS = inTransaction(lastArgument("tx.sendBatch"));
-const COMMIT_OFFSETS_OPTIONS = inTransaction(changeOptions("tx.commitOffsets"));
+const COMMIT_OFFSETS_OPTIONS = inTransaction(signalOptions("tx.commitOffsets"));
 
 /**
  * The `tx` object that {@link Producer.transaction} passes to your function. You do not have to
@@ -63,7 +63,7 @@ export class Transaction<Key = unknown, Value = unknown> {
   send(record: ProducerRecord<Key, Value>): Promise<SendResult>;
   send(record: ProducerRecord<Key, Value>, options?: object): Promise<SendResult> {
     return this.#open.write((writer) => {
-      const { partition } = takeSendOptions(SEND_OPTIONS, options, record, this.#logger);
+      const { partition } = takeOptions<CallPartition>(SEND_OPTIONS, options);
       return writer.send(placed(record, partition));
     });
   }
@@ -72,7 +72,7 @@ export class Transaction<Key = unknown, Value = unknown> {
   sendBatch(batch: SendBatch<Key, Value>): Promise<readonly SendResult[]>;
   sendBatch(batch: SendBatch<Key, Value>, options?: object): Promise<readonly SendResult[]> {
     return this.#open.write((writer) => {
-      const taken = takeSendOptions(SEND_BATCH_OPTIONS, options, batch.records, this.#logger);
+      const taken = takeOptions<CallPartition>(SEND_BATCH_OPTIONS, options);
       return writer.sendBatch(placed(batch, taken.partition));
     });
   }
@@ -101,7 +101,7 @@ export class Transaction<Key = unknown, Value = unknown> {
     options?: object,
   ): Promise<void> {
     return this.#open.write(async () => {
-      takeOptions(COMMIT_OFFSETS_OPTIONS, options, this.#logger);
+      takeOptions(COMMIT_OFFSETS_OPTIONS, options);
       if (typeof consumer?.claimOffsets !== "function") {
         throw notGiven("commitOffsets", "log.consumer");
       }

@@ -1,16 +1,10 @@
 import { CodedError } from "@stratalog/base";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
-import { guardSpelling } from "../core/options/mistakes.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import { numberFrom, objectWith } from "../core/options/option-kind.ts";
 import type { Uninferred } from "../core/uninferred.ts";
 import type { ConsumerSettings } from "../groups/consumer-options.ts";
-import {
-  type HandlerContext,
-  HANDLER_MISTAKES,
-  RUN_OPTIONS,
-  type RunOptions,
-} from "../groups/run-options.ts";
+import { type HandlerContext, RUN_OPTIONS, type RunOptions } from "../groups/run-options.ts";
 import { outsideProducer, type ProducerOptions } from "../produce/producer-options.ts";
 import type { ProducerRecord } from "../produce/producer-record.ts";
 import { TRANSACTION_TIMEOUT_MS } from "./transaction-runner.ts";
@@ -57,17 +51,12 @@ const COMMIT_INTERVAL_MS = 100;
 export const TRANSFORM_OPTIONS: OptionSetOf<TransformOptions> = {
   owner: "transform",
   code: "INVALID_CONFIG",
-  refusesDryRun: true,
   rules: {
     ...RUN_OPTIONS.rules,
     commitIntervalMs: { kind: numberFrom(0, 3_600_000) },
     producer: { kind: objectWith("an object") },
   },
-  mistakes: {
-    ...outsideProducer(),
-    ...HANDLER_MISTAKES,
-    ...guardSpelling("commitIntervalMs", "producer"),
-  },
+  mistakes: outsideProducer(),
 };
 
 /** The interval of commits. Throws INVALID_CONFIG for options that contradict exactly once. */

@@ -1,20 +1,11 @@
 import type { ConsumedRecord } from "../core/consumed-record.ts";
-import { NO_KEY_FILTER, changeOptions, signalOptions } from "../core/options/call-options.ts";
-import { guard, guardSpelling, warn } from "../core/options/mistakes.ts";
+import { NO_KEY_FILTER, signalOptions } from "../core/options/call-options.ts";
 import type { OptionSet, OptionSetOf } from "../core/options/option-check.ts";
-import {
-  aFunction,
-  aText,
-  flag,
-  numberFrom,
-  objectWith,
-  orAsGiven,
-} from "../core/options/option-kind.ts";
+import { aFunction, aText, flag, numberFrom, objectWith } from "../core/options/option-kind.ts";
 import type { Deserializer, Serde, Serializer } from "../core/serdes/serde.ts";
 import {
   REPLAY_END,
   REPLAY_OPTIONS,
-  SOURCE_MISTAKES,
   type ReplayOptions,
   type ReplayEnd,
 } from "../replay/replay-options.ts";
@@ -110,7 +101,7 @@ export interface LiveViewOptions<
 
 const { topic, partitions, bufferBytes, onProgress, key, value, signal } = REPLAY_OPTIONS.rules;
 
-/** The rules of the options, with the names that other clients use for them. */
+/** The rules of the options. */
 export const MATERIALIZE_OPTIONS: OptionSetOf<MaterializeOptions<unknown>> = {
   owner: "materialize",
   code: "INVALID_CONFIG",
@@ -134,19 +125,11 @@ export const MATERIALIZE_OPTIONS: OptionSetOf<MaterializeOptions<unknown>> = {
     snapshotEvery: { kind: numberFrom(1) },
   },
   mistakes: {
-    ...SOURCE_MISTAKES,
-    ...warn({
-      keys: NO_KEY_FILTER,
-      initial: "fold gets undefined for a new key, so give its parameter a default",
-      from: "a view begins at its snapshot, or else at the earliest record",
-    }),
-    ...guardSpelling("keyOf", "to", "name", "version", "state", "snapshotEvery"),
-    ...guard({ fold: ["reduce", "reducer"], store: ["snapshots"] }),
+    keys: NO_KEY_FILTER,
+    initial: "fold gets undefined for a new key, so give its parameter a default",
+    from: "a view begins at its snapshot, or else at the earliest record",
   },
 };
-
-/** The same with a `store`, where the call writes snapshots. */
-export const STORED_VIEW_OPTIONS: OptionSet = { ...MATERIALIZE_OPTIONS, refusesDryRun: true };
 
 /** The options of {@link MaterializedView.refresh}. */
 export interface RefreshOptions {
@@ -159,10 +142,10 @@ export interface RefreshOptions {
 /** The rules of `waitFor`. */
 export const WAIT_FOR_OPTIONS: OptionSet = signalOptions("waitFor");
 
-const WAITING = changeOptions("refresh", warn({ to: ["end", "until", "toOffset"] }));
+const WAITING = signalOptions("refresh");
 
 /** The rules of `refresh`, which changes the view and its snapshots. */
 export const REFRESH_OPTIONS: OptionSetOf<RefreshOptions> = {
   ...WAITING,
-  rules: { ...WAITING.rules, to: { kind: orAsGiven(REPLAY_END) } },
+  rules: { ...WAITING.rules, to: { kind: REPLAY_END } },
 };

@@ -1,5 +1,6 @@
 import { CodedError, decodeUtf8Strict, deferred, messageOf } from "@stratalog/base";
 import { isPromiseLike } from "../core/serdes/json-form.ts";
+import { takeOptions } from "../core/options/option-check.ts";
 import { publicResult } from "../core/public-result.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import { viewKeyOf } from "./core/view-header.ts";
@@ -11,7 +12,6 @@ import type { ReplayEnd } from "../replay/replay-options.ts";
 import { isInterruption } from "../replay/topic-reader.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
 import { SharedRuns } from "../runtime/shared-runs.ts";
-import { takeOptions } from "../runtime/take-options.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import {
   type MaterializeOptions,
@@ -141,7 +141,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
     written: Written,
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
-    const { signal } = takeOptions(WAIT_FOR_OPTIONS, options, this.#cluster.environment.logger);
+    const { signal } = takeOptions(WAIT_FOR_OPTIONS, options);
     const { topic, partitions } = this.#options;
     const goals = goalsOf(written);
     for (const goal of goals) {
@@ -170,7 +170,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
    * view has not seen, the view is rebuilt from the start.
    */
   async refresh(options: RefreshOptions = {}): Promise<void> {
-    const taken = takeOptions(REFRESH_OPTIONS, options, this.#cluster.environment.logger);
+    const taken = takeOptions(REFRESH_OPTIONS, options);
     const { to = "end", signal = this.#options.signal } = taken;
     const work = (shared: AbortSignal): Promise<void> =>
       this.#isLive ? this.#waitForEnd(to, shared) : this.#reader.catchUp(to, shared);

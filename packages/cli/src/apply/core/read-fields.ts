@@ -1,4 +1,4 @@
-// Reads lists, maps and options of the file. Unlike the SDK, it refuses every unknown name.
+// Reads lists, maps and options of the file.
 import { type Measure, measureOf, nearestName, parseAmount, unitAdvice } from "@stratalog/base";
 import { optionDeclarations } from "@stratalog/client/internal";
 import type { NamedEntry } from "./cluster-file.ts";
@@ -59,7 +59,7 @@ export function readFields(node: FileNode, form: Form, problems: Problems): MapF
 function adviceFor(key: string, { keys, advice, mistakes = {} }: Form): string {
   const own = new Map(Object.entries({ ...CALL_ADVICE, ...advice })).get(key);
   if (own !== undefined) return own;
-  const ofSdk = optionDeclarations.judgeName(mistakes, keys, key, { [key]: true }).advice;
+  const ofSdk = optionDeclarations.adviceForName(key, keys, mistakes);
   const meant = /^write "([^"]+)"$/.exec(ofSdk ?? "")?.[1] ?? nearestName(key, keys);
   if (meant !== undefined && keys.includes(meant)) return `did you mean "${meant}"?`;
   return ofSdk ?? `its options are ${keys.join(", ")}`;

@@ -1,5 +1,4 @@
 import { CodedError } from "@stratalog/base";
-import { guard, guardSpelling } from "../../core/options/mistakes.ts";
 import type { OptionSet } from "../../core/options/option-check.ts";
 import { aFunction, aText, either, flag } from "../../core/options/option-kind.ts";
 
@@ -47,10 +46,6 @@ export const AUTH_OPTIONS: OptionSet = {
     password: { kind: aText, isSecret: true },
     token: { kind: either(aText, aFunction), isSecret: true },
     insecure: { kind: flag, isSecret: true },
-  },
-  mistakes: {
-    ...guardSpelling("insecure"),
-    ...guard({ user: ["username"], password: ["pass"], token: ["oauthBearerProvider"] }),
   },
 };
 

@@ -1,106 +1,129 @@
-// What a call does with a name that is none of its options. Each call has one table, built from
-// `warn`, `forbid` and `guard` in that order, so that the stricter entry of a name is kept.
+// The advice in the refusal of a name that is no option of its call.
 import { nearestName } from "@stratalog/base";
-import { plainName } from "./plain-name.ts";
+import { isDryRunName } from "./dry-run.ts";
 
-interface Mistake {
-  readonly severity: "warn" | "forbid" | "guard";
-  readonly advice: string;
-  /** The option that the name stands for. Beside that option, the name must mean something else. */
-  readonly option?: string;
-  /** With this value, or with "any", exactly this name changes no result and only gets a warning. */
-  readonly harmless?: Harmless[string];
-}
+/** Advice by name, for what a call does not offer, or offers in another place. */
+export type Mistakes = Readonly<Record<string, string>>;
 
-/** Advice and severity, by name. */
-export type Mistakes = Readonly<Record<string, Mistake>>;
+/** Names for a condition, from this SDK and from other event stores. */
+export const CONDITION_NAMES = [
+  "expected",
+  "expectedRevision",
+  "expectedVersion",
+  "expectedStreamVersion",
+  "expectedOffset",
+  "expect",
+  "streamState",
+  "ifMatch",
+];
 
-/** Each line is `wrongName: "advice"`, or `option: ["its", "other", "names"]`. */
-type Lines = Readonly<Record<string, string | readonly string[]>>;
-type Harmless = Readonly<Record<string, "any" | boolean | number | undefined>>;
+/** Names for a message id. */
+export const ID_NAMES = ["id", "messageId", "msgId", "idempotencyKey", "deduplicationId", "jobId"];
 
-const ASKS_FOR_NOTHING: readonly unknown[] = [null, false, "any"];
+/** What other clients call an option. A line applies to every call that has its option. */
+const OTHER_NAMES: Readonly<Record<string, readonly string[]>> = {
+  acks: ["requiredAcks"],
+  apply: ["handler", "eachBatch"],
+  assignor: ["partitionAssigners", "partitionAssignmentStrategy"],
+  at: ["runAt", "deliverAt", "startAfter"],
+  attempts: ["retries", "maxRetries", "maxAttempts", "maxDeliver", "retry"],
+  auth: ["sasl"],
+  backoffMs: ["initialRetryTime", "retryDelay"],
+  brokers: ["bootstrapServers", "servers", "hosts"],
+  code: ["error", "errorCode"],
+  commit: ["autoCommit", "enableAutoCommit"],
+  commitIntervalMs: ["autoCommitInterval"],
+  compression: ["compressionType"],
+  concurrency: ["partitionsConsumedConcurrently", "prefetch"],
+  config: ["configEntries", "settings"],
+  cron: ["pattern"],
+  deadLetter: ["dlq", "deadLetterQueue"],
+  decide: ["handler"],
+  deletionProtection: ["denyDelete"],
+  direction: ["backwards", "reverse"],
+  erase: ["hardDelete", "permanent", "purge"],
+  expected: [...CONDITION_NAMES, "revision", "version"],
+  fold: ["evolve", "reduce"],
+  from: ["start", "fromBeginning", "fromOffset", "fromRevision", "fromTimestamp", "cursor"],
+  group: ["groupId", "consumerGroup", "durableName"],
+  handler: ["eachMessage", "processor"],
+  headers: ["metadata"],
+  id: [...ID_NAMES, "eventId"],
+  idempotent: ["enableIdempotence"],
+  initial: ["initialState"],
+  instanceId: ["groupInstanceId"],
+  key: ["keySerializer", "keyDeserializer"],
+  lifetimeMs: ["expiresIn", "ttl"],
+  lockMs: ["lockDuration", "visibilityTimeout", "ackWait"],
+  logger: ["logCreator"],
+  max: ["limit", "count", "maxCount", "batchSize", "maxMessages", "maxRecords"],
+  maxBackoffMs: ["maxRetryTime"],
+  maxBatchBytes: ["batchSize"],
+  maxBufferBytes: ["bufferMemory"],
+  maxInFlight: ["maxInFlightRequests", "maxInFlightRequestsPerConnection"],
+  maxRunning: ["concurrency", "globalConcurrency", "maxAckPending"],
+  maxWaitMs: ["maxWaitTimeInMs", "expires"],
+  name: ["topic", "queue", "user", "username"],
+  onError: ["onFailed"],
+  orderBy: ["fifo", "ordered"],
+  partitions: ["numPartitions", "partitionCount", "partitionIds"],
+  perMs: ["duration"],
+  rack: ["clientRack"],
+  rate: ["rateLimit", "limiter"],
+  records: ["messages"],
+  removeDone: ["removeOnComplete"],
+  replicationFactor: ["replicas", "numReplicas"],
+  signal: ["abortSignal"],
+  state: ["status"],
+  timeZone: ["tz"],
+  tls: ["ssl"],
+  to: ["end", "until", "toOffset", "toRevision", "revision"],
+  token: ["oauthBearerProvider"],
+  topic: ["name", "stream"],
+  topics: ["subscribe"],
+  uncommitted: ["readUncommitted"],
+  user: ["username"],
+  value: ["data", "payload", "body", "valueSerializer", "valueDeserializer"],
+};
+
 /** A shorter name may have one typing error, and any other two. */
 const SHORT_LENGTH = 5;
 
-/** Adds advice to the warning about these names and similar ones. It never causes a refusal. */
-export const warn = tableOf("warn");
-
-/**
- * Refuses these names, whatever their case and separators, because ignoring them would change what
- * is stored or deleted. The values null, false and "any" ask for nothing, and pass.
- */
-export const forbid = tableOf("forbid");
-
-/**
- * Refuses these names and all similar ones. In a released call, a new entry would break programs
- * that pass such a name.
- */
-export const guard = tableOf("guard");
-
-/** Guards options that have no other names, so that their misspellings are refused. */
-export function guardSpelling(...options: readonly string[]): Mistakes {
-  return guard(Object.fromEntries(options.map((option) => [option, []])));
+/** The same advice for each of the names. */
+export function sameAdvice(names: readonly string[], advice: string): Mistakes {
+  return Object.fromEntries(names.map((name) => [name, advice]));
 }
 
-function tableOf(severity: Mistake["severity"]): (lines: Lines, harmless?: Harmless) => Mistakes {
-  return (lines, harmless = {}) => {
-    const table: Record<string, Mistake> = {};
-    for (const [key, line] of Object.entries(lines)) {
-      const isAdvice = typeof line === "string";
-      const meaning = isAdvice ? { advice: line } : { advice: `write "${key}"`, option: key };
-      for (const name of isAdvice ? [key] : [key, ...line]) {
-        table[name] = { severity, ...meaning, harmless: harmless[name] };
-      }
-    }
-    return table;
-  };
-}
-
-/** Judges an unknown name among `options`. The `known` options are only used for suggestions. */
-export function judgeName(
-  mistakes: Mistakes,
-  known: readonly string[],
+/** What to do instead of passing `name` to a call with the `known` options, if that is evident. */
+export function adviceForName(
   name: string,
-  options: object,
-): { readonly isRefused: boolean; readonly advice?: string | undefined } {
-  const value: unknown = Reflect.get(options, name);
-  const applies = ({ option }: Mistake): boolean =>
-    option === undefined || !isGiven(options, option);
-  const own = Object.hasOwn(mistakes, name) ? mistakes[name] : undefined;
-  if (own?.harmless === "any") return { isRefused: false, advice: own.advice };
-  if (own?.harmless === value || (own?.severity === "guard" && !applies(own))) {
-    return { isRefused: false };
+  known: readonly string[],
+  mistakes: Mistakes = {},
+): string | undefined {
+  if (Object.hasOwn(mistakes, name)) return mistakes[name];
+  if (isDryRunName(name)) {
+    return known.includes("dryRun") ? 'write "dryRun"' : "this call has no dry run";
   }
+  // Of two entries with one name, the later is kept.
+  const entries = [
+    ...known.flatMap((option) => (OTHER_NAMES[option] ?? []).map((each) => renaming(each, option))),
+    ...Object.entries(mistakes),
+    ...known.map((option) => renaming(option, option)),
+  ];
+  const advice = new Map(entries.map(([each, text]) => [plainName(each), text]));
   const plain = plainName(name);
-  const words = Object.entries(mistakes).filter(([, mistake]) => applies(mistake));
-  const wordsTo = (severity: Mistake["severity"]): string[] =>
-    words.filter(([, mistake]) => mistake.severity === severity).map(([word]) => word);
-  const nearest = (names: readonly string[]): string | undefined =>
-    nearestName(plain, names, plain.length < SHORT_LENGTH ? 1 : 2);
-  const exact = ASKS_FOR_NOTHING.includes(value) ? [] : wordsTo("forbid");
-  const refused = exact.find((word) => plainName(word) === plain) ?? nearest(wordsTo("guard"));
-  if (refused !== undefined) {
-    // The advice for exactly this name is better than that for a similar one.
-    const { advice } = (own !== undefined && applies(own) ? own : mistakes[refused]) ?? {};
-    return { isRefused: true, advice };
-  }
-  const unused = known.filter((option) => !isGiven(options, option));
-  const meant =
-    nearest([...unused, ...words.map(([word]) => word)]) ??
-    // "form" is two edits away from "from", which is too far for a short name.
-    known.find((option) => sortedLetters(plainName(option)) === sortedLetters(plain));
-  if (meant === undefined) return { isRefused: false };
-  const advice = known.includes(meant) ? `write "${meant}"` : mistakes[meant]?.advice;
-  return { isRefused: false, advice };
+  const nearest = nearestName(plain, [...advice.keys()], plain.length < SHORT_LENGTH ? 1 : 2);
+  if (nearest !== undefined) return advice.get(nearest);
+  return known.includes("signal") && /^timeout(ms)?$/.test(plain)
+    ? "to limit the wait, pass signal: AbortSignal.timeout(ms)"
+    : undefined;
 }
 
-function sortedLetters(name: string): string {
-  return name.split("").sort().join("");
+function renaming(name: string, option: string): readonly [name: string, advice: string] {
+  return [name, `write "${option}"`];
 }
 
-/** Reads the property, so that getters of a class count. */
-export function isGiven(options: object, name: string): boolean {
-  const value: unknown = Reflect.get(options, name);
-  return value !== undefined && value !== null;
+/** A name without case and separators, so that Kafka's "linger.ms" matches `lingerMs`. */
+function plainName(name: string): string {
+  return name.replaceAll(/[._-]/g, "").toLowerCase();
 }

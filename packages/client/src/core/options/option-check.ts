@@ -1,14 +1,18 @@
 import { CodedError, type ErrorCode } from "@stratalog/base";
 import { builtInClassOf } from "../serdes/json-form.ts";
 import { isDryRunName, turnsDryRunOff } from "./dry-run.ts";
-import { isGiven, judgeName, type Mistakes } from "./mistakes.ts";
+import { adviceForName, type Mistakes } from "./mistakes.ts";
 import type { OptionKind } from "./option-kind.ts";
-import { plainName } from "./plain-name.ts";
 
 /** One option, for the check and for docs/reference/client-options.md. */
 export interface OptionRule {
   readonly kind: OptionKind;
   readonly isRequired?: boolean;
+  /**
+   * The option selects what a call reads or changes, or guards a write. Null and undefined are
+   * refused, because a value that is missing by accident would make the call do more.
+   */
+  readonly restricts?: boolean;
   /** Messages do not show its value. */
   readonly isSecret?: boolean;
   /** For an option whose value is an object: the options inside it. */
@@ -22,21 +26,8 @@ export interface OptionSet {
   /** Its name in messages. */
   readonly owner: string;
   readonly code: ErrorCode;
-  /** A rule decides only about its own name, so adding one never gets another name refused. */
   readonly rules: Readonly<Record<string, OptionRule>>;
-  /** Advice and severity for names without a rule. A name that matches no entry gets a warning. */
-  readonly mistakes?: Mistakes;
-  /**
-   * The argument may be left out. One that is no object, such as the index that `Array.map` passes,
-   * counts as empty, with a warning.
-   */
-  readonly isOptional?: boolean;
-  /**
-   * The call stores or deletes something and has no dry run. `dryRun` and `validateOnly` are refused
-   * in every spelling, unless their value is false. A call that has one spreads `DRY_RUN_RULES`
-   * into its rules instead. A string is advice for the refusal.
-   */
-  readonly refusesDryRun?: boolean | string;
+  readonly mistakes?: Mistakes | undefined;
 }
 
 /** The options of a call; the compiler checks that every option of the type has a rule. */
@@ -44,144 +35,103 @@ export type OptionSetOf<Options> = OptionSet & {
   readonly rules: { readonly [Name in keyof Options]-?: OptionRule };
 };
 
-/** Options that passed their check. */
-export interface CheckedOptions<Options> {
-  /** Without null values, and with each value in its accepted form. */
-  readonly options: Options;
-  /** One for each option that is ignored or was converted. */
-  readonly warnings: readonly OptionWarning[];
-}
+type Fields = Readonly<Record<string, unknown>>;
 
-export interface OptionWarning {
-  readonly option: string;
-  readonly text: string;
-}
+const NO_OPTIONS: Fields = Object.freeze({});
+/** A controller has only a signal to offer. Other built-in objects would count as empty. */
+const OPTION_CLASSES = ["Object", "Module", "AbortController"];
+const SHOWN_LENGTH_MAX = 50;
 
 /**
- * Checks options against their rules, because JavaScript programs have no types. Throws for a
- * missing option, for a value without an evident meaning, and for an unknown name that the set
- * refuses. Other unknown names get a warning. Null counts as left out.
+ * Checks the options of a call, because JavaScript programs have no types. Throws for an unknown
+ * name, a missing option, and a value without one evident meaning.
+ *
+ * Use the result and not the argument: it has no null, and each value in its accepted form. Correct
+ * options cost no allocation. A call that returns a promise should reject with what this throws.
  */
-export function checkOptions<Options>(set: OptionSet, options: Options): CheckedOptions<Options> {
+export function takeOptions<Options extends object>(
+  set: OptionSet,
+  given: Options | undefined,
+): Options {
   const { rules } = set;
-  if (typeof options !== "object" || options === null || Array.isArray(options)) {
-    if (set.isOptional === true) return withoutOptions(set, options);
-    throw refusal(set, `expected an options object, but got ${shown(options)}`);
-  }
-  if (set.isOptional === true && isSignal(options)) return withoutOptions(set, options);
-  const warnings: OptionWarning[] = [];
-  const given: [string, unknown][] = Object.entries(options);
-  const taken = given.map(([name, value]): [string, unknown] => {
-    if (value === undefined) return [name, value];
-    const rule = Object.hasOwn(rules, name) ? rules[name] : undefined;
-    if (rule !== undefined) return [name, takeValue(set, { name, rule, value }, warnings)];
-    const text = judgeUnknown(set, name, value, options);
-    if (text !== undefined) warnings.push({ option: name, text });
-    return [name, value];
-  });
-  for (const [name, { isRequired, kind }] of Object.entries(rules)) {
-    if (isRequired !== true || isGiven(options, name)) continue;
-    throw refusal(set, `${name} is missing; it must be ${kind.allowed}`);
-  }
-  // The given object is kept where possible: a copy would lack the methods of its class.
-  const isSame = taken.every(([, value], at) => value !== null && Object.is(value, given[at]?.[1]));
-  if (isSame) return { options, warnings };
-  // The type stays the same, because only programs without types give other forms.
-  const usable = Object.fromEntries(taken.filter(([, value]) => value !== null)) as Options;
-  return { options: usable, warnings };
-}
-
-/**
- * Whether `checkOptions` would return the options as they are, without a warning. It allocates
- * nothing, so calls that run for each record can afford it. False only means that it cannot tell.
- */
-export function needsNoCheck({ rules }: OptionSet, options: unknown): boolean {
-  if (typeof options !== "object" || options === null || Array.isArray(options)) return false;
+  const options = objectOf(set, given);
   for (const name in options) {
-    const value: unknown = Reflect.get(options, name);
-    if (value === undefined) continue;
-    const rule = Object.hasOwn(rules, name) ? rules[name] : undefined;
-    if (rule === undefined || rule.parts !== undefined) return false;
-    if (value === null || !rule.kind.accepts(value)) return false;
+    if (!Object.hasOwn(rules, name)) checkUnknownName(set, options, name);
   }
+  let taken: Record<string, unknown> | undefined;
   for (const name in rules) {
-    if (rules[name]?.isRequired === true && !isGiven(options, name)) return false;
+    const rule = rules[name] as OptionRule;
+    const value = options[name];
+    if (value === undefined && !rule.isRequired && !(rule.restricts && name in options)) continue;
+    const accepted = takeValue(set, name, rule, value);
+    if (Object.is(accepted, value)) continue;
+    // The given object is kept where possible: a copy would lack the methods of its class.
+    taken ??= copyOf(set, options);
+    if (accepted === undefined) delete taken[name];
+    else taken[name] = accepted;
   }
-  return true;
+  // The type stays the same, because only programs without types give other forms.
+  return (taken ?? options) as Options;
 }
 
-/** The result for an optional argument that holds no options. */
-function withoutOptions<Options>(set: OptionSet, given: unknown): CheckedOptions<Options> {
-  const { options } = checkOptions(set, {} as Options);
-  if (given === undefined || given === null) return { options, warnings: [] };
-  // The text names the type and not the value, so that a loop over a list warns only once.
-  const type = Array.isArray(given) ? "list" : typeof given;
-  const problem = isSignal(given)
-    ? "an AbortSignal: it is ignored; write { signal }"
-    : `a ${type}: it is ignored`;
-  const text = `${set.owner} takes an object with options, not ${problem}`;
-  return { options, warnings: [{ option: "options", text }] };
+/** The refusal of a name that is no option of the call. */
+export function unknownName(set: OptionSet, name: string): CodedError {
+  const known = Object.keys(set.rules);
+  const advice =
+    adviceForName(name, known, set.mistakes) ?? `it takes ${known.join(", ") || "no options"}`;
+  const shownName = JSON.stringify(name.slice(0, SHOWN_LENGTH_MAX));
+  return refusal(set, `there is no option ${shownName}: ${advice}`);
 }
 
-function isSignal(value: unknown): boolean {
-  return typeof value === "object" && value !== null && "throwIfAborted" in value;
+/** Throws for a name without a rule, unless it asks for nothing. */
+export function checkUnknownName(set: OptionSet, options: object, name: string): void {
+  const value: unknown = Reflect.get(options, name);
+  // In a call with restrictions, the name may be a misspelt one whose value is missing.
+  if (value === undefined && !hasRestrictions(set)) return;
+  if (isDryRunName(name) && turnsDryRunOff(value)) return;
+  // The methods of a class that was compiled for ES5 are enumerable.
+  if (typeof value === "function" && !Object.hasOwn(options, name)) return;
+  throw unknownName(set, name);
 }
 
-/** The warning about an unknown name, if it needs one. Throws if the name is refused. */
-function judgeUnknown(
-  set: OptionSet,
-  name: string,
-  value: unknown,
-  options: object,
-): string | undefined {
-  const refuse = (advice = ""): CodedError =>
-    refusal(set, `there is no option "${name}": ${advice}`);
-  const hasDryRun = Object.hasOwn(set.rules, "dryRun");
-  // A required argument may be spread from the program's own data, so no typing error is assumed.
-  const editsMax = set.isOptional === true && value === true ? 2 : 0;
-  if ((hasDryRun || Boolean(set.refusesDryRun)) && isDryRunName(plainName(name), editsMax)) {
-    if (turnsDryRunOff(value)) return undefined;
-    if (hasDryRun) throw refuse('write "dryRun"');
-    const advice = typeof set.refusesDryRun === "string" ? `; ${set.refusesDryRun}` : "";
-    throw refuse(`this call has no dry run, so nothing was done${advice}`);
-  }
-  const { isRefused, advice } = judgeName(
-    set.mistakes ?? {},
-    Object.keys(set.rules),
-    name,
-    options,
-  );
-  if (isRefused) throw refuse(advice);
-  const ignored = `${set.owner} has no option "${name}": it is ignored`;
-  return advice === undefined ? ignored : `${ignored}; ${advice}`;
+function objectOf(set: OptionSet, given: unknown): Fields {
+  if (given === undefined || (given === null && !hasRestrictions(set))) return NO_OPTIONS;
+  const isPlain = given !== null && Object.getPrototypeOf(given) === Object.prototype;
+  const type = isPlain ? "Object" : builtInClassOf(given);
+  if (OPTION_CLASSES.includes(type)) return given as Fields;
+  const hasSignal = type === "AbortSignal" || type === "Request";
+  const advice = hasSignal && Object.hasOwn(set.rules, "signal") ? "; write { signal }" : "";
+  throw refusal(set, `expected an options object, but got ${typeOf(given)}${advice}`);
 }
 
-/** The accepted form of one option's value; null when it counts as left out. */
-function takeValue(
-  set: OptionSet,
-  { name, rule, value }: { name: string; rule: OptionRule; value: unknown },
-  warnings: OptionWarning[],
-): unknown {
+function hasRestrictions({ rules }: OptionSet): boolean {
+  return Object.values(rules).some(({ restricts }) => restricts);
+}
+
+/** A spread would lose options that are getters of a class. */
+function copyOf({ rules }: OptionSet, options: Fields): Record<string, unknown> {
+  const names = Object.keys(rules).filter((name) => name in options);
+  return Object.fromEntries(names.map((name) => [name, options[name]]));
+}
+
+/** The accepted form of one option's value; undefined when it counts as left out. */
+function takeValue(set: OptionSet, name: string, rule: OptionRule, value: unknown): unknown {
   const { kind, parts } = rule;
-  let taken = value;
-  if (value !== null && !kind.accepts(value)) {
-    const problem = problemWith(name, rule, value);
-    taken = rule.isSecret === true ? undefined : kind.convert?.(value);
+  const isAbsent = value === undefined || value === null;
+  let taken: unknown = isAbsent ? null : value;
+  if (!isAbsent && !kind.accepts(value)) {
+    taken = rule.isSecret ? undefined : kind.convert?.(value);
     if (taken === undefined || (taken !== null && !kind.accepts(taken))) {
-      if (kind.passesOthers !== true) throw refusal(set, problem);
-      warnings.push({ option: name, text: `${set.owner}: ${problem}` });
-      return value;
+      throw refusal(set, problemWith(name, rule, value));
     }
-    const outcome = taken === null ? "unset" : shown(taken);
-    warnings.push({
-      option: name,
-      text: `${set.owner}: ${problem}, so it is treated as ${outcome}`,
-    });
   }
-  if (parts === undefined || typeof taken !== "object" || taken === null) return taken;
-  const inner = checkOptions(parts, taken);
-  warnings.push(...inner.warnings);
-  return inner.options;
+  if (taken !== null) {
+    return parts !== undefined && typeof taken === "object" ? takeOptions(parts, taken) : taken;
+  }
+  if (rule.isRequired) throw refusal(set, `${name} is missing; it must be ${kind.allowed}`);
+  if (!rule.restricts) return undefined;
+  const advice = "pass a value, or leave the option out if the call needs no such restriction";
+  throw refusal(set, `${name} is ${shown(value)}: ${advice}`);
 }
 
 /** Says what is wrong with a value. In a list, it names the first wrong element. */
@@ -200,10 +150,18 @@ function refusal({ code, owner }: OptionSet, problem: string): CodedError {
   return new CodedError(code, `${owner}: ${problem}`);
 }
 
-/** A value as messages show it: short, and without the content of objects, which may be secret. */
+/** A value as messages show it. Objects, functions and URLs with a user may contain a secret. */
 function shown(value: unknown): string {
-  if (typeof value === "string") return JSON.stringify(value.slice(0, 50));
+  if (typeof value === "object" || typeof value === "function") return typeOf(value);
+  if (typeof value !== "string") return String(value).slice(0, SHOWN_LENGTH_MAX);
+  return value.includes("@") ? "a string" : JSON.stringify(value.slice(0, SHOWN_LENGTH_MAX));
+}
+
+function typeOf(value: unknown): string {
+  if (value === null) return "null";
+  if (typeof value !== "object") return `a ${typeof value}`;
   if (Array.isArray(value)) return "a list";
-  if (builtInClassOf(value) === "RegExp") return "a regular expression";
-  return typeof value === "object" && value !== null ? "an object" : String(value).slice(0, 50);
+  const type = builtInClassOf(value);
+  if (type === "RegExp") return "a regular expression";
+  return type === "Object" ? "an object" : `${/^[AEIO]/.test(type) ? "an" : "a"} ${type}`;
 }

@@ -10,8 +10,6 @@ export interface OptionKind {
    * when the value means "left out". Undefined when it has no evident meaning.
    */
   readonly convert?: (value: unknown) => unknown;
-  /** Set by {@link orAsGiven}. */
-  readonly passesOthers?: boolean;
   /** For a list: the kind of its elements. */
   readonly element?: OptionKind;
 }
@@ -77,20 +75,9 @@ export function orForms(
   };
 }
 
-/** A kind whose other values are passed on as they are, with a warning instead of a refusal. */
-export function orAsGiven(kind: OptionKind): OptionKind {
-  return { ...kind, passesOthers: true };
-}
-
-/** A kind whose other values count as left out, with a warning instead of a refusal. */
-export function orLeftOut(kind: OptionKind): OptionKind {
-  return {
-    ...kind,
-    convert(value) {
-      const converted = kind.convert?.(value);
-      return kind.accepts(converted) ? converted : null;
-    },
-  };
+/** A string that matches a pattern. */
+export function textMatching(pattern: RegExp, allowed: string): OptionKind {
+  return { allowed, accepts: (value) => typeof value === "string" && pattern.test(value) };
 }
 
 /** One of the given words. */

@@ -1,4 +1,3 @@
-import { warn } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import { flag, numberFrom, wholeNumberFrom } from "../../core/options/option-kind.ts";
 
@@ -44,22 +43,19 @@ const MAX_DEFAULT = 500;
 /** Longer timers overflow. */
 const WAIT_MS_MAX = 2 ** 31 - 1;
 
-/** The rules of the options, with the names that other clients use for them. */
+/** The rules of the options. */
 export const BATCH_OPTIONS: OptionSetOf<BatchOptions> = {
   owner: "batches",
   code: "INVALID_REQUEST",
-  isOptional: true,
   rules: {
     max: { kind: wholeNumberFrom(1) },
     maxWaitMs: { kind: numberFrom(0, WAIT_MS_MAX) },
     whole: { kind: flag },
   },
-  mistakes: warn({
-    max: ["size", "batchSize", "limit", "count", "maxRecords", "maxMessages", "maxPollRecords"],
-    maxWaitMs: ["maxWait", "maxWaitTimeInMs", "waitMs", "lingerMs", "timeoutMs", "expires"],
+  mistakes: {
     maxBytes: 'the reader\'s option "bufferBytes" limits the bytes',
     signal: "pass it to log.consumer or log.replay",
-  }),
+  },
 };
 
 /** The size that checked options ask for. */

@@ -8,7 +8,7 @@ import {
   type QueueSetting,
 } from "@stratalog/base";
 import { DRY_RUN_RULES, type DryRunOptions } from "../../core/options/dry-run.ts";
-import { forbid, guard, guardSpelling, type Mistakes, warn } from "../../core/options/mistakes.ts";
+import type { Mistakes } from "../../core/options/mistakes.ts";
 import type { OptionRule, OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aText,
@@ -23,6 +23,7 @@ import type { DeduplicationOptions } from "../../admin/topic-change-types.ts";
 import type { NewQueue, QueueRate, QueueRetryOptions, QueueSettings } from "../queue-types.ts";
 
 const FIXED = "it cannot be changed; create another queue";
+const KEEP_DEAD = "write keepDeadMs, in milliseconds";
 
 const RATE_OPTIONS: OptionSetOf<QueueRate> = {
   owner: "a queue's rate",
@@ -31,7 +32,6 @@ const RATE_OPTIONS: OptionSetOf<QueueRate> = {
     max: { kind: wholeNumberFrom(1, QUEUE_RATE_RANGES.max.max), isRequired: true },
     perMs: { kind: wholeNumberFrom(1, QUEUE_RATE_RANGES.perMs.max), isRequired: true },
   },
-  mistakes: guard({ max: ["limit"], perMs: ["duration", "per", "windowMs", "intervalMs"] }),
 };
 
 function ruleOf(setting: QueueSetting): OptionRule {
@@ -53,46 +53,29 @@ function ruleOf(setting: QueueSetting): OptionRule {
 const RULES = mapQueueSettings(ALTERABLE_QUEUE_SETTINGS, "option", ruleOf);
 
 /** Advice for a setting that is passed to a call which does not take it. */
-export const SETTING_ADVICE = mapQueueSettings(QUEUE_SETTINGS, "option", ({ kind }) => {
-  const calls = kind === "key" ? "createQueue" : "createQueue or alterQueue";
-  return `it is a setting of the queue: pass it to ${calls}`;
-});
+export const SETTING_ADVICE: Mistakes = {
+  ...mapQueueSettings(QUEUE_SETTINGS, "option", ({ kind }) => {
+    const calls = kind === "key" ? "createQueue" : "createQueue or alterQueue";
+    return `it is a setting of the queue: pass it to ${calls}`;
+  }),
+  retry: "pass attempts and backoffMs to createQueue or alterQueue",
+  limiter: "pass rate: { max, perMs } to createQueue or alterQueue",
+  removeOnFail: "pass keepDeadMs to createQueue or alterQueue",
+  removeOnComplete: "pass removeDone to createQueue or alterQueue",
+};
 
 const RETRY_OPTIONS: OptionSetOf<QueueRetryOptions> = {
   owner: "a queue's retry",
   code: "INVALID_CONFIG",
   rules: { attempts: RULES.attempts, backoffMs: RULES.backoffMs, maxBackoffMs: RULES.maxBackoffMs },
-  mistakes: warn({
-    attempts: ["retries", "maxRetries", "maxAttempts"],
-    backoffMs: ["initialRetryTime", "delay"],
-    maxBackoffMs: ["maxRetryTime"],
-    retriable: "a queue cannot store a function; throw an error with retriable: false",
-  }),
+  mistakes: { retriable: "a queue cannot store a function; throw an error with retriable: false" },
 };
 
 const DEDUPLICATION_OPTIONS: OptionSetOf<DeduplicationOptions> = {
   owner: "createQueue, deduplication",
   code: "INVALID_CONFIG",
   rules: { windowMs: { kind: wholeNumberFrom(1) } },
-  mistakes: warn({ windowMs: ["window", "ttl", "ttlMs"], id: "pass it to queue.add" }),
-};
-
-const SETTING_MISTAKES: Mistakes = {
-  ...warn({
-    rate: ["rateLimit"],
-    maxRunning: ["concurrency", "globalConcurrency", "maxAckPending"],
-    maxRunningPerKey: ["groupConcurrency", "concurrencyPerKey"],
-    limiter: "write rate: { max, perMs }",
-    removeOnFail: "write keepDeadMs, in milliseconds",
-  }),
-  ...guard({
-    lockMs: ["lockDuration", "visibilityTimeout", "ackWait"],
-    attempts: ["maxAttempts", "retries", "maxDeliver", "maxReceiveCount"],
-    backoffMs: ["backoff"],
-    maxBackoffMs: ["backoffMaxMs"],
-    holdsRecords: ["hold"],
-    removeDone: ["removeOnComplete"],
-  }),
+  mistakes: { id: "pass it to queue.add" },
 };
 
 /** The rules of the changes of `alterQueue`. */
@@ -108,15 +91,15 @@ export const ALTER_QUEUE_OPTIONS: OptionSetOf<QueueSettings & DryRunOptions> = {
     ...DRY_RUN_RULES,
   },
   mistakes: {
-    ...SETTING_MISTAKES,
-    ...warn(mapQueueSettings(FIXED_QUEUE_SETTINGS, "option", () => FIXED)),
-    ...forbid({ unique: FIXED }),
-    ...warn({ deletionProtection: "pass it to alterConfig for the queue's topic" }),
-    ...guard({ orderBy: FIXED, from: FIXED, paused: "call pauseQueue or resumeQueue" }),
+    ...mapQueueSettings(FIXED_QUEUE_SETTINGS, "option", () => FIXED),
+    from: FIXED,
+    deletionProtection: "pass it to alterConfig for the queue's topic",
+    paused: "call pauseQueue or resumeQueue",
+    removeOnFail: KEEP_DEAD,
   },
 };
 
-/** Options of `createQueue`, with the names that other clients use for them. */
+/** Options of `createQueue`. */
 export const NEW_QUEUE_OPTIONS: OptionSetOf<NewQueue> = {
   owner: "createQueue",
   code: "INVALID_CONFIG",
@@ -133,21 +116,10 @@ export const NEW_QUEUE_OPTIONS: OptionSetOf<NewQueue> = {
     ifNotExists: { kind: flag },
   },
   mistakes: {
-    ...SETTING_MISTAKES,
-    ...warn({
-      unique: ["uniqueBy", "uniqueByKey"],
-      fairBy: ["fair", "fairByKey", "groupBy"],
-      debounce: 'to replace the waiting job of a key, write unique: "key"',
-      signal: "pass it in the second argument",
-    }),
-    ...guardSpelling("topic", "from", "ifNotExists"),
-    ...guard({
-      name: ["queue"],
-      partitions: ["numPartitions", "partitionCount"],
-      replicationFactor: ["replicas"],
-      orderBy: ["fifo", "ordered", "order", "orderByKey", "orderedByKey", "fifoByKey"],
-      config: "create the topic first, or call alterConfig",
-    }),
+    config: "create the topic first, or call alterConfig",
+    debounce: 'to replace the waiting job of a key, write unique: "key"',
+    removeOnFail: KEEP_DEAD,
+    signal: "pass it in the second argument",
   },
 };
 

@@ -8,10 +8,11 @@ import type {
 } from "@stratalog/protocol";
 import { asBuffer } from "../../runtime/as-buffer.ts";
 import type { DryRunOptions } from "../../core/options/dry-run.ts";
+import { takeOptions } from "../../core/options/option-check.ts";
 import { toPublicOffset } from "../../core/public-offset.ts";
 import { publicResult } from "../../core/public-result.ts";
 import type { MethodRequest } from "../../ports/transport.ts";
-import { gatherSettings, takeChange, type TakenChange, takeRead } from "../../admin/admin-call.ts";
+import { takeChange, type TakenChange } from "../../admin/admin-call.ts";
 import { ADMIN_OPTIONS } from "../../admin/admin-options.ts";
 import type {
   AdminCallOptions,
@@ -22,7 +23,6 @@ import { warnOfDifferences, warnOfRisks } from "../../admin/setting-warnings.ts"
 import { askForTopic } from "../../admin/topic-changes.ts";
 import { hasProtection, windowMsOf } from "../../admin/topic-settings.ts";
 import type { Cluster } from "../../connection/cluster.ts";
-import { takeOptions } from "../../runtime/take-options.ts";
 import { NEW_QUEUE_OPTIONS, ALTER_QUEUE_OPTIONS, withRetrySettings } from "./new-queue-options.ts";
 import {
   requiredPart,
@@ -65,10 +65,9 @@ export class QueueAdmin {
 
   async createQueue(queue: NewQueue, options: AdminChangeOptions): Promise<CreatedQueue> {
     const cluster = this.#cluster;
-    const [settings, rest] = gatherSettings(NEW_QUEUE_OPTIONS, queue, options);
-    const taken = takeOptions(NEW_QUEUE_OPTIONS, settings, cluster.environment.logger);
+    const taken = takeOptions(NEW_QUEUE_OPTIONS, queue);
     const wanted = withRetrySettings(taken);
-    const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.createQueue, rest, taken);
+    const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.createQueue, options, taken);
     const request = {
       ...nameFields(wanted),
       partitionCount: wanted.partitions,
@@ -76,7 +75,7 @@ export class QueueAdmin {
       fromLatest: wanted.from === "latest",
       messageIdWindowMs: windowMsOf(wanted.deduplication),
       ...fixedSettingsToWire(wanted),
-      settings: changesToWire(settings, wanted),
+      settings: changesToWire(queue, wanted),
     };
     try {
       const response = isDryRun
@@ -104,11 +103,9 @@ export class QueueAdmin {
     changes: QueueSettings & DryRunOptions,
     options: AdminChangeOptions,
   ): Promise<QueueSummary> {
-    const cluster = this.#cluster;
-    const [settings, rest] = gatherSettings(ALTER_QUEUE_OPTIONS, changes, options);
-    const wanted = takeOptions(ALTER_QUEUE_OPTIONS, settings, cluster.environment.logger);
-    const change = takeChange(cluster, ADMIN_OPTIONS.alterQueue, rest, name, wanted);
-    const fields = changesToWire(settings, withRetrySettings(wanted));
+    const wanted = takeOptions(ALTER_QUEUE_OPTIONS, changes);
+    const change = takeChange(ADMIN_OPTIONS.alterQueue, options, name, wanted);
+    const fields = changesToWire(changes, withRetrySettings(wanted));
     const altered = await this.#alter(name, fields, change);
     if (wanted.removeDone === true || wanted.holdsRecords === true) {
       await this.#warnOfRisks(altered, change.signal);
@@ -117,18 +114,18 @@ export class QueueAdmin {
   }
 
   async pauseQueue(name: QueueName, options: AdminChangeOptions): Promise<QueueSummary> {
-    const change = takeChange(this.#cluster, ADMIN_OPTIONS.pauseQueue, options, name);
+    const change = takeChange(ADMIN_OPTIONS.pauseQueue, options, name);
     return await this.#alter(name, { paused: true }, change);
   }
 
   async resumeQueue(name: QueueName, options: AdminChangeOptions): Promise<QueueSummary> {
-    const change = takeChange(this.#cluster, ADMIN_OPTIONS.resumeQueue, options, name);
+    const change = takeChange(ADMIN_OPTIONS.resumeQueue, options, name);
     return await this.#alter(name, { paused: false }, change);
   }
 
   async deleteQueue(name: QueueName, options: AdminChangeOptions): Promise<void> {
     const cluster = this.#cluster;
-    const { signal, isDryRun } = takeChange(cluster, ADMIN_OPTIONS.deleteQueue, options, name);
+    const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.deleteQueue, options, name);
     if (isDryRun) await this.#validate({ deleteQueue: nameFields(name) }, signal);
     else await callQueue(cluster, "deleteQueue", nameFields(name), signal);
   }
@@ -136,13 +133,13 @@ export class QueueAdmin {
   async listQueues(
     options: AdminCallOptions & { readonly topic?: string | undefined },
   ): Promise<readonly QueueSummary[]> {
-    const { topic, signal } = takeRead(this.#cluster, ADMIN_OPTIONS.listQueues, options);
+    const { topic, signal } = takeOptions(ADMIN_OPTIONS.listQueues, options);
     const { queues } = await callQueue(this.#cluster, "listQueues", { topic }, signal);
     return queues.map(summaryOf);
   }
 
   async describeQueue(name: QueueName, options: AdminCallOptions): Promise<QueueDescription> {
-    const { signal } = takeRead(this.#cluster, ADMIN_OPTIONS.describeQueue, options);
+    const { signal } = takeOptions(ADMIN_OPTIONS.describeQueue, options);
     const answer = await callQueue(this.#cluster, "describeQueue", nameFields(name), signal);
     const partitions = answer.partitions.map((state) =>
       publicResult({

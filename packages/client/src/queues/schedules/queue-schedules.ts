@@ -1,10 +1,10 @@
 import { CodedError } from "@stratalog/base";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
-import { takeChange, takeRead } from "../../admin/admin-call.ts";
+import { takeOptions } from "../../core/options/option-check.ts";
+import { takeChange } from "../../admin/admin-call.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../../admin/admin-types.ts";
 import type { Cluster } from "../../connection/cluster.ts";
 import { encodeHeaders } from "../../produce/producer-record.ts";
-import { takeOptions } from "../../runtime/take-options.ts";
 import { warnOnce } from "../../runtime/warn-once.ts";
 import { locateQueue } from "../job-origin.ts";
 import type { JobSender } from "../job-sender.ts";
@@ -34,8 +34,8 @@ export class QueueSchedules {
 
   async set(given: NewSchedule, options: AdminChangeOptions): Promise<ScheduleSummary> {
     const cluster = this.#cluster;
-    const schedule = takeOptions(SCHEDULE_FIELDS, given, cluster.environment.logger);
-    const { signal, isDryRun: dryRun } = takeChange(cluster, SCHEDULE_OPTIONS, options, schedule);
+    const schedule = takeOptions(SCHEDULE_FIELDS, given);
+    const { signal, isDryRun: dryRun } = takeChange(SCHEDULE_OPTIONS, options, schedule);
     const { name, cron, timeZone, everyMs } = schedule;
     const job = await cluster.scope.race(this.#serializedJob(schedule), signal);
     const request = { ...nameFields(this.#queue), name, cron, timeZone, everyMs, job, dryRun };
@@ -51,7 +51,7 @@ export class QueueSchedules {
     options: AdminCallOptions,
   ): Promise<readonly Schedule<Key, Value>[]> {
     const cluster = this.#cluster;
-    const { signal } = takeRead(cluster, SCHEDULES_OPTIONS, options);
+    const { signal } = takeOptions(SCHEDULES_OPTIONS, options);
     const {
       name: queue,
       topic,
@@ -66,7 +66,7 @@ export class QueueSchedules {
   }
 
   async delete(name: string, options: AdminChangeOptions): Promise<boolean> {
-    const { signal, isDryRun: dryRun } = takeChange(this.#cluster, UNSCHEDULE_OPTIONS, options);
+    const { signal, isDryRun: dryRun } = takeChange(UNSCHEDULE_OPTIONS, options);
     if (typeof name !== "string" || name === "") {
       throw new CodedError("INVALID_REQUEST", "unschedule: pass the name of a schedule");
     }
@@ -75,10 +75,10 @@ export class QueueSchedules {
   }
 
   async #serializedJob(schedule: NewSchedule) {
-    const { clock, logger } = this.#cluster.environment;
+    const { clock } = this.#cluster.environment;
     const { key, value = null, headers = [], priority, attempts, backoffMs } = schedule;
     const job = { key, value, headers, priority, attempts, backoffMs };
-    const record = recordOf(job, clock.wallMs(), logger);
+    const record = recordOf(job, clock.wallMs());
     const encoded = encodeHeaders(record.headers ?? []);
     const bytes = await this.#sender.serialized(record);
     return {

@@ -1,4 +1,3 @@
-import type { Logger } from "@stratalog/base";
 import { parseDueMs, SCHEDULE_AT_HEADER, SCHEDULE_NAME_HEADER } from "@stratalog/record-batch";
 import {
   ConsumedRecord,
@@ -16,8 +15,6 @@ export interface JobHandle {
   readonly priority: number;
   readonly token: number;
   readonly signal: AbortSignal;
-  readonly logger: Logger;
-  readonly keepsResult: boolean;
   doneWith(returned: unknown): Outcome;
   settleByHand(outcome: Outcome): Promise<void>;
   setProgress(progress: unknown): Promise<void>;
@@ -128,7 +125,7 @@ export class Job<
   done(): Promise<void>;
   done(options?: unknown): Promise<void> {
     const handle = this.#handle;
-    const result = options === undefined ? undefined : resultOfDone(options, handle);
+    const result = options === undefined ? undefined : resultOfDone(options);
     return handle.settleByHand(handle.doneWith(result));
   }
 
@@ -137,7 +134,7 @@ export class Job<
    * back-off. If this was its last attempt, the job becomes dead.
    */
   retry(options: { readonly delayMs?: number; readonly error?: unknown } = {}): Promise<void> {
-    const delayMs = delayOf("retry", options, this.#handle.logger);
+    const delayMs = delayOf("retry", options);
     const failure = options.error === undefined ? undefined : jobErrorOf(options.error);
     return this.#handle.settleByHand({ action: "retry", delayMs, failure, error: options.error });
   }
@@ -148,7 +145,7 @@ export class Job<
    */
   fail(error?: unknown): Promise<void>;
   fail(error?: unknown, options?: unknown): Promise<void> {
-    const given = errorOfFail(error, options, this.#handle.logger);
+    const given = errorOfFail(error, options);
     return this.#handle.settleByHand({ action: "fail", failure: jobErrorOf(given), error: given });
   }
 
@@ -163,7 +160,7 @@ export class Job<
   release(
     options: { readonly delayMs?: number; readonly holdQueue?: boolean } = {},
   ): Promise<void> {
-    const delayMs = delayOf("release", options, this.#handle.logger);
+    const delayMs = delayOf("release", options);
     if (holdsQueue(options.holdQueue, delayMs)) {
       return this.#handle.releaseAndHold({ ...JOB_YIELDED, delayMs, holdsQueue: true });
     }

@@ -1,67 +1,58 @@
-import { CodedError, isError, type Logger } from "@stratalog/base";
-import { DRY_RUN_RULES, turnsDryRunOff } from "../../core/options/dry-run.ts";
-import { warn } from "../../core/options/mistakes.ts";
-import type { OptionSet } from "../../core/options/option-check.ts";
-import type { OptionKind } from "../../core/options/option-kind.ts";
-import { takeOptions } from "../../runtime/take-options.ts";
-import { warnOnce } from "../../runtime/warn-once.ts";
+import { CodedError, isError } from "@stratalog/base";
+import { isDryRunName } from "../../core/options/dry-run.ts";
+import { checkUnknownName, type OptionSet, takeOptions } from "../../core/options/option-check.ts";
+import { checkedLater } from "../../core/options/option-kind.ts";
 
 const DELAY_MS_MAX = 366 * 86_400_000;
-const ANYTHING: OptionKind = { allowed: "anything", accepts: () => true };
+const ANY = { kind: checkedLater("anything") };
 const LATER = "to run the job again later, call retry or release";
 
 const DONE_OPTIONS: OptionSet = {
   owner: "job.done",
   code: "INVALID_REQUEST",
-  isOptional: true,
-  refusesDryRun: true,
-  rules: { result: { kind: ANYTHING } },
-  mistakes: warn({
-    delayMs: LATER,
-    error: "call retry or fail instead",
-  }),
+  rules: { result: ANY },
+  mistakes: { delayMs: LATER, error: "call retry or fail instead" },
 };
 
-/** The rules of a plain object that `fail` gets in place of an error. */
-const FAILURE_FIELDS: OptionSet = {
-  ...DONE_OPTIONS,
+const FAIL_OPTIONS: OptionSet = {
   owner: "job.fail",
-  rules: Object.fromEntries(
-    ["code", "name", "message", "error"].map((name) => [name, { kind: ANYTHING }]),
-  ),
-  mistakes: warn({ delayMs: LATER }),
+  code: "INVALID_REQUEST",
+  rules: {},
+  mistakes: { delayMs: LATER },
 };
 
-const FAIL_OPTIONS: OptionSet = { ...FAILURE_FIELDS, rules: {} };
+const DELAY_OPTIONS = {
+  retry: { owner: "job.retry", code: "INVALID_REQUEST", rules: { delayMs: ANY, error: ANY } },
+  release: {
+    owner: "job.release",
+    code: "INVALID_REQUEST",
+    rules: { delayMs: ANY, holdQueue: ANY },
+    mistakes: { error: "only retry stores an error" },
+  },
+} as const satisfies Record<string, OptionSet>;
 
 /** The result that `done` was given. JavaScript programs may pass an error, as to a callback. */
-export function resultOfDone(
-  options: unknown,
-  { logger, keepsResult }: { readonly logger: Logger; readonly keepsResult: boolean },
-): unknown {
+export function resultOfDone(options: unknown): unknown {
   if (isError(options)) {
-    const text = "job.done ignores an error, and the job is done: call retry or fail instead";
-    warnOnce(logger, { option: "error" }, text);
-    return undefined;
+    throw new CodedError("INVALID_REQUEST", "job.done takes no error: call retry or fail instead");
   }
-  takeOptions(DONE_OPTIONS, options as object, logger);
-  const result = (options as { readonly result?: unknown } | null)?.result;
-  if (result !== undefined && !keepsResult) {
-    const text = 'job.done: the option "result" is ignored, because the queue has no keepResultsMs';
-    warnOnce(logger, { option: "result" }, text);
-  }
-  return result;
+  takeOptions(DONE_OPTIONS, options as object);
+  // Null is a result too, which the checked options would lack.
+  return (options as { readonly result?: unknown } | null)?.result;
 }
 
 /** The error that `fail` was given: by itself, or as `{ error }`, as `retry` takes it. */
-export function errorOfFail(given: unknown, options: unknown, logger: Logger): unknown {
-  takeOptions(FAIL_OPTIONS, options as object, logger);
+export function errorOfFail(given: unknown, options: unknown): unknown {
+  takeOptions(FAIL_OPTIONS, options as object);
   const isObject = typeof given === "object" && given !== null;
   if (!isObject || Object.getPrototypeOf(given) !== Object.prototype) return given;
   const { code, name, message, error } = given as Partial<Record<string, unknown>>;
-  // An object with a message is an error, and may have any further field.
-  if (message === undefined) takeOptions(FAILURE_FIELDS, given, logger);
-  return (code ?? name ?? message) === undefined ? error : given;
+  if (message !== undefined) return given;
+  // Any value can be an error, so only the fields that ask for something else are refused.
+  for (const field in given) {
+    if (field === "delayMs" || isDryRunName(field)) checkUnknownName(FAIL_OPTIONS, given, field);
+  }
+  return (code ?? name) === undefined ? (error ?? given) : given;
 }
 
 /** Whether a release holds its queue. Throws INVALID_REQUEST for a hold without a duration. */
@@ -76,23 +67,8 @@ export function holdsQueue(holdQueue: unknown, delayMs: number | undefined): boo
 export function delayOf(
   call: "retry" | "release",
   options: { readonly delayMs?: number; readonly error?: unknown },
-  logger: Logger,
 ): number | undefined {
-  const usage = `${call} takes ${call === "retry" ? "{ delayMs, error }" : "{ delayMs, holdQueue }"}`;
-  if (typeof options !== "object" || options === null || isError(options)) {
-    throw new CodedError("INVALID_REQUEST", usage);
-  }
-  for (const [name, value] of Object.entries(options)) {
-    if (name === "delayMs" || name === "error") continue;
-    if (name === "holdQueue" && call === "release") continue;
-    if (Object.hasOwn(DRY_RUN_RULES, name) && turnsDryRunOff(value ?? false)) continue;
-    throw new CodedError("INVALID_REQUEST", `${usage}, and has no option "${name}"`);
-  }
-  if (call === "release" && options.error !== undefined) {
-    const text = 'job.release has no option "error": it is ignored; retry stores an error';
-    warnOnce(logger, { option: "error" }, text);
-  }
-  const { delayMs } = options;
+  const { delayMs } = takeOptions(DELAY_OPTIONS[call], options);
   if (delayMs === undefined) return undefined;
   if (typeof delayMs === "number" && delayMs >= 0 && delayMs <= DELAY_MS_MAX) {
     return Math.ceil(delayMs);

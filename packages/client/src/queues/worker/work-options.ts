@@ -1,5 +1,4 @@
 import { QUEUE_SETTING } from "@stratalog/base";
-import { guard, guardSpelling, warn } from "../../core/options/mistakes.ts";
 import type { OptionSetOf } from "../../core/options/option-check.ts";
 import {
   aFunction,
@@ -9,6 +8,7 @@ import {
   signal,
   wholeNumberFrom,
 } from "../../core/options/option-kind.ts";
+import { sameAdvice } from "../../core/options/mistakes.ts";
 import type { Job } from "./job.ts";
 import { SETTING_ADVICE } from "../admin/new-queue-options.ts";
 
@@ -104,18 +104,14 @@ const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 /** The range of a lock's time. */
 const LOCK_MS = wholeNumberFrom(QUEUE_SETTING.lockMs.range.min, QUEUE_SETTING.lockMs.range.max);
 
-const OF_THE_QUEUE = "it is a setting of the queue: pass it to createQueue or alterQueue";
-const OF_QUEUE_OR_JOB = `${OF_THE_QUEUE}, or to add for one job`;
-const { lockMs: _, ...OF_THE_QUEUE_ONLY } = SETTING_ADVICE;
-const HINTS = {
-  ...OF_THE_QUEUE_ONLY,
-  attempts: OF_QUEUE_OR_JOB,
-  backoffMs: OF_QUEUE_OR_JOB,
-  retry: OF_THE_QUEUE,
-  limiter: "pass rate to createQueue or alterQueue",
-  removeOnFail: "pass keepDeadMs to createQueue or alterQueue",
-  removeOnComplete: "pass removeDone to createQueue or alterQueue",
+const MISTAKES = {
+  ...SETTING_ADVICE,
+  ...sameAdvice(
+    ["attempts", "backoffMs"],
+    "pass it to createQueue or alterQueue, or to add for one job",
+  ),
   from: "it is a setting of the queue: pass it to createQueue",
+  deadLetter: "dead jobs stay in the queue; see peek and revive",
 };
 
 const CONCURRENCY = wholeNumberFrom(1, 10_000);
@@ -132,38 +128,27 @@ export const CONCURRENCY_CHANGE: OptionSetOf<{ readonly concurrency: number }> =
 export const WORKER_PAUSE_OPTIONS: OptionSetOf<{ readonly wait?: boolean }> = {
   owner: "pause",
   code: "INVALID_CONFIG",
-  refusesDryRun: true,
   rules: { wait: { kind: flag } },
-  mistakes: guard({ doNotWaitActive: "pass wait: false" }),
+  mistakes: { doNotWaitActive: "pass wait: false" },
 };
 
 /** The rules of a loop's options. */
 export const JOBS_OPTIONS: OptionSetOf<JobsOptions> = {
   owner: "jobs",
   code: "INVALID_CONFIG",
-  refusesDryRun: true,
   rules: {
     timeoutMs: { kind: numberFrom(1, TIMEOUT_MS_MAX) },
     lockMs: { kind: LOCK_MS },
     name: { kind: aName },
     signal: { kind: signal },
   },
-  mistakes: {
-    ...warn({ ...HINTS, onError: "catch errors inside the loop, or pass onError to work" }),
-    ...guard({
-      timeoutMs: ["timeout"],
-      lockMs: ["lockDuration", "visibilityTimeout", "ackWait"],
-      name: ["worker"],
-      signal: ["abortSignal"],
-    }),
-  },
+  mistakes: { ...MISTAKES, onError: "catch errors inside the loop, or pass onError to work" },
 };
 
-/** The rules of a worker's options, with the names that other clients use for them. */
+/** The rules of a worker's options. */
 export const WORK_OPTIONS: OptionSetOf<WorkOptions> = {
   owner: "work",
   code: "INVALID_CONFIG",
-  refusesDryRun: true,
   rules: {
     handler: { kind: aFunction, isRequired: true },
     onError: { kind: aFunction },
@@ -171,18 +156,5 @@ export const WORK_OPTIONS: OptionSetOf<WorkOptions> = {
     drainTimeoutMs: { kind: numberFrom(0, 1_800_000) },
     ...JOBS_OPTIONS.rules,
   },
-  mistakes: {
-    ...JOBS_OPTIONS.mistakes,
-    ...warn({ onError: ["onFailed", "onFailure"] }),
-    ...guardSpelling("drainTimeoutMs"),
-    ...guard({
-      handler: ["processor", "handleMessage"],
-      concurrency: ["prefetch"],
-      attempts: OF_QUEUE_OR_JOB,
-      backoffMs: OF_QUEUE_OR_JOB,
-      orderBy: "it is a setting of the queue: pass it to createQueue",
-      retry: "pass attempts and backoffMs to createQueue or alterQueue",
-      deadLetter: "dead jobs stay in the queue; see peek and revive",
-    }),
-  },
+  mistakes: MISTAKES,
 };

@@ -222,14 +222,12 @@ describe("the options of a job's calls", () => {
   });
 
   it.each([
-    ["done", { result: 1 }, "has no keepResultsMs"],
     ["done", new Error("no"), "call retry or fail"],
     ["fail", { delayMs: 1 }, "call retry or release"],
     ["release", { error: "no" }, "retry stores an error"],
-  ])("%s warns of %o", async (call, options, advice) => {
-    const { script, job } = await holding();
-    untyped(job)[call]!(options);
-    expect(script.warnings).toEqual([expect.stringContaining(advice)]);
+  ])("%s refuses %o", async (call, options, advice) => {
+    const { job } = await holding();
+    expect(() => untyped(job)[call]!(options)).toThrow(advice);
   });
 
   it("fail takes { error }, as retry does, and release yields", async () => {

@@ -131,7 +131,7 @@ describe("an outcome", () => {
 
   it("refuses a delay that it would lose", async () => {
     const { job } = await holding();
-    expect(() => job.retry(5_000 as never)).toThrow("retry takes { delayMs, error }");
+    expect(() => job.retry(5_000 as never)).toThrow("expected an options object");
     expect(() => job.release({ delayMs: -1 })).toThrow("delayMs is -1");
   });
 });

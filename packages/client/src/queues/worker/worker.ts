@@ -1,11 +1,11 @@
 import { CodedError, type Deferred, deferred } from "@stratalog/base";
 import { type CloseTimes, closeTimes, MORE_TIME_ADVICE } from "../../runtime/core/close-times.ts";
+import { takeOptions } from "../../core/options/option-check.ts";
 import { publicResult } from "../../core/public-result.ts";
 import { onAbort } from "../../runtime/abort-watch.ts";
 import type { Cluster } from "../../connection/cluster.ts";
 import { abortedError } from "../../runtime/scope.ts";
 import { type Closing, closeChecked } from "../../connection/shutdown.ts";
-import { takeOptions } from "../../runtime/take-options.ts";
 import type { HandlerSlots } from "./handler-slots.ts";
 import { CONCURRENCY_CHANGE, WORKER_PAUSE_OPTIONS } from "./work-options.ts";
 
@@ -82,8 +82,7 @@ export class Worker implements AsyncDisposable {
   }
 
   set concurrency(concurrency: number) {
-    const { logger } = this.#cluster.environment;
-    this.#slots.concurrency = takeOptions(CONCURRENCY_CHANGE, { concurrency }, logger).concurrency;
+    this.#slots.concurrency = takeOptions(CONCURRENCY_CHANGE, { concurrency }).concurrency;
   }
 
   /** True from a call of `pause` until `resume`. It does not show whether the queue is paused. */
@@ -112,8 +111,7 @@ export class Worker implements AsyncDisposable {
    * handler, pass `wait: false`, or the handler would wait for itself.
    */
   async pause(options: { readonly wait?: boolean } = {}): Promise<void> {
-    const { logger } = this.#cluster.environment;
-    const { wait = true } = takeOptions(WORKER_PAUSE_OPTIONS, options, logger);
+    const { wait = true } = takeOptions(WORKER_PAUSE_OPTIONS, options);
     if (this.#pause === undefined) {
       this.#pause = deferred<void>();
       this.#slots.fetcher.setPaused(true);
@@ -142,8 +140,7 @@ export class Worker implements AsyncDisposable {
    * get.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    const { logger } = this.#cluster.environment;
-    return closeChecked(options, logger, (timeoutMs) => this.#close(timeoutMs).closed);
+    return closeChecked(options, (timeoutMs) => this.#close(timeoutMs).closed);
   }
 
   /** @internal Begins to close, and resolves when no handler counts as running any more. */
