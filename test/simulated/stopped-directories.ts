@@ -16,6 +16,7 @@ export function directoryOf(
   const store: KeyValueStore = {
     get: (key) => keyValue.get(key),
     entries: (range) => keyValue.entries(range),
+    purge: (range) => keyValue.purge(range),
     write: (...write) => beforeSync().then(() => keyValue.write(...write)),
     close: () => Promise.resolve(),
   };

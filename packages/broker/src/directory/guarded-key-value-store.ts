@@ -57,6 +57,10 @@ export class GuardedKeyValueStore implements KeyValueStore {
     }
   }
 
+  purge(range: KeyRange): Promise<void> {
+    return this.#inner.purge(range);
+  }
+
   async close(): Promise<void> {
     await Promise.allSettled(this.#waiting);
     await this.#inner.close();

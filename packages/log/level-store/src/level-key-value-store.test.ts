@@ -1,4 +1,4 @@
-import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
@@ -32,6 +32,26 @@ describe("LevelKeyValueStore", () => {
       expect((await stat(join(directory, "kv"))).mode & 0o777).toBe(0o700);
     },
   );
+
+  it.each(["memory", "a table"])("purges replaced and deleted values from %s", async (place) => {
+    const filesWith = async (text: string) => {
+      const names = await readdir(directory);
+      const files = await Promise.all(names.map((name) => readFile(join(directory, name))));
+      return files.filter((bytes) => bytes.includes(text)).length;
+    };
+    let store = await LevelKeyValueStore.open(directory);
+    await store.write([put("p/1", "Ann Quigley"), put("p/2", "Bob's word")], { sync: true });
+    await store.write([put("p/1", "new"), { type: "delete", key: "p/2" }], { sync: true });
+    if (place === "a table") {
+      await store.close();
+      store = await LevelKeyValueStore.open(directory);
+    }
+    expect([await filesWith("Ann Quigley"), await filesWith("Bob's word")]).toEqual([1, 1]);
+    await store.purge({ from: "p/", to: "p0" });
+    expect([await filesWith("Ann Quigley"), await filesWith("Bob's word")]).toEqual([0, 0]);
+    expect(await store.get("p/1")).toEqual(encodeUtf8("new"));
+    await store.close();
+  });
 
   it("keeps values over a restart and reads ranges in key order, the end excluded", async () => {
     const first = await LevelKeyValueStore.open(directory);

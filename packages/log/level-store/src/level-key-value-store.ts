@@ -10,7 +10,10 @@ import { crc32c } from "@stratalog/record-batch";
 import { Level } from "level";
 import { checkLevelFiles, describeFinding, type LevelCheck } from "./files/check-level-files.ts";
 
-type Database = Level<string, Uint8Array>;
+/** The types of `level` leave out what only its implementation for Node has. */
+type Database = Level<string, Uint8Array> & {
+  compactRange(from: string, to: string): Promise<void>;
+};
 
 /** A read that has not begun, and still takes keys. */
 interface Lookup {
@@ -66,7 +69,8 @@ export class LevelKeyValueStore implements KeyValueStore {
     const check = checking.ok ? checking.value : undefined;
     // The directory may exist already. Other errors appear again when LevelDB opens it.
     await outcomeOf(mkdir(directory, { mode: DIRECTORY_MODE }));
-    const database: Database = new Level(directory, { keyEncoding: "utf8", valueEncoding: "view" });
+    const encodings = { keyEncoding: "utf8", valueEncoding: "view" };
+    const database = new Level<string, Uint8Array>(directory, encodings) as Database;
     try {
       await database.open();
     } catch (error) {
@@ -138,6 +142,19 @@ export class LevelKeyValueStore implements KeyValueStore {
         cause: error,
       });
       throw this.#failure;
+    }
+  }
+
+  /**
+   * LevelDB drops old values only where it merges files. Deleting both bounds gives it a file that
+   * overlaps all others of the range. The first round may store its memory without a merge.
+   */
+  async purge({ from, to }: KeyRange): Promise<void> {
+    const bounds = [from, to].map((key) => ({ type: "delete", key }) as const);
+    for (let round = 0; round < 2; round++) {
+      await this.write(bounds, { sync: false });
+      this.#check();
+      await this.#track(this.#database.compactRange(from, to));
     }
   }
 

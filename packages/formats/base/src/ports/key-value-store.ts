@@ -27,5 +27,7 @@ export interface KeyValueStore {
   /** The entries of a range in key order. */
   entries(range: KeyRange): AsyncIterable<readonly [key: string, value: Uint8Array]>;
   write(changes: readonly KeyValueChange[], options: { readonly sync: boolean }): Promise<void>;
+  /** Removes the replaced and deleted values of a range from the disk. Neither bound may be a key. */
+  purge(range: KeyRange): Promise<void>;
   close(): Promise<void>;
 }

@@ -47,6 +47,10 @@ export class MemoryKeyValueStore implements KeyValueStore {
     return Promise.resolve();
   }
 
+  purge(): Promise<void> {
+    return this.write([], { sync: true });
+  }
+
   close(): Promise<void> {
     this.#closed = true;
     return Promise.resolve();

@@ -52,6 +52,7 @@ export class ObservedKeyValue implements KeyValueStore {
     await this.inner.write(changes, options);
     await this.observer?.();
   };
+  purge: KeyValueStore["purge"] = () => this.inner.purge();
   close: KeyValueStore["close"] = () => this.inner.close();
 }
 
