@@ -31,6 +31,7 @@ import {
   compactionFilterOn,
   type CompactionFilter,
 } from "@stratalog/log-store";
+import { redactQueueCommand } from "@stratalog/queues/redaction";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { type PeerLink, type TcpLimits, TcpPeerLink } from "@stratalog/raft-host";
 import type { ArchiveStore, partitionOpener } from "@stratalog/replicas";
@@ -229,7 +230,9 @@ export function nodeEnvironment(
     openCompactionFilter: (fileSystem, keyBytes) => {
       const sieving = { keyBytes, seed: random.uint32() };
       // The thread reads this machine's files. A test cluster brings a file system of its own.
-      if (!(fileSystem instanceof NodeFileSystem)) return compactionFilterOn(fileSystem, sieving);
+      if (!(fileSystem instanceof NodeFileSystem)) {
+        return compactionFilterOn(fileSystem, { ...sieving, redact: redactQueueCommand });
+      }
       return new ThreadedFilter(sieving, logger.child({ part: "cleaner" }));
     },
     openRunMaker: (fileSystem) =>

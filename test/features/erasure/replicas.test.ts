@@ -51,6 +51,34 @@ test("no file and no object has an erased entity's events or snapshots", async (
   expect(await cluster.placesOf("bob's none event in bank")).toHaveLength(EVERYWHERE);
 });
 
+test("no file has the errors of an erased entity's jobs, and a later job keeps its own", async () => {
+  const [topic, { log }] = ["mails", cluster];
+  // Nothing in Ann's error repeats, so the compression of the key-value store cannot hide it.
+  const errors = { ann: "Qz7Wx-Jv9Kp-Ann", bob: "550 Bob has moved" };
+  await cluster.createTopic(topic);
+  await log.admin().createQueue({ name: topic, topic, attempts: 1 });
+  const queue = log.queue({ name: topic });
+  const ann = await queue.add({ key: "ann", value: 1 });
+  await using people = log.stream({ topic });
+  const written = await people.delete("ann", { erase: true });
+  const bob = await queue.add({ key: "bob", value: 2 });
+  await cluster.waitFor(written, "Ann's job", onAll("has the waiting job 0/0"));
+
+  // The errors come after the mark, and a restart puts them into a stored snapshot.
+  const handler = (job) => job.value && Promise.reject(new Error(errors[job.keyText()]));
+  await using worker = await queue.work({ handler, onError: () => {} });
+  await Promise.all([queue.wait(ann), queue.wait(bob)]);
+  await worker.close();
+  await cluster.spread(errors.ann, 3);
+  await restart(1, {});
+  expect(await findInFiles(`${cluster.dataDirectory(1)}/kv`, [errors.ann])).not.toEqual([]);
+
+  await queue.cancel(ann);
+  await cluster.expectErased(written, [errors.ann]);
+  expect(await queue.wait(bob)).toMatchObject({ outcome: "dead", error: { message: errors.bob } });
+  expect(await findInFiles(`${cluster.dataDirectory(1)}/groups`, [errors.bob])).not.toEqual([]);
+});
+
 test("every replica erases from compressed segments, which stay compressed", async () => {
   const [topic, { log, processes }] = ["compressed", cluster];
   const configure = (set: Record<string, string>) => log.admin().alterConfig(topic, { set });

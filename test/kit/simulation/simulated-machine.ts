@@ -15,6 +15,7 @@ import {
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { findRevisions, makeRun, type RunMaker } from "@stratalog/key-index";
 import { compactionFilterOn } from "@stratalog/log-store";
+import { redactQueueCommand } from "@stratalog/queues/redaction";
 import type { MemoryFileSystem } from "@stratalog/log-store/testing";
 import { type ObjectStore, RetryingObjectStore } from "@stratalog/object-store";
 import { batchTasks, loadBlockCodec } from "@stratalog/record-batch";
@@ -217,7 +218,7 @@ export class SimulatedMachine {
         limits: this.indexLimits,
       }),
       openCompactionFilter: (fileSystem, keyBytes) =>
-        compactionFilterOn(fileSystem, { keyBytes, seed: 0 }),
+        compactionFilterOn(fileSystem, { keyBytes, seed: 0, redact: redactQueueCommand }),
       openBatchRecoder: () => ({ ...batchTasks, stop: () => Promise.resolve() }),
       openObjectStore: () =>
         new RetryingObjectStore(present(this.store, "the machine's object store"), node),

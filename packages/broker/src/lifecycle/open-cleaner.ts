@@ -11,9 +11,10 @@ export function openCleaner(
 ): RunningCleaner {
   const { environment, config, peers, metrics, stops } = deps;
   const { view } = deps.controller.node;
-  const { filter, logs } = deps.storage;
+  const { filter, logs, directory } = deps.storage;
   const running = startCleaner(localBrokerOf(deps), {
     filter,
+    keyValue: directory.keyValue,
     archives,
     backoffMs: config.cleaner.backoffMs,
     budget: config.cleaner,

@@ -8,14 +8,16 @@ import {
   FrameFilter,
   type CompactionFilterOptions,
 } from "@stratalog/log-store";
+import { redactQueueCommand } from "@stratalog/queues/redaction";
 import type { Numbered } from "./task-thread.ts";
 import type { CompactionFilterAnswer, CompactionFilterTask } from "./threaded-filter.ts";
 
 const port = present(parentPort, "this module is the start of a thread");
 const reader = new BlockingReader();
 // The cast is safe: `ThreadedFilter` passes these options.
-const filter = new FrameFilter(workerData as CompactionFilterOptions, (block) =>
-  reader.read(block),
+const filter = new FrameFilter(
+  { ...(workerData as CompactionFilterOptions), redact: redactQueueCommand },
+  (block) => reader.read(block),
 );
 
 /** Lets the event loop go first. Only on Linux does a priority belong to one thread. */

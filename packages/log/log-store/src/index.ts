@@ -34,7 +34,7 @@ export {
   isDiskFull,
   isUnreadable,
 } from "./ports/file-system.ts";
-export type { CompactionPolicy, RoundOutcome } from "./core/compaction/round-plan.ts";
+export type { CompactionPolicy, ErasureCut, RoundOutcome } from "./core/compaction/round-plan.ts";
 export { BlockingReader } from "./io/files/node-file-system/blocking-reader.ts";
 export { compressFrames } from "./io/compression/compress-frames.ts";
 export type {

@@ -16,6 +16,7 @@ export {
 export { checkLeader, offsetOutOfRange } from "./io/partition-errors.ts";
 export type {
   CompactionHold,
+  ErasureHold,
   CloseReason,
   KeyedPart,
   PartContext,

@@ -2,7 +2,7 @@ import { assert, CodedError } from "@stratalog/base";
 import {
   checkLeader,
   type Chunks,
-  type CompactionHold,
+  type ErasureHold,
   type KeyedPart,
   offsetOutOfRange,
   type PartContext,
@@ -103,13 +103,14 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     return isLeader && !replication.isLeaderReady ? 0 : Math.min(...offsets);
   }
 
-  /** Erasure leaves the records of unfinished jobs. */
-  get compactableOffset(): number {
-    return this.firstHeldOffset ?? Infinity;
-  }
-
-  get compactionHold(): CompactionHold {
-    return { reason: holdReason(this.#topic, this.#committed, this.#context.state), expectedMs: 0 };
+  /** Erasure leaves the records of unfinished jobs, and removes the errors of the others. */
+  get erasureHold(): ErasureHold | undefined {
+    const [set, offset] = [this.#committed, this.firstHeldOffset];
+    if (set === undefined && offset === undefined) return undefined;
+    return {
+      offset: offset ?? Infinity,
+      reason: holdReason(this.#topic, set, this.#context.state),
+    };
   }
 
   /** For each queue, the offset below which all its jobs are done. */

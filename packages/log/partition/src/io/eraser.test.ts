@@ -21,11 +21,16 @@ function setUp({
     erasedOffset: 0,
     filteredOffset: 0,
     cleanedMs: time.wallMs(),
-    seal: async (offset) => offset === Infinity && steps.push("seal") > 0,
+    active: { baseOffset: 0, baseIndex: 1 },
+    async seal(offset, cut) {
+      if (log.active.baseOffset > offset && log.active.baseIndex > (cut?.index ?? 0)) return false;
+      log.active = { baseOffset: replica.highWatermark, baseIndex: (cut?.index ?? 0) + 1 };
+      return steps.push("seal") > 0;
+    },
     /** The segments beyond it end in entries whose commit is not stored yet. */
     storedOffset: Infinity,
-    async filter({ stableOffset }, dueOffset) {
-      const endOffset = Math.min(stableOffset, log.storedOffset);
+    async filter({ stableOffset }, dueOffset, cut) {
+      const endOffset = Math.min(stableOffset, log.storedOffset, cut?.offset ?? Infinity);
       if (endOffset <= dueOffset) return false;
       log.filteredOffset = endOffset;
       return steps.push("filter") > 0;
@@ -35,13 +40,20 @@ function setUp({
       steps.push("confirm");
     },
   };
-  const holds = { compactableOffset: Infinity };
-  const replica = { logStartOffset: 0, stableOffset: 10, highWatermark: 10, ...holds, ...changes };
+  const replica = {
+    logStartOffset: 0,
+    stableOffset: 10,
+    highWatermark: 10,
+    compactableOffset: Infinity,
+    saveSnapshot: async () => steps.push("snapshot") > 0,
+    ...changes,
+  };
   const mark = { offset: markOffset, timestampMs: time.wallMs() + aheadMs };
   const findMark = async (fromOffset) => (mark.offset >= fromOffset ? mark : undefined);
   const eraser = new Eraser({
     semaphore: new Semaphore(1),
     leftovers: { purgeWal: async () => steps.push("purge") > 0 && isPurged },
+    purgeSnapshots: async () => void steps.push("purge snapshots"),
     checkpoint: async () => void steps.push("checkpoint"),
     isWalStale: () => isWalStale,
     time: { clock: time, timers: time },
@@ -106,14 +118,28 @@ test("a pass also waits until the commit of that segment is stored", async () =>
   expect([steps, log.erasedOffset]).toEqual([PASS, 10]);
 });
 
+const PASS_WITH_JOBS = PASS.toSpliced(3, 0, "snapshot", "purge snapshots");
+
 test("an unfinished job postpones a pass, and is named as the reason", async () => {
-  const compactionHold = { reason: "queue mail has the dead job 0/2" };
-  const { steps, replica, pass, pending } = setUp({ compactableOffset: 2, compactionHold });
+  const erasureHold = { offset: 2, reason: "queue mail has the dead job 0/2" };
+  const { steps, pass, pending } = setUp({ erasureHold });
   await pass(2 * WITHIN_MS);
-  expect([steps, pending()?.obstacle]).toEqual([["seal"], compactionHold.reason]);
-  replica.compactableOffset = Infinity;
-  await pass(SWEEP_MS);
-  expect(steps).toEqual(PASS);
+  expect([steps, pending()?.obstacle]).toEqual([[], erasureHold.reason]);
+  erasureHold.offset = Infinity;
+  await pass(2 * SWEEP_MS);
+  expect(steps).toEqual(PASS_WITH_JOBS);
+});
+
+test("a job after the mark holds up only the later marks", async () => {
+  const { steps, log, pass } = setUp({ erasureHold: { offset: 7 } });
+  await pass(WITHIN_MS + 2 * SWEEP_MS);
+  expect([steps, log.erasedOffset]).toEqual([PASS_WITH_JOBS, 7]);
+});
+
+test("nothing is confirmed while the stored state may have the errors of jobs", async () => {
+  const { log, pass } = setUp({ erasureHold: { offset: 10 }, saveSnapshot: async () => false });
+  await pass(2 * WITHIN_MS);
+  expect([log.filteredOffset, log.erasedOffset]).toEqual([10, 0]);
 });
 
 test("nothing is confirmed while the write-ahead log keeps an old file", async () => {
@@ -125,5 +151,5 @@ test("nothing is confirmed while the write-ahead log keeps an old file", async (
 test("the write-ahead log is purged for a replica that has left", async () => {
   const { steps, pass } = setUp({ markOffset: -1, isWalStale: true });
   await pass(SWEEP_MS);
-  expect(steps).toContain("purge");
+  expect(steps.slice(0, 2)).toEqual(["purge", "purge snapshots"]);
 });

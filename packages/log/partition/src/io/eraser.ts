@@ -1,12 +1,12 @@
 import { type Logger, messageOf, type Time, type Timer } from "@stratalog/base";
-import type { Leftovers, LogEraser } from "@stratalog/log-store";
+import type { ErasureCut, Leftovers, LogEraser } from "@stratalog/log-store";
 import type { PartitionReplica } from "./partition-replica.ts";
 import { type RewrittenReplica, type RoundTools, roundRequest } from "./round-request.ts";
 
 /** A pass that has failed is repeated after so many pauses, because it reads the whole log. */
 const FAILURE_PAUSES = 16;
-/** A pass waits for the segment that it has sealed, at most this long or a quarter of its deadline. */
-const SEALED_WAIT_MS_MAX = 600_000;
+/** A pass waits for the newest marks, at most this long or a quarter of its deadline. */
+const NEWEST_WAIT_MS_MAX = 600_000;
 
 /** A tombstone that asks to remove the earlier records of its key. */
 export interface ErasureMark {
@@ -19,7 +19,7 @@ export interface ErasedReplica {
   readonly withinMs: number;
   readonly mergeSpanMs: number;
   readonly log: LogEraser;
-  readonly replica: RewrittenReplica & Pick<PartitionReplica, "logStartOffset">;
+  readonly replica: RewrittenReplica & Pick<PartitionReplica, "logStartOffset" | "erasureHold">;
   /** The first committed mark from an offset on. Missing one only delays its erasure. */
   findMark(fromOffset: number): Promise<ErasureMark | undefined>;
 }
@@ -37,6 +37,8 @@ export interface PendingErasure {
 
 export interface EraserOptions extends RoundTools {
   readonly leftovers: Pick<Leftovers, "purgeWal">;
+  /** Removes the replaced snapshots of all replicas from the disk. */
+  purgeSnapshots(): Promise<void>;
   /** Stores the logs' progress. */
   checkpoint(): Promise<void>;
   /** Whether the write-ahead log may have records of a topic with erasure that has left this broker. */
@@ -51,8 +53,10 @@ interface DueMark extends ErasureMark {
   /** The log's erased offset when the mark was looked for. */
   readonly fromOffset: number;
   readonly foundMs: number;
-  /** Set by the first seal: the pass waits a while to take all marks below `endOffset`. */
-  sealed?: { readonly endOffset: number; readonly untilMs: number };
+  /** Set when the mark is due: the pass waits a while to take all marks below `endOffset`. */
+  wait?: { readonly endOffset: number; readonly untilMs: number };
+  /** Set once a part that may quote records has finished with those before the mark. */
+  cut?: ErasureCut;
   failure?: { readonly reason: string; readonly retryMs: number } | undefined;
 }
 
@@ -124,10 +128,14 @@ export class Eraser {
     const { leftovers } = this.#options;
     for (const [group, erased] of this.#replicas) await this.#advance(group, erased);
     const filtered = [...this.#replicas]
-      .map(([group, { log }]) => ({ group, log, offset: log.filteredOffset }))
+      .map(([group, { log, replica }]) => ({ group, log, replica, offset: log.filteredOffset }))
       .filter(({ log, offset }) => offset > log.erasedOffset);
-    if (this.#isStopped || (filtered.length === 0 && !this.#options.isWalStale())) return;
+    const isStale = this.#options.isWalStale();
+    if (this.#isStopped || (filtered.length === 0 && !isStale)) return;
     if (!(await leftovers.purgeWal())) return;
+    const quoting = filtered.filter(({ replica }) => replica.erasureHold !== undefined);
+    for (const { replica } of quoting) if (!(await replica.saveSnapshot())) return;
+    if (quoting.length > 0 || isStale) await this.#options.purgeSnapshots();
     for (const { group, log, offset } of filtered) {
       if (this.#replicas.get(group)?.log === log) await log.confirm(offset);
     }
@@ -176,18 +184,24 @@ export class Eraser {
 
   async #pass(erased: ErasedReplica, mark: DueMark, isWanted: () => boolean): Promise<void> {
     const { log, replica, mergeSpanMs, withinMs } = erased;
-    const [endOffset, nowMs] = [replica.highWatermark, this.#options.time.clock.monotonicMs()];
-    // The first seal lets the pass take the newest marks too.
-    const isSealed = await log.seal(mark.sealed ? mark.offset : Infinity);
-    mark.sealed ??= { endOffset, untilMs: nowMs + Math.min(withinMs / 4, SEALED_WAIT_MS_MAX) };
-    if (isSealed) return;
-    // The sealed segment cannot be rewritten until the key index and the archive have it and its
-    // commit is stored. For a while the pass waits for that, which saves a second pass.
-    const lastOffset = nowMs < mark.sealed.untilMs ? mark.sealed.endOffset - 1 : 0;
-    const dueOffset = Math.max(mark.offset, lastOffset);
+    const { highWatermark, erasureHold } = replica;
+    const nowMs = this.#options.time.clock.monotonicMs();
+    const untilMs = nowMs + Math.min(withinMs / 4, NEWEST_WAIT_MS_MAX);
+    const wait = (mark.wait ??= { endOffset: highWatermark, untilMs });
+    // The newest marks cannot be carried out until the jobs before them are finished, the key index
+    // and the archive have their segment, and its commit is stored. Waiting saves a second pass.
+    const dueOffset = Math.max(mark.offset, nowMs < wait.untilMs ? wait.endOffset - 1 : 0);
+    if (erasureHold !== undefined) {
+      const offset = Math.min(erasureHold.offset, highWatermark);
+      // The reset of a queue moves its hold back.
+      if (offset < (mark.cut?.offset ?? Infinity)) delete mark.cut;
+      if (offset <= dueOffset) return;
+      mark.cut ??= { offset, index: erasureHold.index };
+    }
+    if (await log.seal(dueOffset, mark.cut)) return;
     const isFiltered = await this.#options.semaphore.run(() => {
       const request = roundRequest(this.#options, replica, isWanted);
-      return log.filter({ ...request, policy: { mergeSpanMs } }, dueOffset);
+      return log.filter({ ...request, policy: { mergeSpanMs } }, dueOffset, mark.cut);
     });
     mark.failure = undefined;
     if (isFiltered) this.counts.passes++;
@@ -202,7 +216,8 @@ function obstacleOf(
     return `the segment before offset ${log.damagedEndOffset} has a damaged range without a good copy so far`;
   }
   if (failure !== undefined) return failure.reason;
-  const { stableOffset, compactableOffset, highWatermark } = replica;
+  const { stableOffset, compactableOffset, highWatermark, erasureHold } = replica;
+  if (erasureHold !== undefined && erasureHold.offset <= offset) return erasureHold.reason;
   const limit = Math.min(stableOffset, compactableOffset);
   // A segment is rewritten as a whole, so a record after the mark can hold it back too.
   if (limit >= highWatermark && limit > offset) return undefined;

@@ -43,6 +43,7 @@ import { type ImportContext, importRecords } from "./import-records.ts";
 import type {
   CloseReason,
   CompactionHold,
+  ErasureHold,
   PartDefinitions,
   PartOwner,
   PartsOf,
@@ -203,6 +204,12 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
 
   get compactionHold(): CompactionHold | undefined {
     return this.#parts.compactionHold;
+  }
+
+  /** With the last entry that the parts reflect, which after a restart is beyond `appliedIndex`. */
+  get erasureHold(): (ErasureHold & { readonly index: number }) | undefined {
+    const hold = this.#parts.erasureHold;
+    return hold && { ...hold, index: this.#state.appliedIndex };
   }
 
   get logEndOffset(): number {

@@ -1,10 +1,11 @@
-import { type Logger, Semaphore, shape } from "@stratalog/base";
+import { type KeyValueStore, type Logger, Semaphore, shape } from "@stratalog/base";
 import type { CompactionFilter } from "@stratalog/log-store";
 import { Cleaner, Eraser, type EraserOptions } from "@stratalog/partition";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
 import { LoadWatch } from "../copy/load-watch.ts";
 import type { ErasedArchives } from "../erasure/archive-erasure-check.ts";
 import { ErasureCheck, erasingPartitions } from "../erasure/erasure-check.ts";
+import { SNAPSHOT_KEYS } from "../hosting/open-partition.ts";
 import type { LocalBroker } from "../local-broker.ts";
 import { CleanerPace, type CleanerPaceOptions } from "./cleaner-pace.ts";
 import { CompactionWatch } from "./compaction-watch.ts";
@@ -29,6 +30,7 @@ const REPORTS = declareCall({
 
 export interface CompactionOptions {
   readonly filter: CompactionFilter;
+  readonly keyValue: Pick<KeyValueStore, "purge">;
   readonly backoffMs: number;
   readonly budget: Omit<CleanerPaceOptions, "time" | "signal" | "load">;
   /** Deadlines of erasures follow the clock of the records, which a test cluster can advance. */
@@ -53,7 +55,7 @@ export interface RunningCleaner {
 /** Starts compaction, erasure and compression, and tells other brokers how far the first two are. */
 export function startCleaner(
   local: LocalBroker,
-  { budget, archives, ...options }: CompactionOptions,
+  { budget, archives, keyValue, ...options }: CompactionOptions,
 ): RunningCleaner {
   const { calls, logs, steadyTime: time } = local;
   const stopping = new AbortController();
@@ -68,6 +70,7 @@ export function startCleaner(
     ...shared,
     ...options.erasing,
     leftovers: logs.leftovers,
+    purgeSnapshots: () => keyValue.purge(SNAPSHOT_KEYS),
     checkpoint: () => logs.checkpoint(),
     isWalStale: () =>
       erasingPartitions(local).some(

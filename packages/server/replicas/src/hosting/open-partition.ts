@@ -1,4 +1,11 @@
-import type { Clock, GroupNumber, KeyValueStore, Logger, ReplicaIdentity } from "@stratalog/base";
+import type {
+  Clock,
+  GroupNumber,
+  KeyRange,
+  KeyValueStore,
+  Logger,
+  ReplicaIdentity,
+} from "@stratalog/base";
 import {
   defaultSegmentBytes,
   isResultsTopic,
@@ -160,9 +167,12 @@ function fixedOptions(
   };
 }
 
+/** The keys of all partitions' snapshots. "0" is the character after "/". */
+export const SNAPSHOT_KEYS: KeyRange = { from: "partition/", to: "partition0" };
+
 /** Key of a partition's snapshot in the key-value store. */
 export function snapshotKey(group: GroupNumber): string {
-  return `partition/${group}`;
+  return `${SNAPSHOT_KEYS.from}${group}`;
 }
 
 /** Removes the snapshot of a replica that does not run. */

@@ -50,6 +50,15 @@ export interface RoundPlan {
   readonly skipsOldest: boolean;
 }
 
+/**
+ * For a log whose commands may quote records: no entry after `index` is about a record below
+ * `offset`. An erasure takes only the marks below that offset, and reads on to that index.
+ */
+export interface ErasureCut {
+  readonly offset: number;
+  readonly index: number;
+}
+
 /** What a round has learnt. */
 export interface RoundOutcome {
   /** The keys of [coveredFrom, keysTo) fitted into memory. */
@@ -111,17 +120,21 @@ export function planRound(
 
 /**
  * The round that carries out the erasure marks in [keysFrom, keysTo), as far as they are in sealed
- * and stable segments. It reads every segment up to there, so it relies on no index.
+ * and stable segments. It reads every segment up to there, so it relies on no index. Undefined
+ * while the entry at `lastIndex`, which it must read too, is in no such segment.
  */
 export function planErasure(
   log: Omit<PlannedLog, "lastOffset"> & { readonly firstOffset: number },
   marks: Pick<RoundPlan, "keysFrom" | "keysTo">,
-): RoundPlan {
+  lastIndex = 0,
+): RoundPlan | undefined {
   const cleanable = cleanableSegments(log, { minLagMs: 0, maxLagMs: Infinity }, 0);
+  const [next] = log.segments.slice(cleanable.length);
+  if (next !== undefined && next.baseIndex <= lastIndex) return undefined;
   const keysTo = Math.min(marks.keysTo, cleanable.at(-1)?.nextOffset ?? log.firstOffset);
   return {
     isErasure: true,
-    segments: cleanable.filter(({ baseOffset }) => baseOffset < keysTo),
+    segments: cleanable.filter((each) => each.baseOffset < keysTo || each.baseIndex <= lastIndex),
     keysFrom: marks.keysFrom,
     keysTo,
     passEndOffset: keysTo,

@@ -37,7 +37,15 @@ export interface CompactionFilterOptions {
   readonly keyBytes: number;
   /** Seeds the hash of keys. No result depends on it. */
   readonly seed: number;
+  /** What an erasure does with commands. By default they stay as they are. */
+  readonly redact?: RedactCommand;
 }
+
+/**
+ * Takes out of a command what it quotes of the records below an offset. Returns the payload itself
+ * if that is nothing.
+ */
+type RedactCommand = (payload: Uint8Array, endOffset: number) => Uint8Array;
 
 /** The compaction filter, in the caller's thread. */
 export class FrameFilter implements CompactionFilter {
@@ -112,6 +120,7 @@ class CompactionFilterRound implements RoundOutcome {
   endCommandOffset: number | undefined;
   unreadable: RoundOutcome["unreadable"];
   readonly #rules: CompactionFilterRules;
+  readonly #redact: RedactCommand | undefined;
   readonly #keys: KeySet;
   readonly #pinned: ReadonlySet<number>;
   readonly #outcomes: Outcomes;
@@ -121,8 +130,9 @@ class CompactionFilterRound implements RoundOutcome {
   readonly #filter = new BatchFilter(this.#allocate);
   #tombstonesRemovedBelow = 0;
 
-  constructor(rules: CompactionFilterRules, { keyBytes, seed }: CompactionFilterOptions) {
+  constructor(rules: CompactionFilterRules, { keyBytes, seed, redact }: CompactionFilterOptions) {
     this.#rules = rules;
+    this.#redact = rules.isErasure ? redact : undefined;
     this.#keys = new KeySet(keyBytes, seed);
     this.#pinned = new Set(rules.pinnedOffsets);
     this.#outcomes = unpackOutcomes(rules.abortedRanges);
@@ -154,7 +164,7 @@ class CompactionFilterRound implements RoundOutcome {
   /** What stays of a frame; undefined when a gap can stand for it. */
   #restOf(frame: Frame): Frame | undefined {
     const { kind, term, index, baseOffset, span } = frame;
-    if (kind === "command") return this.#keepsCommand(frame) ? frame : undefined;
+    if (kind === "command") return this.#keepsCommand(frame) ? this.#redacted(frame) : undefined;
     if (kind !== "data") return kind === "gap" ? undefined : frame;
     // Outcomes come first: an aborted record supersedes nothing.
     const settled = applyTransactionOutcome(frame.payload, this.#outcomes, this.#allocate);
@@ -166,6 +176,13 @@ class CompactionFilterRound implements RoundOutcome {
     if (this.#pinned.has(baseOffset)) payload ??= pinnedHeader(frame.payload);
     if (payload === frame.payload) return frame;
     return payload && createFrame({ kind, term, index, baseOffset, span, payload });
+  }
+
+  #redacted(frame: Frame): Frame {
+    const payload = this.#redact?.(frame.payload, this.#rules.keysTo) ?? frame.payload;
+    const { kind, term, index, baseOffset, span } = frame;
+    if (payload === frame.payload) return frame;
+    return createFrame({ kind, term, index, baseOffset, span, payload });
   }
 
   #keepsCommand({ payload, baseOffset }: Frame): boolean {

@@ -12,6 +12,7 @@ import {
   afterRound,
   bytesOf,
   type CompactionPolicy,
+  type ErasureCut,
   isDirty,
   isOverdue,
   planErasure,
@@ -172,8 +173,8 @@ export class LogCleaner {
    * Carries out all erasure marks in the segments that can be rewritten now, unless those end
    * before the mark at `dueOffset`. Resolves with whether it has, and fails as `clean` does.
    */
-  erase(request: RoundRequest, dueOffset: number): Promise<boolean> {
-    return this.#rewrite(() => this.#erase(request, dueOffset));
+  erase(request: RoundRequest, dueOffset: number, cut?: ErasureCut): Promise<boolean> {
+    return this.#rewrite(() => this.#erase(request, dueOffset, cut));
   }
 
   async #rewrite(work: () => Promise<boolean>): Promise<boolean> {
@@ -211,13 +212,13 @@ export class LogCleaner {
   }
 
   /** No repair runs between the rounds, so none brings back what an earlier round has removed. */
-  async #erase(request: RoundRequest, dueOffset: number): Promise<boolean> {
+  async #erase(request: RoundRequest, dueOffset: number, cut?: ErasureCut): Promise<boolean> {
     const { state } = this.#entry;
     const planUpTo = (keysTo: number, commitIndex: number): RoundPlan | undefined => {
       const log = this.#planned(request.stableOffset, commitIndex);
-      return log && planErasure(log, { keysFrom: state.filteredOffset, keysTo });
+      return log && planErasure(log, { keysFrom: state.filteredOffset, keysTo }, cut?.index);
     };
-    const wanted = planUpTo(Infinity, state.hardState.commit);
+    const wanted = planUpTo(cut?.offset ?? Infinity, state.hardState.commit);
     if (wanted === undefined || wanted.keysTo <= dueOffset) return false;
     const commitIndex = await this.#checkpointThrough(wanted);
     // When the marks' keys do not fit into memory, a further round takes the older ones.

@@ -1,3 +1,4 @@
+import type { ErasureCut } from "../../core/compaction/round-plan.ts";
 import { parseSegmentFileName } from "../../core/file-names.ts";
 import type { LogCleaner, RoundRequest } from "../compaction/log-cleaner.ts";
 import type { GroupEntry } from "../groups/group-entry.ts";
@@ -45,21 +46,24 @@ export class LogEraser {
     return this.#entry.damage.damagedSegments.at(-1)?.info.nextOffset;
   }
 
-  /** Seals the active segment if it begins at or below an offset. Resolves with whether it did. */
-  async seal(offset: number): Promise<boolean> {
+  /**
+   * Seals the active segment if it begins at or below an offset, or has entries of the cut.
+   * Resolves with whether it did.
+   */
+  async seal(offset: number, cut?: ErasureCut): Promise<boolean> {
     const { writer, segments, isDropped } = this.#entry;
     if (isDropped) return false;
     await writer.flush();
     const newest = segments.list.at(-1);
     if (newest === undefined || newest.info.isSealed || newest.isEmpty) return false;
-    if (newest.info.baseOffset > offset) return false;
+    if (newest.info.baseOffset > offset && newest.info.baseIndex > (cut?.index ?? 0)) return false;
     await writer.sealNewest();
     return true;
   }
 
   /** See {@link LogCleaner.erase}. */
-  filter(request: RoundRequest, dueOffset: number): Promise<boolean> {
-    return this.#cleaner.erase(request, dueOffset);
+  filter(request: RoundRequest, dueOffset: number, cut?: ErasureCut): Promise<boolean> {
+    return this.#cleaner.erase(request, dueOffset, cut);
   }
 
   /**

@@ -14,6 +14,7 @@ import { FrameHold } from "./frame-hold.ts";
 import { LogStart } from "./log-start.ts";
 import type {
   CompactionHold,
+  ErasureHold,
   CloseReason,
   KeyedPart,
   Part,
@@ -152,6 +153,12 @@ export class PartSet {
   get compactionHold(): CompactionHold | undefined {
     const { compactableOffset } = this;
     return this.#all.find((part) => part.compactableOffset === compactableOffset)?.compactionHold;
+  }
+
+  /** The lowest hold of any part. */
+  get erasureHold(): ErasureHold | undefined {
+    const holds = this.#all.flatMap((part) => part.erasureHold ?? []);
+    return holds.toSorted((a, b) => a.offset - b.offset)[0];
   }
 
   /** Why a part takes no new batch. */

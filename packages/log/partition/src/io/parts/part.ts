@@ -53,6 +53,8 @@ export interface Part<State> {
   readonly compactableOffset?: number;
   /** Why compaction stops at `compactableOffset`. */
   readonly compactionHold?: CompactionHold;
+  /** Set while the part's commands or state may quote records, as the errors of jobs do. */
+  readonly erasureHold?: ErasureHold | undefined;
   /** While it is set, new batches are refused with it. */
   readonly refusal?: CodedError | undefined;
 }
@@ -85,6 +87,14 @@ export interface CompactionHold {
   readonly reason: string;
   /** How long the topic's settings let the wait last. */
   readonly expectedMs: number;
+}
+
+/** How far a part has finished with the records. It writes nothing more about those below. */
+export interface ErasureHold {
+  /** The erasure marks from this offset on wait. */
+  readonly offset: number;
+  /** For operators, as a sentence. */
+  readonly reason: string;
 }
 
 /** What a part may ask of its replica once that is open. */
