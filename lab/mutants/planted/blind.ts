@@ -8,7 +8,7 @@ export const PLANTED_BLIND: readonly Mutant[] = [
   {
     id: "a producer takes every refused batch for not stored",
     path: "packages/client/src/produce/core/batch-sequencer.ts",
-    find: "}\n    if (error.outcomeUnknown) batch.mayBeStored = true;",
+    find: "}\n    if (error.outcomeUnknown) batch.mayBeStored = batch.hasStray = true;",
     replace: "}",
   },
   {

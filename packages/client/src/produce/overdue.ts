@@ -1,6 +1,6 @@
 import { CodedError, SUBCODE } from "@stratalog/base";
 import type { PartitionQueue } from "./core/partition-queue.ts";
-import type { ProduceBatch } from "./core/produce-batch.ts";
+import { isInDoubt, type ProduceBatch } from "./core/produce-batch.ts";
 import { isOverConnectionLimit } from "../connection/core/unreachable-error.ts";
 
 /** An attempt that ends sooner without an answer does not show that the broker has admitted it. */
@@ -36,7 +36,7 @@ export function overdueError(
   batch: ProduceBatch,
   limitMs: number,
 ): CodedError {
-  const { mayBeStored } = batch;
+  const mayBeStored = isInDoubt(batch);
   const { topic, partition, sequencer } = queue;
   const lastError = sequencer.failureOf(batch);
   const what = mayBeStored ? "was not acknowledged within" : "was not stored within";

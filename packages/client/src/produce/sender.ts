@@ -307,7 +307,7 @@ export class Sender implements ScheduledSender {
     if (cut !== undefined) return this.#onCut(queue, batch, cut);
     switch (queue.sequencer.onRefused(batch, error)) {
       case "give-up":
-        this.#reportGivenUp(queue, batch, error);
+        this.#reportGivenUp(queue, batch, batch.lastError ?? error);
         // Appends differ in the permissions that they need.
         if (isAccessError(error) && batch.appends === undefined) this.#onBlocked(queue, error);
         break;

@@ -14,7 +14,7 @@ import { BatchSequencer } from "./batch-sequencer.ts";
 
 /** Chances in percent that something goes wrong in a step. */
 interface Troubles {
-  /** The stream ends: some of its batches are stored, and none is answered. */
+  /** The stream ends: some of its batches are stored, others arrive later, and none is answered. */
   readonly streamEnds: number;
   /** The client stops waiting for an answer; the broker may store the batch later. */
   readonly answerLate: number;
@@ -24,6 +24,8 @@ interface Troubles {
   readonly refused: number;
   /** The oldest batch that is not in flight times out. */
   readonly tooOld: number;
+  /** The broker takes its time, so that several batches are in flight. */
+  readonly slow?: number;
   /** The topic's limit changes. */
   readonly limitChanges: number;
 }
@@ -63,6 +65,8 @@ class World {
   readonly #plan: Plan;
   readonly #queue: PartitionQueue;
   #wire: Sent[] = [];
+  /** What a proxy has held back of each broken stream. */
+  readonly #held: Sent[][] = [];
   #producerId = 0;
   #next = 0;
 
@@ -97,11 +101,16 @@ class World {
       if (this.#chance(troubles.answerLate)) this.#stopWaiting();
       if (this.#chance(troubles.tooOld)) this.#giveUpOldest();
       if (this.#chance(troubles.limitChanges)) this.log.maxMessageBytes = this.#drawLimit();
-      this.#answer();
+      if (this.#chance(5)) for (const sent of this.#held.shift() ?? []) this.#store(sent);
+      if (!this.#chance(troubles.slow ?? 0)) this.#answer();
       if (this.#next === recordCount && this.#queue.isEmpty) return true;
       expect(sequencer.inFlightCount).toBeLessThanOrEqual(5);
     }
     return false;
+  }
+
+  deliverHeld(): void {
+    for (const sent of this.#held.splice(0).flat()) this.#store(sent);
   }
 
   #chance(percent: number): boolean {
@@ -182,8 +191,10 @@ class World {
   #endStream(): void {
     const takenCount = this.#random.below(this.#wire.length + 1);
     for (const sent of this.#wire.slice(0, takenCount)) this.#store(sent);
+    const hasLeft = takenCount > 0 || this.#chance(70);
+    if (hasLeft) this.#held.push(this.#wire.slice(takenCount));
     // The error at the end is the stream's, whatever its code.
-    const error = new CodedError(this.#pick(CODES), "ended", { outcomeUnknown: takenCount > 0 });
+    const error = new CodedError(this.#pick(CODES), "ended", { outcomeUnknown: hasLeft });
     for (const { batch, isAwaited } of this.#wire.splice(0)) {
       if (isAwaited) this.#queue.sequencer.onUnanswered(batch, error);
     }
@@ -262,6 +273,7 @@ const ALL: Troubles = {
 function check(plan: Plan): { readonly stored: readonly number[]; readonly world: World } {
   const world = new World(plan);
   expect(world.run(), "it ends").toBe(true);
+  world.deliverHeld();
   const stored = storedIn(world.log);
   expect(new Set(stored).size, "none is stored twice").toBe(stored.length);
   const acknowledged: number[] = [];
@@ -296,6 +308,16 @@ describe("a partition's records", () => {
         expect(world.told.size).toBe(plan.recordCount);
       }),
       { numRuns: 300 },
+    );
+  });
+
+  test("are stored once although batches time out and arrive late", () => {
+    const troubles = { ...NONE, streamEnds: 10, tooOld: 25, slow: 60 };
+    fc.assert(
+      fc.property(fc.nat(), (seed) => {
+        check({ seed, recordCount: 80, isClosed: false, troubles });
+      }),
+      { numRuns: 100 },
     );
   });
 
@@ -343,6 +365,7 @@ function batchOf(sequencer: BatchSequencer, value: number): ProduceBatch {
     sequence: sequencer.takeSequence(1),
     phase: "ready",
     mayBeStored: false,
+    hasStray: false,
     attempts: 0,
     sentMs: 0,
     lastError: undefined,

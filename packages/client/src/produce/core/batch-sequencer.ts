@@ -1,6 +1,6 @@
 import { sequenceAfter } from "@stratalog/record-batch";
-import { assert, type CodedError, type ErrorCode, SUBCODE } from "@stratalog/base";
-import type { ProduceBatch, ProducerIdentity } from "./produce-batch.ts";
+import { assert, CodedError, type ErrorCode, SUBCODE } from "@stratalog/base";
+import { isInDoubt, type ProduceBatch, type ProducerIdentity } from "./produce-batch.ts";
 import { refusedRecordCount } from "./refused-records.ts";
 
 /**
@@ -43,9 +43,11 @@ const KNOWN_MS = 60 * 60 * 1000;
  *    a batch that may be stored is first sent again with its old number, because a new number would
  *    store it twice.
  * 4. When the broker refuses the numbers although none is missing, or a batch that may be stored is
- *    given up, the sequencer requests a new identity and starts at 0. So it does in place of rule 3
- *    when a later batch had a send without an answer: that may yet arrive, when its old number is
- *    due.
+ *    given up, the sequencer requests a new identity and starts at 0.
+ * 5. A send without an answer is a stray: it may arrive at any time, and is stored if its number is
+ *    due then. So a batch with a stray is renumbered only behind a gap that nothing can fill, and
+ *    with a new identity. If the stray of a batch that was given up could fill the gap, the batch
+ *    is given up too.
  *
  * What is known of a batch follows from the broker's answers:
  *
@@ -82,8 +84,11 @@ export class BatchSequencer {
   /** A pending renumbering: from `#rewindSequence` (rule 3), or with a new identity (rule 4). */
   #reset: "none" | "rewind" | "new-identity" = "none";
   #rewindSequence = 0;
-  /** The highest number of a batch that was out of order after a send without an answer. */
-  #straySequence: number | undefined;
+  /**
+   * When the strays of batches that were given up with this identity could be stored. One that was
+   * refused for known message ids can pass only after those have expired.
+   */
+  #gapFills: "never" | "after-id-window" | "any-time" = "never";
   /** The last failure that holds back later batches too, and the time of the send that had it. */
   #obstacle: { readonly error: CodedError; readonly sentMs: number } | undefined;
   /** Earliest time of the next send after a failure, on the monotonic clock. */
@@ -126,7 +131,8 @@ export class BatchSequencer {
     this.#identity = identity;
     this.#knownUntilMs = Number.NEGATIVE_INFINITY;
     this.#reset = "none";
-    this.#straySequence = undefined;
+    this.#gapFills = "never";
+    for (const batch of this.#batches) batch.hasStray = false;
     this.#renumber(0);
   }
 
@@ -162,8 +168,8 @@ export class BatchSequencer {
     if (this.#inFlight > 0) return;
     for (const batch of this.#batches) if (batch.phase === "failed") batch.phase = "ready";
     if (this.#reset !== "rewind" || this.#anyMayBeStored()) return;
-    this.#reset = "none";
-    this.#renumber(this.#rewindSequence);
+    this.#reset = this.#batches.some(({ hasStray }) => hasStray) ? "new-identity" : "none";
+    if (this.#reset === "none") this.#renumber(this.#rewindSequence);
   }
 
   /** How many batches may be in flight at present. */
@@ -216,10 +222,9 @@ export class BatchSequencer {
     if (this.#reset === "rewind" && isLater(after, this.#rewindSequence)) {
       this.#rewindSequence = after;
     }
-    if (isLater(after, this.#straySequence ?? after)) this.#straySequence = undefined;
   }
 
-  /** Handles an error that the broker returned for this batch. */
+  /** Handles an error that the broker returned. After "give-up", `lastError` has the reason. */
   onRefused(batch: ProduceBatch, error: CodedError): RefusalVerdict {
     const isFirst = this.#batches[0] === batch;
     this.#fail(batch, error);
@@ -247,7 +252,7 @@ export class BatchSequencer {
    */
   onUnanswered(batch: ProduceBatch, error: CodedError): void {
     this.#fail(batch, error);
-    if (error.outcomeUnknown) batch.mayBeStored = true;
+    if (error.outcomeUnknown) batch.mayBeStored = batch.hasStray = true;
   }
 
   /**
@@ -265,6 +270,7 @@ export class BatchSequencer {
     for (const part of parts) {
       part.sequence = sequence;
       part.mayBeStored = batch.mayBeStored;
+      part.hasStray = batch.hasStray;
       part.attempts = batch.attempts;
       part.lastError = batch.lastError;
       part.phase = "failed";
@@ -284,29 +290,29 @@ export class BatchSequencer {
     const index = this.#batches.indexOf(batch);
     this.#endFlight(batch);
     this.#isRepeating = true;
-    batch.mayBeStored = mayArrive && rest === undefined;
-    this.giveUp(batch);
-    if (rest === undefined) return;
-    rest.mayBeStored = mayArrive;
-    Object.assign(rest, { sequence: batch.sequence, attempts: batch.attempts, phase: "failed" });
-    this.#batches.splice(index, 0, rest);
+    const hasStray = mayArrive && batch.hasStray;
+    if (rest !== undefined) {
+      const { sequence, attempts } = batch;
+      Object.assign(rest, { sequence, attempts, hasStray, mayBeStored: mayArrive, phase: "failed" });
+      this.#batches.splice(index + 1, 0, rest);
+    } else if (hasStray && this.#gapFills === "never") this.#gapFills = "after-id-window";
+    this.#drop(batch, mayArrive && rest === undefined);
   }
 
   /** Drops a batch that is not in flight; its numbers must not leave a gap. */
   giveUp(batch: ProduceBatch): void {
     assert(batch.phase !== "sent", "giving up a batch that is on its way");
+    if (batch.hasStray) this.#gapFills = "any-time";
+    this.#drop(batch, isInDoubt(batch));
+  }
+
+  #drop(batch: ProduceBatch, mayUseNumbers: boolean): void {
     this.#remove(batch);
     if (!this.#options.isIdempotent || batch.sequence < 0) return;
-    if (batch.mayBeStored) this.#reset = "new-identity";
+    if (mayUseNumbers) this.#reset = "new-identity";
     if (this.#reset !== "none") return;
     this.#reset = "rewind";
     this.#rewindSequence = batch.sequence;
-    this.#avoidStray();
-  }
-
-  #avoidStray(): void {
-    if (this.#reset !== "rewind" || this.#straySequence === undefined) return;
-    if (isLater(this.#straySequence, this.#rewindSequence)) this.#reset = "new-identity";
   }
 
   /**
@@ -318,19 +324,35 @@ export class BatchSequencer {
     { isFirst, error }: { readonly isFirst: boolean; readonly error: CodedError },
   ): RefusalVerdict {
     const { expected } = error.details;
-    if (batch.mayBeStored && typeof expected === "number" && isLater(expected, batch.sequence)) {
+    if (isInDoubt(batch) && typeof expected === "number" && isLater(expected, batch.sequence)) {
       // An earlier send used the numbers, with other bytes.
       this.giveUp(batch);
       return "give-up";
     }
-    if (batch.mayBeStored && !isLater(this.#straySequence ?? batch.sequence, batch.sequence)) {
-      this.#straySequence = batch.sequence;
-      this.#avoidStray();
-    }
+    if (isFirst && batch.hasStray) return this.#onGapBeforeStray(batch);
     batch.mayBeStored = false;
     if (this.#reset !== "none" || !isFirst) return "follow";
     this.#reset = "new-identity";
     return "retry";
+  }
+
+  /** Applies rule 5 to the first batch, whose gap no batch of this sequencer will fill. */
+  #onGapBeforeStray(batch: ProduceBatch): RefusalVerdict {
+    // A batch's own ids keep its stray out for a whole window.
+    const isSafe =
+      this.#gapFills === "never" || (this.#gapFills === "after-id-window" && batch.hasIds);
+    if (isSafe) {
+      batch.mayBeStored = batch.hasStray = false;
+      this.#reset = "new-identity";
+      return "follow";
+    }
+    batch.lastError = new CodedError(
+      "OUTCOME_UNKNOWN",
+      "a batch got no answer, and an earlier one was given up. Both may still be stored, so " +
+        "sending it again could store it twice",
+    );
+    this.giveUp(batch);
+    return "give-up";
   }
 
   #fail(batch: ProduceBatch, error: CodedError): void {
@@ -348,6 +370,9 @@ export class BatchSequencer {
   #remove(batch: ProduceBatch): void {
     const index = this.#batches.indexOf(batch);
     if (index >= 0) this.#batches.splice(index, 1);
+    // The next batch's number may be due now, so an earlier refusal says nothing about its stray.
+    const first = this.#batches[0];
+    if (first?.hasStray === true) first.mayBeStored = true;
   }
 
   /** Whether a batch may be in the log already, because one of its sends had no known outcome. */

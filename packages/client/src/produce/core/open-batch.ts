@@ -106,6 +106,7 @@ export class OpenBatch {
       sequence,
       phase: "ready",
       mayBeStored: false,
+      hasStray: false,
       attempts: 0,
       sentMs: 0,
       lastError: undefined,

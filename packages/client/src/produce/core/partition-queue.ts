@@ -6,7 +6,7 @@ import type { KeyAppend } from "./key-append.ts";
 import { type KnownRecord, sortByKnownIds } from "./known-ids.ts";
 import { OpenBatch, type Recipient } from "./open-batch.ts";
 import { SHORT_BACKLOG_MS } from "./partitioner.ts";
-import type { AppendCondition, ProduceBatch } from "./produce-batch.ts";
+import { type AppendCondition, isInDoubt, type ProduceBatch } from "./produce-batch.ts";
 import { type SequencerOptions, BatchSequencer } from "./batch-sequencer.ts";
 import { isRefusedRecord } from "./refused-records.ts";
 import { LONG_LINK_MS } from "./round-trip.ts";
@@ -239,7 +239,7 @@ export class PartitionQueue {
       rest = open.seal({ sequence: -1, identity: undefined });
     }
     // An earlier send can still arrive, and would pass if its ids have left their window by then.
-    this.sequencer.shrink(batch, rest, batch.mayBeStored);
+    this.sequencer.shrink(batch, rest, isInDoubt(batch));
     return {
       duplicates: [...sorted.duplicates],
       failures: [],

@@ -47,8 +47,10 @@ export interface ProduceBatch {
   /** Sequence number of the first record, by which the broker detects a repeated batch. */
   sequence: number;
   phase: ProducePhase;
-  /** Whether a send of it ended without an answer, so that the batch may be in the log. */
+  /** Whether a send of it had no known outcome, so that the batch may be in the log. */
   mayBeStored: boolean;
+  /** Whether a send of it got no answer, and so may still reach the broker. */
+  hasStray: boolean;
   /** How often the batch was sent; `sentMs` is the time of the last send. */
   attempts: number;
   sentMs: number;
@@ -60,6 +62,11 @@ export interface ProduceBatch {
 /** Whether a batch is neither in flight nor being compressed, so that it can be given up. */
 export function isWaiting({ phase }: ProduceBatch): boolean {
   return phase === "ready" || phase === "failed";
+}
+
+/** Whether an earlier send of a batch may be in the log, now or later. */
+export function isInDoubt({ mayBeStored, hasStray }: ProduceBatch): boolean {
+  return mayBeStored || hasStray;
 }
 
 /** Writes the producer's identity and the sequence number into the batch's bytes if they differ. */
@@ -80,6 +87,6 @@ export function givenUpError(batch: ProduceBatch, reason: CodedError): CodedErro
   // A key never returns to a revision, so an earlier send cannot be stored late either.
   const isPast =
     reason.code === "WRONG_EXPECTED_REVISION" && typeof batch.condition?.revision === "number";
-  const isInDoubt = (batch.mayBeStored && !isPast) || batch.phase === "sent";
-  return isInDoubt ? reason.withOutcomeUnknown() : reason;
+  const isUnknown = (isInDoubt(batch) && !isPast) || batch.phase === "sent";
+  return isUnknown ? reason.withOutcomeUnknown() : reason;
 }
