@@ -343,13 +343,16 @@ describe("a request", { timeout: 180_000 }, () => {
     return text === "ok" ? response.end("ok") : Number(text);
   };
 
-  test("is warned of once for each kind of success that may hide a lost job", async () => {
-    await queueOf("doubts", ["ok", "204", "large", "page", "page", "cut", "202"]);
-    const { stderr } = await work(`doubts --url ${(await serve(succeed)).url} --max 7`).finished;
-    expect(stderr).toContain("7 done");
-    expect(stderr.match(/warning: job \S+/g)).toEqual(
-      ["0/3", "0/5", "0/6"].map((address) => `warning: job ${address}`),
-    );
+  test("is not completed by a web page or a response that is cut off", async () => {
+    const values = ["ok", "204", "large", "page", "cut", "202"];
+    await queueOf("doubts", values, { retry: { attempts: 1 } });
+    const { stderr } = await work(`doubts --url ${(await serve(succeed)).url} --max 6`).finished;
+    expect(stderr).toContain("4 done, 2 failed");
+    expect(stderr).not.toContain("warning");
+    expect(await deadOf("doubts")).toMatchObject([
+      { code: "HTTP_200", message: expect.stringMatching(/--done-status 200: .*Log in/) },
+      { code: "HTTP_200", message: expect.stringContaining("cut off") },
+    ]);
   });
 
   test("succeeds only with the status of --done-status", async () => {
@@ -435,18 +438,18 @@ describe("a request", { timeout: 180_000 }, () => {
     });
   });
 
-  test("gives its response to --result, and is done even if that is too large or cut off", async () => {
-    const queue = await queueOf("results", ["bytes", "empty", "large", "cut"], {
+  test("gives its response to --result, and --done-status completes it whatever that is", async () => {
+    const queue = await queueOf("results", ["bytes", "empty", "large", "cut", "page"], {
       keepResultsMs: 3_600_000,
     });
     const { url } = await serve(({ text, response }) => {
       if (text === "cut") return response.write("half", () => response.destroy());
       if (text === "large") return response.write(Buffer.alloc(3_000_000));
+      if (text === "page") return response.end("<html>");
       return response.end(text === "bytes" ? Buffer.of(0, 255) : "");
     });
-    expect((await work(`results --url ${url} --result --max 4`).finished).stderr).toContain(
-      "4 done",
-    );
+    const worker = work(`results --url ${url} --result --done-status 200 --max 5`);
+    expect((await worker.finished).stderr).toContain("5 done");
     expect([...(await queue.result("0/0"))]).toEqual([0, 255]);
     expect(await queue.result("0/1")).toBeUndefined();
     await expect(queue.result("0/2")).rejects.toThrow("more than 1048576 bytes");

@@ -4,7 +4,7 @@ import { bytes, type Job, type JobError, type Serde } from "@stratalog/client";
 import { RESULT_BYTES_MAX } from "@stratalog/record-batch";
 import type { Output } from "../output/output.ts";
 import { durationAsFlag } from "../shared/duration-text.ts";
-import { doubtAbout } from "./core/doubtful-success.ts";
+import { type Doubt, doubtAbout } from "./core/doubtful-success.ts";
 import { EndpointPace } from "./core/endpoint-pace.ts";
 import { FAILURES_IN_ROW } from "./core/failure-history.ts";
 import type { JobVerdict } from "./core/job-verdict.ts";
@@ -55,7 +55,6 @@ class PushRunner implements JobRunner {
   readonly pace: EndpointPace;
   readonly #target: PushTarget;
   readonly #agent: Agent;
-  readonly #notedDoubts = new Set<string>();
   #nextThrottledNoteMs = -Infinity;
 
   constructor(target: PushTarget, agent: Agent, pace: EndpointPace) {
@@ -101,23 +100,7 @@ class PushRunner implements JobRunner {
       "status" in response
         ? replyOfResponse(response, plan.hasResult, this.#target)
         : replyOfFailure(response, abort.signal.aborted ? timeoutMs : undefined);
-    if ("status" in response && replyKindOf(reply) === "success") {
-      this.#noteDoubt(job, response, plan.output);
-    }
     return { ...reply, interruption };
-  }
-
-  /** A doubt does not fail the job, because some applications do confirm their jobs in these ways. */
-  #noteDoubt(job: Job, { status, body, isComplete }: PostResponse, output: Output): void {
-    if (this.#target.doneStatus !== undefined) return;
-    const isCutOff = !isComplete && body.length <= RESULT_BYTES_MAX;
-    const doubt = doubtAbout({ status, body, isCutOff });
-    if (doubt === undefined || this.#notedDoubts.has(doubt)) return;
-    this.#notedDoubts.add(doubt);
-    output.note(
-      `warning: job ${job.address} counts as done, but ${this.#target.url.origin} has sent ${doubt}. ` +
-        "Check that your handler has run, and give its status as --done-status.",
-    );
   }
 
   #headersOf(job: Job, queue: string, body: Uint8Array): Record<string, string> {
@@ -153,14 +136,21 @@ function replyOfResponse(
 ): PushReply {
   const { status, body, isComplete, retryAfter } = response;
   const isEmpty = isComplete && body.length === 0;
-  const isUnconfirmed = status < 300 && status !== (doneStatus ?? status);
-  const message = status < 300 && !isUnconfirmed ? "" : responseReason(body, secrets);
+  const isCutOff = !isComplete && body.length <= RESULT_BYTES_MAX;
+  const doubt = status < 300 ? doubtAbout({ status, body, isCutOff }, doneStatus) : undefined;
+  const reason = status < 300 && doubt === undefined ? "" : responseReason(body, secrets);
+  const message = doubt === undefined ? reason : `${doubtText(doubt, status)}${reason}`;
   return {
-    end: isUnconfirmed ? "unconfirmed" : status,
+    end: doubt ?? status,
     error: { code: `HTTP_${status}`, message },
     result: hasResult && !isEmpty ? response : undefined,
     retryAfterMs: parseRetryAfterMs(retryAfter, machineClock.wallMs()),
   };
+}
+
+function doubtText(doubt: Doubt, status: number): string {
+  if (doubt === "web page") return `a web page completes a job only with --done-status ${status}: `;
+  return doubt === "cut off" ? "the response was cut off: " : "";
 }
 
 /** `expiredMs` is the timeout, if that has ended the request. */

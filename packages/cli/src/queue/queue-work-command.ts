@@ -47,8 +47,8 @@ has only one. Any other status fails the attempt, with an error code such as HTT
 not followed. Once 5 jobs in a row have failed, the worker sends one job at a time and pauses
 between them, until a request succeeds.
 
-A login page or a catch-all route may respond with 200, although your handler has not run. To keep
-such jobs, let the handler respond with 204, and pass --done-status 204.`;
+A web page, such as a login page, or a response that is cut off fails the attempt even with a 2xx
+status. If your handler confirms its jobs in that way, pass --done-status 200.`;
 
 type WorkFlags = QueueWorkOptions & PushOptions;
 
@@ -69,7 +69,7 @@ export function addQueueWork(queue: Command, context: CliContext): void {
     )
     .option(
       "--done-status <status>",
-      "the only status that marks a job done, such as 204 (default: any 2xx)",
+      "the only status that marks a job done, whatever the body is (default: any 2xx)",
       wholeNumber(200, 299),
     )
     .option("--insecure", "allow a --url without TLS to hosts other than loopback")

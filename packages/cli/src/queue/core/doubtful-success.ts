@@ -1,6 +1,5 @@
 import { decodeUtf8 } from "@stratalog/base";
 
-const STATUS_ACCEPTED = 202;
 /** The type text/html says too little, because Express and PHP give it to a plain "ok". */
 const WEB_PAGE = /^\s*<(?:!doctype html|html)/i;
 const WEB_PAGE_START_BYTES = 256;
@@ -11,10 +10,16 @@ interface SuccessResponse {
   readonly isCutOff: boolean;
 }
 
-/** Describes a 2xx response that platforms also give for a job that has not run to its end. */
-export function doubtAbout({ status, body, isCutOff }: SuccessResponse): string | undefined {
-  if (status === STATUS_ACCEPTED) return "status 202, which only promises to run it";
-  if (isCutOff) return "a response that was cut off";
-  const isPage = WEB_PAGE.test(decodeUtf8(body.subarray(0, WEB_PAGE_START_BYTES)));
-  return isPage ? "a web page, which may be a login page" : undefined;
+/** Why a 2xx response does not show that its job has run to the end. */
+export type Doubt = "web page" | "cut off" | "other status";
+
+/** The doubt about a 2xx response. There is none about `doneStatus`, which the user has chosen. */
+export function doubtAbout(
+  { status, body, isCutOff }: SuccessResponse,
+  doneStatus: number | undefined,
+): Doubt | undefined {
+  if (status === doneStatus) return undefined;
+  if (WEB_PAGE.test(decodeUtf8(body.subarray(0, WEB_PAGE_START_BYTES)))) return "web page";
+  if (doneStatus !== undefined) return "other status";
+  return isCutOff ? "cut off" : undefined;
 }

@@ -15,6 +15,7 @@ it.each([
   ["throttled", [429]],
   ["error", [301, 307, 400, 401, 404, 410, 500, 501, 505, 519, 527, 529, "timed out"]],
   ["unavailable", [502, 503, 504, 520, 521, 522, 523, 524, 525, 526, 530, "disconnected"]],
+  ["error", ["cut off", "other status", "malformed"]],
   ["unsent", ["unsent"]],
 ] as const)("a reply is of the kind %s after %j", (kind, ends) => {
   expect(ends.map((end) => replyKindOf({ end, error }))).toEqual(ends.map(() => kind));
@@ -26,6 +27,7 @@ it.each([
   [429, "spare", "spare", "retry"],
   [500, "retry", "retry", "retry"],
   [503, "retry", "spare", "retry"],
+  ["web page", "retry", "spare", "retry"],
   ["unsent", "spare", "spare", "spare"],
 ] as const)("%s means %s, at the last attempt %s, and at the only one %s", (end, ...actions) => {
   const verdicts = ["4 of 5", "5 of 5", "1 of 1"].map((which) => verdictOf({ end }, which));

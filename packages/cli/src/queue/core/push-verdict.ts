@@ -1,4 +1,5 @@
 import type { JobError } from "@stratalog/client";
+import type { Doubt } from "./doubtful-success.ts";
 import type { JobVerdict } from "./job-verdict.ts";
 
 /** 422 Unprocessable Content: the job is wrong, so another attempt is of no use. */
@@ -12,11 +13,8 @@ const RETRY_AFTER_MS_MAX = 3_600_000;
 
 /** What has come of a request. */
 export interface PushReply {
-  /**
-   * The response's status, or why there is no response. It is "unconfirmed" for a 2xx status other
-   * than the one with which the application confirms its jobs.
-   */
-  readonly end: number | "unconfirmed" | "unsent" | "disconnected" | "timed out" | "malformed";
+  /** The response's status, the doubt about a 2xx status, or why there is no response. */
+  readonly end: number | Doubt | "unsent" | "disconnected" | "timed out" | "malformed";
   /** What is stored with the job if the reply is a failure. */
   readonly error: JobError;
   /** What is stored with the job if the reply is a success. */
@@ -49,9 +47,11 @@ export interface PushedJob {
 export function replyKindOf({ end, interruption }: PushReply): ReplyKind {
   if (typeof end !== "number" && interruption !== undefined) return "interrupted";
   if (end === "unsent") return "unsent";
-  if (end === "timed out" || end === "malformed" || end === "unconfirmed") return "error";
-  // A TCP proxy accepts the connection, and closes it when nothing is behind it.
-  if (end === "disconnected" || STATUSES_UNAVAILABLE.has(end)) return "unavailable";
+  // A TCP proxy accepts the connection, and closes it when nothing is behind it. A login page also
+  // stands in front of the application, and would use up the attempts of every job.
+  if (end === "disconnected" || end === "web page") return "unavailable";
+  if (typeof end !== "number") return "error";
+  if (STATUSES_UNAVAILABLE.has(end)) return "unavailable";
   if (end === STATUS_THROTTLED) return "throttled";
   if (end === STATUS_REJECTED) return "rejected";
   return end >= 200 && end < 300 ? "success" : "error";
