@@ -158,7 +158,7 @@ describe("a copy of a topic", () => {
     });
     await log.admin().waitForGroup(topic, { topic, to: "end" });
     await expect.poll(() => valuesOf(copy), PATIENT).toHaveLength(COUNT);
-    expect(warnings[0]).toContain(`time order may be wrong: ${copy}/`);
+    expect(warnings[0]).toContain(`timestamps are out of order: ${copy}/`);
   });
 });
 

@@ -31,13 +31,15 @@ export async function runQueueAdd(
   context: CliContext,
 ): Promise<number> {
   const { output, signal } = context;
-  const headersOf = timedHeaders(options);
+  let clock = (): number => machineClock.wallMs();
+  const headersOf = timedHeaders(options, () => clock());
   const onPlace = (partition: number, offset: number): void => {
     if (options.printAddress === true) output.line(addressOf({ partition, offset }));
   };
   const { run, isPaused } = await useClient(options, async (client) => {
     const queue = client.queue({ name, topic: options.topic });
     const { topic, isPaused } = await queue.settings({ signal });
+    if (options.delay !== undefined) clock = await client.checkedClock();
     const request = { topic, options, context, headersOf, onPlace };
     return { run: await sendInput(client, request), isPaused };
   });
@@ -64,7 +66,7 @@ function timedHeaders({
   priority,
   attempts,
   backoff: backoffMs,
-}: QueueAddOptions): (own: InputHeaders, line: number) => InputHeaders {
+}: QueueAddOptions, clock: () => number): (own: InputHeaders, line: number) => InputHeaders {
   const headersAt = (nowMs: number): InputHeaders =>
     Object.entries(jobHeaders({ delayMs, at, priority, attempts, backoffMs }, nowMs)).map(
       ([key, value]) => ({
@@ -72,10 +74,10 @@ function timedHeaders({
         value: encodeUtf8(value),
       }),
     );
-  let madeMs = machineClock.wallMs();
+  let madeMs = clock();
   let timing = headersAt(madeMs);
   return (own, line) => {
-    const nowMs = delayMs === undefined ? madeMs : machineClock.wallMs();
+    const nowMs = delayMs === undefined ? madeMs : clock();
     if (nowMs !== madeMs) [madeMs, timing] = [nowMs, headersAt(nowMs)];
     const kept = own.filter(({ key }) => !timing.some((each) => each.key === key));
     for (const { key, value } of kept) {

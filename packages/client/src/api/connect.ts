@@ -46,7 +46,7 @@ export interface ConnectOptions<Pem extends PemSource = string | Uint8Array> ext
   readonly logger?: Logger;
   /**
    * Returns the timestamp for records that are sent without one, in milliseconds since 1970.
-   * Default: the system clock.
+   * Default: the system clock, corrected by the brokers' if it is off.
    */
   readonly now?: () => number;
   /**
@@ -145,7 +145,7 @@ export function connect(options: ConnectOptions<PemSource>): Stratalog {
   });
   return new Stratalog(
     {
-      clock: now === undefined ? machineClock : { ...machineClock, wallMs: now },
+      clock: now === undefined ? machineClock : { ...machineClock, wallMs: now, isSetOnPurpose: true },
       timers: machineTimers,
       backgroundTimers,
       random: machineRandom,

@@ -422,6 +422,13 @@ export class Stratalog implements AsyncDisposable {
     return cluster.brokerAt(brokerId ?? answer.brokerId, "", 0);
   }
 
+  /** @internal The time from which `delayMs` counts, for a program that writes job headers itself. */
+  async checkedClock(): Promise<() => number> {
+    const { time } = this.#cluster;
+    await time.check();
+    return () => time.nowMs();
+  }
+
   /**
    * Shuts down gracefully. Workers and consumers stop taking new work. Running handlers and
    * transactions may finish, and can still send records. Then producers flush, and all connections

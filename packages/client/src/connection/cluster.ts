@@ -1,5 +1,5 @@
 import { CodedError, type ErrorCode } from "@stratalog/base";
-import type { ServiceName } from "@stratalog/protocol";
+import type { GetMetadataResponse, ServiceName } from "@stratalog/protocol";
 import { doubtAfter, doubtOf, mayBlameBroker } from "./core/address-order.ts";
 import { LEADER_BACKOFF, RETRY_BACKOFF } from "./core/backoff.ts";
 import { BASE_LEVEL_WAIT_MS, isBelowBaseLevel } from "./core/base-level.ts";
@@ -18,6 +18,7 @@ import {
 import type { ClientEnvironment } from "../ports/environment.ts";
 import type { Connection, MethodResponse, UnaryName } from "../ports/transport.ts";
 import type { AnyCall } from "./any-call.ts";
+import { ClusterClock } from "./cluster-clock.ts";
 import { MetadataRefresher } from "./metadata-refresher.ts";
 import { type Outcome, retryUntil } from "./retry-until.ts";
 import { type Candidate, type RouteChoice, Router } from "./router.ts";
@@ -71,6 +72,7 @@ export class Cluster {
   readonly telemetry = new Telemetry();
   readonly firstContact: FirstContact;
   readonly waits: WaitLog;
+  readonly time: ClusterClock;
   /** Why no broker responded to the last call that tried them all, until one responds again. */
   outage: CodedError | undefined;
   readonly environment: ClientEnvironment;
@@ -86,6 +88,7 @@ export class Cluster {
     this.scope = scope;
     this.firstContact = new FirstContact(environment.clock, options.waitsForCluster === true);
     this.waits = new WaitLog(environment);
+    this.time = new ClusterClock(this);
     this.#router = new Router(environment, {
       brokers: options.brokers,
       route: options.route ?? "auto",
@@ -356,6 +359,7 @@ export class Cluster {
         const limits = { timeoutMs, totalMs, signal };
         const value = await connection.call(service, method, request, limits);
         adaptive?.noteAnswer(askedMs, clock.monotonicMs());
+        if (method === "getMetadata") this.time.onMetadata(value as GetMetadataResponse, askedMs);
         if (call.isLookUp === true) this.#router.noteDoubt(candidate, doubtOf(method, value));
         this.#markGood(candidate);
         this.firstContact.noteUp();

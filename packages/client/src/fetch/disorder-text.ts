@@ -6,11 +6,11 @@ const LOAD_IN_ORDER = 'load history with "strata produce --json --keep-time-orde
 
 /** The warning about a disorder: where it is, what it does, and how to avoid the next one. */
 export function disorderText(disorder: Disorder<TopicPartition>): string {
-  const start = `time order may be wrong: ${batchText(disorder.batch)}`;
+  const start = `timestamps are out of order: ${batchText(disorder.batch)}`;
   switch (disorder.kind) {
     case "ahead":
       return (
-        `${start} is ahead of this machine's clock, and comes before ${batchText(disorder.next)}. ` +
+        `${start} is in the future, and comes before ${batchText(disorder.next)}. ` +
         "A rebuild holds the rest of its partition back until that time. Correct the clock that " +
         `is wrong, and ${USE_BROKER_TIME}, or message.timestamp.after.max.ms`
       );

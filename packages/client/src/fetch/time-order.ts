@@ -37,7 +37,7 @@ export class TimeOrder {
     this.#cluster = cluster;
     this.#scope = scope;
     this.#listener = listener;
-    this.#watch = new DisorderWatch(() => cluster.environment.clock.wallMs());
+    this.#watch = new DisorderWatch(() => cluster.time.nowMs());
   }
 
   /** The feed whose next batch may be taken. */

@@ -106,7 +106,7 @@ export class DeadLetterSink implements DeadLetterSender {
         offset: position,
         group: this.#group,
         attempts: failure.attempts,
-        failedAtMs: this.#cluster.environment.clock.wallMs(),
+        failedAtMs: this.#cluster.time.nowMs(),
         ...describeFailure(failure.error),
         ...(failure.omitsStack === true && { stack: undefined }),
       });

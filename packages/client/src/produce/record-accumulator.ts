@@ -36,12 +36,18 @@ export interface AccumulatorOptions extends FillerOptions {
 /** The part of the encoding that belongs to a producer, and moves with it between pipelines. */
 export type ProducerEncoding = Pick<RecordEncoding<unknown, unknown>, "key" | "value">;
 
+interface KeptRecord extends EncodedRecord {
+  /** The machine's time at the call, if the record's timestamp waits for a check of that clock. */
+  uncheckedWallMs?: number;
+}
+
 /** A record that waits, in memory of its own; a promise while its serde has not answered. */
-type Kept = EncodedRecord | Promise<EncodedRecord>;
+type Kept = KeptRecord | Promise<KeptRecord>;
 
 /**
  * Encodes records into the open batches of their partitions, in the order of the calls. Records
- * wait while their topic is unknown, the buffer is full or their serde has not answered.
+ * wait while their topic is unknown, the clock is being checked, the buffer is full or their serde
+ * has not answered.
  */
 export class RecordAccumulator {
   readonly #cluster: Cluster;
@@ -65,7 +71,7 @@ export class RecordAccumulator {
     this.#memory = options.memory;
     this.#finder = new TopicFinder(options.cluster, options.scope);
     this.#admission = new AdmissionQueue(options.onNoneWaiting);
-    this.#time = new TurnClock(options.cluster.environment.clock);
+    this.#time = new TurnClock(options.cluster.environment.clock, options.cluster.time);
     this.#filler = new BatchFiller(options, this.#time);
     const text = (each: string): Uint8Array => this.#scratch.encode(each);
     const warn = (each: string): void => warnOnce(options.cluster.environment.logger, {}, each);
@@ -98,8 +104,8 @@ export class RecordAccumulator {
       return;
     }
     const place = { topic, partition, idWindow: hasId(record), wait };
-    const admitted = this.#admit(topic, place, this.#keep(input), (found, kept) => {
-      this.#filler.append(found, kept, partition, options);
+    const admitted = this.#admit(topic, place, this.#keep(input, record), (found, kept) => {
+      this.#filler.append(found, this.#stamped(kept), partition, options);
     });
     return wait === undefined ? admitted : wait.race(admitted);
   }
@@ -112,7 +118,7 @@ export class RecordAccumulator {
     const known = this.#readyTopic(record);
     if (known === undefined || input instanceof Promise) {
       const place = { topic, partition, idWindow: hasId(record), wait };
-      return this.#sendLater(place, this.#keep(input));
+      return this.#sendLater(place, this.#keep(input, record));
     }
     const sends = this.#filler.appendSend(known, input, partition);
     wait?.markTaken();
@@ -142,7 +148,7 @@ export class RecordAccumulator {
     };
     /** The record at `results.tag`, if its encoding has begun. */
     let next: Kept | undefined =
-      promised ?? this.#keep(this.#encode(records[results.tag] as RecordContent, topic));
+      promised ?? this.#encodeToKeep(records[results.tag] as RecordContent, topic);
     const { finding: firstFinding, dueMs } = this.#beginWait(nextPlace());
     const task = async (): Promise<void> => {
       let finding: FoundTopic | undefined = firstFinding;
@@ -151,7 +157,7 @@ export class RecordAccumulator {
         const input = next instanceof Promise ? await this.#scope.race(next, wait?.signal) : next;
         await this.#whenReady(place, finding ?? this.#finder.find(place), dueMs, (found) => {
           if (input !== undefined) {
-            this.#filler.append(found, input, place.partition, { waiter: results });
+            this.#filler.append(found, this.#stamped(input), place.partition, { waiter: results });
             results.tag++;
           }
           next = this.#appendWhilePossible(found, records, results, wait);
@@ -171,14 +177,15 @@ export class RecordAccumulator {
   ): Promise<readonly SendResult[]> {
     const { topic, partition, records, condition } = append;
     this.#time.beginCall();
-    const kept = allKept(records.map((record) => this.#keep(this.#encode(record, topic))));
+    const kept = allKept(records.map((record) => this.#encodeToKeep(record, topic)));
     const severalKeys = condition.keys !== undefined;
     const keyIndex = severalKeys || condition.revision !== undefined;
     const [idWindow, erasure] = [records.some(hasId), append.erases === true];
     const place = { topic, partition, idWindow, keyIndex, severalKeys, erasure, wait };
     const outcome = deferred<readonly SendResult[]>();
     const task = this.#taskFor(place, kept, (known, inputs) => {
-      this.#filler.appendAtomic(known, inputs, append, outcome);
+      const stamped = inputs.map((input) => this.#stamped(input));
+      this.#filler.appendAtomic(known, stamped, append, outcome);
     });
     // Uses the admission queue, under its own name, because `flush` and `close` wait for it.
     this.#admission.add(`${topic}/${partition}`, { task, outcome }, place.wait?.signal);
@@ -201,18 +208,18 @@ export class RecordAccumulator {
     this.#input = emptyInput();
   }
 
-  /** The record's topic, if neither metadata, memory nor earlier records make it wait. */
+  /** The record's topic, if neither metadata, the clock, memory nor earlier records make it wait. */
   #readyTopic(record: ProducerRecord): KnownTopic | undefined {
     const { topic } = record;
     const known = this.#cluster.cache.topic(topic);
-    const mayEnter = this.#memory.hasRoom && !this.#admission.hasWaiting(topic);
+    const mayEnter = this.#time.isChecked && this.#memory.hasRoom && !this.#admission.hasWaiting(topic);
     return known !== undefined && mayEnter && takes(known, record) ? known : undefined;
   }
 
   #sendLater(place: Destination, kept: Kept): Promise<SendResult> {
     const outcome = deferred<SendResult>();
     const task = this.#taskFor(place, kept, (known, input) => {
-      this.#filler.appendSend(known, input, place.partition).forward(outcome);
+      this.#filler.appendSend(known, this.#stamped(input), place.partition).forward(outcome);
     });
     this.#admission.add(place.topic, { task, outcome }, place.wait?.signal);
     return outcome.promise;
@@ -265,10 +272,26 @@ export class RecordAccumulator {
     }
   }
 
+  #encodeToKeep(record: RecordContent, topic: string): Kept {
+    return this.#keep(this.#encode(record, topic), record);
+  }
+
   /** Gives a record its own memory, because the caller may change its buffers while it waits. */
-  #keep(input: ReusedInput | Promise<EncodedRecord>): Kept {
+  #keep(input: ReusedInput | Promise<EncodedRecord>, { timestamp }: RecordContent): Kept {
     this.#time.expire();
-    return input instanceof Promise ? input : copyRecord(input);
+    const kept = input instanceof Promise ? input : copyRecord(input);
+    if (this.#time.isChecked || timestamp !== undefined) return kept;
+    const unchecked = { uncheckedWallMs: this.#time.ownWallMs };
+    if (!(kept instanceof Promise)) return Object.assign(kept, unchecked);
+    return handled(kept.then((record) => Object.assign(record, unchecked)));
+  }
+
+  /** A record that has waited, with the time of its call by the clock as it was checked meanwhile. */
+  #stamped(record: KeptRecord): EncodedRecord {
+    if (record.uncheckedWallMs === undefined) return record;
+    return Object.assign(record, {
+      timestampMs: this.#cluster.time.stampOf(record.uncheckedWallMs),
+    });
   }
 
   /** Calls `take` in order, once the content is there, the topic is found and there is room. */

@@ -32,8 +32,9 @@ export class TopicFinder {
     this.#scope = scope;
   }
 
-  /** The cached metadata of a topic, if it has what the records need. */
+  /** The cached metadata of a topic, if it has what the records need and the clock is checked. */
   cached(place: Destination): KnownTopic | undefined {
+    if (!this.#cluster.time.isChecked) return undefined;
     const known = this.#cluster.cache.topic(place.topic);
     return known !== undefined && meetsNeeds(known, place) ? known : undefined;
   }
@@ -62,6 +63,10 @@ export class TopicFinder {
 
   #search(place: Destination): Promise<KnownTopic> {
     const signal = place.wait?.signal;
-    return handled(this.#scope.race(this.#cluster.topicWith(place.topic, place, signal), signal));
+    const found = this.#cluster.topicWith(place.topic, place, signal).then(
+      // The first answer with metadata usually confirms the clock, so the topic comes first.
+      (known) => this.#cluster.time.check()?.then(() => known) ?? known,
+    );
+    return handled(this.#scope.race(found, signal));
   }
 }

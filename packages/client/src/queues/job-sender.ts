@@ -9,11 +9,14 @@ import { type ProducerRecord, SERIALIZED, serializerFor } from "../produce/produ
 import { checkKey, encodeFieldCopy } from "../produce/field-encoding.ts";
 import { newProducer } from "../tracing/traced-producer.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
+import { delayCorrection } from "./job-delays.ts";
 import { awaitQueue } from "./queue-calls.ts";
 import { QueueTopic } from "./queue-topic.ts";
 import type { QueueName } from "./queue-types.ts";
 
 interface WaitingCall {
+  /** Set if its jobs have delays that wait for a check of the clock. */
+  readonly correctDelays: (() => void) | undefined;
   go(topic: string): void;
   fail(error: unknown): void;
 }
@@ -45,11 +48,18 @@ export class JobSender<Key, Value> {
 
   /**
    * Calls `send`, which must not throw, as soon as the topic is known. Rejects with QUEUE_NOT_FOUND
-   * if the queue turns out to have left that topic.
+   * if the queue turns out to have left that topic. `delayed` are the records that have a `delayMs`.
    */
-  withTopic<T>(send: (topic: string) => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  withTopic<T>(
+    send: (topic: string) => Promise<T>,
+    signal: AbortSignal | undefined,
+    delayed: readonly Pick<ProducerRecord, "headers">[],
+  ): Promise<T> {
     const topic = this.#topic.known;
-    if (topic === undefined || this.#search !== undefined) return this.#whenFound(send, signal);
+    const correctDelays = delayCorrection(this.#cluster.time, delayed);
+    if (topic === undefined || this.#search !== undefined || correctDelays !== undefined) {
+      return this.#whenFound(send, signal, correctDelays);
+    }
     const check = this.#topic.check();
     // The job does not wait for the check, because its caller may change it once `add` returns.
     const sent = send(topic);
@@ -59,7 +69,9 @@ export class JobSender<Key, Value> {
   /** The record with its topic, and with key and value as this producer would write them. */
   async serialized(
     record: Omit<ProducerRecord<Key, Value>, "topic">,
+    isDelayed = false,
   ): Promise<ProducerRecord<Uint8Array, Uint8Array> & { readonly [SERIALIZED]: true }> {
+    const correctDelays = delayCorrection(this.#cluster.time, isDelayed ? [record] : []);
     const check = this.#topic.check();
     const find = (): Promise<string> => this.#whenFound((name) => Promise.resolve(name), undefined);
     const known = check === undefined ? this.#topic.known : undefined;
@@ -81,6 +93,8 @@ export class JobSender<Key, Value> {
       serialize(record.value, this.#options.value),
       found,
     ]);
+    if (correctDelays !== undefined) await this.#cluster.time.check();
+    correctDelays?.();
     return { ...record, topic, key, value, [SERIALIZED]: true };
   }
 
@@ -95,12 +109,12 @@ export class JobSender<Key, Value> {
     }
   }
 
-  #whenFound<T>(send: (topic: string) => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  #whenFound<T>(send: (topic: string) => Promise<T>, signal: AbortSignal | undefined, correctDelays?: () => void): Promise<T> {
     // One search serves all waiting calls, but each job belongs to the trace of its own caller.
     const resume = this.#cluster.environment.telemetry === undefined ? send : isolateCalls(send);
     let call: WaitingCall;
     const result = new Promise<T>((resolve, fail) => {
-      call = { go: (topic) => resolve(resume(topic)), fail };
+      call = { correctDelays, go: (topic) => resolve(resume(topic)), fail };
       this.#waiting.add(call);
     });
     this.#search ??= this.#find();
@@ -115,7 +129,12 @@ export class JobSender<Key, Value> {
         ? find()
         : awaitQueue(this.#cluster, this.#name, { scope: this.producer.scope }, find));
       this.#wasFound = true;
-      for (const call of this.#waiting) call.go(topic);
+      const hasDelays = [...this.#waiting].some((call) => call.correctDelays !== undefined);
+      if (hasDelays) await this.#cluster.time.check();
+      for (const call of this.#waiting) {
+        call.correctDelays?.();
+        call.go(topic);
+      }
     } catch (error) {
       for (const call of this.#waiting) call.fail(error);
     }

@@ -14,7 +14,7 @@ import { fromPublicTime, invalidTime } from "../core/public-time.ts";
 
 /** When a job becomes due, its priority, and how it is retried. */
 export interface JobTiming {
-  /** Delays the job by this many milliseconds, measured with the client's clock. */
+  /** Delays the job by this many milliseconds. */
   readonly delayMs?: number | undefined;
   /**
    * Delays the job until this time: a Date, milliseconds since 1970, or an ISO 8601 string with a

@@ -24,6 +24,7 @@ import { HandlerSlots } from "./worker/handler-slots.ts";
 import type { Job } from "./worker/job.ts";
 import { JobLoop } from "./worker/job-loop.ts";
 import { originOfJobs } from "./job-origin.ts";
+import { hasDelay } from "./job-delays.ts";
 import { JobSender } from "./job-sender.ts";
 import type { AddedJob } from "./job-status.ts";
 import type { JobFetcherOptions } from "./worker/job-fetcher.ts";
@@ -135,14 +136,14 @@ export class Queue<
   ): Promise<AddedJob> {
     try {
       this.#scope.check();
-      const { clock } = this.#cluster.environment;
       const taken = takeOptions(ADD_OPTIONS, options);
-      const record = recordOf(job, clock.wallMs(), taken);
+      const record = recordOf(job, this.#cluster.time.nowMs(), taken);
       const wait = waitOf(taken);
       const sender = this.#sender;
       return sender.withTopic(
         (topic) => sender.producer.send({ topic, ...record }, wait) as Promise<AddedJob>,
         wait.signal,
+        hasDelay(job, taken) ? [record] : [],
       );
     } catch (error) {
       return Promise.reject(CodedError.from(error));
@@ -162,8 +163,7 @@ export class Queue<
   ): Promise<readonly AddedJob[]> {
     this.#scope.check();
     if (!Array.isArray(jobs)) throw new CodedError("INVALID_REQUEST", "pass a list of jobs");
-    const { clock } = this.#cluster.environment;
-    const nowMs = clock.wallMs();
+    const nowMs = this.#cluster.time.nowMs();
     const taken = takeOptions(ADD_BATCH_OPTIONS, options);
     const records = jobs.map((job: NewJob) => recordOf(job, nowMs, taken));
     const wait = waitOf(taken);
@@ -172,6 +172,7 @@ export class Queue<
       (topic) =>
         sender.producer.sendBatch({ topic, records }, wait) as Promise<readonly AddedJob[]>,
       wait.signal,
+      records.filter((_record, at) => hasDelay(jobs[at] as JobTiming, taken)),
     );
   }
 
@@ -201,9 +202,9 @@ export class Queue<
     job: NewJob<Written<KeyInput>, Written<ValueInput>>,
     options: JobTiming = {},
   ): Promise<ProducerRecord> {
-    const { clock } = this.#cluster.environment;
     const taken = takeOptions(TRANSACTION_ADD_OPTIONS, options);
-    return await this.#sender.serialized(recordOf(job, clock.wallMs(), taken));
+    const record = recordOf(job, this.#cluster.time.nowMs(), taken);
+    return await this.#sender.serialized(record, hasDelay(job, taken));
   }
 
   /**

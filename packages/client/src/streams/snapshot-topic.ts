@@ -184,7 +184,7 @@ export class SnapshotTopic {
    */
   #outranks(stored: EntitySnapshot, writtenMs: number, { version, history }: EntitySnapshot) {
     if (stored.version === version) return stored.history.lastOffset > history.lastOffset;
-    const ageMs = this.#cluster.environment.clock.wallMs() - writtenMs;
+    const ageMs = this.#cluster.time.nowMs() - writtenMs;
     const isBehind = history.count - stored.history.count >= 2 * this.#checks.every;
     return stored.version > version && !isBehind && ageMs < HIGHER_VERSION_KEPT_MS;
   }

@@ -157,9 +157,13 @@ export class StreamStates<Event, State> {
     added: EncodedEvents<Event> & { sinceBase(): Promise<EncodedEvents<Event>> },
     signal: AbortSignal | undefined,
   ): Promise<Step<State>> {
+    const { time, environment } = this.#cluster;
+    // A fold may ask for an event's timestamp, which is then fixed before the producer sees it.
+    const checking = time.check();
+    if (checking !== undefined) await checking;
     const fold = (old: State, { stored, records }: EncodedEvents<Event>) =>
       this.#folder.fold(old, stored, () => {
-        const nowMs = Math.floor(this.#cluster.environment.clock.wallMs());
+        const nowMs = Math.floor(time.stampOf(environment.clock.wallMs()));
         return records.map((record) => fixMetadata(record, nowMs));
       });
     const state = await before.after((old) => fold(old, added));

@@ -9,7 +9,10 @@ export interface Clock {
    * Milliseconds since 1970 by the machine's clock, a whole number. May jump in either direction.
    */
   wallMs(): number;
-  /** A test may set this wall clock to skip time, so backoffs and retention follow its jumps. */
+  /**
+   * A test may set this wall clock to skip time. Backoffs and retention then follow its jumps, and a
+   * client does not correct it.
+   */
   readonly isSetOnPurpose?: boolean;
   /**
    * Only on a broker: what the slowest wall clock that any broker has had in the last `windowMs`

@@ -61,6 +61,11 @@ export interface GetMetadataResponse {
   readonly relays: boolean;
   /** Why `relays` is false, and how to change that. */
   readonly relayObstacle: string;
+  /**
+   * The answering broker's clock, in milliseconds since 1970. A writer can check its own clock by it.
+   * Absent with identity_only, and from brokers before 0.11.0.
+   */
+  readonly timeMs?: number;
 }
 
 /** One broker, at the address of the listener that the client came through. */

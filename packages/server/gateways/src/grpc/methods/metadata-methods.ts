@@ -42,6 +42,7 @@ export function metadataMethods(
         ...view,
         ...identityResponse(environment),
         hasFollowerReads: true,
+        timeMs: Math.floor(environment.clock.wallMs()),
         brokers: brokers.map((broker) => brokerToWire(broker, listener)),
         topics: topics.map((answer) => topicToWire(answer, services)),
       };
