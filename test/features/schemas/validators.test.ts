@@ -165,12 +165,10 @@ describe.for(LIBRARIES)("$name", ({ payment, dated, nested }) => {
       expect(await stored()).toEqual([]);
     });
 
-    it("stores the output and warns without roundTrip", async () => {
-      await write(nonNull(perRecord(() => json(payment))), SENT);
-      expect((await stored())[0].text()).toBe(
-        JSON.stringify(payment["~standard"].validate(SENT).value),
-      );
-      expect(warnings).toEqual([expect.stringContaining("a converted value (at amount)")]);
+    it("refuses a converted value without roundTrip", async () => {
+      const serde = nonNull(perRecord(() => json(payment)));
+      await expect(write(serde, SENT)).rejects.toThrow("a converted value (at amount)");
+      expect(await stored()).toEqual([]);
     });
   });
 
@@ -186,13 +184,13 @@ describe.for(LIBRARIES)("$name", ({ payment, dated, nested }) => {
     expect([state, ...(await stream.read("k")).events]).toEqual([READ, READ]);
   });
 
-  it("warns once of unreadable output, and never of a harmless or declared one", async () => {
+  it("refuses unreadable output, but no harmless or declared one", async () => {
     await RECORD_WRITERS.send(json(nested), { items: [{ sku: "a", more: 1 }] });
     await RECORD_WRITERS.send(json(payment, { roundTrip: false }), SENT);
     expect((await stored())[1].json().amount).toBe(1200);
-    await RECORD_WRITERS.send(nonNull(json(dated)), { at });
-    await RECORD_WRITERS.send(nonNull(json(dated)), { at });
-    expect(warnings).toEqual([expect.stringContaining("a converted value (at at)")]);
+    await expect(RECORD_WRITERS.send(nonNull(json(dated)), { at })).rejects.toMatchObject(
+      failure("a converted value (at at)"),
+    );
   });
 
   it("names the wrong field, and lists only the first of many", () => {
@@ -208,7 +206,8 @@ describe.for(LIBRARIES)("$name", ({ payment, dated, nested }) => {
     await expect(view(json(payment, ROUND_TRIP), READ)).rejects.toMatchObject(
       failure("(at amount)"),
     );
-    await view(json(payment), READ);
+    await expect(view(json(payment), READ)).rejects.toMatchObject(failure("(at amount)"));
+    await view(json(payment, { roundTrip: false }), READ);
     expect(warnings).toEqual([expect.stringContaining("would not be loaded as it was saved")]);
   });
 });
@@ -222,10 +221,21 @@ describe("a schema without roundTrip", () => {
     expect(warnings).toEqual([]);
   });
 
-  it("warns of a renamed field", async () => {
+  it("refuses a renamed field", () => {
     const schema = z.object({ euros: z.number() }).transform(({ euros }) => ({ price: euros }));
-    await RECORD_WRITERS.send(json(schema), { euros: 1 });
-    expect(warnings).toEqual([expect.stringContaining("(at price)")]);
+    expect(() => json(schema).serialize({ euros: 1 })).toThrow("a converted value (at euros)");
+  });
+
+  it("checks every value", () => {
+    const serde = json(z.array(z.number().transform(toCents)));
+    for (let count = 0; count < 150; count++) serde.serialize([0]);
+    expect(() => serde.serialize([0, 12])).toThrow("a converted value (at 1)");
+  });
+
+  it("stores a conversion that a reader repeats without effect", () => {
+    const schema = z.object({ name: z.string().trim(), at: z.coerce.date(), n: z.number().default(1) });
+    const text = json(schema).serialize({ name: " Ann ", at, secret: "s" });
+    expect(JSON.parse(text)).toEqual({ name: "Ann", at: at.toJSON(), n: 1 });
   });
 });
 
@@ -263,7 +273,7 @@ describe("roundTrip", () => {
     const written = (schema, value) => JSON.parse(json(schema, ROUND_TRIP).serialize(value));
 
     it.for([
-      ["the time", now],
+      ["a constant date", z.date().default(at)],
       ["a Set", z.set(z.string()).default(() => new Set())],
       ["a bigint", z.bigint().default(1n)],
       ["a transformed number", z.number().default(1).transform(toCents)],
@@ -283,10 +293,10 @@ describe("roundTrip", () => {
 
     it.for([
       { name: "at", schema: z.object({ id, at: now }) },
+      { name: "list.*.at", schema: z.object({ list: z.array(z.object({ at: now })) }) },
       { name: "id", schema: z.object({ id: id.transform(toCents) }) },
-    ])("warns that readers may get another $name", async ({ name, schema }) => {
-      await RECORD_WRITERS.send(json(schema, ROUND_TRIP), {});
-      expect(warnings).toEqual([expect.stringContaining(`generates (at ${name})`)]);
+    ])("refuses a value of which each reader would get another $name", ({ name, schema }) => {
+      expect(() => written(schema, { list: [{}] })).toThrow(`generates (at ${name})`);
     });
   });
 

@@ -1,6 +1,5 @@
 import { CodedError, encodeUtf8 } from "@stratalog/base";
 import { checkNull } from "../core/serdes/non-null.ts";
-import { serializeWith, type Warn } from "../core/serdes/schema-writer.ts";
 import { bufferBytes } from "../core/serdes/buffer-source.ts";
 import { isPromiseLike } from "../core/serdes/json-form.ts";
 import { type Serializer, serializePlain } from "../core/serdes/serde.ts";
@@ -18,7 +17,6 @@ export function encodeField<T>(
   field: T | null | undefined,
   serde: Serializer<T> | undefined,
   text: (text: string) => Uint8Array,
-  warn?: Warn,
 ): EncodedField {
   if (field === null || field === undefined)
     return serde === undefined ? null : checkNull(null, serde);
@@ -27,25 +25,15 @@ export function encodeField<T>(
     if (typeof field === "string") return text(field);
     if (field instanceof Uint8Array && field.length > 0) return field;
   }
-  return serializeField(field, serde, text, warn);
-}
-
-/** Warns of a bigint key without a serde. Its bytes must stay as they are, or stored keys would move. */
-export function checkKey(key: unknown, serde: object | undefined, warn: Warn): void {
-  if (typeof key !== "bigint" || serde !== undefined) return;
-  warn(
-    "a bigint key is stored as JSON text with quotes, so it is another key than the same number " +
-      "or string, and may go to another partition: pass String(id), unless the topic has such keys already",
-  );
+  return serializeField(field, serde, text);
 }
 
 /** Like `encodeField`, but the bytes are always in memory of their own. */
 export async function encodeFieldCopy<T>(
   field: T | null | undefined,
   serde: Serializer<T> | undefined,
-  warn?: Warn,
 ): Promise<Uint8Array | null> {
-  const encoded = encodeField(field, serde, encodeUtf8, warn);
+  const encoded = encodeField(field, serde, encodeUtf8);
   return encoded instanceof Promise ? await encoded : encoded && new Uint8Array(encoded);
 }
 
@@ -53,9 +41,8 @@ function serializeField<T>(
   field: T,
   serde: Serializer<T> | undefined,
   text: (text: string) => Uint8Array,
-  warn?: Warn,
 ): EncodedField {
-  const serialized = serde === undefined ? serializePlain(field) : serialize(field, serde, warn);
+  const serialized = serde === undefined ? serializePlain(field) : serialize(field, serde);
   if (typeof serialized === "string") return text(serialized);
   const bytes = bytesOrNull(serialized);
   if (bytes !== undefined) return checkNull(bytes, serde);
@@ -82,10 +69,9 @@ export function handled<T>(promise: Promise<T>): Promise<T> {
 function serialize<T>(
   field: T,
   serde: Serializer<T>,
-  warn: Warn | undefined,
 ): ReturnType<Serializer<T>["serialize"]> {
   try {
-    return serializeWith(serde, field, warn);
+    return serde.serialize(field);
   } catch (error) {
     throw serdeFailure(error);
   }

@@ -9,14 +9,12 @@ import {
   withMessageId,
 } from "@stratalog/record-batch";
 import { withBufferValues } from "../runtime/as-buffer.ts";
-import { serializeWith, type Warn } from "../core/serdes/schema-writer.ts";
 import { hidesContent } from "../core/serdes/json-form.ts";
 import { fromPublicTime, invalidTime } from "../core/public-time.ts";
-import type { Serializer } from "../core/serdes/serde.ts";
+import { checkKey, type Serializer } from "../core/serdes/serde.ts";
 import { isPerRecord, serdeFor } from "../core/serdes/per-record.ts";
 import {
   bytesOrNull,
-  checkKey,
   type EncodedField,
   encodeField,
   handled,
@@ -127,18 +125,16 @@ export function encodeRecord<Key, Value>(
 ): Promise<EncodedRecord> | undefined {
   const { timestamp } = record;
   checkValue(record, encoding);
-  checkKey(record.key, encoding.key, encoding.warn);
+  checkKey(record.key, encoding.key);
   const key = encodeField(
     record.key,
-    encoding.key && serializerFor(encoding.key, topic, record, encoding.warn),
+    encoding.key && serializerFor(encoding.key, topic, record),
     encoding.text,
-    encoding.warn,
   );
   const value = encodeField(
     record.value,
-    encoding.value && serializerFor(encoding.value, topic, record, encoding.warn),
+    encoding.value && serializerFor(encoding.value, topic, record),
     encoding.text,
-    encoding.warn,
   );
   const timestampMs =
     timestamp === undefined ? encoding.time.wallMs : timestampOf(record, timestamp);
@@ -169,14 +165,13 @@ export function serializerFor<T>(
   serde: Serializer<T>,
   topic: string,
   record: Pick<RecordContent<unknown, unknown>, "headers">,
-  warn?: Warn,
 ): Serializer<T> | undefined {
   if (SERIALIZED in record) return undefined;
   if (!isPerRecord(serde)) return serde;
   const headers = record.headers ? withBufferValues(encodeHeaders(record.headers)) : NO_HEADERS;
   return {
     ...serde,
-    serialize: (field) => serializeWith(serdeFor(serde, { topic, headers }), field, warn),
+    serialize: (field) => serdeFor(serde, { topic, headers }).serialize(field),
   };
 }
 

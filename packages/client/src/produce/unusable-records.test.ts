@@ -112,15 +112,9 @@ describe("a record that leaves something out", () => {
   });
 });
 
-test("a bigint key keeps its bytes, and gets one warning unless it has a serde", async () => {
-  const said: string[] = [];
-  const logger = { ...silentLogger, warn: (_fields, text) => void said.push(text) };
-  await using log = connect({ brokers: orders.cluster.addresses, logger });
-  await log.producer({ key: { serialize: String } }).send({ ...place, key: 100n, value: 1 });
-  expect(said).toEqual([]);
-  for (const key of [100n, 101n]) await log.producer().send({ ...place, key, value: 1 });
-  const { batches } = orders.cluster.partition("orders", 0);
-  const keys = batches.flatMap((batch) => [...decodeBatch(batch)]).map(({ key }) => key);
-  expect(keys.map((key) => Buffer.from(key).toString())).toEqual(["100", '"100"', '"101"']);
-  expect(said).toEqual([expect.stringContaining("String(id)")]);
+test("a bigint key is refused unless it has a serde", async () => {
+  const record = { ...place, key: 100n, value: "a" };
+  await expect(orders.log.producer().send(record)).rejects.toThrow("pass String(id)");
+  await orders.log.producer({ key: { serialize: String } }).send(record);
+  expect(stored()).toEqual(["a"]);
 });

@@ -1,14 +1,13 @@
 import { CodedError } from "@stratalog/base";
 import { isPerRecord } from "../core/serdes/per-record.ts";
-import type { Serializer } from "../core/serdes/serde.ts";
+import { checkKey, type Serializer } from "../core/serdes/serde.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { isolateCalls } from "../handlers/isolate-calls.ts";
 import type { RecordProducer } from "../produce/record-producer.ts";
 import type { ProducerOptions } from "../produce/producer-options.ts";
 import { type ProducerRecord, SERIALIZED, serializerFor } from "../produce/producer-record.ts";
-import { checkKey, encodeFieldCopy } from "../produce/field-encoding.ts";
+import { encodeFieldCopy } from "../produce/field-encoding.ts";
 import { newProducer } from "../tracing/traced-producer.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
 import { delayCorrection } from "./job-delays.ts";
 import { awaitQueue } from "./queue-calls.ts";
 import { QueueTopic } from "./queue-topic.ts";
@@ -77,16 +76,14 @@ export class JobSender<Key, Value> {
     const known = check === undefined ? this.#topic.known : undefined;
     const found =
       known ?? (check === undefined ? find() : check.then(() => this.#topic.known ?? find()));
-    const warn = (text: string): void => warnOnce(this.#cluster.environment.logger, {}, text);
-    checkKey(record.key, this.#options.key, warn);
+    checkKey(record.key, this.#options.key);
     // Other serdes run at once, because the caller may change its objects meanwhile.
     const serialize = async <T>(field: T | null | undefined, serde: Serializer<T> | undefined) =>
       await encodeFieldCopy(
         field,
         serde && isPerRecord(serde)
-          ? serializerFor(serde, this.#topic.known ?? (await found), record, warn)
+          ? serializerFor(serde, this.#topic.known ?? (await found), record)
           : serde,
-        warn,
       );
     const [key, value, topic] = await Promise.all([
       serialize(record.key, this.#options.key),

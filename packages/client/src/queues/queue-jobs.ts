@@ -10,7 +10,7 @@ import { toPublicOffset } from "../core/public-offset.ts";
 import { withOrigin } from "../core/public-result.ts";
 import type { JobProgress } from "./core/job-progress.ts";
 import { consumedRecordOf } from "./peeked-record.ts";
-import type { Serializer } from "../core/serdes/serde.ts";
+import { checkKey, type Serializer } from "../core/serdes/serde.ts";
 import { takeChange } from "../admin/admin-call.ts";
 import { readCall } from "../admin/admin-options.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
@@ -263,6 +263,7 @@ export class QueueJobs<Key, Value, Null extends null = null, KeyInput = Key> {
   async #targetOf(reference: CheckedReference, signal: AbortSignal | undefined) {
     if ("place" in reference) return { job: reference.place };
     let serde = this.#keySerde;
+    checkKey(reference.key, serde);
     if (serde !== undefined && isPerRecord(serde)) {
       serde = serializerFor(serde, (await findQueue(this.#cluster, this.#name, signal)).topic, {});
     }

@@ -134,14 +134,13 @@ export class EventAppender<Event, Input = Event> {
     if (events.includes(undefined)) {
       throw new CodedError("INVALID_REQUEST", "append: an event is undefined");
     }
-    const { serde, readsBack, topic, logger } = this.#options;
-    const warn = (text: string): void => warnOnce(logger, { topic }, text);
+    const { serde, readsBack } = this.#options;
     // The serde takes the inputs, and each is replaced by the event that it reads back.
     const given = [...(events as readonly (Input & Event)[])];
     const stored: Event[] = given;
     const append = appendOf(key, given, options, (event, at) => {
       const onEvent = (read: Event): void => void (stored[at] = read);
-      const readBack = { onEvent, warn, onWriteOnly: () => this.#warnOfWriteOnly() };
+      const readBack = { onEvent, onWriteOnly: () => this.#warnOfWriteOnly() };
       return eventWriter(serde, event, readsBack ? readBack : undefined);
     });
     return { records: append.records, condition: append.condition, stored };

@@ -1,5 +1,4 @@
 import { CodedError } from "@stratalog/base";
-import type { Warn } from "../core/serdes/schema-writer.ts";
 import { isPromiseLike } from "../core/serdes/json-form.ts";
 import { perRecord, type SerdeContext, serdeFor } from "../core/serdes/per-record.ts";
 import type { Serializer } from "../core/serdes/serde.ts";
@@ -29,7 +28,6 @@ export interface ReadBack<Event> {
   readonly onEvent: (event: Event) => void;
   /** Called instead when the serde can only write. */
   readonly onWriteOnly: () => void;
-  readonly warn: Warn;
 }
 
 /**
@@ -48,7 +46,7 @@ export function eventWriter<Event>(
         throw unreadable("the serde has turned it into null, which is a deletion");
       return readBack === undefined ? bytes : checkReadable(serde, bytes, readBack);
     };
-    const encoded = encodeField(event, serde, pooledUtf8, readBack?.warn);
+    const encoded = encodeField(event, serde, pooledUtf8);
     return encoded instanceof Promise ? encoded.then(check) : check(encoded);
   };
 }

@@ -105,7 +105,7 @@ export function json<Output, Input = Output>(
 ): SchemaSerde<Output, Input>;
 /**
  * Creates a serde for JSON. Without a schema, the type `T` is not checked. With one, the serde stores
- * the schema's output, and warns if the same schema might reject or change that output.
+ * the schema's output, and refuses a value that the same schema would then reject or convert again.
  */
 export function json<T = unknown>(schema?: StandardSchema<T>): Serde<T>;
 export function json<T>(schema?: StandardSchema<T>, options?: JsonOptions): Serde<T> {
@@ -127,6 +127,16 @@ export function json<T>(schema?: StandardSchema<T>, options?: JsonOptions): Serd
 export function serializePlain(value: unknown): Uint8Array | string | null {
   if (value === null || typeof value === "string" || value instanceof Uint8Array) return value;
   return bufferBytes(value) ?? jsonForm(value, "as text");
+}
+
+/** Refuses a bigint key without a serde. Its digits alone would move the keys of 0.10.0 and before. */
+export function checkKey(key: unknown, serde?: object): void {
+  if (typeof key !== "bigint" || serde !== undefined) return;
+  throw new CodedError(
+    "SERDE_FAILED",
+    "a bigint key would be stored with quotes, as another key than the same number or string: " +
+      "pass String(id), or JSON.stringify(String(id)) if the topic has such keys already",
+  );
 }
 
 /** The JSON behind a schema registry's id, or the bytes themselves: no JSON begins like an id. */

@@ -6,7 +6,7 @@ import { firstDifference, isPlain } from "./value-shape.ts";
 /** What a writer stores for readers that share its schema. */
 interface SettledInput {
   readonly text: string;
-  /** A field for which each reader may generate another value. */
+  /** A field for which each reader would generate another value. */
   readonly unsettled?: string | undefined;
 }
 
@@ -24,7 +24,6 @@ export function settledInput(schema: StandardSchema, given: string, output: unkn
   // The text is parsed each time, because a validator may change its argument.
   const read = (text: string): unknown => validated(schema, JSON.parse(text));
   const leftOut = new Set<string>();
-  let unstoredDate: string | undefined;
   let addsDefaults = true;
   for (let count = 1; ; count++) {
     const added = new Map<string, unknown>();
@@ -34,6 +33,7 @@ export function settledInput(schema: StandardSchema, given: string, output: unkn
       return true;
     });
     let wrong: string | undefined;
+    let isRejected = false;
     try {
       const text = jsonForm(guess, "refused");
       if (text === given && count === 1) return { text };
@@ -42,17 +42,23 @@ export function settledInput(schema: StandardSchema, given: string, output: unkn
       if (wrong !== undefined && count > 1) {
         wrong = firstDifference(withoutElapsedTime(got, output, read(given)), output)?.join(".");
       }
-      if (wrong === undefined) return { text, unsettled: unstoredDate };
+      if (wrong === undefined) return { text };
     } catch (error) {
       wrong = String(CodedError.from(error).details["field"] ?? "");
+      isRejected = true;
     }
     // Even a guess without defaults is wrong if a transform renames fields.
-    if (added.size === 0) return { text: given, unsettled: firstChange(read(given), output) };
+    if (added.size === 0) return { text: given, unsettled: generatedField(() => read(given), output) };
     const name = blamedDefault(added, wrong);
     addsDefaults = name !== undefined && count < GUESSES_MAX;
     if (name === undefined) continue;
     leftOut.add(name);
-    if (isDate(added.get(name))) unstoredDate ??= name;
+    if (!isRejected || withAnyIndex(wrong) !== name || !isDate(added.get(name))) continue;
+    // A date that cannot be stored does no harm if it is a constant, which each reader gets too.
+    const path = wrong.split(".");
+    if (path.reduce(fieldOf, read(given)) !== path.reduce(fieldOf, output)) {
+      return { text: given, unsettled: name };
+    }
   }
 }
 
@@ -79,7 +85,7 @@ function inShapeOf(
 
 /** The innermost default that has the wrong field, or else one that JSON changes. */
 function blamedDefault(added: ReadonlyMap<string, unknown>, wrong: string): string | undefined {
-  const path = `${wrong}.`.replaceAll(/(?<=^|\.)\d+(?=\.)/g, ANY_INDEX);
+  const path = `${withAnyIndex(wrong)}.`;
   const names = [...added.keys()];
   const isForeign = (field: unknown): boolean =>
     !/^(?:String|Number|Boolean|Null|Array)$/.test(builtInClassOf(field)) && !isPlain(field);
@@ -87,6 +93,10 @@ function blamedDefault(added: ReadonlyMap<string, unknown>, wrong: string): stri
     names.findLast((name) => path.startsWith(`${name}.`)) ??
     names.find((name) => isForeign(added.get(name)))
   );
+}
+
+function withAnyIndex(path: string): string {
+  return path.replaceAll(/(?<=^|\.)\d+(?=\.|$)/g, ANY_INDEX);
 }
 
 /**
@@ -104,11 +114,16 @@ function withoutElapsedTime(value: unknown, earlier: unknown, later: unknown): u
   return Object.fromEntries(Object.entries(value).map(([key, field]) => [key, within(field, key)]));
 }
 
-/** The first field in which two outputs differ, unless it is an object that hides its content. */
-function firstChange(one: unknown, other: unknown): string | undefined {
-  const path = firstDifference(one, other);
-  const field = path?.reduce(fieldOf, one);
-  return typeof field === "object" && !isDate(field) ? undefined : path?.join(".");
+/**
+ * A text or number that differs in three outputs in a row. Two are not enough: a transform that
+ * reads the clock would then have a write refused now and then.
+ */
+function generatedField(read: () => unknown, output: unknown): string | undefined {
+  const second = read();
+  const path = firstDifference(second, output);
+  const field = path?.reduce(fieldOf, second);
+  if (path === undefined || typeof field === "object") return undefined;
+  return path.reduce(fieldOf, read()) === field ? undefined : path.join(".");
 }
 
 function fieldOf(value: unknown, key: string | number): unknown {

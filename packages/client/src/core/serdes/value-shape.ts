@@ -21,20 +21,25 @@ export function firstDifference(one: unknown, other: unknown): readonly string[]
 }
 
 /**
- * Returns the path of the first field whose stored JSON differs from what a schema was given. Added
- * fields are taken for defaults and missing ones for stripped, but both together may be a renaming.
+ * Whether the JSON of a schema's output may differ from what the schema was given. Added fields are
+ * taken for defaults and missing ones for stripped, but both together may be a renaming. This runs
+ * for every value, so it allocates nothing in the usual case.
  */
-export function firstTransformed(given: unknown, stored: unknown): readonly string[] | undefined {
-  if (!isObject(given) || !isObject(stored)) return given === stored ? undefined : [];
-  const isList = Array.isArray(given) || Array.isArray(stored);
-  if (isList && given["length"] !== stored["length"]) return [];
-  const hasLost = Object.keys(given).some((key) => !(key in stored) && given[key] !== undefined);
-  for (const [key, field] of Object.entries(stored)) {
-    if (given[key] === undefined && !hasLost) continue;
-    const path = firstTransformed(given[key], field);
-    if (path !== undefined) return [key, ...path];
+export function isConverted(given: unknown, output: unknown): boolean {
+  if (!isObject(output)) return given !== output;
+  if (!isObject(given) || typeof output["toJSON"] === "function") return true;
+  if (Array.isArray(output)) {
+    if (!Array.isArray(given) || given.length !== output.length) return true;
+    for (let at = 0; at < output.length; at++) if (isConverted(given[at], output[at])) return true;
+    return false;
   }
-  return undefined;
+  let hasAdded = false;
+  for (const key in output) {
+    const field = given[key];
+    if (field === undefined) hasAdded ||= output[key] !== undefined;
+    else if (isConverted(field, output[key])) return true;
+  }
+  return hasAdded && Object.keys(given).some((key) => !(key in output));
 }
 
 function contentOf(value: unknown): unknown {

@@ -3,7 +3,7 @@ import { CodedError, encodeBase64, encodeUtf8, looksLikeSeconds } from "@stratal
 import { fromPublicTime } from "../../core/public-time.ts";
 import { bufferBytes } from "../../core/serdes/buffer-source.ts";
 import { builtInClassOf, jsonForm } from "../../core/serdes/json-form.ts";
-import { serializePlain } from "../../core/serdes/serde.ts";
+import { checkKey, serializePlain } from "../../core/serdes/serde.ts";
 
 interface Content {
   readonly key?: unknown;
@@ -26,6 +26,7 @@ export function recordLine({
   backoffMs,
   ...rest
 }: Content): string {
+  checkKey(key);
   const [keyData, data] = [serializePlain(key), serializePlain(value)];
   return JSON.stringify({
     ...rest,
