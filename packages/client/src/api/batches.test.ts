@@ -96,17 +96,14 @@ test("another name for max gets a warning", async () => {
   expect(warnings).toEqual([expect.stringContaining('write "max"')]);
 });
 
-test.each(["consumer", "replay"])("a %s warns once of a batch that is read again", async (kind) => {
-  const warnings: string[] = [];
-  const logger = { warn: (_fields, text) => warnings.push(text) };
-  await using log = connect({ brokers: orders.cluster.addresses, logger });
+test.each(["consumer", "replay"])("a %s refuses to read a batch after its end", async (kind) => {
+  const { log } = orders;
   await log.producer().sendBatch({ topic, records: Array(2).fill({ partition: 0, value: "v" }) });
   const reader = kind === "replay" ? log.replay({ topic }) : orders.member({}, log);
   const { value: batch } = await reader.batches().next();
   const [[first], [second]] = [batch, batch];
-  expect([first.offset, second.offset, warnings]).toEqual([0n, 1n, []]);
-  expect([...batch, ...batch]).toEqual([]);
-  expect(warnings).toEqual([expect.stringContaining("a batch was iterated again")]);
+  expect([first.offset, second.offset, ...batch]).toEqual([0n, 1n]);
+  expect(() => [...batch]).toThrow("a batch was iterated again");
 });
 
 test("records that wait for their batch are neither delivered nor committed", async () => {

@@ -28,7 +28,6 @@ import { AUTH_OPTIONS, checkAuth, type ClientAuth } from "../connection/auth/cli
 import { logInBy } from "../connection/auth/log-in.ts";
 import { checkRuntime } from "./check-runtime.ts";
 import { type ClientOptions, Stratalog } from "./stratalog.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
 import type { ClientTelemetry } from "../ports/client-telemetry.ts";
 import type { TokenTransport } from "../ports/token-connection.ts";
 import type { Transport } from "../ports/transport.ts";
@@ -129,8 +128,7 @@ export function connect(options: ConnectOptions<PemSource>): Stratalog {
   const logger = wholeLogger((options as Partial<ConnectOptions> | undefined)?.logger);
   const checked = takeOptions(CONNECT_OPTIONS, options);
   const { tls, now, auth } = checked;
-  const { addresses, warnings } = brokerAddresses(checked.brokers, { hasTls: Boolean(tls) });
-  for (const text of warnings) warnOnce(logger, { option: "brokers" }, text);
+  const addresses = brokerAddresses(checked.brokers, { hasTls: Boolean(tls) });
   const taken = { ...checked, brokers: addresses };
   const security =
     tls === undefined || tls === false

@@ -15,7 +15,6 @@ import { BATCH_OPTIONS, type BatchOptions, batchSizeOf } from "../fetch/core/bat
 import { offsetSpecOf } from "../connection/list-offsets.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
 import { type Closing, closeChecked } from "../connection/shutdown.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
 import { newTransform, type RunDependencies } from "../transactions/new-transform.ts";
 import type { OffsetClaim, OffsetsToCommit } from "../groups/transactional-offsets.ts";
 import { TRANSFORM_OPTIONS, type TransformOptions } from "../transactions/transform-options.ts";
@@ -418,7 +417,6 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
       isClosing: () => owner.isClosing,
       commitsAhead: this.#settings.commit === "before",
       isReleased: () => this.#isReleased,
-      warn: (text) => warnOnce(this.#cluster.environment.logger, { group }, text),
       check: () => {
         this.#checkNoRun();
         owner.transform = undefined;

@@ -112,7 +112,7 @@ export class Stratalog implements AsyncDisposable {
     this.#cluster = new Cluster(
       environment,
       {
-        brokers: brokerAddresses(options.brokers).addresses,
+        brokers: brokerAddresses(options.brokers),
         clientId: options.clientId ?? "stratalog-client",
         rack: options.rack === "" ? undefined : options.rack,
         route: options.route,

@@ -21,8 +21,6 @@ export interface RecordLoopOptions<Key, Value> {
   readonly commitsAhead: boolean;
   /** Throws when `Consumer.run` already reads the consumer. */
   readonly check: () => void;
-  /** Logs a warning about how a batch is used. */
-  readonly warn: (text: string) => void;
 }
 
 /**
@@ -52,7 +50,6 @@ export class RecordLoop<Key, Value> {
   }
 
   async *batches(size: BatchSize): AsyncGenerator<ConsumedBatch<Key, Value>, void, void> {
-    const { warn } = this.#options;
     try {
       this.#completePrevious();
       this.#refetchRest();
@@ -79,7 +76,6 @@ export class RecordLoop<Key, Value> {
           next,
           beginPass,
           extent: reading,
-          warn,
         });
         this.#completePrevious();
       }

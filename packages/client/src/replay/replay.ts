@@ -108,7 +108,6 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
         const { topic, partition, highWatermark } = feed;
         if (!size.isWhole) batch.lend();
         const next = (): ConsumedRecord<Key, Value> | undefined => this.#nextOf(batch);
-        const warn = (text: string): void => warnOnce(this.#logger, { topic }, text);
         yield new ConsumedBatch({
           topic,
           partition,
@@ -118,7 +117,6 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
           highWatermark,
           next,
           extent: batch,
-          warn,
         });
       }
     } catch (error) {

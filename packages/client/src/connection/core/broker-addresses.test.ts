@@ -9,7 +9,7 @@ test.each<[string, readonly string[], readonly string[]]>([
   ["a host with the name of a resolver", ["dns:9105"], ["dns:9105"]],
   ["IPv6 in brackets", ["[::1]:9105", "[fe80::1%eth0]:1"], ["[::1]:9105", "[fe80::1%eth0]:1"]],
 ])("takes %s", (_what, given, taken) => {
-  expect(brokerAddresses(given)).toEqual({ addresses: taken, warnings: [] });
+  expect(brokerAddresses(given)).toEqual(taken);
 });
 
 test.each([
@@ -17,11 +17,8 @@ test.each([
   ["ipv6:[::1]:1", "[::1]:1"],
   ["dns:///a:1", "a:1"],
   ["a", "a:443"],
-])("takes %s as gRPC does, and names the usual form", (given, address) => {
-  expect(brokerAddresses([given], { hasTls: true })).toEqual({
-    addresses: [address],
-    warnings: [`broker ${given}: write "${address}"`],
-  });
+])("takes %s as gRPC does", (given, address) => {
+  expect(brokerAddresses([given], { hasTls: true })).toEqual([address]);
 });
 
 test("refuses a list of nothing", () => {
@@ -38,11 +35,7 @@ test.each([
   ["a:99999", /write "host:port"/],
   ["a:1/", /write "host:port"/],
   ["a:1 b:2", /write "host:port"/],
-])("refuses %s, which can never be reached, unless there is another", (address, says) => {
+])("refuses %s, which can never be reached", (address, says) => {
   const refusal = { code: "INVALID_CONFIG", message: expect.stringMatching(says) as string };
-  expect(() => brokerAddresses([address])).toThrow(expect.objectContaining(refusal));
-  expect(brokerAddresses(["a:1", address])).toEqual({
-    addresses: ["a:1"],
-    warnings: [refusal.message],
-  });
+  expect(() => brokerAddresses(["a:1", address])).toThrow(expect.objectContaining(refusal));
 });

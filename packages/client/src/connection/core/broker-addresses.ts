@@ -8,39 +8,29 @@ const RESOLVER = /^(?:dns|ipv4|ipv6):(?:\/\/\/)?(?!\d+$)/;
 /** The port that gRPC dials when an address has none. */
 const TLS_PORT = 443;
 
-/** Addresses to dial first, each once, and a warning for each one that was changed or left out. */
-export interface BrokerAddresses {
-  readonly addresses: readonly string[];
-  readonly warnings: readonly string[];
-}
-
 /**
  * Reads the addresses of some brokers. One text may hold several, separated by commas, as on the
- * command line. Throws INVALID_CONFIG when all are malformed, which would otherwise look like a
- * cluster that is down.
+ * command line. Throws INVALID_CONFIG for a malformed one, which would otherwise look like a
+ * broker that is down.
  */
 export function brokerAddresses(
   brokers: readonly string[],
   { hasTls = false } = {},
-): BrokerAddresses {
+): readonly string[] {
   const given = brokers
     .flatMap((text) => text.split(","))
     .map((address) => address.trim())
     .filter((address) => address !== "");
-  const addresses = new Set<string>();
-  const warnings: string[] = [];
-  for (const text of given) {
+  if (given.length === 0) {
+    throw new CodedError("INVALID_CONFIG", 'brokers is empty: pass at least one "host:port" address');
+  }
+  const addresses = given.map((text) => {
     const bare = text.replace(RESOLVER, "");
     const address = [bare, ...(hasTls ? [`${bare}:${TLS_PORT}`] : [])].find(isAddress);
-    if (address === undefined) warnings.push(`broker ${text}: ${adviceFor(text)}`);
-    else addresses.add(address);
-    if (address !== undefined && address !== text) {
-      warnings.push(`broker ${text}: write "${address}"`);
-    }
-  }
-  if (addresses.size > 0) return { addresses: [...addresses], warnings };
-  const [problem = 'brokers is empty: pass at least one "host:port" address'] = warnings;
-  throw new CodedError("INVALID_CONFIG", problem);
+    if (address !== undefined) return address;
+    throw new CodedError("INVALID_CONFIG", `broker ${text}: ${adviceFor(text)}`);
+  });
+  return [...new Set(addresses)];
 }
 
 function isAddress(text: string): boolean {

@@ -1,3 +1,4 @@
+import { CodedError } from "@stratalog/base";
 import type { BatchExtent } from "./record-run.ts";
 import type { ConsumedRecord } from "../../core/consumed-record.ts";
 import { showAs } from "../../core/inspect.ts";
@@ -14,12 +15,10 @@ export interface ConsumedBatchSource<Key, Value> extends BatchExtent {
   beginPass?(): () => ConsumedRecord<Key, Value> | undefined;
   /** The present extent of a batch that can end early. */
   readonly extent?: BatchExtent;
-  /** Logs a warning about how the batch is used. */
-  warn?(text: string): void;
 }
 
 const READ_AGAIN =
-  "a batch was iterated again after its last record, and gave no records: " +
+  "a batch was iterated again after its end, and has no records left: " +
   "to retry your work, copy the batch once with const records = [...batch] and reuse the array";
 
 /**
@@ -27,8 +26,8 @@ const READ_AGAIN =
  * makes it the fastest way to read.
  *
  * A second iteration continues where the first one stopped. The exception is that records which a
- * failed transaction has read are delivered again. To retry other work, copy the batch into an
- * array first.
+ * failed transaction has read are delivered again. Iterating again after the end throws
+ * INVALID_REQUEST, so to retry other work, copy the batch into an array first.
  *
  * A rebalance, pause or seek ends a consumer's batch early, unless you ask for `whole` batches.
  * So does a transfer of a record's buffer, also in a replay. `endOffset` and `count` then shrink to
@@ -40,6 +39,7 @@ export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array, Null extends nu
   readonly #source: ConsumedBatchSource<Key, Value>;
   readonly #extent: BatchExtent;
   #hasDelivered = false;
+  #hasEnded = false;
 
   /** Batches are created by consumers and replays. Do not call this yourself. */
   constructor(source: ConsumedBatchSource<Key, Value>) {
@@ -97,8 +97,10 @@ export class ConsumedBatch<Key = Uint8Array, Value = Uint8Array, Null extends nu
         if (isFirst) {
           isFirst = false;
           if (value !== undefined) this.#hasDelivered = true;
-          else if (this.#hasDelivered) source.warn?.(READ_AGAIN);
+          // A retry that gets no records would succeed without doing its work.
+          else if (this.#hasEnded) throw new CodedError("INVALID_REQUEST", READ_AGAIN);
         }
+        if (value === undefined) this.#hasEnded = this.#hasDelivered;
         // V8 can leave out the allocation of a result that is made in one place.
         const result = { done: value === undefined, value };
         return result as IteratorResult<ConsumedRecord<Key, Value, Null>>;
