@@ -68,7 +68,7 @@ export function parseJsonRecord(line: Uint8Array, number: number, warn: WarnOnce
   for (const header of Array.isArray(listed) ? listed : []) {
     warnOfUnread(header, "a header with the field", HEADER_FIELDS, { number, warn });
   }
-  const { key, value, headers = [], timestamp } = readRecord(json, number, warn);
+  const { key, value, headers = [], timestamp } = readRecord(json, number);
   // A line with an offset is the copy of a stored record, which may have any timestamp.
   if (
     timestamp !== undefined &&
@@ -100,14 +100,13 @@ function hasJson(part: unknown): boolean {
   return fieldOf(part, "json") !== undefined;
 }
 
-function readRecord(json: unknown, number: number, warn: WarnOnce): ReturnType<typeof LINE.read> {
+function readRecord(json: unknown, number: number): ReturnType<typeof LINE.read> {
   if (isObject(json) && !Object.hasOwn(json, "value")) {
-    // With a misspelt name the record would be a tombstone and delete its key.
+    // The record would be a tombstone and delete its key.
     const unknown = Object.keys(json).filter((name) => !FIELDS.includes(name));
     const other = unknown.find((name) => meantBy(name, FIELDS) === "value");
     const hint = other === undefined ? "null deletes its key" : `rename "${other}"`;
-    if (unknown.length > 0) throw badLine(number, `has no field "value"; ${hint}`);
-    warn("value", () => `line ${number} has no field "value", so it is a deletion; write null`);
+    throw badLine(number, `has no field "value"; ${hint}`);
   }
   try {
     return LINE.read(json, "");

@@ -42,9 +42,9 @@ is the line on which it starts.
 --id-field and --id turn on deduplication: a record whose message id is already in the topic is not
 stored again, so you can safely repeat the command. The topic must set message.id.window.ms.
 
-A byte order mark determines the input's encoding. Without one, and without --encoding, JSON and CSV
-must be UTF-8, and other lines are stored unchanged. An input that starts with binary data or with
-indented JSON is refused, unless you pass --encoding binary.`;
+A byte order mark determines the input's encoding. Without one, and without --encoding, the input
+must be UTF-8. An input that starts with binary data or with indented JSON is refused too,
+unless you pass --encoding binary.`;
 
 /** Adds `strata produce`. */
 export function addProduceCommand(program: Command, context: CliContext): void {

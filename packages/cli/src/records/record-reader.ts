@@ -1,7 +1,9 @@
 import { isUtf8 } from "node:buffer";
 import { decodeUtf8 } from "@stratalog/base";
+import { badLine } from "./bad-line.ts";
 import { isBlank } from "./blank-line.ts";
 import type { InputRecord, WarnOnce } from "./input-record.ts";
+import { NOT_UTF8 } from "./json-line.ts";
 import { parseJsonRecord } from "./json-record.ts";
 import { type LineFormat, parseLineRecord } from "./line-record.ts";
 
@@ -38,7 +40,7 @@ export function recordReader(
   const warnOfStray = keySeparator === undefined ? strayLineWarner(format, warn) : undefined;
   return (line, number) => {
     warnOfStray?.(line, number);
-    if (format.encoding === undefined) warnOfForeignText(line, number, warn);
+    if (format.encoding === undefined) checkText(line, number, warn);
     // With a separator, blank lines are skipped, unless they contain it (it may be a tab).
     const isNone = keySeparator !== undefined && isBlank(line) && !has(line, keySeparator);
     return isNone ? undefined : parseLineRecord(line, number, format, warn);
@@ -79,16 +81,10 @@ function isVisible(byte: number): boolean {
   return byte > SPACE;
 }
 
-/** Detects encodings and line ends of other systems in lines that may hold any bytes. */
-function warnOfForeignText(line: Uint8Array, number: number, warn: WarnOnce): void {
-  if (!isUtf8(line)) {
-    warn(
-      "encoding",
-      () =>
-        `line ${number} is not UTF-8 and is stored as it is; to convert the input, name its ` +
-        "encoding, such as --encoding windows-1252",
-    );
-  }
+/** Detects encodings and line ends of other systems in lines whose encoding was not named. */
+function checkText(line: Uint8Array, number: number, warn: WarnOnce): void {
+  // Readers would get U+FFFD for each letter of another encoding.
+  if (!isUtf8(line)) throw badLine(number, `${NOT_UTF8}, or keep its bytes with --encoding binary`);
   if (line.includes(CARRIAGE_RETURN)) {
     warn(
       "line ends",

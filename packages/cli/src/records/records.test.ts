@@ -190,11 +190,6 @@ describe("parseJsonRecord", () => {
     expect(warningsOf(many)).toHaveLength(21);
   });
 
-  it("takes a line without a value for a deletion, and says so", () => {
-    expect(parseJsonRecord(bytes('{"key":"k"}'), 1, quiet).value).toBeNull();
-    expect(warningsOf(['{"key":"k"}'])).toEqual([expect.stringContaining("so it is a deletion")]);
-  });
-
   it("reads base64 in either alphabet, and broken into lines", () => {
     const { value } = parseJsonRecord(bytes('{"value":{"base64":"YQ-_\\nYQ+/"}}'), 1, quiet);
     expect(value).toEqual(Buffer.from("YQ+/YQ+/", "base64"));
@@ -218,6 +213,7 @@ describe("parseJsonRecord", () => {
     ["plain", "is not JSON"],
     ["[]", "is a list"],
     ['{"key":5,"value":""}', '.key: expected a string, null, or {"base64": "..."}'],
+    ['{"key":"k"}', 'has no field "value"; null deletes its key'],
     ['{"key":"k","amount":1}', 'has no field "value"; null deletes its key'],
     ['{"key":"k","payload":"v","headers":["h","x"]}', 'has no field "value"; rename "payload"'],
     ['{"value":{"base64":"QUJDR"}}', ".value: expected a string"],

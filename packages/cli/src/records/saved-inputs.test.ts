@@ -100,13 +100,16 @@ describe.each(SAMPLES.slice(2))("%s", (_what, format, text) => {
 });
 
 describe("lines with any bytes", () => {
-  it.each([
-    ["other bytes", Buffer.from("a\nMüller\nMöller\n", "latin1"), "line 2 is not UTF-8"],
-    ["CR inside", utf8("a\rb\rc"), "line 1 has carriage returns"],
-  ])("are stored with %s, which is said once", async (_what, saved, expected) => {
-    const { notes, records } = await read(saved, {});
-    expect(notes).toEqual([expect.stringContaining(expected)]);
+  it("are stored with CR inside, which is said once", async () => {
+    const { notes, records } = await read(utf8("a\rb\rc"), {});
+    expect(notes).toEqual([expect.stringContaining("line 1 has carriage returns")]);
     expect(records.length).toBeGreaterThan(0);
+  });
+
+  it("are refused if they are not UTF-8, unless their encoding is named", async () => {
+    const saved = Buffer.from("a\nMüller\n", "latin1");
+    await expect(read(saved, {})).rejects.toThrow(/line 2 .* not UTF-8.*--encoding binary/);
+    expect((await read(saved, { encoding: "binary" })).records).toHaveLength(2);
   });
 
   it("keep a byte order mark that is not at the start, and all bytes with --encoding binary", async () => {
