@@ -160,7 +160,6 @@ describe("an id in forwarded headers", { timeout: 60_000 }, () => {
     await log.stream({ topic }).append("a", [5, 6], { id: "third", headers });
     const none = undefined;
     expect(await storedIds(topic)).toEqual([none, "first", none, "second", none, "third"]);
-    expect(warnings).toContainEqual(expect.stringContaining("keepIdHeader"));
   });
 
   it("drops no result of a transform, and stays on a dead letter", async () => {

@@ -17,7 +17,10 @@ const hoursFromNow = (timeMs: number) => Math.round((timeMs - cluster.now()) / H
 
 test.for([
   { name: "add", write: (_log, queue) => queue.add(job) },
-  { name: "batch", write: (_log, queue) => queue.addBatch([{ value: 1 }], { delayMs: job.delayMs }) },
+  {
+    name: "batch",
+    write: (_log, queue) => queue.addBatch([{ value: 1 }], { delayMs: job.delayMs }),
+  },
   { name: "tx", write: (log, queue) => log.producer().transaction((tx) => tx.add(queue, job)) },
   {
     name: "at",

@@ -233,7 +233,11 @@ describe("a schema without roundTrip", () => {
   });
 
   it("stores a conversion that a reader repeats without effect", () => {
-    const schema = z.object({ name: z.string().trim(), at: z.coerce.date(), n: z.number().default(1) });
+    const schema = z.object({
+      name: z.string().trim(),
+      at: z.coerce.date(),
+      n: z.number().default(1),
+    });
     const text = json(schema).serialize({ name: " Ann ", at, secret: "s" });
     expect(JSON.parse(text)).toEqual({ name: "Ann", at: at.toJSON(), n: 1 });
   });

@@ -60,13 +60,10 @@ export async function runQueueAdd(
  * Returns a function that adds the job options of the flags to a line's headers. It refuses a
  * header that would make the job a dead letter.
  */
-function timedHeaders({
-  delay: delayMs,
-  at,
-  priority,
-  attempts,
-  backoff: backoffMs,
-}: QueueAddOptions, clock: () => number): (own: InputHeaders, line: number) => InputHeaders {
+function timedHeaders(
+  { delay: delayMs, at, priority, attempts, backoff: backoffMs }: QueueAddOptions,
+  clock: () => number,
+): (own: InputHeaders, line: number) => InputHeaders {
   const headersAt = (nowMs: number): InputHeaders =>
     Object.entries(jobHeaders({ delayMs, at, priority, attempts, backoffMs }, nowMs)).map(
       ([key, value]) => ({

@@ -143,7 +143,8 @@ export function connect(options: ConnectOptions<PemSource>): Stratalog {
   });
   return new Stratalog(
     {
-      clock: now === undefined ? machineClock : { ...machineClock, wallMs: now, isSetOnPurpose: true },
+      clock:
+        now === undefined ? machineClock : { ...machineClock, wallMs: now, isSetOnPurpose: true },
       timers: machineTimers,
       backgroundTimers,
       random: machineRandom,

@@ -156,9 +156,12 @@ describe("an option in another form with one meaning", () => {
   test("may be a logger that only warns", async () => {
     const said: string[] = [];
     const logger = { warn: (_: object, text: string) => void said.push(text) };
-    const options = { brokers: ["ipv4:127.0.0.1:1"], requestTimeoutMs: 50, logger };
+    const telemetry = { startSpan: () => JSON.parse("broken") };
+    const options = { brokers: ["127.0.0.1:1"], requestTimeoutMs: 50, logger, telemetry };
     await using log = connect(options as never);
-    await expect(log.admin().listTopics()).rejects.toMatchObject({ code: "BROKER_NOT_AVAILABLE" });
-    expect(said[0]).toBe('broker ipv4:127.0.0.1:1: write "127.0.0.1:1"');
+    await expect(log.producer().send({ topic: "orders", value: "a" })).rejects.toMatchObject({
+      code: "BROKER_NOT_AVAILABLE",
+    });
+    expect(said[0]).toContain("the telemetry threw");
   });
 });

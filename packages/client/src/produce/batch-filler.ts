@@ -5,7 +5,6 @@ import type { KnownTopic } from "../connection/core/metadata-cache.ts";
 import type { OpenBatch, Recipient } from "./core/open-batch.ts";
 import type { PartitionQueue } from "./core/partition-queue.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
 import { BatchResults } from "./batch-results.ts";
 import type { BatchSends } from "./batch-sends.ts";
 import type { BufferMemory } from "./buffer-memory.ts";
@@ -146,12 +145,8 @@ export class BatchFiller {
    * The record without an id that came with forwarded headers. It is another record's id, and would
    * make this record or a later one look like a duplicate.
    */
-  #withoutForwardedId({ name, hasIdWindow }: KnownTopic, input: EncodedRecord): EncodedRecord {
+  #withoutForwardedId({ hasIdWindow }: KnownTopic, input: EncodedRecord): EncodedRecord {
     if (!hasIdWindow || input.keepsIdHeader || !hasOnlyIdHeader(input)) return input;
-    const text =
-      `a record for ${name} has the header ${MESSAGE_ID_HEADER} but no id, so the header is left ` +
-      'out: set "id" to deduplicate the record, or keepIdHeader: true if it is a copy';
-    warnOnce(this.#cluster.environment.logger, { topic: name }, text);
     return {
       ...input,
       headers: input.headers?.filter(({ key }) => key !== MESSAGE_ID_HEADER) ?? [],

@@ -66,10 +66,7 @@ export function handled<T>(promise: Promise<T>): Promise<T> {
   return promise;
 }
 
-function serialize<T>(
-  field: T,
-  serde: Serializer<T>,
-): ReturnType<Serializer<T>["serialize"]> {
+function serialize<T>(field: T, serde: Serializer<T>): ReturnType<Serializer<T>["serialize"]> {
   try {
     return serde.serialize(field);
   } catch (error) {

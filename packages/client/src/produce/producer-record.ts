@@ -13,14 +13,9 @@ import { hidesContent } from "../core/serdes/json-form.ts";
 import { fromPublicTime, invalidTime } from "../core/public-time.ts";
 import { checkKey, type Serializer } from "../core/serdes/serde.ts";
 import { isPerRecord, serdeFor } from "../core/serdes/per-record.ts";
-import {
-  bytesOrNull,
-  type EncodedField,
-  encodeField,
-  handled,
-} from "./field-encoding.ts";
+import { bytesOrNull, type EncodedField, encodeField, handled } from "./field-encoding.ts";
 import { BATCH_BYTES_MAX } from "./producer-options.ts";
-import { checkValue, type FieldCheck } from "./record-fields.ts";
+import { checkValue } from "./record-fields.ts";
 
 /** The value of a header. A string is sent as UTF-8. */
 type HeaderValue = string | Uint8Array | null;
@@ -34,11 +29,8 @@ export type HeadersInput =
 export interface RecordContent<Key = unknown, Value = unknown> {
   /** Records with the same key go to the same partition, and so stay in order. Default: no key. */
   readonly key?: Key | null | undefined;
-  /**
-   * The record's payload. `null` makes the record a tombstone, which marks its key as deleted.
-   * Leaving the property out does the same, with a warning. `undefined` is rejected.
-   */
-  readonly value?: Value | null;
+  /** The record's payload. `null` makes the record a tombstone, which marks its key as deleted. */
+  readonly value: Value | null;
   /** Metadata that reaches readers unchanged, such as trace headers. Default: none. */
   readonly headers?: HeadersInput;
   /**
@@ -74,7 +66,7 @@ export interface ProducerRecord<Key = unknown, Value = unknown> extends RecordCo
 }
 
 /** How keys and values become bytes. */
-export interface RecordEncoding<Key, Value> extends FieldCheck {
+export interface RecordEncoding<Key, Value> {
   readonly key: Serializer<Key> | undefined;
   readonly value: Serializer<Value> | undefined;
   readonly text: (text: string) => Uint8Array;
@@ -124,7 +116,7 @@ export function encodeRecord<Key, Value>(
   topic: string,
 ): Promise<EncodedRecord> | undefined {
   const { timestamp } = record;
-  checkValue(record, encoding);
+  checkValue(record);
   checkKey(record.key, encoding.key);
   const key = encodeField(
     record.key,

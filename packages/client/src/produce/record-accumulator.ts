@@ -4,7 +4,6 @@ import type { PartitionQueue } from "./core/partition-queue.ts";
 import type { SendResult } from "../core/send-result.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { Scope } from "../runtime/scope.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
 import type { AbortableWait } from "./abortable-wait.ts";
 import { AdmissionQueue, type AdmissionTask } from "./admission-queue.ts";
 import { BatchFiller, type FillerOptions } from "./batch-filler.ts";
@@ -74,8 +73,7 @@ export class RecordAccumulator {
     this.#time = new TurnClock(options.cluster.environment.clock, options.cluster.time);
     this.#filler = new BatchFiller(options, this.#time);
     const text = (each: string): Uint8Array => this.#scratch.encode(each);
-    const warn = (each: string): void => warnOnce(options.cluster.environment.logger, {}, each);
-    this.#encoding = { key: undefined, value: undefined, text, warn, time: this.#time };
+    this.#encoding = { key: undefined, value: undefined, text, time: this.#time };
   }
 
   /** Whether no record is being encoded or waits for its batch. */
@@ -143,7 +141,9 @@ export class RecordAccumulator {
     if (results.tag === given.length) return;
     // The caller may use its list again.
     const records = [...given];
-    const nextPlace = (record = records[results.tag] ?? {}): Destination => {
+    const nextPlace = (
+      record: Partial<Omit<ProducerRecord, "topic">> = records[results.tag] ?? {},
+    ): Destination => {
       return { topic, partition: record.partition, idWindow: hasId(record), wait };
     };
     /** The record at `results.tag`, if its encoding has begun. */
@@ -212,7 +212,8 @@ export class RecordAccumulator {
   #readyTopic(record: ProducerRecord): KnownTopic | undefined {
     const { topic } = record;
     const known = this.#cluster.cache.topic(topic);
-    const mayEnter = this.#time.isChecked && this.#memory.hasRoom && !this.#admission.hasWaiting(topic);
+    const mayEnter =
+      this.#time.isChecked && this.#memory.hasRoom && !this.#admission.hasWaiting(topic);
     return known !== undefined && mayEnter && takes(known, record) ? known : undefined;
   }
 
@@ -355,7 +356,7 @@ export class RecordAccumulator {
   }
 }
 
-function hasId({ id }: RecordContent): boolean {
+function hasId({ id }: Pick<RecordContent, "id">): boolean {
   return id !== undefined && id !== null;
 }
 

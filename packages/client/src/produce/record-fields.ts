@@ -4,12 +4,6 @@ import { checkUnknownName, type OptionSet, takeOptions } from "../core/options/o
 import { aText, checkedLater, flag } from "../core/options/option-kind.ts";
 import { isReadRecord, PLACE_FIELDS } from "../core/read-record.ts";
 
-/** What the check of a record's value uses. */
-export interface FieldCheck {
-  /** Logs a text once, however often it is called with it. */
-  readonly warn: (text: string) => void;
-}
-
 type Fields = Readonly<Partial<Record<"topic" | "value" | "keepIdHeader", unknown>>>;
 
 /** Advice for what no call of a producer offers. */
@@ -107,14 +101,9 @@ function checkPlace(record: object, name: string, fixed: string | number): void 
   throw new CodedError("INVALID_REQUEST", `${problem}: make one call for each ${name}`);
 }
 
-/** Refuses a value that is undefined. */
-export function checkValue(record: Fields, check: FieldCheck): void {
+/** Refuses a record without a value, which would delete its key. */
+export function checkValue(record: Fields): void {
   if (record.value !== undefined) return;
-  if ("value" in record) {
-    const message = "the record has no value: set value, or pass null for a tombstone";
-    throw new CodedError("INVALID_REQUEST", message);
-  }
-  check.warn(
-    "a record has no value, so it is sent as a tombstone: write value: null if you mean that",
-  );
+  const message = "the record has no value: set value, or pass null for a tombstone";
+  throw new CodedError("INVALID_REQUEST", message);
 }

@@ -1,8 +1,6 @@
 // Records that cannot be encoded, among others that can.
-import { silentLogger } from "@stratalog/base";
 import { decodeBatch } from "@stratalog/record-batch";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { connect } from "../api/connect.ts";
 import { delay, FakeOrders } from "../testing/index.ts";
 import type { SendBatch } from "./producer-requests.ts";
 import type { HeadersInput } from "./producer-record.ts";
@@ -91,19 +89,15 @@ describe("a record that cannot be encoded", () => {
 });
 
 describe("a record that leaves something out", () => {
-  test("is a deletion without its value, and keyless with an undefined key", async () => {
-    const said: string[] = [];
-    const logger = { ...silentLogger, warn: (_: object, text: string) => void said.push(text) };
-    await using log = connect({ brokers: orders.cluster.addresses, logger });
-    const records = [{ key: "o-1" }, { key: undefined, value: "a" }];
-    for (const record of [...records, ...records]) {
-      await log.producer().send({ ...place, ...record });
-    }
+  test("is refused without its value, and keyless with an undefined key", async () => {
+    const send = (record: object) => orders.log.producer().send({ ...place, ...record });
+    await expect(send({ key: "o-1", headers: { a: "b" } })).rejects.toThrow("has no value");
+    await send({ key: "o-1", value: null });
+    await send({ key: undefined, value: "a" });
     const [deletion, keyless] = orders.cluster
       .partition("orders", 0)
       .batches.flatMap((batch) => [...decodeBatch(batch)]);
     expect([deletion?.key?.length, deletion?.value, keyless?.key]).toEqual([3, null, null]);
-    expect(said).toEqual([expect.stringContaining("write value: null")]);
   });
 
   test("is refused when an unknown field may be meant as its value", async () => {

@@ -21,7 +21,9 @@ export function delayCorrection(
   return () => {
     for (const { headers } of records) {
       // The list and the header of a delay are the SDK's own, so they may be changed.
-      const due = (headers as { key: string; value: string }[]).find(({ key }) => key === DUE_HEADER);
+      const due = (headers as { key: string; value: string }[]).find(
+        ({ key }) => key === DUE_HEADER,
+      );
       if (due !== undefined) due.value = String(Number(due.value) + time.offsetMs - offsetMs);
     }
   };

@@ -106,7 +106,11 @@ export class JobSender<Key, Value> {
     }
   }
 
-  #whenFound<T>(send: (topic: string) => Promise<T>, signal: AbortSignal | undefined, correctDelays?: () => void): Promise<T> {
+  #whenFound<T>(
+    send: (topic: string) => Promise<T>,
+    signal: AbortSignal | undefined,
+    correctDelays?: () => void,
+  ): Promise<T> {
     // One search serves all waiting calls, but each job belongs to the trace of its own caller.
     const resume = this.#cluster.environment.telemetry === undefined ? send : isolateCalls(send);
     let call: WaitingCall;

@@ -106,7 +106,8 @@ function withKnownFields<Key, Value>(job: NewJob<Key, Value>): NewJob<Key, Value
     checkUnknownName(JOB_FIELDS, job, name);
   }
   const names = Object.keys(JOB_FIELDS.rules).filter((name) => name in job);
-  return Object.fromEntries(names.map((name) => [name, Reflect.get(job, name)]));
+  const fields = Object.fromEntries(names.map((name) => [name, Reflect.get(job, name)]));
+  return { ...fields, value: job.value };
 }
 
 function hasKnownFields(job: object): boolean {

@@ -1,4 +1,4 @@
-import { CodedError, type Logger } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { ConsumedBatch } from "../fetch/core/consumed-batch.ts";
 import { takeOptions } from "../core/options/option-check.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
@@ -38,14 +38,12 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
   readonly #follows: boolean;
   readonly #isByTime: boolean;
   readonly #hasOnProgress: boolean;
-  readonly #logger: Logger;
 
   /** @internal Use `Stratalog.replay`. */
   constructor(cluster: Cluster, options: ReplayOptions<Key, Value>) {
     const { keys, follow = false, to } = options;
     this.#reader = new TopicReader(cluster, options, { scope: cluster.scope });
     this.#filter = keys === undefined ? undefined : new KeyFilter(keys);
-    this.#logger = cluster.environment.logger;
     this.#isByTime = options.orderBy === "time";
     this.#hasOnProgress = options.onProgress !== undefined;
     this.#follows = follow && to === undefined;

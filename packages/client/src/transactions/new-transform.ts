@@ -28,12 +28,11 @@ export function newTransform<Key, Value>(
   },
 ): { readonly reader: HandlerRun<Key, Value>; readonly transform: Transform } {
   const { run, consumer, owner, onDoubt } = deps;
-  const { logger } = run.cluster.environment;
   const producer = takeOptions(PRODUCER_OPTIONS, options.producer ?? {});
   const commitIntervalMs = checkTransform({ ...options, producer }, consumer);
   const { committer, reading } = owner;
   assert(committer !== undefined, "a member of a group has a committer");
-  const encoder = new OutputEncoder(producer, logger, Tracer.of(run.cluster));
+  const encoder = new OutputEncoder(producer, Tracer.of(run.cluster));
   const handler = new TransformHandler(options.handler, encoder);
   const { key: _key, value: _value, ...sending } = producer;
   const transform = new Transform(run.cluster, {

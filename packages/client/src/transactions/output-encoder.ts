@@ -1,4 +1,4 @@
-import { CodedError, type Logger } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { RecordInput } from "@stratalog/record-batch";
 import { checkFields } from "../produce/record-fields.ts";
 import { handled } from "../produce/field-encoding.ts";
@@ -10,7 +10,6 @@ import {
   type RecordEncoding,
 } from "../produce/producer-record.ts";
 import type { Tracer } from "../tracing/tracer.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
 
 /** A record to send whose key and value are bytes of its own. */
 export type EncodedOutput = ProducerRecord<Uint8Array, Uint8Array>;
@@ -26,13 +25,12 @@ export class OutputEncoder {
   readonly #input = emptyInput();
   readonly #tracer: Tracer | undefined;
 
-  constructor({ key, value }: ProducerOptions, logger: Logger, tracer?: Tracer) {
+  constructor({ key, value }: ProducerOptions, tracer?: Tracer) {
     this.#tracer = tracer;
     this.#encoding = {
       key,
       value,
       text: (text) => Buffer.from(text, "utf8"),
-      warn: (text) => warnOnce(logger, {}, text),
       // A record without a timestamp gets one when it is sent.
       time: { wallMs: 0 },
     };

@@ -22,7 +22,10 @@ export function brokerAddresses(
     .map((address) => address.trim())
     .filter((address) => address !== "");
   if (given.length === 0) {
-    throw new CodedError("INVALID_CONFIG", 'brokers is empty: pass at least one "host:port" address');
+    throw new CodedError(
+      "INVALID_CONFIG",
+      'brokers is empty: pass at least one "host:port" address',
+    );
   }
   const addresses = given.map((text) => {
     const bare = text.replace(RESOLVER, "");

@@ -48,7 +48,8 @@ export function settledInput(schema: StandardSchema, given: string, output: unkn
       isRejected = true;
     }
     // Even a guess without defaults is wrong if a transform renames fields.
-    if (added.size === 0) return { text: given, unsettled: generatedField(() => read(given), output) };
+    if (added.size === 0)
+      return { text: given, unsettled: generatedField(() => read(given), output) };
     const name = blamedDefault(added, wrong);
     addsDefaults = name !== undefined && count < GUESSES_MAX;
     if (name === undefined) continue;

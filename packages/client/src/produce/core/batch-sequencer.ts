@@ -293,7 +293,13 @@ export class BatchSequencer {
     const hasStray = mayArrive && batch.hasStray;
     if (rest !== undefined) {
       const { sequence, attempts } = batch;
-      Object.assign(rest, { sequence, attempts, hasStray, mayBeStored: mayArrive, phase: "failed" });
+      Object.assign(rest, {
+        sequence,
+        attempts,
+        hasStray,
+        mayBeStored: mayArrive,
+        phase: "failed",
+      });
       this.#batches.splice(index + 1, 0, rest);
     } else if (hasStray && this.#gapFills === "never") this.#gapFills = "after-id-window";
     this.#drop(batch, mayArrive && rest === undefined);

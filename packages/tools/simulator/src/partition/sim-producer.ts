@@ -137,6 +137,7 @@ export class SimProducer {
       sequence: this.#sequencer.takeSequence(recordCount),
       phase: "ready",
       mayBeStored: false,
+      hasStray: false,
       attempts: 0,
       sentMs: 0,
       lastError: undefined,
