@@ -1,17 +1,15 @@
-import { afterEach, expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import { startTestCluster } from "./test-cluster.ts";
 
-afterEach(() => vi.restoreAllMocks());
+it.each([
+  [{ broker: 3 }, 'no option "broker"; write "brokers"'],
+  [{ "num.partitions": 4 }, 'write settings: { "num.partitions"'],
+  [{ clock: "fake" }, 'clock is "fake"; it must be "real" or "virtual"'],
+])("a test cluster refuses %o", async (options, says) => {
+  await expect(startTestCluster(options as object)).rejects.toThrow(says);
+});
 
-it("warns of each option that a test cluster or its client ignores", async () => {
-  const written = vi.spyOn(process.stderr, "write").mockReturnValue(true);
-  const options = { broker: 3, "num.partitions": 4, clock: "fake", storage: "memory" };
-  await using cluster = await startTestCluster(options as object);
-  await cluster.connect({ brokers: ["127.0.0.1:1"] } as object).close();
-  expect(written.mock.calls.map(([line]) => line)).toEqual([
-    expect.stringContaining('no option "broker": it is ignored; write "brokers"'),
-    expect.stringContaining('write settings: { "num.partitions"'),
-    expect.stringContaining('clock is "fake"; it must be "real" or "virtual"'),
-    expect.stringContaining('cluster.connect has no option "brokers"'),
-  ]);
+it("a test cluster's client takes no brokers", async () => {
+  await using cluster = await startTestCluster();
+  expect(() => cluster.connect({ brokers: ["127.0.0.1:1"] } as object)).toThrow('"brokers"');
 }, 60_000);

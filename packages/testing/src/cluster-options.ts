@@ -54,21 +54,22 @@ const EDITS_MAX = 2;
 /** A time in 1970 is most likely given in seconds. Jobs can be due until the year 2500. */
 const START_MS = { min: Date.UTC(1971, 0), end: Date.UTC(2400, 0) };
 
-/** Warns of unknown options and values. It refuses none. */
+/** Throws TypeError for an unknown option, and RangeError for a value that cannot be used. */
 export function checkClusterOptions(options: TestClusterOptions): void {
   if (typeof options !== "object") {
-    warn(
-      `startTestCluster takes an object with options, such as { brokers: 3 }, not a ${typeof options}: it is ignored`,
+    throw new TypeError(
+      `startTestCluster takes an object with options, such as { brokers: 3 }, not a ${typeof options}`,
     );
-    return;
   }
   const rules = new Map(Object.entries(RULES));
   for (const [name, value] of Object.entries(options)) {
     const rule = rules.get(name);
-    if (value === undefined || rule?.accepts(value) === true) continue;
-    if (rule === undefined)
-      warn(`startTestCluster has no option "${name}": it is ignored${adviceFor(name)}`);
-    else warn(`startTestCluster: ${name} is ${JSON.stringify(value)}; it must be ${rule.allowed}`);
+    if (value === undefined || value === null || rule?.accepts(value) === true) continue;
+    throw rule === undefined
+      ? new TypeError(`startTestCluster has no option "${name}"${adviceFor(name)}`)
+      : new RangeError(
+          `startTestCluster: ${name} is ${JSON.stringify(value)}; it must be ${rule.allowed}`,
+        );
   }
 }
 
@@ -83,11 +84,6 @@ export function startTimeOf({ startAt, clock }: TestClusterOptions): number | un
     `startAt is ${String(startAt)}; it must be a Date, milliseconds since 1970, or ISO 8601, ` +
       "in the years 1971 to 2399",
   );
-}
-
-/** Writes to stderr, as the SDK does without a logger. */
-export function warn(text: string): void {
-  process.stderr.write(`stratalog: ${text}\n`);
 }
 
 function adviceFor(name: string): string {

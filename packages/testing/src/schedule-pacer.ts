@@ -1,6 +1,5 @@
 import { type Clock, machineTime, sleep } from "@stratalog/base";
 import type { ScheduleProbe } from "@stratalog/broker";
-import { warn } from "./cluster-options.ts";
 
 /** One `advance` stops this often for a schedule. That covers a year of daily runs. */
 const STOPS_MAX = 400;
@@ -97,4 +96,9 @@ function reasonToWait({ isLed, job, nextMs }: ScheduleProbe, nowMs: number): str
   if (job !== undefined && job.timeMs <= nowMs)
     return `job ${job.offset}, attempt ${job.failedCount + 1}`;
   return nextMs !== undefined && nextMs <= nowMs ? `the time ${nextMs}` : undefined;
+}
+
+/** Writes to stderr, as the SDK does without a logger. */
+function warn(text: string): void {
+  process.stderr.write(`stratalog: ${text}\n`);
 }

@@ -14,12 +14,7 @@ import {
 import { type ConnectOptions, connect, type PemSource, type Stratalog } from "@stratalog/client";
 import type { HttpGateway } from "@stratalog/http-api";
 import { BrokerRun } from "./broker-run.ts";
-import {
-  checkClusterOptions,
-  startTimeOf,
-  type TestClusterOptions,
-  warn,
-} from "./cluster-options.ts";
+import { checkClusterOptions, startTimeOf, type TestClusterOptions } from "./cluster-options.ts";
 import { freePorts, LOOPBACK } from "./free-ports.ts";
 import { SchedulePacer } from "./schedule-pacer.ts";
 import { DirectoryDisk, MemoryDisk, type TestDisk } from "./test-disk.ts";
@@ -127,7 +122,7 @@ export class TestCluster implements AsyncDisposable {
    */
   connect(options: Omit<ConnectOptions<PemSource>, "brokers"> = {}): Stratalog {
     if ("brokers" in Object(options))
-      warn('cluster.connect has no option "brokers": it is ignored');
+      throw new TypeError('cluster.connect has no option "brokers": it connects to this cluster');
     return connect({ now: () => this.now(), ...options, brokers: this.addresses });
   }
 

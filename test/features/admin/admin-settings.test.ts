@@ -60,9 +60,9 @@ describe("createTopic", () => {
     await expect(created).rejects.toThrow(/but config sets it to/);
   });
 
-  it("takes settings that were put into its second argument", async () => {
-    const topic = await admin.createTopic({ name: "c" }, { partitions: 3 } as never);
-    expect(topic.partitions).toHaveLength(3);
+  it("refuses settings that were put into its second argument", async () => {
+    const created = admin.createTopic({ name: "c" }, { partitions: 3 } as never);
+    await expect(created).rejects.toThrow('no option "partitions"');
   });
 });
 
@@ -157,7 +157,9 @@ describe("a selection", () => {
 
 it("refuses settings that alterConfig would drop, because they stand outside of set", async () => {
   await admin.createTopic({ name: "i" });
-  await expect(admin.alterConfig("i", { "retention.ms": "1" } as never)).rejects.toThrow("{ set:");
+  await expect(admin.alterConfig("i", { "retention.ms": "1" } as never)).rejects.toThrow(
+    "it takes set, reset",
+  );
 });
 
 it("refuses to cancel a job of another queue", async () => {

@@ -20,7 +20,6 @@ beforeAll(async () => {
   gateway = await startHttpGateway({ cluster: { brokers: cluster.addresses }, ...address, logger });
 });
 
-// The SDK warns of an option that it ignores, which here would be a caller's.
 afterEach(() =>
   expect(warnings.splice(0).filter((text) => !text.startsWith("waiting"))).toEqual([]),
 );

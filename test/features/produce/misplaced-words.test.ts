@@ -1,5 +1,6 @@
 // Conditions, ids and id headers that stand where a producer's call has none.
 import type { Stratalog } from "@stratalog/client";
+import { connect } from "@stratalog/client/fetch";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 
@@ -8,7 +9,7 @@ let log: Stratalog;
 const warnings: string[] = [];
 
 beforeAll(async () => {
-  cluster = await startTestCluster();
+  cluster = await startTestCluster({ http: true });
   const quiet = { debug() {}, info() {}, error() {}, child: () => logger };
   const logger = { ...quiet, warn: (_fields: object, text: string) => void warnings.push(text) };
   log = cluster.connect({ logger });
@@ -39,6 +40,7 @@ describe("a word that a producer would ignore", { timeout: 60_000 }, () => {
     { idempotencyKey: "x" },
     { delayMs: 5 },
     { dryRun: true },
+    { colour: "red" },
   ];
 
   it("is refused in every argument, also after many records", async () => {
@@ -69,49 +71,67 @@ describe("a word that a producer would ignore", { timeout: 60_000 }, () => {
     expect(await storedIds(topic)).toHaveLength(200);
   });
 
-  it("is accepted where it asks for nothing, and other words get one warning", async () => {
-    const topic = await newTopic("accepted");
-    const producer = log.producer();
-    warnings.length = 0;
-    await producer.send({ topic, value: 1, expected: "any", dryRun: false }, { dryRun: false });
-    await producer.send({ topic, value: 2, id: "x", idempotencyKey: "x" });
-    await producer.sendBatch({ topic, records: [{ value: 3 }], acks: -1 });
-    expect(warnings).toEqual([
-      expect.stringContaining('"expected"'),
-      expect.stringContaining('"idempotencyKey"'),
-      expect.stringMatching(/"acks".*log.producer/),
-    ]);
-  });
-
-  it("is accepted where the record says the same, or where it belongs to a context", async () => {
-    const topic = await newTopic("repeated");
-    await log.admin().createQueue({ name: "contexts", partitions: 2 });
-    const producer = log.producer();
-    const record = { topic, key: "k", value: 1 };
-    class Request {
-      id = "request-1";
-      headers = { authorization: "secret" };
-      partition = 7;
-      get signal() {
-        return AbortSignal.abort();
-      }
-    }
-    const request = Object.defineProperty(new Request(), "signal", { value: undefined });
-    for (const options of [record, { key: "k" }, { headers: {}, delayMs: 0 }, request, request]) {
-      await producer.send(record, options);
-    }
-    await producer.send({ ...record, priority: "high" });
-    await producer.sendBatch({ topic, records: [record], key: "k" });
-    await log.queue({ name: "contexts" }).add({ value: 1 }, request);
-    await expect(producer.send(record, new Request())).rejects.toMatchObject({ code: "ABORTED" });
-    expect(await storedIds(topic)).toEqual(Array(7).fill(undefined));
-    expect(warnings).toContainEqual(expect.stringContaining("send got a record or a context"));
-  });
-
-  it("is not refused in later records if it was accepted in the first", async () => {
+  it("is refused in the last record or job of a long list, before the first is stored", async () => {
     const topic = await newTopic("later");
-    const records = Array.from({ length: 150 }, (_, n) => ({ value: n, id: `${n}`, ids: [n] }));
-    expect(await log.producer().sendBatch({ topic, records })).toHaveLength(150);
+    await log.admin().createQueue({ name: topic });
+    const [producer, queue] = [log.producer(), log.queue({ name: topic })];
+    const endingWith = (last: object) => [...Array(500).fill({ value: 1 }), { value: 1, ...last }];
+    const refusals = {
+      'write "key"': () => producer.sendBatch({ topic, records: endingWith({ keey: "a" }) }),
+      'write "delayMs"': () => queue.addBatch(endingWith({ delay: 5 })),
+      "true or false": () =>
+        producer.sendBatch({ topic, records: endingWith({ keepIdHeader: "no" }) }),
+      "one call for each topic": () =>
+        producer.sendBatch({ topic, records: endingWith({ topic: "b" }) }),
+      "one call for each partition": () =>
+        producer.append({
+          topic,
+          partition: 0,
+          expectedOffset: 0,
+          records: endingWith({ partition: 1 }),
+        }),
+    };
+    for (const [says, call] of Object.entries(refusals)) await expect(call()).rejects.toThrow(says);
+    expect(await storedIds(topic)).toEqual([]);
+  });
+
+  it("is refused in a request or a record that is passed as the options", async () => {
+    const record = { topic: await newTopic("contexts"), key: "k", value: 1 };
+    for (const options of [record, new Request("http://127.0.0.1/")]) {
+      await expect(log.producer().send(record, options)).rejects.toThrow("signal");
+    }
+  });
+
+  it("is accepted where it asks for nothing", async () => {
+    const topic = await newTopic("accepted");
+    warnings.length = 0;
+    const record = { topic, value: 1, key: undefined, id: undefined, dryRun: false };
+    await log.producer().send(record, { dryRun: false });
+    expect(warnings).toEqual([]);
+  });
+
+  it("is accepted where it says where a record was read", async () => {
+    const [source, topic] = [await newTopic("source"), await newTopic("sent-on")];
+    await log.admin().createQueue({ name: topic });
+    const [producer, queue] = [log.producer(), log.queue({ name: topic })];
+    await producer.send({ topic: source, key: "k", value: "v" });
+    const http = connect({ url: cluster.httpUrl });
+    for await (const record of log.replay({ topic: source })) {
+      await producer.send(record);
+      await producer.sendBatch({ topic, records: [record] });
+      await queue.add(record);
+      await producer.send({ ...record, topic, key: record.key, value: record.value });
+      await expect(producer.send({ ...record, topic })).rejects.toThrow("a spread does not copy");
+    }
+    for await (const record of http.replay({ topic: source })) {
+      const copy = { ...record, key: record.keyBytes, value: record.valueBytes };
+      await http.producer().sendBatch({ topic, records: [copy] });
+      await producer.send({ ...copy, topic });
+    }
+    const copies = [];
+    for await (const record of log.replay({ topic }))
+      copies.push([record.keyText(), record.text()]);
+    expect(copies).toEqual(Array(7).fill(["k", "v"]));
   });
 
   it("is honoured where a last argument names a partition", async () => {

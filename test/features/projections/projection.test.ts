@@ -368,11 +368,14 @@ it("in time order, one transaction covers several partitions, and batches of equ
     await log.producer().send({ topic: topics[value % 2], partition, timestamp, value });
   }
   const counted = vi.fn(apply);
-  await project({ topics, orderBy: "time", apply: counted, instanceId: "a" });
+  await expect(project({ topics, orderBy: "time", instanceId: "a" })).rejects.toThrow(
+    "join no group",
+  );
+  await project({ topics, orderBy: "time", apply: counted });
   await caughtUp();
   expect(store.rows).toEqual([0, 1, 2, 3]);
   expect(counted.mock.calls.length).toBeLessThan(4);
-  expect(lines).toEqual([expect.stringContaining("instanceId is ignored")]);
+  expect(lines).toEqual([]);
 });
 
 describe("in time order with many partitions", () => {

@@ -7,13 +7,12 @@ const DAY_MS = 86_400_000;
 
 let cluster: TestCluster;
 let log: Stratalog;
-const warnings: string[] = [];
 
 beforeAll(async () => {
   cluster = await startTestCluster();
   log = connect({
     brokers: cluster.addresses,
-    logger: { ...silentLogger, warn: (_fields, text) => void warnings.push(text ?? "") },
+    logger: silentLogger,
   });
 }, 60_000);
 
@@ -71,6 +70,7 @@ describe("the last argument of add", { timeout: 60_000 }, () => {
     [{ delay: 5_000 }, 'write "delayMs"'],
     [{ startAfter: new Date() }, 'write "at"'],
     [{ jobId: "order-1" }, 'set "id" on the job itself'],
+    [{ backoff: 3 }, 'write "backoffMs"'],
     [{ dryRun: true }, "no dry run"],
     [{ priority: 100 }, "0 to 9"],
   ])("refuses %o, which it cannot honour", async (options: object, advice) => {
@@ -81,16 +81,6 @@ describe("the last argument of add", { timeout: 60_000 }, () => {
     const inTransaction = log.producer().transaction((tx) => tx.add(queue, { value: 1 }, options));
     await expect(inTransaction).rejects.toThrow(advice);
     expect(await timingsIn("refusing")).toEqual([]);
-  });
-
-  it("only warns of words that change nothing that is stored", async () => {
-    const queue = await newQueue("lenient");
-    await queue.add({ value: 1 }, { delay: 0, backoff: 3, dryRun: false } as object);
-    await queue.add({ value: 2, delayMs: DAY_MS }, { delay: DAY_MS } as object);
-    expect(await timingsIn("lenient")).toHaveLength(2);
-    expect(warnings).toContainEqual(
-      expect.stringMatching(/add has no option "backoff".*write "backoffMs"/),
-    );
   });
 });
 

@@ -79,9 +79,17 @@ describe("unique keys and limits", () => {
   });
 
   it("are suggested for BullMQ's words", async () => {
-    const words: object = { limiter: {}, removeOnFail: true, debounce: {}, concurrency: 2 };
-    await admin.createQueue({ name: "bull", ...words, dryRun: true });
-    expect(warnings.join()).toMatch(/write rate.*write keepDeadMs.*write unique.*"maxRunning"/);
+    const advice = {
+      limiter: '"rate"',
+      removeOnFail: "keepDeadMs",
+      debounce: "unique",
+      concurrency: '"maxRunning"',
+    };
+    for (const [word, meant] of Object.entries(advice)) {
+      await expect(admin.createQueue({ name: "bull", [word]: 2 })).rejects.toThrow(
+        `write ${meant}`,
+      );
+    }
   });
 
   it("keep their topic from growing", async () => {
@@ -103,8 +111,7 @@ it("fairness is fixed at creation, and its limit and the time for results can ch
   const changed = await admin.describeQueue("fair");
   expect(changed).toMatchObject({ fairBy: "key", keepResultsMs: 2 * DAY_MS });
   expect(changed).not.toHaveProperty("maxRunningPerKey");
-  expect(await admin.alterQueue("fair", { fairBy: "none" })).toMatchObject({ fairBy: "key" });
-  expect(warnings.join()).toContain("cannot be changed");
+  await expect(admin.alterQueue("fair", { fairBy: "none" })).rejects.toThrow("cannot be changed");
   await expect(admin.addPartitions("fair", 4)).rejects.toThrow("has a queue with fairBy");
   await admin.createQueue({ name: "unfair" });
   await expect(admin.alterQueue("unfair", { maxRunningPerKey: 1 })).rejects.toThrow("a fair queue");

@@ -1,4 +1,3 @@
-import { silentLogger } from "@stratalog/base";
 import { json, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -121,12 +120,10 @@ it.each([
 });
 
 it("add points to schedule when it is asked to repeat a job", async () => {
-  const warnings: string[] = [];
-  const warn = (_: object, text: string) => void warnings.push(text);
-  await using watched = cluster.connect({ logger: { ...silentLogger, warn } });
-  const queue = watched.queue({ name: "empty" });
-  await queue.add({ value: 1, cron: "@daily" } as never, { repeat: { every: 5_000 } } as never);
-  expect(warnings.filter((text) => text.endsWith("call queue.schedule"))).toHaveLength(2);
+  const queue = log.queue({ name: "empty" });
+  await expect(queue.add({ value: 1, cron: "@daily" } as never)).rejects.toThrow("queue.schedule");
+  const repeated = queue.add({ value: 1 }, { repeat: { every: 5_000 } } as never);
+  await expect(repeated).rejects.toThrow("queue.schedule");
 });
 
 it("schedule does not create a missing queue, just as add does not", async () => {

@@ -335,24 +335,19 @@ describe("the options of streams and views", { timeout: 60_000 }, () => {
     }
     for (const word of [{ dryRun: true }, { expected: "none" }, { id: "x" }]) {
       const updated = stream.update("a", { ...sum, decide: () => [1] }, word);
-      await expect(updated).rejects.toThrow("the third argument of update");
+      await expect(updated).rejects.toThrow("move it into the argument before");
     }
     await expect(stream.append("a", [1], { expected: null })).rejects.toThrow("expected is null");
     expect((await stream.append("a", [1], { dryRun: false })).revision).toBe(0n);
   });
 
-  it("get a warning where they change nothing", async () => {
+  it("are refused where they are unknown, with the right name", async () => {
     const stream = await newStream("hints");
-    await stream.last("a", { max: 3 });
-    const view = await log.materialize({ topic: "hints", fold: () => 1, dryRun: true });
-    await view.refresh({ until: "end" });
-    await stream.close({ timeout: 5 });
-    expect(warnings.slice(-4)).toEqual([
-      expect.stringMatching(/^last has no option "max"/),
-      expect.stringMatching(/^materialize has no option "dryRun"/),
-      expect.stringMatching(/^refresh .*write "to"/),
-      expect.stringMatching(/close .*write "timeoutMs"/),
-    ]);
+    await expect(stream.last("a", { max: 3 })).rejects.toThrow('no option "max"');
+    await expect(stream.delete("a", { hardDelete: true })).rejects.toThrow('write "erase"');
+    const view = await log.materialize({ topic: "hints", fold: () => 1 });
+    await expect(view.refresh({ until: "end" })).rejects.toThrow('write "to"');
+    await expect(stream.close({ timeout: 5 })).rejects.toThrow('write "timeoutMs"');
   });
 });
 

@@ -234,7 +234,7 @@ describe("a transaction", { timeout: 60_000 }, () => {
     expect(await valuesOf(log, topic)).toEqual(["young"]);
   });
 
-  it("refuses a dry run in each of its calls, and warns of other unknown options", async () => {
+  it("refuses a dry run in each of its calls, and other unknown options", async () => {
     const topic = await newTopic();
     await using client = await watchedClient(cluster);
     const producer = client.log.producer();
@@ -253,8 +253,8 @@ describe("a transaction", { timeout: 60_000 }, () => {
       await expect(producer.transaction(call)).rejects.toThrow("no dry run");
     }
     expect(await valuesOf(log, topic)).toEqual([]);
-    await producer.transaction((tx) => tx.send(record), { timeout: 5 } as object);
-    expect(client.logged.join()).toMatch('write "timeoutMs"');
+    const misspelt = producer.transaction((tx) => tx.send(record), { timeout: 5 } as object);
+    await expect(misspelt).rejects.toThrow('write "timeoutMs"');
   });
 
   it("that awaits another of its producer is told so at its timeout", async () => {

@@ -28,10 +28,7 @@ export const ADMIN_ROWS: Readonly<Record<string, CallRow>> = {
     admin((a, o) => a.createTopic(plus({ name: topic }, o))),
     ["ifNotExists"],
   ),
-  "Admin.createTopic": hasDryRun(
-    admin((a, o) => a.createTopic({ name: topic }, o)),
-    ["signal", "ifNotExists"],
-  ),
+  "Admin.createTopic": hasDryRun(admin((a, o) => a.createTopic({ name: topic }, o))),
   "Admin.deleteTopic": hasDryRun(admin((a, o) => a.deleteTopic("nowhere", o))),
   "Admin.describeTopic": reads(admin((a, o) => a.describeTopic(topic, o))),
   "Admin.listTopics": reads(admin((a, o) => a.listTopics(o))),
@@ -86,19 +83,12 @@ export const ADMIN_ROWS: Readonly<Record<string, CallRow>> = {
     admin((a, o) => a.createQueue(plus({ name: "mail" }, o))),
     ["from", "retry", "ifNotExists"],
   ),
-  "Admin.createQueue": hasDryRun(
-    admin((a, o) => a.createQueue({ name: "mail" }, o)),
-    ["signal", "from", "retry", "ifNotExists"],
-  ),
+  "Admin.createQueue": hasDryRun(admin((a, o) => a.createQueue({ name: "mail" }, o))),
   "Admin.alterQueue (changes)": hasDryRun(
     admin((a, o) => a.alterQueue("idle", o)),
     ["retry"],
-    ["from"],
   ),
-  "Admin.alterQueue": hasDryRun(
-    admin((a, o) => a.alterQueue("idle", {}, o)),
-    ["signal", "retry"],
-  ),
+  "Admin.alterQueue": hasDryRun(admin((a, o) => a.alterQueue("idle", {}, o))),
   "Admin.pauseQueue": hasDryRun(admin((a, o) => a.pauseQueue("idle", o))),
   "Admin.resumeQueue": hasDryRun(admin((a, o) => a.resumeQueue("idle", o))),
   "Admin.deleteQueue": hasDryRun(admin((a, o) => a.deleteQueue("", o))),

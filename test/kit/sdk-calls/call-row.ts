@@ -20,9 +20,6 @@ export const SHARED_WORDS = {
 
 export type Word = keyof typeof SHARED_WORDS;
 
-/** What a call does with a word: it takes it silently, warns once that it ignores it, or refuses it. */
-export type Reaction = "takes" | "warns" | "refuses";
-
 /** What a row can use. The cluster has the topics, queues and users of `public-calls.test.ts`. */
 export interface Scene {
   /** A client of the row's own, whose warnings are watched. */
@@ -35,33 +32,28 @@ export interface Scene {
 
 /** One options argument of one public call. */
 export interface CallRow {
-  /** Decides what `dryRun` must do: nothing, be honoured, or be refused. */
+  /** Only a call that has a dry run takes `dryRun`. */
   readonly effect: "reads" | "has a dry run" | "changes";
   readonly takes: readonly Word[];
-  readonly refuses: readonly Word[];
   /** Makes the call with `options` added to that argument. It may fail for other reasons. */
   readonly call: (options: object, scene: Scene) => unknown;
 }
 
 function rowOf(effect: CallRow["effect"]) {
-  return (call: CallRow["call"], takes: Word[] = ["signal"], refuses: Word[] = []): CallRow => {
-    return { effect, call, takes, refuses };
+  return (call: CallRow["call"], takes: Word[] = ["signal"]): CallRow => {
+    return { effect, call, takes };
   };
 }
 
-/** Makers of rows. They take the call, the words that it takes, and those that it refuses. */
+/** Makers of rows. They take the call and the words that it takes. It must refuse all others. */
 export const reads = rowOf("reads");
 export const hasDryRun = rowOf("has a dry run");
 export const changes = rowOf("changes");
 
-/** What a row says of a word. A word that it does not list gets a warning. */
-export function expectedReaction({ effect, takes, refuses }: CallRow, word: Word): Reaction {
-  if (effect !== "reads" && word === "dry_run") return "refuses";
-  if (effect !== "reads" && (word === "dryRun" || word === "validateOnly")) {
-    return effect === "changes" ? "refuses" : "takes";
-  }
-  if (takes.includes(word)) return "takes";
-  return refuses.includes(word) ? "refuses" : "warns";
+/** What a row says of a word. */
+export function expectedReaction({ effect, takes }: CallRow, word: Word): "takes" | "refuses" {
+  const isDryRun = word === "dryRun" || word === "validateOnly";
+  return (isDryRun ? effect === "has a dry run" : takes.includes(word)) ? "takes" : "refuses";
 }
 
 /** For a call that goes on until its client closes: waits only for the check of its options. */

@@ -1,16 +1,6 @@
 import { type Consumer, connect, type Job, jobHeaders, type Transaction } from "@stratalog/client";
-import { vi } from "vitest";
 import { MemoryDatabase } from "../loads/memory-database.ts";
-import {
-  type CallRow,
-  changes,
-  hasDryRun,
-  reads,
-  type Scene,
-  SHARED_WORDS,
-  started,
-  type Word,
-} from "./call-row.ts";
+import { type CallRow, changes, hasDryRun, reads, type Scene, started } from "./call-row.ts";
 
 const topic = "orders";
 const place = { topic, partition: 0 };
@@ -19,10 +9,6 @@ const batch = { topic, records: [{ value: 1 }] };
 const append = { ...place, records: [{ value: 1 }], expectedOffset: 0 };
 const update = { fold: () => 0, decide: () => [1] };
 const handler = (): undefined => undefined;
-
-const CONDITIONS: Word[] = ["expected", "expectedOffset", "ifNotExists"];
-const CONDITIONS_AND_IDS: Word[] = [...CONDITIONS, "id", "ids"];
-const ALL_OTHERS = Object.keys(SHARED_WORDS) as Word[];
 
 const queue = ({ log }: Scene) => log.queue({ name: "idle" });
 const stream = ({ log }: Scene) => log.stream({ topic: "accounts" });
@@ -54,19 +40,6 @@ async function withConsumer(
   await use(closing);
 }
 
-/** Runs a function that has no client, and hands what it writes to stderr to the row's logger. */
-function watchingStderr({ logger }: Scene, use: () => unknown): void {
-  const write = vi.spyOn(process.stderr, "write").mockImplementation((text) => {
-    logger.warn({}, String(text));
-    return true;
-  });
-  try {
-    use();
-  } finally {
-    write.mockRestore();
-  }
-}
-
 /** Calls a method with more arguments than its type has, as JavaScript can. */
 function callLoosely(target: object, method: string, ...values: unknown[]): unknown {
   return Reflect.get(target, method).apply(target, values);
@@ -81,16 +54,8 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
     ["signal", "from"],
   ),
   "Stratalog.queue": changes((o, { log }) => log.queue({ name: "idle", ...o }), []),
-  "Stratalog.stream": changes(
-    (o, { log }) => log.stream({ topic: "accounts", ...o }),
-    [],
-    CONDITIONS,
-  ),
-  "Stratalog.updateStreams": changes(
-    (o, { log }) => log.updateStreams(handler, o),
-    ["signal"],
-    CONDITIONS_AND_IDS,
-  ),
+  "Stratalog.stream": changes((o, { log }) => log.stream({ topic: "accounts", ...o }), []),
+  "Stratalog.updateStreams": changes((o, { log }) => log.updateStreams(handler, o)),
   "Stratalog.replay": reads((o, { log }) => log.replay({ topic, ...o }), ["signal", "from"]),
   "Stratalog.materialize": reads((o, { log }) =>
     log.materialize({ topic: "accounts", fold: handler, ...o }),
@@ -112,41 +77,22 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
   "Producer.send (record)": changes(
     (o, { log }) => log.producer().send({ ...record, ...o }),
     ["id"],
-    [...CONDITIONS, "ids"],
   ),
-  "Producer.send": changes(
-    (o, { log }) => log.producer().send(record, o),
-    ["signal"],
-    CONDITIONS_AND_IDS,
-  ),
-  "Producer.enqueue": changes(
-    async (o, { log }) => {
-      await using producer = log.producer();
-      await producer.enqueue(record, o);
-    },
-    ["signal"],
-    CONDITIONS_AND_IDS,
-  ),
+  "Producer.send": changes((o, { log }) => log.producer().send(record, o)),
+  "Producer.enqueue": changes(async (o, { log }) => {
+    await using producer = log.producer();
+    await producer.enqueue(record, o);
+  }),
   "Producer.sendBatch (batch)": changes(
     (o, { log }) => log.producer().sendBatch({ ...batch, ...o }),
     [],
-    CONDITIONS_AND_IDS,
   ),
-  "Producer.sendBatch": changes(
-    (o, { log }) => log.producer().sendBatch(batch, o),
-    ["signal"],
-    CONDITIONS_AND_IDS,
-  ),
+  "Producer.sendBatch": changes((o, { log }) => log.producer().sendBatch(batch, o)),
   "Producer.append (request)": changes(
     (o, { log }) => log.producer().append({ ...append, ...o }),
     ["expectedOffset"],
-    CONDITIONS_AND_IDS,
   ),
-  "Producer.append": changes(
-    (o, { log }) => log.producer().append(append, o),
-    ["signal"],
-    CONDITIONS_AND_IDS,
-  ),
+  "Producer.append": changes((o, { log }) => log.producer().append(append, o)),
   "Producer.transaction": changes(
     async (o, { log }) => {
       await using producer = log.producer({ transactionalId: "books" });
@@ -167,17 +113,14 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
   "Transaction.send": changes(
     (o, scene) => inTransaction(scene, (tx) => callLoosely(tx, "send", record, o)),
     [],
-    CONDITIONS_AND_IDS,
   ),
   "Transaction.sendBatch": changes(
     (o, scene) => inTransaction(scene, (tx) => callLoosely(tx, "sendBatch", batch, o)),
     [],
-    CONDITIONS_AND_IDS,
   ),
   "Transaction.add": changes(
     (o, scene) => inTransaction(scene, (tx) => tx.add(queue(scene), { value: 1 }, o)),
     [],
-    CONDITIONS_AND_IDS,
   ),
   "Transaction.commitOffsets": changes(
     (o, scene) =>
@@ -187,17 +130,14 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
   "Transaction.send (record)": changes(
     (o, scene) => inTransaction(scene, (tx) => tx.send({ ...record, ...o })),
     ["id"],
-    [...CONDITIONS, "ids"],
   ),
   "Transaction.sendBatch (batch)": changes(
     (o, scene) => inTransaction(scene, (tx) => tx.sendBatch({ ...batch, ...o })),
     [],
-    CONDITIONS_AND_IDS,
   ),
   "Transaction.add (job)": changes(
     (o, scene) => inTransaction(scene, (tx) => tx.add(queue(scene), { value: 1, ...o })),
     ["id"],
-    [...CONDITIONS, "ids"],
   ),
 
   "Consumer.run": changes(
@@ -221,31 +161,14 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
     (await log.materialize({ topic: "accounts", fold: handler })).refresh(o),
   ),
 
-  jobHeaders: reads((o, scene) => watchingStderr(scene, () => jobHeaders(o)), []),
-  "Queue.add (job)": changes(
-    (o, scene) => queue(scene).add({ value: 1, ...o }),
-    ["id"],
-    [...CONDITIONS, "ids"],
-  ),
-  "Queue.add": changes(
-    (o, scene) => queue(scene).add({ value: 1 }, o),
-    ["signal"],
-    CONDITIONS_AND_IDS,
-  ),
-  "Queue.addBatch": changes(
-    (o, scene) => queue(scene).addBatch([{ value: 1 }], o),
-    ["signal"],
-    CONDITIONS_AND_IDS,
-  ),
-  "Queue.recordFor": changes(
-    (o, scene) => queue(scene).recordFor({ value: 1 }, o),
-    [],
-    CONDITIONS_AND_IDS,
-  ),
+  jobHeaders: reads((o) => jobHeaders(o), []),
+  "Queue.add (job)": changes((o, scene) => queue(scene).add({ value: 1, ...o }), ["id"]),
+  "Queue.add": changes((o, scene) => queue(scene).add({ value: 1 }, o)),
+  "Queue.addBatch": changes((o, scene) => queue(scene).addBatch([{ value: 1 }], o)),
+  "Queue.recordFor": changes((o, scene) => queue(scene).recordFor({ value: 1 }, o), []),
   "Queue.work": changes(
     async (o, scene) => (await queue(scene).work({ handler, ...o })).close(),
     ["signal", "timeoutMs"],
-    ["retry"],
   ),
   "Queue.jobs": changes(
     (o, scene) => started(queue(scene).jobs(o).next()),
@@ -254,12 +177,9 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
   "Queue.schedule (schedule)": hasDryRun(
     (o, scene) => queue(scene).schedule({ name: "yearly", cron: "@yearly", ...o }),
     [],
-    CONDITIONS_AND_IDS,
   ),
-  "Queue.schedule": hasDryRun(
-    (o, scene) => queue(scene).schedule({ name: "yearly", cron: "@yearly" }, o),
-    ["signal"],
-    CONDITIONS_AND_IDS,
+  "Queue.schedule": hasDryRun((o, scene) =>
+    queue(scene).schedule({ name: "yearly", cron: "@yearly" }, o),
   ),
   "Queue.schedules": reads((o, scene) => queue(scene).schedules(o)),
   "Queue.unschedule": hasDryRun((o, scene) => queue(scene).unschedule("yearly", o)),
@@ -271,12 +191,8 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
   "Queue.get": reads((o, scene) => queue(scene).get("0/0", o)),
   "Queue.wait": reads((o, scene) => queue(scene).wait("0/1000000", o)),
   "Queue.cancel": hasDryRun((o, scene) => queue(scene).cancel({ partition: 0, offset: 0 }, o)),
-  "Queue.revive": hasDryRun(
-    (o, scene) => queue(scene).revive({ max: 1, ...o }),
-    ["signal"],
-    ALL_OTHERS,
-  ),
-  "Queue.purge": hasDryRun((o, scene) => queue(scene).purge(o), ["signal"], ALL_OTHERS),
+  "Queue.revive": hasDryRun((o, scene) => queue(scene).revive({ max: 1, ...o })),
+  "Queue.purge": hasDryRun((o, scene) => queue(scene).purge(o)),
   "Queue.pause": hasDryRun((o, scene) => queue(scene).pause(o)),
   "Queue.resume": hasDryRun((o, scene) => queue(scene).resume(o)),
   "Queue.close": changes((o, scene) => queue(scene).close(o), ["timeoutMs"]),
@@ -290,8 +206,8 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
   ),
   "Job.done": changes((o, scene) => withJob(scene, (job) => callLoosely(job, "done", o)), []),
   "Job.fail": changes((o, scene) => withJob(scene, (job) => callLoosely(job, "fail", "no", o)), []),
-  "Job.retry": changes((o, scene) => withJob(scene, (job) => job.retry(o)), [], ALL_OTHERS),
-  "Job.release": changes((o, scene) => withJob(scene, (job) => job.release(o)), [], ALL_OTHERS),
+  "Job.retry": changes((o, scene) => withJob(scene, (job) => job.retry(o)), []),
+  "Job.release": changes((o, scene) => withJob(scene, (job) => job.release(o)), []),
 
   "EventStream.read": reads((o, scene) => stream(scene).read("a", o), ["signal", "from"]),
   "EventStream.list": reads((o, scene) => stream(scene).list(o), ["signal", "from"]),
@@ -299,17 +215,14 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
   "EventStream.append": changes(
     (o, scene) => stream(scene).append("a", [1], o),
     ["signal", "expected", "id", "ids"],
-    CONDITIONS,
   ),
   "EventStream.delete": changes(
     (o, scene) => stream(scene).delete("a", o),
     ["signal", "expected", "id", "ids"],
-    CONDITIONS,
   ),
   "EventStream.update": changes(
     (o, scene) => stream(scene).update("a", { ...update, ...o }),
     ["signal", "id", "expected"],
-    [...CONDITIONS, "ids", "from"],
   ),
   "EventStream.load": reads((o, scene) => folded(scene).load("a", o)),
   "EventStream.follow": reads(

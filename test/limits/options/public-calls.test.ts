@@ -49,30 +49,26 @@ async function reactionTo(
     // Many rows aim at unknown names and may fail, but not over their other options or by a bug.
     if (code === "INTERNAL" || /is missing|there is no option/.test(message)) throw error;
   }
-  const count = warnings.filter(isAboutWord).length;
-  return ["takes", "warns"][count] ?? `warns ${count} times`;
+  return warnings.some(isAboutWord) ? "warns" : "takes";
 }
 
-it.each(Object.entries(ROWS))(
-  "%s takes, warns of or refuses each shared word",
-  async (_name, row) => {
-    const warnings: string[] = [];
-    const logger = { ...silentLogger, warn: (_: object, text: string) => void warnings.push(text) };
-    const log = cluster.connect({ logger });
-    const scene = { log, logger, brokers: cluster.addresses, fresh: () => `name-${nameCount++}` };
-    try {
-      const reactions = new Map<string, string>();
-      for (const word of WORDS) {
-        reactions.set(word, await reactionTo(row, [word, SHARED_WORDS[word]], scene, warnings));
-      }
-      const expected = WORDS.map((word) => [word, expectedReaction(row, word)]);
-      expect(Object.fromEntries(reactions)).toEqual(Object.fromEntries(expected));
-      expect(await reactionTo(row, ["dryRun", false], scene, warnings)).not.toBe("refuses");
-    } finally {
-      await log.close({ timeoutMs: 0 });
+it.each(Object.entries(ROWS))("%s takes or refuses each shared word", async (_name, row) => {
+  const warnings: string[] = [];
+  const logger = { ...silentLogger, warn: (_: object, text: string) => void warnings.push(text) };
+  const log = cluster.connect({ logger });
+  const scene = { log, logger, brokers: cluster.addresses, fresh: () => `name-${nameCount++}` };
+  try {
+    const reactions = new Map<string, string>();
+    for (const word of WORDS) {
+      reactions.set(word, await reactionTo(row, [word, SHARED_WORDS[word]], scene, warnings));
     }
-  },
-);
+    const expected = WORDS.map((word) => [word, expectedReaction(row, word)]);
+    expect(Object.fromEntries(reactions)).toEqual(Object.fromEntries(expected));
+    expect(await reactionTo(row, ["dryRun", false], scene, warnings)).not.toBe("refuses");
+  } finally {
+    await log.close({ timeoutMs: 0 });
+  }
+});
 
 /** The exported functions, and the methods of the exported classes with those that they inherit. */
 function publicCalls(): string[] {

@@ -146,11 +146,14 @@ function nameOf(job: NamedJob | JobByKey): string {
 }
 
 function filterOf({ state, job, partition, code, since, until }: JobFilterOptions): JobFilter {
-  const place =
-    job === undefined
-      ? { partition }
-      : { partition: job.partition, fromOffset: job.offset, endOffset: job.offset + 1n };
-  return { ...place, code, since, until, ...(state && { state }) };
+  return {
+    ...(state && { state }),
+    ...(partition !== undefined && { partition }),
+    ...(job && { partition: job.partition, fromOffset: job.offset, endOffset: job.offset + 1n }),
+    ...(code !== undefined && { code }),
+    ...(since !== undefined && { since }),
+    ...(until !== undefined && { until }),
+  };
 }
 
 function jobAsJson({ record, ...job }: QueuedJob | JobStatus): object {

@@ -14,7 +14,9 @@ export async function runQueueList(
 ): Promise<void> {
   const { topic } = options;
   const queues = await useClient(options, async (client) => {
-    const listed = await client.admin().listQueues({ topic, signal: context.signal });
+    const listed = await client
+      .admin()
+      .listQueues({ ...(topic && { topic }), signal: context.signal });
     if (listed.length === 0) await noteLimitedList(client, { things: "queues" }, context);
     return await describeQueues(client, listed, context);
   });

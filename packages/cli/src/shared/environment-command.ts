@@ -1,4 +1,4 @@
-import { Command, type Option } from "commander";
+import { Command, InvalidArgumentError, type Option } from "commander";
 
 /** Flags for the connection, which have one variable for all commands. */
 const CONNECTION_FLAGS = new Set([
@@ -20,6 +20,8 @@ const CONNECTION_FLAGS = new Set([
 const LOG_IN_FLAGS = new Set(["user", "password-file", "token-file"]);
 /** Commands whose `--brokers` is a count. */
 const STARTING_COMMANDS = new Set(["dev", "broker"]);
+/** Flags that select. An empty value comes from a variable that is not set, and could select all. */
+const SELECTING_FLAGS = new Set(["--key", "--prefix", "--code", "--topic", "--topics", "--group"]);
 const OFF = new Set(["", "0", "false", "no"]);
 
 /**
@@ -35,8 +37,18 @@ export class EnvironmentCommand extends Command {
   override addOption(option: Option): this {
     const variable = variableOf(pathOf(this), option);
     if (variable !== undefined && !isOff(option, process.env[variable])) option.env(variable);
+    if (SELECTING_FLAGS.has(option.long ?? "")) refuseEmptyValue(option);
     return super.addOption(option);
   }
+}
+
+function refuseEmptyValue(option: Option): void {
+  const parse = option.parseArg?.bind(option);
+  option.argParser((text: string, previous: unknown) => {
+    if (text === "")
+      throw new InvalidArgumentError("It is empty: pass a value, or leave the flag out.");
+    return parse === undefined ? text : parse(text, previous);
+  });
 }
 
 /** Whether to ignore a variable. Commander would turn a switch on for any value, even "0". */

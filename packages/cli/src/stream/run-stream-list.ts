@@ -30,7 +30,12 @@ export async function runStreamList(
     const stream = client.stream({ topic });
     do {
       const max = Math.min(countMax - count, PAGE_ENTITIES);
-      const { entities, next } = await stream.list({ prefix, max, from, signal });
+      const { entities, next } = await stream.list({
+        ...(prefix && { prefix }),
+        max,
+        from,
+        signal,
+      });
       if (entities.length > 0) output.line(entities.map(lineOf).join("\n"));
       count += entities.length;
       from = next;

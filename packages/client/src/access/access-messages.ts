@@ -44,7 +44,11 @@ export const NEW_USER_OPTIONS: OptionSetOf<NewUser> = {
 export const NEW_TOKEN_OPTIONS: OptionSetOf<NewToken> = {
   owner: "createToken",
   code: "INVALID_REQUEST",
-  rules: { user: { kind: aText }, label: { kind: aText }, lifetimeMs: { kind: count } },
+  rules: {
+    user: { kind: aText, restricts: true },
+    label: { kind: aText },
+    lifetimeMs: { kind: count },
+  },
 };
 
 /** The rules of a change of quota. */

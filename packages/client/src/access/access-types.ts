@@ -74,7 +74,7 @@ export interface UserDescription {
 /** A token to create. */
 export interface NewToken {
   /** The user that the token authenticates as. Default: the client's own user. */
-  readonly user?: string | undefined;
+  readonly user?: string;
   /** A note on what the token is for, of at most 100 characters. */
   readonly label?: string | undefined;
   /** How long the token is valid, in milliseconds. Default: it never expires. */

@@ -35,18 +35,22 @@ export function finalCall(owner: string, advice: string, rules: Rules = {}): Opt
 const NUMBER = wholeNumberFrom(0);
 const NUMBERS = { kind: listOf(NUMBER, "a list of integers") };
 const NAMES = { kind: listOf(aText, "a list of names") };
-const TEXT = { kind: aText };
+const TEXT_FILTER = { kind: aText, restricts: true };
+const NUMBER_FILTER = { ...NUMBERS, restricts: true };
 const FLAG = { kind: flag };
 
-const SELECTED_PARTITIONS: Rules = { partitions: NUMBERS, partition: { kind: NUMBER } };
+const SELECTED_PARTITIONS: Rules = {
+  partitions: NUMBER_FILTER,
+  partition: { kind: NUMBER, restricts: true, excludes: ["partitions"] },
+};
 
 const RESET: Rules = {
   to: {
     kind: checkedLater('"earliest", "latest", { offset }, { timestamp } or { shift }'),
     isRequired: true,
   },
-  topics: NAMES,
-  topic: { kind: aText },
+  topics: { ...NAMES, restricts: true },
+  topic: { ...TEXT_FILTER, excludes: ["topics"] },
   ...SELECTED_PARTITIONS,
 };
 
@@ -57,10 +61,13 @@ export const ADMIN_OPTIONS = {
   createTopic: changeCall("createTopic"),
   deleteTopic: changeCall("deleteTopic"),
   describeTopic: readCall("describeTopic"),
-  listTopics: readCall("listTopics", { prefix: TEXT, includeInternal: FLAG }),
+  listTopics: readCall("listTopics", { prefix: TEXT_FILTER, includeInternal: FLAG }),
   addPartitions: changeCall("addPartitions"),
   alterConfig: changeCall("alterConfig"),
-  describeTopicSizes: readCall("describeTopicSizes", { prefix: TEXT, includeInternal: FLAG }),
+  describeTopicSizes: readCall("describeTopicSizes", {
+    prefix: TEXT_FILTER,
+    includeInternal: FLAG,
+  }),
   listTopicClients: readCall("listTopicClients"),
   listOffsets: readCall("listOffsets"),
   deleteRecords: changeCall(
@@ -72,13 +79,13 @@ export const ADMIN_OPTIONS = {
     sameAdvice(["key", "keys", "after"], NOT_BY_KEY),
   ),
   importBatches: finalCall("importBatches", "listOffsets tells where the partition ends"),
-  describeCompaction: readCall("describeCompaction", { partitions: NUMBERS }),
+  describeCompaction: readCall("describeCompaction", { partitions: NUMBER_FILTER }),
   describeKeyIndex: readCall("describeKeyIndex"),
   describeErasure: readCall("describeErasure"),
-  describeEnds: readCall("describeEnds", { partitions: NUMBERS }),
+  describeEnds: readCall("describeEnds", { partitions: NUMBER_FILTER }),
 
-  describeTopicArchive: readCall("describeTopicArchive", { partitions: NUMBERS }),
-  describeArchive: readCall("describeArchive", { topic: TEXT }),
+  describeTopicArchive: readCall("describeTopicArchive", { partitions: NUMBER_FILTER }),
+  describeArchive: readCall("describeArchive", { topic: TEXT_FILTER }),
   verifyArchive: readCall("verifyArchive", {
     deep: FLAG,
     onProgress: { kind: aFunction },
@@ -86,7 +93,7 @@ export const ADMIN_OPTIONS = {
   takeOverArchive: changeCall("takeOverArchive"),
   replaceArchive: changeCall("replaceArchive"),
 
-  listGroups: readCall("listGroups", { prefix: TEXT }),
+  listGroups: readCall("listGroups", { prefix: TEXT_FILTER }),
   describeGroup: readCall("describeGroup"),
   groupLag: readCall("groupLag"),
   waitForGroup: readCall("waitForGroup", {
@@ -100,8 +107,7 @@ export const ADMIN_OPTIONS = {
     "deleteOffsets",
     {
       topic: { kind: aName, isRequired: true },
-      partitions: { kind: listOf(NUMBER, "a list of integers") },
-      partition: { kind: NUMBER },
+      ...SELECTED_PARTITIONS,
     },
     { topics: 'pass one "topic" in each call' },
   ),
@@ -112,10 +118,10 @@ export const ADMIN_OPTIONS = {
   pauseQueue: changeCall("pauseQueue"),
   resumeQueue: changeCall("resumeQueue"),
   deleteQueue: changeCall("deleteQueue"),
-  listQueues: readCall("listQueues", { topic: TEXT }),
+  listQueues: readCall("listQueues", { topic: TEXT_FILTER }),
   describeQueue: readCall("describeQueue"),
 
-  listTransactions: readCall("listTransactions", { prefix: TEXT, includeIdle: FLAG }),
+  listTransactions: readCall("listTransactions", { prefix: TEXT_FILTER, includeIdle: FLAG }),
   describeTransaction: readCall("describeTransaction"),
   abortTransaction: changeCall("abortTransaction"),
 
@@ -125,9 +131,9 @@ export const ADMIN_OPTIONS = {
   describeDrain: readCall("describeDrain"),
   startDrain: changeCall("startDrain"),
   endDrain: changeCall("endDrain"),
-  describeScrub: readCall("describeScrub", { brokers: NUMBERS }),
+  describeScrub: readCall("describeScrub", { brokers: NUMBER_FILTER }),
   startScrub: finalCall("startScrub", "describeScrub tells when the next pass is due", {
-    brokers: NUMBERS,
+    brokers: NUMBER_FILTER,
   }),
   describeUpgrade: readCall("describeUpgrade"),
   changeUpgrade: finalCall("changeUpgrade", "describeUpgrade tells what an upgrade waits for", {
@@ -162,8 +168,8 @@ export const OFFSET_LOOKUP: OptionSet = {
   owner: "listOffsets",
   code: "INVALID_REQUEST",
   rules: {
-    topic: TEXT,
-    partitions: NUMBERS,
+    topic: { kind: aText, isRequired: true },
+    partitions: NUMBER_FILTER,
     at: { kind: checkedLater('"earliest", "latest" or { timestamp }') },
   },
 };

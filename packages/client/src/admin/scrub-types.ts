@@ -3,7 +3,7 @@ import type { AdminCallOptions } from "./admin-types.ts";
 /** Options of `describeScrub` and `startScrub`. */
 export interface ScrubOptions extends AdminCallOptions {
   /** The ids of the brokers to ask. By default, all brokers are asked. */
-  readonly brokers?: readonly number[] | undefined;
+  readonly brokers?: readonly number[];
 }
 
 /** How far the brokers have verified their files, and what they have repaired. */

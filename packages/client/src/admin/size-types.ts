@@ -3,7 +3,7 @@ import type { AdminCallOptions } from "./admin-types.ts";
 /** Options of `describeTopicSizes`. */
 export interface TopicSizesOptions extends AdminCallOptions {
   /** Measures only the topics whose names start with this text. */
-  readonly prefix?: string | undefined;
+  readonly prefix?: string;
   /** Includes the cluster's internal topics. Default false. */
   readonly includeInternal?: boolean | undefined;
 }

@@ -610,7 +610,7 @@ export class Admin {
 
   /** Lists queues, sorted by name. With `topic`, it lists only the queues of that topic. */
   async listQueues(
-    options: AdminCallOptions & { readonly topic?: string | undefined } = {},
+    options: AdminCallOptions & { readonly topic?: string } = {},
   ): Promise<readonly QueueSummary[]> {
     return await this.#queues.listQueues(options);
   }

@@ -88,12 +88,8 @@ test("a replay does not wait at its end", async () => {
   expect(await countsOf(batches, Infinity)).toEqual([5, 2]);
 });
 
-test("another name for max gets a warning", async () => {
-  const warnings: string[] = [];
-  const logger = { warn: (_fields, text) => warnings.push(text) };
-  await using log = connect({ brokers: orders.cluster.addresses, logger });
-  log.replay({ topic }).batches({ batchSize: 5 });
-  expect(warnings).toEqual([expect.stringContaining('write "max"')]);
+test("another name for max is refused", () => {
+  expect(() => orders.log.replay({ topic }).batches({ batchSize: 5 })).toThrow('write "max"');
 });
 
 test.each(["consumer", "replay"])("a %s refuses to read a batch after its end", async (kind) => {

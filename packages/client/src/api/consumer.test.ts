@@ -190,7 +190,7 @@ describe("a consumer", () => {
 
   test("close ends a waiting loop in bounded time without a broker", async () => {
     await orders.fillEvenly(4);
-    const consumer = orders.member({ drainTimeoutMs: 600_000 }, orders.patientLog);
+    const consumer = orders.member({}, orders.patientLog);
     const loop = take(consumer, 5);
     await until(
       () => consumer.positions.every(({ lag }) => lag === 0n) && orders.storedCount === 4,

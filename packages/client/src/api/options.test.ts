@@ -117,6 +117,70 @@ describe("an option of the wrong kind", () => {
   });
 });
 
+describe("an option that selects or guards", () => {
+  const topic = "orders";
+  const filters = ["state", "partition", "fromOffset", "endOffset", "code", "since", "until"];
+  const [before, to] = ["latest", "latest"];
+  const update = { fold: handler, decide: handler };
+  const calls: [names: string[], call: (log: Stratalog, options: object) => unknown][] = [
+    [["keys", "partitions"], (log, o) => log.replay({ topic, ...o })],
+    [["partitions"], (log, o) => log.materialize({ topic, fold: handler, ...o })],
+    [["keys", "prefix"], (log, o) => log.stream({ topic }).follow(o)],
+    [["prefix"], (log, o) => log.stream({ topic }).list(o)],
+    [["expected"], (log, o) => log.stream({ topic }).append("a", [1], o)],
+    [["expected"], (log, o) => log.stream({ topic }).delete("a", o)],
+    [["expected"], (log, o) => log.stream({ topic }).update("a", { ...update, ...o })],
+    [
+      ["expectedOffset"],
+      (log, o) => log.producer().append({ topic, partition: 0, records: [{ value: 1 }], ...o }),
+    ],
+    [filters, (log, o) => log.queue({ name: topic }).peek(o)],
+    [[...filters, "max"], (log, o) => log.queue({ name: topic }).purge(o)],
+    [[...filters, "max"], (log, o) => log.queue({ name: topic }).revive(o)],
+    [["partition", "partitions"], (log, o) => log.admin().deleteRecords(topic, { before, ...o })],
+    [["partition", "partitions"], (log, o) => log.admin().deleteOffsets("g", { topic, ...o })],
+    [
+      ["topic", "topics", "partition", "partitions"],
+      (log, o) => log.admin().resetOffsets("g", { to, ...o }),
+    ],
+    [["prefix"], (log, o) => log.admin().listTopics(o)],
+    [["brokers"], (log, o) => log.admin().startScrub(o)],
+    [["user"], (log, o) => log.access().createToken(o)],
+  ];
+
+  test.each(calls)("is refused without a value: %j, call %$", async (names, call) => {
+    await using log = connect({ brokers, requestTimeoutMs: 100 });
+    for (const name of names) {
+      for (const value of [undefined, null]) {
+        await expect(async () => await call(log, { [name]: value })).rejects.toThrow(`${name} is `);
+      }
+    }
+  });
+});
+
+test.each<[string, (log: Stratalog) => unknown]>([
+  ["follow or to", (log) => log.replay({ topic: "a", follow: true, to: "end" })],
+  [
+    "has no end",
+    (log) => log.materialize({ topic: "a", fold: handler, follow: true, to: { offset: 1 } }),
+  ],
+  ["assign or topics", (log) => log.consumer({ ...group, assign: [] })],
+  ["tx.add", (log) => log.queue({ name: "a", producer: { transactionalId: "b" } })],
+  ["always idempotent", (log) => log.stream({ topic: "a", producer: { idempotent: false } })],
+  [
+    "partition or partitions",
+    (log) => log.admin().deleteRecords("a", { before: "latest", partition: 0, partitions: [1] }),
+  ],
+  [
+    "without further fields",
+    (log) => log.admin().deleteRecords("a", { before: { partition: 0, offset: 5 } }),
+  ],
+  ["one object", (log) => log.queue({ name: "a" }).purge({}, { dryRun: true })],
+])("options that contradict are refused: %s", async (says, call) => {
+  await using log = connect({ brokers, requestTimeoutMs: 100 });
+  await expect(async () => await call(log)).rejects.toThrow(says);
+});
+
 describe("an option in another form with one meaning", () => {
   const orders = { name: "orders" };
   test.each<[OptionSet, object, object]>([

@@ -1,4 +1,4 @@
-import { CodedError, type Logger } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import type { SendResult } from "../core/send-result.ts";
 import { takeOptions } from "../core/options/option-check.ts";
@@ -32,7 +32,6 @@ import { TransactionRunner } from "../transactions/transaction-runner.ts";
 export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable {
   readonly #cluster: Cluster;
   readonly #options: ProducerOptions;
-  readonly #logger: Logger;
   readonly #records: RecordProducer<Key, Value>;
   #transactions: TransactionRunner | undefined;
 
@@ -41,7 +40,6 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     this.#cluster = cluster;
     // `transaction` has the types of the serdes.
     this.#options = options as ProducerOptions;
-    this.#logger = cluster.environment.logger;
     this.#records = newProducer(cluster, options);
     // The client holds this object weakly, and must still find it while records are unsent.
     this.#records.holder = this;
@@ -200,7 +198,7 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
       const advice = "write producer.transaction(async (tx) => { await tx.send(record) })";
       throw new CodedError("INVALID_REQUEST", `a transaction needs a function: ${advice}`);
     }
-    return await this.#runner().run((open) => work(new Transaction(open, this.#logger)), taken);
+    return await this.#runner().run((open) => work(new Transaction(open)), taken);
   }
 
   #runner(): TransactionRunner {

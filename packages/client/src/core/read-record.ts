@@ -1,3 +1,6 @@
+import { CodedError } from "@stratalog/base";
+import { checkUnknownName, knownFields, type OptionSet } from "./options/option-check.ts";
+
 /** The fields in which a record that a reader gave says where it was read. */
 export const PLACE_FIELDS: readonly string[] = ["topic", "position", "offset"];
 
@@ -8,4 +11,17 @@ export const PLACE_FIELDS: readonly string[] = ["topic", "position", "offset"];
 export function isReadRecord(record: object): boolean {
   const { position, offset } = record as Readonly<Record<string, unknown>>;
   return "timestamp" in record && (typeof position === "number" || typeof offset === "bigint");
+}
+
+/** A copy of a record or job to write, without its `PLACE_FIELDS`. Throws for an unknown field. */
+export function fieldsToWrite<Given>(set: OptionSet, given: Given): Given {
+  if (typeof given !== "object" || given === null) {
+    throw new CodedError(set.code, `${set.owner}: expected an object, such as { value }`);
+  }
+  const wasRead = isReadRecord(given);
+  for (const name in given) {
+    if (Object.hasOwn(set.rules, name) || (wasRead && PLACE_FIELDS.includes(name))) continue;
+    checkUnknownName(set, given, name);
+  }
+  return knownFields(set, given) as Given;
 }

@@ -183,7 +183,10 @@ export const CONSUMER_OPTIONS: OptionSetOf<GroupConsumerOptions> = {
           : undefined,
     },
     topicPrefixes: { kind: listOf(aText, "a list of strings") },
-    assign: { kind: listOf(objectWith("a partition"), "a list of { topic, partition, offset }") },
+    assign: {
+      kind: listOf(objectWith("a partition"), "a list of { topic, partition, offset }"),
+      excludes: ["topics", "topicPrefixes", "instanceId", "assignor"],
+    },
     instanceId: { kind: aName },
     sessionTimeoutMs: { kind: numberFrom(1_000, 1_800_000) },
     rebalanceTimeoutMs: { kind: numberFrom(1_000, 1_800_000) },

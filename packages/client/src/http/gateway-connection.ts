@@ -1,8 +1,8 @@
 import { CodedError, isLoopbackUrl, parseRetryAfterMs, SUBCODE } from "@stratalog/base";
-import { aFunction, aText, flag, numberFrom } from "../core/options/option-kind.ts";
+import { aFunction, aText, flag, numberFrom, textMatching } from "../core/options/option-kind.ts";
+import { type OptionSetOf, takeOptions } from "../core/options/option-check.ts";
 import { abortedBy, HttpAttempt, Retries, SILENCE_MS } from "./attempts.ts";
 import { Failure, answeredFailure, unanswered, WriteOutcomes } from "./core/failure.ts";
-import { checkStrictly, textMatching } from "./core/strict-options.ts";
 import type { HttpConnectOptions } from "./http-types.ts";
 import { webTime } from "./web-time.ts";
 
@@ -16,12 +16,19 @@ const NOT_CACHED = { next: { revalidate: 0 } };
 const NO_STREAMS =
   "following needs a fetch whose responses have a ReadableStream as their body, unlike those of " +
   "node-fetch and React Native: pass another one as the option fetch";
-const CONNECT_OPTIONS = {
-  url: aText,
-  token: textMatching(/^\s*[!-~]+\s*$/, "a token of the cluster, or left out"),
-  insecure: flag,
-  timeoutMs: numberFrom(1),
-  fetch: aFunction,
+const CONNECT_OPTIONS: OptionSetOf<HttpConnectOptions> = {
+  owner: "connect over HTTP",
+  code: "INVALID_CONFIG",
+  rules: {
+    url: { kind: aText, isRequired: true, isSecret: true },
+    token: {
+      kind: textMatching(/^\s*[!-~]+\s*$/, "a token of the cluster, or left out"),
+      isSecret: true,
+    },
+    insecure: { kind: flag },
+    timeoutMs: { kind: numberFrom(1) },
+    fetch: { kind: aFunction },
+  },
 };
 
 /** The parameters of a request. Those that are undefined are left out. */
@@ -51,8 +58,8 @@ export class GatewayConnection {
   readonly #fetch: HttpConnectOptions["fetch"];
   #isUrlProven = false;
 
-  constructor(options: HttpConnectOptions) {
-    checkStrictly("connect", options, CONNECT_OPTIONS, "INVALID_CONFIG");
+  constructor(given: HttpConnectOptions) {
+    const options = takeOptions(CONNECT_OPTIONS, given);
     const { token, timeoutMs = TIMEOUT_MS } = options;
     this.timeoutMs = timeoutMs;
     this.#base = baseOf(options);

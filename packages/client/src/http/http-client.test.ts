@@ -361,20 +361,10 @@ describe("a replay that does not follow", () => {
 });
 
 describe("a read", () => {
-  it("warns once of a key that is undefined", () => {
-    using warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+  it.each([undefined, null, ""])("is refused with the key %o, and would read all keys", (key) => {
     const { log } = scripted([stored]);
-    log.replay({ topic: "t" });
-    log.stream({ topic: "t" }).follow({ key: "k" });
-    expect(warn).not.toHaveBeenCalled();
-    for (const key of [undefined, undefined]) {
-      log.replay({ topic: "t", key });
-      log.stream({ topic: "t" }).follow({ key });
-    }
-    expect(warn.mock.calls.map(([text]) => text.split(",")[0])).toEqual([
-      "stratalog: replay: key is undefined",
-      "stratalog: follow: key is undefined",
-    ]);
+    expect(() => log.replay({ topic: "t", key })).toThrow("key is");
+    expect(() => log.stream({ topic: "t" }).follow({ key })).toThrow("key is");
   });
 
   it("that follows resumes at its cursor after a cut, a 502, silence and a problem", async () => {
@@ -474,12 +464,13 @@ describe("input", () => {
   });
 
   const calls: Record<string, (log: HttpClient) => unknown> = {
-    "it takes none": (log) => log.producer({ acks: 1 }),
+    "it takes no options": (log) => log.producer({ acks: 1 }),
     'write "key"': (log) => log.replay({ topic: "t", keys: ["a"] }),
-    "from must be": (log) => log.replay({ topic: "t", from: { cursor: undefined } }),
+    "from is an object; it must be": (log) =>
+      log.replay({ topic: "t", from: { cursor: undefined } }),
     "name of the topic": (log) => log.producer().send({ ...record, topic: ".." }),
     "value is missing": (log) => log.producer().send({ topic: "t" }),
-    "id must be a string": (log) => log.producer().send({ ...record, id: null }),
+    "it must be a string": (log) => log.producer().send({ ...record, id: 5 }),
     "a plain object": (log) => log.producer().send({ ...record, headers: new Map([["a", "b"]]) }),
     "as JSON": (log) => log.producer().send({ ...record, value: new Map([["a", "b"]]) }),
     'write "delayMs"': (log) => log.queue({ name: "q" }).add({ value: 1, delay: 5 }),
@@ -489,7 +480,7 @@ describe("input", () => {
     "followEntity: key must be": (log) => log.stream({ topic: "t" }).followEntity(undefined),
     "use after": (log) => log.stream({ topic: "t" }).followEntity("k", { from: "7" }),
     '"erase"': (log) => log.stream({ topic: "t" }).delete("k", { erase: true }),
-    "delete without a check": (log) =>
+    "expected is undefined": (log) =>
       log.stream({ topic: "t" }).delete("k", { expected: undefined }),
     "and then the options": (log) => log.queue({ name: "q" }).cancel({ key: "k", abort: true }),
     "pass a job or { key }": (log) => log.queue({ name: "q" }).cancel({ key: undefined }),

@@ -1,13 +1,29 @@
 import { present } from "@stratalog/base";
 import { aText, checkedLater, flag } from "../core/options/option-kind.ts";
-import { FOLLOW_OPTIONS } from "./read-options.ts";
-import { checkStrictly, pathSegment } from "./core/strict-options.ts";
+import { takeOptions } from "../core/options/option-check.ts";
+import { fieldsToWrite } from "../core/read-record.ts";
+import { FOLLOW_RULES } from "./read-options.ts";
+import { callRules } from "./core/call-rules.ts";
+import { pathSegment } from "./core/path-segment.ts";
 import { GatewayConnection } from "./gateway-connection.ts";
 import { httpQueue } from "./http-queue.ts";
 import { httpStream } from "./http-stream.ts";
 import type { HttpClient, HttpConnectOptions, HttpProducer } from "./http-types.ts";
-import { openReplay, warnOfAbsentKey } from "./open-reader.ts";
-import { writeRecords } from "./write-records.ts";
+import { openReplay } from "./open-reader.ts";
+import { RECORD_RULES, writeRecords } from "./write-records.ts";
+
+const TOPIC = { kind: aText, isRequired: true };
+const PRODUCER_OPTIONS = callRules("producer", {});
+const REPLAY_OPTIONS = callRules("replay", {
+  topic: TOPIC,
+  follow: { kind: flag },
+  ...FOLLOW_RULES,
+});
+const BATCH_FIELDS = callRules("sendBatch", {
+  topic: TOPIC,
+  records: { kind: checkedLater("a list") },
+});
+const RECORD_FIELDS = callRules("send", { topic: TOPIC, ...RECORD_RULES });
 
 /**
  * Creates a client of an HTTP gateway, for runtimes that have `fetch` but no gRPC. Import it from
@@ -16,15 +32,11 @@ import { writeRecords } from "./write-records.ts";
 export function connect(options: HttpConnectOptions): HttpClient {
   const gateway = new GatewayConnection(options);
   return {
-    producer(unwanted: unknown = {}) {
-      checkStrictly("producer", unwanted, {});
+    producer(unwanted?: object) {
+      takeOptions(PRODUCER_OPTIONS, unwanted);
       return httpProducer(gateway);
     },
-    replay(replay) {
-      checkStrictly("replay", replay, { topic: aText, follow: flag, ...FOLLOW_OPTIONS });
-      warnOfAbsentKey("replay", replay);
-      return openReplay(gateway, replay);
-    },
+    replay: (replay) => openReplay(gateway, takeOptions(REPLAY_OPTIONS, replay)),
     stream: (stream) => httpStream(gateway, stream),
     queue: (queue) => httpQueue(gateway, queue),
   };
@@ -34,13 +46,13 @@ function httpProducer(gateway: GatewayConnection): HttpProducer {
   const pathOf = (topic: string) => `/topics/${pathSegment("topic", topic)}/records/batch`;
   return {
     async send(given, options) {
-      const { topic, ...record } = { ...given };
+      const { topic, ...record } = fieldsToWrite(RECORD_FIELDS, given);
       const route = { path: pathOf(topic), call: "send" } as const;
       const [result] = await writeRecords(gateway, route, [record], options);
       return present(result, "a record has a result");
     },
     async sendBatch(batch, options) {
-      checkStrictly("sendBatch", batch, { topic: aText, records: checkedLater("a list") });
+      takeOptions(BATCH_FIELDS, batch);
       const route = { path: pathOf(batch.topic), call: "sendBatch" } as const;
       return await writeRecords(gateway, route, batch.records, options);
     },

@@ -1,10 +1,12 @@
 import { CodedError, present, SUBCODE } from "@stratalog/base";
 import { aText, flag } from "../core/options/option-kind.ts";
+import { takeOptions } from "../core/options/option-check.ts";
+import { callRules, WITH_SIGNAL } from "./core/call-rules.ts";
+import { pathSegment } from "./core/path-segment.ts";
 import { notDone } from "../queues/core/missing-result.ts";
 import { errorOf } from "./core/failure.ts";
 import { storedJsonOf, withOffset } from "./core/http-record.ts";
 import { TEXT_KEY } from "./read-options.ts";
-import { checkStrictly, pathSegment } from "./core/strict-options.ts";
 import type { GatewayConnection } from "./gateway-connection.ts";
 import type {
   HttpQueue,
@@ -14,10 +16,13 @@ import type {
   HttpEndedJob,
   HttpJobStatus,
 } from "./http-types.ts";
-import { CALL_OPTIONS, writeRecords } from "./write-records.ts";
+import { writeRecords } from "./write-records.ts";
 
 /** One request of a wait. The gateway allows 25 s. */
 const WAIT_MS = 20_000;
+const QUEUE_OPTIONS = callRules("queue", { name: { kind: aText }, topic: { kind: aText } });
+const LOOK_OPTIONS = callRules("a call about a job", WITH_SIGNAL);
+const CANCEL_OPTIONS = callRules("cancel", { ...WITH_SIGNAL, abort: { kind: flag } });
 
 interface JobAnswer extends Omit<HttpJobStatus, "offset"> {
   readonly offset: string;
@@ -30,15 +35,14 @@ export function httpQueue<Value, Result>(
   gateway: GatewayConnection,
   queueOptions: { readonly name: string; readonly topic?: string | undefined },
 ): HttpQueue<Value, Result> {
-  checkStrictly("queue", queueOptions, { name: aText, topic: aText });
-  const { name, topic } = queueOptions;
+  const { name, topic } = takeOptions(QUEUE_OPTIONS, queueOptions);
   const path = `/queues/${pathSegment("queue", name)}/jobs`;
   const route = { path: `${path}/batch`, query: { topic } };
 
-  async function look(job: string, options: HttpCallOptions = {}, waitMs?: number) {
-    checkStrictly("a call about a job", options, CALL_OPTIONS);
+  async function look(job: string, options?: HttpCallOptions, waitMs?: number) {
+    const { signal } = takeOptions(LOOK_OPTIONS, options);
     const query = { topic, waitMs, format: "text" };
-    const request = { path: `${path}/${pathSegment("job", job)}`, query, signal: options.signal };
+    const request = { path: `${path}/${pathSegment("job", job)}`, query, signal };
     const limitMs = waitMs === undefined ? gateway.timeoutMs : Infinity;
     return await gateway.call<JobAnswer>(request, "state", limitMs).catch((error: unknown) => {
       if (!isMissingJob(error)) throw error;
@@ -68,8 +72,7 @@ export function httpQueue<Value, Result>(
       return withOffset<HttpJobStatus>(status);
     },
     async cancel(job, options = {}) {
-      checkStrictly("cancel", options, { ...CALL_OPTIONS, abort: flag });
-      const { abort, signal } = options;
+      const { abort, signal } = takeOptions(CANCEL_OPTIONS, options);
       const query = { topic, ...cancelQueryOf(job), abort };
       // A repeat could answer "not-found" for a job that it has cancelled, or hit a newer job.
       const write = { lines: [], hasIds: false, isBatch: false };

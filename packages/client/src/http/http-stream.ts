@@ -2,15 +2,17 @@ import { CodedError } from "@stratalog/base";
 import {
   aText,
   checkedLater,
-  type OptionKind,
   oneOf,
-  signal as aSignal,
+  type OptionKind,
+  textMatching,
   wholeNumberFrom,
 } from "../core/options/option-kind.ts";
+import { takeOptions } from "../core/options/option-check.ts";
+import { callRules, WITH_SIGNAL } from "./core/call-rules.ts";
+import { pathSegment } from "./core/path-segment.ts";
 import { eventLine } from "./core/batch-line.ts";
 import { HttpRecord, type RecordAnswer, withOffset } from "./core/http-record.ts";
-import { cursorIn, FOLLOW_OPTIONS, TEXT_KEY } from "./read-options.ts";
-import { checkStrictly, pathSegment, textMatching } from "./core/strict-options.ts";
+import { cursorIn, FOLLOW_RULES, TEXT_KEY } from "./read-options.ts";
 import type { GatewayConnection } from "./gateway-connection.ts";
 import type {
   HttpEventStream,
@@ -19,31 +21,40 @@ import type {
   HttpFollowItem,
   HttpReadOptions,
 } from "./http-types.ts";
-import { followRoute, followTopic, warnOfAbsentKey } from "./open-reader.ts";
+import { followRoute, followTopic } from "./open-reader.ts";
 
 const PAGE_RECORDS = 1_000;
 const REVISION: OptionKind = {
   allowed: "a revision, or an offset as a bigint",
   accepts: (value) => typeof value === "string" || typeof value === "bigint",
 };
-const READ_OPTIONS = {
-  direction: oneOf("forwards", "backwards"),
-  from: REVISION,
-  max: wholeNumberFrom(1),
-  signal: aSignal,
-};
-const DELETE_OPTIONS = {
-  expected: REVISION,
+const STREAM_OPTIONS = callRules("stream", { topic: { kind: aText } });
+const READ_OPTIONS = callRules("read", {
+  direction: { kind: oneOf("forwards", "backwards") },
+  from: { kind: REVISION },
+  max: { kind: wholeNumberFrom(1) },
+  ...WITH_SIGNAL,
+});
+const DELETE_OPTIONS = callRules("delete", {
+  expected: { kind: REVISION, restricts: true },
   // It travels in a header, which would lose the spaces at its ends.
-  id: textMatching(/^(?! )[ -~]+(?<! )$/, "printable ASCII, without spaces at its ends"),
-  signal: aSignal,
-};
-const APPEND_OPTIONS = { ...DELETE_OPTIONS, headers: checkedLater("headers") };
+  id: { kind: textMatching(/^(?! )[ -~]+(?<! )$/, "printable ASCII, without spaces at its ends") },
+  ...WITH_SIGNAL,
+});
+const APPEND_OPTIONS = callRules("append", {
+  ...DELETE_OPTIONS.rules,
+  headers: { kind: checkedLater("headers") },
+});
 const CURSOR: OptionKind = {
   allowed: "{ cursor } with a cursor; to begin after a revision, use after",
-  accepts: (from) => FOLLOW_OPTIONS.from.accepts(from) && cursorIn(from as never) !== undefined,
+  accepts: (from) => FOLLOW_RULES.from.kind.accepts(from) && cursorIn(from as never) !== undefined,
 };
-const FOLLOW_ENTITY_OPTIONS = { after: REVISION, from: CURSOR, signal: aSignal };
+const FOLLOW_OPTIONS = callRules("follow", FOLLOW_RULES);
+const FOLLOW_ENTITY_OPTIONS = callRules("followEntity", {
+  after: { kind: REVISION },
+  from: { kind: CURSOR },
+  ...WITH_SIGNAL,
+});
 
 interface EventPage {
   readonly records: readonly RecordAnswer[];
@@ -56,8 +67,7 @@ export function httpStream<Event>(
   gateway: GatewayConnection,
   streamOptions: { readonly topic: string },
 ): HttpEventStream<Event> {
-  checkStrictly("stream", streamOptions, { topic: aText });
-  const { topic } = streamOptions;
+  const { topic } = takeOptions(STREAM_OPTIONS, streamOptions);
   const path = `/topics/${pathSegment("topic", topic)}/events`;
 
   async function write(
@@ -77,54 +87,39 @@ export function httpStream<Event>(
   }
 
   return {
-    async read(key, options = {}) {
+    async read(key, given) {
       checkKey("read", key);
-      checkStrictly("read", options, READ_OPTIONS);
+      const options = takeOptions(READ_OPTIONS, given);
       const { revision, next, ...page } = await readPages(gateway, path, key, options);
       const records = page.records.map((answer) => new HttpRecord(topic, answer));
       return { events: records.map((record) => record.json<Event>()), records, revision, next };
     },
-    async append(key, events, options = {}) {
-      checkWrite("append", key, options, APPEND_OPTIONS);
+    async append(key, events, given) {
+      checkKey("append", key);
+      const options = takeOptions(APPEND_OPTIONS, given);
       if (!Array.isArray(events)) throw refusal("append: pass a list of events");
       const lines = Array.from(events, (event) => eventLine(event, options.headers));
       return await write("batch", key, lines, options);
     },
     async delete(key, options = {}) {
-      checkWrite("delete", key, options, DELETE_OPTIONS);
-      return await write("delete", key, [], options);
+      checkKey("delete", key);
+      return await write("delete", key, [], takeOptions(DELETE_OPTIONS, options));
     },
-    follow(options = {}) {
-      checkStrictly("follow", options, FOLLOW_OPTIONS);
-      warnOfAbsentKey("follow", options);
+    follow(given) {
+      const options = takeOptions(FOLLOW_OPTIONS, given);
       return followTopic(gateway, { ...options, topic }, followItem<Event>);
     },
     followEntity(key, options = {}) {
       checkKey("followEntity", key);
-      checkStrictly("followEntity", options, FOLLOW_ENTITY_OPTIONS);
-      const { after = "none", from, signal } = options;
+      const { after = "none", from, signal } = takeOptions(FOLLOW_ENTITY_OPTIONS, options);
       const subject = { topic, path, key, start: from ?? { after }, signal };
       return followRoute(gateway, subject, followItem<Event>);
     },
   };
 }
 
-/** `checkStrictly` alone would take an undefined key for an option that was left out. */
 function checkKey(call: string, key: unknown): void {
-  checkStrictly(call, { key: key ?? null }, { key: TEXT_KEY });
-}
-
-function checkWrite(
-  call: "append" | "delete",
-  key: unknown,
-  options: HttpAppendOptions,
-  kinds: Readonly<Record<string, OptionKind>>,
-): void {
-  checkKey(call, key);
-  checkStrictly(call, options, kinds);
-  if ("expected" in options && options.expected === undefined) {
-    throw refusal(`${call}: expected is undefined; write "any" to ${call} without a check`);
-  }
+  if (!TEXT_KEY.accepts(key)) throw refusal(`${call}: key must be ${TEXT_KEY.allowed}`);
 }
 
 /** Reads up to the revision of the first page, so that the events and the revision fit together. */

@@ -104,8 +104,8 @@ export interface HttpProducer {
 
 /** The options of `follow`. */
 export interface HttpFollowOptions extends HttpCallOptions {
-  /** Reads only the records with this key. Default: all, with a warning if it is `undefined`. */
-  readonly key?: string | undefined;
+  /** Reads only the records with this key. Default: all. */
+  readonly key?: string;
   /** Where to start. Default: "earliest". */
   readonly from?:
     | "earliest"

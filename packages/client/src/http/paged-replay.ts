@@ -1,9 +1,9 @@
 import { abortedBy, Retries, SILENCE_MS } from "./attempts.ts";
 import { Failure, unanswered } from "./core/failure.ts";
+import { pathSegment } from "./core/path-segment.ts";
 import { HttpRecord } from "./core/http-record.ts";
 import { endOffsetsOf, PagePosition, type RecordPageAnswer } from "./core/page-position.ts";
 import { cursorIn, startQueryOf } from "./read-options.ts";
-import { pathSegment } from "./core/strict-options.ts";
 import type { GatewayConnection, GatewayQuery } from "./gateway-connection.ts";
 import type { HttpReplayOptions } from "./http-types.ts";
 

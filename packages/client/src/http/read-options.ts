@@ -1,7 +1,7 @@
-import { type OptionKind, signal as aSignal } from "../core/options/option-kind.ts";
+import { type OptionKind, textMatching } from "../core/options/option-kind.ts";
+import { WITH_SIGNAL } from "./core/call-rules.ts";
 import { fromPublicTime } from "../core/public-time.ts";
 import type { HttpFollowOptions } from "./http-types.ts";
-import { textMatching } from "./core/strict-options.ts";
 
 const START: OptionKind = {
   allowed: '"earliest", "latest", { cursor } with a cursor, or { timestamp }',
@@ -16,7 +16,11 @@ const START: OptionKind = {
 
 /** A key that goes into a query. */
 export const TEXT_KEY = textMatching(/[^]/, "a string that is not empty");
-export const FOLLOW_OPTIONS = { key: TEXT_KEY, from: START, signal: aSignal };
+export const FOLLOW_RULES = {
+  key: { kind: TEXT_KEY, restricts: true },
+  from: { kind: START },
+  ...WITH_SIGNAL,
+};
 
 /** The cursor that a read starts at, if it has one. */
 export function cursorIn(from: HttpFollowOptions["from"]): string | undefined {

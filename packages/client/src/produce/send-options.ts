@@ -57,5 +57,8 @@ export const BATCH_FIELDS: OptionSetOf<SendBatch<unknown, unknown>> = {
 export const APPEND_FIELDS: OptionSetOf<AppendRequest<unknown, unknown>> = {
   ...BATCH_FIELDS,
   owner: "append",
-  rules: { ...BATCH_FIELDS.rules, expectedOffset: ANY },
+  rules: {
+    ...BATCH_FIELDS.rules,
+    expectedOffset: { kind: checkedLater("an offset"), isRequired: true },
+  },
 };

@@ -1,4 +1,4 @@
-import { CodedError, type Logger } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { NO_KEY_FILTER } from "../core/options/call-options.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
@@ -11,7 +11,6 @@ import {
   type RetryOptions,
   RUN_OPTIONS,
 } from "../groups/run-options.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
 import type { OffsetStore } from "./offset-store.ts";
 
 /** The options of {@link Stratalog.project}. */
@@ -94,7 +93,6 @@ export const PROJECT_OPTIONS: OptionSetOf<ProjectOptions> = {
 /** Throws INVALID_CONFIG if options cannot be used in time order. */
 export function checkTimeOrder(
   options: Omit<ProjectOptions<unknown, unknown, unknown>, "apply">,
-  logger: Logger,
 ): void {
   if (options.topics.length === 0)
     throw new CodedError("INVALID_CONFIG", "project: topics is empty");
@@ -104,7 +102,7 @@ export function checkTimeOrder(
     throw new CodedError("INVALID_CONFIG", message);
   }
   for (const option of ["instanceId", "sessionTimeoutMs"] as const) {
-    const text = `project: ${option} is ignored, because instances in time order join no group`;
-    if (options[option] !== undefined) warnOnce(logger, { option }, text);
+    const message = `project: remove ${option}, because instances in time order join no group`;
+    if (options[option] !== undefined) throw new CodedError("INVALID_CONFIG", message);
   }
 }

@@ -49,7 +49,7 @@ export class RunningProjection<Key, Value> implements Projection, Closable {
   constructor(cluster: Cluster, options: ProjectOptions<unknown, Key, Value>) {
     const { group, orderBy, signal } = options;
     const { logger, timers } = cluster.environment;
-    if (orderBy === "time") checkTimeOrder(options, logger);
+    if (orderBy === "time") checkTimeOrder(options);
     const scope = new Scope("projection", timers, cluster.scope);
     this.#cluster = cluster;
     this.#scope = scope;

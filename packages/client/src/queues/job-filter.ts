@@ -16,22 +16,22 @@ import { fromPublicOffset } from "../core/public-offset.ts";
 import { fromPublicTime, invalidTime } from "../core/public-time.ts";
 import type { JobPlace, JobState } from "./queue-types.ts";
 
-/** Selects jobs. A job must match every field that is set. */
+/** Selects jobs. A job must match every field that is present. */
 export interface JobFilter {
   /** Selects jobs in this state, or in one of these states. */
-  readonly state?: JobState | readonly JobState[] | undefined;
+  readonly state?: JobState | readonly JobState[];
   /** Selects jobs in this partition. */
-  readonly partition?: number | undefined;
+  readonly partition?: number;
   /** The lowest offset to select. Requires `partition`. */
-  readonly fromOffset?: bigint | number | undefined;
+  readonly fromOffset?: bigint | number;
   /** The offset after the last one to select. Requires `partition`. */
-  readonly endOffset?: bigint | number | undefined;
+  readonly endOffset?: bigint | number;
   /** Selects jobs whose last error has this code. */
-  readonly code?: string | undefined;
+  readonly code?: string;
   /** Selects jobs whose `timeMs` is at or after this time. */
-  readonly since?: Date | number | string | undefined;
+  readonly since?: Date | number | string;
   /** Selects jobs whose `timeMs` is before this time. */
-  readonly until?: Date | number | string | undefined;
+  readonly until?: Date | number | string;
   /** Aborting this signal makes the call reject with ABORTED. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -49,7 +49,7 @@ export interface PeekOptions extends JobFilter {
 /** Options of `queue.purge` and `queue.revive`. */
 export interface JobSelection extends JobFilter {
   /** The maximum number of jobs to change. It may be Infinity. Default: all matching jobs. */
-  readonly max?: number | undefined;
+  readonly max?: number;
   /** Counts the matching jobs without changing them. Default: false. */
   readonly dryRun?: boolean | undefined;
   /** An alias of `dryRun`. Default: false. */
@@ -64,13 +64,13 @@ const MAX = {
 };
 
 const FILTER_RULES: OptionSetOf<JobFilter>["rules"] = {
-  state: { kind: either(STATE, listOf(STATE, "a list of these")) },
-  partition: { kind: PARTITION },
-  fromOffset: { kind: checkedLater("an offset") },
-  endOffset: { kind: checkedLater("an offset") },
-  code: { kind: aText },
-  since: { kind: checkedLater("a time") },
-  until: { kind: checkedLater("a time") },
+  state: { kind: either(STATE, listOf(STATE, "a list of these")), restricts: true },
+  partition: { kind: PARTITION, restricts: true },
+  fromOffset: { kind: checkedLater("an offset"), restricts: true },
+  endOffset: { kind: checkedLater("an offset"), restricts: true },
+  code: { kind: aText, restricts: true },
+  since: { kind: checkedLater("a time"), restricts: true },
+  until: { kind: checkedLater("a time"), restricts: true },
   signal: { kind: signal },
 };
 
@@ -89,7 +89,7 @@ export const PEEK_OPTIONS: OptionSetOf<PeekOptions> = {
 /** The rules of the options of `purge` and `revive`. */
 export const SELECTION_RULES: OptionSetOf<JobSelection>["rules"] = {
   ...FILTER_RULES,
-  max: MAX,
+  max: { ...MAX, restricts: true },
   ...DRY_RUN_RULES,
 };
 

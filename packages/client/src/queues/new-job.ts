@@ -1,7 +1,7 @@
 import { CodedError, machineClock } from "@stratalog/base";
-import { checkUnknownName, type OptionSetOf, takeOptions } from "../core/options/option-check.ts";
+import { type OptionSetOf, takeOptions } from "../core/options/option-check.ts";
 import { checkedLater } from "../core/options/option-kind.ts";
-import { isReadRecord, PLACE_FIELDS } from "../core/read-record.ts";
+import { fieldsToWrite } from "../core/read-record.ts";
 import { checkTimingHeader, type JobTiming, RETRY_HINTS, timingHeaders } from "./job-timing.ts";
 import { headerList, placed, type ProducerRecord } from "../produce/producer-record.ts";
 import type { CallPartition } from "../produce/send-options.ts";
@@ -60,7 +60,7 @@ export function recordOf<Key, Value>(
   defaults: JobTiming & CallPartition = {},
 ): Omit<ProducerRecord<Key, Value>, "topic"> {
   // The whole check costs more than sending, so it runs only for a job with a strange field.
-  const known = hasKnownFields(given) ? given : withKnownFields(given);
+  const known = hasKnownFields(given) ? given : fieldsToWrite(JOB_FIELDS, given);
   const job = placed(known, defaults.partition);
   if (job.value === undefined) {
     throw new CodedError("INVALID_REQUEST", "a job has no value: write add({ value })");
@@ -93,21 +93,6 @@ function hasTiming(timing: JobTiming): boolean {
     "attempts" in timing ||
     "backoffMs" in timing
   );
-}
-
-/** Refuses unknown fields. Of a record or a job that was read, it leaves out where that was. */
-function withKnownFields<Key, Value>(job: NewJob<Key, Value>): NewJob<Key, Value> {
-  if (typeof job !== "object" || job === null) {
-    throw new CodedError("INVALID_REQUEST", "a job must be an object, such as { value }");
-  }
-  const wasRead = isReadRecord(job);
-  for (const name in job) {
-    if (name in JOB_FIELDS.rules || (wasRead && PLACE_FIELDS.includes(name))) continue;
-    checkUnknownName(JOB_FIELDS, job, name);
-  }
-  const names = Object.keys(JOB_FIELDS.rules).filter((name) => name in job);
-  const fields = Object.fromEntries(names.map((name) => [name, Reflect.get(job, name)]));
-  return { ...fields, value: job.value };
 }
 
 function hasKnownFields(job: object): boolean {

@@ -1,7 +1,12 @@
-import type { OptionSetOf } from "../core/options/option-check.ts";
+import { type OptionSetOf, withoutOptions } from "../core/options/option-check.ts";
 import { aText, objectWith } from "../core/options/option-kind.ts";
+import { sameAdvice } from "../core/options/mistakes.ts";
 import type { Serde } from "../core/serdes/serde.ts";
-import { outsideProducer, type ProducerOptions } from "../produce/producer-options.ts";
+import {
+  outsideProducer,
+  PRODUCER_OPTIONS,
+  type ProducerOptions,
+} from "../produce/producer-options.ts";
 import { SETTING_ADVICE } from "./admin/new-queue-options.ts";
 
 /** The options of {@link Stratalog.queue}. */
@@ -44,3 +49,9 @@ export const QUEUE_OPTIONS: OptionSetOf<QueueOptions> = {
     defaultJobOptions: "pass delayMs, at and priority to queue.add",
   },
 };
+
+/** The rules of a queue's `producer`. */
+export const QUEUE_PRODUCER_OPTIONS = withoutOptions(PRODUCER_OPTIONS, "queue, producer", {
+  ...sameAdvice(["key", "value"], 'pass the serde beside "producer"'),
+  ...sameAdvice(["transactionalId", "transactionTimeoutMs"], "use tx.add(queue, job)"),
+});

@@ -7,7 +7,7 @@ import { json, type Serde } from "../core/serdes/serde.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../admin/admin-types.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { PRODUCER_OPTIONS, type ProducerOptions } from "../produce/producer-options.ts";
+import type { ProducerOptions } from "../produce/producer-options.ts";
 import type { ProducerRecord } from "../produce/producer-record.ts";
 import { abortedError, type Scope } from "../runtime/scope.ts";
 import { closeChecked } from "../connection/shutdown.ts";
@@ -33,7 +33,7 @@ import { type NewJob, recordOf } from "./new-job.ts";
 import { QueueAdmin, summaryOf } from "./admin/queue-admin.ts";
 import { awaitQueue, findQueue } from "./queue-calls.ts";
 import { QueueJobs } from "./queue-jobs.ts";
-import type { QueueOptions } from "./queue-options.ts";
+import { QUEUE_PRODUCER_OPTIONS, type QueueOptions } from "./queue-options.ts";
 import { type CompletedJob, type JobHistoryOptions, QueueResults } from "./queue-results.ts";
 import type { JobPlace, QueueSummary } from "./queue-types.ts";
 import { QueueSchedules } from "./schedules/queue-schedules.ts";
@@ -92,13 +92,7 @@ export class Queue<
     const { name, topic, key, value } = options;
     const scope = cluster.scope.droppableChild("queue");
     super(cluster, { name, topic }, { key, value }, { keySerde: key, scope });
-    const { logger } = cluster.environment;
-    const producer = takeOptions(PRODUCER_OPTIONS, options.producer ?? {});
-    if ((producer as ProducerOptions).transactionalId !== undefined) {
-      const text =
-        "a queue's producer has no transactionalId: it is ignored; use tx.add(queue, job)";
-      warnOnce(logger, { option: "transactionalId" }, text);
-    }
+    const producer = takeOptions(QUEUE_PRODUCER_OPTIONS, options.producer);
     this.name = name;
     this.#cluster = cluster;
     this.#address = { name, topic };

@@ -97,8 +97,11 @@ export const REPLAY_OPTIONS: OptionSetOf<ReplayOptions> = {
   code: "INVALID_REQUEST",
   rules: {
     topic: { kind: aText, isRequired: true },
-    partitions: { kind: listOf(numberFrom(0), "a list of numbers") },
-    keys: { kind: listOf(either(aText, objectWith("bytes")), "a list of strings or bytes") },
+    partitions: { kind: listOf(numberFrom(0), "a list of numbers"), restricts: true },
+    keys: {
+      kind: listOf(either(aText, objectWith("bytes")), "a list of strings or bytes"),
+      restricts: true,
+    },
     from: { kind: REPLAY_START },
     to: { kind: REPLAY_END },
     follow: { kind: flag },
@@ -108,7 +111,11 @@ export const REPLAY_OPTIONS: OptionSetOf<ReplayOptions> = {
     bufferBytes: { kind: BUFFER_BYTES },
     onProgress: { kind: aFunction },
     progressIntervalMs: { kind: numberFrom(0) },
-    key: { kind: objectWith("a serde", "deserialize") },
+    key: {
+      kind: objectWith("a serde", "deserialize"),
+      adviceFor: (wrong) =>
+        typeof wrong === "string" ? 'to select a key, write "keys"' : undefined,
+    },
     value: { kind: objectWith("a serde", "deserialize") },
   },
   mistakes: {

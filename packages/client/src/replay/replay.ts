@@ -42,15 +42,14 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
   /** @internal Use `Stratalog.replay`. */
   constructor(cluster: Cluster, options: ReplayOptions<Key, Value>) {
     const { keys, follow = false, to } = options;
+    if (follow && to !== undefined) {
+      throw new CodedError("INVALID_REQUEST", "replay: pass either follow or to, not both");
+    }
     this.#reader = new TopicReader(cluster, options, { scope: cluster.scope });
     this.#filter = keys === undefined ? undefined : new KeyFilter(keys);
     this.#isByTime = options.orderBy === "time";
     this.#hasOnProgress = options.onProgress !== undefined;
-    this.#follows = follow && to === undefined;
-    if (follow && !this.#follows) {
-      const text = "replay: follow is ignored, because the option to sets an end";
-      warnOnce(cluster.environment.logger, { option: "follow" }, text);
-    }
+    this.#follows = follow;
   }
 
   /** The progress through the records that existed at the start. It is empty before the start. */

@@ -8,7 +8,6 @@ import { withPlace } from "../core/send-result.ts";
 import { type Deserializer, json, string } from "../core/serdes/serde.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { RecordProducer } from "../produce/record-producer.ts";
-import { PRODUCER_OPTIONS } from "../produce/producer-options.ts";
 import type { WaitOptions } from "../produce/producer-requests.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { closeChecked } from "../connection/shutdown.ts";
@@ -35,6 +34,7 @@ import {
   LAST_OPTIONS,
   LOAD_OPTIONS,
   READ_OPTIONS,
+  STREAM_PRODUCER_OPTIONS,
   UPDATE_OPTIONS,
 } from "./stream-options.ts";
 import { type StreamDependencies, statesOf } from "./stream-dependencies.ts";
@@ -75,7 +75,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
   ) {
     const { environment } = cluster;
     const { topic, value = json<Event>(), readBack = true } = options;
-    const sending = takeOptions(PRODUCER_OPTIONS, options.producer ?? {});
+    const sending = takeOptions(STREAM_PRODUCER_OPTIONS, options.producer);
     this.topic = topic;
     this.#cluster = cluster;
     this.#scope = cluster.scope.droppableChild("stream");
@@ -84,7 +84,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     this.#serdes = { key: string, value: nullable(value) as Deserializer<Event> };
     this.#producer = newProducer(cluster, {
       ...sending,
-      // Retries rely on idempotence, so a JavaScript caller cannot turn it off.
+      // Retries rely on idempotence, so this gets a weaker `acks` refused.
       idempotent: true,
       value: EVENT_WRITERS,
     });
@@ -127,8 +127,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
 
   /** Returns an entity's newest event and its current revision. */
   async last(key: Stream.StreamKey, options: WaitOptions = {}): Promise<Stream.LastResult<Event>> {
-    // The copy turns what is no object, such as the index that `Array.map` passes, into no options.
-    const taken = takeOptions(LAST_OPTIONS, { ...options });
+    const taken = takeOptions(LAST_OPTIONS, options);
     const newest = { ...taken, direction: "backwards", max: 1 } as const;
     const { events, records, revision } = await this.#reader.read(streamKey(key), newest);
     const record = events.length === 0 ? undefined : records[0];
@@ -256,8 +255,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     const { signal } = options;
     this.#scope.check(signal);
     const hasOwnFold = options.fold !== undefined;
-    // A program may pass `expected: undefined` beside its own fold.
-    const expected = hasOwnFold && raw.expected === undefined ? undefined : expectedOf(raw);
+    const expected = expectedOf(options);
     const command = { key: streamKey(key), expected, options: { ...options } };
     // The check leaves null out, which is a state like any other.
     const initial = raw.initial as State;

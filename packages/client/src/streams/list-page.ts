@@ -22,7 +22,7 @@ export const LIST_OPTIONS: OptionSetOf<ListOptions> = {
   owner: "list",
   code: "INVALID_REQUEST",
   rules: {
-    prefix: { kind: kind.either(kind.aText, kind.objectWith("bytes")) },
+    prefix: { kind: kind.either(kind.aText, kind.objectWith("bytes")), restricts: true },
     max: { kind: kind.wholeNumberFrom(1) },
     from: { kind: kind.checkedLater("the next of an earlier page") },
     signal: { kind: kind.signal },

@@ -4,7 +4,7 @@ import type { StreamKey } from "./stream-types.ts";
 /** Options of `list`. */
 export interface ListOptions extends WaitOptions {
   /** Lists only the entities whose key starts with this. Pass it with every page. Default: all. */
-  readonly prefix?: StreamKey | undefined;
+  readonly prefix?: StreamKey;
   /** The maximum number of entities in the page. Default: 1,000. */
   readonly max?: number | undefined;
   /** The `next` of the previous page. Default: the first page. */

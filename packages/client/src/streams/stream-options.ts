@@ -1,4 +1,4 @@
-import type { OptionSet, OptionSetOf } from "../core/options/option-check.ts";
+import { type OptionSet, type OptionSetOf, withoutOptions } from "../core/options/option-check.ts";
 import {
   aFunction,
   aText,
@@ -11,7 +11,8 @@ import {
   signal,
   wholeNumberFrom,
 } from "../core/options/option-kind.ts";
-import { CONDITION_NAMES, ID_NAMES, type Mistakes, sameAdvice } from "../core/options/mistakes.ts";
+import { CONDITION_NAMES, ID_NAMES, sameAdvice } from "../core/options/mistakes.ts";
+import { PRODUCER_OPTIONS } from "../produce/producer-options.ts";
 import { BUFFER_BYTES } from "../fetch/buffer-bytes.ts";
 import { REPLAY_START } from "../replay/replay-options.ts";
 import type {
@@ -52,7 +53,15 @@ export const STREAM_OPTIONS: OptionSetOf<StreamOptions> = {
   },
 };
 
-/** The same with a `fold`. */
+/** The rules of a stream's `producer`. */
+export const STREAM_PRODUCER_OPTIONS = withoutOptions(PRODUCER_OPTIONS, "stream, producer", {
+  idempotent: "a stream's writes are always idempotent",
+  key: "pass the key to each call, as a string or bytes",
+  value: 'pass the serde beside "producer"',
+  ...sameAdvice(["transactionalId", "transactionTimeoutMs"], "use log.updateStreams"),
+});
+
+/** The rules of `log.stream` with a `fold`. */
 export const FOLDED_STREAM_OPTIONS: OptionSetOf<StreamOptions & StateOptions<unknown, unknown>> = {
   ...STREAM_OPTIONS,
   rules: {
@@ -108,12 +117,12 @@ const WRITE_RULES = {
   signal: { kind: signal },
 };
 
-/** The rules of `append`. A condition under another name must not be ignored. */
+/** The rules of `append`. */
 export const APPEND_OPTIONS: OptionSetOf<AppendOptions<unknown>> = {
   owner: "append",
   code: "INVALID_REQUEST",
   rules: {
-    expected: { kind: checkedLater('a revision, "none", "some" or "any"') },
+    expected: { kind: checkedLater('a revision, "none", "some" or "any"'), restricts: true },
     expectedOrigin: { kind: aText },
     ids: { kind: listOf(checkedLater("a string"), "a list of strings") },
     timestamp: { kind: checkedLater("milliseconds, a Date, or a function") },
@@ -149,8 +158,11 @@ export const FOLLOW_OPTIONS: OptionSetOf<FollowOptions> = {
   owner: "follow",
   code: "INVALID_REQUEST",
   rules: {
-    keys: { kind: listOf(either(aText, objectWith("bytes")), "a list of strings or bytes") },
-    prefix: { kind: aText },
+    keys: {
+      kind: listOf(either(aText, objectWith("bytes")), "a list of strings or bytes"),
+      restricts: true,
+    },
+    prefix: { kind: aText, restricts: true },
     from: { kind: REPLAY_START },
     bufferBytes: { kind: BUFFER_BYTES },
     signal: { kind: signal },
@@ -170,7 +182,7 @@ export const UPDATE_STREAMS_OPTIONS: OptionSet = {
 
 function forTransaction(set: OptionSet, owner: string): OptionSet {
   const expectedOrigin = "call the stream itself to have the origin checked";
-  return without(set, owner, { signal: FOR_ALL_CALLS, expectedOrigin });
+  return withoutOptions(set, owner, { signal: FOR_ALL_CALLS, expectedOrigin });
 }
 
 /** The rules of `tx.append` in `updateStreams`. */
@@ -180,13 +192,7 @@ export const TX_APPEND_OPTIONS = forTransaction(APPEND_OPTIONS, "tx.append");
 export const TX_DELETE_OPTIONS = forTransaction(DELETE_OPTIONS, "tx.delete");
 
 /** The rules of `tx.update`. */
-export const TX_UPDATE_OPTIONS = without(UPDATE_OPTIONS, "tx.update", {
+export const TX_UPDATE_OPTIONS = withoutOptions(UPDATE_OPTIONS, "tx.update", {
   ...sameAdvice(["signal", "attempts"], FOR_ALL_CALLS),
   ...sameAdvice(["initial", "fold", "from"], "pass initial and fold to log.stream"),
 });
-
-/** The rules of another call, with some names refused. */
-function without(set: OptionSet, owner: string, advice: Mistakes): OptionSet {
-  const rules = Object.fromEntries(Object.entries(set.rules).filter(([name]) => !(name in advice)));
-  return { ...set, owner, rules, mistakes: { ...set.mistakes, ...advice } };
-}

@@ -332,9 +332,9 @@ export interface UpdateResult<Event, State> extends Aggregate<State>, WritePlace
 /** Options of `follow`. */
 export interface FollowOptions extends WaitOptions {
   /** Follows only these entities. Their history is read through the key index. Default: all. */
-  readonly keys?: readonly StreamKey[] | undefined;
+  readonly keys?: readonly StreamKey[];
   /** Follows only the entities whose key starts with this prefix. Default: all. */
-  readonly prefix?: string | undefined;
+  readonly prefix?: string;
   /** Where to start, as in `replay`. "latest" skips the history. Default: "earliest". */
   readonly from?: "earliest" | "latest" | ReplayPoint | undefined;
   /** How many bytes may be buffered for each broker, as in `replay`. Default: 8 MiB. */

@@ -1,4 +1,4 @@
-import { CodedError, type Logger } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { inTransaction, signalOptions } from "../core/options/call-options.ts";
 import { takeOptions } from "../core/options/option-check.ts";
 import type { TopicPartition } from "../core/topic-partition.ts";
@@ -38,14 +38,12 @@ const COMMIT_OFFSETS_OPTIONS = inTransaction(signalOptions("tx.commitOffsets"));
  */
 export class Transaction<Key = unknown, Value = unknown> {
   readonly #open: RunningTransaction;
-  readonly #logger: Logger;
   /** Keeps jobs in the order of their calls. */
   #lastJob: Promise<unknown> | undefined;
 
   /** @internal */
-  constructor(open: RunningTransaction, logger: Logger) {
+  constructor(open: RunningTransaction) {
     this.#open = open;
-    this.#logger = logger;
   }
 
   /**

@@ -99,7 +99,7 @@ export interface LiveViewOptions<
   readonly state?: Required<Serializer<State>>;
 }
 
-const { topic, partitions, bufferBytes, onProgress, key, value, signal } = REPLAY_OPTIONS.rules;
+const { topic, partitions, bufferBytes, onProgress, value, signal } = REPLAY_OPTIONS.rules;
 
 /** The rules of the options. */
 export const MATERIALIZE_OPTIONS: OptionSetOf<MaterializeOptions<unknown>> = {
@@ -110,7 +110,7 @@ export const MATERIALIZE_OPTIONS: OptionSetOf<MaterializeOptions<unknown>> = {
     partitions,
     bufferBytes,
     onProgress,
-    key,
+    key: { kind: REPLAY_OPTIONS.rules.key.kind },
     value,
     signal,
     fold: { kind: aFunction, isRequired: true },

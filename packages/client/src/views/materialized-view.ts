@@ -12,7 +12,6 @@ import type { ReplayEnd } from "../replay/replay-options.ts";
 import { isInterruption } from "../replay/topic-reader.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
 import { SharedRuns } from "../runtime/shared-runs.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
 import {
   type MaterializeOptions,
   REFRESH_OPTIONS,
@@ -53,13 +52,13 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
   constructor(cluster: Cluster, options: MaterializeOptions<State, Key, Value>) {
     const { logger, timers } = cluster.environment;
     const { follow = false, to = "end" } = options;
-    this.#cluster = cluster;
-    this.#isLive = follow && typeof to !== "object";
-    if (follow && !this.#isLive) {
-      const text = "materialize: follow is ignored, because the option to sets an end";
-      warnOnce(logger, { option: "follow" }, text);
+    if (follow && typeof to === "object") {
+      const message = "materialize: a view with follow has no end, so to cannot be a position";
+      throw new CodedError("INVALID_CONFIG", message);
     }
-    this.#options = { ...options, follow: this.#isLive };
+    this.#cluster = cluster;
+    this.#isLive = follow;
+    this.#options = { ...options, follow };
     this.#scope = this.#isLive
       ? new Scope("view", timers, cluster.scope)
       : cluster.scope.droppableChild("view");

@@ -34,6 +34,7 @@ test.each([
   ["a:0", /write "host:port"/],
   ["a:99999", /write "host:port"/],
   ["a:1/", /write "host:port"/],
+  ["ann:secret@a:1", /^broker \.\.\.@a:1: write/],
   ["a:1 b:2", /write "host:port"/],
 ])("refuses %s, which can never be reached", (address, says) => {
   const refusal = { code: "INVALID_CONFIG", message: expect.stringMatching(says) as string };

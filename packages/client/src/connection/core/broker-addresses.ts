@@ -31,7 +31,9 @@ export function brokerAddresses(
     const bare = text.replace(RESOLVER, "");
     const address = [bare, ...(hasTls ? [`${bare}:${TLS_PORT}`] : [])].find(isAddress);
     if (address !== undefined) return address;
-    throw new CodedError("INVALID_CONFIG", `broker ${text}: ${adviceFor(text)}`);
+    // What stands before an "@" may be a password.
+    const shown = text.replace(/^.*@/s, "...@");
+    throw new CodedError("INVALID_CONFIG", `broker ${shown}: ${adviceFor(text)}`);
   });
   return [...new Set(addresses)];
 }

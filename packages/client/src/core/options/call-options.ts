@@ -1,7 +1,7 @@
 // Ready-made rules for the small options arguments that many calls share. Build each set once, as a
 // constant of the module, and pass it to `takeOptions`. To add an option, spread the set and its rules.
-import type { Mistakes } from "./mistakes.ts";
-import { type OptionSet, type OptionSetOf, takeOptions } from "./option-check.ts";
+import { type Mistakes, sameAdvice } from "./mistakes.ts";
+import { type OptionSet, type OptionSetOf, takeOptions, withoutOptions } from "./option-check.ts";
 import { numberFrom, signal } from "./option-kind.ts";
 
 interface SignalOptions {
@@ -16,9 +16,8 @@ export function signalOptions(owner: string, mistakes?: Mistakes): OptionSetOf<S
 
 /** The rules of the same call inside a transaction, where it has no signal of its own. */
 export function inTransaction(set: OptionSet): OptionSet {
-  const { signal: _, ...rules } = set.rules;
   const advice = "pass it to producer.transaction, for the whole transaction";
-  return { ...set, rules, mistakes: { ...set.mistakes, signal: advice } };
+  return withoutOptions(set, set.owner, { signal: advice });
 }
 
 /** The rules of `close({ timeoutMs })`. */
@@ -37,12 +36,10 @@ export function closeOptions(owner: string): OptionSetOf<{ readonly timeoutMs?: 
  */
 export function refuseFurtherOptions(owner: string, further: unknown): void {
   if (further === undefined) return;
-  const names = Object.keys(further ?? {});
-  const mistakes = Object.fromEntries(names.map((name) => [name, ONE_OBJECT]));
+  const advice = "this call takes its options in one object, so move it into the argument before";
+  const mistakes = sameAdvice(Object.keys(further ?? {}), advice);
   takeOptions({ owner, code: "INVALID_REQUEST", rules: {}, mistakes }, further as object);
 }
-
-const ONE_OBJECT = "this call takes all its options in one object, so move it into the one before";
 
 /** Advice for `keys` in a reader that has only `key`, which is its serde. */
 export const NO_KEY_FILTER = "only log.replay and stream.follow select keys";

@@ -13,6 +13,8 @@ export interface OptionRule {
    * refused, because a value that is missing by accident would make the call do more.
    */
   readonly restricts?: boolean;
+  /** Options that contradict this one, or would be ignored beside it. */
+  readonly excludes?: readonly string[];
   /** Messages do not show its value. */
   readonly isSecret?: boolean;
   /** For an option whose value is an object: the options inside it. */
@@ -64,23 +66,15 @@ export function takeOptions<Options extends object>(
     const value = options[name];
     if (value === undefined && !rule.isRequired && !(rule.restricts && name in options)) continue;
     const accepted = takeValue(set, name, rule, value);
+    if (accepted !== undefined && rule.excludes) refuseBeside(set, name, rule.excludes, options);
     if (Object.is(accepted, value)) continue;
     // The given object is kept where possible: a copy would lack the methods of its class.
-    taken ??= copyOf(set, options);
+    taken ??= knownFields(set, options);
     if (accepted === undefined) delete taken[name];
     else taken[name] = accepted;
   }
   // The type stays the same, because only programs without types give other forms.
   return (taken ?? options) as Options;
-}
-
-/** The refusal of a name that is no option of the call. */
-export function unknownName(set: OptionSet, name: string): CodedError {
-  const known = Object.keys(set.rules);
-  const advice =
-    adviceForName(name, known, set.mistakes) ?? `it takes ${known.join(", ") || "no options"}`;
-  const shownName = JSON.stringify(name.slice(0, SHOWN_LENGTH_MAX));
-  return refusal(set, `there is no option ${shownName}: ${advice}`);
 }
 
 /** Throws for a name without a rule, unless it asks for nothing. */
@@ -91,7 +85,23 @@ export function checkUnknownName(set: OptionSet, options: object, name: string):
   if (isDryRunName(name) && turnsDryRunOff(value)) return;
   // The methods of a class that was compiled for ES5 are enumerable.
   if (typeof value === "function" && !Object.hasOwn(options, name)) return;
-  throw unknownName(set, name);
+  const known = Object.keys(set.rules);
+  const advice =
+    adviceForName(name, known, set.mistakes) ?? `it takes ${known.join(", ") || "no options"}`;
+  const shownName = JSON.stringify(name.slice(0, SHOWN_LENGTH_MAX));
+  throw refusal(set, `there is no option ${shownName}: ${advice}`);
+}
+
+/** The fields of an object that have a rule. A spread would lose those that are getters of a class. */
+export function knownFields({ rules }: OptionSet, given: object): Record<string, unknown> {
+  const names = Object.keys(rules).filter((name) => name in given);
+  return Object.fromEntries(names.map((name) => [name, Reflect.get(given, name)]));
+}
+
+/** The rules of a call that takes only some of another's options. `advice` is for the others. */
+export function withoutOptions(set: OptionSet, owner: string, advice: Mistakes): OptionSet {
+  const rules = Object.fromEntries(Object.entries(set.rules).filter(([name]) => !(name in advice)));
+  return { ...set, owner, rules, mistakes: { ...set.mistakes, ...advice } };
 }
 
 function objectOf(set: OptionSet, given: unknown): Fields {
@@ -108,10 +118,9 @@ function hasRestrictions({ rules }: OptionSet): boolean {
   return Object.values(rules).some(({ restricts }) => restricts);
 }
 
-/** A spread would lose options that are getters of a class. */
-function copyOf({ rules }: OptionSet, options: Fields): Record<string, unknown> {
-  const names = Object.keys(rules).filter((name) => name in options);
-  return Object.fromEntries(names.map((name) => [name, options[name]]));
+function refuseBeside(set: OptionSet, name: string, others: readonly string[], options: Fields) {
+  const other = others.find((each) => options[each] !== undefined && options[each] !== null);
+  if (other !== undefined) throw refusal(set, `pass either ${name} or ${other}, not both`);
 }
 
 /** The accepted form of one option's value; undefined when it counts as left out. */

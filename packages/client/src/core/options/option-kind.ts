@@ -130,14 +130,17 @@ export function either(...kinds: readonly OptionKind[]): OptionKind {
   };
 }
 
-/** A place in partitions: one of the given words, or an object with one of the given fields. */
+/** A place in partitions: one of the given words, or an object with just one of the given fields. */
 export function placeOf(words: readonly string[], fields: readonly string[]): OptionKind {
   const named = [...words.map((word) => `"${word}"`), ...fields.map((field) => `{ ${field} }`)];
   return {
-    allowed: named.join(" or "),
-    accepts: (value) =>
-      typeof value === "object" && value !== null
-        ? fields.some((field) => (Reflect.get(value, field) ?? undefined) !== undefined)
-        : words.some((word) => word === value),
+    allowed: `${named.join(" or ")}, without further fields`,
+    accepts(value) {
+      if (typeof value !== "object" || value === null) return words.some((word) => word === value);
+      // A further field, such as a partition beside an offset, would be ignored.
+      const [field = "", ...others] = Object.keys(value);
+      const isSet = (Reflect.get(value, field) ?? undefined) !== undefined;
+      return fields.includes(field) && isSet && others.length === 0;
+    },
   };
 }

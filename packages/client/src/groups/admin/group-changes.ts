@@ -87,9 +87,6 @@ export async function deleteOffsets(
     partition,
     partitions = partition === undefined ? undefined : [partition],
   } = options;
-  if (partition !== undefined && options.partitions !== undefined) {
-    throw new CodedError("INVALID_REQUEST", "pass either partition or partitions, not both");
-  }
   // The broker would take an empty list for all partitions.
   if (partitions?.length === 0) {
     throw new CodedError("INVALID_REQUEST", "partitions is empty: leave it out to select all");

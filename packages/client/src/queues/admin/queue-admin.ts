@@ -131,7 +131,7 @@ export class QueueAdmin {
   }
 
   async listQueues(
-    options: AdminCallOptions & { readonly topic?: string | undefined },
+    options: AdminCallOptions & { readonly topic?: string },
   ): Promise<readonly QueueSummary[]> {
     const { topic, signal } = takeOptions(ADMIN_OPTIONS.listQueues, options);
     const { queues } = await callQueue(this.#cluster, "listQueues", { topic }, signal);
