@@ -17,6 +17,7 @@ export { checkLeader, offsetOutOfRange } from "./io/partition-errors.ts";
 export type {
   CompactionHold,
   ErasureHold,
+  RewriteLimit,
   CloseReason,
   KeyedPart,
   PartContext,

@@ -8,6 +8,7 @@ import {
 } from "@stratalog/base";
 import type { CompactionPolicy, LogCleaner } from "@stratalog/log-store";
 import { agreedOffset, type CleanReport } from "../core/clean-reports.ts";
+import type { RewriteLimit } from "./parts/part.ts";
 import { type RewrittenReplica, type RoundTools, roundRequest } from "./round-request.ts";
 
 /** After a failed round a log waits for so many pauses, twice as many each time. */
@@ -20,7 +21,7 @@ export interface CleanedReplica {
   placed(): readonly number[];
   readonly policy: CompactionPolicy;
   readonly log: LogCleaner;
-  readonly replica: RewrittenReplica;
+  readonly replica: RewrittenReplica & RewriteLimit;
 }
 
 export interface CleanerOptions extends RoundTools {
@@ -158,7 +159,7 @@ export class Cleaner {
     const { log, policy, replica } = cleaned;
     const isCleaned = await semaphore.run(() =>
       log.clean({
-        ...roundRequest(this.#options, replica, () => this.#has(group, cleaned)),
+        ...roundRequest(this.#options, replica, replica, () => this.#has(group, cleaned)),
         policy,
         onRemoved: (sizeBytes) => (this.counts.removedBytes += sizeBytes),
       }),

@@ -48,6 +48,7 @@ function setUp({
     saveSnapshot: async () => steps.push("snapshot") > 0,
     ...changes,
   };
+  replica.erasureLimit = replica;
   const mark = { offset: markOffset, timestampMs: time.wallMs() + aheadMs };
   const findMark = async (fromOffset) => (mark.offset >= fromOffset ? mark : undefined);
   const eraser = new Eraser({

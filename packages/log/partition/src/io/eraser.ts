@@ -19,7 +19,8 @@ export interface ErasedReplica {
   readonly withinMs: number;
   readonly mergeSpanMs: number;
   readonly log: LogEraser;
-  readonly replica: RewrittenReplica & Pick<PartitionReplica, "logStartOffset" | "erasureHold">;
+  readonly replica: RewrittenReplica &
+    Pick<PartitionReplica, "logStartOffset" | "erasureHold" | "erasureLimit">;
   /** The first committed mark from an offset on. Missing one only delays its erasure. */
   findMark(fromOffset: number): Promise<ErasureMark | undefined>;
 }
@@ -200,7 +201,7 @@ export class Eraser {
     }
     if (await log.seal(dueOffset, mark.cut)) return;
     const isFiltered = await this.#options.semaphore.run(() => {
-      const request = roundRequest(this.#options, replica, isWanted);
+      const request = roundRequest(this.#options, replica, replica.erasureLimit, isWanted);
       return log.filter({ ...request, policy: { mergeSpanMs } }, dueOffset, mark.cut);
     });
     mark.failure = undefined;
@@ -216,11 +217,12 @@ function obstacleOf(
     return `the segment before offset ${log.damagedEndOffset} has a damaged range without a good copy so far`;
   }
   if (failure !== undefined) return failure.reason;
-  const { stableOffset, compactableOffset, highWatermark, erasureHold } = replica;
+  const { stableOffset, highWatermark, erasureHold } = replica;
   if (erasureHold !== undefined && erasureHold.offset <= offset) return erasureHold.reason;
+  const { compactableOffset, compactionHold } = replica.erasureLimit;
   const limit = Math.min(stableOffset, compactableOffset);
   // A segment is rewritten as a whole, so a record after the mark can hold it back too.
   if (limit >= highWatermark && limit > offset) return undefined;
-  if (limit === compactableOffset) return replica.compactionHold?.reason;
+  if (limit === compactableOffset) return compactionHold?.reason;
   return `a transaction is open at offset ${limit}`;
 }

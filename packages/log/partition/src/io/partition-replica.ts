@@ -47,6 +47,7 @@ import type {
   PartDefinitions,
   PartOwner,
   PartsOf,
+  RewriteLimit,
 } from "./parts/part.ts";
 import { PartSet } from "./parts/part-set.ts";
 import { PartStore } from "./parts/part-store.ts";
@@ -197,7 +198,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     return Math.max(this.logStartOffset, Math.min(archived, this.#parts.firstNeededOffset()));
   }
 
-  /** Compaction and erasure leave the records from this offset on, because a part needs them. */
+  /** Compaction leaves the records from this offset on, because a part needs them. */
   get compactableOffset(): number {
     return this.#parts.compactableOffset;
   }
@@ -210,6 +211,10 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
   get erasureHold(): (ErasureHold & { readonly index: number }) | undefined {
     const hold = this.#parts.erasureHold;
     return hold && { ...hold, index: this.#state.appliedIndex };
+  }
+
+  get erasureLimit(): RewriteLimit {
+    return this.#parts.erasureLimit;
   }
 
   get logEndOffset(): number {

@@ -2,6 +2,7 @@ import type { Semaphore } from "@stratalog/base";
 import type { CleaningPace, CleaningRequest, CompactionFilter } from "@stratalog/log-store";
 import { TRANSACTION_END_TAG } from "../core/transaction-end.ts";
 import type { PartitionReplica } from "./partition-replica.ts";
+import type { RewriteLimit } from "./parts/part.ts";
 
 /** What compaction and erasure share on one broker. */
 export interface RoundTools {
@@ -15,8 +16,6 @@ export interface RoundTools {
 export type RewrittenReplica = Pick<
   PartitionReplica,
   | "stableOffset"
-  | "compactableOffset"
-  | "compactionHold"
   | "highWatermark"
   | "producerOffsets"
   | "isAborted"
@@ -28,6 +27,7 @@ export type RewrittenReplica = Pick<
 export function roundRequest(
   { filter, pace }: RoundTools,
   replica: RewrittenReplica,
+  { compactableOffset }: RewriteLimit,
   isWanted: () => boolean,
 ): Omit<CleaningRequest, "policy"> {
   return {
@@ -39,7 +39,7 @@ export function roundRequest(
         if (!isWanted()) throw new Error("the round is outdated");
       },
     },
-    stableOffset: Math.min(replica.stableOffset, replica.compactableOffset),
+    stableOffset: Math.min(replica.stableOffset, compactableOffset),
     transactions: {
       endTag: TRANSACTION_END_TAG,
       isAborted: (batch) => replica.isAborted(batch),

@@ -15,6 +15,7 @@ import { LogStart } from "./log-start.ts";
 import type {
   CompactionHold,
   ErasureHold,
+  RewriteLimit,
   CloseReason,
   KeyedPart,
   Part,
@@ -159,6 +160,14 @@ export class PartSet {
   get erasureHold(): ErasureHold | undefined {
     const holds = this.#all.flatMap((part) => part.erasureHold ?? []);
     return holds.toSorted((a, b) => a.offset - b.offset)[0];
+  }
+
+  /** The limit of the part that holds erasure back most. */
+  get erasureLimit(): RewriteLimit {
+    const limits = this.#all.map((part) => part.erasureLimit ?? part);
+    const compactableOffset = Math.min(...limits.map((one) => one.compactableOffset ?? Infinity));
+    const lowest = limits.find((one) => one.compactableOffset === compactableOffset);
+    return { compactableOffset, compactionHold: lowest?.compactionHold };
   }
 
   /** Why a part takes no new batch. */

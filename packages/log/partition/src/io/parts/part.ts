@@ -53,6 +53,8 @@ export interface Part<State> {
   readonly compactableOffset?: number;
   /** Why compaction stops at `compactableOffset`. */
   readonly compactionHold?: CompactionHold;
+  /** If it is set, erasure stops here and not at `compactableOffset`. */
+  readonly erasureLimit?: RewriteLimit | undefined;
   /** Set while the part's commands or state may quote records, as the errors of jobs do. */
   readonly erasureHold?: ErasureHold | undefined;
   /** While it is set, new batches are refused with it. */
@@ -70,6 +72,12 @@ export interface Part<State> {
 export interface KeyedPart extends Part<Chunks | undefined> {
   /** Stored in keys and snapshots, so it never changes. Has no slash. */
   readonly name: string;
+}
+
+/** Where a rewrite of the log must stop, and why. */
+export interface RewriteLimit {
+  readonly compactableOffset: number;
+  readonly compactionHold: CompactionHold | undefined;
 }
 
 /** What a part may use of its replica. */
