@@ -1,7 +1,8 @@
-import { CodedError, encodeUtf8, present } from "@stratalog/base";
+import { BASE_LEVEL, CodedError, encodeUtf8, present } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
 import { FileSystemError } from "@stratalog/log-store";
 import { decodeBatch } from "@stratalog/record-batch";
+import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { ANONYMOUS } from "@stratalog/services";
 import { describe, expect, it } from "vitest";
 import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
@@ -112,6 +113,38 @@ describe("a key index", () => {
     const known = { revision: 10, duplicate: true };
     expect(await entities.append("a", { id: "id-10" })).toMatchObject(known);
     expect(await entities.append("a", {}, 30)).toMatchObject({ revision: 40 });
+  });
+
+  it("knows the message ids of both feature levels under every leader", async () => {
+    using cluster = new OperatedCluster({ seed: testSeed(), founders: 3 });
+    const entities = new Entities(cluster);
+    for (const one of cluster.machines) one.featureLevels = { min: BASE_LEVEL, max: BASE_LEVEL };
+    await cluster.start(1, 2, 3);
+    await entities.create(WINDOW);
+    const keys = ["first"];
+    await entities.append("first", { id: "1" });
+    const restart = async (id = present(entities.leaderId, "a leader")) => {
+      cluster.crash(id);
+      cluster.machine(id).featureLevels = BUILD_FEATURE_LEVELS;
+      await cluster.pass(3_000);
+      await cluster.start(id);
+      for (const [revision, key] of keys.entries()) {
+        expect(await entities.append(key, { id: "1" })).toMatchObject({
+          revision,
+          duplicate: true,
+        });
+      }
+    };
+    for (const id of [1, 2, 3]) await restart(id);
+    await expect(entities.append("early", { id: "1" })).rejects.toThrow("feature level 11");
+    await cluster.pass(5_000);
+    await cluster.settled(cluster.services.cluster.changeUpgrade("finish", CALL));
+    await cluster.pass(1_000);
+    for (const key of ["a", "b", "c"]) {
+      expect(await entities.append(key, { id: "1" })).toMatchObject({ duplicate: false });
+      keys.push(key);
+      await restart();
+    }
   });
 
   it("looks up batches of all sizes in the segments after every broker has crashed", async () => {

@@ -78,11 +78,16 @@ function keyed(value: string, headers = []) {
 }
 
 /** Sends a record with a message id to a broker that leads `orders/0`. */
-function isDuplicate(cluster: OperatedCluster, broker: number, id: string): Promise<boolean> {
+function isDuplicate(
+  cluster: OperatedCluster,
+  broker: number,
+  id: string,
+  key = id,
+): Promise<boolean> {
   return cluster.retried(0, async () => {
     const { finder } = cluster.machine(broker).services;
     const { keys } = finder.findParts({ topic: "orders", partition: 0 }, "produce", ANONYMOUS);
-    const request = keyed(id, [{ key: MESSAGE_ID_HEADER, value: encodeUtf8(id) }]);
+    const request = keyed(key, [{ key: MESSAGE_ID_HEADER, value: encodeUtf8(id) }]);
     return await keys.produce({ ...request, checksIds: true }).then(
       () => false,
       (error) => error instanceof KnownMessageIds || Promise.reject(error),
@@ -179,6 +184,7 @@ describe("a restore", () => {
     await cluster.settled(cluster.services.repairs.move(move, CALL));
     await cluster.reach(() => (cluster.brokersOf("orders/0").join() === "2" ? [] : ["moving"]));
     expect(await isDuplicate(cluster, 2, "a")).toBe(true);
+    expect(await isDuplicate(cluster, 2, "a", "z")).toBe(false);
     expect(await isDuplicate(cluster, 2, "old")).toBe(false);
     // The new replica notes the time of its records once a second, and must do so before the jump.
     await cluster.pass(2_000);

@@ -82,7 +82,7 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   {
     id: "a round of compaction goes beyond the index",
     path: "packages/log/partition/src/io/round-request.ts",
-    find: "Math.min(replica.stableOffset, replica.compactableOffset)",
+    find: "Math.min(replica.stableOffset, compactableOffset)",
     replace: "replica.stableOffset",
   },
   {
@@ -99,15 +99,15 @@ export const PLANTED_IN_STREAMS: readonly Mutant[] = [
   },
   {
     id: "the id of an aborted record counts",
-    path: `${SOURCES}/append-check.ts`,
+    path: `${SOURCES}/id-check.ts`,
     find: "batch === undefined || transactions.isAborted(batch)",
     replace: "batch === undefined",
   },
   {
     id: "ids are looked for in memory only",
-    path: `${SOURCES}/append-check.ts`,
-    find: "[this.#newestOfKeys, this.#ids].flatMap(",
-    replace: "[this.#newestOfKeys].flatMap(",
+    path: `${SOURCES}/id-check.ts`,
+    find: "[this.#keyed, this.#bare].flatMap(",
+    replace: "[this.#bare].flatMap(",
   },
 ];
 

@@ -161,7 +161,7 @@ describe("an erasure with a known message id", { timeout: 90_000 }, () => {
     await stream.append("ann", [2]);
     const before = await stored("ids");
     await using producer = log.producer();
-    for (const id of ["of-ann", "of-an-event", "of-a-deletion"]) {
+    for (const id of ["of-an-event", "of-a-deletion"]) {
       await expect(stream.delete("bob", { erase: true, id })).rejects.toMatchObject(CONFLICT);
       const sent = producer.send({ topic: "ids", key: "bob", ...MARK, id });
       await expect(sent).rejects.toMatchObject(CONFLICT);
@@ -169,9 +169,10 @@ describe("an erasure with a known message id", { timeout: 90_000 }, () => {
     const repeat = await stream.delete("ann", { erase: true, id: "of-ann", expected: "some" });
     expect(repeat).toMatchObject({ duplicate: true, marks: [{ offset: first.offset }] });
     expect(await stored("ids")).toEqual(before);
+    expect((await stream.delete("bob", { erase: true, id: "of-ann" })).duplicate).toBe(false);
   });
 
-  it.each(["delete", "append"])("on tx.%s gives no receipt for another entity", async (call) => {
+  it.each(["delete", "append"])("on tx.%s erases another entity too", async (call) => {
     await using stream = await newStream(`id-on-${call}`, { deduplication: true });
     const carryOver = (key: string, id: string) =>
       log.updateStreams((tx) => {
@@ -184,8 +185,8 @@ describe("an erasure with a known message id", { timeout: 90_000 }, () => {
     expect(await carryOver("ann", "year-2")).toMatchObject({ duplicate: true, marks: first.marks });
     // Bob has the mark of an earlier erasure, and cy has none.
     for (const key of ["bob", "cy"]) {
-      const receipts = [first, JSON.stringify(await carryOver(key, "year-2"))];
-      await expect(log.admin().describeErasure(receipts)).rejects.toThrow("with a new id");
+      const { duplicate, marks } = await carryOver(key, "year-2");
+      expect([duplicate, marks[0].offset > first.marks[0].offset]).toEqual([false, true]);
     }
   });
 
@@ -200,7 +201,22 @@ describe("an erasure with a known message id", { timeout: 90_000 }, () => {
     await carryOver("bob", "year-1", 1);
     const { marks } = await carryOver("ann", "year-2", 3);
     expect(await carryOver("ann", "year-2", 1)).toMatchObject({ duplicate: true, marks });
-    expect(await carryOver("bob", "year-2", 20)).toMatchObject({ duplicate: true, marks: [] });
+    const ofBob = await carryOver("bob", "year-2", 20);
+    expect(ofBob).toMatchObject({ duplicate: true, marks: [] });
+    await expect(log.admin().describeErasure(ofBob)).rejects.toThrow("with a new id");
+  });
+
+  it("does not wait for a long window, and forgets only the ids of the erased events", async () => {
+    await using stream = await newStream("long", { deduplication: { windowMs: 32 * DAY_MS } });
+    const isKnown = async (key: string) => (await stream.append(key, [1], { id: "1" })).duplicate;
+    for (const key of ["ann", "bob"]) await isKnown(key);
+    const erase = () => stream.delete("ann", { erase: true, id: "2" });
+    const erased = await erase();
+    expect(await isKnown("ann")).toBe(true);
+    await untilErased(erased);
+    expect(await stored("long")).toEqual(["1 bob 1", "2 ann null"]);
+    expect((await erase()).duplicate).toBe(true);
+    expect([await isKnown("bob"), await isKnown("ann")]).toEqual([true, false]);
   });
 });
 
@@ -360,11 +376,10 @@ describe("snapshots", { timeout: 90_000 }, () => {
 describe("erasure.ms", { timeout: 60_000 }, () => {
   const alter = (name: string, change) => log.admin().alterConfig(name, change);
 
-  it("needs a key index, and twice the deduplication window", async () => {
+  it("needs a key index and a deadline", async () => {
     const create = (options) => log.admin().createTopic({ name: "refused", ...WEEKLY, ...options });
     await expect(create({ keyIndex: false })).rejects.toThrow("needs a key index");
     await expect(create({ erasure: true })).rejects.toThrow("withinMs");
-    await expect(create({ deduplication: { windowMs: 4 * DAY_MS } })).rejects.toThrow("twice");
     await log.admin().createTopic({ name: "plain" });
     const both = { set: { "index.keys": "true", "erasure.ms": "60000" } };
     await expect(alter("plain", both)).rejects.toThrow("wait until the index is built");
@@ -382,7 +397,6 @@ describe("erasure.ms", { timeout: 60_000 }, () => {
       await expect(alter("kept", change)).rejects.toThrow("cannot be turned off");
     }
     await alter("kept", { set: { "erasure.ms": "60000" } });
-    const longer = { set: { "message.id.window.ms": "30001" } };
-    await expect(alter("kept", longer)).rejects.toThrow("twice");
+    await alter("kept", { set: { "message.id.window.ms": "30001" } });
   });
 });

@@ -276,7 +276,7 @@ describe("events", () => {
     expect([page.revision, valuesOf(page)]).toEqual([revision, [1, 2]]);
   });
 
-  it("refuse the id of another entity, also without a condition", async () => {
+  it("count an id for each entity by itself", async () => {
     await log
       .admin()
       .createTopic({ name: "transfers", partitions: 1, keyIndex: true, deduplication });
@@ -284,8 +284,8 @@ describe("events", () => {
       post(`topics/transfers/events?key=${key}`, "1", { "idempotency-key": "t-9" });
     const { revision } = await append("ann");
     expect(await append("ann")).toMatchObject({ status: 200, duplicate: true, revision });
-    expect(await append("bob")).toMatchObject({ status: 409, code: "MESSAGE_ID_CONFLICT" });
-    expect(valuesOf(await call("topics/transfers/records"))).toEqual([1]);
+    expect(await append("bob")).toMatchObject({ status: 200, duplicate: false });
+    expect(valuesOf(await call("topics/transfers/records"))).toEqual([1, 1]);
   });
 
   it("must be JSON other than null, unless they are raw", async () => {
@@ -376,7 +376,7 @@ describe("events", () => {
     expect(await post(path, "", id)).toMatchObject({ ...deleted, duplicate: true });
     expect(valuesOf(await call("topics/ended/events?key=a"))).toEqual([3]);
     const other = await post("topics/ended/events/delete?key=b", "", id);
-    expect(other).toMatchObject({ status: 409, code: "MESSAGE_ID_CONFLICT" });
+    expect(other).toMatchObject({ status: 200, duplicate: false, offset: "4" });
   });
 
   it("of an entity end with a deletion that comes in chunks, if it has no body", async () => {

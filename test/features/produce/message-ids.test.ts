@@ -74,6 +74,28 @@ describe("a message id", { timeout: 60_000 }, () => {
     },
   );
 
+  it("under another key is another message, however it is written", async () => {
+    const topic = await newTopic("tenants");
+    await log.admin().createQueue({ name: topic });
+    await using producer = log.producer();
+    await using stream = log.stream({ topic });
+    await using queue = log.queue({ name: topic });
+    const writes = [
+      (key, id) => producer.send({ topic, key, id, value: key }),
+      (key, id) => producer.transaction((tx) => tx.send({ topic, key, id, value: key })),
+      (key, id) => stream.append(key, [key], { id }),
+      (key, id) => queue.add({ key, id, value: key }),
+    ];
+    for (const [id, write] of writes.entries()) {
+      const duplicates = [];
+      for (const key of "1212") duplicates.push((await write(key, `${id}`)).duplicate);
+      expect(duplicates).toEqual([false, false, true, true]);
+    }
+    const records = ["1", "3", "4", "3", null].map((key) => ({ key, id: "0", value: 0 }));
+    const results = await producer.sendBatch({ topic, records });
+    expect(results.map(({ offset }) => offset)).toEqual([0n, 8n, 9n, 8n, 10n]);
+  });
+
   it("of an append is known with all the others, or with none", async () => {
     await using stream = log.stream({ topic: await newTopic("appends") });
     const first = await stream.append("a", [1, 2], { ids: ["x", "y"] });

@@ -66,7 +66,7 @@ describe("concurrent appends", { timeout: 60_000 }, () => {
       const odd = [
         ["WRONG_EXPECTED_REVISION", "conflict", [2], { expected: "none" }],
         ["duplicate", "repeat", [1], { expected: "none", id: "of-repeat" }],
-        ["MESSAGE_ID_CONFLICT", "thief", [1], { expected: "none", id: "of-owner" }],
+        ["stored", "namesake", [1], { expected: "none", id: "of-owner" }],
         ["MESSAGE_ID_CONFLICT", "partly", [1, 2], { ids: ["of-partly", "new"] }],
         ["MESSAGE_TOO_LARGE", "large", [noise], {}],
         ["INVALID_REQUEST", "ancient", [1], { timestamp: 5 }],
@@ -80,7 +80,7 @@ describe("concurrent appends", { timeout: 60_000 }, () => {
       );
       expect(outcomes).toEqual(calls.map(([outcome]) => outcome));
       for (const key of KEYS) expect((await stream.read(key)).events).toEqual([1, 2]);
-      expect((await stream.append("end", [1])).offset).toBe(BigInt(4 + 2 * KEYS.length));
+      expect((await stream.append("end", [1])).offset).toBe(BigInt(5 + 2 * KEYS.length));
     },
   );
 
@@ -167,10 +167,10 @@ describe("AppendMany of plain gRPC", { timeout: 60_000 }, () => {
       code: "WRONG_EXPECTED_REVISION",
       details: { failedStreams: "1,3", key: "ann", actualRevision: 1 },
     });
-    expect(await outcomeOf(appendMany("bank", write("cy", none, "t-1")))).toBe(
-      "MESSAGE_ID_CONFLICT",
-    );
-    expect((await stream.append("end", [1])).offset).toBe(3n);
+    const moved = await appendMany("bank", write("cy", none, "t-1"), write("ann", undefined, ""));
+    expect(moved).toEqual(repeat);
+    expect(await outcomeOf(appendMany("bank", write("cy", none, "t-1")))).toBe("stored");
+    expect((await stream.append("end", [1])).offset).toBe(4n);
   });
 
   it("refuses what it cannot make atomic or cannot mean, with the reason", async () => {

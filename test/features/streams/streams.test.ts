@@ -186,10 +186,7 @@ describe("update", { timeout: 60_000 }, () => {
     const known = { state: 3, revision: first.revision, events: [], duplicate: true };
     expect(await stream.update("a", command)).toEqual(known);
     expect(await stream.update("a", { ...command, from: first })).toEqual(known);
-    await expect(stream.update("b", command)).rejects.toMatchObject({
-      code: "MESSAGE_ID_CONFLICT",
-      message: expect.stringContaining("another key"),
-    });
+    expect(await stream.update("b", command)).toMatchObject({ state: 3, duplicate: false });
   });
 });
 

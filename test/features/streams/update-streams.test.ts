@@ -75,6 +75,18 @@ describe("updateStreams", { timeout: 60_000 }, () => {
     expect(await balances()).toEqual([100, 5]);
   });
 
+  it("counts an id under all of its keys, and under no others", async () => {
+    const { accounts, balances } = await bank();
+    const pay = (...keys) =>
+      log.updateStreams((tx) => {
+        for (const key of keys) tx.append(accounts, key, [1], { id: "t" });
+      });
+    expect((await pay("ann", "bob")).duplicate).toBe(false);
+    const later = await Promise.all([pay("cy", "di"), pay("bob", "ann"), pay("ed", "flo")]);
+    expect(later.map(({ duplicate }) => duplicate)).toEqual([false, true, false]);
+    expect(await balances()).toEqual([101, 1]);
+  });
+
   it("never overdraws under contention", async () => {
     const { topic, accounts, balances } = await bank();
     const streams = [accounts, open(topic)];

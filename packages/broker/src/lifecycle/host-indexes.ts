@@ -1,4 +1,5 @@
 import type { IndexStatus } from "@stratalog/key-index";
+import { LEVEL } from "@stratalog/metadata";
 import { ReplicaIndexes } from "@stratalog/replicas";
 import type { JoinedDependencies } from "./broker-dependencies.ts";
 
@@ -19,6 +20,7 @@ export function hostIndexes(deps: JoinedDependencies): ReplicaIndexes {
     limits: { cacheBytes: config.buffers.keyIndexBlockBytes, ...runs.limits },
     rowsMax: config.buffers.keyIndexRows,
     inflate: (batch) => recoder.recode(batch, Infinity),
+    hasKeyedIds: () => controller.node.view.image.featureLevel >= LEVEL.keyedIds,
     timers: environment.steadyTime.timers,
     random: environment.random.fork("indexes"),
     controller: controller.node.client,

@@ -152,6 +152,7 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
     queues: shared,
     indexes: new ReplicaIndexes({
       rowsMax: Infinity,
+      hasKeyedIds: () => true,
       ...shared,
       fileSystem,
       dataDirectory: directory,

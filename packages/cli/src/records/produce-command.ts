@@ -39,7 +39,7 @@ With --csv, each row becomes a JSON object of strings, with field names from the
 separator (comma, semicolon, tab or |) is detected from the header row. For --lines, a row's number
 is the line on which it starts.
 
---id-field and --id turn on deduplication: a record whose message id is already in the topic is not
+--id-field and --id turn on deduplication: a record whose key already has its message id is not
 stored again, so you can safely repeat the command. The topic must set message.id.window.ms.
 
 A byte order mark determines the input's encoding. Without one, and without --encoding, the input

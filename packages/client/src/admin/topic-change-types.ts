@@ -63,7 +63,7 @@ export interface NewTopic extends DryRunOptions {
 export interface ErasureOptions {
   /**
    * The time in which an erasure should be complete, in milliseconds. Brokers begin after half of
-   * it. It must be at least 1,000, and at least twice the deduplication window.
+   * it. It must be at least 1,000.
    */
   readonly withinMs: number;
 }

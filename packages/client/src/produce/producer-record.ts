@@ -40,14 +40,14 @@ export interface RecordContent<Key = unknown, Value = unknown> {
   readonly timestamp?: number | Date | string;
   /**
    * A message id for deduplication, of at most 1,024 bytes. Within the topic's
-   * `message.id.window.ms`, a second record with the same id in the same partition is not stored.
+   * `message.id.window.ms`, a second record with the same key and id is not stored.
    * If the record has no key, the id decides the partition.
    */
   readonly id?: string | undefined;
   /**
    * Keeps the record's `message.id` header. Set this when you copy stored records, because a topic
    * with deduplication otherwise takes that header only from `id`. The copy is always stored, and
-   * later records with its id count as duplicates. Default: false.
+   * later records with its key and id count as duplicates. Default: false.
    */
   readonly keepIdHeader?: boolean | undefined;
 }

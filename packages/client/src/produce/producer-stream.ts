@@ -16,7 +16,7 @@ import type { ProduceBatch } from "./core/produce-batch.ts";
 import { RoundTrip, SMALL_BATCH_BYTES } from "./core/round-trip.ts";
 import type { Connection } from "../ports/transport.ts";
 import { SharedStreams, type StreamShare, type StreamUser } from "./shared-streams.ts";
-import { conditionToWire, objectionsOf } from "./wire-conditions.ts";
+import { conditionToWire, idCheckToWire, objectionsOf } from "./wire-conditions.ts";
 
 /** A batch that was sent to a broker. */
 export interface SentBatch {
@@ -139,6 +139,7 @@ export class ProducerStream {
     const correlation = this.#streams.nextCorrelation();
     const append = { correlation, batch: bytes, ...place };
     if (condition !== undefined) Object.assign(append, conditionToWire(condition));
+    if (sent.batch.hasIds) Object.assign(append, idCheckToWire(sent.batch));
     this.#unanswered.set(correlation, { sent, append });
     this.#unansweredBytes += bytes.length;
     this.#owedSinceMs ??= sent.batch.sentMs;

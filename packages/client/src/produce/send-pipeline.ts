@@ -150,15 +150,12 @@ export class SendPipeline {
     const where = { partition: queue.partition, origin: batch.origin };
     for (const { waiter, offset, tag } of cut.duplicates)
       waiter?.onStored(where, offset, tag, true);
-    for (const { append, error } of cut.failures) {
+    for (const { waiter, tag, recordCount, error } of cut.failures) {
       // The rest of the batch carries its attempts on, and they are counted once.
-      const attempts = append.recordCount === batch.recordCount ? batch.attempts : 1;
-      this.#telemetry.givenUp(
-        queue,
-        { ...batch, recordCount: append.recordCount, attempts },
-        error,
-      );
-      append.onFailed(error);
+      const attempts = recordCount === batch.recordCount ? batch.attempts : 1;
+      this.#telemetry.givenUp(queue, { ...batch, recordCount, attempts }, error);
+      if (waiter === undefined || waiter.isPartial === true) this.#owner?.onFailure(error);
+      waiter?.onFailed(error, tag);
     }
     this.#onSettled(batch);
   }

@@ -5,7 +5,7 @@ import {
   type Input,
 } from "@stratalog/protocol";
 import type { Objections } from "./core/append-verdicts.ts";
-import type { AppendCondition } from "./core/produce-batch.ts";
+import type { AppendCondition, ProduceBatch } from "./core/produce-batch.ts";
 
 /** The fields of a request that carry a batch's condition. */
 export function conditionToWire({ offset, revision, keys }: AppendCondition): Input<BatchAppend> {
@@ -16,16 +16,29 @@ export function conditionToWire({ offset, revision, keys }: AppendCondition): In
   };
 }
 
+/** The fields of a request that have the broker check a batch's message ids. */
+export function idCheckToWire({ appends = [] }: ProduceBatch): Input<BatchAppend> {
+  let endIndex = 0;
+  const idScopes = appends.flatMap(({ idKeys: keys, idIndexes, recordCount }) => {
+    const first = endIndex;
+    endIndex += recordCount;
+    return keys === undefined ? [] : { keys, recordIndexes: idIndexes.map((at) => first + at) };
+  });
+  return { checkMessageIds: true, idsByKey: true, idScopes };
+}
+
 /** The message ids and conditions that a refusal names. Undefined if it is about neither. */
 export function objectionsOf({
   error,
   knownIds,
+  keysCompared,
   failedConditions,
 }: AppendResult): Objections | undefined {
   if (error?.code !== "MESSAGE_ID_CONFLICT" && failedConditions.length === 0) return undefined;
   return {
     known: new Map(knownIds.map((one) => [one.recordIndex, one.offset])),
     ofOtherKeys: new Set(knownIds.filter((one) => one.hasOtherKey).map((one) => one.recordIndex)),
+    mayHaveOtherKeys: knownIds.length > 0 && !keysCompared,
     failed: new Map(
       failedConditions.map((one) => [one.conditionIndex, one.actualRevision ?? "none"]),
     ),

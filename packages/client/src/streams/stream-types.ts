@@ -160,7 +160,7 @@ export interface LastResult<Event> {
 /** The options that all writes to an entity share. */
 interface WriteOptions<Event> extends WaitOptions {
   /**
-   * A message id for deduplicating the call. If the topic has seen it within its deduplication
+   * A message id for deduplicating the call. If the key has had it within the deduplication
    * window, nothing is stored and the result has `duplicate: true`. Default: none.
    */
   readonly id?: string | undefined;

@@ -55,6 +55,7 @@ export class Ledger {
   onLearned: ((record: Written) => void) | undefined;
   readonly #world: World;
   readonly #records = new Map<number, Written>();
+  readonly #idCounts = new Map<string, number>();
   /** The highest log start that any replica has had, by partition. */
   readonly #starts = new Map<string, number>();
   /** These rules wait for the end, when the outcomes and offsets are known. */
@@ -85,6 +86,14 @@ export class Ledger {
     const record: Written = { serial, ...place, kind, value, headers, sentMs, outcome: "unknown" };
     this.#records.set(serial, record);
     return record;
+  }
+
+  /** Each key counts its message ids from 1, so all keys of a topic share them. */
+  nextId({ topic, key }: Written): string {
+    const name = `${topic.name}/${key}`;
+    const count = (this.#idCounts.get(name) ?? 0) + 1;
+    this.#idCounts.set(name, count);
+    return `id ${count}`;
   }
 
   get(serial: number): Written | undefined {
@@ -241,10 +250,17 @@ export class Ledger {
         for (const other of stored
           .slice(0, at)
           .filter((each) => each.partition === record.partition)) {
-          const isRepeat = record.id !== undefined && record.id === other.id;
+          const isRepeat =
+            record.id !== undefined &&
+            record.id === other.id &&
+            record.key === other.key &&
+            !(other.topic.erasesInWindow && this.removers(other).includes("erasure"));
           const isInWindow = isRepeat && Number(record.storedMs) - other.sentMs < ID_WINDOW_MS;
           if (!isInWindow && other.offset !== record.offset) continue;
-          must(false, `${describe(other)} and ${describe(record)} share an id or an offset`);
+          must(
+            false,
+            `${describe(other)} and ${describe(record)} share a key and an id, or an offset`,
+          );
         }
       }
     }

@@ -4,6 +4,7 @@ import type { Dice } from "@stratalog/simulator";
 import { ARCHIVED, COMPACTED, COMPRESSED, type TopicPlan } from "../runner/world.ts";
 
 export const ID_WINDOW_MS = 1_000;
+const ERASES_IN_WINDOW = { "erasure.ms": String(ID_WINDOW_MS) };
 
 /** Each feature with the settings that it may have, in an order in which they can be turned on. */
 const SETTINGS = {
@@ -14,7 +15,7 @@ const SETTINGS = {
   "key index": [{ "index.keys": "true" }],
   "message ids": [{ "message.id.window.ms": String(ID_WINDOW_MS) }],
   queue: [{}],
-  erasure: [{ "erasure.ms": String(2 * ID_WINDOW_MS) }],
+  erasure: [{ "erasure.ms": String(2 * ID_WINDOW_MS) }, ERASES_IN_WINDOW],
   archive: [ARCHIVED, { ...ARCHIVED, "local.retention.ms": "300" }],
   retention: [
     { "retention.ms": "3000" },
@@ -62,6 +63,8 @@ export class SharedTopic implements TopicPlan {
   readonly deletable: "records" | undefined;
   /** A topic that has yet to get features is protected only after those. */
   readonly protection: "none" | "from the start" | "later" = "none";
+  /** Its erasures do not wait for the deduplication window, and so end message ids early. */
+  readonly erasesInWindow: boolean = false;
   /** The features that an operator has yet to turn on, with their settings. */
   readonly later = new Map<Feature, Record<string, string>>();
   /** The features that a workload has seen at work. */
@@ -80,6 +83,7 @@ export class SharedTopic implements TopicPlan {
     }
     for (const feature of FEATURES.filter((each) => features.has(each))) {
       const settings = dice.pick(SETTINGS[feature] as readonly Record<string, string>[]);
+      if (settings === ERASES_IN_WINDOW) this.erasesInWindow = true;
       const mustWait =
         EARLIER[feature]?.some((each) => this.later.has(each)) === true ||
         (isCompressed && endsCompression(settings));

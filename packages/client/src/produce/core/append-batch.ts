@@ -3,7 +3,7 @@ import type { KeyAppend } from "./key-append.ts";
 import { OpenBatch } from "./open-batch.ts";
 import type { AppendCondition } from "./produce-batch.ts";
 
-/** An open batch of whole appends, which have no key or message id in common. */
+/** An open batch of whole appends, which have no key in common. */
 export class AppendBatch extends OpenBatch {
   override readonly appends: KeyAppend[] = [];
   /** The bytes that further appends may take. */

@@ -1,12 +1,14 @@
 import { CodedError, decodeUtf8 } from "@stratalog/base";
 import type { KeyAppend, ExpectedKey } from "./key-append.ts";
-import type { KnownIds } from "./known-ids.ts";
+import { idOfOtherKey, type KnownIds } from "./known-ids.ts";
 
 /** What a broker names when it refuses a batch for message ids or conditions. */
 export interface Objections {
   readonly known: KnownIds;
   /** The places of the records whose id was stored under another key. */
   readonly ofOtherKeys: ReadonlySet<number>;
+  /** The broker has not compared all keys, so `ofOtherKeys` may be incomplete. */
+  readonly mayHaveOtherKeys?: boolean;
   /** The key's revision, by the place of each condition that does not hold. */
   readonly failed: ReadonlyMap<number, number | "none">;
 }
@@ -67,27 +69,20 @@ function judgeIds(
   if (firstFound === undefined) return undefined;
   const offsetOf = (at: number): number => known.get(first + at) as number;
   const foreign = found.find((at) => ofOtherKeys.has(first + at));
-  if (foreign !== undefined) {
-    return idConflict(
-      `another key has this message id, at offset ${offsetOf(foreign)} of ${options.topic}`,
-    );
-  }
+  if (foreign !== undefined) return { error: idOfOtherKey(options.topic, offsetOf(foreign)) };
   if (options.hasSeveralKeys) {
     // The repeat may have decided on other records, so only offsets that are known to exist are named.
     const highest = Math.max(...found.map(offsetOf));
     return { offsets: Array.from({ length }, (_, at) => known.get(first + at) ?? highest) };
   }
   if (found.length < idIndexes.length) {
-    return idConflict(`${options.topic} has ${found.length} of these message ids already`);
+    const why = `${options.topic} has ${found.length} of these message ids already`;
+    return { error: new CodedError("MESSAGE_ID_CONFLICT", `${why}; nothing was stored`) };
   }
   const base = offsetOf(firstFound) - firstFound;
   return {
     offsets: Array.from({ length }, (_, at) => known.get(first + at) ?? Math.max(0, base + at)),
   };
-}
-
-function idConflict(why: string): AppendVerdict {
-  return { error: new CodedError("MESSAGE_ID_CONFLICT", `${why}; nothing was stored`) };
 }
 
 function judgeConditions(

@@ -35,10 +35,12 @@ export class KeyAppend implements RecordWaiter {
   /** The places of the records that have a message id. */
   readonly idIndexes: number[] = [];
   /**
-   * The hashes of its keys and message ids, beginning with the first record's key. Appends with a
-   * common hash share no batch, because the outcome of one may depend on the other.
+   * The hashes of its keys, beginning with that of the first record. Appends with a common hash
+   * share no batch, because the outcome of one may depend on the other.
    */
   readonly hashes: number[] = [];
+  /** For an append to several keys that has ids: all its keys, under each of which the ids count. */
+  readonly idKeys: readonly Uint8Array[] | undefined;
   /** An estimate of its share of a batch. */
   readonly sizeBytes: number = 0;
   /** Called once, when the outcome is known. */
@@ -61,15 +63,19 @@ export class KeyAppend implements RecordWaiter {
       for (const header of headers) {
         this.sizeBytes += OVERHEAD_BYTES + header.key.length + (header.value?.length ?? 0);
       }
-      if (id === null) continue;
-      this.idIndexes.push(at);
-      this.hashes.push(murmur2(id));
+      if (id !== null) this.idIndexes.push(at);
     }
     if (!hasSeveralKeys) return;
     for (const { key } of conditions) {
       this.hashes.push(murmur2(key));
       this.sizeBytes += OVERHEAD_BYTES + key.length;
     }
+    if (this.idIndexes.length === 0) return;
+    const keys = [...records, ...conditions].flatMap(({ key }) => key ?? []);
+    // Copies, because the caller may use its buffers again before a retry.
+    this.idKeys = Array.from(new Map(keys.map((key) => [key.join(), key])).values(), (key) =>
+      Uint8Array.from(key),
+    );
   }
 
   onStored(

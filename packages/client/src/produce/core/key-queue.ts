@@ -134,8 +134,8 @@ export class KeyQueue extends PartitionQueue {
       const verdict = verdicts[at];
       if (verdict === undefined) continue;
       if ("error" in verdict) {
-        const { error } = verdict;
-        cut.failures.push({ append, error: isInDoubt ? error.withOutcomeUnknown() : error });
+        const error = isInDoubt ? verdict.error.withOutcomeUnknown() : verdict.error;
+        cut.failures.push({ waiter: append, tag: 0, recordCount: append.recordCount, error });
       } else
         for (const offset of verdict.offsets)
           cut.duplicates.push({ waiter: append, tag: 0, offset });

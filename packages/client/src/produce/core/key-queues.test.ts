@@ -65,6 +65,12 @@ describe("appends to the keys of a partition", () => {
     expect(layout()).toEqual(["abc ab a"]);
   });
 
+  it("share a batch although they have the same message id", () => {
+    const { add, layout } = keyQueues();
+    add("ab", { id: "x" });
+    expect(layout()).toEqual(["ab"]);
+  });
+
   it("do not overtake a large append to their key", () => {
     const { add, layout } = keyQueues();
     add("aab");
@@ -82,13 +88,12 @@ describe("appends to the keys of a partition", () => {
   });
 
   it.each([
-    ["the same message id", { id: "x" }],
     ["a condition on the other's key", { reads: "a" }],
     ["a much later delivery timeout", { nowMs: 101 }],
     ["brokers that take no lists", { mayShare: false }],
   ])("share no batch with %s", (_why, options) => {
     const { add, layout } = keyQueues();
-    add("a", { id: "x" });
+    add("a");
     add("b", options);
     expect(layout()).toEqual(["a", "b"]);
   });
@@ -117,7 +122,7 @@ describe("a refused batch of appends", () => {
     );
     expect(cut.duplicates).toMatchObject([{ offset: 9 }]);
     expect(cut.failures).toMatchObject([{ error: { details: { actualRevision: 7 } } }]);
-    for (const { append, error } of cut.failures) append.onFailed(error);
+    for (const { waiter, error } of cut.failures) waiter.onFailed(error);
     add("ebf");
     expect(layout()).toEqual(["ac", "ef", "b"]);
   });

@@ -5,7 +5,7 @@ import { BatchWaiters } from "./batch-waiters.ts";
 import { sortByKnownIds } from "./known-ids.ts";
 import type { ProduceBatch } from "./produce-batch.ts";
 
-/** Sorts records with these ids, "-" for none. A record's tag is its place. */
+/** Sorts records with these ids, "-" for none. A capital has a key. A record's tag is its place. */
 function sort(ids: string, known: Record<number, number>, more = {}, unawaited = -1) {
   const heard: unknown[] = [];
   const waiter = {
@@ -15,13 +15,26 @@ function sort(ids: string, known: Record<number, number>, more = {}, unawaited =
   const waiters = new BatchWaiters();
   const records = ids.split("").map((id, at) => {
     waiters.add(at === unawaited ? undefined : waiter, at);
-    const headers = id === "-" ? [] : withMessageId([], encodeUtf8(id));
-    return { key: null, value: null, timestampMs: 1, headers };
+    const headers = id === "-" ? [] : withMessageId([], encodeUtf8(id.toLowerCase()));
+    const key = id === id.toLowerCase() ? null : new Uint8Array();
+    return { key, value: null, timestampMs: 1, headers };
   });
   const offsets = new Map(Object.entries(known).map(([at, offset]) => [Number(at), offset]));
-  const sorted = sortByKnownIds({ waiters, ...more } as ProduceBatch, records, offsets);
+  const sorted = sortByKnownIds(
+    { waiters, ...more } as ProduceBatch,
+    records,
+    offsets,
+    new Set(more.ofOtherKeys),
+  );
   const duplicates = sorted?.duplicates.map(({ tag, offset }) => [tag, offset]);
-  return { heard, duplicates, rest: sorted?.rest, tags: sorted?.rest.map(({ tag }) => tag) };
+  const foreign = sorted?.foreign.map(({ tag }) => tag);
+  return {
+    heard,
+    duplicates,
+    foreign,
+    rest: sorted?.rest,
+    tags: sorted?.rest.map(({ tag }) => tag),
+  };
 }
 
 describe("a batch that was refused for its ids", () => {
@@ -42,6 +55,16 @@ describe("a batch that was refused for its ids", () => {
     rest?.[0]?.waiter?.onFailed(new CodedError("CLOSED", "closed"));
     const stored = [0, 2, 3].map((tag) => [17, tag, tag > 0]);
     expect(heard).toEqual([...stored, "CLOSED", "CLOSED", "CLOSED"]);
+  });
+
+  it("keeps a record whose id another key repeats", () => {
+    expect(sort("aAbaA", { 2: 7 })).toMatchObject({ tags: [0, 1], foreign: [] });
+  });
+
+  it("fails the records that a cluster below level 11 cannot tell apart, and no others", () => {
+    expect(sort("a-Ab", {})).toMatchObject({ tags: [0, 1, 3], foreign: [2] });
+    const sorted = sort("abc", { 0: 5, 1: 6 }, { ofOtherKeys: [1] });
+    expect(sorted).toMatchObject({ duplicates: [[0, 5]], foreign: [1], tags: [2] });
   });
 
   it("remembers that nobody waits for one of the repeats", () => {

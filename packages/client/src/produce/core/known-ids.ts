@@ -1,4 +1,4 @@
-import { decodeUtf8 } from "@stratalog/base";
+import { CodedError, decodeUtf8 } from "@stratalog/base";
 import { MESSAGE_ID_HEADER, type RecordInput } from "@stratalog/record-batch";
 import type { RecordWaiter } from "./batch-waiters.ts";
 import type { ProduceBatch } from "./produce-batch.ts";
@@ -18,10 +18,17 @@ export interface KnownRecord extends Omit<WaitingRecord, "record"> {
   readonly offset: number;
 }
 
+/** A record whose id belongs to another key: to the record at `offset`, or else to one of its batch. */
+interface ForeignRecord extends Omit<WaitingRecord, "record"> {
+  readonly offset?: number;
+}
+
 /** The records of a batch that was refused for its message ids. */
 export interface SortedRecords {
   readonly duplicates: readonly KnownRecord[];
-  /** What is still to be sent. The waiter of an id that was repeated answers its repeats too. */
+  /** Only a cluster below feature level 11 has such records, and it cannot store them. */
+  readonly foreign: readonly ForeignRecord[];
+  /** What is still to be sent. The waiter of a message that was repeated answers its repeats too. */
   readonly rest: readonly WaitingRecord[];
 }
 
@@ -30,28 +37,57 @@ export function sortByKnownIds(
   batch: ProduceBatch,
   records: Iterable<RecordInput>,
   known: KnownIds,
+  ofOtherKeys: ReadonlySet<number>,
 ): SortedRecords | undefined {
   const waiters = [...batch.waiters];
   const all = Array.from(records, (record, at): WaitingRecord => {
     return { record, waiter: waiters[at]?.waiter, tag: waiters[at]?.tag ?? 0 };
   });
-  if (batch.condition !== undefined) return asOneAppend(all, known);
+  if (batch.condition !== undefined)
+    return ofOtherKeys.size > 0 ? undefined : asOneAppend(all, known);
   const duplicates: KnownRecord[] = [];
-  const rest: WaitingRecord[] = [];
-  const repeats = new Map<string, WaitingRecord[]>();
+  const foreign: ForeignRecord[] = [];
+  const unknown: WaitingRecord[] = [];
   for (const [at, one] of all.entries()) {
-    const [offset, id] = [known.get(at), idOf(one.record)];
-    const earlier = id === undefined ? undefined : repeats.get(id);
-    if (offset !== undefined) duplicates.push({ ...one, offset });
-    else if (earlier !== undefined) earlier.push(one);
-    else {
-      rest.push(one);
-      if (id !== undefined) repeats.set(id, []);
-    }
+    const offset = known.get(at);
+    if (offset === undefined) unknown.push(one);
+    else (ofOtherKeys.has(at) ? foreign : duplicates).push({ ...one, offset });
   }
-  if (rest.length === all.length) return undefined;
-  const repeatsOf = ({ record }: WaitingRecord) => repeats.get(idOf(record) ?? "") ?? [];
-  return { duplicates, rest: rest.map((one) => withRepeats(one, repeatsOf(one))) };
+  const messages = firstOfEach(unknown, messageOf);
+  if (messages.size < all.length) {
+    const rest = Array.from(messages, ([first, repeats]) => withRepeats(first, repeats));
+    return { duplicates, foreign, rest };
+  }
+  // No record is known or repeated, so the broker has objected to one id under several keys.
+  const ids = firstOfEach(all, idOf);
+  if (ids.size === all.length) return undefined;
+  return { duplicates, foreign: [...ids.values()].flat(), rest: [...ids.keys()] };
+}
+
+/** The error for a write whose id belongs to another key, in a cluster that cannot store both. */
+export function idOfOtherKey(topic: string, offset: number | undefined): CodedError {
+  const where = offset === undefined ? "in the same batch for" : `at offset ${offset} of`;
+  const message =
+    `another key has this message id, ${where} ${topic}; nothing was stored. ` +
+    "Use another id until the cluster has reached feature level 11";
+  return new CodedError("MESSAGE_ID_CONFLICT", message);
+}
+
+/** Maps the first record with each name to the later ones. Each record without a name is a first. */
+function firstOfEach(
+  records: readonly WaitingRecord[],
+  nameOf: (record: RecordInput) => string | undefined,
+): ReadonlyMap<WaitingRecord, readonly WaitingRecord[]> {
+  const byFirst = new Map<WaitingRecord, WaitingRecord[]>();
+  const byName = new Map<string | undefined, WaitingRecord[]>();
+  for (const one of records) {
+    const name = nameOf(one.record);
+    const later = byName.get(name) ?? [];
+    if (byName.has(name)) later.push(one);
+    else byFirst.set(one, later);
+    if (name !== undefined) byName.set(name, later);
+  }
+  return byFirst;
 }
 
 /** The records of an append were stored together, so those without an id lie beside the others. */
@@ -61,7 +97,8 @@ function asOneAppend(all: readonly WaitingRecord[], known: KnownIds): SortedReco
   if (first === undefined || hasNewId) return undefined;
   const baseOffset = first[1] - first[0];
   const offsetAt = (at: number): number => known.get(at) ?? Math.max(0, baseOffset + at);
-  return { duplicates: all.map((one, at) => ({ ...one, offset: offsetAt(at) })), rest: [] };
+  const duplicates = all.map((one, at) => ({ ...one, offset: offsetAt(at) }));
+  return { duplicates, foreign: [], rest: [] };
 }
 
 function withRepeats(first: WaitingRecord, repeats: readonly WaitingRecord[]): WaitingRecord {
@@ -77,6 +114,12 @@ function withRepeats(first: WaitingRecord, repeats: readonly WaitingRecord[]): W
     isPartial: [first, ...repeats].some((one) => one.waiter === undefined),
   };
   return { ...first, waiter };
+}
+
+/** Names a message by its key and its id. */
+function messageOf(record: RecordInput): string | undefined {
+  const id = idOf(record);
+  return id === undefined ? undefined : `${record.key?.join() ?? "none"}:${id}`;
 }
 
 function idOf({ headers = [] }: RecordInput): string | undefined {

@@ -2,8 +2,8 @@ import type { CodedError, ErrorCode } from "@stratalog/base";
 import { decodeBatch, type RecordInput } from "@stratalog/record-batch";
 import type { Objections } from "./append-verdicts.ts";
 import type { BatchBuffers } from "./batch-buffers.ts";
-import type { KeyAppend } from "./key-append.ts";
-import { type KnownRecord, sortByKnownIds } from "./known-ids.ts";
+import type { RecordWaiter } from "./batch-waiters.ts";
+import { idOfOtherKey, type KnownRecord, sortByKnownIds } from "./known-ids.ts";
 import { OpenBatch, type Recipient } from "./open-batch.ts";
 import { SHORT_BACKLOG_MS } from "./partitioner.ts";
 import { type AppendCondition, isInDoubt, type ProduceBatch } from "./produce-batch.ts";
@@ -41,8 +41,16 @@ export interface Appended {
 /** What was taken out of a batch, and the batch that takes its place, if any. */
 export interface Cut {
   readonly duplicates: KnownRecord[];
-  readonly failures: { readonly append: KeyAppend; readonly error: CodedError }[];
+  readonly failures: CutFailure[];
   readonly rest: ProduceBatch[];
+}
+
+/** A record that has failed, or a whole append. */
+interface CutFailure {
+  readonly waiter: RecordWaiter | undefined;
+  readonly tag: number;
+  readonly recordCount: number;
+  readonly error: CodedError;
 }
 
 const FIRST_BATCH_BYTES = 1_024;
@@ -221,8 +229,8 @@ export class PartitionQueue {
    * Takes the records with known or repeated message ids out of a refused batch. Returns the known
    * ones, and the batch that takes its place. Undefined when the batch cannot be cut.
    */
-  dropRefused(batch: ProduceBatch, { known }: Objections): Cut | undefined {
-    const sorted = sortByKnownIds(batch, decodeBatch(batch.bytes), known);
+  dropRefused(batch: ProduceBatch, { known, ofOtherKeys }: Objections): Cut | undefined {
+    const sorted = sortByKnownIds(batch, decodeBatch(batch.bytes), known, ofOtherKeys);
     if (sorted === undefined) return undefined;
     let rest: ProduceBatch | undefined;
     if (sorted.rest.length > 0) {
@@ -238,11 +246,20 @@ export class PartitionQueue {
       open.settledListeners.push(...batch.settledListeners.splice(0));
       rest = open.seal({ sequence: -1, identity: undefined });
     }
+    const failures = sorted.foreign.map(({ waiter, tag, offset }) => {
+      const error = idOfOtherKey(this.topic, offset);
+      return {
+        waiter,
+        tag,
+        recordCount: 1,
+        error: batch.mayBeStored ? error.withOutcomeUnknown() : error,
+      };
+    });
     // An earlier send can still arrive, and would pass if its ids have left their window by then.
     this.sequencer.shrink(batch, rest, isInDoubt(batch));
     return {
       duplicates: [...sorted.duplicates],
-      failures: [],
+      failures,
       rest: rest === undefined ? [] : [rest],
     };
   }

@@ -15,6 +15,10 @@ export const LEVEL = {
   partitionStarts: 11,
   /** Frames for lost entries, which a repair from the archive writes in place of commands. */
   lostEntries: 11,
+  /** A message id under another key is another message, and the index files it under its key. */
+  keyedIds: 11,
+  /** An erasure deadline that is too short to wait for the deduplication window. */
+  erasureInWindow: 11,
 } as const;
 
 /** The levels below the base that the migration and the readers of stored data compare with. */

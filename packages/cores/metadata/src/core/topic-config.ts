@@ -173,6 +173,11 @@ export function erasureMsOf(overrides: TopicConfigOverrides): number | undefined
   return withinMs < 0 ? undefined : withinMs;
 }
 
+/** A pass begins after half of the erasure deadline, so it cannot wait for a longer window. */
+export function erasesInWindow(overrides: TopicConfigOverrides): boolean {
+  return (erasureMsOf(overrides) ?? Infinity) < 2 * idWindowMsOf(overrides);
+}
+
 /** Whether a topic's history may be compressed, on the disks and in the archive. */
 export function allowsCompression(overrides: TopicConfigOverrides): boolean {
   return numberSetting(overrides, "segment.compression.delay.ms") >= 0;

@@ -8,7 +8,15 @@ import {
   type RecordCursor,
 } from "@stratalog/record-batch";
 import type { IndexSettings, MisplacedKey } from "./index-settings.ts";
-import { type KeyHasher, MARKS_HASH, viewOf } from "./key-hash.ts";
+import {
+  HASH_WORDS,
+  idUnderKey,
+  type KeyHash,
+  type KeyHasher,
+  MARKS_HASH,
+  NO_KEY_HASH,
+  viewOf,
+} from "./key-hash.ts";
 import { offsetOfPosting, type Posting, postingOf } from "./posting.ts";
 import { PostingList } from "./posting-list.ts";
 
@@ -19,12 +27,21 @@ const ID_NAME = encodeUtf8(MESSAGE_ID_HEADER);
  */
 const FIRST_ROWS_MAX = 4_096;
 
+/** A record of a batch that has a message id. */
+export interface BatchMessage {
+  readonly recordIndex: number;
+  readonly id: KeyHash;
+  readonly key: KeyHash;
+}
+
 /** The keys and message ids of one batch. Offsets are relative to the batch's base offset. */
 export class BatchPostings extends PostingList {
   /** The first key that belongs in another partition. Such keys get no posting. */
   misplaced: MisplacedKey | undefined;
   misplacedCount = 0;
   hasErasureMark = false;
+  /** Empty unless the rules ask for it. */
+  readonly messages: BatchMessage[] = [];
 
   /** Makes it ready for another batch. */
   emptied(): this {
@@ -32,6 +49,7 @@ export class BatchPostings extends PostingList {
     this.misplaced = undefined;
     this.misplacedCount = 0;
     this.hasErasureMark = false;
+    this.messages.length = 0;
     return this;
   }
 }
@@ -43,6 +61,9 @@ export interface ScanRules {
   readonly hasher: KeyHasher;
   /** Skips the check that each key belongs in this partition. */
   readonly skipsPartitionCheck?: boolean;
+  /** Files each message id under its key. Otherwise ids are filed bare. */
+  readonly filesIdsByKey?: boolean;
+  readonly listsMessages?: boolean;
 }
 
 interface BatchInfo {
@@ -53,6 +74,7 @@ interface BatchInfo {
 
 /** One scanner is shared by all scans, which is safe because they are synchronous. */
 let bareKeys: BareKeys | undefined;
+const ID_HASH: KeyHash = new Uint32Array(HASH_WORDS);
 
 /**
  * Collects the postings of an uncompressed batch. Returns undefined if its records are malformed.
@@ -103,8 +125,8 @@ class BatchScan {
   }
 
   takeAll(cursor: RecordCursor): boolean {
-    const { baseOffset, span, isInTransaction } = this.#batch;
-    const { settings, hasher } = this.#rules;
+    const { baseOffset, span } = this.#batch;
+    const { settings } = this.#rules;
     for (let last = -1; cursor.next(); ) {
       const { keyStart, keyLength } = cursor;
       const offset = cursor.offset - baseOffset;
@@ -118,12 +140,24 @@ class BatchScan {
         }
       }
       const id = settings.idWindowMs > 0 ? cursor.header(ID_NAME) : undefined;
-      if (!id) continue;
-      const start = id.byteOffset - this.#bytes.byteOffset;
-      const hash = hasher.hashPart("id", this.#view, start, start + id.length);
-      this.found.add(hash, postingOf(offset, isInTransaction));
+      if (id) this.#takeId(id, cursor, offset);
     }
     return !cursor.isCorrupt;
+  }
+
+  #takeId(bytes: Uint8Array, { keyStart, keyLength }: RecordCursor, recordIndex: number): void {
+    const { hasher, filesIdsByKey, listsMessages } = this.#rules;
+    const start = bytes.byteOffset - this.#bytes.byteOffset;
+    const id = ID_HASH;
+    id.set(hasher.hashPart("id", this.#view, start, start + bytes.length));
+    const key =
+      keyLength < 0
+        ? NO_KEY_HASH
+        : hasher.hashPart("key", this.#view, keyStart, keyStart + keyLength);
+    const { found } = this;
+    if (listsMessages) found.messages.push({ recordIndex, id: id.slice(), key: key.slice() });
+    const posting = postingOf(recordIndex, this.#batch.isInTransaction);
+    found.add(filesIdsByKey ? idUnderKey(id, key, id) : id, posting);
   }
 
   #takeKey(start: number, end: number, posting: Posting): void {

@@ -12,9 +12,17 @@ export interface IndexSettings {
   readonly partitionCount: number;
   /** The deduplication window. With 0, message ids are not indexed. */
   readonly idWindowMs: number;
+  /** Erasure cannot wait for the window. It then removes records in it, which ends their ids. */
+  readonly erasesInWindow: boolean;
 }
 
-export const NO_INDEX: IndexSettings = { keys: "off", build: 0, partitionCount: 1, idWindowMs: 0 };
+export const NO_INDEX: IndexSettings = {
+  keys: "off",
+  build: 0,
+  partitionCount: 1,
+  idWindowMs: 0,
+  erasesInWindow: false,
+};
 
 /** Which postings a run has. */
 export interface RunContent {

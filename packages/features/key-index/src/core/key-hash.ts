@@ -21,6 +21,24 @@ export function isMessageId(hash: KeyHash): boolean {
   return ((hash[2] as number) & 1) === 1;
 }
 
+/** Stands for the key of a record that has none. */
+export const NO_KEY_HASH: KeyHash = new Uint32Array(HASH_WORDS).fill(1);
+
+/**
+ * The hash of a message id under a key. Doubling the key keeps the bit that marks an id, and gives
+ * another result when id and key are swapped.
+ */
+export function idUnderKey(
+  id: KeyHash,
+  key: KeyHash,
+  result: KeyHash = new Uint32Array(HASH_WORDS),
+): KeyHash {
+  for (let word = 0; word < HASH_WORDS; word++) {
+    result[word] = (id[word] as number) + 2 * (key[word] as number);
+  }
+  return result;
+}
+
 export function compareHashes(a: KeyHash, b: KeyHash): number {
   return (
     (a[0] as number) - (b[0] as number) ||

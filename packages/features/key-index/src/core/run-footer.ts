@@ -17,6 +17,8 @@ export interface RunOrigin extends IndexSpan, RunContent {
    */
   readonly lastEpoch: number;
   readonly marks: readonly TimeMark[];
+  /** From this offset on, message ids are filed under their keys. Absent: all are bare. */
+  readonly keyedIdsOffset?: number;
 }
 
 export interface RunInfo extends RunOrigin {
@@ -35,7 +37,7 @@ export const RUN_TRAILER_BYTES = 16;
 
 const count = shape.integer(0);
 const infoShape = shape.object({
-  version: shape.version(1),
+  version: shape.version(2),
   fromOffset: count,
   endOffset: count,
   seed: shape.list(count),
@@ -43,12 +45,14 @@ const infoShape = shape.object({
   keyBuild: shape.integer(-1),
   hasIds: shape.flag,
   marks: shape.list(shape.object({ endOffset: count, wallMs: count })),
+  keyedIdsOffset: shape.optional(count),
   hashCount: count,
   postingCount: count,
 });
 
 export function encodeRunFooter({ info, fences, filter }: RunFooter): Uint8Array {
-  const json = encodeJson({ version: 1, ...info });
+  // A release that knows only bare ids would miss the others, so it must not accept their run.
+  const json = encodeJson({ version: info.keyedIdsOffset === undefined ? 1 : 2, ...info });
   const trailerAt = fences.byteLength + filter.length + json.length;
   const bytes = new Uint8Array(trailerAt + RUN_TRAILER_BYTES);
   const view = new DataView(bytes.buffer);

@@ -22,8 +22,11 @@ describe("a batch with a list of conditions", () => {
     expect(await index.append([a, b], expecting({ a: 0, b: 21, c: "none", k0: "some" }))).toBe(22);
   });
 
-  it("learns of known ids, ids of other keys and conflicts in one refusal", async () => {
-    const index = await IndexHarness.open({ settings: { idWindowMs: 60_000 } });
+  it("learns of known ids, ids of other keys at level 10, and conflicts in one refusal", async () => {
+    const index = await IndexHarness.open({
+      settings: { idWindowMs: 60_000 },
+      hasKeyedIds: () => false,
+    });
     await index.append([
       { ...a, id: "x" },
       { ...a, id: "y" },

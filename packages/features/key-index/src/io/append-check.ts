@@ -1,10 +1,11 @@
 import { CodedError } from "@stratalog/base";
 import type { PartContext } from "@stratalog/partition";
-import { baseOffsetOf, partitionOfKey, producerIdOf, recordCountOf } from "@stratalog/record-batch";
-import type { BatchPostings } from "../core/batch-postings.ts";
-import { compareHashes, isMessageId, isOfKey, type KeyHash, MARKS_HASH } from "../core/key-hash.ts";
+import { partitionOfKey, recordCountOf } from "@stratalog/record-batch";
+import type { BatchMessage, BatchPostings } from "../core/batch-postings.ts";
+import { compareHashes, isOfKey, type KeyHash, MARKS_HASH } from "../core/key-hash.ts";
 import { isFlagged, offsetOfPosting, type Posting } from "../core/posting.ts";
 import type { KeyCondition, KeyedRequest, KeyRevision } from "../ports/partition-keys.ts";
+import { IdCheck, type Original, type ScopeKeys } from "./id-check.ts";
 import {
   FailedConditions,
   idOfOtherKey,
@@ -13,13 +14,18 @@ import {
   orNotReady,
   wrongPartition,
 } from "./index-errors.ts";
+import type { IndexOptions } from "./index-options.ts";
 import type { Lookups } from "./posting-store.ts";
 import type { ReplicaIndex } from "./replica-index.ts";
 
-/**
- * An id has several postings only after aborted transactions, or if a Kafka producer repeated it.
- */
-const ID_POSTINGS_MAX = 64;
+/** Once a batch has so many pairs of an id and a key of its scope, further ids get no scope. */
+const SCOPE_PAIRS_MAX = 16_384;
+
+/** The replica that a batch is checked against. */
+interface CheckedReplica extends Pick<IndexOptions, "inflate"> {
+  readonly state: PartContext["state"];
+  readonly index: ReplicaIndex;
+}
 
 interface HashedCondition extends Pick<KeyCondition, "expected"> {
   readonly hash: KeyHash;
@@ -44,56 +50,41 @@ export class AppendCheck {
   readonly #postings: BatchPostings;
   readonly #conditions: readonly HashedCondition[];
   readonly #newestOfKeys: Lookups;
-  readonly #ids: Lookups;
-  /** For each message id, the index of its record in the batch. */
-  readonly #idRecordIndexes: readonly number[];
-  /** The batches that contain transactional ids, or undefined where compaction has removed one. */
-  readonly #batches = new Map<Posting, Uint8Array | undefined>();
+  readonly #ids: IdCheck | undefined;
+  /** The originals for which `check` has refused the batch. */
+  #originals: readonly Original[] = [];
 
-  /** Throws if the batch repeats a message id, or has a condition that cannot be checked here. */
-  constructor(
-    { state }: PartContext,
-    index: ReplicaIndex,
-    request: KeyedRequest,
-    all: BatchPostings,
-  ) {
+  /** Throws if the batch repeats a message, or has a condition that cannot be checked here. */
+  constructor(replica: CheckedReplica, request: KeyedRequest, all: BatchPostings) {
+    const { state, index } = replica;
     this.#state = state;
     this.#index = index;
     this.#request = request;
     this.#postings = all;
-    const { expected, conditions = [] } = request;
-    const keys: KeyHash[] = [];
-    const seen = new Set<string>();
-    const ids = new Map<number, KeyHash>();
-    for (let row = 0; row < all.count; row++) {
-      const hash = all.hashAt(row);
-      if (isOfKey(hash)) keys.push(hash);
-      else if (request.checksIds === true && isMessageId(hash)) {
-        ids.set(offsetOfPosting(all.postings[row] as Posting), hash);
-        seen.add(hash.join());
-      }
+    const { batch, expected, conditions = [] } = request;
+    this.#conditions =
+      expected === undefined
+        ? this.#hashed(conditions)
+        : [{ hash: onlyKey(this.#recordKeys(), batch), expected }];
+    const { messages } = all;
+    if (messages.length > 0) {
+      this.#ids = new IdCheck({ ...replica, batch, messages, scopes: this.#scopeKeys() });
     }
-    if (seen.size < ids.size) {
+    if (this.#ids?.hasRepeat === true) {
+      this.#refuseMixedIds(messages);
       throw new CodedError(
         "MESSAGE_ID_CONFLICT",
         "two records of a batch have the same message id",
       );
     }
-    this.#conditions =
-      expected === undefined
-        ? this.#hashed(conditions)
-        : [{ hash: onlyKey(keys, request.batch), expected }];
     const hashes = this.#conditions.map(({ hash }) => hash);
     this.#newestOfKeys = index.store.lookUpAll(hashes, this.#keySpan, 1);
-    this.#ids = index.store.lookUpAll([...ids.values()], index.idSpan, ID_POSTINGS_MAX);
-    this.#idRecordIndexes = [...ids.keys()];
   }
 
   /** Reads from the disk what `check` needs. Returns undefined if there is nothing to read. */
   prepare(): Promise<void> | undefined {
-    const searches = [this.#newestOfKeys, this.#ids].flatMap((one) => one.ready ?? []);
-    if (searches.length === 0 && this.#transactionalIds().length === 0) return undefined;
-    return Promise.all(searches).then(() => this.#readBatches());
+    const reads = [this.#newestOfKeys.ready, this.#ids?.prepare()].flatMap((one) => one ?? []);
+    return reads.length === 0 ? undefined : Promise.all(reads).then(() => {});
   }
 
   /**
@@ -101,13 +92,11 @@ export class AppendCheck {
    * stored append no longer matches its expected revision.
    */
   check(): void {
+    this.#originals = this.#ids?.find() ?? [];
     const known = new Map<number, number>();
-    const { idSpan } = this.#index;
-    for (const [at, place] of this.#idRecordIndexes.entries()) {
-      const first = this.#ids.postings(at, idSpan).findLast((one) => this.#makesDuplicate(one));
-      if (first === undefined) continue;
-      known.set(place, offsetOfPosting(first));
-      this.seenOffset = Math.max(this.seenOffset, offsetOfPosting(first));
+    for (const { message, posting } of this.#originals) {
+      known.set(message.recordIndex, offsetOfPosting(posting));
+      this.seenOffset = Math.max(this.seenOffset, offsetOfPosting(posting));
     }
     const isDecided = known.size > 0 && this.#request.conditions === undefined;
     const failed = isDecided ? new Map<number, KeyRevision>() : this.#failedConditions();
@@ -117,32 +106,87 @@ export class AppendCheck {
   }
 
   /**
-   * Looks for message ids of conditional appends that were stored under another key. Their writer
-   * would believe that its append was stored, at a revision that its key never had. They are noted
-   * in the refusal of a batch with a list of conditions. For any other batch, this throws.
+   * Completes a refusal once its originals have committed. Throws another error where the writer
+   * would otherwise take a record for stored that is not.
    */
-  async checkSameKey({ offsets, ofOtherKeys }: KnownMessageIds): Promise<void> {
-    if (this.#conditions.length === 0) return;
+  async confirmKnownIds(refusal: KnownMessageIds): Promise<void> {
     const { name } = this.#state;
-    const newestByKey = this.#newestDuplicates(offsets);
-    for (const { hash } of this.#conditions) {
-      const newest = newestByKey.get(hash.join());
-      if (newest === undefined || (await this.#hasPosting(hash, newest.offset))) continue;
-      if (this.#request.conditions === undefined) throw idOfOtherKey(name, newest.offset);
-      ofOtherKeys.add(newest.recordIndex);
+    const { expected, idScopes } = this.#request;
+    const originals = (await orNotReady(name, this.#ids?.confirm(this.#originals))) ?? [];
+    await this.#checkSameErasure(refusal);
+    for (const { message, posting, match } of originals) {
+      if (match === "scope" && idScopes === undefined) {
+        const why = `another key of this batch has used one of its message ids in ${name}`;
+        throw new CodedError("MESSAGE_ID_CONFLICT", `${why}; nothing was stored`);
+      }
+      if (match !== "other") continue;
+      if (expected !== undefined) throw idOfOtherKey(name, offsetOfPosting(posting));
+      refusal.ofOtherKeys.add(message.recordIndex);
     }
+    const { messages } = this.#postings;
+    this.#refuseMixedIds(messages.filter(({ recordIndex }) => !refusal.offsets.has(recordIndex)));
+  }
+
+  #scopeKeys(): ScopeKeys {
+    const { hasher } = this.#index.rules;
+    const named = this.#request.idScopes?.map(({ recordIndexes, keys }) => {
+      return { recordIndexes, hashes: keys.map((key) => hasher.hash("key", key).slice()) };
+    });
+    const byRecord = new Map<number, readonly KeyHash[]>();
+    let pairCount = 0;
+    for (const { recordIndexes, hashes } of named ?? this.#assumedScopes()) {
+      for (const recordIndex of recordIndexes) {
+        if (pairCount < SCOPE_PAIRS_MAX) byRecord.set(recordIndex, hashes);
+        pairCount += hashes.length;
+      }
+    }
+    return byRecord;
+  }
+
+  /**
+   * The SDK of 0.10.0 names no scopes, though a batch with a list of conditions may hold a write to
+   * several keys. The whole batch then counts as one scope, and a match is refused without naming a
+   * record. That SDK halves the batch until each write is alone, and then asks if it is a repeat.
+   */
+  #assumedScopes() {
+    const { settings, filesIdsByKey } = this.#index.rules;
+    const isListed = this.#request.conditions !== undefined;
+    if (!isListed || settings.partitionCount > 1 || !filesIdsByKey) return [];
+    const all = [...this.#recordKeys(), ...this.#conditions.map(({ hash }) => hash)];
+    const hashes = [...new Map(all.map((hash) => [hash.join(), hash])).values()];
+    return [{ recordIndexes: this.#postings.messages.map((one) => one.recordIndex), hashes }];
+  }
+
+  /**
+   * After a refusal for ids, the SDK of 0.10.0 sends only the first record with each id again, and
+   * would lose those of other keys. This error makes it split the batch instead.
+   */
+  #refuseMixedIds(unknown: readonly BatchMessage[]): void {
+    const { idScopes, expectedOffset } = this.#request;
+    const isAppend = this.#conditions.length > 0 || expectedOffset !== undefined;
+    if (idScopes !== undefined || isAppend || !this.#index.rules.filesIdsByKey) return;
+    const keys = new Map(unknown.map(({ id, key }) => [id.join(), key.join()]));
+    if (unknown.every(({ id, key }) => keys.get(id.join()) === key.join())) return;
+    const message =
+      "this batch has a duplicate, and also one message id under several keys: " +
+      "send it in smaller batches, or set ids_by_key";
+    throw new CodedError("MESSAGE_TOO_LARGE", message);
+  }
+
+  #recordKeys(): readonly KeyHash[] {
+    const all = this.#postings;
+    return Array.from({ length: all.count }, (_, row) => all.hashAt(row)).filter(isOfKey);
   }
 
   /**
    * Throws if the batch is a single erasure mark, and its message id is not that of a mark of the
    * same key. The writer would take the original's offset for the receipt of its own erasure.
    */
-  async checkSameErasure({ offsets }: KnownMessageIds): Promise<void> {
+  async #checkSameErasure({ offsets }: KnownMessageIds): Promise<void> {
     const [all, offset] = [this.#postings, offsets.get(0)];
     const isSingleMark = all.hasErasureMark && recordCountOf(this.#request.batch, 0) === 1;
     if (!isSingleMark || offset === undefined) return;
-    const hashes = Array.from({ length: all.count }, (_, row) => all.hashAt(row));
-    for (const hash of [MARKS_HASH, ...hashes.filter(isOfKey)]) {
+    for (const hash of [MARKS_HASH, ...this.#recordKeys()]) {
       if (!(await this.#hasPosting(hash, offset))) throw idOfOtherRecord(this.#state.name, offset);
     }
   }
@@ -152,20 +196,6 @@ export class AppendCheck {
     const lookup = this.#index.store.lookUp(hash, span, 1);
     await orNotReady(this.#state.name, lookup.ready);
     return lookup.postings(span).length > 0;
-  }
-
-  /** For each key of the batch, the duplicate whose original is the newest. */
-  #newestDuplicates(offsets: KnownMessageIds["offsets"]) {
-    const all = this.#postings;
-    const byKey = new Map<string, { recordIndex: number; offset: number }>();
-    for (let row = 0; row < all.count; row++) {
-      const recordIndex = offsetOfPosting(all.postings[row] as Posting);
-      const offset = offsets.get(recordIndex);
-      if (offset === undefined || !isOfKey(all.hashAt(row))) continue;
-      const key = all.hashAt(row).join();
-      if (offset > (byKey.get(key)?.offset ?? -1)) byKey.set(key, { recordIndex, offset });
-    }
-    return byKey;
   }
 
   #failedConditions(): Map<number, KeyRevision> {
@@ -204,44 +234,6 @@ export class AppendCheck {
 
   get #keySpan() {
     return { fromOffset: this.#state.log.logStartOffset, endOffset: Infinity };
-  }
-
-  #transactionalIds(): readonly Posting[] {
-    const { idSpan } = this.#index;
-    return this.#idRecordIndexes.flatMap((_place, at) =>
-      this.#ids.postings(at, idSpan).filter(isFlagged),
-    );
-  }
-
-  async #readBatches(): Promise<void> {
-    const { log, highWatermark: endOffset } = this.#state;
-    for (const posting of this.#transactionalIds()) {
-      const fromOffset = offsetOfPosting(posting);
-      if (fromOffset >= endOffset) continue;
-      const read = await log.readBatches({ fromOffset, endOffset, maxBytes: 1 });
-      const [batch] = read.kind === "batches" ? read.batches : [];
-      this.#batches.set(posting, batch && baseOffsetOf(batch, 0) <= fromOffset ? batch : undefined);
-    }
-  }
-
-  /**
-   * Whether an earlier record with the same id makes this one a duplicate. It does if it is
-   * committed, or if it is in the same transaction as this batch. Throws if it is in another open
-   * transaction.
-   */
-  #makesDuplicate(posting: Posting): boolean {
-    if (!isFlagged(posting)) return true;
-    const { transactions, name } = this.#state;
-    if (this.#batches.has(posting)) {
-      const batch = this.#batches.get(posting);
-      if (batch === undefined || transactions.isAborted(batch)) return false;
-      const producerId = producerIdOf(batch, 0);
-      const openOffset = transactions.find(producerId)?.firstOffset ?? Infinity;
-      if (openOffset > offsetOfPosting(posting)) return true;
-      if (producerId === producerIdOf(this.#request.batch, 0)) return true;
-    }
-    const message = `an open transaction in ${name} has a message id of this batch; retry`;
-    throw new CodedError("CONCURRENT_TRANSACTIONS", message);
   }
 }
 

@@ -14,7 +14,7 @@ export class KnownMessageIds extends CodedError {
   readonly offsets: ReadonlyMap<number, number>;
   /** The conditions that fail too, so that one refusal tells the writer everything. */
   readonly failed: ActualRevisions;
-  /** The indexes of duplicates whose key has a condition, and whose original has another key. */
+  /** The indexes of those whose original has another key. Always empty from feature level 11. */
   readonly ofOtherKeys = new Set<number>();
 
   constructor(name: string, offsets: ReadonlyMap<number, number>, failed: ActualRevisions) {
@@ -34,7 +34,7 @@ export function indexNotReady(name: string, cause?: unknown): CodedError {
 }
 
 /** Turns a failed search of the runs into INDEX_NOT_READY. Passes undefined through. */
-export function orNotReady(name: string, search: Promise<void> | undefined) {
+export function orNotReady<T>(name: string, search: Promise<T> | undefined) {
   return search?.catch((error: unknown) => {
     throw indexNotReady(name, error);
   });
@@ -66,14 +66,16 @@ export class FailedConditions extends CodedError {
 export function idOfOtherRecord(name: string, offset: number): CodedError {
   const message =
     `this message id belongs to the record at offset ${offset} of ${name}, which is not an ` +
-    "erasure of this key; nothing was erased. Give each erasure its own id";
+    "erasure of this key; nothing was erased. Give the erasure its own id";
   return new CodedError("MESSAGE_ID_CONFLICT", message);
 }
 
-/** The error for a conditional append whose message id was stored under another key. */
+/** The error for an append whose message id was stored under another key, below feature level 11. */
 export function idOfOtherKey(name: string, offset: number): CodedError {
-  const message = `another key has this message id, at offset ${offset} of ${name}`;
-  return new CodedError("MESSAGE_ID_CONFLICT", `${message}; nothing was stored`);
+  const message =
+    `another key has this message id, at offset ${offset} of ${name}; nothing was stored. ` +
+    "Use another id until the cluster has reached feature level 11";
+  return new CodedError("MESSAGE_ID_CONFLICT", message);
 }
 
 /** Returns the beginning of a key as a string, for messages. */

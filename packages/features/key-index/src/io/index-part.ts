@@ -7,6 +7,7 @@ import type {
   PartContext,
   PartOwner,
   ProduceResult,
+  RewriteLimit,
 } from "@stratalog/partition";
 import {
   hasSameContent,
@@ -36,6 +37,7 @@ import { ReplicaIndex } from "./replica-index.ts";
 type Replica = Pick<PartOwner, "produce" | "onAvailable" | "listOffset">;
 
 const ROW_BYTES = 32;
+const INDEX_HOLD = { reason: "it waits for the key index, which is behind", expectedMs: 0 };
 
 /**
  * The key index of one replica, which its topic's settings turn on and off. It is in no snapshot and
@@ -71,10 +73,16 @@ export class IndexPart implements KeyedPart, PartitionKeys {
     return Math.min(this.#index?.store.durableOffset ?? 0, this.firstNeededOffset ?? Infinity);
   }
 
+  /** Undefined where erasure stops as compaction does. */
+  get erasureLimit(): RewriteLimit | undefined {
+    if (!this.#settings.erasesInWindow) return undefined;
+    return { compactableOffset: this.#index?.store.durableOffset ?? 0, compactionHold: INDEX_HOLD };
+  }
+
   get compactionHold(): CompactionHold {
     return this.#index !== undefined && this.compactableOffset === this.firstNeededOffset
       ? { reason: "message.id.window.ms keeps its records", expectedMs: this.#settings.idWindowMs }
-      : { reason: "it waits for the key index, which is behind", expectedMs: 0 };
+      : INDEX_HOLD;
   }
 
   get status(): IndexStatus | undefined {
@@ -121,6 +129,7 @@ export class IndexPart implements KeyedPart, PartitionKeys {
   }
 
   maintain(): void {
+    this.#followFeatureLevel();
     if (isIndexed(this.#settings) && this.#reopening === undefined) {
       if (this.#index === undefined || this.#index.store.broken !== undefined) this.#reopen();
       else this.#index.maintain();
@@ -136,6 +145,7 @@ export class IndexPart implements KeyedPart, PartitionKeys {
       });
     }
     if (this.#appends !== undefined) {
+      this.#followFeatureLevel();
       return this.#appends.produce(request, this.#reopening ?? this.#index);
     }
     if (!needsAppendCheck(request)) return replica.produce(request);
@@ -218,10 +228,21 @@ export class IndexPart implements KeyedPart, PartitionKeys {
     throw indexNotReady(this.#context.state.name);
   }
 
-  #reopen(): void {
+  /**
+   * Begins to file ids under their keys once the cluster allows it. The earlier postings stay, since
+   * rebuilding all indexes of a cluster at the same moment would stop its writers.
+   */
+  #followFeatureLevel(): void {
+    const hasBareIds = this.#index?.rules.filesIdsByKey === false && this.#settings.idWindowMs > 0;
+    if (hasBareIds && this.#reopening === undefined && this.#options.hasKeyedIds()) {
+      this.#reopen("flush");
+    }
+  }
+
+  #reopen(table: "flush" | "drop" = "drop"): void {
     const { state, logger } = this.#context;
     const reopening: Promise<ReplicaIndex | undefined> = Promise.resolve(this.#reopening)
-      .then(() => this.#closeIndex("drop"))
+      .then(() => this.#closeIndex(table))
       .then(() => this.#open())
       .catch((error: unknown) => {
         const fields = { partition: state.name, reason: CodedError.from(error).message };

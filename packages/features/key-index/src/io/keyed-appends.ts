@@ -113,7 +113,8 @@ export class KeyedAppends {
         { details: { subcode: SUBCODE.settingMissing } },
       );
     }
-    return andThen(postingsOf(batch, rules, this.#options.inflate), (postings) => {
+    const scanRules = request.checksIds === true ? { ...rules, listsMessages: true } : rules;
+    return andThen(postingsOf(batch, scanRules, this.#options.inflate), (postings) => {
       if (postings === undefined) {
         throw new CodedError("CORRUPT_BATCH", `${name}: the records of the batch are malformed`);
       }
@@ -140,7 +141,7 @@ export class KeyedAppends {
     };
     if (needsAppendCheck(request)) checkReady();
     const appendCheck = needsAppendCheck(request)
-      ? new AppendCheck(this.#context, index, request, postings)
+      ? new AppendCheck({ state, index, inflate: this.#options.inflate }, request, postings)
       : undefined;
     const guard = {
       check: (): void => {
@@ -164,10 +165,7 @@ export class KeyedAppends {
     if (appendCheck === undefined) return result;
     return result.catch(async (error: unknown) => {
       if (appendCheck.seenOffset >= 0) await this.#committed(appendCheck.seenOffset, term, request);
-      if (error instanceof KnownMessageIds) {
-        await appendCheck.checkSameErasure(error);
-        await appendCheck.checkSameKey(error);
-      }
+      if (error instanceof KnownMessageIds) await appendCheck.confirmKnownIds(error);
       throw error;
     });
   }

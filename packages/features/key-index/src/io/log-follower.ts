@@ -124,8 +124,8 @@ export class LogFollower {
    * Once the index is on, the build or a leader has already checked every stored key's partition.
    */
   get #rules(): ScanRules {
-    const { settings, partition, hasher } = this.#host.rules;
-    return { settings, partition, hasher, skipsPartitionCheck: settings.keys === "on" };
+    const { rules } = this.#host;
+    return { ...rules, skipsPartitionCheck: rules.settings.keys === "on" };
   }
 
   /**

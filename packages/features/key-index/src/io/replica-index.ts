@@ -34,7 +34,8 @@ type Task = "read" | "flush" | "clean-up";
 
 /**
  * The open index of one replica, and its background work: reading the log, writing tables, merging
- * runs. It lasts until its settings change what is indexed, or a run is found damaged.
+ * runs. It lasts until its settings or the feature level change what is indexed, or a run is found
+ * damaged.
  */
 export class ReplicaIndex implements FollowerHost {
   readonly store: PostingStore;
@@ -45,6 +46,8 @@ export class ReplicaIndex implements FollowerHost {
   readonly #options: IndexOptions;
   readonly #limits: IndexLimits;
   readonly #seed: HashSeed;
+  /** Message ids below this offset are filed bare, and the others under their keys. */
+  readonly #keyedIdsOffset: number;
   readonly #tasks = new Map<Task, Promise<void>>();
   readonly #closing = new AbortController();
   #marks: readonly TimeMark[];
@@ -64,7 +67,13 @@ export class ReplicaIndex implements FollowerHost {
     this.store = store;
     this.tombstones = new TombstoneFinder(store);
     this.#seed = store.seed ?? [options.random.below(2 ** 32), options.random.below(2 ** 32)];
-    this.rules = { settings, partition: state.partition, hasher: new KeyHasher(this.#seed) };
+    // The runs decide, because after a crash the broker may see an older feature level at first.
+    this.#keyedIdsOffset =
+      store.runs.at(-1)?.info.keyedIdsOffset ??
+      (options.hasKeyedIds() ? store.endOffset : Infinity);
+    const filesIdsByKey = this.#keyedIdsOffset < Infinity;
+    const hasher = new KeyHasher(this.#seed);
+    this.rules = { settings, partition: state.partition, hasher, filesIdsByKey };
     this.#marks = store.runs.at(-1)?.info.marks ?? [];
     this.follower = new LogFollower(context, options, store, this);
   }
@@ -100,6 +109,11 @@ export class ReplicaIndex implements FollowerHost {
   get idSpan(): IndexSpan {
     const { logStartOffset } = this.#context.state.log;
     return { fromOffset: Math.max(logStartOffset, this.#windowStartOffset), endOffset: Infinity };
+  }
+
+  /** The part of the window whose ids are bare. It ends before it begins once they have expired. */
+  get bareIdSpan(): IndexSpan {
+    return { fromOffset: this.idSpan.fromOffset, endOffset: this.#keyedIdsOffset };
   }
 
   get isFull(): boolean {
@@ -207,6 +221,7 @@ export class ReplicaIndex implements FollowerHost {
         lastEpoch: log.epochOf(span.endOffset - 1),
         ...runContentOf(this.rules.settings),
         marks: hasIds ? marksOfRun(this.#marks, { endOffset: span.endOffset, wallMs }) : [],
+        ...(this.rules.filesIdsByKey && { keyedIdsOffset: this.#keyedIdsOffset }),
       },
       obsolete: { ...this.#obsolete, tombstonesRemovedBelow: 0 },
     }));

@@ -9,6 +9,12 @@ export interface KeyCondition {
   readonly expected: KeyRevision | "some";
 }
 
+/** Records whose message ids also count as known if they are stored under one of these keys. */
+export interface IdScope {
+  readonly recordIndexes: readonly number[];
+  readonly keys: readonly Uint8Array[];
+}
+
 /** A batch for a topic with a key index or a deduplication window. */
 export interface KeyedRequest extends ProduceRequest {
   /**
@@ -22,10 +28,15 @@ export interface KeyedRequest extends ProduceRequest {
    */
   readonly conditions?: readonly KeyCondition[] | undefined;
   /**
-   * If true, the append fails with `KnownMessageIds` when any of the batch's ids is in the window.
-   * Otherwise the ids are only indexed.
+   * If true, the append fails with `KnownMessageIds` when the window has any of the batch's ids
+   * under the same key. Otherwise the ids are only indexed.
    */
   readonly checksIds?: boolean | undefined;
+  /**
+   * One for each write to several keys. Undefined for a writer that follows the contract of 0.10.0,
+   * and so takes records with the same id for one message.
+   */
+  readonly idScopes?: readonly IdScope[] | undefined;
   /**
    * Called if the batch has an erasure mark, and throws to refuse it. Without this function every
    * mark is refused, so that no path into a partition can forget the permission.

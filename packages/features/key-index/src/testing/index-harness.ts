@@ -47,6 +47,7 @@ interface IndexHarnessOptions extends HarnessOptions {
   readonly fileSystem?: MemoryFileSystem;
   readonly settings?: Partial<IndexSettings>;
   readonly tableRows?: number;
+  readonly hasKeyedIds?: () => boolean;
 }
 
 /** The leader of a partition with an index in memory. Its Raft group commits when a call waits. */
@@ -77,6 +78,7 @@ export class IndexHarness {
       timers: time,
       random: new SeededRandom(time.monotonicMs()),
       inflate: (batch: Uint8Array) => batchTasks.recode(batch, Infinity),
+      hasKeyedIds: options.hasKeyedIds ?? (() => true),
       // So few, that a listing needs several passes.
       limits: { tableRows, listedOffsets: 7 },
     };
@@ -106,7 +108,8 @@ export class IndexHarness {
   /** Starts a call. It ends with the base offset, or with the refusal. */
   send(batch: Uint8Array | readonly TestEvent[], request: Partial<KeyedRequest> = {}) {
     const bytes = batch instanceof Uint8Array ? batch : eventBatch(batch);
-    return this.keys.produce({ batch: bytes, acks: "all", timeoutMs: 60_000, ...request }).then(
+    const defaults = { acks: "all", timeoutMs: 60_000, idScopes: [] } as const;
+    return this.keys.produce({ batch: bytes, ...defaults, ...request }).then(
       ({ baseOffset }) => baseOffset,
       (error: unknown) => error,
     );

@@ -95,7 +95,8 @@ export interface BatchAppend {
   readonly expectedRevision: ExpectedRevision | null;
   /**
    * Refuses the batch with MESSAGE_ID_CONFLICT when the header `message.id` of one of its records
-   * is in the topic's window, or in the batch twice. Without it the ids only count for later batches.
+   * is in the topic's window under the same key, or in the batch twice under one key. Below feature
+   * level 11, any key counts. Without it the ids only count for later batches.
    */
   readonly checkMessageIds: boolean;
   /**
@@ -104,6 +105,28 @@ export interface BatchAppend {
    * topic, and `listed` in expected_revision.
    */
   readonly conditions: readonly KeyCondition[];
+  /**
+   * Set it with check_message_ids: the client knows that the same id under another key is another
+   * message. Without it, a batch that such a client could misjudge is refused without known_ids,
+   * and must be sent in smaller parts.
+   */
+  readonly idsByKey: boolean;
+  /**
+   * One for each write to several keys whose ids stand for the whole write. Together they have at
+   * most 10,000 records and 10,000 keys.
+   */
+  readonly idScopes: readonly IdScope[];
+}
+
+/** Records whose message ids also count as known if they are stored under other keys. */
+export interface IdScope {
+  /**
+   * Their places in the batch, from 0. Once a batch has 16,384 pairs of an id and a key, its
+   * further ids are looked for only under their own keys.
+   */
+  readonly recordIndexes: readonly number[];
+  /** The keys. */
+  readonly keys: readonly Uint8Array[];
 }
 
 /** The revision that one key must have before a batch. */
@@ -172,6 +195,8 @@ export interface AppendResult {
    * A single expected revision counts as the first.
    */
   readonly failedConditions: readonly FailedCondition[];
+  /** True when has_other_key is reliable for all known_ids. A broker of 0.10.0 does not set it. */
+  readonly keysCompared: boolean;
 }
 
 /** A condition of a refused batch that does not hold. */
@@ -189,8 +214,8 @@ export interface KnownId {
   /** Offset of the first record with that id. */
   readonly offset: number;
   /**
-   * True when the record's key is in `conditions`, and the id was stored under another key. Of each
-   * key, only the id with the highest offset is checked.
+   * True when the id was stored under another key, so the record is no duplicate. It cannot be
+   * stored with this id. Never true from feature level 11.
    */
   readonly hasOtherKey: boolean;
 }

@@ -122,8 +122,8 @@ export interface StreamEvent {
   /** Headers in order. At most 63. */
   readonly headers: readonly WireHeader[];
   /**
-   * Message id, at most 1,024 bytes; it needs message.id.window.ms on the topic. When all ids of an
-   * append are known, nothing is stored; when only some are, it fails with MESSAGE_ID_CONFLICT.
+   * Message id, at most 1,024 bytes; it needs message.id.window.ms on the topic. When the key has all
+   * ids of an append, nothing is stored; when it has only some, it fails with MESSAGE_ID_CONFLICT.
    */
   readonly id: string;
   /** As in Record. */
@@ -162,7 +162,9 @@ export interface AppendManyStreamRequest {
 export interface StreamWrite {
   /** The key, at most 64 KiB. */
   readonly key: Uint8Array;
-  /** The events. One known message id makes the whole call a duplicate. */
+  /**
+   * The events. One message id that any of the call's keys has makes the whole call a duplicate.
+   */
   readonly events: readonly StreamEvent[];
   /** Absent: appends at any revision. A condition needs the permission to read the topic. */
   readonly expected: ExpectedRevision | null;

@@ -19,6 +19,7 @@ import {
 } from "@stratalog/key-index";
 import { createLookupSemaphore, type FileSystem } from "@stratalog/log-store";
 import {
+  erasesInWindow,
   idWindowMsOf,
   keyIndexState,
   type MisplacedKeyImage,
@@ -32,7 +33,14 @@ const SUBMIT_TIMEOUT_MS = 5_000;
 export interface ReplicaIndexesOptions
   extends Pick<
     IndexOptions,
-    "fileSystem" | "makeRun" | "findRevisions" | "limits" | "timers" | "random" | "inflate"
+    | "fileSystem"
+    | "makeRun"
+    | "findRevisions"
+    | "limits"
+    | "timers"
+    | "random"
+    | "inflate"
+    | "hasKeyedIds"
   > {
   readonly dataDirectory: string;
   /** Postings in the tables of all indexes, 32 bytes each, above which tables are written early. */
@@ -87,6 +95,7 @@ export class ReplicaIndexes {
         readScheduler: this.#readScheduler,
         findRevisions: this.#options.findRevisions,
         revisionLists: this.#revisionLists,
+        hasKeyedIds: this.#options.hasKeyedIds,
         isShortOfMemory,
         onMaintained: () => this.#onMaintained(part, topic(), context.state.partition),
         onClosing: () => this.#count(part, undefined),
@@ -150,6 +159,7 @@ function indexSettingsOf(topic: TopicImage): IndexSettings {
     build: topic.keyIndexBuild?.number ?? 0,
     partitionCount: topic.partitions.length,
     idWindowMs: idWindowMsOf(topic.config),
+    erasesInWindow: erasesInWindow(topic.config),
   };
 }
 

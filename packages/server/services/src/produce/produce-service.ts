@@ -43,7 +43,7 @@ const APPEND_OBJECT_BYTES = 2_500;
 /** Options of an append. */
 export interface ProduceOptions
   extends PartitionName,
-    Pick<KeyedRequest, "expected" | "conditions" | "checksIds"> {
+    Pick<KeyedRequest, "expected" | "conditions" | "checksIds" | "idScopes"> {
   readonly acks: Acks;
   /** The append fails unless the partition ends at this offset. */
   readonly expectedOffset?: number | undefined;

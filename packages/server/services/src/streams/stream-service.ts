@@ -109,12 +109,19 @@ export class StreamService {
     const records = recordsOf(request);
     const lastIndex = events.length - 1;
     const idIndexes = events.flatMap(({ id }, index) => (id ? index : []));
-    const append = { ...options, partition, records, checksIds: idIndexes.length > 0 };
+    const append = {
+      ...options,
+      partition,
+      records,
+      checksIds: idIndexes.length > 0,
+      idScopes: [],
+    };
     try {
       const { baseOffset } = await produce.appendRecords({ ...append, acks: "all" }, principal);
       return { partition, revision: baseOffset + lastIndex, duplicate: false };
     } catch (error) {
       if (!(error instanceof KnownMessageIds)) throw error;
+      checkOwnIds(topic.name, error);
       const known = error.offsets;
       if (!idIndexes.every((index) => known.has(index))) throw partlyKnown(known.size, idIndexes);
       const index = idIndexes.at(-1) ?? 0;
@@ -134,12 +141,16 @@ export class StreamService {
     const refusal = refusePartitions(topic) ?? refuseKeys(topic);
     if (refusal !== undefined) throw refusal;
     checkWrites(streams);
+    const recordIndexes = streams
+      .flatMap(({ events }) => events)
+      .flatMap(({ id }, at) => (id ? at : []));
     const append = {
       ...options,
       partition: 0,
       records: streams.flatMap(recordsOf),
       conditions: conditions.length > 0 ? conditions : undefined,
-      checksIds: streams.some(({ events }) => events.some(({ id }) => id)),
+      checksIds: recordIndexes.length > 0,
+      idScopes: [{ recordIndexes, keys: streams.map(({ key }) => key) }],
     };
     try {
       const { baseOffset } = await produce.appendRecords({ ...append, acks: "all" }, principal);
@@ -182,10 +193,14 @@ function checkWrites(streams: readonly StreamWrite[]): void {
   }
 }
 
-function asDuplicate(topic: string, { offsets, ofOtherKeys }: KnownMessageIds): ManyAppended {
+function checkOwnIds(topic: string, { offsets, ofOtherKeys }: KnownMessageIds): void {
   const [foreign] = ofOtherKeys;
   if (foreign !== undefined) throw idOfOtherKey(topic, present(offsets.get(foreign), "an offset"));
-  return { revisions: [], offset: Math.max(...offsets.values()), duplicate: true };
+}
+
+function asDuplicate(topic: string, known: KnownMessageIds): ManyAppended {
+  checkOwnIds(topic, known);
+  return { revisions: [], offset: Math.max(...known.offsets.values()), duplicate: true };
 }
 
 /** The records of a read that fit in one response, in its direction, and where the rest begins. */

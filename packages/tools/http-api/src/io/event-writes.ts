@@ -1,11 +1,10 @@
-import { CodedError, decodeUtf8Strict, present, walkJson } from "@stratalog/base";
+import { decodeUtf8Strict, present, walkJson } from "@stratalog/base";
 import type { AppendOptions, AppendResult } from "@stratalog/client";
 import type { AnswerBody } from "../core/answers.ts";
 import { parseRevision, revisionText } from "../core/positions.ts";
 import { badRequest } from "../core/problem.ts";
 import { readChange, readLines, readValue, type RouteCall } from "./route-call.ts";
 
-const IMPOSSIBLE_REVISION = BigInt(Number.MAX_SAFE_INTEGER);
 const JSON_NULL = /^\s*null\s*$/;
 
 type Condition = Pick<AppendOptions<unknown>, "expected" | "expectedOrigin">;
@@ -50,24 +49,11 @@ async function append(
 }
 
 async function writeEntity(expected: string | undefined, write: EntityWrite): Promise<string> {
-  const condition = conditionOf(expected ?? "any");
-  const result = await write(condition);
-  if (result.duplicate && condition.expected === "any") await checkWhoseIdItIs(write);
+  const result = await write(conditionOf(expected ?? "any"));
   const { topic, partition, offset, origin, duplicate } = result as Required<AppendResult>;
   const revision = revisionText(result.revision, origin);
   const answer = { revision, duplicate, topic, partition, offset: String(offset), origin };
   return JSON.stringify(answer satisfies AnswerBody<"Appended">);
-}
-
-/**
- * Throws if a write was dropped because another entity has its id. Brokers notice that only in a
- * write with a condition, so this repeats the write with a condition that cannot hold, which stores
- * nothing. A token that may not read is denied that write, and so gets no check.
- */
-async function checkWhoseIdItIs(write: EntityWrite): Promise<void> {
-  await write({ expected: IMPOSSIBLE_REVISION }).catch((error: unknown) => {
-    if (CodedError.from(error).code === "MESSAGE_ID_CONFLICT") throw error;
-  });
 }
 
 /** An event stays for ever, so one slip in a shell's quotes would make its entity unreadable. */

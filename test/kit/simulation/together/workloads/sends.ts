@@ -36,6 +36,7 @@ export const sendsWith = (style: SendStyle): Workload<SharedTopic> => ({
         });
         const { offset, duplicate } = await ledger.writing([record], sent);
         if (duplicate === true && isRepeat) return void topic.acted.add("message ids");
+        must(duplicate !== true, `${describe(record)} has a new id for its key, but was dropped`);
         ledger.onStored(record, offset, instance);
         if (id === undefined || isRepeat || dice.oneIn(2)) return;
         await send(Object.assign(ledger.draw(topic, key), { id }), true);
@@ -47,7 +48,7 @@ export const sendsWith = (style: SendStyle): Workload<SharedTopic> => ({
             undefined,
             dice.oneIn(8) ? "tombstone" : "event",
           );
-          if (record.topic.isOn("message ids") && dice.oneIn(2)) record.id = `id ${record.serial}`;
+          if (record.topic.isOn("message ids") && dice.oneIn(2)) record.id = ledger.nextId(record);
           return Object.assign(record, style.vary?.(record, process));
         });
         const calls = records.map((record) => send(record));

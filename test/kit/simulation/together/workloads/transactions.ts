@@ -20,8 +20,8 @@ export const transactions: Workload<SharedTopic> = {
         for (const record of records) record.outcome = "uncommitted";
         const committed = producer.transaction(async (tx) => {
           for (const record of records) {
-            const { topic, key, value, serial } = record;
-            if (topic.isOn("message ids") && dice.oneIn(2)) record.id = `id ${serial}`;
+            const { topic, key, value } = record;
+            if (topic.isOn("message ids") && dice.oneIn(2)) record.id = ledger.nextId(record);
             const { offset } = await tx.send({ topic: topic.name, key, value, id: record.id });
             record.offset = Number(offset);
             if (dice.oneIn(8)) await process.sleep(dice.below(1_000));

@@ -13,7 +13,7 @@ import { checkClientTopicName, checkTopicName } from "../topic-name.ts";
 import { metricsTwinOf, partitionTotal } from "../topic-totals.ts";
 import { refuseNewArchive, withArchiveDefault } from "./change-archive.ts";
 import type { ControllerContext, CommandResult } from "./command-result.ts";
-import { refuseErasureConfig } from "./erasure-rules.ts";
+import { refuseEarlyErasure, refuseErasureConfig } from "./erasure-rules.ts";
 import { namedReplicas, placementShape } from "./named-replicas.ts";
 import { partitionImages } from "./partition-images.ts";
 
@@ -202,7 +202,7 @@ export function refuseEarlySetting(
       "finish its upgrade first";
     return refuse("UNSUPPORTED_VERSION", message, { name });
   }
-  return undefined;
+  return refuseEarlyErasure(featureLevel, config);
 }
 
 /** An import can have a key index only if the importer asked for one when it created the topic. */

@@ -1,7 +1,9 @@
 import { refuse } from "@stratalog/base";
+import { LEVEL } from "../feature-level.ts";
 import type { TopicImage } from "../image.ts";
 import { keyIndexState } from "../key-index-build.ts";
 import {
+  erasesInWindow,
   erasureMsOf,
   idWindowMsOf,
   type TopicConfigOverrides,
@@ -10,17 +12,18 @@ import {
 
 const NAME = "erasure.ms";
 
-/** Refuses settings with which a topic could not erase in time. */
+/** Refuses erasure without the index that finds its marks. */
 export function refuseErasureConfig(config: TopicConfigOverrides) {
-  const [withinMs, windowMs] = [erasureMsOf(config), idWindowMsOf(config)];
-  if (withinMs === undefined) return undefined;
-  if (!wantsKeyIndex(config)) {
-    return refused("a topic with erasure needs a key index: set index.keys=true", "index.keys");
-  }
-  if (withinMs >= 2 * windowMs) return undefined;
+  if (erasureMsOf(config) === undefined || wantsKeyIndex(config)) return undefined;
+  return refused("a topic with erasure needs a key index: set index.keys=true", "index.keys");
+}
+
+/** Brokers of 0.10.0 wait for the deduplication window, and would miss a deadline that is too short. */
+export function refuseEarlyErasure(featureLevel: number, config: TopicConfigOverrides) {
+  if (!erasesInWindow(config) || featureLevel >= LEVEL.erasureInWindow) return undefined;
   return refused(
-    `erasure.ms (${withinMs}) must be at least twice message.id.window.ms (${windowMs}), because ` +
-      "records in the deduplication window cannot be erased",
+    `erasure.ms must be at least twice message.id.window.ms (${idWindowMsOf(config)}) until the ` +
+      `cluster has reached feature level ${LEVEL.erasureInWindow}: finish its upgrade first`,
   );
 }
 

@@ -36,6 +36,8 @@ const APPENDS = { name: "appends", min: 1, max: 1_024 };
 const IMPORTED_BATCHES = { name: "batches", min: 0, max: 100_000 };
 const RECORDS = { name: "records", min: 1, max: 10_000 };
 const KEYED_RECORDS = { ...RECORDS, name: "keyed_records" };
+const SCOPED_RECORDS = { name: "record_indexes of id_scopes", min: 1, max: 10_000 };
+const SCOPE_KEYS = { name: "keys of id_scopes", min: 1, max: 10_000 };
 
 /** The methods of stratalog.v1.ProduceService. */
 export function produceMethods(
@@ -142,6 +144,7 @@ function pushInto(session: ProduceSession, append: BatchAppend): void {
       expected,
       conditions,
       checksIds: append.checkMessageIds,
+      idScopes: idScopesOf(append),
       leaderEpoch,
       batch,
       correlation,
@@ -149,6 +152,20 @@ function pushInto(session: ProduceSession, append: BatchAppend): void {
   } catch (error) {
     session.refuse(correlation, error);
   }
+}
+
+function idScopesOf({ idsByKey, idScopes }: BatchAppend): ProduceOptions["idScopes"] {
+  if (idScopes.length === 0) return idsByKey ? idScopes : undefined;
+  if (!idsByKey) throw invalidRequest("id_scopes need ids_by_key");
+  checkCount(
+    idScopes.flatMap(({ recordIndexes }) => recordIndexes),
+    SCOPED_RECORDS,
+  );
+  checkCount(
+    idScopes.flatMap(({ keys }) => keys),
+    SCOPE_KEYS,
+  );
+  return idScopes;
 }
 
 /**
@@ -188,6 +205,7 @@ function resultOf(environment: MethodEnvironment, outcome: AppendOutcome): Input
     knownIds: Array.from(known?.offsets ?? [], ([recordIndex, offset]) => {
       return { recordIndex, offset, hasOtherKey: known?.ofOtherKeys.has(recordIndex) || undefined };
     }),
+    keysCompared: known && true,
     failedConditions: Array.from(failed ?? [], ([conditionIndex, actual]) => {
       return { conditionIndex, actualRevision: actual === "none" ? undefined : actual };
     }),
