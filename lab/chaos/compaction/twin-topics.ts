@@ -65,7 +65,7 @@ export class TwinTopics {
       fold: (_state, record) => record.text() ?? undefined,
       // A small buffer keeps the reader in old segments while they are replaced.
       bufferBytes: 16_384,
-      ...(store !== undefined && { store }),
+      ...(store !== undefined && { store, name: topic }),
     });
     this.check(view);
     return view;

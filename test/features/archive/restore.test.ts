@@ -111,7 +111,12 @@ test.each(["restore", "recover"])(
     const [bucket, first, second] = await Promise.all([1, 2, 3].map(temporaryFolder));
     const url = pathToFileURL(bucket).href;
     const topic = "mail";
-    const view = { topic, fold: (count = 0) => count + 1, store: new MemorySnapshotStore() };
+    const view = {
+      topic,
+      name: topic,
+      fold: (count = 0) => count + 1,
+      store: new MemorySnapshotStore(),
+    };
     const restore = (...flags) => strata("cluster", "restore", "--from", url, second, ...flags);
     let job, cursor, formerId;
     {

@@ -367,7 +367,12 @@ test("another cluster gets the topic only with --cluster-id", async () => {
 test("a view keeps the only copy of its totals through two restores, but not for a new topic", async () => {
   const topic = "usage";
   await objectsOf(await create(topic), ["ann", "ann"]);
-  const view = { topic, store: new MemorySnapshotStore(), fold: (count = 0) => count + 1 };
+  const view = {
+    topic,
+    name: topic,
+    store: new MemorySnapshotStore(),
+    fold: (count = 0) => count + 1,
+  };
   await log.materialize(view);
   await admin.deleteRecords(topic, { before: { offset: 1 } });
   for (const text of ["1 to 1", "restored.from"]) {

@@ -99,6 +99,7 @@ it("`slice` copies in the serde of a view's states, in a snapshot and in a live 
   const options = {
     topic: "visits",
     follow: true,
+    name: "view",
     store: new MemorySnapshotStore(),
     state: doubles,
     fold: async (state = new Float64Array(1), record) => add(state, record.json()),
@@ -121,6 +122,7 @@ it("a view's snapshot has each key's own state if the serde reuses its buffer", 
   const scratch = new Uint8Array(1);
   const options = {
     topic: "levels",
+    name: "view",
     store: new MemorySnapshotStore(),
     state: { serialize: (level) => scratch.fill(level), deserialize: (given) => given[0] },
     fold: (_level, record) => record.json(),

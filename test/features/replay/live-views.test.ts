@@ -36,7 +36,8 @@ function send(values, further = {}) {
 }
 
 const sum = (total = 0, record) => total + record.json();
-const live = (options) => log.materialize({ topic, fold: sum, follow: true, ...options });
+const live = (options) =>
+  log.materialize({ topic, name: topic, fold: sum, follow: true, ...options });
 const codeOf = (promise) =>
   promise.then(
     () => "resolved",
@@ -62,21 +63,21 @@ describe("a view's snapshot", () => {
     record.json() > plan.until ? { until: new Date(record.json()) } : plan;
 
   it.each([undefined, json()])("is not resumed if its serde changes a state", async (state) => {
-    const options = { topic, fold, state, store: new MemorySnapshotStore() };
+    const options = { topic, fold, state, name: topic, store: new MemorySnapshotStore() };
     await send({ ann: 1 });
     await log.materialize(options);
     await send({ ann: 2 });
     expect((await log.materialize(options)).get("ann")).toEqual({ until: new Date(2) });
-    expect(logged).toEqual([expect.stringContaining('Date in "until"')]);
+    expect(logged.join()).toMatch(/Date in "until".*the view is rebuilt/);
   });
 
-  it("is resumed with a warning if nothing else is left of its records", async () => {
-    const options = { topic, fold, store: new MemorySnapshotStore() };
+  it("with changed states is resumed only if it is accepted", async () => {
+    const options = { topic, fold, name: topic, store: new MemorySnapshotStore() };
     await send({ ann: 1 });
     await log.materialize(options);
     await writer.admin().deleteRecords(topic, { before: "latest" });
-    expect((await log.materialize(options)).resumedKeys).toBe(1);
-    expect(logged.at(-1)).toContain("no longer has its first records");
+    await expect(log.materialize(options)).rejects.toMatchObject(MISMATCH);
+    expect((await log.materialize({ ...options, acceptSnapshot: true })).resumedKeys).toBe(1);
   });
 
   const count = (cart) => {
@@ -93,21 +94,21 @@ describe("a view's snapshot", () => {
       Buffer.from(JSON.stringify(json().deserialize(bytes), null, indent)),
     ];
     store.save = (name, change) => save(name, { ...change, put: change.put.map(rewrite) });
-    const open = () => log.materialize({ topic, fold: count, store });
+    const open = () => log.materialize({ topic, name: topic, fold: count, store });
     for (const round of [1, 2, 3]) {
       await send({ ann: 1 });
       expect((await open()).get("ann").items).toEqual([{ count: round }]);
     }
-    expect(logged).toEqual([expect.stringMatching(/0\.6\.0 saved it.*white space/)]);
+    expect(logged).toEqual([expect.stringMatching(/white space.*0\.6\.0 saved it/)]);
     await writer.admin().deleteRecords(topic, { before: "latest" });
-    expect((await open()).get("ann").items).toEqual([{ count: 3 }]);
-    expect(logged.at(-1)).toContain("no longer has its first records");
+    await expect(open()).rejects.toMatchObject(MISMATCH);
   });
 
   it("is resumed after its last -0 has gone", async () => {
     const options = {
       topic,
       fold: (_debt, record) => -record.json(),
+      name: topic,
       store: new MemorySnapshotStore(),
     };
     for (const ann of [0, 1, 2]) {
@@ -132,12 +133,12 @@ describe("a view's snapshot", () => {
     for (const others of [[1], [2]]) await expect(open(others)).rejects.toMatchObject(MISMATCH);
     expect(await open([0, 1])).toEqual([2, { ann: 1, bob: 2 }]);
     expect(await open([1], { acceptSnapshot: true })).toEqual([2, { ann: 1, bob: 2 }]);
-    expect(await open([1], { version: 2 })).toEqual([0, {}]);
+    expect(await open([1], { version: 2, from: "earliest" })).toEqual([0, {}]);
   });
 
   it("is kept after a restore, and continues at the restored end once it is accepted", async () => {
     const store = new MemorySnapshotStore();
-    const options = { topic, fold: sum, store };
+    const options = { topic, name: topic, fold: sum, store };
     await send({ ann: 990 });
     await log.materialize(options);
     await writer.admin().deleteRecords(topic, { before: "latest" });
@@ -155,7 +156,7 @@ describe("a view's snapshot", () => {
   });
 
   it("is resumed with its shared references and -0", async () => {
-    const options = { topic, fold: count, store: new MemorySnapshotStore() };
+    const options = { topic, fold: count, name: topic, store: new MemorySnapshotStore() };
     for (const round of [1, 2, 3]) {
       await send({ ann: 1 });
       const view = await log.materialize(options);
@@ -165,41 +166,54 @@ describe("a view's snapshot", () => {
   });
 });
 
+it("a view lacks deleted records only if it is told to, and keeps its snapshot otherwise", async () => {
+  const store = new MemorySnapshotStore();
+  await send({ ann: 1 });
+  await send({ ann: 10 });
+  await (await live({ store })).close();
+  await writer.admin().deleteRecords(topic, { before: { offset: 1 } });
+  for (const options of [{}, { store, version: 2 }]) {
+    await expect(live(options)).rejects.toMatchObject({
+      code: "OFFSET_OUT_OF_RANGE",
+      message: expect.stringContaining('pass from: "earliest"'),
+    });
+  }
+  expect((await live({ store })).get("ann")).toBe(11);
+  expect((await live({ from: "earliest" })).get("ann")).toBe(10);
+});
+
 describe("two views with one name in a store", () => {
   const times = (factor) => (total, record) => (total ?? 0) + factor * record.json();
   const tenfold = times(10);
 
-  it.each([
-    ["live views", true, sum],
-    ["views that are not live", false, sum],
-    ["closures of one function", true, times(1)],
-  ])("have their own states at each start: %s", async (_name, follow, fold) => {
+  it.each([true, false])("are refused if their code differs (follow: %s)", async (follow) => {
     const shared = { follow, store: new MemorySnapshotStore() };
-    for (const round of [1, 2]) {
-      await send({ ann: 1 });
-      await using first = await live({ ...shared, fold });
-      await using second = await live({ ...shared, fold: tenfold });
-      expect([first.get("ann"), second.get("ann")]).toEqual([round, 10 * round]);
-      expect(first.foldedCount).toBe(1);
-    }
-    expect(logged).toEqual([expect.stringContaining("the option name")]);
+    await send({ ann: 1 });
+    await (await live(shared)).close();
+    await using first = await live(shared);
+    await expect(live({ ...shared, fold: tenfold })).rejects.toThrow("give each view its own");
+    await using named = await live({ ...shared, fold: tenfold, name: "tenfold" });
+    expect([first.get("ann"), first.foldedCount, named.get("ann")]).toEqual([1, 0, 10]);
   });
 
-  it("do not let the second start from a part of the history", async () => {
+  it("have their own states at each start if they are closures of one function", async () => {
     const store = new MemorySnapshotStore();
+    for (const round of [1, 2]) {
+      await send({ ann: 1 });
+      await using first = await live({ store, fold: times(1) });
+      await using second = await live({ store, fold: tenfold });
+      expect([first.get("ann"), second.get("ann")]).toEqual([round, 10 * round]);
+    }
+  });
+
+  it("leave no mixture if the one that is behind saves last", async () => {
+    const options = { topic, name: topic, fold: sum, store: new MemorySnapshotStore() };
+    const behind = await log.materialize(options);
     await send({ ann: 1 });
-    await using first = await live({ store });
-    await writer.admin().deleteRecords(topic, { before: "latest" });
-    const refusal = { ...MISMATCH, message: expect.not.stringContaining("acceptSnapshot") };
-    await expect(live({ store, fold: tenfold })).rejects.toMatchObject(refusal);
-    expect(logged).toEqual([expect.stringContaining("can fail to start")]);
-    await using same = await live({ store, fold: (...all) => fold(...all), acceptSnapshot: true });
-    expect(same.get("ann")).toBe(1);
-    expect(logged.at(-1)).toContain("another open view");
-    await first.waitFor(await send({ ann: 1 }));
-    await first.close();
-    await using next = await live({ store });
-    expect([next.get("ann"), next.foldedCount]).toEqual([2, 0]);
+    await send({ bob: 1 });
+    await log.materialize(options);
+    await behind.refresh({ to: { offset: 1 } });
+    expect(Object.fromEntries(await log.materialize(options))).toEqual({ ann: 1, bob: 1 });
   });
 
   it("go on saving if one replaces the other", async () => {
@@ -228,7 +242,7 @@ describe("two views with one name in a store", () => {
   });
 
   it("do not mix the states of two versions", async () => {
-    const options = { topic, fold: sum, store: new MemorySnapshotStore() };
+    const options = { topic, fold: sum, name: topic, store: new MemorySnapshotStore() };
     await send({ ann: 1 });
     const first = await log.materialize(options);
     await log.materialize({ ...options, fold: tenfold, version: 2 });
@@ -240,7 +254,7 @@ describe("two views with one name in a store", () => {
     const store = new MemorySnapshotStore();
     for (const round of [1, 2, 3]) {
       await send({ ann: 1 });
-      const view = await log.materialize({ topic, store, fold: times(1) });
+      const view = await log.materialize({ topic, name: topic, store, fold: times(1) });
       expect([view.get("ann"), view.foldedCount, logged]).toEqual([round, 1, []]);
     }
   });

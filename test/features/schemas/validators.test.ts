@@ -201,7 +201,13 @@ describe.for(LIBRARIES)("$name", ({ payment, dated, nested }) => {
   it("does not let a snapshot change a state unnoticed", async () => {
     await RECORD_WRITERS.send(json(), 1);
     const view = (state, folded) =>
-      log.materialize({ topic, state, store: new MemorySnapshotStore(), fold: () => folded });
+      log.materialize({
+        topic,
+        state,
+        name: topic,
+        store: new MemorySnapshotStore(),
+        fold: () => folded,
+      });
     await view(json(nested, ROUND_TRIP), { items: [] });
     await expect(view(json(payment, ROUND_TRIP), READ)).rejects.toMatchObject(
       failure("(at amount)"),

@@ -237,16 +237,14 @@ describe("a fold", { timeout: 60_000 }, () => {
     expect(state.items).toEqual(["tea"]);
   });
 
-  it("of a view is warned when it changes one object for all keys", async () => {
+  it("of a view fails when it changes one object for all keys", async () => {
     const stream = await newStream("viewed");
     for (const key of ["a", "b"]) await stream.append(key, [1]);
     const shared = { items: [] };
-    const isWarned = () => warnings.some((text) => text.includes("state of several keys"));
     await log.materialize({ topic: "viewed", fold: () => shared });
     await log.materialize({ topic: "viewed", fold: (cart = { items: [] }) => fold(cart, 1) });
-    expect(isWarned()).toBe(false);
-    await log.materialize({ topic: "viewed", fold: (cart = shared) => fold(cart, 1) });
-    expect(isWarned()).toBe(true);
+    const mixing = log.materialize({ topic: "viewed", fold: (cart = shared) => fold(cart, 1) });
+    await expect(mixing).rejects.toThrow("state of several keys");
   });
 });
 
@@ -375,15 +373,14 @@ describe("a fold that returns undefined", () => {
   it.each([
     ["last", ["Added", "Renamed"]],
     ["earlier", ["Renamed", "Added"]],
-  ])("gets one warning with the type of the %s event", async (name, types) => {
+  ])("fails with the type of the %s event", async (name, types) => {
     const fold = (cart, { type }) => (type === "Added" ? { ...cart, isEmpty: false } : undefined);
     const stream = await newStream(`unfolded-${name}`, { initial: () => ({}), fold });
-    const before = warnings.length;
-    await stream.update("a", { decide: () => types.map((type) => ({ type })) });
-    await stream.load("a");
-    expect(warnings.slice(before)).toEqual([
-      expect.stringContaining('returned undefined for an event of type "Renamed"'),
-    ]);
+    const events = types.map((type) => ({ type }));
+    const problem = 'returned undefined for an event of type "Renamed"';
+    await expect(stream.update("a", { decide: () => events })).rejects.toThrow(problem);
+    await stream.append("a", events, { expected: "none" });
+    await expect(stream.load("a")).rejects.toThrow(problem);
   });
 
   it("is not blamed if the initial state is undefined too", async () => {

@@ -191,7 +191,12 @@ it("a view does not discard the only copy of its totals", async () => {
   const topic = "usage";
   await old.admin().createTopic({ name: topic, partitions: 1 });
   for (const value of ["a", "b"]) await old.producer().send({ topic, key: "ann", value });
-  const view = { topic, store: new MemorySnapshotStore(), fold: (count = 0) => count + 1 };
+  const view = {
+    topic,
+    name: topic,
+    store: new MemorySnapshotStore(),
+    fold: (count = 0) => count + 1,
+  };
   await old.materialize(view);
   await old.admin().deleteRecords(topic, { before: { offset: 1 } });
   await finish(topic);

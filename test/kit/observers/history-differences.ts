@@ -75,6 +75,7 @@ async function resumedTree(
 ): Promise<{ readonly tree: string; readonly foldedCount: number }> {
   const view = await log.materialize<File, string, FileEvent>({
     ...options,
+    name: "tree",
     value: json<FileEvent>(),
     fold: (_file, record) => {
       const { mode, blob } = record.value ?? {};

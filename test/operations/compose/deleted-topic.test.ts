@@ -88,7 +88,13 @@ test.skipIf(!canRun(needsS3Server("the on-call procedure for a deleted topic")))
       return { consumer, running };
     };
     const store = new MemorySnapshotStore();
-    const totals = { topic, store, follow: true, fold: (sum = 0, record) => sum + record.json() };
+    const totals = {
+      topic,
+      store,
+      name: "totals",
+      follow: true,
+      fold: (sum = 0, record) => sum + record.json(),
+    };
     const database = new MemoryDatabase();
     const apply = (records, rows) => void rows.push(...records.map((record) => record.json()));
     const report = { group: "report", topics: [topic], store: database, apply };

@@ -67,7 +67,13 @@ const FEATURE_CHECKS: Readonly<Record<string, FeatureCheck>> = {
     async find(log, snapshots) {
       const fold = vi.fn((count = 0) => count + 1);
       const store = snapshotStoreOn(structuredClone(snapshots));
-      await using view = await log.materialize({ topic: "visits", fold, store, version: 1 });
+      await using view = await log.materialize({
+        topic: "visits",
+        fold,
+        store,
+        name: "visits",
+        version: 1,
+      });
       expect([view.get("a"), view.get("b"), fold.mock.calls.length]).toEqual([3, 1, 1]);
     },
   },

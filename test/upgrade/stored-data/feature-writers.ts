@@ -111,7 +111,13 @@ export const FEATURE_WRITERS: Readonly<Record<string, FeatureWriter>> = {
       await sendAll(log, "visits", ["a1", "b1", "a2"]);
       const snapshots = {};
       const store = snapshotStoreOn(snapshots);
-      await log.materialize({ topic: "visits", fold: (count = 0) => count + 1, store, version: 1 });
+      await log.materialize({
+        topic: "visits",
+        fold: (count = 0) => count + 1,
+        store,
+        name: "visits",
+        version: 1,
+      });
       await sendAll(log, "visits", ["a3"]);
       return snapshots;
     },

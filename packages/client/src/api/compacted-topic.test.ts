@@ -109,7 +109,7 @@ describe("a view of a compacted topic", () => {
     ["keep", 2],
     ["remove", 0],
   ] as const)("loses a key deleted since its snapshot; tombstones: %s", async (kept, resumed) => {
-    const options = { ...latest, store: new MemorySnapshotStore(), snapshotEvery: 1 };
+    const options = { ...latest, name: "view", store: new MemorySnapshotStore(), snapshotEvery: 1 };
     append("a1 b1");
     await orders.log.materialize(options);
     append("a c1");

@@ -42,23 +42,22 @@ export class StateFolder<Event, State> {
         : plain.fold(state, event);
       const hadState = state !== undefined;
       state = (isPromiseLike(next) ? await next : next) as State;
-      if (state === undefined && hadState) this.#warnOfUndefined(event);
+      if (state === undefined && hadState) this.#checkUndefined(event);
     }
     return state;
   }
 
-  #warnOfUndefined(event: Event): void {
+  #checkUndefined(event: Event): void {
     const { topic, state: serde } = this.#options;
     // The serde or the initial state can show that undefined is meant as a state.
-    if (this.#hasWarnedOfLoss || packState(undefined as State, serde).loss === undefined) return;
+    if (packState(undefined as State, serde).loss === undefined) return;
     if (this.initial() === undefined) return;
-    this.#hasWarnedOfLoss = true;
     const { type } = Object(event) as { type?: unknown };
     const which = typeof type === "string" ? `an event of type "${type}"` : "an event";
-    const text =
-      `the fold of the stream ${topic} returned undefined for ${which}, which discards the ` +
+    const message =
+      `the fold of the stream ${topic} returned undefined for ${which}, which would discard the ` +
       "state: return the state also for events that do not change it, or null for an empty state";
-    warnOnce(this.#logger, { topic }, text);
+    throw new CodedError("INVALID_CONFIG", message, { details: { topic } });
   }
 
   /** Copies the initial state where it can, because `initial` may give one object to all entities. */

@@ -1,7 +1,8 @@
+import { CodedError } from "@stratalog/base";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import { NO_KEY_FILTER, signalOptions } from "../core/options/call-options.ts";
 import type { OptionSet, OptionSetOf } from "../core/options/option-check.ts";
-import { aFunction, aText, flag, numberFrom, objectWith } from "../core/options/option-kind.ts";
+import { aFunction, aText, flag, numberFrom, objectWith, oneOf } from "../core/options/option-kind.ts";
 import type { Deserializer, Serde, Serializer } from "../core/serdes/serde.ts";
 import {
   REPLAY_END,
@@ -34,6 +35,11 @@ export interface MaterializeOptions<
    */
   readonly keyOf?: (record: ConsumedRecord<Key, Value, Null>) => string | null;
   /**
+   * With "earliest", a view without a snapshot starts at the oldest remaining record. Default: offset
+   * 0, so the view fails if a topic that is not compacted has lost its first records.
+   */
+  readonly from?: "earliest" | undefined;
+  /**
    * Where to stop reading, exclusive. "end" is the current end of each partition. "stable" does not
    * wait for open transactions. Default: "end".
    */
@@ -48,10 +54,7 @@ export interface MaterializeOptions<
    * Default: none.
    */
   readonly store?: SnapshotStore;
-  /**
-   * The name of the view's snapshot. Each view in a store needs its own. Default: the name of the
-   * topic.
-   */
+  /** The name of the view's snapshot, which a `store` requires. Each view needs its own. Default: none. */
   readonly name?: string;
   /**
    * The version of your `fold`. Increase it when the function changes, so that old snapshots are
@@ -59,7 +62,7 @@ export interface MaterializeOptions<
    */
   readonly version?: number;
   /**
-   * Resumes from a snapshot that is from before a restore or seems to be another view's, if the
+   * Resumes from a snapshot that is from before a restore or may differ for another reason, if the
    * topic no longer has the records to rebuild it. Otherwise such a view fails. Default: false.
    */
   readonly acceptSnapshot?: boolean;
@@ -115,6 +118,7 @@ export const MATERIALIZE_OPTIONS: OptionSetOf<MaterializeOptions<unknown>> = {
     signal,
     fold: { kind: aFunction, isRequired: true },
     keyOf: { kind: aFunction },
+    from: { kind: oneOf("earliest") },
     to: { kind: REPLAY_END },
     follow: { kind: flag },
     store: { kind: objectWith("a snapshot store", "load", "save") },
@@ -127,9 +131,25 @@ export const MATERIALIZE_OPTIONS: OptionSetOf<MaterializeOptions<unknown>> = {
   mistakes: {
     keys: NO_KEY_FILTER,
     initial: "fold gets undefined for a new key, so give its parameter a default",
-    from: "a view begins at its snapshot, or else at the earliest record",
   },
 };
+
+/** Throws INVALID_CONFIG for options that do not go together. */
+export function checkView(
+  options: Pick<MaterializeOptions<unknown>, "topic" | "store" | "name" | "follow" | "to">,
+): void {
+  const { topic, store, name, follow, to } = options;
+  if (store !== undefined && name === undefined) {
+    const message =
+      "materialize: a store needs a name, so that no view resumes from another's snapshot. " +
+      `To keep a snapshot that was saved without one, pass name: "${topic}"`;
+    throw new CodedError("INVALID_CONFIG", message);
+  }
+  if (follow === true && typeof to === "object") {
+    const message = "materialize: a view with follow has no end, so to cannot be a position";
+    throw new CodedError("INVALID_CONFIG", message);
+  }
+}
 
 /** The options of {@link MaterializedView.refresh}. */
 export interface RefreshOptions {

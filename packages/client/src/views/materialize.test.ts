@@ -47,6 +47,7 @@ function balance(state: Account | undefined, amount: number): Account | undefine
 
 const accounts: MaterializeOptions<Account> = {
   topic: "accounts",
+  name: "balances",
   fold: (state, record) => balance(state, record.json<{ amount: number }>().amount),
 };
 
@@ -103,6 +104,14 @@ describe("a view", () => {
     };
     const view = await log.materialize({ ...accounts, keyOf });
     expect(view.get("all")).toEqual({ balance: 4, entries: 2 });
+  });
+
+  test("refuses a store without a name, and an end for a live view", async () => {
+    const { topic, fold } = accounts;
+    const unnamed = log.materialize({ topic, fold, store: new MemorySnapshotStore() });
+    await expect(unnamed).rejects.toThrow('pass name: "accounts"');
+    const ending = log.materialize({ topic, fold, follow: true, to: { offset: 1 } });
+    await expect(ending).rejects.toThrow("to cannot be a position");
   });
 
   test("continues after skipped records that retention has deleted", async () => {

@@ -13,6 +13,7 @@ import { isInterruption } from "../replay/topic-reader.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
 import { SharedRuns } from "../runtime/shared-runs.ts";
 import {
+  checkView,
   type MaterializeOptions,
   REFRESH_OPTIONS,
   type RefreshOptions,
@@ -50,15 +51,11 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
 
   /** @internal Use `Stratalog.materialize`. */
   constructor(cluster: Cluster, options: MaterializeOptions<State, Key, Value>) {
-    const { logger, timers } = cluster.environment;
-    const { follow = false, to = "end" } = options;
-    if (follow && typeof to === "object") {
-      const message = "materialize: a view with follow has no end, so to cannot be a position";
-      throw new CodedError("INVALID_CONFIG", message);
-    }
+    const { timers } = cluster.environment;
+    checkView(options);
     this.#cluster = cluster;
-    this.#isLive = follow;
-    this.#options = { ...options, follow };
+    this.#isLive = options.follow === true;
+    this.#options = { ...options, follow: this.#isLive };
     this.#scope = this.#isLive
       ? new Scope("view", timers, cluster.scope)
       : cluster.scope.droppableChild("view");

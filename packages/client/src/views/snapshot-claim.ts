@@ -1,3 +1,4 @@
+import { CodedError } from "@stratalog/base";
 import type { Origin } from "../core/origin.ts";
 import type { Scope } from "../runtime/scope.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
@@ -8,94 +9,87 @@ export interface ViewDefinition {
   readonly version: number;
   readonly fold: (...args: never[]) => unknown;
   readonly keyOf?: (...args: never[]) => unknown;
-  readonly partitions?: readonly number[] | undefined;
   readonly follow?: boolean;
 }
 
 /** How this process uses one name in a store. */
 interface NameUse {
-  holder?: SnapshotClaim | undefined;
-  /** Whose states the snapshot has. */
-  content?: string;
-  /** How often a rival has inherited the name. */
-  inheritedCount: number;
-  /** Settles when the latest save has ended. */
-  saving?: Promise<unknown>;
+  /** The newest view that is still open. */
+  open?: ViewDefinition | undefined;
+  /** The origin and version of the newest view. */
+  subject?: string;
+  writeCount: number;
+  /** Settles when the latest call of the store has ended. */
+  idle: Promise<unknown>;
 }
 
 const usesByStore = new WeakMap<SnapshotStore, Map<string, NameUse>>();
 
 /**
- * Keeps different views of one process from mixing their states in one snapshot. The first open
- * view holds the name. A view that is not live need not be closed, so the same code may always run
- * again and resume. A view of another topic or version replaces the snapshot. A closure of the same
- * code inherits the name when its holder closes, because a live view may be replaced that way.
+ * A view's use of its name in a store. The same view may be open twice in a process, because one
+ * that is not live need not be closed, and a live one may start before the one that it replaces ends.
  */
 export class SnapshotClaim {
-  /** What holds the name instead. A closure of the same code may or may not give the same states. */
-  rival: "other-code" | "other-closure" | undefined;
-  hasInherited = false;
+  /** Whether a live view has the name with another closure of the same code, which may differ. */
+  readonly hasTwin: boolean;
   readonly #use: NameUse;
-  readonly #scope: Scope;
   readonly #subject: string;
-  readonly #code: string;
-  readonly #liveFold: object | undefined;
-  #content: string | undefined;
+  #writeCount = 0;
 
-  /** Claims are made before a view's first `await`, so that every start has the same holder. */
-  constructor(store: SnapshotStore, name: string, view: ViewDefinition, scope: Scope) {
+  /** Throws INVALID_CONFIG if a different view is open under the name. */
+  constructor(
+    { store, name }: { readonly store: SnapshotStore; readonly name: string },
+    view: ViewDefinition & { readonly origin: Origin },
+    scope: Scope,
+  ) {
     const uses = usesByStore.get(store) ?? new Map<string, NameUse>();
-    this.#use = uses.get(name) ?? { inheritedCount: 0 };
-    usesByStore.set(store, uses.set(name, this.#use));
-    this.#scope = scope;
-    this.#subject = `${view.topic} ${view.version}`;
-    this.#code = [view.fold, view.keyOf, view.partitions].map(String).join("\n");
-    this.#liveFold = view.follow === true ? view.fold : undefined;
-    const { holder } = this.#use;
-    if (holder === undefined || holder.#scope.isClosed || holder.#subject !== this.#subject) {
-      this.#use.holder = this;
-    } else if (holder.#code !== this.#code) this.rival = "other-code";
-    else if ((holder.#liveFold ?? view.fold) !== view.fold) this.rival = "other-closure";
-    else if (view.follow === true) this.#use.holder = this;
-    // The store must not keep a closed view's states in memory.
+    const use = uses.get(name) ?? { writeCount: 0, idle: Promise.resolve() };
+    usesByStore.set(store, uses.set(name, use));
+    const { open } = use;
+    const isSameVersion = open?.version === view.version;
+    if (open && (open.topic !== view.topic || (isSameVersion && codeOf(open) !== codeOf(view)))) {
+      const message = `materialize: another open view has the name ${name} in this store: give each view its own`;
+      throw new CodedError("INVALID_CONFIG", message, { details: { name } });
+    }
+    this.hasTwin = isSameVersion && open.follow === true && open.fold !== view.fold;
+    this.#use = use;
+    this.#subject = use.subject = `${view.origin} ${view.version}`;
+    use.open = view;
     scope.onClose(() => {
-      if (this.#use.holder === this) this.#use.holder = undefined;
+      if (use.open === view) use.open = undefined;
     });
   }
 
-  /** False once a different view has taken the snapshot, because a save writes only changes. */
-  get mayWrite(): boolean {
-    return this.rival === undefined && this.#use.content === this.#content;
+  /** Waits for its turn, because calls of the store for one name must not overlap. */
+  read<T>(work: () => Promise<T>): Promise<T> {
+    return this.#inTurn(() => {
+      this.#writeCount = this.#use.writeCount;
+      return work();
+    });
   }
 
-  get mayInherit(): boolean {
-    return this.rival === "other-closure" && this.#use.holder === undefined;
+  /**
+   * Does nothing once a view of another version or origin has the name. `isOvertaken` says that
+   * another view has written since, so that this one's changes alone would leave a mixture.
+   */
+  write(work: (isOvertaken: boolean) => Promise<void>): Promise<void> {
+    const use = this.#use;
+    return this.#inTurn(async () => {
+      if (use.subject !== this.#subject) return;
+      const isOvertaken = this.#writeCount !== use.writeCount++;
+      if (!isOvertaken) this.#writeCount = use.writeCount;
+      await work(isOvertaken);
+      this.#writeCount = use.writeCount;
+    });
   }
 
-  /** Takes the name, and resolves when its former holder can no longer write. */
-  async inherit(origin: Origin): Promise<void> {
-    this.rival = undefined;
-    this.hasInherited = true;
-    if (!this.#scope.isClosed) this.#use.holder = this;
-    this.#use.inheritedCount++;
-    this.take(origin);
-    await this.#use.saving;
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#use.idle.then(work);
+    this.#use.idle = Promise.allSettled([result]).then(() => {});
+    return result;
   }
+}
 
-  /** Lets an heir wait for a save, because calls for one name must not overlap. */
-  track(saving: Promise<void>): Promise<void> {
-    this.#use.saving = Promise.allSettled([saving]).then(() => {});
-    return saving;
-  }
-
-  /** Takes the snapshot for this view's states, unless it has a rival. */
-  take(origin: Origin): void {
-    if (this.rival !== undefined) return;
-    this.#use.content = this.#content = [
-      origin,
-      this.#subject,
-      this.#use.inheritedCount,
-      this.#code,
-    ].join(" ");
-  }
+function codeOf({ fold, keyOf }: ViewDefinition): string {
+  return `${String(fold)}\n${String(keyOf)}`;
 }

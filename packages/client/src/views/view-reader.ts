@@ -8,7 +8,7 @@ import type { ReplayEnd, ReplayOptions } from "../replay/replay-options.ts";
 import { resolveBounds } from "../replay/replay-ranges.ts";
 import { TopicReader } from "../replay/topic-reader.ts";
 import { isOutage, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
+import { checkFirstRecords } from "./core/first-records.ts";
 import type { MaterializeOptions } from "./materialize-options.ts";
 import { type ViewedTopic, ViewSnapshots } from "./view-snapshots.ts";
 import { type StatesOwner, ViewStates } from "./view-states.ts";
@@ -105,7 +105,6 @@ export class ViewReader<State, Key, Value> {
       if (outcome === "dense" || typeof to === "object") break;
       if (passCount >= PASSES_MAX) throw outrunByCompaction(topic, "min.compaction.lag.ms");
     }
-    this.#warnOfSharing();
     this.states.publish();
     for (const [partition, end] of this.states.folded.positions) {
       this.#owner.onReached(partition, end);
@@ -153,7 +152,7 @@ export class ViewReader<State, Key, Value> {
     const holeCounts = new Map<number, number>();
     try {
       this.#checkSameTopic();
-      for (let batchCount = 1; ; batchCount++) {
+      for (;;) {
         const batch = reader.take(AS_STORED) ?? (await reader.nextLive(AS_STORED));
         const { partition } = batch.feed;
         if (this.#hasMissedTombstones(reader, partition)) return;
@@ -168,8 +167,6 @@ export class ViewReader<State, Key, Value> {
         const applying = this.states.apply(batch);
         if (applying !== undefined) await applying;
         this.#owner.onReached(partition, batch.end);
-        // The check walks a state, so it runs ever more rarely.
-        if (Number.isInteger(Math.log2(batchCount))) this.#warnOfSharing();
         if (this.#snapshots.isDue) await this.save();
       }
     } finally {
@@ -215,6 +212,8 @@ export class ViewReader<State, Key, Value> {
         );
       }
     }
+    for (const each of bounds)
+      if (!positions.has(each.partition)) checkFirstRecords(each, this.#options.from);
     if (typeof to === "object") for (const each of bounds) checkUncompacted(each);
     return bounds;
   }
@@ -288,15 +287,6 @@ export class ViewReader<State, Key, Value> {
   #hasMissedTombstones({ feeds }: TopicReader<Key, Value>, partition: number): boolean {
     const harmlessBelow = this.states.folded.compactedToAtStart.get(partition) ?? 0;
     return (feeds.get(partition)?.missedTombstonesBelow ?? 0) > harmlessBelow;
-  }
-
-  #warnOfSharing(): void {
-    if (!this.states.sharing.isSharedAndChanged) return;
-    const { topic } = this.#options;
-    const text =
-      `the fold of ${topic} changes one object in place that is the state of several keys: ` +
-      "make a new state for each key, as in (state = { items: [] }, record) => ...";
-    warnOnce(this.#cluster.environment.logger, { topic }, text);
   }
 
   #checkSameTopic(): void {

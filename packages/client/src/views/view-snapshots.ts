@@ -1,4 +1,5 @@
 import { type Clock, CodedError, encodeUtf8, type Logger, SUBCODE } from "@stratalog/base";
+import { checkFirstRecords } from "./core/first-records.ts";
 import { hasLinks, type JsonLinks, relinked, withLinks } from "./core/json-links.ts";
 import type { KnownTopic } from "../connection/core/metadata-cache.ts";
 import { copyBytes } from "../core/copy-bytes.ts";
@@ -21,7 +22,7 @@ import type { Scope } from "../runtime/scope.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import type { LiveViewOptions, MaterializeOptions } from "./materialize-options.ts";
 import { SnapshotClaim, type ViewDefinition } from "./snapshot-claim.ts";
-import type { StoredSnapshot } from "./snapshot-store.ts";
+import type { SnapshotChange, StoredSnapshot } from "./snapshot-store.ts";
 
 const SNAPSHOT_EVERY = 10_000;
 /** Without it, retention could overtake the snapshot of a live view that gets few records. */
@@ -31,7 +32,16 @@ const TOLERANCE = { ignoresUndefined: true };
 
 type Options<State> = Pick<
   MaterializeOptions<State>,
-  "topic" | "store" | "name" | "version" | "state" | "snapshotEvery" | "acceptSnapshot" | "follow"
+  | "topic"
+  | "partitions"
+  | "from"
+  | "store"
+  | "name"
+  | "version"
+  | "state"
+  | "snapshotEvery"
+  | "acceptSnapshot"
+  | "follow"
 > &
   Omit<ViewDefinition, "version">;
 
@@ -42,9 +52,12 @@ export type ViewedTopic = Pick<KnownTopic, "topicId" | "origin">;
 type BoundsLookup = (partitions?: readonly number[]) => Promise<readonly ReplayPartition[]>;
 
 const MISMATCH: Record<Mismatch, string> = {
-  "other-view": "seems to belong to another open view",
   "other-partitions": "includes partitions that the view does not read",
   restored: "is from before a restore, recovery or import",
+  "changed-by-serde": "has states that their serde does not restore",
+  "lost-links":
+    "may have lost shared references or -0, because its store has changed white space or release " +
+    "0.6.0 saved it",
 };
 
 /**
@@ -60,14 +73,13 @@ export class ViewSnapshots<State> {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #changed = new Set<string>();
-  /** Undefined without a store, and after another view has taken the snapshot. */
+  readonly #scope: Scope;
+  /** Undefined without a store. */
   #claim: SnapshotClaim | undefined;
   #isSaved = true;
   #isInexact = false;
   /** The keys whose saved states have links. */
   readonly #linked = new Set<string>();
-  /** The store still has the states of the view from which this one has inherited the name. */
-  #isForeign = false;
   /** Records folded or skipped since the last attempt to save. */
   #recordCount = 0;
   #triedAtMs: number;
@@ -78,16 +90,13 @@ export class ViewSnapshots<State> {
     scope: Scope,
   ) {
     this.#options = options;
-    this.#name = options.name ?? options.topic;
+    this.#name = options.name ?? "";
     this.#foldVersion = options.version ?? 1;
     this.#serde = options.state ?? json<State>();
     this.#clock = clock;
     this.#logger = logger;
     this.#triedAtMs = clock.monotonicMs();
-    const view = { ...options, version: this.#foldVersion };
-    this.#claim = options.store
-      ? new SnapshotClaim(options.store, this.#name, view, scope)
-      : undefined;
+    this.#scope = scope;
   }
 
   get isDue(): boolean {
@@ -106,8 +115,7 @@ export class ViewSnapshots<State> {
    * position could fall behind what retention keeps.
    */
   note(keys: Iterable<string>, recordCount: number): void {
-    const claim = this.#claim;
-    if (claim === undefined || (claim.rival !== undefined && !claim.mayInherit)) return;
+    if (this.#claim === undefined) return;
     this.#isSaved = false;
     this.#recordCount += recordCount;
     for (const key of keys) this.#changed.add(key);
@@ -119,15 +127,18 @@ export class ViewSnapshots<State> {
     into: Map<string, State>,
     boundsOf: BoundsLookup,
   ): Promise<ReadonlyMap<number, number>> {
-    this.#claim?.take(topic.origin);
-    if (this.#claim?.rival !== undefined) {
-      this.#warnOfSharedName();
-      if (hasFirstRecords(await boundsOf())) return new Map();
-    }
-    const stored = await this.#options.store?.load(this.#name);
-    if (stored === undefined) return new Map();
-    const positions = await this.#resume(stored, topic, into, boundsOf);
+    const { topic: name, store, fold, keyOf, follow = false } = this.#options;
+    if (store === undefined) return new Map();
+    const view = { topic: name, version: this.#foldVersion, origin: topic.origin, fold, follow };
+    const place = { store, name: this.#name };
+    this.#claim = new SnapshotClaim(place, { ...view, ...(keyOf && { keyOf }) }, this.#scope);
+    const positions = await this.#claim.read(async () => {
+      const stored = await store.load(this.#name);
+      return stored ? await this.#resume(stored, topic, into, boundsOf) : new Map<number, number>();
+    });
     if (positions !== undefined) return positions;
+    // A view that cannot be built must not delete its snapshot, which an earlier version can use.
+    for (const bounds of await boundsOf()) checkFirstRecords(bounds, this.#options.from);
     into.clear();
     await this.clear();
     return new Map();
@@ -135,7 +146,7 @@ export class ViewSnapshots<State> {
 
   /** Deletes the snapshot, and forgets the changes since. */
   async clear(): Promise<void> {
-    if (this.#claim?.mayWrite === true) await this.#options.store?.clear(this.#name);
+    await this.#claim?.write(async () => await this.#options.store?.clear(this.#name));
     this.#changed.clear();
     this.#recordCount = 0;
     this.#isSaved = true;
@@ -144,20 +155,28 @@ export class ViewSnapshots<State> {
   }
 
   async save(
-    { topicId, origin }: ViewedTopic,
+    topic: ViewedTopic,
     positions: ReadonlyMap<number, number>,
     states: ReadonlyMap<string, State>,
   ): Promise<void> {
     if (this.#isSaved) return;
     this.#recordCount = 0;
     this.#triedAtMs = this.#clock.monotonicMs();
-    const { store } = this.#options;
-    const claim = this.#claim;
-    if (claim?.mayInherit === true) {
-      this.#isForeign = true;
-      await claim.inherit(origin);
-    }
-    if (this.#isForeign) await this.#noteAllKeys(states);
+    await this.#claim?.write(async (isOvertaken) => {
+      if (isOvertaken) await this.#noteAllKeys(states);
+      await this.#options.store?.save(this.#name, await this.#change(topic, positions, states));
+    });
+    // Cleared only now, so that a failed save keeps the changes. The view folds no record during a
+    // save, so none is missed.
+    this.#changed.clear();
+    this.#isSaved = true;
+  }
+
+  async #change(
+    { topicId, origin }: ViewedTopic,
+    positions: ReadonlyMap<number, number>,
+    states: ReadonlyMap<string, State>,
+  ): Promise<SnapshotChange> {
     const put: (readonly [string, Uint8Array])[] = [];
     const gone: string[] = [];
     for (const key of this.#changed) {
@@ -173,17 +192,9 @@ export class ViewSnapshots<State> {
       positions,
       isInexact: this.#isInexact || this.#linked.size > 0,
       isExactWithLinks: !this.#isInexact && this.#linked.size > 0,
-      isInherited: claim?.hasInherited === true,
+      isInherited: this.#claim?.hasTwin === true,
     });
-    if (store === undefined || claim?.mayWrite !== true) {
-      this.#claim = undefined;
-      this.#warnOfSharedName();
-    } else await claim.track(store.save(this.#name, { header, put, delete: gone }));
-    // Cleared only now, so that a failed save keeps the changes. The view folds no record during a
-    // save, so none is missed.
-    this.#changed.clear();
-    this.#isSaved = true;
-    this.#isForeign = false;
+    return { header, put, delete: gone };
   }
 
   /** Copies a state, through its serde if it has one. `loss` says why the copy is of no use. */
@@ -206,8 +217,8 @@ export class ViewSnapshots<State> {
   ): Promise<ReadonlyMap<number, number> | undefined> {
     const header = decodeViewHeader(stored.header, this.#name);
     const { partitions, acceptSnapshot: isAccepted = false } = this.#options;
-    const hasRival = this.#claim?.rival === "other-code";
-    const view = { topic, foldVersion: this.#foldVersion, partitions, hasRival, isAccepted };
+    const hasTwin = this.#claim?.hasTwin === true;
+    const view = { topic, foldVersion: this.#foldVersion, partitions, hasTwin, isAccepted };
     let bounds: readonly ReplayPartition[] = [];
     const decide = async (states: SnapshotInputs["states"]): Promise<SnapshotFate> => {
       const fateIf = (canRebuild: boolean) => snapshotFate({ ...view, header, states, canRebuild });
@@ -228,20 +239,7 @@ export class ViewSnapshots<State> {
     }
     const positions = mismatch ? limitedToEnds(header.positions, bounds) : header.positions;
     const hasLostLinks = needsLinks && this.#linked.size === 0;
-    if (hasLostLinks) {
-      this.#warn(
-        `the snapshot of the view ${this.#name} may have lost shared references or -0. ` +
-          "If release 0.6.0 saved it, there is nothing to do. Otherwise make the store return the " +
-          "bytes of each state unchanged, including white space",
-      );
-      if ((await decide("lost-links")).action === "rebuild") return undefined;
-    }
-    if (this.#isInexact || hasLostLinks) {
-      this.#warn(
-        `the view ${this.#name} resumes from states that may have changed in its snapshot, because ` +
-          "the topic no longer has its first records: check the states, and the option state",
-      );
-    }
+    if (hasLostLinks && (await decide("lost-links")).action === "rebuild") return undefined;
     // The new origin has to be saved even if no record follows.
     if (mismatch) this.note([], 0);
     return positions;
@@ -252,7 +250,7 @@ export class ViewSnapshots<State> {
     const { action, mismatch } = fate;
     if (mismatch === undefined) return fate;
     const problem = `the snapshot of the view ${this.#name} ${MISMATCH[mismatch]}`;
-    if (action === "refuse") throw this.#onlyCopyError(problem, mismatch);
+    if (action === "refuse") throw this.#onlyCopyError(problem);
     this.#warn(
       action === "rebuild"
         ? `${problem}, so the view is rebuilt from the records that its topic has now`
@@ -261,15 +259,11 @@ export class ViewSnapshots<State> {
     return fate;
   }
 
-  #onlyCopyError(problem: string, mismatch: Mismatch): CodedError {
+  #onlyCopyError(problem: string): CodedError {
     const { topic } = this.#options;
-    const rename = "To start from the remaining records, give the view another name";
-    // Another view's states are right only if both folds happen to do the same.
     const advice =
-      mismatch === "other-view"
-        ? rename
-        : `To resume from it, pass acceptSnapshot: true. ${rename}, or increase its version to ` +
-          "discard the snapshot";
+      "To resume from it, pass acceptSnapshot: true. To start from the remaining records, pass " +
+      'from: "earliest" and another name or version';
     return new CodedError(
       "OFFSET_OUT_OF_RANGE",
       `${problem}, and ${topic} no longer has the records to rebuild it, so it was kept. ${advice}`,
@@ -336,14 +330,6 @@ export class ViewSnapshots<State> {
 
   get #changedState(): string {
     return `a state of the view ${this.#name} would not be loaded as it was saved`;
-  }
-
-  #warnOfSharedName(): void {
-    this.#warn(
-      `two views use the snapshot ${this.#name} of one store, so one of them saves no snapshots, ` +
-        "and can fail to start once the topic has lost its first records: " +
-        "give each of them a new name with the option name",
-    );
   }
 
   #warn(text: string): void {

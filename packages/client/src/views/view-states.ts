@@ -39,13 +39,12 @@ interface Folding<State, Key, Value> {
 export interface StatesOwner {
   readonly scope: Scope;
   onChanged(keys: Iterable<string>): void;
-  /** Ends a live view. */
+  /** Ends the view, whose states are no longer of use. */
   fail(error: unknown): void;
 }
 
 /** The states of a view. No code outside the fold sees them between two records of a batch. */
 export class ViewStates<State, Key, Value> {
-  readonly sharing = new SharedStateWatch();
   folded = new Folded<State>();
   /** What the application sees. During a rebuild it is the previous result. */
   published = new Folded<State>();
@@ -54,6 +53,7 @@ export class ViewStates<State, Key, Value> {
   readonly #options: MaterializeOptions<State, Key, Value>;
   readonly #snapshots: ViewSnapshots<State>;
   readonly #owner: StatesOwner;
+  readonly #sharing = new SharedStateWatch();
   /** Whether the fold returns promises; undefined until that is known. */
   #isAsync: boolean | undefined;
 
@@ -171,7 +171,7 @@ export class ViewStates<State, Key, Value> {
       return this.#awaitState(folding, record, { key, before, next });
     }
     if (next !== undefined) this.#isAsync ??= false;
-    if (before === undefined) this.sharing.noteNewKey(next);
+    if (before === undefined) this.#sharing.noteNewKey(next);
     folding.changes.set(key, next);
     // A fold may look up other keys in its view. Without `follow` nothing else runs during a batch.
     if (!follow && this.isPublished) setState(this.folded.states, key, next);
@@ -184,7 +184,7 @@ export class ViewStates<State, Key, Value> {
     { key, before, next }: { key: string; before: State | undefined; next: PromiseLike<unknown> },
   ): Promise<void> {
     const state = await this.#awaitFold(next, folding.exposure);
-    if (before === undefined) this.sharing.noteNewKey(state);
+    if (before === undefined) this.#sharing.noteNewKey(state);
     folding.changes.set(key, state);
     passRecord(folding, record);
   }
@@ -206,6 +206,7 @@ export class ViewStates<State, Key, Value> {
   }
 
   #store({ batch, changes, newKeys, count }: Folding<State, Key, Value>, end: number): void {
+    this.#checkSharing();
     const { states, positions } = this.folded;
     for (const key of newKeys) if (changes.get(key) === undefined) changes.delete(key);
     for (const [key, state] of changes) setState(states, key, state);
@@ -213,6 +214,17 @@ export class ViewStates<State, Key, Value> {
     this.foldedCount += count;
     this.#snapshots.note(changes.keys(), count);
     if (this.isPublished) this.#owner.onChanged(changes.keys());
+  }
+
+  #checkSharing(): void {
+    if (!this.#sharing.isSharedAndChanged) return;
+    const { topic } = this.#options;
+    const message =
+      `the fold of ${topic} changes one object in place that is the state of several keys: ` +
+      "make a new state for each key, as in (state = { items: [] }, record) => ...";
+    const error = new CodedError("INVALID_CONFIG", message, { details: { topic } });
+    this.#owner.fail(error);
+    throw error;
   }
 
   #keyOf(record: ConsumedRecord<Key, Value>): string | null {

@@ -11,7 +11,7 @@ const HEADER = {
 const VIEW = {
   topic: { topicId: "now", origin: "cluster/now", formerTopicIds: ["second", "first"] },
   foldVersion: 1,
-  hasRival: false,
+  hasTwin: false,
   states: "exact",
 };
 const of = (topicId) => ({ topicId, origin: `cluster/${topicId}` });
@@ -25,8 +25,8 @@ it.each([
   ["of another version", { foldVersion: 2 }, {}, "rebuild rebuild rebuild"],
   ["of a topic that was created again", of("other"), {}, "rebuild rebuild rebuild"],
   ["of a restored topic and another version", of("first"), { foldVersion: 2 }, "rebuild rebuild rebuild"],
-  ["that a serde has changed", {}, { states: "changed-by-serde" }, "rebuild resume resume"],
-  ["that has lost its links", {}, { states: "lost-links" }, "rebuild resume resume"],
+  ["that a serde has changed", {}, { states: "changed-by-serde" }, "rebuild refuse resume", "changed-by-serde"],
+  ["that has lost its links", {}, { states: "lost-links" }, "rebuild refuse resume", "lost-links"],
   ["that was inherited", { isInherited: true }, {}, "rebuild resume resume"],
   ["of a restored cluster", { origin: "lost/now" }, {}, "rebuild refuse resume", "restored"],
   ["of a restored topic", of("second"), {}, "rebuild refuse resume", "restored"],
@@ -34,8 +34,7 @@ it.each([
   ["of a restored topic, without an origin", { topicId: "first", origin: undefined }, {}, "rebuild refuse resume", "restored"],
   ["of a restored topic, and changed", of("first"), { states: "changed-by-serde" }, "rebuild refuse resume", "restored"],
   ["of more partitions", {}, { partitions: [0] }, "rebuild refuse resume", "other-partitions"],
-  ["of another open view", {}, { hasRival: true }, "rebuild refuse resume", "other-view"],
-  ["of another open view and a restored topic", of("first"), { hasRival: true }, "rebuild refuse resume", "other-view"],
+  ["that an open closure of the same code uses", {}, { hasTwin: true }, "rebuild resume resume"],
 ])("decides the fate of a snapshot %s", (_name, header, view, ...[actions, mismatch]) => {
   const fate = (canRebuild, isAccepted) =>
     snapshotFate({ ...VIEW, ...view, header: { ...HEADER, ...header }, canRebuild, isAccepted });

@@ -8,8 +8,8 @@ export interface SnapshotInputs {
   readonly foldVersion: number;
   /** Undefined if the view reads all partitions. */
   readonly partitions: readonly number[] | undefined;
-  /** An open view with other code uses the snapshot's name. */
-  readonly hasRival: boolean;
+  /** An open view with another closure of the same code uses the snapshot's name. */
+  readonly hasTwin: boolean;
   /** Whether the states load as they were saved, or else what has changed them. */
   readonly states: "exact" | "changed-by-serde" | "lost-links";
   /** The option `acceptSnapshot`. */
@@ -18,8 +18,8 @@ export interface SnapshotInputs {
   readonly canRebuild: boolean;
 }
 
-/** Why a snapshot may have other records than the view would read. */
-export type Mismatch = "other-view" | "other-partitions" | "restored";
+/** Why a snapshot may have other states than the view would fold. */
+export type Mismatch = "other-partitions" | "restored" | "changed-by-serde" | "lost-links";
 
 /** What becomes of a snapshot. Only "rebuild" deletes it. */
 export type SnapshotFate =
@@ -36,7 +36,7 @@ export function snapshotFate(inputs: SnapshotInputs): SnapshotFate {
   if (!isOfTopic || header.foldVersion !== inputs.foldVersion) return { action: "rebuild" };
   const mismatch = mismatchOf(inputs);
   if (mismatch === undefined) {
-    const isInDoubt = inputs.states !== "exact" || header.isInherited;
+    const isInDoubt = inputs.hasTwin || header.isInherited;
     return { action: isInDoubt && canRebuild ? "rebuild" : "resume" };
   }
   if (canRebuild) return { action: "rebuild", mismatch };
@@ -48,10 +48,10 @@ export function foldedPartitions({ positions }: ViewHeader): readonly number[] {
   return [...positions.keys()].filter((partition) => positions.get(partition) !== 0);
 }
 
-function mismatchOf({ header, topic, partitions, hasRival }: SnapshotInputs): Mismatch | undefined {
-  if (hasRival) return "other-view";
+function mismatchOf({ header, topic, partitions, states }: SnapshotInputs): Mismatch | undefined {
   const isUnread = (partition: number): boolean => partitions?.includes(partition) === false;
   if (foldedPartitions(header).some(isUnread)) return "other-partitions";
   const { topicId, origin = topic.origin } = header;
-  return topicId === topic.topicId && origin === topic.origin ? undefined : "restored";
+  if (topicId !== topic.topicId || origin !== topic.origin) return "restored";
+  return states === "exact" ? undefined : states;
 }

@@ -11,6 +11,7 @@ export const views: Workload<SharedTopic> = {
     const [ledger, topic] = [Ledger.of(world), world.dice.pick(topics)];
     // A view cannot resume once retention has deleted the records behind its snapshot.
     const snapshots = !topic.has("retention") && {
+      name: "view",
       store: new MemorySnapshotStore(),
       snapshotEvery: 5,
     };
@@ -18,6 +19,7 @@ export const views: Workload<SharedTopic> = {
     simulation.reader("view", async (process) => {
       view = await process.sdk().materialize<number>({
         topic: topic.name,
+        from: "earliest",
         follow: true,
         ...snapshots,
         fold: (before = -1, read) => {
