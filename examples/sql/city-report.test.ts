@@ -20,6 +20,7 @@ test("the live run and two rebuilds give the same table", async () => {
 
   for (const run of ["live", "rebuild", "rebuild"]) {
     await pool.query(`DROP TABLE IF EXISTS customers, sales, stratalog_offsets; ${TABLES}`);
+    if (run === "rebuild") await log.admin().deleteGroup("sales");
     await using _projection = await projectSales(log, pool);
     for (const { city, cents } of run === "live" ? sales : []) {
       await send("customers", "ann", { type: "moved", city });

@@ -28,7 +28,7 @@ let orderBy: "time" | undefined;
 let testCount = 0;
 
 beforeAll(async () => {
-  cluster = await startTestCluster();
+  cluster = await startTestCluster({ settings: { "log.cleaner.backoff.ms": 100 } });
 });
 afterAll(() => cluster.stop());
 beforeEach(async () => {
@@ -326,6 +326,58 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     expect(status.error.message).toContain("no connection to the database came");
   });
 
+  it("starts at latest only once, also in empty, added and awaited partitions", async () => {
+    await send(1);
+    const later = `later-${topic}`;
+    const options = { from: "latest", topics: [topic, later] };
+    await (await project(options)).close();
+    await log.admin().addPartitions(topic, 3);
+    await log.admin().createTopic({ name: later, partitions: 2 });
+    for (const partition of [0, 1, 2]) await log.producer().send({ topic, partition, value: 2 });
+    const to = await log.producer().send({ topic: later, partition: 1, value: 3 });
+    await project(options);
+    await Promise.all([caughtUp(), log.admin().waitForGroup(topic, { to })]);
+    expect(store.rows.toSorted()).toEqual([2, 2, 2, 3]);
+  });
+
+  it("takes a time as a position, also for a rebuild while it runs", async () => {
+    for (const timestamp of [100, 300, 150])
+      await log.producer().send({ topic, partition: 0, timestamp, value: timestamp });
+    await project({ from: { timestamp: new Date(200) } });
+    await caughtUp();
+    expect(store.rows).toEqual([300, 150]);
+    store.partitions.clear();
+    await send(1);
+    await expect.poll(() => store.rows, PATIENT).toEqual([300, 150, 1]);
+  });
+
+  it("stops at missed tombstones, but not at those from before a rebuild", async () => {
+    topic = `compacted-${topic}`;
+    const lags = { "max.compaction.lag.ms": "100", "delete.retention.ms": "0" };
+    const config = { "cleanup.policy": "compact", ...lags };
+    await log.admin().createTopic({ name: topic, partitions: 1, config });
+    const put = (key, value) => log.producer().send({ topic, key, value });
+    for (const [value, key] of ["ann", "bob"].entries()) await put(key, value);
+    const first = await project();
+    await caughtUp();
+    await first.close();
+    await put("eve", 2);
+    await put("bob", null);
+    await put("joe", 3);
+    const count = async () => (await log.materialize({ topic, fold: () => 1 })).foldedCount;
+    await expect.poll(count, { ...PATIENT, interval: 250 }).toBe(3);
+    for (const _start of [1, 2]) expect((await failureOf()).message).toMatch(/tombstones.*rebuild/);
+    expect(store.rows).toEqual([0, 1]);
+
+    store.partitions.clear();
+    const stalling = (records, tx) => (records[0].value === 0 ? apply(records, tx) : fail());
+    const interrupted = await project({ max: 1, apply: stalling });
+    await expect.poll(() => store.rows, PATIENT).toEqual([0]);
+    await interrupted.close();
+    await Promise.race([(await project()).finished, caughtUp()]);
+    expect(store.rows).toEqual([0, 2, 3]);
+  }, 90_000);
+
   it("reads a partition that is added later", async () => {
     await project();
     await log.admin().addPartitions(topic, 3);
@@ -453,7 +505,8 @@ describe("in time order with many partitions", () => {
 
 it.for([
   [{ deadLetter: true }, "skips no record"],
-  [{ from: "latest" }, '"earliest"'],
+  [{ from: { offset: 1 }, topics: ["a", "b"] }, "belong to one topic"],
+  [{ from: { offset: 9 } }, "not 9"],
   [{ orderBy: "time", store: { advance: fail } }, "needs a store with advanceAll"],
   [{ orderBy: "time", topics: [] }, "topics is empty"],
   [{ store: {} }, "an offset store"],

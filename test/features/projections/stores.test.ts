@@ -320,7 +320,7 @@ describe.skipIf(!hasPostgres("offset stores on PostgreSQL"))("on PostgreSQL", ()
   });
 
   it.for(["partition", "time"])(
-    "no running instance creates a dropped table again, by %s",
+    "a dropped table stops every instance and start, until the group is deleted, by %s",
     async (orderBy) => {
       await using log = await newClient();
       const store = postgresOffsets(pool);
@@ -334,7 +334,21 @@ describe.skipIf(!hasPostgres("offset stores on PostgreSQL"))("on PostgreSQL", ()
       for (const { finished } of [first, second])
         await expect(finished).rejects.toThrow("stratalog_offsets was dropped");
       expect(await sum()).toBe(11);
+      const start = (name = group) =>
+        log.project({
+          group: name,
+          topics: [topic],
+          store: postgresOffsets(pool),
+          orderBy,
+          apply() {},
+        });
+      const advice = `strata group delete ${group}`;
+      await expect(start()).rejects.toThrow(advice);
+      // Another projection creates the table again.
+      await (await start("other")).close();
+      for (const _start of [1, 2]) await expect(start()).rejects.toThrow(advice);
       await pool.query("TRUNCATE totals");
+      await log.admin().deleteGroup(group);
       await pay(log, 1_000, { store, insert, orderBy });
       await log.admin().waitForGroup(group, { to });
       expect(await sum()).toBe(1_111);

@@ -39,7 +39,9 @@ export class MemoryDatabase<Row> implements OffsetStore<Row[]> {
     const rows = [...(before.at(-1)?.rows ?? [])];
     const positions = await work(rows, before.slice(0, -1));
     // Instances that only read their positions must not make the working one fail.
-    if (positions.every(({ offset }, at) => offset === before[at]?.offset)) return;
+    const isSame = ({ offset, origin }: StoredPosition, at: number): boolean =>
+      offset === before[at]?.offset && (offset > 0n || origin === before[at].origin);
+    if (positions.every(isSame)) return;
     if (names.some((name, at) => this.partitions.get(name) !== before[at]))
       throw new Error("could not serialize access");
     for (const [at, name] of names.entries()) {

@@ -41,6 +41,8 @@ export class Committer implements OffsetOwner {
   /** The member's session; undefined for a consumer without one. */
   session: GroupSession | undefined;
   hasSentMetadata = false;
+  /** What `commitPassed` stores with an offset. */
+  metadataOf: ((partition: TopicPartition) => Pick<CommitOffset, "metadata">) | undefined;
 
   constructor(cluster: Cluster, groupId: string) {
     this.cluster = cluster;
@@ -78,6 +80,7 @@ export class Committer implements OffsetOwner {
       topic,
       partition,
       offset,
+      ...this.metadataOf?.({ topic, partition }),
     }));
     await this.commit(offsets, signal);
     for (const [index, position] of positions.entries()) {

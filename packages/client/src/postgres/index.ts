@@ -22,7 +22,7 @@ const TABLE_NAME = /^(?:(?:[a-z_]\w*|"[^"]+")\.)?(?:[a-z_]\w*|"[^"]+")$/i;
 const watchedPools = new WeakSet<object>();
 
 /**
- * Keeps the positions of projections in a PostgreSQL table, which a starting projection creates.
+ * Keeps the positions of projections in a PostgreSQL table, which a new projection creates.
  * `table` is written as in SQL, may include a schema, and defaults to `stratalog_offsets`.
  * `apply` gets a connection of the pool, inside a transaction that it must not end.
  */
@@ -52,17 +52,18 @@ export function postgresOffsets<Sql extends PostgresConnection>(
       throw invalid("advanceAll takes keys of one group");
     const sql = await pool.connect();
     await inTransaction(sql, limits, async () => {
-      if (!hadTable || limits.hasStarted !== true) await createIfMissing(sql, table);
+      const isInUse = limits.groupHasOffsets === true || (hadTable && limits.hasStarted === true);
+      if (!isInUse) await createIfMissing(sql, table);
       const locked = await lockPositions(sql, table, keys);
       const stored = locked.map(({ offset, origin }) => ({ offset, origin }));
-      await savePositions(sql, table, locked, await work(sql, stored));
+      await savePositions(sql, table, locked, await work(sql, stored, locked[0]?.tableId));
     });
     hadTable = true;
   };
   return {
     advanceAll: takingSomeKeys(advanceAll),
     advance: (key, work, limits) =>
-      advanceAll([key], async (sql, [stored]) => [await work(sql as Sql, stored)], limits),
+      advanceAll([key], async (sql, [stored], id) => [await work(sql as Sql, stored, id)], limits),
   };
 }
 

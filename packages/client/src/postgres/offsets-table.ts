@@ -1,6 +1,7 @@
 // The SQL for the table of positions. `table` is a checked name, as it is written in SQL.
 import { partitionName } from "../core/topic-partition.ts";
 import type { PositionKey, StoredPosition } from "../projections/offset-store.ts";
+import { lostTableError } from "../projections/projection-errors.ts";
 import { endedError } from "./commit-guard.ts";
 import { codeOf, type PostgresConnection } from "./connection.ts";
 
@@ -9,6 +10,7 @@ export interface LockedPosition extends StoredPosition {
   readonly key: PositionKey;
   /** The transaction that has the lock. */
   readonly txid: string;
+  readonly tableId: string;
 }
 
 interface Row {
@@ -17,9 +19,11 @@ interface Row {
   readonly next_offset: string;
   readonly origin: string | null;
   readonly txid: string;
+  readonly table_id: string;
 }
 
-const ROW = `topic, partition_id AS "partition", next_offset::text, origin, txid_current()::text AS txid`;
+const ROW = `topic, partition_id AS "partition", next_offset::text, origin, txid_current()::text AS txid,
+  to_regclass($4)::oid::text AS table_id`;
 const UNDEFINED_TABLE = "42P01";
 
 /** Without the advisory lock, IF NOT EXISTS fails when two sessions create the table together. */
@@ -43,8 +47,8 @@ export async function lockPositions(
   if (rows.length < keys.length) rows = await lockOrInsert(sql, table, keys);
   const byName = new Map(rows.map((row) => [partitionName(row), row]));
   return keys.map((key) => {
-    const { next_offset, origin, txid } = byName.get(partitionName(key)) as Row;
-    return { key, offset: BigInt(next_offset), origin, txid };
+    const { next_offset, origin, txid, table_id } = byName.get(partitionName(key)) as Row;
+    return { key, offset: BigInt(next_offset), origin, txid, tableId: table_id };
   });
 }
 
@@ -97,16 +101,12 @@ async function lockExisting(
        JOIN unnest($2::text[], $3::int[]) WITH ORDINALITY AS given (t, p, place)
          ON topic = t AND partition_id = p
        WHERE group_id = $1 ORDER BY place FOR UPDATE OF stored`,
-      keyParameters(keys),
+      [...keyParameters(keys), table],
     );
     return rows as Row[];
   } catch (cause) {
     if (codeOf(cause) !== UNDEFINED_TABLE) throw cause;
-    // This is retried, because a projection that stopped would soon be started again.
-    const message =
-      `the table ${table} was dropped, perhaps by a migration tool. Restore it with its rows, or ` +
-      "empty the read model before you restart: a new start applies every record again";
-    throw new Error(message, { cause });
+    throw lostTableError(`the table ${table} was dropped or is missing`, keys[0]?.group);
   }
 }
 
@@ -121,7 +121,7 @@ async function lockOrInsert(
      SELECT $1, *, 0 FROM unnest($2::text[], $3::int[])
      ON CONFLICT (group_id, topic, partition_id) DO UPDATE SET next_offset = stored.next_offset
      RETURNING ${ROW}`,
-    keyParameters(keys),
+    [...keyParameters(keys), table],
   );
   return rows as Row[];
 }

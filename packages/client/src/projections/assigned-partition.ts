@@ -10,7 +10,7 @@ import type { HeldBatch } from "./held-batch.ts";
 import type { PositionKey } from "./offset-store.ts";
 import type { ProjectOptions } from "./project-options.ts";
 import { startAfter } from "./projection-errors.ts";
-import { LostPositionWarning, warnOfMissedTombstones } from "./projection-warnings.ts";
+import { LostPositionWarning } from "./projection-warnings.ts";
 import type { StoreTransactions } from "./store-transactions.ts";
 
 /** What the partitions of a member share. */
@@ -35,31 +35,29 @@ const KEPT_MS_MAX = 1_000;
  */
 export class AssignedPartition<Key, Value> {
   readonly state = new PartitionState();
+  readonly key: PositionKey;
   readonly retries: RetryState;
   /** A failed batch that is retried as it is. The feed keeps its later records meanwhile. */
   keptBatch: HeldBatch<Key, Value> | undefined;
   /** Why the broker has last refused the feed's offset. */
   refusal: CodedError | undefined;
   readonly #deps: Dependencies<Key, Value>;
-  readonly #key: PositionKey;
   readonly #feed: Feed;
   /** The topic's id at the time of the assignment. */
   readonly #topicId: string;
   readonly #lostPosition: LostPositionWarning;
-  /** The stored offset at which the feed began. */
-  #start = 0;
 
   /** The feed must be paused. */
   constructor(deps: Dependencies<Key, Value>, feed: Feed, topicId: string) {
     const { cluster, table, transactions, options } = deps;
     this.#deps = deps;
-    this.#key = { group: options.group, topic: feed.topic, partition: feed.partition };
+    this.key = { group: options.group, topic: feed.topic, partition: feed.partition };
     this.#feed = feed;
     this.#topicId = topicId;
     this.retries = transactions.newRetries();
     const committed = table.positionOf(feed)?.committed ?? 0;
     const { logger } = cluster.environment;
-    this.#lostPosition = new LostPositionWarning(logger, this.#key, committed, options.from);
+    this.#lostPosition = new LostPositionWarning(logger, this.key, committed, options.from);
   }
 
   /** Whether the member has lost the partition, or is handing it over. */
@@ -81,7 +79,7 @@ export class AssignedPartition<Key, Value> {
     if (result.kind === "failed") this.#pause("check", result.delayMs);
     // If the store had another offset, the feed has moved there, and the refusal is outdated.
     if (result.kind === "committed" && refusal !== undefined && this.isRefused)
-      table.seek(this.#key, startAfter(refusal, this.#key, this.state.stored, options.from));
+      table.seek(this.key, startAfter(refusal, this.key, this.state.stored, options.from));
     return result;
   }
 
@@ -107,7 +105,7 @@ export class AssignedPartition<Key, Value> {
   /** Fetches the records from the stored offset on, if the feed is paused. */
   resume(stored = this.state.stored): void {
     this.state.readFrom(stored, this.#nowMs());
-    this.#deps.table.resume(this.#key, "run");
+    this.#deps.table.resume(this.key, "run");
   }
 
   /**
@@ -116,7 +114,7 @@ export class AssignedPartition<Key, Value> {
    */
   #pause(after: "check" | "batch", delayMs: number): void {
     this.state.onFailed(after, this.#nowMs() + delayMs);
-    this.#deps.table.pause(this.#key, "run");
+    this.#deps.table.pause(this.key, "run");
   }
 
   async #advance(
@@ -124,11 +122,12 @@ export class AssignedPartition<Key, Value> {
     end: number,
   ): Promise<TransactionResult> {
     const { cluster, table, transactions } = this.#deps;
-    const key = this.#key;
+    const key = this.key;
     const position = table.positionOf(this.#feed);
     const signal = table.signalOf(key);
     const origin = originOf(cluster.cache.clusterId ?? "", this.#feed.topicId ?? this.#topicId);
-    const moves = [{ key, origin, from: this.state.stored, end }];
+    const { missedTombstonesBelow } = this.#feed;
+    const moves = [{ key, origin, from: this.state.stored, end, missedTombstonesBelow }];
     const outcome = await transactions.attempt({ moves, records, end, signal }, this.retries);
     // During a handover, the group still gets this offset.
     if (outcome.kind === "applied") position?.passAtLeast(end);
@@ -139,14 +138,9 @@ export class AssignedPartition<Key, Value> {
   }
 
   #continueAt(stored: number, outcome: "applied" | "moved"): void {
-    const { cluster, table } = this.#deps;
     if (this.state.stored === UNKNOWN) this.#lostPosition.onFirstRead(stored);
-    if (outcome === "moved") {
-      this.#start = stored;
-      table.seek(this.#key, stored);
-    }
+    if (outcome === "moved") this.#deps.table.seek(this.key, stored);
     this.resume(stored);
-    warnOfMissedTombstones(cluster.environment.logger, this.#key.group, this.#feed, this.#start);
   }
 
   #nowMs(): number {

@@ -49,10 +49,13 @@ export class MemberLoop<Key, Value> implements ProjectionLoop {
     queue.isWanted = (feed) => this.#byFeed.get(feed)?.keptBatch === undefined;
     this.reading = owner.reading;
     this.#transactions = new StoreTransactions(cluster, scope, options);
+    const { notes } = this.#transactions;
+    if (owner.committer) owner.committer.metadataOf = (partition) => notes.metadataOf(partition);
   }
 
   get retried(): Error | undefined {
-    return this.#partitions().find(({ retries }) => retries.error)?.retries.error;
+    const { error } = this.#transactions.startRetries;
+    return error ?? this.#partitions().find(({ retries }) => retries.error)?.retries.error;
   }
 
   get connection(): ConsumerStatus {
@@ -62,7 +65,10 @@ export class MemberLoop<Key, Value> implements ProjectionLoop {
   async run(): Promise<void> {
     const { owner, queue } = this.#member.consumer;
     const yielder = new EventLoopYielder(this.#cluster.environment, () => owner.caughtUp());
+    const { notes } = this.#transactions;
     await owner.begin(undefined);
+    await notes.load("all", this.reading);
+    await this.#transactions.storeStarts(this.reading, () => this.started.resolve());
     let isStarting = true;
     while (!owner.isClosing) {
       if (yielder.isDue) await yielder.yield();
@@ -70,6 +76,8 @@ export class MemberLoop<Key, Value> implements ProjectionLoop {
       const changed = queue.changed();
       const hasJoined = owner.hasStarted;
       const partitions = this.#partitions();
+      const added = partitions.filter(({ state }) => state.phase === "new").map(({ key }) => key);
+      if (added.length > 0) await notes.load(added, this.reading);
       for (const each of partitions)
         if (each.state.phase === "new" || each.isRefused) await this.#check(each);
       if (isStarting && hasJoined) {
@@ -103,7 +111,11 @@ export class MemberLoop<Key, Value> implements ProjectionLoop {
     const deps = { cluster, table, transactions: this.#transactions, options: this.#options };
     const feeds = table.feeds().filter((feed) => !this.#byFeed.has(feed));
     // The feeds are at the group's offsets, but only the stored ones count.
-    for (const feed of feeds) table.pause(feed, "run");
+    for (const feed of feeds) {
+      table.pause(feed, "run");
+      // A new group must not get the offset of the first remaining record, which would look applied.
+      if ((table.positionOf(feed)?.committed ?? 0) < 0) table.seek(feed, 0);
+    }
     await cluster.refresh([...new Set(assigned.map(({ topic }) => topic))], signal);
     for (const feed of feeds) {
       const { topicId } = await cluster.topic(feed.topic, signal);

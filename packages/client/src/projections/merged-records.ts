@@ -10,7 +10,6 @@ import { HeldBatch } from "./held-batch.ts";
 import type { OrderedPartition } from "./ordered-partitions.ts";
 import type { ProjectOptions } from "./project-options.ts";
 import { startAfter } from "./projection-errors.ts";
-import { warnOfMissedTombstones } from "./projection-warnings.ts";
 
 /** Whole stored batches in time order, for one transaction. */
 export interface MergedBatch<Key, Value> {
@@ -21,19 +20,11 @@ export interface MergedBatch<Key, Value> {
   readonly storedCount: number;
 }
 
-/** What a feed reads. */
-interface Source {
-  readonly partition: OrderedPartition;
-  /** The stored offset at which the feed began. */
-  readonly start: number;
-}
-
 /** Reads all partitions in time order. It keeps records until they are applied, for the retries. */
 export class MergedRecords<Key, Value> {
   readonly queue: BatchQueue<Key, Value>;
-  readonly #cluster: Cluster;
   readonly #options: ProjectOptions<unknown, Key, Value>;
-  readonly #sources = new Map<Feed, Source>();
+  readonly #partitions = new Map<Feed, OrderedPartition>();
   /** The feeds that have stopped, because the broker has refused their next offset. */
   readonly #refusals = new Map<Feed, CodedError>();
   /** The stored batches that have left the merge and are not applied yet, in order. */
@@ -47,7 +38,6 @@ export class MergedRecords<Key, Value> {
     partitions: readonly OrderedPartition[],
   ) {
     const { topics, key, value, bufferBytes = BUFFER_BYTES_DEFAULT } = options;
-    this.#cluster = cluster;
     this.#options = options;
     this.queue = new BatchQueue({
       cluster,
@@ -67,7 +57,7 @@ export class MergedRecords<Key, Value> {
     const rankOf = (partition: OrderedPartition): number => topics.indexOf(partition.key.topic);
     for (const partition of partitions.toSorted((a, b) => rankOf(a) - rankOf(b))) {
       const feed = this.queue.add(partition.key.topic, partition.key.partition, partition.stored);
-      this.#sources.set(feed, { partition, start: partition.stored });
+      this.#partitions.set(feed, partition);
       partition.feed = feed;
     }
   }
@@ -84,7 +74,7 @@ export class MergedRecords<Key, Value> {
       const stored = this.#pending[storedCount] ?? this.#takeFromMerge();
       if (stored === undefined) break;
       stored.readInto(records);
-      ends.set(this.#sourceOf(stored.feed).partition, stored.end);
+      ends.set(this.#partitionOf(stored.feed), stored.end);
       storedCount++;
     }
     return storedCount === 0 ? undefined : { records, ends, storedCount };
@@ -104,28 +94,23 @@ export class MergedRecords<Key, Value> {
    * store must have confirmed the partition's offset since the refusal.
    */
   skipDeleted(feed: Feed): void {
-    const { partition } = this.#sourceOf(feed);
+    const partition = this.#partitionOf(feed);
     const refusal = this.#refusals.get(feed) as CodedError;
     partition.skippedTo = startAfter(refusal, partition.key, partition.stored, this.#options.from);
     this.#refusals.delete(feed);
     this.queue.fetcher.skip(feed, partition.skippedTo);
   }
 
-  warnOfMissedTombstones(): void {
-    for (const [feed, { start }] of this.#sources)
-      warnOfMissedTombstones(this.#cluster.environment.logger, this.#options.group, feed, start);
-  }
-
   #takeFromMerge(): HeldBatch<Key, Value> | undefined {
     const batch = this.queue.take(AS_STORED);
     if (batch === undefined) return undefined;
-    this.#sourceOf(batch.feed).partition.lostPosition?.onBatch(batch.from);
+    this.#partitionOf(batch.feed).lostPosition?.onBatch(batch.from);
     const held = new HeldBatch(batch);
     this.#pending.push(held);
     return held;
   }
 
-  #sourceOf(feed: Feed): Source {
-    return this.#sources.get(feed) as Source;
+  #partitionOf(feed: Feed): OrderedPartition {
+    return this.#partitions.get(feed) as OrderedPartition;
   }
 }

@@ -22,6 +22,8 @@ export interface StoreLimits {
   readonly timeoutMs: number;
   /** Whether the projection has used the store before, so that a missing table is an error. */
   readonly hasStarted?: boolean;
+  /** Whether its group had offsets at the start, so that a missing table has been lost. */
+  readonly groupHasOffsets?: boolean;
 }
 
 /** Keeps a projection's positions in the database of its read model. `Tx` is what `apply` gets. */
@@ -29,11 +31,13 @@ export interface OffsetStore<Tx> {
   /**
    * In one transaction, locks and reads the position, calls `work`, saves the position that it
    * returns, and commits. If anything fails, it rolls back and rejects. The lock must also hold for
-   * a position that does not exist yet, which is passed as undefined or with offset 0.
+   * a position that does not exist yet, which is passed as undefined or with offset 0 and no
+   * origin. `tableId` is optional. If it changes whenever the table of positions is created again,
+   * the projection can tell lost positions from those that were deleted for a rebuild.
    */
   advance(
     key: PositionKey,
-    work: (tx: Tx, stored?: StoredPosition) => Promise<StoredPosition>,
+    work: (tx: Tx, stored?: StoredPosition, tableId?: string) => Promise<StoredPosition>,
     limits: StoreLimits,
   ): Promise<void>;
   /**
@@ -46,6 +50,7 @@ export interface OffsetStore<Tx> {
       // With `Tx` here, a store could not spread one that has another `Tx`.
       tx: unknown,
       stored: readonly (StoredPosition | undefined)[],
+      tableId?: string,
     ) => Promise<readonly StoredPosition[]>,
     limits: StoreLimits,
   ): Promise<void>;

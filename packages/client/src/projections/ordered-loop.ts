@@ -69,7 +69,7 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
   }
 
   get retried(): Error | undefined {
-    return this.#retries.error;
+    return this.#transactions.startRetries.error ?? this.#retries.error;
   }
 
   /** One partition that is out of reach holds all others back. */
@@ -83,6 +83,8 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
   /** Once `reading` is closed, the next wait or transaction throws. */
   async run(): Promise<void> {
     await this.#cluster.contact(this.reading.signal);
+    await this.#transactions.notes.load("all", this.reading);
+    await this.#transactions.storeStarts(this.reading, () => this.started.resolve());
     let state: State = "looking-up";
     for (;;) state = await this.#enter(state);
   }
@@ -116,6 +118,7 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
       if (topics.some((topic) => isAwaited(this.#cluster, topic))) this.started.resolve();
       const isStart = this.#partitions.length === 0;
       this.#partitions = await findPartitions(this.#cluster, this.#options, { signal, isStart });
+      await this.#loadNotes();
       this.#lookUpError = undefined;
       return "loading-positions";
     } catch (error) {
@@ -153,7 +156,14 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
   async #standBy(): Promise<State> {
     await this.reading.sleep(STANDBY_MS);
     if (hasTopicChanged(this.#cluster, this.#partitions)) return "looking-up";
+    if ((await this.#transact(this.#partitions)) !== "applied") return "standing-by";
+    await this.#loadNotes();
     return (await this.#transact(this.#partitions)) === "applied" ? "leading" : "standing-by";
+  }
+
+  #loadNotes(): Promise<void> {
+    const keys = this.#partitions.map(({ key }) => key);
+    return this.#transactions.notes.load(keys, this.reading);
   }
 
   /** Returns when something else has moved a position, or a topic has changed. */
@@ -187,7 +197,6 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
       if (isFullCheck) this.#onFullCheck();
       for (const feed of refused) merged.skipDeleted(feed);
       this.#updateGroup();
-      merged.warnOfMissedTombstones();
       if (yielder.isDue) await yielder.yield();
     }
   }
@@ -204,7 +213,9 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
     const endOf = (each: OrderedPartition): number => batch?.ends.get(each) ?? each.stored;
     const step = {
       moves: partitions.map((each) => {
-        return { key: each.key, origin: each.origin, from: each.stored, end: endOf(each) };
+        const { key, origin, stored: from, feed } = each;
+        const { missedTombstonesBelow } = feed ?? {};
+        return { key, origin, from, end: endOf(each), missedTombstonesBelow };
       }),
       records: batch?.records ?? [],
       end: this.#partitions.reduce((sum, each) => sum + endOf(each), 0),
@@ -228,7 +239,8 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
   #updateGroup(): void {
     this.#mirror.update(
       this.#partitions.map(({ key, stored, skippedTo }) => {
-        return { ...key, offset: stored === 0 ? skippedTo : stored };
+        const offset = stored === 0 ? skippedTo : stored;
+        return { ...key, offset, ...this.#transactions.notes.metadataOf(key) };
       }),
     );
   }

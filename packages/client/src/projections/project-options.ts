@@ -2,7 +2,7 @@ import { CodedError } from "@stratalog/base";
 import { NO_KEY_FILTER } from "../core/options/call-options.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
-import { aFunction, objectWith, oneOf, wholeNumberFrom } from "../core/options/option-kind.ts";
+import { aFunction, objectWith, wholeNumberFrom } from "../core/options/option-kind.ts";
 import { READ_ORDER } from "../fetch/time-order.ts";
 import { CONSUMER_OPTIONS, type GroupConsumerOptions } from "../groups/consumer-options.ts";
 import {
@@ -11,6 +11,7 @@ import {
   type RetryOptions,
   RUN_OPTIONS,
 } from "../groups/run-options.ts";
+import { REPLAY_START, type ReplayPoint } from "../replay/replay-options.ts";
 import type { OffsetStore } from "./offset-store.ts";
 
 /** The options of {@link Stratalog.project}. */
@@ -44,10 +45,11 @@ export interface ProjectOptions<
   /** The most records in one transaction, except that no stored batch is split. Default: 500. */
   readonly max?: number | undefined;
   /**
-   * With "earliest", a partition of which nothing has been applied starts at its oldest remaining
-   * record. Default: offset 0, so the projection fails if the first records were deleted.
+   * Where a projection without stored positions starts, as in a replay. A time stands for the first
+   * record at or after it. Default: offset 0, so the projection fails if the first records were
+   * deleted, unless you pass "earliest".
    */
-  readonly from?: "earliest" | undefined;
+  readonly from?: "earliest" | "latest" | ReplayPoint | undefined;
   /** How a failed transaction is retried. Default: as in `run`, but with unlimited attempts. */
   readonly retry?: RetryOptions | undefined;
   /** How long one transaction may take before it is retried, in milliseconds. Default: 60,000. */
@@ -73,7 +75,7 @@ export const PROJECT_OPTIONS: OptionSetOf<ProjectOptions> = {
     },
     apply: { kind: aFunction, isRequired: true },
     max: { kind: wholeNumberFrom(1) },
-    from: { kind: oneOf("earliest") },
+    from: { kind: REPLAY_START },
     retry: { ...RUN_OPTIONS.rules.retry, parts: { ...RETRY_OPTIONS, owner: "project, retry" } },
     timeoutMs: { kind: wholeNumberFrom(1, 2 ** 31 - 1) },
     key,
@@ -90,10 +92,16 @@ export const PROJECT_OPTIONS: OptionSetOf<ProjectOptions> = {
   },
 };
 
-/** Throws INVALID_CONFIG if options cannot be used in time order. */
-export function checkTimeOrder(
+/** Throws INVALID_CONFIG for options that do not go together. */
+export function checkProjection(
   options: Omit<ProjectOptions<unknown, unknown, unknown>, "apply">,
 ): void {
+  const { from, topics, orderBy } = options;
+  if (typeof from === "object" && !("timestamp" in from) && new Set(topics).size > 1) {
+    const message = "project: offsets and cursors belong to one topic: pass a timestamp as from";
+    throw new CodedError("INVALID_CONFIG", message);
+  }
+  if (orderBy !== "time") return;
   if (options.topics.length === 0)
     throw new CodedError("INVALID_CONFIG", "project: topics is empty");
   if (typeof options.store.advanceAll !== "function") {

@@ -17,7 +17,7 @@ export function startAfter(
   cause: CodedError,
   key: PositionKey,
   stored: number,
-  from: "earliest" | undefined,
+  from: unknown,
 ): number {
   const start = Number(cause.details["logStartOffset"] ?? 0);
   if (stored === 0 && (start === 0 || from === "earliest")) return start;
@@ -38,6 +38,23 @@ function rangeError(key: PositionKey, offset: number, cause: CodedError): CodedE
     cause,
     details: { ...cause.details, ...key, offset },
   });
+}
+
+/** The error for positions that are gone with their table. `problem` says how that shows. */
+export function lostTableError(problem: string, group: string | undefined): CodedError {
+  const message =
+    `${problem}, perhaps by a migration tool, so records would be applied twice. Restore the ` +
+    "table with its rows. Or empty the read model, and ask for a rebuild by deleting the group: " +
+    `\`strata group delete ${group ?? "GROUP"} --yes\``;
+  return new CodedError("INVALID_REQUEST", message, { details: { ...(group && { group }) } });
+}
+
+/** The error for a position behind which compaction has removed tombstones. */
+export function missedTombstonesError(key: PositionKey, offset: number): CodedError {
+  const message =
+    `compaction has removed tombstones of ${partitionName(key)} before they were applied, so ` +
+    `deleted keys would stay: ${REBUILD}. A longer delete.retention.ms allows longer outages`;
+  return new CodedError("OFFSET_OUT_OF_RANGE", message, { details: { ...key, offset } });
 }
 
 /** Adds the way out to the error of a client whose cluster was replaced while it ran. */

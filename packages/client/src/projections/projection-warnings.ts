@@ -1,8 +1,6 @@
-// Signs of a wrong read model. None is an error, because a rebuild looks the same.
+// Reports that a store has gone back, as it does in a rebuild or a failover.
 import type { Logger } from "@stratalog/base";
 import { partitionName } from "../core/topic-partition.ts";
-import type { Feed } from "../fetch/feed.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
 import type { PositionKey } from "./offset-store.ts";
 
 /** Compares a stored offset with the one that the store had before. */
@@ -25,11 +23,11 @@ export class LostPositionWarning {
   readonly #logger: Logger;
   readonly #key: PositionKey;
   readonly #committed: number;
-  readonly #from: "earliest" | undefined;
+  readonly #from: unknown;
   /** Set while only the first batch can tell whether a record is applied again. */
   #awaitsBatch = false;
 
-  constructor(logger: Logger, key: PositionKey, committed: number, from: "earliest" | undefined) {
+  constructor(logger: Logger, key: PositionKey, committed: number, from: unknown) {
     this.#logger = logger;
     this.#key = key;
     this.#committed = committed;
@@ -53,23 +51,7 @@ export class LostPositionWarning {
     this.#logger.warn(
       { ...key, offset, committed },
       `projection ${key.group}: its group has handled ${partitionName(key)} up to offset ` +
-        `${committed}, but its store has ${offset}, so the records from there on are applied again. ` +
-        "Unless this is a rebuild, the stored positions were lost, or a consumer or a projection " +
-        "with another database has the same group",
+        `${committed}, but its store has ${offset}, so the records from there on are applied again`,
     );
   }
-}
-
-/** `start` is the stored offset at which the feed began. */
-export function warnOfMissedTombstones(
-  logger: Logger,
-  group: string,
-  feed: Feed,
-  start: number,
-): void {
-  if (start === 0 || feed.missedTombstonesBelow <= start) return;
-  const text =
-    `projection ${group}: compaction may have removed tombstones of ${feed.topic} before ` +
-    "they were applied, so the read model may keep deleted keys until you rebuild it";
-  warnOnce(logger, { group }, text);
 }

@@ -8,7 +8,7 @@ import { type CloseTimes, closeTimes } from "../runtime/core/close-times.ts";
 import { Scope } from "../runtime/scope.ts";
 import { MemberLoop } from "./member-loop.ts";
 import { OrderedLoop } from "./ordered-loop.ts";
-import { checkTimeOrder, type ProjectOptions } from "./project-options.ts";
+import { checkProjection, type ProjectOptions } from "./project-options.ts";
 import { withRestoreAdvice } from "./projection-errors.ts";
 import type { ProjectionLoop } from "./projection-loop.ts";
 
@@ -49,7 +49,7 @@ export class RunningProjection<Key, Value> implements Projection, Closable {
   constructor(cluster: Cluster, options: ProjectOptions<unknown, Key, Value>) {
     const { group, orderBy, signal } = options;
     const { logger, timers } = cluster.environment;
-    if (orderBy === "time") checkTimeOrder(options);
+    checkProjection(options);
     const scope = new Scope("projection", timers, cluster.scope);
     this.#cluster = cluster;
     this.#scope = scope;

@@ -11,10 +11,12 @@ import { endAfter } from "../tracing/end-after.ts";
 import { Tracer } from "../tracing/tracer.ts";
 import { RetryState, type StepAttempt } from "./core/retry-state.ts";
 import { ForeignPositions, isForeign } from "./foreign-positions.ts";
+import { GroupNotes } from "./group-notes.ts";
 import type { PositionKey, StoredPosition } from "./offset-store.ts";
 import type { ProjectOptions } from "./project-options.ts";
 import { describeStep, offsetError, timeoutError, transactionError } from "./projection-errors.ts";
 import { warnIfGoneBack } from "./projection-warnings.ts";
+import { type FillPositions, hasStartPoint, isUnsaved, storeStart } from "./start-positions.ts";
 
 /** Moves stored positions from one offset to another, with all the records between the two. */
 interface Step<Key, Value> {
@@ -23,12 +25,15 @@ interface Step<Key, Value> {
     readonly origin: string;
     readonly from: number;
     readonly end: number;
+    readonly missedTombstonesBelow?: number | undefined;
   }[];
   readonly records: readonly ConsumedRecord<Key, Value>[];
   /** The offset after the records. In time order, it is the sum over all partitions. */
   readonly end: number;
   /** Aborts when the partitions are gone. */
   readonly signal: AbortSignal;
+  /** The topics whose start has to be stored first. */
+  readonly starting?: readonly string[];
 }
 
 /** "moved": the store had other offsets than the step expected, so nothing was applied. */
@@ -36,7 +41,26 @@ interface Committed {
   readonly kind: "applied" | "moved";
   /** What is stored afterwards, for each move. */
   readonly offsets: readonly number[];
+  readonly tableId?: string | undefined;
 }
+
+/** A transaction's work: it returns its result, and the positions to save. */
+type Work<Result> = (
+  found: readonly (StoredPosition | undefined)[],
+  transaction: {
+    readonly tx: unknown;
+    readonly context: CallContext;
+    readonly tableId?: string | undefined;
+  },
+) => Promise<readonly [result: Result | CodedError, positions: readonly StoredPosition[]]>;
+
+/** Positions for which `from` has yet to be stored. */
+interface Unstarted {
+  readonly kind: "unstarted";
+  readonly keys: readonly PositionKey[];
+}
+
+const UNSAVED: StoredPosition = { offset: 0n, origin: null };
 
 const MAX_DEFAULT = 500;
 const TIMEOUT_MS = 60_000;
@@ -45,6 +69,9 @@ const LINKS_MAX = 128;
 
 /** Runs a projection's transactions with their time limit and span, and judges their failures. */
 export class StoreTransactions<Key, Value> {
+  readonly notes: GroupNotes;
+  /** Those of `storeStarts`. */
+  readonly startRetries: RetryState;
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #options: ProjectOptions<unknown, Key, Value>;
@@ -66,6 +93,8 @@ export class StoreTransactions<Key, Value> {
     const wording = { fields: { group }, items: `transactions of projection ${group}` };
     this.#failures = new FailureLog({ ...wording, describe: (item) => item }, cluster.environment);
     scope.onClose(() => this.#failures.close());
+    this.notes = new GroupNotes(cluster, options);
+    this.startRetries = this.newRetries();
   }
 
   newRetries(): RetryState {
@@ -74,6 +103,20 @@ export class StoreTransactions<Key, Value> {
       timeoutMs: this.#options.timeoutMs ?? TIMEOUT_MS,
       attempts: this.#retry.attempts,
     });
+  }
+
+  /** Stores where a new projection starts in each topic. `onFailed` is called before each retry. */
+  async storeStarts(reading: Scope, onFailed: () => void): Promise<void> {
+    if (!hasStartPoint(this.#options)) return;
+    const starting = [...new Set(this.#options.topics)];
+    const step = { moves: [], records: [], end: 0, signal: reading.signal, starting };
+    for (;;) {
+      const outcome = await this.attempt(step, this.startRetries);
+      if (outcome.kind !== "failed") return;
+      reading.check();
+      onFailed();
+      await reading.sleep(outcome.delayMs);
+    }
   }
 
   /** Uses the store without a position, so that a table which is dropped later counts as lost. */
@@ -91,6 +134,10 @@ export class StoreTransactions<Key, Value> {
     const { group } = this.#options;
     const { moves, records, end } = step;
     const { attempt, error: earlier } = retries;
+    await this.notes.noteCompaction(
+      moves.filter((move) => move.end > move.from),
+      step.signal,
+    );
     const startMs = clock.monotonicMs();
     const measure = (): StepAttempt => {
       return { end, recordCount: records.length, spentMs: clock.monotonicMs() - startMs };
@@ -111,9 +158,11 @@ export class StoreTransactions<Key, Value> {
       return { kind: "failed", delayMs };
     }
     if (outcome instanceof CodedError) throw outcome;
-    const { offsets } = outcome;
-    for (const [at, { key, from }] of moves.entries())
+    const { offsets, tableId } = outcome;
+    for (const [at, { key, from }] of moves.entries()) {
       warnIfGoneBack(logger, key, from, offsets[at] ?? 0);
+      this.notes.onStored(key, offsets[at] ?? 0, tableId);
+    }
     if (outcome.kind === "applied") retries.onApplied(measure());
     else retries.onMoved();
     if (earlier !== undefined && retries.error === undefined) {
@@ -141,50 +190,112 @@ export class StoreTransactions<Key, Value> {
 
   /** Resolves with an error if a position is unusable, and rejects if the transaction has failed. */
   async #advance(step: Step<Key, Value>, attempt: number): Promise<Committed | CodedError> {
+    const { starting, signal } = step;
+    if (starting !== undefined) {
+      for (const topic of starting) await this.#storeStart(topic, [], signal);
+      return { kind: "applied", offsets: [] };
+    }
+    const first = await this.#move(step, attempt);
+    if (first instanceof CodedError || first.kind !== "unstarted") return first;
+    // The read model is being rebuilt, or a topic or a partition is new.
+    for (const topic of new Set(first.keys.map((key) => key.topic))) {
+      const unsaved = first.keys.filter((key) => key.topic === topic);
+      await this.#storeStart(topic, unsaved, signal);
+    }
+    const second = await this.#move(step, attempt);
+    if (second instanceof CodedError || second.kind !== "unstarted") return second;
+    throw new Error("the start was not stored: a store must save the origin, also with offset 0");
+  }
+
+  #storeStart(topic: string, unsaved: readonly PositionKey[], signal: AbortSignal): Promise<void> {
+    const fill: FillPositions = async (keys, startOf) => {
+      const result = await this.#transact(keys, { attempt: 1, signal }, (found, { tableId }) => {
+        const missing = keys.filter((_key, at) => isUnsaved(found[at]));
+        const loss = missing.map((key) => this.notes.lossError(key, tableId)).find(Boolean);
+        const positions = keys.map((key, at) => {
+          const start = loss === undefined && isUnsaved(found[at]) ? startOf(key) : undefined;
+          return start ?? found[at] ?? UNSAVED;
+        });
+        return Promise.resolve([loss ?? missing.length > 0, positions]);
+      });
+      if (result instanceof CodedError) throw result;
+      return result;
+    };
+    return storeStart(this.#cluster, { ...this.#options, topic, signal }, { unsaved, fill });
+  }
+
+  #move(step: Step<Key, Value>, attempt: number): Promise<Committed | Unstarted | CodedError> {
     const { moves, records } = step;
-    const { store, orderBy, timeoutMs = TIMEOUT_MS } = this.#options;
-    const context = new CallContext(attempt, step.signal);
-    const { signal } = context;
-    let outcome: Committed | CodedError | undefined;
-    let hasLock = false;
-    const work = async (
-      tx: unknown,
-      found: readonly (StoredPosition | undefined)[],
-    ): Promise<readonly StoredPosition[]> => {
-      signal.throwIfAborted();
-      hasLock = true;
+    const needsStart = hasStartPoint(this.#options);
+    const work: Work<Committed | Unstarted> = async (found, { tx, context, tableId }) => {
+      const { signal } = context;
       const rows = moves.map((move, at) => ({
         move,
-        stored: found[at] ?? { offset: 0n, origin: move.origin },
+        stored: found[at] ?? (needsStart ? UNSAVED : { offset: 0n, origin: move.origin }),
       }));
+      const unchanged = rows.map((row) => row.stored);
+      const unsaved = moves.filter((_move, at) => isUnsaved(found[at])).map(({ key }) => key);
+      let error = unsaved.map((key) => this.notes.lossError(key, tableId)).find(Boolean);
       for (const { move, stored } of rows) {
-        outcome = offsetError(move.key, stored);
+        error ??= offsetError(move.key, stored);
         if (isForeign(stored, move.origin)) {
-          outcome ??= await this.#foreign.refusal(move, stored, signal);
+          error ??= await this.#foreign.refusal(move, stored, signal);
           signal.throwIfAborted();
         }
-        if (outcome !== undefined) return rows.map((row) => row.stored);
       }
+      if (error !== undefined) return [error, unchanged];
+      if (needsStart && unsaved.length > 0)
+        return [{ kind: "unstarted", keys: unsaved }, unchanged];
       // The offsets differ after a lost answer, another instance's write or a database's failover.
       const isNext = rows.every(({ move, stored }) => Number(stored.offset) === move.from);
+      if (isNext) error = moves.map((move) => this.notes.tombstoneError(move)).find(Boolean);
+      if (error !== undefined) return [error, unchanged];
       if (isNext && records.length > 0) await this.#options.apply([...records], tx, context);
       // `apply` may have reacted to its signal by returning early.
       signal.throwIfAborted();
       const offsets = rows.map(({ move, stored }) => (isNext ? move.end : Number(stored.offset)));
-      outcome = { kind: isNext ? "applied" : "moved", offsets };
-      return moves.map(({ origin }, at) => ({ offset: BigInt(offsets[at] ?? 0), origin }));
+      return [
+        { kind: isNext ? "applied" : "moved", offsets, tableId },
+        moves.map(({ origin }, at) => ({ offset: BigInt(offsets[at] ?? 0), origin })),
+      ];
     };
-    const workOnOne = async (tx: unknown, found?: StoredPosition): Promise<StoredPosition> =>
-      (await work(tx, [found]))[0] as StoredPosition;
     const keys = moves.map(({ key }) => key);
+    return this.#transact(keys, { attempt, signal: step.signal }, work);
+  }
+
+  /** Runs one transaction of the store within the time limit. */
+  async #transact<Result>(
+    keys: readonly PositionKey[],
+    { attempt, signal: outer }: { readonly attempt: number; readonly signal: AbortSignal },
+    work: Work<Result>,
+  ): Promise<Result | CodedError> {
+    const { store, orderBy, timeoutMs = TIMEOUT_MS } = this.#options;
+    const context = new CallContext(attempt, outer);
+    const { signal } = context;
+    let outcome: Result | CodedError | undefined;
+    let hasLock = false;
+    const workOnAll = async (
+      tx: unknown,
+      found: readonly (StoredPosition | undefined)[],
+      tableId?: string,
+    ): Promise<readonly StoredPosition[]> => {
+      signal.throwIfAborted();
+      hasLock = true;
+      const [result, positions] = await work(found, { tx, context, tableId });
+      outcome = result;
+      return positions;
+    };
+    const workOnOne = async (tx: unknown, found?: StoredPosition, tableId?: string) =>
+      (await workOnAll(tx, [found], tableId))[0] as StoredPosition;
     const only = orderBy === "time" ? undefined : keys[0];
     try {
-      const limits = { signal, timeoutMs, hasStarted: this.#hasStarted };
+      const { groupHasOffsets = false } = this.notes;
+      const limits = { signal, timeoutMs, hasStarted: this.#hasStarted, groupHasOffsets };
       const advanced = only
         ? store.advance(only, workOnOne, limits)
-        : store.advanceAll?.(keys, work, limits);
+        : store.advanceAll?.(keys, workOnAll, limits);
       const late = (): CodedError => timeoutError(timeoutMs, hasLock);
-      await this.#scope.within(Promise.resolve(advanced), { timeoutMs, signal: step.signal }, late);
+      await this.#scope.within(Promise.resolve(advanced), { timeoutMs, signal: outer }, late);
     } catch (error) {
       context.abort(CodedError.from(error));
       throw error;

@@ -90,10 +90,16 @@ const projectionsBy = (orderBy: "partition" | "time", group: string): Workload<S
       });
       await projection.finished;
     };
-    /** Follows the advice of the error about deleted records. */
+    /** Follows the advice of the error about deleted records, or about missed tombstones. */
     const skipDeleted = (error: unknown): void => {
       if (!CodedError.is(error) || error.code !== "OFFSET_OUT_OF_RANGE") throw error;
       const { topic, partition, offset, logStartOffset } = error.details;
+      if (logStartOffset === undefined && error.message.includes("tombstones")) {
+        const isCompacted = topics.some((each) => each.name === topic && each.has("compaction"));
+        must(isCompacted, error.message);
+        database.partitions = new Map();
+        return;
+      }
       const hasRetention = topics.some((each) => each.name === topic && each.has("retention"));
       must(hasRetention && Number(offset) < Number(logStartOffset), error.message);
       const name = `${String(topic)}/${Number(partition)}`;
