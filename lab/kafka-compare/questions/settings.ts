@@ -21,6 +21,7 @@ const OWN_SETTINGS = [
   "import.source",
   "restored.from",
   "imported.from",
+  "snapshots.of",
 ];
 
 const [TOPIC, BROKER, GROUP] = [2, 4, 32];

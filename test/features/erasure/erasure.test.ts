@@ -1,8 +1,10 @@
 // Erasure as programs see it, against a real broker whose clock the tests advance.
 import { silentLogger } from "@stratalog/base";
-import { type Stratalog, string } from "@stratalog/client";
+import { connect, type Stratalog, string } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
+import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+import { releasedProgram } from "../../kit/repository/releases.ts";
 
 const DAY_MS = 86_400_000;
 const WEEKLY = { partitions: 1, keyIndex: true, erasure: { withinMs: 7 * DAY_MS } };
@@ -318,6 +320,60 @@ describe("snapshots", { timeout: 90_000 }, () => {
     expect(await snapshotsIn("saved")).toEqual([]);
     // The other stream still has the old state in memory.
     expect((await other.update("ann", { decide: () => [1] })).state).toBe(1);
+  });
+
+  const ownerOf = async (topic: string) =>
+    (await log.admin().describeTopic(`${topic}-states`)).config.find(
+      ({ name }) => name === "snapshots.of",
+    )?.value;
+
+  it.for(["owned", "unowned"])("are found by a plain stream, in an %s topic", async (topic) => {
+    const options = await withSnapshots(topic);
+    for (const key of ["ann", "bob", "eve"]) await storeSnapshot(options, key);
+    expect(await ownerOf(topic)).toBe(topic);
+    // That leaves the topic as release 0.10.0 did.
+    if (topic === "unowned")
+      await log.admin().alterConfig(`${topic}-states`, { reset: ["snapshots.of"] });
+    await using plain = log.stream({ topic });
+    await untilErased([
+      await plain.delete("ann", { erase: true }),
+      await log.updateStreams((tx) => tx.delete(plain, "bob", { erase: true })),
+    ]);
+    expect(await snapshotsIn(topic)).toEqual([expect.stringContaining("eve")]);
+    await using reader = log.stream(options);
+    await reader.load("eve");
+    await expect.poll(() => ownerOf(topic), WITHIN).toBe(topic);
+  });
+
+  const program = releasedProgram("0.10.0", "erasing snapshots below feature level 11");
+  it.skipIf(!program)("are found on a broker of 0.10.0, which stores no owner", async () => {
+    await using released = await ProcessCluster.create({ brokers: 1 });
+    released.broker(1).program = program;
+    await released.startAll();
+    const warn = vi.fn();
+    await using old = connect({ brokers: released.addresses, logger: { ...silentLogger, warn } });
+    const config = { "cleanup.policy": "compact" };
+    await old.admin().createTopic({ name: "bank", ...WEEKLY });
+    await old.admin().createTopic({ name: "states", ...WEEKLY, config });
+    const snapshots = { topic: "states" };
+    const stream = old.stream({ topic: "bank", ...SUM, snapshots, snapshotEvery: 1 });
+    await stream.update("ann", { decide: () => [7] });
+    await stream.close();
+    const written = await old.stream({ topic: "bank" }).delete("ann", { erase: true });
+    const { waitsFor } = await old.admin().describeErasure(written);
+    expect(waitsFor.map(({ topic }) => topic)).toEqual(["bank", "states"]);
+    expect(warn.mock.calls.join()).not.toContain("snapshot");
+  });
+
+  it("keep a bare mark from being confirmed, unless its entity has none", async () => {
+    await storeSnapshot(await withSnapshots("bare"), "ann");
+    const mark = (key: string) => log.producer().send({ topic: "bare", key, ...MARK });
+    const [ofAnn, ofBob] = [await mark("ann"), await mark("bob")];
+    await untilErased(ofBob);
+    expect(await log.admin().describeErasure(ofAnn)).toMatchObject({
+      isErased: false,
+      waitsFor: [{ kind: "snapshots", message: expect.stringContaining("bare-states") }],
+    });
   });
 
   it("that cannot be erased refuse the call before it stores anything", async () => {

@@ -435,6 +435,37 @@ describe("a snapshot", { timeout: 60_000 }, () => {
     expect((await stored.last("a")).revision).toBe("none");
   });
 
+  it("of another fold is refused, and one of the same fold in other words is used", async () => {
+    const { open, loadCold, decoded, stored, outsider } = await scene();
+    await outsider.append("a", [1, 2, 3]);
+    await outsider.append("b", [4, 5, 6]);
+    await loadCold();
+    const reversed = { fold: (state, event) => [event, ...state] };
+    await expect(loadCold(reversed)).rejects.toThrow("has the snapshots of another fold");
+    // The second fold must not leave a snapshot either, at which the first would fail.
+    await loadCold(reversed, "b");
+    expect((await stored.last("b")).revision).toBe("none");
+    expect((await open({ ...reversed, version: 2, snapshotEvery: 9 }).load("a")).state).toEqual([
+      3, 2, 1,
+    ]);
+    const reworded = { fold: (state, event) => [...state, event] };
+    for (const _start of [1, 2]) expect((await loadCold(reworded)).state).toEqual([1, 2, 3]);
+    expect(decoded).toEqual([3]);
+  });
+
+  it("names its event topic, and another may take over only once that is gone", async () => {
+    const [first, second] = [await scene(), await scene()];
+    const snapshots = { topic: `${first.topic}-snapshots` };
+    for (const { outsider } of [first, second]) await outsider.append("a", [1, 2, 3]);
+    await first.loadCold();
+    await expect(second.loadCold({ snapshots })).rejects.toMatchObject({
+      code: "INVALID_CONFIG",
+      message: expect.stringContaining(`has the snapshots of ${first.topic}`),
+    });
+    await other.admin().deleteTopic(first.topic);
+    expect((await second.loadCold({ snapshots })).state).toEqual([1, 2, 3]);
+  });
+
   it("may lack its topic", async () => {
     const { open } = await scene();
     await using stream = open({ snapshots: { topic: "missing" } });

@@ -26,6 +26,7 @@ beforeAll(async () => {
   for (const name of ["bank", "states"]) {
     await admin.createTopic({ name, partitions: 1, keyIndex: true, erasure });
   }
+  await admin.alterConfig("states", { set: { "snapshots.of": "bank" } });
   for (const group of ["billing", "retired"])
     await admin.commitOffsets(group, [{ ...place, offset: 0 }]);
   const producer = rig.root.producer({ transactionalId: "checkout" });
@@ -139,7 +140,7 @@ it.each([
   ],
   ["stream delete bank KEY --expect none", ["read topic bank", "write topic bank"]],
   [
-    "stream delete bank KEY --expect none --erase --yes --snapshots states",
+    "stream delete bank KEY --expect none --erase --yes",
     ["bank", "states"].flatMap((name) =>
       ["read", "write", "manage"].map((right) => `${right} topic ${name}`),
     ),

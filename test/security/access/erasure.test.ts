@@ -105,6 +105,40 @@ it("nothing is erased without the permission for the snapshots too", async () =>
   expect(await countOf("saved")).toBe(0);
 });
 
+it("a writer's snapshots get their owner, which an eraser who cannot see them must heed", async () => {
+  const erasure = { withinMs: 86_400_000 };
+  for (const name of ["people", "people-states"])
+    await rig.root.admin().createTopic({ name, partitions: 1, keyIndex: true, erasure });
+  const onPeople = ["read topic people", "write topic people"];
+  const onStates = ["read topic people-states", "write topic people-states", "read topic bank"];
+  await rig.access.createUser({
+    name: "service",
+    password,
+    grants: grants(...onPeople, ...onStates),
+  });
+  const erasing = grants(...onPeople, "manage topic people");
+  await rig.access.createUser({ name: "privacy", password, grants: erasing });
+  const service = rig.connect({ user: "service", password });
+  const snapshots = { topic: "people-states" };
+  const people = service.stream({ topic: "people", ...SNAPSHOTS, snapshots, snapshotEvery: 1 });
+  await people.update("ann", { decide: () => [1] });
+  await people.close();
+  const plain = rig.connect({ user: "privacy", password }).stream({ topic: "people" });
+  await expect(plain.delete("ann", { erase: true })).rejects.toMatchObject({
+    code: "ACCESS_DENIED",
+    message: expect.stringMatching(/nothing was erased.*people-states/),
+  });
+  for (const change of [
+    { set: { "snapshots.of": "bank" } },
+    { set: { "snapshots.of": "people", "segment.ms": "5000" } },
+    { reset: ["snapshots.of"] },
+  ]) {
+    expect(await codeOf(service.admin().alterConfig("people-states", change))).toBe(
+      "ACCESS_DENIED",
+    );
+  }
+});
+
 it("a schedule cannot send a mark", async () => {
   await rig.root.admin().createQueue({ name: "audit", topic });
   const job = { key: "ann", ...MARK };

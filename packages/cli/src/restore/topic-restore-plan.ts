@@ -55,7 +55,7 @@ export function planTopicRestore(
   return {
     name,
     replicationFactor,
-    config: restoredSettings(topic, replicationFactor ?? 1),
+    config: restoredSettings(topic, name, replicationFactor ?? 1),
     partitions: ranges.map((range, partition) => ({ topic: name, partition, ...range })),
     groups: chosen.map(({ groupId, offsets }) => ({
       groupId,
@@ -71,10 +71,16 @@ export function planTopicRestore(
   };
 }
 
-function restoredSettings(topic: TopicImage, replicationFactor: number): TopicConfigOverrides {
+function restoredSettings(
+  topic: TopicImage,
+  newName: string,
+  replicationFactor: number,
+): TopicConfigOverrides {
   const kept = Object.entries(topic.config).filter(([name, value]) => {
     // Only a finished build has checked that every key is in its partition.
     if (name === "index.keys") return keyIndexState(topic) !== "building";
+    // A copy under another name may be meant for a copy of the event topic.
+    if (name === "snapshots.of") return newName === topic.name;
     const problem = checkReplicaMinimum({ [name]: value }, replicationFactor);
     return problem === undefined && !LEFT_OUT.has(name);
   });

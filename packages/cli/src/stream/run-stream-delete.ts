@@ -25,6 +25,7 @@ import { readInput } from "../records/produce-input.ts";
 const PAUSE_MS = { first: 250, max: 30_000 };
 /** Ctrl-C is noticed within this time. */
 const STEP_MS = 100;
+const METADATA_TIMEOUT_MS = 10_000;
 
 /** Options of `strata stream erasure`. */
 export interface StreamErasureOptions extends FormatOptions {
@@ -36,7 +37,6 @@ export interface StreamErasureOptions extends FormatOptions {
 export interface StreamDeleteOptions extends StreamErasureOptions, DryRunFlag {
   readonly expect: ReturnType<typeof expectedRevision>;
   readonly erase?: boolean;
-  readonly snapshots?: string;
   readonly yes?: boolean;
 }
 
@@ -47,15 +47,10 @@ export async function runStreamDelete(
   context: CliContext,
 ): Promise<number> {
   const { output, signal } = context;
-  const { expect: expected, erase = false, snapshots } = options;
+  const { expect: expected, erase = false } = options;
   return await useClient(options, async (client) => {
     if (options.dryRun === true) return await preview(client, { topic, key }, options, context);
-    // Only a stream with a fold has snapshots. A deletion never calls it.
-    const states = { initial: () => 0, fold: () => 0 };
-    await using stream =
-      snapshots === undefined
-        ? client.stream({ topic, value: bytes })
-        : client.stream({ topic, value: bytes, ...states, snapshots: { topic: snapshots } });
+    await using stream = client.stream({ topic, value: bytes });
     const written = await stream.delete(key, { expected, erase, signal });
     options.notice?.show();
     if (erase || options.output === "json") output.line(JSON.stringify(written));
@@ -80,10 +75,10 @@ export async function runStreamDelete(
 async function preview(
   client: Stratalog,
   { topic, key }: Entity,
-  { expect, erase, snapshots, output: format, notice }: StreamDeleteOptions,
+  { expect, erase, output: format, notice }: StreamDeleteOptions,
   { output, signal }: CliContext,
 ): Promise<number> {
-  const names = snapshots === undefined ? [topic] : [topic, snapshots];
+  const names = [topic, ...(erase === true ? await snapshotTopicsOf(client, topic, signal) : [])];
   const erasing = erase === true ? (["fetch", "produce", "deleteRecords"] as const) : [];
   const planned = [
     { operation: "produce", name: topic } as const,
@@ -108,6 +103,18 @@ async function preview(
   output.line(format === "json" ? JSON.stringify({ revision: String(revision) }) : text);
   output.note(DRY_RUN_NOTE);
   return EXIT.ok;
+}
+
+async function snapshotTopicsOf(client: Stratalog, topic: string, signal: AbortSignal) {
+  const connection = await client.connection({ signal });
+  const limits = { timeoutMs: METADATA_TIMEOUT_MS, signal };
+  const answer = await connection.call(
+    "MetadataService",
+    "getMetadata",
+    { topics: [topic] },
+    limits,
+  );
+  return answer.topics[0]?.snapshotTopics ?? [];
 }
 
 /** Runs `strata stream erasure` and resolves to its exit code. */

@@ -10,15 +10,13 @@ const DELETE_EXAMPLES = `
 Examples:
   strata stream delete orders order-17 --expect 4711
   strata stream delete bank ann --erase --dry-run
-  strata stream delete bank ann --erase --yes --snapshots bank-states > receipt.json
+  strata stream delete bank ann --erase --yes > receipt.json
   strata stream delete bank ann --erase --yes --wait
 
-Without --erase, the key's events stay on disk. With it, the brokers remove them for good, as the
-GDPR may require for personal data. The topic needs the setting erasure.ms, and you need the
-permission to manage it. The command then prints a receipt for "strata stream erasure".
-
-If programs keep snapshots of the stream, name their topic with --snapshots. Otherwise the key's
-state stays there.`;
+Without --erase, the key's events stay on disk. With it, the brokers remove them and the key's
+snapshots for good, as the GDPR may require for personal data. The topic and its snapshot topics need
+the setting erasure.ms, and you need the permission to manage them. The command then prints a receipt
+for "strata stream erasure".`;
 
 const ERASURE_EXAMPLES = `
 Examples:
@@ -42,7 +40,6 @@ export function addStreamDeletion(stream: Command, context: CliContext): void {
       "any",
     )
     .option("--erase", "also remove the key's events from all disks and the archive")
-    .option("--snapshots <topic>", "also delete or erase the key's snapshot in this topic")
     .option("--yes", "confirm the erasure")
     .addOption(dryRunOption());
   withWaiting(deletion)

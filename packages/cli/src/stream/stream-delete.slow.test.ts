@@ -45,6 +45,7 @@ describe("strata stream delete", { timeout: 60_000 }, () => {
     for (const name of ["bank", "states"]) {
       await run(`topic create ${name} -c index.keys=true -c erasure.ms=3600000`);
     }
+    await run("topic alter states --set snapshots.of=bank");
     await run("stream append bank ann 1 2");
     await expect(run("stream delete bank ann --erase")).rejects.toThrow("confirm with --yes");
     await expect(run("stream delete bank ann --wait")).rejects.toThrow("needs --erase");
@@ -52,7 +53,7 @@ describe("strata stream delete", { timeout: 60_000 }, () => {
     await expect(run(`${preview} 0`)).rejects.toMatchObject({ code: "WRONG_EXPECTED_REVISION" });
     expect((await run(`${preview} 1`)).text).toBe('would erase "ann" at revision 1');
     expect((await run("stream last bank ann")).code).toBe(0);
-    const { text: receipt } = await run("stream delete bank ann --erase --yes --snapshots states");
+    const { text: receipt } = await run("stream delete bank ann --erase --yes");
     expect(await run("stream erasure --wait --timeout 1s", receipt)).toMatchObject({
       code: 8,
       text: expect.stringMatching(/bank\/\d+: the replica.*states\/\d+: the replica/s),

@@ -16,5 +16,6 @@ it("the help of topic create lists every setting that users have a reason to set
     "import.source",
     "restored.from",
     "imported.from",
+    "snapshots.of",
   ]);
 });

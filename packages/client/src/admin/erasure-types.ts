@@ -24,9 +24,10 @@ export interface ErasureDescription {
 export interface ErasureObstacle {
   /**
    * "broker" is one that does not answer, "replica" one that has not erased yet, "files" are other
-   * files of the partition on a broker, and "archive" is the object store.
+   * files of the partition on a broker, "archive" is the object store, and "snapshots" is a snapshot
+   * topic that the erasure has missed.
    */
-  readonly kind: "broker" | "replica" | "files" | "archive";
+  readonly kind: "broker" | "replica" | "files" | "archive" | "snapshots";
   /** The stream's topic, or that of its snapshots. */
   readonly topic: string;
   /** The partition of that topic. */

@@ -7,6 +7,7 @@ import { publicResult } from "../core/public-result.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import { writtenPlaces, type ReadGoal, type Written } from "../core/written.ts";
 import type { ErasureDescription, ErasureObstacle, WrittenErasure } from "./erasure-types.ts";
+import { unerasedSnapshots } from "./unerased-snapshots.ts";
 
 const OFFSETS_PER_REQUEST = 1_000;
 
@@ -30,8 +31,21 @@ export async function describeErasure(
   written: WrittenErasure,
   signal: AbortSignal | undefined,
 ): Promise<ErasureDescription> {
-  const answers = await Promise.all(queriesOf(written).map((one) => ask(cluster, one, signal)));
-  const waitsFor = [...new Map(answers.flat().map((wait) => [wait.message, wait])).values()];
+  const queries = queriesOf(written);
+  const answers = await Promise.all(queries.map((one) => ask(cluster, one, signal)));
+  const marks = queries.flatMap(({ topic, partition, offsets }) =>
+    offsets.map((offset) => ({ topic, partition, offset })),
+  );
+  const unerased = (await unerasedSnapshots(cluster, marks, signal)).map(({ topic, mark }) => {
+    const message =
+      `${partitionName(mark)}: the erasure at offset ${mark.offset} has not reached the snapshots ` +
+      `in ${topic}: erase the entity again, with the SDK or the command line`;
+    const { partition } = mark;
+    const wait = { kind: "snapshots", topic: mark.topic, partition, brokerId: undefined, message };
+    return Object.defineProperties(wait as ErasureObstacle, SHOWN_AS_MESSAGE);
+  });
+  const all = [...answers.flat(), ...unerased];
+  const waitsFor = [...new Map(all.map((wait) => [wait.message, wait])).values()];
   return publicResult({ isErased: waitsFor.length === 0, waitsFor });
 }
 

@@ -157,11 +157,9 @@ export class EventAppender<Event, Input = Event> {
    * Appends an erasure mark, unless `allowed` rejects. Later appends wait for it, because the mark
    * would erase one that overtook it.
    */
-  async erase(key: Uint8Array, options: AppendOptions<null>, allowed: Promise<void> | undefined) {
-    const value = allowed && handled(allowed.then(() => null));
-    const { records, condition } = appendOf(key, [null], options, () =>
-      value ? () => value : null,
-    );
+  async erase(key: Uint8Array, options: AppendOptions<null>, allowed: Promise<unknown>) {
+    const value = handled(allowed.then(() => null));
+    const { records, condition } = appendOf(key, [null], options, () => () => value);
     const origin = options.expectedOrigin;
     const append = { records: records.map(asErasureMark), condition, origin, erases: true };
     const place = await this.#send(append, options);

@@ -8,6 +8,7 @@ import { withPlace } from "../core/send-result.ts";
 import { type Deserializer, json, string } from "../core/serdes/serde.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { RecordProducer } from "../produce/record-producer.ts";
+import { handled } from "../produce/field-encoding.ts";
 import type { WaitOptions } from "../produce/producer-requests.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { closeChecked } from "../connection/shutdown.ts";
@@ -16,7 +17,6 @@ import { warnOnce } from "../runtime/warn-once.ts";
 import { expectedOf } from "./append-request.ts";
 import { CachedEntity } from "./cached-entity.ts";
 import { EntityState } from "./entity-state.ts";
-import { eraseState } from "./erase-state.ts";
 import { EventAppender } from "./event-appender.ts";
 import { EVENT_WRITERS, type EventWriter } from "./event-codec.ts";
 import { EventReader } from "./event-reader.ts";
@@ -27,6 +27,7 @@ import { loadRangeOf, warnIfTime } from "./load-range.ts";
 import { LogStartWatch } from "./log-start-watch.ts";
 import { Precedence } from "./precedence.ts";
 import { readKey, streamKey } from "../fetch/read-key.ts";
+import { SnapshotEraser } from "./snapshot-eraser.ts";
 import {
   APPEND_OPTIONS,
   DELETE_OPTIONS,
@@ -103,7 +104,8 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     this.#updates = new KeyedMutex(this.#scope);
     const [scope, reader] = [this.#scope, this.#reader];
     const states = hasFold(options) ? new StreamStates(cluster, scope, reader, options) : undefined;
-    this.parts = { cluster, scope, topic, appender: this.#appender, states };
+    const eraser = new SnapshotEraser(cluster, scope, topic, states && options.snapshots?.topic);
+    this.parts = { cluster, scope, topic, appender: this.#appender, eraser, states };
   }
 
   /** Resolves when this object or its client has closed. */
@@ -282,7 +284,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     return closeChecked(options, (timeoutMs) => {
       const closed = this.#producer.close(timeoutMs === undefined ? {} : { timeoutMs });
       const saved = this.parts.states?.close(timeoutMs);
-      return Promise.allSettled([closed, saved])
+      return Promise.allSettled([closed, saved, this.parts.eraser.close(timeoutMs)])
         .then(() => closed)
         .finally(() => this.#scope.close());
     });
@@ -299,11 +301,12 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
   }
 
   async #erase(key: Uint8Array, options: Stream.DeleteOptions): Promise<Stream.DeleteResult> {
-    const { appender, states } = this.parts;
-    const erasure = appender.erase(key, options, states?.snapshots?.checkErasable(key));
+    const { appender, eraser, states } = this.parts;
+    const topics = handled(eraser.findTopics(key, options.signal));
+    const erasure = appender.erase(key, options, topics).finally(() => states?.drop(key));
     const [{ duplicate, place }, ofSnapshot] = await Promise.all([
       erasure,
-      eraseState(this.parts, key, erasure),
+      eraser.erase([key], topics, erasure),
     ]);
     const marks = [place, ...ofSnapshot];
     return withPlace({ revision: "none", duplicate, marks } as const, place);

@@ -1,15 +1,19 @@
-import { CodedError, messageOf, present } from "@stratalog/base";
+import { CodedError, messageOf } from "@stratalog/base";
 import { decodeSnapshot, type EntitySnapshot, encodeSnapshot } from "./core/entity-snapshot.ts";
-import type { SendResult } from "../core/send-result.ts";
 import { bytes } from "../core/serdes/serde.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { RecordProducer } from "../produce/record-producer.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import { readKey } from "../fetch/read-key.ts";
-import { IMPOSSIBLE_REVISION } from "./append-request.ts";
-import { asErasureMark } from "./erasure-mark.ts";
 import { keyName, KeyedMutex } from "./keyed-mutex.ts";
+import { claimSnapshotTopic, lacksOwner } from "./snapshot-owners.ts";
+
+/** A snapshot topic, and the event topic for which it is used. */
+interface Topics {
+  readonly topic: string;
+  readonly owner: string;
+}
 
 /** The newest record of a key in the topic. It has no snapshot if it is missing or damaged. */
 interface Slot {
@@ -26,11 +30,14 @@ interface SnapshotChecks {
   isValid(key: Uint8Array, snapshot: EntitySnapshot): Promise<boolean>;
   /** Whether retention or delete-records took some of them, so that it is their last trace. */
   hasOutlivedEvents(key: Uint8Array, snapshot: EntitySnapshot): Promise<boolean>;
+  /** Rejects if the topic has the snapshots of another fold. */
+  checkFold(): Promise<void>;
 }
 
 /** A load folds all events rather than wait longer for a snapshot. */
 const LOAD_TIMEOUT_MS = 2_000;
-const WRITE_TIMEOUT_MS = 10_000;
+/** The limit of one write to a snapshot topic. */
+export const WRITE_TIMEOUT_MS = 10_000;
 /**
  * After a failed load, the topic is left alone for this long, so that it slows no further calls. A
  * late response ends the pause, because whole histories are the worst load for a slow cluster.
@@ -39,31 +46,36 @@ const PAUSE_MS = 10_000;
 /** How long a higher version keeps its snapshot of an entity that gets few events. */
 const HIGHER_VERSION_KEPT_MS = 3_600_000;
 const SAVES_MAX = 64;
+/** The name under which `close` waits for a claim. No key has it, because `keyName` gives one character for a byte. */
+const CLAIM = "\u0100";
 const SERDES = { key: bytes, value: bytes };
 
 /**
  * One snapshot for each entity, under the entity's key. It is a cache, so failures are only logged,
- * except those of an erasure.
+ * unless the topic belongs to another stream.
  */
 export class SnapshotTopic {
   readonly #cluster: Cluster;
   readonly #scope: Scope;
   readonly #topic: string;
+  readonly #topics: Topics;
   readonly #checks: SnapshotChecks;
   readonly #producer: RecordProducer<Uint8Array, Uint8Array | null>;
   readonly #writes: KeyedMutex;
   #pausedUntilMs = -Infinity;
+  #hasTriedClaim = false;
 
-  constructor(cluster: Cluster, scope: Scope, topic: string, checks: SnapshotChecks) {
+  constructor(cluster: Cluster, scope: Scope, topics: Topics, checks: SnapshotChecks) {
     this.#cluster = cluster;
     this.#scope = scope;
-    this.#topic = topic;
+    this.#topic = topics.topic;
+    this.#topics = topics;
     this.#checks = checks;
     this.#producer = new RecordProducer(cluster, { deliveryTimeoutMs: WRITE_TIMEOUT_MS });
     this.#writes = new KeyedMutex(scope);
   }
 
-  /** The caller has to check the snapshot against the entity's events. It never rejects. */
+  /** The caller has to check the snapshot against the entity's events. Rejects only with INVALID_CONFIG. */
   async load(key: Uint8Array): Promise<EntitySnapshot | undefined> {
     if (this.#isPaused) return undefined;
     const { clock } = this.#cluster.environment;
@@ -72,8 +84,11 @@ export class SnapshotTopic {
     const reading = this.#read(new Uint8Array(key), stop.signal);
     const late = () => new CodedError("REQUEST_TIMED_OUT", "the topic did not respond in time");
     try {
-      return (await this.#scope.within(reading, { timeoutMs: LOAD_TIMEOUT_MS }, late)).snapshot;
+      const { snapshot } = await this.#scope.within(reading, { timeoutMs: LOAD_TIMEOUT_MS }, late);
+      if (snapshot !== undefined) this.#claimOnce();
+      return snapshot;
     } catch (error) {
+      if (CodedError.from(error).code === "INVALID_CONFIG") throw error;
       this.#pausedUntilMs = clock.monotonicMs() + PAUSE_MS;
       this.#warn("read", error);
       void this.#scope
@@ -106,31 +121,6 @@ export class SnapshotTopic {
     });
   }
 
-  /** Rejects if the topic has no erasure, or this client may not erase there. It stores nothing. */
-  async checkErasable(key: Uint8Array): Promise<void> {
-    await this.#mark(key, IMPOSSIBLE_REVISION).catch((thrown: unknown) => {
-      const cause = CodedError.from(thrown);
-      if (cause.code === "WRONG_EXPECTED_REVISION") return;
-      const message = `nothing was erased, because the snapshots in ${this.#topic} cannot be: ${cause.message}`;
-      throw new CodedError(cause.code, message, { cause, details: cause.details });
-    });
-  }
-
-  /** Erases an entity's snapshots after `marked`, the entity's own mark. Returns the mark's place. */
-  erase(key: Uint8Array, marked: Promise<unknown>): Promise<SendResult> {
-    // The write is queued at once, so that `close` waits for it.
-    return this.#writes.run(keyName(key), async () => {
-      await marked;
-      return await this.#mark(key, undefined).catch((thrown: unknown) => {
-        const cause = CodedError.from(thrown);
-        const message =
-          `the entity's events will be erased, but perhaps not its snapshots in ${this.#topic}: ` +
-          `${cause.message}. Erase it again, without "expected"`;
-        throw new CodedError("OUTCOME_UNKNOWN", message, { cause });
-      });
-    });
-  }
-
   /** Starts to remove a snapshot that is not valid, unless it has outlived its events. */
   discard(key: Uint8Array, snapshot: EntitySnapshot): void {
     const [own, name] = [new Uint8Array(key), keyName(key)];
@@ -148,7 +138,24 @@ export class SnapshotTopic {
     return this.#cluster.environment.clock.monotonicMs() < this.#pausedUntilMs;
   }
 
+  async #claim(): Promise<void> {
+    await checkSnapshotTopic(this.#cluster, this.#topics);
+    if (lacksOwner(this.#cluster, this.#topic))
+      await claimSnapshotTopic(this.#cluster, this.#topics, this.#scope.signal);
+  }
+
+  /** Gives a topic of an earlier release its owner, long before its next snapshot may be due. */
+  #claimOnce(): void {
+    if (this.#hasTriedClaim || !lacksOwner(this.#cluster, this.#topic)) return;
+    this.#hasTriedClaim = true;
+    // A stream that only reads may not claim the topic, and a save tries again.
+    void this.#writes.run(CLAIM, () => this.#claim()).catch(() => {});
+  }
+
   async #save(key: Uint8Array, snapshot: EntitySnapshot): Promise<void> {
+    // The owner comes first, so that no erasure can miss the snapshot.
+    await this.#claim();
+    await this.#checks.checkFold();
     const { revision, snapshot: other, writtenMs } = await this.#read(key);
     const mayStay = other && this.#outranks(other, writtenMs, snapshot);
     if (mayStay && (await this.#checks.isValid(key, other))) return;
@@ -169,15 +176,6 @@ export class SnapshotTopic {
     return (await checks.isValid(key, snapshot)) || (await checks.hasOutlivedEvents(key, snapshot));
   }
 
-  /** An empty record follows the mark, whose own revision would be "none", as before any snapshot. */
-  async #mark(key: Uint8Array, revision: number | undefined): Promise<SendResult> {
-    await this.#checkExists();
-    const records = [asErasureMark({ key, value: null }), { key, value: new Uint8Array() }];
-    const append = { topic: this.#topic, records, condition: { revision }, erases: true };
-    const [place] = await this.#producer.appendAtomically(append, {});
-    return present(place, "the place of a mark");
-  }
-
   /**
    * A higher version wins during a deployment. After a rollback its snapshots are not renewed, so
    * they give way when they are old or far behind.
@@ -195,7 +193,7 @@ export class SnapshotTopic {
   }
 
   async #read(key: Uint8Array, signal?: AbortSignal): Promise<Slot> {
-    await this.#checkExists(signal);
+    await checkSnapshotTopic(this.#cluster, this.#topics, signal);
     const newest = { topic: this.#topic, key, backwards: true, maxRecords: 1, signal };
     const { records, revision } = await readKey(this.#cluster, { ...newest, serdes: SERDES });
     const value = records[0]?.valueBytes;
@@ -209,20 +207,9 @@ export class SnapshotTopic {
     value: Uint8Array | null,
     revision: number | "none" | "some" | undefined,
   ): Promise<void> {
-    await this.#checkExists();
+    await checkSnapshotTopic(this.#cluster, this.#topics);
     const append = { topic: this.#topic, records: [{ key, value }], condition: { revision } };
     await this.#producer.appendAtomically(append, {});
-  }
-
-  /** Reads and writes would wait several seconds for an unknown topic to appear. */
-  async #checkExists(signal?: AbortSignal): Promise<void> {
-    const { cache } = this.#cluster;
-    if (!cache.topic(this.#topic)) await this.#cluster.refresh([this.#topic], signal);
-    if (cache.topic(this.#topic)) return;
-    throw (
-      cache.topicError(this.#topic) ??
-      new CodedError("UNKNOWN_TOPIC_OR_PARTITION", "the topic does not exist")
-    );
   }
 
   #queueWrite(name: string, verb: string, write: () => Promise<void>): Promise<void> {
@@ -238,4 +225,28 @@ export class SnapshotTopic {
     const text = `a snapshot in ${topic} could not be ${verb}: ${messageOf(error)}`;
     warnOnce(this.#cluster.environment.logger, { topic }, text);
   }
+}
+
+/**
+ * Throws INVALID_CONFIG for the snapshot topic of another event topic. It also throws for an unknown
+ * topic, because reads and writes would wait several seconds for it to appear.
+ */
+export async function checkSnapshotTopic(
+  cluster: Cluster,
+  { topic, owner }: Topics,
+  signal?: AbortSignal,
+): Promise<void> {
+  const { cache } = cluster;
+  const ownerNow = () => cache.topic(topic) && (cache.topic(topic)?.snapshotsOf ?? owner);
+  if (ownerNow() !== owner) await cluster.refresh([topic], signal);
+  const actual = ownerNow();
+  if (actual === owner) return;
+  if (actual === undefined) {
+    const unknown = new CodedError("UNKNOWN_TOPIC_OR_PARTITION", "the topic does not exist");
+    throw cache.topicError(topic) ?? unknown;
+  }
+  const message =
+    `stream: ${topic} has the snapshots of ${actual}, so ${owner} needs another snapshot topic. ` +
+    `If ${owner} replaces ${actual}, run \`strata topic alter ${topic} --set snapshots.of=${owner}\``;
+  throw new CodedError("INVALID_CONFIG", message, { details: { topic } });
 }

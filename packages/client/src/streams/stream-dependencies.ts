@@ -2,6 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import type { Scope } from "../runtime/scope.ts";
 import type { EventAppender } from "./event-appender.ts";
+import type { SnapshotEraser } from "./snapshot-eraser.ts";
 import type { StreamStates } from "./stream-states.ts";
 
 /** What a command needs of its stream. */
@@ -10,6 +11,7 @@ export interface StreamDependencies<Event = unknown, Input = unknown, State = un
   readonly scope: Scope;
   readonly topic: string;
   readonly appender: EventAppender<Event, Input>;
+  readonly eraser: SnapshotEraser;
   /** Undefined for a stream without a fold. */
   readonly states: StreamStates<Event, State> | undefined;
 }

@@ -1,6 +1,6 @@
 import { CodedError, present } from "@stratalog/base";
 import { crc32c } from "@stratalog/record-batch";
-import type { FoldedHistory } from "./core/entity-snapshot.ts";
+import type { EntitySnapshot, FoldedHistory } from "./core/entity-snapshot.ts";
 import type { KnownTopic } from "../connection/core/metadata-cache.ts";
 import type { Origin } from "../core/origin.ts";
 import { toPublicOffset } from "../core/public-offset.ts";
@@ -9,15 +9,18 @@ import { bytesOfState, type PackedState } from "./core/state-codec.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { FIRST_PAGE_RECORDS } from "../fetch/read-key.ts";
 import type { Scope } from "../runtime/scope.ts";
+import { lossInCopy } from "../states/core/state-loss.ts";
 import { CommandState } from "./command-state.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import { eventMetadata, fixMetadata } from "./event-metadata.ts";
 import type { EventReader } from "./event-reader.ts";
 import { deletedMeanwhileError } from "./expected-revision.ts";
 import { eventChecksum, extendedHistory } from "./extended-history.ts";
+import { KnownFolds } from "./known-folds.ts";
 import type { LoadRange } from "./load-range.ts";
 import { LogStartWatch } from "./log-start-watch.ts";
 import { SharedLoads } from "./shared-loads.ts";
+import { firstSnapshots } from "./snapshot-owners.ts";
 import { SnapshotTopic } from "./snapshot-topic.ts";
 import { type FoldingOptions, StateFolder } from "./state-folder.ts";
 import type { Revision } from "./stream-types.ts";
@@ -69,6 +72,8 @@ const SNAPSHOT_EVERY = 200;
 /** An append checks only the newest event, so this limits how long the loss of old ones goes unseen. */
 const TRUSTED_MS = 60_000;
 const NO_START: Start = { history: undefined, packed: undefined, savedCount: 0 };
+/** A program may make a stream object for each request, so a client checks each fold only once. */
+const foldChecks = new WeakMap<Cluster, Map<string, Promise<void>>>();
 
 /** The revision of a folded entity. */
 export function revisionAt({ history }: Folded): Revision {
@@ -85,6 +90,7 @@ export class StreamStates<Event, State> {
   readonly #folder: StateFolder<Event, State>;
   readonly #logStart: LogStartWatch;
   readonly #version: number;
+  readonly #folds: KnownFolds;
   readonly #loads: SharedLoads<LoadedState<State>>;
   readonly #recent = new RecentValues<Folded>(
     CACHE_BYTES,
@@ -109,14 +115,21 @@ export class StreamStates<Event, State> {
     this.#folder = new StateFolder(options, cluster.environment.logger);
     this.#logStart = new LogStartWatch(cluster, topic);
     this.#version = version;
+    this.#folds = new KnownFolds(options);
     this.#loads = new SharedLoads(scope, (key, signal) => this.#loadAlone(key, { signal }));
     this.snapshots =
       snapshots &&
-      new SnapshotTopic(cluster, scope, snapshots.topic, {
-        every: options.snapshotEvery ?? SNAPSHOT_EVERY,
-        isValid: (key, { history }) => this.#isInLog(key, history),
-        hasOutlivedEvents: (key, { history }) => this.#hasLostStart(key, history),
-      });
+      new SnapshotTopic(
+        cluster,
+        scope,
+        { topic: snapshots.topic, owner: topic },
+        {
+          every: options.snapshotEvery ?? SNAPSHOT_EVERY,
+          isValid: (key, { history }) => this.#isInLog(key, history),
+          hasOutlivedEvents: (key, { history }) => this.#hasLostStart(key, history),
+          checkFold: () => this.#checkFold(snapshots.topic),
+        },
+      );
   }
 
   /** A state from memory. It may be stale, so only a conditional append can rely on it. */
@@ -247,6 +260,7 @@ export class StreamStates<Event, State> {
   }
 
   async #loadAlone(key: Uint8Array, range: LoadRange): Promise<LoadedState<State>> {
+    this.#folds.check();
     const topic = await this.#cluster.topic(this.#options.topic, range.signal);
     const loaded = await this.#loadIn(topic, key, range);
     // The reads have found that the topic was recreated, so they may have seen parts of both.
@@ -264,9 +278,8 @@ export class StreamStates<Event, State> {
     const snapshots = mayResume ? this.snapshots : undefined;
     const snapshot = snapshots && (await this.#scope.race(snapshots.load(key), range.signal));
     if (snapshot?.version === this.#version) {
-      const { history, state: packed } = snapshot;
-      const start = { history, packed, savedCount: history.count };
-      const fromSnapshot = await this.#foldFrom(start, topic, key, range);
+      const start = await this.#startAt(snapshot, topic, key, range);
+      const fromSnapshot = start && (await this.#foldFrom(start, topic, key, range));
       if (fromSnapshot) return fromSnapshot;
     }
     const isSuspected = range.to === undefined && (recent ?? snapshot) !== undefined;
@@ -281,6 +294,51 @@ export class StreamStates<Event, State> {
       snapshots?.discard(key, snapshot);
     }
     return loaded;
+  }
+
+  /** Throws INVALID_CONFIG for the snapshot of another fold. Returns undefined if it is of no use. */
+  async #startAt(
+    snapshot: EntitySnapshot,
+    topic: KnownTopic,
+    key: Uint8Array,
+    { to = Infinity, signal }: LoadRange,
+  ): Promise<Start | undefined> {
+    const { history, state: packed } = snapshot;
+    const start = { history, packed, savedCount: history.count };
+    if (this.#folds.isOwn(snapshot)) return start;
+    if (history.lastOffset > to) return undefined;
+    const range = { to: history.lastOffset, signal };
+    const theirs = await this.#foldFrom(start, topic, key, range);
+    const own = theirs && (await this.#foldFrom(NO_START, topic, key, range));
+    // A deletion between the two reads leaves other events.
+    const isAtSnapshot = ({ folded }: LoadedState<State>): boolean =>
+      folded.history?.lastOffset === history.lastOffset && folded.history.count === history.count;
+    if (!theirs || !own || !isAtSnapshot(theirs) || !isAtSnapshot(own)) return undefined;
+    this.#folds.onCompared(snapshot, lossInCopy(own.state, theirs.state) === undefined);
+    // The snapshot is stored again under this fold's text, so that the next process can trust it.
+    return { ...start, savedCount: 0 };
+  }
+
+  /** Runs before the first save, so that a second fold leaves nothing that could stop the first. */
+  async #checkFold(snapshotTopic: string): Promise<void> {
+    const compare = async (): Promise<void> => {
+      const topic = await this.#cluster.topic(this.#options.topic);
+      const found = (await firstSnapshots(this.#cluster, snapshotTopic)) ?? [];
+      const named = found.filter(
+        ({ snapshot }) => snapshot.version === this.#version && snapshot.fold !== undefined,
+      );
+      for (const { key, snapshot } of named)
+        if (await this.#startAt(snapshot, topic, key, { signal: undefined })) return;
+    };
+    const checks = foldChecks.get(this.#cluster) ?? new Map<string, Promise<void>>();
+    const name = [snapshotTopic, this.#knownOrigin(), this.#version, this.#folds.own].join(" ");
+    this.#folds.check();
+    const checking = checks.get(name) ?? compare();
+    foldChecks.set(this.#cluster, checks.set(name, checking));
+    await checking.catch((error: unknown) => {
+      checks.delete(name);
+      throw error;
+    });
   }
 
   /** Folds the events after a start, page by page. Returns undefined if the start is of no use. */
@@ -366,7 +424,12 @@ export class StreamStates<Event, State> {
       return folded;
     }
     const isDue = history.count - savedCount >= (this.#options.snapshotEvery ?? SNAPSHOT_EVERY);
-    const snapshot = () => ({ version: this.#version, history, state: bytesOfState(packed) });
+    const snapshot = () => ({
+      version: this.#version,
+      fold: this.#folds.own,
+      history,
+      state: bytesOfState(packed),
+    });
     const isSaved = isDue && this.snapshots?.save(key, snapshot) === true;
     const kept = isSaved ? { ...folded, savedCount: history.count } : folded;
     this.#recent.set(keyName(key), kept);

@@ -93,7 +93,7 @@ export interface EventMetadata {
 
 /** Where a stream stores its snapshots. */
 export interface SnapshotsOptions {
-  /** A compacted topic with a key index, which is used for nothing else. */
+  /** A compacted topic with a key index. It belongs to one event topic and one fold. */
   readonly topic: string;
 }
 

@@ -3,7 +3,6 @@ import { toPublicOffset } from "../core/public-offset.ts";
 import { withOrigin } from "../core/public-result.ts";
 import type { SendResult } from "../core/send-result.ts";
 import { bytes } from "../core/serdes/serde.ts";
-import { eraseState } from "./erase-state.ts";
 import { findErasureMark } from "./erasure-mark.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import { conflictError, isConflict, meets } from "./expected-revision.ts";
@@ -119,15 +118,12 @@ class TransactionEnding {
     const conditions = this.#conditions();
     const { appender, topic } = this.#stream;
     const erased = this.#erased;
-    const checks = erased.flatMap(({ key, streams }) =>
-      [...streams].flatMap(({ states }) => states?.snapshots?.checkErasable(key) ?? []),
-    );
-    if (checks.length > 0) await Promise.all(checks);
+    const snapshotTopics = erased.length === 0 ? [] : await this.#findSnapshotTopics();
     const append = { records, conditions, origin: readIn?.origin, erases: erased.length > 0 };
     const storing = appender.appendToKeys(append, { signal: this.#signal });
     const [{ duplicate, places }, ofSnapshots] = await Promise.all([
       storing,
-      eraseSnapshots(erased, storing),
+      this.#eraseSnapshots(Promise.resolve(snapshotTopics), storing),
       this.#forgetDeleted(storing),
     ]);
     if (duplicate) {
@@ -159,6 +155,24 @@ class TransactionEnding {
 
   get #erased(): readonly DraftEntity[] {
     return this.#entities.filter(({ mark }) => mark !== undefined);
+  }
+
+  #findSnapshotTopics(): Promise<readonly string[]> {
+    const erased = this.#erased;
+    const erasers = erased.flatMap(({ streams }) => [...streams].map(({ eraser }) => eraser));
+    const { key } = present(erased[0], "an erased entity");
+    return this.#stream.eraser.findTopics(key, this.#signal, erasers);
+  }
+
+  /** Erases the snapshots and drops the states of erased entities, once `marked` resolves. */
+  async #eraseSnapshots(topics: Promise<readonly string[]>, marked: Promise<unknown>) {
+    const erased = this.#erased;
+    if (erased.length === 0) return [];
+    const dropped = marked.finally(() => {
+      for (const { key, streams } of erased) for (const { states } of streams) states?.drop(key);
+    });
+    const keys = erased.map(({ key }) => key);
+    return await this.#stream.eraser.erase(keys, topics, dropped);
   }
 
   /** Drops the states and snapshots of deleted entities, in each stream that was used for them. */
@@ -228,7 +242,7 @@ class TransactionEnding {
     // An original that erased less must not be confirmed in the name of this call.
     if (found.includes(undefined)) return [];
     const own = found.filter((place) => place !== undefined);
-    return [...own, ...(await eraseSnapshots(erased, Promise.resolve()))];
+    return [...own, ...(await this.#eraseSnapshots(this.#findSnapshotTopics(), Promise.resolve()))];
   }
 
   async #newest(key: Uint8Array) {
@@ -242,14 +256,6 @@ class TransactionEnding {
   get #firstId(): string | undefined {
     return this.#draft.calls.find(({ ids }) => ids.length > 0)?.ids[0];
   }
-}
-
-/** Erases the entities' snapshots once `marked` resolves, in each stream that was used for them. */
-async function eraseSnapshots(erased: readonly DraftEntity[], marked: Promise<unknown>) {
-  const erasing = erased.flatMap(({ key, streams }) =>
-    [...streams].map((stream) => eraseState(stream, key, marked)),
-  );
-  return (await Promise.all(erasing)).flat();
 }
 
 /**

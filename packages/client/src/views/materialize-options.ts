@@ -2,7 +2,14 @@ import { CodedError } from "@stratalog/base";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import { NO_KEY_FILTER, signalOptions } from "../core/options/call-options.ts";
 import type { OptionSet, OptionSetOf } from "../core/options/option-check.ts";
-import { aFunction, aText, flag, numberFrom, objectWith, oneOf } from "../core/options/option-kind.ts";
+import {
+  aFunction,
+  aText,
+  flag,
+  numberFrom,
+  objectWith,
+  oneOf,
+} from "../core/options/option-kind.ts";
 import type { Deserializer, Serde, Serializer } from "../core/serdes/serde.ts";
 import {
   REPLAY_END,

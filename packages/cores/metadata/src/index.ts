@@ -73,6 +73,7 @@ export { planRepairs, type RepairPlan, type RepairPolicy } from "./core/repair/r
 export { waitingChange, wantCommand } from "./core/repair/replica-change.ts";
 export { requestedMove } from "./core/repair/requested-move.ts";
 export * from "./core/restored-topics.ts";
+export * from "./core/snapshot-owners.ts";
 export { sharedAddressWarnings } from "./core/shared-addresses.ts";
 export { metricsTwinOf } from "./core/topic-totals.ts";
 export type { QueueChangeFields } from "./core/commands/change-queue.ts";

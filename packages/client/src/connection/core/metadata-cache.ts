@@ -26,6 +26,10 @@ export interface KnownTopic {
   readonly isRestoring: boolean;
   /** The ids that the topic had before it was restored. */
   readonly formerTopicIds: readonly string[];
+  /** The event topic whose snapshots it holds, if it names one. */
+  readonly snapshotsOf: string | undefined;
+  /** The topics that name it so. They are listed only for a topic with erasure. */
+  readonly snapshotTopics: readonly string[];
   /** The size to which batches may grow behind a backlog; 0 when they should not. */
   readonly backlogBatchBytes: number;
   /** When the client last asked for its metadata, on the monotonic clock. */
@@ -78,6 +82,8 @@ export class MetadataCache {
   #version = -1;
   #racks: readonly string[] = [];
   clusterId: string | undefined;
+  /** 0 before the first answer. */
+  featureLevel = 0;
   /** From the last answer, even a stale one. */
   controllerId: number | undefined;
 
@@ -99,6 +105,7 @@ export class MetadataCache {
     const isStale = response.version < this.#version;
     if (!isStale) {
       this.#version = response.version;
+      this.featureLevel = response.featureLevel;
       this.#brokers.clear();
       this.#racks = response.brokers.map(({ rack }) => rack);
     }
@@ -190,6 +197,11 @@ export class MetadataCache {
     return this.#sharedAddresses.has(address);
   }
 
+  /** Grows with every change of the cluster's metadata that an answer has shown. */
+  get version(): number {
+    return this.#version;
+  }
+
   get brokerCount(): number {
     return this.#brokers.size;
   }
@@ -246,6 +258,8 @@ export class MetadataCache {
       hasErasure: topic.hasErasure,
       isRestoring: topic.isRestoring,
       formerTopicIds: topic.formerTopicIds,
+      snapshotsOf: topic.snapshotsOf || undefined,
+      snapshotTopics: topic.snapshotTopics,
       backlogBatchBytes: topic.backlogBatchBytes,
       askedMs,
     });

@@ -15,6 +15,8 @@ export interface FoldedHistory {
 /** An entity's serialized state, as the fold of one version has made it. */
 export interface EntitySnapshot {
   readonly version: number;
+  /** The checksum of the fold's source text. Releases before 0.11.0 store none. */
+  readonly fold?: number | undefined;
   readonly history: FoldedHistory;
   readonly state: Uint8Array;
 }
@@ -26,6 +28,7 @@ const LAYOUT = 1;
 const headerShape = shape.object({
   layout: shape.integer(LAYOUT, LAYOUT),
   version: shape.integer(0),
+  fold: shape.optional(shape.integer(0)),
   history: shape.object({
     origin: shape.text,
     firstOffset: shape.integer(0),
@@ -36,8 +39,8 @@ const headerShape = shape.object({
 });
 
 /** The value of a snapshot's record. */
-export function encodeSnapshot({ version, history, state }: EntitySnapshot): Uint8Array {
-  const header = encodeJson({ layout: LAYOUT, version, history });
+export function encodeSnapshot({ version, fold, history, state }: EntitySnapshot): Uint8Array {
+  const header = encodeJson({ layout: LAYOUT, version, fold, history });
   const bytes = new Uint8Array(CHECKSUM_BYTES + header.length + 1 + state.length);
   const body = bytes.subarray(CHECKSUM_BYTES);
   body.set(header);
@@ -55,6 +58,6 @@ export function decodeSnapshot(bytes: Uint8Array): EntitySnapshot | undefined {
   if (new DataView(bytes.buffer, bytes.byteOffset).getUint32(0) !== crc32c(body)) return undefined;
   const header = decodeJson(body.subarray(0, end), headerShape);
   if (!header.ok) return undefined;
-  const { version, history } = header.value;
-  return { version, history, state: new Uint8Array(body.subarray(end + 1)) };
+  const { version, fold, history } = header.value;
+  return { version, fold, history, state: new Uint8Array(body.subarray(end + 1)) };
 }

@@ -1,3 +1,4 @@
+import { LEVEL } from "./feature-level.ts";
 import { LONG_MAX, type TopicSettingRule } from "./topic-setting-rule.ts";
 
 const YEARS_100_MS = 3_155_760_000_000;
@@ -237,6 +238,16 @@ export const TOPIC_CONFIG = {
     meaning:
       "Set by `strata import` to the ids of the source and the copy, and each partition's " +
       "verified end. Projections continue from the source's positions up to those ends.",
+  },
+  "snapshots.of": {
+    kind: "text",
+    type: "text",
+    default: "",
+    isUnlisted: true,
+    level: LEVEL.snapshotOwners,
+    meaning:
+      "The event topic whose snapshots this topic holds, so that its erasures reach them. " +
+      "The first stream that uses the topic sets it.",
   },
 } as const satisfies Record<string, TopicSettingRule>;
 

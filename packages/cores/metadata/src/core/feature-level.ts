@@ -19,6 +19,8 @@ export const LEVEL = {
   keyedIds: 11,
   /** An erasure deadline that is too short to wait for the deduplication window. */
   erasureInWindow: 11,
+  /** The topic setting `snapshots.of`. */
+  snapshotOwners: 11,
 } as const;
 
 /** The levels below the base that the migration and the readers of stored data compare with. */

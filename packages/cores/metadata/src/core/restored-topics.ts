@@ -9,6 +9,7 @@ export const HISTORY_SETTINGS: ReadonlySet<string> = new Set([
   "import.source",
   "imported.from",
   "restored.from",
+  "snapshots.of",
 ]);
 
 /** Whether a topic has only a part of its records so far, and must not be read. */

@@ -111,6 +111,13 @@ export interface TopicMetadata {
   readonly isRestoring: boolean;
   /** The ids that the topic had before it was restored, the latest first. */
   readonly formerTopicIds: readonly string[];
+  /** The event topic that the setting snapshots.of names, if that topic exists. */
+  readonly snapshotsOf: string;
+  /**
+   * For a topic with erasure: the topics whose snapshots.of names it. An entity is erased only
+   * once its key is erased in these too.
+   */
+  readonly snapshotTopics: readonly string[];
 }
 
 /** The state of a topic's key index. */

@@ -3,9 +3,11 @@ import {
   ALL_TOPIC_SETTINGS,
   checkTopicSettingName,
   pinnedDefaults,
+  snapshotOwnerOf,
   topicByName,
   type TopicConfigOverrides,
   topicSettingRule,
+  wantsKeyIndex,
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import type { AuditLog, SettingChange } from "../access/audit-log.ts";
@@ -22,6 +24,7 @@ export const TOPIC_SETTINGS_MAX = 64;
 const SETTING_CHARACTERS_MAX = 1_024;
 /** Kafka's limit. A list of throttled replicas has an entry for each replica of a topic. */
 const REPLICA_LIST_CHARACTERS_MAX = 32_767;
+const KEPT_SETTINGS = ["deletion.protection", "snapshots.of"];
 
 /** Sets settings of a topic and returns others to their defaults. */
 export interface TopicConfigChange {
@@ -84,7 +87,7 @@ export class TopicConfigService {
     });
   }
 
-  /** Sets the given settings and resets all others, except the deletion protection. */
+  /** Sets the given settings and resets all others, except the deletion protection and the owner. */
   replace(
     topic: {
       readonly name: string;
@@ -95,7 +98,7 @@ export class TopicConfigService {
   ): Promise<void> {
     const { name, config: set, isDryRun } = topic;
     const reset = ALL_TOPIC_SETTINGS.filter(
-      (setting) => !Object.hasOwn(set, setting) && setting !== "deletion.protection",
+      (setting) => !Object.hasOwn(set, setting) && !KEPT_SETTINGS.includes(setting),
     );
     return this.#watch(name, call, () => this.#change({ name, set, reset, isDryRun }, call));
   }
@@ -130,11 +133,30 @@ export class TopicConfigService {
     await this.#change({ name, set: Object.fromEntries(set), reset, isDryRun }, call);
   }
 
+  /**
+   * Whoever may store snapshots of an event topic may also say whose they are, unless another has
+   * the topic. Erasures would otherwise miss the snapshots of every service without `manage`.
+   */
+  #isWritersClaim({ name, set, reset }: TopicConfigChange, { principal }: Call): boolean {
+    const { access, metadata } = this.#options;
+    const { "snapshots.of": owner, ...others } = set;
+    if (owner === undefined || Object.keys(others).length + reset.length > 0) return false;
+    const topic = topicByName(metadata.image, name);
+    return (
+      topic !== undefined &&
+      wantsKeyIndex(topic.config) &&
+      (snapshotOwnerOf(metadata.image, topic) ?? owner) === owner &&
+      access.allows(principal, "fetch", name) &&
+      access.allows(principal, "produce", name) &&
+      access.allows(principal, "fetch", owner)
+    );
+  }
+
   async #change(change: TopicConfigChange, call: Call): Promise<void> {
     const { access, audit, defaults, metadata, controller, timers } = this.#options;
     checkFormed(metadata);
     const { name, set, reset, isDryRun = false } = change;
-    access.demand(call.principal, "alterTopic", name);
+    if (!this.#isWritersClaim(change, call)) access.demand(call.principal, "alterTopic", name);
     checkSettingSizes(set);
     const both = reset.find((setting) => Object.hasOwn(set, setting));
     if (both !== undefined) {

@@ -10,12 +10,15 @@ import {
 import {
   type ControllerCommand,
   type ControllerResponseOf,
+  erasureMsOf,
   idWindowMsOf,
   isProtected,
   type MetadataImage,
   type PartitionImage,
   pinnedDefaults,
   resolveTopicConfig,
+  snapshotOwnerOf,
+  snapshotTopicsOf,
   topicByName,
   type TopicConfigOverrides,
   type TopicImage,
@@ -140,6 +143,16 @@ export class TopicService {
   backlogBatchBytes({ config, queues = [] }: TopicImage): number {
     if (wantsKeyIndex(config) || idWindowMsOf(config) > 0 || queues.length > 0) return 0;
     return resolveTopicConfig({ ...this.#options.defaults.config, ...config }).maxMessageBytes;
+  }
+
+  /** Whose snapshots a topic holds, and which other topics its erasures have to reach. */
+  snapshotLinks(topic: TopicImage) {
+    const { image } = this.#options.metadata;
+    const hasErasure = erasureMsOf(topic.config) !== undefined;
+    return {
+      snapshotsOf: snapshotOwnerOf(image, topic),
+      snapshotTopics: hasErasure ? snapshotTopicsOf(image, topic.name) : [],
+    };
   }
 
   /** The controller's command for a topic that the caller may create. */

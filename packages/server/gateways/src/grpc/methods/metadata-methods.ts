@@ -70,6 +70,7 @@ function topicToWire(answer: TopicAnswer, { leaders, topics }: Services): Input<
     hasErasure: erasureMsOf(topic.config) !== undefined,
     isRestoring: isRestoring(topic.config),
     formerTopicIds: formerTopicIds(topic.config),
+    ...topics.snapshotLinks(topic),
     backlogBatchBytes: topics.backlogBatchBytes(topic),
     takesConditionLists: true,
     // Includes a leader that has not reported lately: the client may reach it even if this broker
