@@ -61,7 +61,7 @@ export {
   checkedTiming,
   checkScheduledJob,
   checkScheduleName,
-  reviewTiming,
+  refuseMisleadingTiming,
   type ScheduleRequest,
 } from "./schedules/schedule-request.ts";
 export type { ScheduleInfo } from "./schedules/schedule-service.ts";

@@ -1,7 +1,7 @@
 import {
   checkedTiming,
   checkScheduledJob,
-  reviewTiming,
+  refuseMisleadingTiming,
   type ScheduleRequest,
 } from "@stratalog/services";
 import type { WantedSchedule } from "./cluster-file.ts";
@@ -79,7 +79,7 @@ function check(
       ? undefined
       : ({ type: "cron", cron: found.cron, timeZone: found.timeZone ?? "UTC" } as const);
   problems.attempt(schedule.line, () => {
-    reviewTiming(checkedTiming(schedule, nowMs), stored);
+    refuseMisleadingTiming(checkedTiming(schedule, nowMs), stored);
     checkScheduledJob(schedule, { name: topic.wanted.name, config: topic.settings }, nowMs);
   });
 }

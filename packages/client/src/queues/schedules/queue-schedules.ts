@@ -40,6 +40,7 @@ export class QueueSchedules {
     const job = await cluster.scope.race(this.#serializedJob(schedule), signal);
     const request = { ...nameFields(this.#queue), name, cron, timeZone, everyMs, job, dryRun };
     const response = await callQueue(cluster, "setSchedule", request, signal);
+    // A broker of 0.10.0 has stored a timing that later ones refuse.
     for (const warning of response.warnings) {
       warnOnce(cluster.environment.logger, { queue: request.queue, schedule: name }, warning);
     }

@@ -40,7 +40,9 @@ export interface SetScheduleRequest {
 export interface SetScheduleResponse {
   /** The schedule as it is now. */
   readonly schedule: Schedule | null;
-  /** How the pattern or the time zone may differ from what was meant. Show these to the user. */
+  /**
+   * Only from brokers of 0.10.0, which store a misleading pattern or time zone that later ones refuse.
+   */
   readonly warnings: readonly string[];
 }
 

@@ -1,15 +1,9 @@
-/** A way in which a pattern or a time zone may not mean what its author thinks. */
-interface CronMistake {
-  readonly message: string;
-  /** Whether a new schedule is refused for it. Otherwise the caller gets a warning. */
-  readonly isRefused: boolean;
-}
-
-/** Node takes these abbreviations for another place than the one that they commonly name. */
+/** Node takes these abbreviations for another place than one that they commonly name. */
 const MISLEADING_ZONES: ReadonlyMap<string, string> = new Map([
   ["ART", "America/Argentina/Buenos_Aires"],
   ["AST", "America/Halifax"],
   ["BST", "Europe/London"],
+  ["CST", "America/Chicago or Asia/Shanghai"],
   ["NST", "America/St_Johns"],
   ["SST", "Pacific/Pago_Pago"],
 ]);
@@ -23,30 +17,29 @@ const SHORT_ZONES = new Set("CET EET GMT HST MET PRC ROC ROK UCT UTC WET".split(
 const WEEKDAYS = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
 
 /** Recognizes the patterns of other schedulers, which would run at other times here. */
-export function patternMistake(cron: string): CronMistake | undefined {
+export function patternMistake(cron: string): string | undefined {
   const fields = cron.split(" ");
   const subject = `the cron pattern ${JSON.stringify(cron)}`;
   if (isFromEventBridge(fields)) {
-    const message =
+    return (
       `${subject} seems to end with a year, as in AWS EventBridge, but six fields begin with ` +
       `the second here; write "${withFiveFields(fields)}", or replace ? with * if you do mean ` +
-      "seconds";
-    return { message, isRefused: true };
+      "seconds"
+    );
   }
-  if (fields.at(-3) !== "?" || !/(^|,)[1-7]/.test(fields.at(-1) ?? "")) return undefined;
-  const message =
+  const weekdays = fields.at(-1) ?? "";
+  if (fields.at(-3) !== "?" || weekdays === "1-7" || !/(^|,)[1-7]/.test(weekdays)) return undefined;
+  return (
     `in ${subject}, weekday 1 is Monday, and not Sunday as in Quartz and AWS EventBridge; ` +
-    "use names such as MON";
-  return { message, isRefused: false };
+    `write the weekdays as names, which is ${withDayNames(weekdays)} for a pattern from there`
+  );
 }
 
 /** Recognizes ambiguous names among the time zones that Node knows. */
-export function zoneMistake(timeZone: string): CronMistake | undefined {
+export function zoneMistake(timeZone: string): string | undefined {
   const name = timeZone.toUpperCase();
-  const mistake = (meaning: string, example: string): CronMistake => ({
-    message: `the time zone "${timeZone}" ${meaning}; use the IANA name of a place, such as ${example}`,
-    isRefused: MISLEADING_ZONES.has(name),
-  });
+  const mistake = (meaning: string, example: string): string =>
+    `the time zone "${timeZone}" ${meaning}; use the IANA name of a place, such as ${example}`;
   const [, sign, hours] = /^ETC\/GMT([+-])([1-9]\d?)$/.exec(name) ?? [];
   if (sign !== undefined) return mistake(`is UTC${sign === "+" ? "-" : "+"}${hours}`, "Asia/Tokyo");
   const withSummer = WINTER_ZONES.get(name);
@@ -59,13 +52,14 @@ export function zoneMistake(timeZone: string): CronMistake | undefined {
   );
 }
 
-/** Translates a pattern from EventBridge, where weekday 1 is Sunday. */
+/** Translates a pattern from EventBridge. */
 function withFiveFields(fields: readonly string[]): string {
-  const weekdays = fields[4]?.replaceAll(
-    /(?<=^|[,-])[1-7]/g,
-    (day) => WEEKDAYS[Number(day) - 1] ?? day,
-  );
-  return [...fields.slice(0, 4), weekdays].join(" ").replace("?", "*");
+  return [...fields.slice(0, 4), withDayNames(fields[4] ?? "")].join(" ").replace("?", "*");
+}
+
+/** Translates the weekdays of Quartz and EventBridge, where 1 is Sunday. */
+function withDayNames(weekdays: string): string {
+  return weekdays.replaceAll(/(?<=^|[,-])[1-7]/g, (day) => WEEKDAYS[Number(day) - 1] ?? day);
 }
 
 /** EventBridge requires a question mark as either the day of the month or the weekday. */

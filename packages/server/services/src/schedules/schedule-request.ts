@@ -62,23 +62,19 @@ export function checkedTiming(
 }
 
 /**
- * Returns warnings about a timing that may be a mistake, and refuses one that almost certainly is.
- * What the stored schedule already has is never refused, so that a service which sets its schedules
- * at each start still starts.
+ * Refuses a timing that may run at other times than its author thinks. What the stored schedule
+ * already has is never refused, so that a service which sets it at each start still starts.
  */
-export function reviewTiming(
+export function refuseMisleadingTiming(
   timing: ScheduleTiming,
   stored: ScheduleTiming | undefined,
-): readonly string[] {
-  if (timing.type !== "cron") return [];
+): void {
+  if (timing.type !== "cron") return;
   const before = stored?.type === "cron" ? stored : undefined;
-  return [
-    { mistake: patternMistake(timing.cron), isNew: timing.cron !== before?.cron },
-    { mistake: zoneMistake(timing.timeZone), isNew: timing.timeZone !== before?.timeZone },
-  ].flatMap(({ mistake, isNew }) => {
-    if (mistake?.isRefused === true && isNew) throw invalid(mistake.message);
-    return mistake?.message ?? [];
-  });
+  const mistake =
+    (timing.cron === before?.cron ? undefined : patternMistake(timing.cron)) ??
+    (timing.timeZone === before?.timeZone ? undefined : zoneMistake(timing.timeZone));
+  if (mistake !== undefined) throw invalid(mistake);
 }
 
 /** Refuses a job that the metadata or the topic would not take, or that would be dead at once. */

@@ -43,6 +43,11 @@ describe("a schedule", () => {
     ["at most 256 characters", { cron: `${"1,".repeat(124)}1 * * * *` }],
     ["unknown time zone", { timeZone: "Berlin" }],
     ["Asia/Dhaka", { timeZone: "BST" }],
+    ["America/Los_Angeles", { timeZone: "PST" }],
+    ["America/Chicago", { timeZone: "CST" }],
+    ["no daylight saving time", { timeZone: "EST" }],
+    ["is UTC-5", { timeZone: "Etc/GMT+5" }],
+    ["which is MON-FRI", { cron: "0 0 12 ? * 2-6" }],
     ["America/Halifax", { timeZone: "ast" }],
     ['write "0 12 * * *"', { cron: "0 12 * * ? *" }],
     ['write "0 8 1 * *"', { cron: " 0  8 1 * ? *" }],
@@ -61,23 +66,26 @@ describe("a schedule", () => {
     expect(stored()).toEqual([]);
   });
 
-  it.each<[string, Partial<ScheduleRequest>]>([
-    ["America/Los_Angeles", { timeZone: "PST" }],
-    ["America/Chicago", { timeZone: "CST" }],
-    ["no daylight saving time", { timeZone: "EST" }],
-    ["is UTC-5", { timeZone: "Etc/GMT+5" }],
-    ["1 is Monday", { cron: "0 0 12 ? * 2-6" }],
-  ])("is stored with the warning: %s", async (text, change) => {
-    const { set, stored } = await openQueue();
-    expect((await set(change)).warnings).toEqual([expect.stringContaining(text)]);
-    expect(stored()).toHaveLength(1);
+  it("keeps a misleading timing that an earlier release has stored", async () => {
+    const { set, stored, cluster } = await openQueue();
+    await set();
+    const misleading = { cron: "0 0 12 ? * 2-6", timeZone: "EST" };
+    const schedule = { ...stored()[0], timing: { type: "cron", ...misleading } };
+    const { topicId } = topicByName(cluster.image, "jobs")!;
+    cluster.apply({ type: "schedule-set", topicId, schedule });
+    await set({ ...misleading, ...sized(1) });
+    expect(stored()).toMatchObject([{ timing: misleading }]);
   });
 
   it.each([
     ...["utc", "CET", "Japan", "Asia/Dhaka", "Etc/GMT+0"].map((timeZone) => ({ timeZone })),
-    ...["0 0 12 * * ?", "0 0 12 ? * FRI#3", "0 12 * * ?", "0 9 * * 1-5"].map((cron) => ({ cron })),
-  ])("gets no warning for %j", async (change) => {
-    expect((await (await openQueue()).set(change)).warnings).toEqual([]);
+    ...["0 0 12 * * ?", "0 0 12 ? * FRI#3", "0 0 12 ? * 1-7", "0 12 * * ?", "0 9 * * 1-5"].map(
+      (cron) => ({ cron }),
+    ),
+  ])("is stored with %j", async (change) => {
+    const { set, stored } = await openQueue();
+    await set(change);
+    expect(stored()).toMatchObject([{ timing: change }]);
   });
 
   it("must fit its topic's max.message.bytes", async () => {

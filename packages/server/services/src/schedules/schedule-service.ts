@@ -38,7 +38,7 @@ import {
   checkedTiming,
   checkScheduledJob,
   checkScheduleName,
-  reviewTiming,
+  refuseMisleadingTiming,
   type ScheduleRequest,
 } from "./schedule-request.ts";
 
@@ -52,11 +52,6 @@ export interface ScheduleInfo extends Omit<ScheduleRequest, "job"> {
   readonly job?: ScheduledJob | undefined;
   /** Undefined if the partition's leader did not answer. */
   readonly status?: ScheduleStatus | undefined;
-}
-
-interface SetSchedule extends ScheduleInfo {
-  /** How the pattern or the time zone may differ from what the caller meant. */
-  readonly warnings: readonly string[];
 }
 
 export interface ScheduleList {
@@ -90,7 +85,7 @@ export class ScheduleService {
   }
 
   /** Creates or replaces a schedule. An unchanged definition changes nothing. */
-  async set(queue: QueueName, wanted: ScheduleRequest, call: DryRunCall): Promise<SetSchedule> {
+  async set(queue: QueueName, wanted: ScheduleRequest, call: DryRunCall): Promise<ScheduleInfo> {
     const { access, controller, partitionClock } = this.#options;
     const placed = this.#find(queue, call);
     access.demand(call.principal, "produce", placed.topic.name);
@@ -98,12 +93,12 @@ export class ScheduleService {
     const nowMs = agreedWallMs(partitionClock);
     const before = findSchedule(schedulesOf(placed.topic), { queue: placed.queue.number, name });
     const schedule = inPhaseWith(before, checkedSchedule(placed, wanted, nowMs));
-    const warnings = reviewTiming(schedule.timing, before?.timing);
+    refuseMisleadingTiming(schedule.timing, before?.timing);
     let command = { type: "set-schedule" as const, topicId, schedule, collectedRevision: 0 };
     if (call.isDryRun === true) {
       const topic = present(dryRun(this.#options, command).image.topics.get(topicId), "the topic");
       const stored = findSchedule(schedulesOf(topic), schedule) ?? schedule;
-      return { ...previewOf(stored, nowMs), job, warnings };
+      return { ...previewOf(stored, nowMs), job };
     }
     if (before !== undefined && before.job.key !== schedule.job.key) {
       // A move to another partition removes the schedule first, so it must be able to finish.
@@ -117,7 +112,7 @@ export class ScheduleService {
       if (collectFrom.length === 0) {
         // The schedule exists even if its partition has no leader now.
         const { reports } = await this.#ask(placed, [partition], query, rest);
-        return { ...infoOf({ ...schedule, partition }), job, status: reports[0]?.status, warnings };
+        return { ...infoOf({ ...schedule, partition }), job, status: reports[0]?.status };
       }
       const { reports, failures } = await this.#ask(placed, collectFrom, query, rest);
       checkReached(

@@ -19,8 +19,8 @@ export function scheduleMethods(
     setSchedule: unary(async (request, call) => {
       const queue = { name: request.queue, topic: request.topic || undefined };
       const change = { ...call, isDryRun: request.dryRun };
-      const { warnings, ...schedule } = await schedules.set(queue, wantedOf(request), change);
-      return { schedule: scheduleToWire(schedule), warnings };
+      const schedule = await schedules.set(queue, wantedOf(request), change);
+      return { schedule: scheduleToWire(schedule) };
     }),
     listSchedules: unary(async ({ queue, topic, withoutJobs }, call) => {
       const listed = await schedules.list({ name: queue, topic: topic || undefined }, call);
