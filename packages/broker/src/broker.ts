@@ -19,7 +19,7 @@ import {
 } from "@stratalog/controller";
 import { countStart } from "@stratalog/data-directory";
 import { HttpAuthenticator } from "@stratalog/gateways";
-import { LeaderTable, type ReplicaRegistry } from "@stratalog/replicas";
+import { LeaderTable, partitionContents, type ReplicaRegistry } from "@stratalog/replicas";
 import { BrokerAccess } from "./access/broker-access.ts";
 import { readAdministrator } from "./access/read-administrator.ts";
 import { WatchedClock } from "./clock/watched-clock.ts";
@@ -27,7 +27,7 @@ import type { BrokerConfig } from "./config/broker-config.ts";
 import { DirectoryGivenUp, giveUpForRejoin, rememberRejoinKey } from "./directory/rejoin.ts";
 import type { Environment } from "./environment.ts";
 import { BrokerConsole } from "./http/broker-console.ts";
-import type { BrokerDependencies } from "./lifecycle/broker-dependencies.ts";
+import { type BrokerDependencies, localBrokerOf } from "./lifecycle/broker-dependencies.ts";
 import { BrokerStatus } from "./lifecycle/broker-status.ts";
 import { ClientPorts, type OpenClientPorts } from "./lifecycle/client-port.ts";
 import { ClusterGate } from "./lifecycle/cluster-gate.ts";
@@ -247,7 +247,8 @@ class RunningBroker implements Broker {
     this.#replicas = replicas;
     await replicas.start();
     const { view: metadata, client } = node;
-    this.#gate.open({ metadata, controller: client, upgrade, ...hosted });
+    const contents = partitionContents(localBrokerOf({ ...deps, controller }));
+    this.#gate.open({ metadata, controller: client, upgrade, contents, ...hosted });
     this.#status.watch(() => hosted.health.unreadyReasons());
     this.#status.watchCatchUp(() => hosted.health.catchUpReasons());
     deps.access.awaitCatchUp(node);

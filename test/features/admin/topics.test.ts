@@ -1,6 +1,5 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { silentLogger } from "@stratalog/base";
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { strata } from "../../kit/strata/strata-process.ts";
@@ -52,17 +51,25 @@ describe("a topic", () => {
     expect(await countOf("growing")).toBe(40);
   });
 
-  it("that is compacted logs a warning about old values when it grows", async () => {
-    const said: string[] = [];
-    const warn = (_fields, text) => void (text.startsWith("waiting: ") || said.push(text));
-    await using log = connect({ brokers: cluster.addresses, logger: { ...silentLogger, warn } });
-    await log.admin().createTopic({ name: "visits" });
-    await log.admin().createTopic({ name: "prices", config: { "cleanup.policy": "compact" } });
-    await log.admin().addPartitions("visits", 2);
-    const dryRun = await log.admin().addPartitions("prices", 2, { dryRun: true });
-    const { warning } = await log.admin().addPartitions("prices", 2);
-    for (const text of [dryRun.warning, warning]) expect(text).toContain("can get old values");
-    expect(said).toEqual([warning]);
+  it.each([
+    ["compaction", { config: { "cleanup.policy": "compact" } }],
+    ["deduplication", { deduplication: true }],
+    ["orderBy", {}],
+  ])("with %s grows only while it has no records", async (name, options) => {
+    const admin = client.admin();
+    await admin.createTopic({ name, partitions: 1, ...options });
+    if (name === "orderBy") await admin.createQueue({ name, orderBy: "key" });
+    await admin.addPartitions(name, 2);
+    await client.producer().send({ topic: name, partition: 1, key: "k", value: 1 });
+    for (const dryRun of [true, false]) {
+      await expect(admin.addPartitions(name, 3, { dryRun })).rejects.toMatchObject({
+        code: "INVALID_PARTITIONS",
+        message: expect.stringMatching(`has records and .*${name}.*--repartition`),
+      });
+    }
+    if (name !== "orderBy") return;
+    await admin.deleteRecords(name, { before: "latest" });
+    await admin.addPartitions(name, 3);
   });
 
   it("takes its files with it when it is deleted, and begins at 0 when it is made again", async () => {

@@ -193,6 +193,7 @@ function servicesOf(deps: ClientPortDependencies, recoder: BatchRecoder): Servic
     scrub: cluster.scrub,
     erasures: cluster.erasures,
     backups: cluster.backups,
+    contents: cluster.contents,
     stores: cluster.stores,
     queueLeaders: cluster.queueLeaders,
     queueActivity: cluster.queueActivity,

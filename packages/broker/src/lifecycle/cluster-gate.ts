@@ -8,6 +8,7 @@ import type {
   DeletionBackups,
   Drains,
   Erasures,
+  PartitionContents,
   PreferredElections,
   GroupCoordinator,
   Health,
@@ -40,6 +41,7 @@ export interface ClusterServices {
   readonly erasures: Erasures;
   readonly stores: StoreReplacements;
   readonly archive: { readonly finalBackups: DeletionBackups };
+  readonly contents: PartitionContents;
   readonly queueLeaders: QueueLeaders;
   readonly queueActivity: QueueActivity;
   readonly health: Health;
@@ -77,6 +79,7 @@ export class ClusterGate {
   readonly erasures: Erasures;
   readonly stores: StoreReplacements;
   readonly backups: DeletionBackups;
+  readonly contents: PartitionContents;
   readonly queueLeaders: QueueLeaders;
   readonly queueActivity: QueueActivity;
   readonly health: Health;
@@ -137,6 +140,7 @@ export class ClusterGate {
     this.scrub = scrubGate(() => formed().scrub);
     this.erasures = { waitsFor: async (...mark) => formed().erasures.waitsFor(...mark) };
     this.backups = { backUp: async (...call) => formed().archive.finalBackups.backUp(...call) };
+    this.contents = { hasRecords: async (...query) => formed().contents.hasRecords(...query) };
     this.stores = { replaceStore: async (change) => formed().stores.replaceStore(change) };
     this.queueActivity = { read: (...query) => formed().queueActivity.read(...query) };
     this.queueLeaders = { queuesAt: (...place) => formed().queueLeaders.queuesAt(...place) };

@@ -82,6 +82,7 @@ export {
   checkQueueNumbers,
   type QueueSettings,
 } from "./core/queue-image.ts";
+export { keyBoundFeature, REPARTITION_ADVICE } from "./core/moved-keys.ts";
 export { needsOnePartition } from "./core/queue-requirements.ts";
 export {
   keyIndexState,

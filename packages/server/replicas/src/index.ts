@@ -15,6 +15,7 @@ export { FullDisks } from "./hosting/full-disks.ts";
 export type { RunningReplica } from "./hosting/hosting.ts";
 export type { LogCopier } from "./hosting/incoming-copies.ts";
 export { KnownBounds } from "./health/known-bounds.ts";
+export { partitionContents } from "./health/partition-contents.ts";
 export { LeaderGossip } from "./hosting/leader-gossip.ts";
 export { LeaderTable } from "./hosting/leader-table.ts";
 export { LeadershipLog } from "./hosting/leadership-log.ts";

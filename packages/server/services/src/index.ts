@@ -33,6 +33,7 @@ export type { GroupOffset } from "./ports/group-offset.ts";
 export type * from "./ports/health.ts";
 export type { Availability } from "./cluster/availability.ts";
 export type * from "./ports/kafka-groups.ts";
+export type * from "./ports/partition-contents.ts";
 export type * from "./ports/queue-leaders.ts";
 export type * from "./ports/repairs.ts";
 export type * from "./ports/replica-lookup.ts";

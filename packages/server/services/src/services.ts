@@ -27,6 +27,7 @@ import type { LocalBrokerInfo } from "./ports/broker-info.ts";
 import type { ClusterUpgrade } from "./ports/cluster-upgrade.ts";
 import type { ClusterMetadata, Controller, Leaders } from "./ports/cluster.ts";
 import type { DeletionBackups } from "./ports/deletion-backups.ts";
+import type { PartitionContents } from "./ports/partition-contents.ts";
 import type { Drains } from "./ports/drains.ts";
 import type { PreferredElections } from "./ports/elections.ts";
 import type { StoreReplacements } from "./ports/store-replacements.ts";
@@ -79,6 +80,7 @@ export interface ServicesOptions {
   readonly drains: Drains;
   readonly elections: PreferredElections;
   readonly backups: DeletionBackups;
+  readonly contents: PartitionContents;
   readonly stores: StoreReplacements;
   readonly repairs: Repairs;
   readonly scrub: Scrub;

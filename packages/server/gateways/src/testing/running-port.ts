@@ -94,6 +94,7 @@ export async function fakeServices(
     erasures: { waitsFor: () => Promise.resolve([]) },
     elections: cluster,
     backups: cluster,
+    contents: cluster,
     stores: cluster,
     queueActivity: cluster.queueActivity,
     queueLeaders: cluster,

@@ -12,7 +12,7 @@ import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
 import type { LocalBroker } from "../local-broker.ts";
 
 /** Unlike the call for backups, this one confirms no leadership, so it wakes no idle partition. */
-const BOUNDS = declareCall({
+export const BOUNDS = declareCall({
   method: "replicas.ends",
   callers: "members",
   request: jsonBody(shape.object({ groups: shape.list(groupShape) })),

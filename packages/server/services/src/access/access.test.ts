@@ -40,6 +40,7 @@ async function enforcing(...rights: string[]) {
     health: cluster,
     controller: cluster,
     backups: cluster,
+    contents: cluster,
     coordinator,
     brokerInfo: fakeBrokerInfo,
     upgrade: new FakeUpgrade(),

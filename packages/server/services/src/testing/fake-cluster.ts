@@ -241,6 +241,11 @@ export class FakeCluster
     };
   }
 
+  hasRecords(_leader: BrokerId, groups: readonly GroupNumber[]): Promise<boolean> {
+    const asked = [...this.#queues.values()].filter(({ group }) => groups.includes(group));
+    return Promise.resolve(asked.some(({ replica }) => replica.highWatermark > 0));
+  }
+
   backUp(): Promise<number> {
     return Promise.resolve(0);
   }

@@ -150,6 +150,7 @@ export async function scriptedQueue(partitionCount: number) {
     erasures: { waitsFor: () => Promise.resolve([]) },
     elections: cluster,
     backups: cluster,
+    contents: cluster,
     stores: cluster,
     // The first topic's groups count from 1.
     queueActivity: cluster.queueActivity,

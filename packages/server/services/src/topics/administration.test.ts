@@ -46,6 +46,7 @@ async function ordersCluster(
     health: cluster,
     controller: cluster,
     backups: cluster,
+    contents: cluster,
     coordinator: new FakeCoordinator(),
     repairs: new FakeRepairs(cluster),
     accessHost,

@@ -13,9 +13,11 @@ import {
   erasureMsOf,
   idWindowMsOf,
   isProtected,
+  keyBoundFeature,
   type MetadataImage,
   type PartitionImage,
   pinnedDefaults,
+  REPARTITION_ADVICE,
   resolveTopicConfig,
   snapshotOwnerOf,
   snapshotTopicsOf,
@@ -32,6 +34,7 @@ import { dryRun } from "../cluster/dry-run.ts";
 import { checkFormed, followChange, waitForChange } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata, Controller, Leaders } from "../ports/cluster.ts";
 import type { DeletionBackups } from "../ports/deletion-backups.ts";
+import type { PartitionContents } from "../ports/partition-contents.ts";
 import { checkUnprotected } from "./check-unprotected.ts";
 import { existingTopic, type PartitionFinder } from "./partition-finder.ts";
 import {
@@ -40,6 +43,7 @@ import {
   type TopicConfigChange,
   type TopicConfigService,
 } from "./topic-config-service.ts";
+import { topicHasRecords } from "./topic-has-records.ts";
 import type { TopicRefusals } from "./topic-refusals.ts";
 import { topicSettings, type TopicSettingDetails } from "./topic-settings.ts";
 import { describeTopic, isInternal, type TopicDetails } from "./topic-view.ts";
@@ -108,6 +112,7 @@ export interface TopicServiceOptions {
   readonly leaders: Leaders;
   readonly controller: Controller;
   readonly backups: DeletionBackups;
+  readonly contents: PartitionContents;
   readonly random: Random;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -267,6 +272,7 @@ export class TopicService {
       partitionCount,
       ...(placement && { placement }),
     } as const;
+    await this.#refuseMovedKeys(command, deadlineMs);
     if (isDryRun) {
       const { response, image } = dryRun(this.#options, command);
       const { previousPartitionCount } = response;
@@ -281,6 +287,22 @@ export class TopicService {
     const partitions = topicByName(metadata.image, name)?.partitions ?? [];
     await this.#waitForLeaders(partitions.slice(previousPartitionCount), deadlineMs);
     return { topic: this.#describe(name), previousPartitionCount };
+  }
+
+  /** The controller does not know whether a topic has records, so this broker asks the leaders. */
+  async #refuseMovedKeys(
+    command: Extract<ControllerCommand, { readonly type: "add-partitions" }>,
+    deadlineMs: number,
+  ): Promise<void> {
+    const topic = topicByName(this.#options.metadata.image, command.name);
+    const feature = topic && keyBoundFeature(topic);
+    if (topic === undefined || feature === undefined) return;
+    // The controller's refusals come first, because they hold for an empty topic too.
+    dryRun(this.#options, command);
+    if (!(await topicHasRecords(this.#options, topic, deadlineMs))) return;
+    const message = `topic ${topic.name} has records and ${feature}. ${REPARTITION_ADVICE}`;
+    const details = { partitionCount: topic.partitions.length };
+    throw new CodedError("INVALID_PARTITIONS", message, { details });
   }
 
   /** Sets and resets configuration. A dry run describes the topic as it would be. */

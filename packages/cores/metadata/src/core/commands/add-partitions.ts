@@ -1,6 +1,7 @@
 import { accept, refuse, shape, type Shaped } from "@stratalog/base";
 import { stayingBrokers } from "../broker-state.ts";
 import type { MetadataImage } from "../image.ts";
+import { REPARTITION_ADVICE } from "../moved-keys.ts";
 import { placePartitions } from "../placement.ts";
 import { refuseGrowthForQueues } from "../queue-requirements.ts";
 import { wantsKeyIndex } from "../topic-config.ts";
@@ -51,7 +52,7 @@ export function handleAddPartitions(
     return refuse(
       "INVALID_PARTITIONS",
       `topic ${name} has a key index, and more partitions would move its keys to other ` +
-        "partitions than their records",
+        `partitions than their records. ${REPARTITION_ADVICE}`,
       { partitionCount: previousPartitionCount },
     );
   }

@@ -1,0 +1,11 @@
+import type { BrokerId, GroupNumber } from "@stratalog/base";
+
+/** Asks leaders about the contents of their partitions. It checks no rights. */
+export interface PartitionContents {
+  /** Whether any of the partitions has a record. Rejects if the broker does not lead them all. */
+  hasRecords(
+    leader: BrokerId,
+    groups: readonly GroupNumber[],
+    options: { readonly timeoutMs: number },
+  ): Promise<boolean>;
+}
