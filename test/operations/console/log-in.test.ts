@@ -69,7 +69,7 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
       "read group shipping-*",
     );
     for (const topic of ["orders", "payments"])
-      await rig.root.admin().createQueue({ name: `shipping-${topic}`, topic });
+      await rig.root.admin().createQueue({ name: `shipping-${topic}`, topic, from: "earliest" });
     await rig.access.createUser({ name: "support", password: PASSWORD, grants: rights });
     await using tab = await ConsoleTab.open(browser, url);
     const sent: string[] = [];
@@ -180,7 +180,12 @@ describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
         "read topic orders.dlq",
         "read group orders.dlq.redrive",
         "write topic orders",
+        "describe group *",
       );
+      const admin = rig.root.admin();
+      await admin.deleteGroup("shipping");
+      for (const { name } of await admin.listQueues({ topic: "orders" }))
+        await admin.deleteQueue(name);
       await using tab = await ConsoleTab.open(browser, `${url}#/dead-letters/orders.dlq`);
       await logIn(tab, "clerk");
       await tab.press("Send all back");

@@ -261,11 +261,15 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       await tab.page.keyboard.press("Escape");
     });
 
-    it("sends one dead letter back", async () => {
+    it("sends one dead letter back, once no other group reads its topic", async () => {
       await tab.go("dead-letters/orders.dlq", { record: "0-0" });
       await tab.press("Send back");
       await tab.press("Send back");
+      await tab.sees("processed again by group shipping");
+      const offsets = await log.admin().deleteOffsets("shipping", { topic: "orders" });
+      await tab.press("Send back");
       await tab.sees("No dead letters are waiting");
+      await log.admin().commitOffsets("shipping", offsets);
       const own = (await stored(log, "orders")).filter((each) => each.keyText() === DECLINED_ORDER);
       expect([own[4]?.text(), own[4]?.headers]).toEqual([own[1]?.text(), own[1]?.headers]);
     });

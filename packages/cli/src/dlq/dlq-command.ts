@@ -76,11 +76,12 @@ function addRedrive(dlq: Command, context: CliContext): void {
     .option("--dry-run", "count the dead letters by original topic without sending them")
     .option("--max <count>", "send at most this many dead letters", wholeNumber(1, COUNT_MAX))
     .option("--new-timestamp", "give each record the present time instead of its old timestamp")
+    .option("--all-readers", "send them even if other groups, queues or streams get the copies too")
     .addOption(
       new Option(
         "--indexed <action>",
-        "what to do with dead letters from a topic that has a key index",
-      ).choices(["skip", "append"]),
+        "mark dead letters from a topic that has a key index as done, without sending them",
+      ).choices(["skip"]),
     )
     .addHelpText(
       "after",
@@ -100,12 +101,9 @@ and the next redrive starts again from the oldest dead letter. Check with --dry-
 Use --new-timestamp if the topic is read in time order. With its old timestamp, a record comes
 earlier in a rebuild than it did live. The header redrive.original.timestamp then has the old one.
 
-A topic with deduplication stores a redriven record although it knows its message id. The command
-warns about this, also in a dry run.
-
-In a topic with a key index, a redriven record would be stored as a second event of its key, so the
-command stops before such a record. "--indexed skip" marks these records as done without sending
-them. "--indexed append" sends them anyway.`,
+Every reader of a topic gets a record that is sent back, even with deduplication. So the command
+stops before a dead letter if another group or a queue reads its topic, or if that has a key index.
+Handle such letters with a consumer of the dead-letter topic, or pass --all-readers.`,
     )
     .action(async (topic: string, options: DlqRedriveOptions) => {
       const { runDlqRedrive } = await import("./run-dlq.ts");

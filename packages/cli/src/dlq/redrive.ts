@@ -16,7 +16,7 @@ import {
   redrivenOffsets,
   waitingCount,
 } from "./dead-letter-topic.ts";
-import { IndexedOrigins, type IndexedPolicy } from "./indexed-origins.ts";
+import { LetterOrigins, type OriginOptions } from "./letter-origins.ts";
 import { redrivenCopy } from "./redriven-copy.ts";
 
 /** The result of a redrive or of a dry run. */
@@ -30,17 +30,14 @@ export interface RedriveResult {
 }
 
 /** Options of a redrive. */
-export interface RedriveOptions {
+export interface RedriveOptions extends OriginOptions {
   readonly topic: string;
   readonly max: number;
   /** Count without sending. */
   readonly isDryRun: boolean;
-  /** What to do with the letters of topics with a key index. Undefined: stop at the first. */
-  readonly indexed: IndexedPolicy | undefined;
   /** Whether records get the present time instead of their old timestamps. */
   readonly hasNewTimestamp: boolean;
   readonly copyChecks: CopyChecks;
-  readonly signal: AbortSignal;
   readonly note: (text: string) => void;
   readonly onStart: (state: DeadLetterTopic) => void;
   readonly onProgress: (sentCount: number, waiting: bigint) => void;
@@ -93,7 +90,7 @@ class Redrive implements RedriveResult {
   doneCount = 0;
   readonly #client: Stratalog;
   readonly #options: RedriveOptions;
-  readonly #origins: IndexedOrigins;
+  readonly #origins: LetterOrigins;
   /** Number of records that were not yet sent back when the redrive began. */
   readonly #waiting: bigint;
   #seenCount = 0;
@@ -101,7 +98,7 @@ class Redrive implements RedriveResult {
   constructor(client: Stratalog, options: RedriveOptions, waiting: bigint) {
     this.#client = client;
     this.#options = options;
-    this.#origins = new IndexedOrigins(client, options.indexed, options.signal);
+    this.#origins = new LetterOrigins(client, options);
     this.#waiting = waiting;
   }
 

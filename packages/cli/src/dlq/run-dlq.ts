@@ -118,7 +118,8 @@ export interface DlqRedriveOptions extends FormatOptions {
   readonly max?: number;
   readonly dryRun?: boolean;
   readonly newTimestamp?: boolean;
-  readonly indexed?: "skip" | "append";
+  readonly allReaders?: boolean;
+  readonly indexed?: "skip";
 }
 
 /** Sends dead letters back and prints their number; resolves to the exit code. */
@@ -134,7 +135,8 @@ export async function runDlqRedrive(
       topic,
       max: options.max ?? Number.POSITIVE_INFINITY,
       isDryRun,
-      indexed: options.indexed,
+      isForAllReaders: options.allReaders === true,
+      skipsIndexed: options.indexed === "skip",
       hasNewTimestamp: options.newTimestamp === true,
       copyChecks: new CopyChecks(client, context),
       signal,

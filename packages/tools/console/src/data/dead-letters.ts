@@ -1,13 +1,13 @@
 import { CodedError } from "@stratalog/base";
 import { originalHeaders, readDeadLetter } from "@stratalog/client";
-import { redriveGroupOf } from "@stratalog/client/internal";
+import { RedriveCheck, redriveGroupOf } from "@stratalog/client/internal";
 import type { DescribeGroupResponse } from "@stratalog/protocol";
 import { inWorker } from "../browser/worker-client.ts";
 import { totalOf } from "../core/count-text.ts";
 import type { PlacedRecord } from "../core/record-row.ts";
 import { hasKeyIndex } from "../core/topic-settings.ts";
 import { type ApiCall, CALLS_PER_REQUEST, callApi, callInOrder, demandUnlocked } from "./api.ts";
-import { membersInTheWay } from "./groups.ts";
+import { listAllGroups, membersInTheWay } from "./groups.ts";
 import { lookUpBounds, placesOf } from "./offsets.ts";
 import { recordInRequest } from "./sending.ts";
 import { may, type RequiredPermission } from "./session.ts";
@@ -44,7 +44,7 @@ export async function loadMailbox(topic: string): Promise<Mailbox> {
   const isProgressKnown = may("describeGroup", redriveGroupOf(topic));
   const [places, group] = await Promise.all([
     placesOf([topic]),
-    isProgressKnown ? redriveGroup(topic) : undefined,
+    isProgressKnown ? findGroup(redriveGroupOf(topic)) : undefined,
   ]);
   if (places.length === 0)
     throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", `there is no topic ${topic}`);
@@ -69,9 +69,9 @@ export async function loadMailbox(topic: string): Promise<Mailbox> {
   };
 }
 
-async function redriveGroup(topic: string): Promise<DescribeGroupResponse | undefined> {
+async function findGroup(groupId: string): Promise<DescribeGroupResponse | undefined> {
   try {
-    return await callApi("describeGroup", { groupId: redriveGroupOf(topic) });
+    return await callApi("describeGroup", { groupId });
   } catch (error) {
     if (CodedError.from(error).code === "GROUP_NOT_FOUND") return undefined;
     throw error;
@@ -108,13 +108,14 @@ export async function* sendAllBack(
   { topic, partitions }: Mailbox,
   stop: AbortSignal,
 ): AsyncGenerator<{ sentCount: number; skippedCount: number }> {
+  const check = newRedriveCheck();
   for (const { partition, end } of partitions.filter((each) => each.next < each.end)) {
     while (!stop.aborted) {
       const start = await currentProgress(topic, partition);
       if (start >= end) break;
       const span = { partition, start, end: Math.min(end, start + CHUNK_LETTERS) };
       const records = await inWorker("readSome", topic, span);
-      await refuseEvents(records);
+      await refuseOtherReaders(check, records);
       if (stop.aborted) return;
       const calls = records.flatMap((record) => [...returnOf(record), commitAfter(topic, record)]);
       // All letters of the span may be aborted, or removed by compaction.
@@ -137,21 +138,34 @@ export async function sendOneBack(topic: string, record: PlacedRecord): Promise<
       "this dead letter was already sent back or has expired",
     );
   }
-  await refuseEvents([record]);
+  await refuseOtherReaders(newRedriveCheck(), [record]);
   const isNext = record.offset === next;
   await callInOrder(topic, [...returnOf(record), ...(isNext ? [commitAfter(topic, record)] : [])]);
 }
 
-/** In a topic with a key index, a letter that is sent back would be a second event of its key. */
-async function refuseEvents(records: readonly PlacedRecord[]): Promise<void> {
-  const origins = new Set(records.flatMap(({ headers }) => readDeadLetter(headers)?.topic ?? []));
-  for (const name of origins) {
-    const { topic } = await callApi("describeTopic", { name });
-    if (!topic || !hasKeyIndex(topic)) continue;
-    const message =
-      `${name} has a key index, so a letter that is sent back would be stored as a second event ` +
-      'of its key. "strata dlq redrive --indexed" can skip such letters, or send them anyway';
-    throw new CodedError("INVALID_REQUEST", message);
+function newRedriveCheck(): RedriveCheck {
+  return new RedriveCheck({
+    hasKeyIndex: async (name) => {
+      const { topic } = await callApi("describeTopic", { name });
+      return topic !== null && hasKeyIndex(topic);
+    },
+    queuesOn: async (topic) => (await callApi("listQueues", { topic })).queues,
+    groups: async () => {
+      if (!may("describeGroup", "*")) return undefined;
+      const { groups } = await listAllGroups();
+      const found = await Promise.all(groups.map(({ groupId }) => findGroup(groupId)));
+      return found.filter((group) => group !== undefined);
+    },
+  });
+}
+
+async function refuseOtherReaders(
+  check: RedriveCheck,
+  records: readonly PlacedRecord[],
+): Promise<void> {
+  for (const { headers } of records) {
+    const letter = readDeadLetter(headers);
+    if (letter !== undefined) await check.demandOnlyReader(letter);
   }
 }
 

@@ -9,8 +9,7 @@ import { Callout, showToast } from "../../components/notes.tsx";
 import { ClientText } from "../../components/texts.tsx";
 import { CopyWarnings } from "../records/copy-warnings.tsx";
 
-const REPLACES_NEWER =
-  "In a compacted topic or a queue with unique keys, it replaces a newer record of its key.";
+const REPLACES_NEWER = "In a compacted topic, it replaces a newer record of its key.";
 
 function OldTimestampNote({ mailbox }: { mailbox: Mailbox }) {
   return (
@@ -47,8 +46,8 @@ export function SendAllDialog({ mailbox }: { mailbox: Mailbox }) {
     >
       <p>
         Every waiting dead letter is sent back unchanged to its original partition, even if the
-        filter hides it. Every group that reads the topic receives it again, even if the topic has
-        deduplication and knows its message id. {REPLACES_NEWER} You can stop and continue later.
+        filter hides it. This is refused if another group or a queue reads the topic.{" "}
+        {REPLACES_NEWER} You can stop and continue later.
       </p>
       <OldTimestampNote mailbox={mailbox} />
       <div class="stack tight">
@@ -78,7 +77,8 @@ export function SendOneDialog({
     <FormDialog title="Send this letter back" verb="Send back" submit={submit}>
       <p>
         It returns unchanged to partition {letter.partition} of <ClientText text={letter.topic} />.
-        All groups that read the topic get it again. {record.key !== null && REPLACES_NEWER}
+        This is refused if another group or a queue reads the topic.{" "}
+        {record.key !== null && REPLACES_NEWER}
       </p>
       <OldTimestampNote mailbox={mailbox} />
       <CopyWarnings topic={letter.topic} record={record} />
