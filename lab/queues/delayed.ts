@@ -57,7 +57,7 @@ export const delayed: Scenario = {
     });
     const before = await weigh(stage, TOPIC);
 
-    await admin.createQueue({ name: TOPIC });
+    await admin.createQueue({ name: TOPIC, from: "earliest" });
     const queue = client.queue({ name: TOPIC });
     await patiently("all are delayed", async () => (await queue.counts()).delayed === jobCount);
     compare(stage, `${jobCount} delayed jobs`, await weigh(stage, TOPIC), before);

@@ -43,7 +43,7 @@ export const urgent: Scenario = {
     await take("after kill -9 of all brokers");
 
     // A new queue serves before it has read a long backlog to its end; its counts wait for that.
-    await client.admin().createQueue({ name: "late", topic: TOPIC });
+    await client.admin().createQueue({ name: "late", topic: TOPIC, from: "earliest" });
     const late = client.queue({ name: "late" });
     await late.counts();
     await take("in a queue that is created on the backlog", late);

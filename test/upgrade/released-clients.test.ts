@@ -83,7 +83,7 @@ describe.for(PAIRS)("$name", ({ old, isBrokerOld }) => {
         await admin.createTopic({ name, partitions: 1 });
         await log.producer().send({ topic: name, value: "a" });
         await admin.commitOffsets(name, [{ topic: name, partition: 0, offset: 1n }]);
-        await admin.createQueue({ name });
+        await admin.createQueue({ name, from: "earliest" });
         const state = async () => ({
           topics: await admin.listTopics(),
           topic: await admin.describeTopic(name),

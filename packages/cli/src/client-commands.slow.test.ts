@@ -436,7 +436,7 @@ describe("strata stream", () => {
     expect(await run("dlq redrive orders.dlq")).toMatchObject(refused);
     const skipped = await run("dlq redrive orders.dlq --max 1 --indexed skip");
     expect(skipped.err).toContain("skipped 1 dead letter");
-    await run("dlq redrive orders.dlq --indexed append");
+    await run("dlq redrive orders.dlq --all-readers");
     const { events, records: stored } = await log.stream({ topic: "orders" }).read("e");
     expect([events, stored[0]?.header("message.id")]).toEqual([[2], "i"]);
   }, 60_000);
@@ -505,7 +505,7 @@ it("a redrive and its dry run warn where an old record replaces a newer one", as
   });
   await log.producer().sendBatch({ topic: "rates.dlq", records });
   for (const flag of [" --dry-run", ""]) {
-    const { err } = await run(`dlq redrive rates.dlq${flag}`);
+    const { err } = await run(`dlq redrive rates.dlq --all-readers${flag}`);
     expect(err.match(/\S+(?= is compacted| has unique keys)/g)).toEqual(["rates", "reminders"]);
   }
   const { value: job } = await log.queue({ name: "reminders" }).jobs().next();
@@ -577,11 +577,42 @@ describe("--dry-run", () => {
 });
 
 describe("a queue that is created on a topic with records", () => {
-  it("says how many of them are jobs, and how to skip them", async () => {
+  it("must say where it starts", async () => {
     await queueOf("again", ["a", "b", "c"]);
     await run("queue delete again --yes");
-    expect((await run("queue create again")).err).toMatch(/starts with 3 jobs.*--from end/);
-    await run("queue delete again --yes");
+    expect((await run("queue create again")).err).toMatch(/already has records.*needs "from"/);
     expect((await run("queue create again --from end")).err).toBe("");
   });
 });
+
+it("strata dlq redrive names the other readers of a topic, and sends only on request", async () => {
+  const admin = log.admin();
+  for (const name of ["sold", "sold.dlq"]) await admin.createTopic({ name, partitions: 1 });
+  const fields = {
+    topic: "sold",
+    group: "own",
+    partition: 0,
+    offset: 0,
+    attempts: 1,
+    "failed.at": 0,
+  };
+  const headers = Object.fromEntries(
+    Object.entries(fields).map(([name, value]) => [`dlq.${name}`, `${value}`]),
+  );
+  const fail = () => log.producer().send({ topic: "sold.dlq", value: 1, headers });
+  const read = (group: string, topic: string) =>
+    admin.commitOffsets(group, [{ topic, partition: 0, offset: 0 }]);
+  const sentCount = async () => (await admin.describeEnds("sold"))[0]?.endOffset;
+  await Promise.all([fail(), read("own", "sold"), read("elsewhere", "sold.dlq")]);
+  expect((await run("dlq redrive sold.dlq")).code).toBe(0);
+
+  await Promise.all([fail(), read("stopped", "sold")]);
+  await admin.createQueue({ name: "thanks", topic: "sold", from: "latest" });
+  for (const flags of [" --dry-run", ""]) {
+    const { err } = await run(`dlq redrive sold.dlq${flags}`);
+    expect(err).toMatch(/again by group stopped, queue thanks\. .*--all-readers/);
+  }
+  expect(await sentCount()).toBe(1n);
+  await run("dlq redrive sold.dlq --all-readers");
+  expect(await sentCount()).toBe(2n);
+}, 60_000);

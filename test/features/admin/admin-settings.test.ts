@@ -1,4 +1,5 @@
 // What the SDK's administration makes of settings and selections, against a real broker.
+import { setTimeout } from "node:timers/promises";
 import { silentLogger } from "@stratalog/base";
 import type { Admin, Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
@@ -66,42 +67,107 @@ describe("createTopic", () => {
   });
 });
 
+const refusal = (text: RegExp) => ({
+  code: "INVALID_CONFIG",
+  message: expect.stringMatching(text),
+});
+
 describe("ifNotExists", () => {
-  it("names each setting in which a topic differs, and no other", async () => {
-    const topic = {
-      name: "d",
-      partitions: 1,
-      config: { "cleanup.policy": "delete,compact" },
-      ifNotExists: true,
-    };
-    await admin.createTopic(topic);
-    await admin.createTopic({ ...topic, keyIndex: false, deduplication: false });
-    expect(warnings).toEqual([]);
-    await admin.createTopic({ ...topic, partitions: 2, keyIndex: true });
-    expect(warnings).toEqual([
-      expect.stringMatching(/: partitions is 1, not 2; index.keys is unset, not true$/),
-    ]);
+  const config = { "cleanup.policy": "delete,compact", "retention.ms": "5000" };
+  const topic = { name: "d", partitions: 2, config, ifNotExists: true };
+  const queue = { name: "e", from: "latest", keepDeadMs: 9_000, ifNotExists: true } as const;
+
+  beforeAll(async () => {
+    await admin.createTopic({ ...topic, deduplication: { windowMs: 5_000 } });
+    await admin.createQueue(queue);
   });
 
-  it("names each setting in which a queue differs, and no other", async () => {
-    const queue = {
-      name: "e",
-      partitions: 1,
-      from: "latest",
-      lockMs: 5_000,
-      ifNotExists: true,
-    } as const;
-    await admin.createQueue(queue);
-    await admin.createQueue(queue);
+  it.each([
+    {},
+    { keyIndex: false, deduplication: true, deletionProtection: false },
+    { partitions: 1, deduplication: { windowMs: 4_000 }, compressionDelayMs: -1 },
+    { config: { "cleanup.policy": "compact, delete", "retention.ms": 4_000 } },
+    { config: { "max.message.bytes": "2000", "segment.ms": "1000", "flush.ms": "1" } },
+  ])("accepts a topic that has all that %j needs", async (named) => {
+    expect(await admin.createTopic({ ...topic, ...named })).toMatchObject({ isNew: false });
     expect(warnings).toEqual([]);
-    await admin.createQueue({ ...queue, orderBy: "key", retry: { attempts: 9 } });
-    expect(warnings).toEqual([
-      expect.stringMatching(/: attempts is 5, not 9; orderBy is none, not key$/),
-    ]);
+  });
+
+  it.each([
+    [{ partitions: 3 }, /: partitions is 2, not 3\. .*addPartitions/],
+    [{ deduplication: { windowMs: 6_000 } }, /window.ms is 5000, not 6000\. .*alterConfig/],
+    [{ config: { "retention.ms": "-1" } }, /: retention.ms is 5000, not -1\./],
+    [{ config: { "cleanup.policy": "delete" } }, /: cleanup.policy is compact,delete, not delete/],
+    [{ deletionProtection: true }, /: deletion.protection is false, not true\./],
+    [
+      { config: {}, keyIndex: true, erasure: { withinMs: 60_000 } },
+      /: index.keys is false, not true; erasure.ms is -1, not 60000\./,
+    ],
+  ])("refuses a topic that lacks %j", async (named, text) => {
+    await expect(admin.createTopic({ ...topic, ...named })).rejects.toMatchObject(refusal(text));
+  });
+
+  it.each([
+    { from: "earliest", attempts: 5, orderBy: "none", deduplication: false, keepDeadMs: 8_000 },
+    { lockMs: 5_000, backoffMs: 1, rate: { max: 1, perMs: 1 }, maxRunning: 2 },
+    { replicationFactor: 3, keepFirst: false },
+  ])("accepts a queue that has all that %j needs", async (named) => {
+    expect(await admin.createQueue({ ...queue, ...named })).toMatchObject({ isNew: false });
+    expect(warnings).toEqual([]);
+  });
+
+  it.each([
+    [{ retry: { attempts: 1 } }, /: attempts is 5, not 1\. .*alterQueue/],
+    [{ orderBy: "key" }, /: orderBy is none, not key\. .*another queue/],
+    [{ keepDeadMs: Infinity }, /: keepDeadMs is 9000, not forever\./],
+    [{ keepResultsMs: 1_000 }, /: keepResultsMs is none, not 1000\./],
+    [{ deduplication: true }, /: message.id.window.ms is 0, not .*topic e with alterConfig/],
+  ])("refuses a queue that lacks %j", async (named, text) => {
+    await expect(admin.createQueue({ ...queue, ...named })).rejects.toMatchObject(refusal(text));
+  });
+
+  it("does not find a queue on another topic", async () => {
     await expect(admin.createQueue({ ...queue, topic: "other" })).rejects.toThrow(
       "on another topic",
     );
   });
+
+  it("starts every instance, although the first already adds jobs", async () => {
+    await admin.createTopic({ name: "shared" });
+    const options = { deduplication: true, deletionProtection: true, ifNotExists: true };
+    const instances = [0, 0, 5, 20, 100].map(async (delayMs, id) => {
+      await using own = cluster.connect();
+      await setTimeout(delayMs);
+      const { isNew } = await own.admin().createQueue({ name: "shared", ...options });
+      await own.queue({ name: "shared" }).add({ id: `${id}`, value: id });
+      return isNew;
+    });
+    expect((await Promise.all(instances)).filter(Boolean)).toHaveLength(1);
+    expect(await log.queue({ name: "shared" }).counts()).toMatchObject({ waiting: 5 });
+  });
+});
+
+it("a new queue needs a start while its topic has records", async () => {
+  const name = "recreated";
+  await admin.createQueue({ name });
+  await log.queue({ name }).add({ value: 1 });
+  await expect(admin.createQueue({ name })).rejects.toMatchObject({ code: "QUEUE_ALREADY_EXISTS" });
+  await admin.deleteQueue(name);
+  for (const more of [{ dryRun: true }, { ifNotExists: true, deduplication: true }]) {
+    await expect(admin.createQueue({ name, ...more })).rejects.toMatchObject(refusal(/"from"/));
+  }
+  expect([await admin.listQueues({ topic: name }), await ownSettings(name)]).toEqual([[], {}]);
+  await admin.createQueue({ name, from: "earliest" });
+  expect(await log.queue({ name }).counts()).toMatchObject({ waiting: 1 });
+  await admin.deleteRecords(name, { before: "latest" });
+  await admin.createQueue({ name: "after-deletion", topic: name });
+});
+
+it.each(["retention.ms", "retention.bytes"])("refuses 0 for %s, but copies it", async (name) => {
+  const [config, refused] = [{ [name]: 0 }, refusal(/is 0.* -1 for no limit/)];
+  await expect(admin.createTopic({ name, config })).rejects.toMatchObject(refused);
+  await admin.createTopic({ name, config: { ...config, "import.source": "old" } });
+  await expect(admin.alterConfig(name, { set: config })).rejects.toMatchObject(refused);
 });
 
 describe("retry of a queue", () => {
@@ -188,21 +254,7 @@ describe("the compression of a topic", () => {
   it.each([
     ["table", { "cleanup.policy": "compact" }, "the topic is compacted"],
     ["brief", { "retention.ms": "86399999" }, "retention.ms is below one day"],
-  ])("is ruled out for %s, which a warning says if it is asked for", async (name, config, why) => {
+  ])("is ruled out for %s, which its description says", async (name, config, why) => {
     expect((await admin.createTopic({ name, config })).uncompressedReason).toBe(why);
-    expect(warnings).toEqual([]);
-    await admin.alterConfig(name, { set: { [DELAY]: "0" } });
-    expect(warnings).toEqual([
-      `${DELAY} has no effect on the segments of topic ${name}, because ${why}`,
-    ]);
-  });
-
-  it("counts as on where ifNotExists finds it unset", async () => {
-    const topic = { name: "unset", ifNotExists: true };
-    await admin.createTopic(topic);
-    await admin.createTopic({ ...topic, compressionDelayMs: 600_000 });
-    expect(warnings).toEqual([]);
-    await admin.createTopic({ ...topic, compressionDelayMs: -1 });
-    expect(warnings).toEqual([expect.stringContaining(`${DELAY} is 600000, not -1`)]);
   });
 });

@@ -88,7 +88,7 @@ it("the archive, a queue, the key index and compaction pass the holes of an impo
     return positions;
   }
 
-  await admin.createQueue({ name: "jobs", topic: "tiered" });
+  await admin.createQueue({ name: "jobs", topic: "tiered", from: "earliest" });
   await expect
     .poll(async () => (await admin.describeTopicArchive("tiered"))[0]?.endOffset)
     .toBe(BigInt(3 * FAR + 2));

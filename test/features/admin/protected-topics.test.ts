@@ -149,7 +149,7 @@ it("answers Kafka's clients with POLICY_VIOLATION, and AlterConfigs keeps the pr
 });
 
 it("refuses removeDone through a queue, whose other calls then delete no records", async () => {
-  const queue = { name: "mail", topic: "plain" };
+  const queue = { name: "mail", topic: "plain", from: "earliest" };
   await expectRefusal(admin.createQueue({ ...queue, from: "latest", removeDone: true }));
   await admin.createQueue(queue);
   await expectRefusal(admin.alterQueue("mail", { removeDone: true }));
@@ -164,7 +164,7 @@ it("lets an existing removeDone delete only the jobs that are finished", async (
   await expectRefusal(admin.createQueue(late));
   await admin.createQueue({ ...late, holdsRecords: false });
   await expectRefusal(admin.alterQueue("late", { holdsRecords: true }));
-  await admin.createQueue({ name: "jobs" });
+  await admin.createQueue({ name: "jobs", from: "earliest" });
   await admin.alterQueue("late", { holdsRecords: true });
   await expectRefusal(admin.alterQueue("jobs", { holdsRecords: false }));
   await expectRefusal(admin.alterQueue("jobs", { keepDeadMs: 60_000 }));
@@ -187,7 +187,7 @@ it("refuses a cluster file that loses records, and keeps a protection that it om
     "topics: [{ name: plain, config: { retention.ms: 30 } }]",
     "topics: [{ name: plain, config: { retention.ms: null } }]",
     "topics: [{ name: plain, deletionProtection: false, config: { retention.ms: 30 } }]",
-    "queues: [{ name: plain, removeDone: true }]",
+    "queues: [{ name: plain, from: earliest, removeDone: true }]",
   ]) {
     const { code, stderr } = await apply(file);
     expect(stderr, file).toContain("topic plain has deletion protection");

@@ -129,7 +129,7 @@ class PairTopic {
   }
 
   async createQueue(settings = {}) {
-    await this.#log.admin().createQueue({ name: this.name, ...settings });
+    await this.#log.admin().createQueue({ name: this.name, from: "earliest", ...settings });
     return this.#log.queue({ name: this.name });
   }
 

@@ -57,7 +57,7 @@ describe("wait", { timeout: 120_000 }, () => {
     controller.abort();
     await other.close();
     await log.admin().deleteQueue("stops");
-    await log.admin().createQueue({ name: "stops" });
+    await log.admin().createQueue({ name: "stops", from: "earliest" });
     expect(await Promise.all(codes)).toEqual(["ABORTED", "CLOSED", "QUEUE_NOT_FOUND"]);
   });
 

@@ -35,8 +35,9 @@ describe("unique keys and limits", () => {
     await admin.createQueue({ name: "twice", rate, unique: "none", ifNotExists: true });
     expect(warnings).toEqual([]);
     const other = { rate: { max: 5, perMs: 1_000 }, unique: "key" } as const;
-    await admin.createQueue({ name: "twice", ...other, ifNotExists: true });
-    expect(warnings.join()).toContain("unique is none, not key; rate is 10 per 1000 ms, not 5 per");
+    await expect(admin.createQueue({ name: "twice", ...other, ifNotExists: true })).rejects.toThrow(
+      "settings: unique is none, not key. ",
+    );
   });
 
   it("are previewed, created, shown, changed and removed", async () => {
@@ -127,12 +128,15 @@ describe("deduplication", () => {
     expect(warnings).toEqual([]);
   });
 
-  it("keeps the window of a topic, and the settings of a queue that exists", async () => {
-    await admin.createTopic({ name: "window", deduplication: { windowMs: 5_000 } });
-    await admin.createQueue({ name: "window", deduplication: { windowMs: 9_000 } });
-    await admin.createQueue({ name: "plain" });
-    await admin.createQueue({ name: "plain", deduplication: true, ifNotExists: true });
-    expect(warnings.join()).toMatch(/windowMs is 5000, not 9000.*deduplication is false, not true/);
+  it("keeps the window of a topic, and is refused if that is too short", async () => {
+    const name = "window";
+    await admin.createTopic({ name, deduplication: { windowMs: 5_000 } });
+    await expect(admin.createQueue({ name, deduplication: { windowMs: 9_000 } })).rejects.toThrow(
+      "is 5000, not 9000",
+    );
+    await admin.createQueue({ name, deduplication: true });
+    const { config } = await admin.describeTopic(name);
+    expect(config.find((each) => each.name === "message.id.window.ms")?.value).toBe("5000");
   });
 });
 
@@ -163,5 +167,4 @@ it("keepFirst decides which of a key's jobs stays, and can change", async () => 
   await admin.alterQueue("first", { keepFirst: false });
   expect(await admin.describeQueue("first")).not.toHaveProperty("keepFirst");
   await admin.createQueue({ ...wanted, keepFirst: false, ifNotExists: true });
-  expect(warnings.join()).not.toContain("keepFirst");
 });

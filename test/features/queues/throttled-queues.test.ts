@@ -98,7 +98,7 @@ describe("a throttled queue", { timeout: 60_000 }, () => {
 
   it("keeps a rate and a hold through a crash, a handover and a restart of all brokers", async () => {
     await using rated = await backlog({ name: "rated", rate: { max: 5, perMs: HOUR_MS } }, 20);
-    await log.admin().createQueue({ name: "held", topic: "rated" });
+    await log.admin().createQueue({ name: "held", topic: "rated", from: "earliest" });
     await using held = log.queue({ name: "held" });
     let count = 0;
     await rated.work({ handler: () => {} });

@@ -13,7 +13,7 @@ test("the application continues after a new deployment, and notices work that is
 
   await using log = connect(options);
   await log.admin().deleteQueue(TOPICS.jobs);
-  await log.admin().createQueue({ name: TOPICS.jobs });
+  await log.admin().createQueue({ name: TOPICS.jobs, from: "earliest" });
   await application.redeploy(options);
   await expect(application.finish()).rejects.toThrow("ran again");
 });

@@ -100,7 +100,10 @@ it.each<[string, string[], Change]>([
       (log, options) =>
         log
           .admin()
-          .createQueue({ name: `mail-${userCount}`, topic: "orders", ...setting }, options),
+          .createQueue(
+            { name: `mail-${userCount}`, topic: "orders", from: "latest", ...setting },
+            options,
+          ),
     ],
   ),
 ])("%s and its dry run check the same permissions", async (name, rights, change) => {
@@ -135,7 +138,7 @@ it("a user needs no permission to preview the abort of its own unnamed transacti
 it.each([
   ["topic delete-records bank --before 0 --yes", ["manage topic bank"]],
   [
-    "dlq redrive orders.dlq",
+    "dlq redrive orders.dlq --all-readers",
     ["read topic orders.dlq", "read group orders.dlq.redrive", "write topic orders"],
   ],
   ["stream delete bank KEY --expect none", ["read topic bank", "write topic bank"]],

@@ -140,7 +140,7 @@ it("a writer's snapshots get their owner, which an eraser who cannot see them mu
 });
 
 it("a schedule cannot send a mark", async () => {
-  await rig.root.admin().createQueue({ name: "audit", topic });
+  await rig.root.admin().createQueue({ name: "audit", topic, from: "earliest" });
   const job = { key: "ann", ...MARK };
   const schedule = rig.root
     .queue({ name: "audit" })

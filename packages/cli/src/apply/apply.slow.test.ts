@@ -355,7 +355,7 @@ describe("a change that loses something", () => {
     await converge(`
       topics:
         - { name: plain, config: { retention.ms: -1, retention.bytes: 9001 } }
-        - { name: table, config: { retention.ms: 0 } }
+        - { name: table, config: { retention.ms: 1 } }
       queues: [{ name: jobs, keepDeadMs: null, keepResultsMs: 9001, attempts: 1 }]
     `);
   });
@@ -367,14 +367,21 @@ describe("a file that cannot be applied", () => {
       topics:
         - { name: indexed, partitions: 2, keyIndex: true }
         - { name: compacted, config: { cleanup.policy: compact } }
+        - { name: used, partitions: 1 }
       queues: [{ name: fixed, unique: key }]
-    `),
+    `).then(() => log.producer().send({ topic: "used", key: "k", value: "v" })),
   );
 
   it.each([
     ["topics: [{ name: indexed, partitons: 3 }]", 'did you mean "partitions"?'],
     ["topics: [{ name: indexed, partitions: 1 }]", "partitions cannot be removed"],
     ["topics: [{ name: indexed, partitions: 3 }]", "it has a key index"],
+    [
+      "topics: [{ name: used, partitions: 2, config: { cleanup.policy: compact } }]",
+      "--repartition",
+    ],
+    ["topics: [{ name: used, config: { retention.ms: 0 } }]", "-1 for no limit"],
+    ["queues: [{ name: used }]", 'needs "from"'],
     ["topics: [{ name: wide, replicationFactor: 5 }]", "needs as many brokers"],
     ["topics: [{ name: __groups }]", "reserved"],
     ["topics: [{ name: a.b }, { name: a_b }]", 'only in "." and "_"'],
@@ -464,4 +471,15 @@ describe("users", () => {
       expect(stderr).toMatch(new RegExp(`nothing was changed\\n.*user half needs ${missing}`));
     }
   });
+});
+
+it("exports a stored retention of 0 in a form that can be applied", async () => {
+  const config = { "retention.bytes": "0", "import.source": "old" };
+  await log.admin().createTopic({ name: "zero", config });
+  await log.admin().alterConfig("zero", { reset: ["import.source"] });
+  await expect.poll(exported, { timeout: 20_000 }).toMatch(/name: zero[^]*retention.bytes: 1\b/);
+  for (const bytes of [0, 1]) {
+    const file = `topics: [{ name: zero, config: { retention.bytes: ${bytes} } }]`;
+    expect(await pending(file)).toEqual([]);
+  }
 });

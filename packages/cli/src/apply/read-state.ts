@@ -41,10 +41,19 @@ export async function readState(
   const withErasure = new Set(
     file?.topics.filter(({ settings }) => settings.has("erasure.ms")).map(({ name }) => name),
   );
+  const withPolicy = new Map(
+    file?.topics
+      .filter(({ settings }) => settings.has("cleanup.policy"))
+      .map(({ name, partitions }) => [name, partitions?.value]),
+  );
   const topics = await inGroups(
     listed.filter(({ name }) => named.has(name)),
     async ({ name }) => {
-      const topic = await readTopic(client, name, queues, signal);
+      const found = await readTopic(client, name, signal);
+      const isHeld = queues.some((queue) => queue.topic === name && queue.holdsRecords);
+      const mayRemove = !isHeld && queueRetention(ownSettings(found)).removesDone;
+      const growsWithPolicy = (withPolicy.get(name) ?? 0) > found.partitionCount;
+      const topic = mayRemove || growsWithPolicy ? await withUse(client, found, signal) : found;
       return withErasure.has(name) ? await withIndexState(client, topic, signal) : topic;
     },
   );
@@ -62,15 +71,19 @@ export async function readState(
 async function readTopic(
   client: Stratalog,
   name: string,
-  queues: readonly QueueSummary[],
   signal: AbortSignal,
 ): Promise<TopicInCluster> {
   const admin = client.admin();
   const { replicationFactor, config, partitions } = await admin.describeTopic(name, { signal });
-  const topic = { name, replicationFactor, config, partitionCount: partitions.length };
-  const isHeld = queues.some((queue) => queue.topic === name && queue.holdsRecords);
-  if (isHeld || !queueRetention(ownSettings(topic)).removesDone) return topic;
-  const ends = await admin.listOffsets({ topic: name, at: "latest" }, { signal });
+  return { name, replicationFactor, config, partitionCount: partitions.length };
+}
+
+async function withUse(
+  client: Stratalog,
+  topic: TopicInCluster,
+  signal: AbortSignal,
+): Promise<TopicInCluster> {
+  const ends = await client.admin().listOffsets({ topic: topic.name, at: "latest" }, { signal });
   return { ...topic, isUnused: ends.every(({ offset }) => offset === 0n) };
 }
 

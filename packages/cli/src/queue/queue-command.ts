@@ -1,5 +1,4 @@
 import { ALTERABLE_QUEUE_SETTINGS, QUEUE_SETTINGS } from "@stratalog/base";
-import type { CreatedQueue, Stratalog } from "@stratalog/client";
 import { type Command, Option } from "commander";
 import { formatCounted } from "../output/figures.ts";
 import type { CliContext } from "../shared/cli-context.ts";
@@ -60,9 +59,7 @@ Examples:
   addAlter(queue, context);
   const deletion = addDeletion<QueueNameOptions>(queue, context, {
     what: "queue",
-    description:
-      "Deletes a queue but keeps its topic and records. A new queue on that topic runs all " +
-      "of them again, unless you create it with --from end.",
+    description: "Deletes a queue but keeps its topic and records.",
     loss: "the state of its jobs, including dead ones, and its schedules",
     example: "strata queue delete mail",
     run: (client, name, call, { topic }) => client.admin().deleteQueue({ name, topic }, call),
@@ -81,7 +78,7 @@ interface CreateOptions extends QueueNameOptions, DryRunFlag {
 function addCreate(queue: Command, context: CliContext): void {
   const from = new Option(
     "--from <where>",
-    "where the queue starts; end skips the topic's existing records",
+    "where the queue starts, required if the topic has records; end skips them",
   );
   const create = withClusterOption(queue.command("create <queue>"))
     .description("Creates a queue, and also its topic if that does not exist.")
@@ -99,7 +96,7 @@ function addCreate(queue: Command, context: CliContext): void {
     .addOption(from.choices(["start", "end", "earliest", "latest"]))
     .option("--deduplication", "turn on deduplication for the topic, so that jobs can have an id");
   withSettings(create, QUEUE_SETTINGS)
-    .option("--if-not-exists", "succeed without changes if the queue already exists")
+    .option("--if-not-exists", "succeed if the queue exists and has the guarantees that you name")
     .addOption(acceptLossOption())
     .addOption(dryRunOption())
     .addHelpText(
@@ -112,7 +109,7 @@ Examples:
   strata queue create hooks --unique key --rate 10/1s --max-running 3 --keep-dead 14d
   strata queue create reports --keep-results 1d --fair-by key --max-running-per-key 5
 
-The defaults are --from start --order-by none --attempts 5 --backoff 1s --max-backoff 1h --lock 30s
+The defaults are --order-by none --attempts 5 --backoff 1s --max-backoff 1h --lock 30s
 --hold-records. You can change everything later except --topic, --from, --order-by, --unique and
 --fair-by. --rate and --max-running need a topic with one partition. --fair-by cannot be combined
 with --order-by or --unique.`,
@@ -135,32 +132,8 @@ with --order-by or --unique.`,
           made.isNew ? `${verb} ${name} on the topic ${made.topic}: ${size}` : `${name} exists`,
         );
         if (dryRun === true) output.note(DRY_RUN_NOTE);
-        else if (made.isNew && made.from === "earliest")
-          await noteOldRecords(client, made, context);
       });
     });
-}
-
-/** A queue that is created again would otherwise repeat its finished jobs without a word. */
-async function noteOldRecords(
-  client: Stratalog,
-  { name, topic }: CreatedQueue,
-  { output, signal }: CliContext,
-): Promise<void> {
-  // The queue exists, so a failure to count must not fail the command.
-  const described = await client
-    .admin()
-    .describeQueue({ name, topic }, { signal })
-    .catch(() => undefined);
-  if (described === undefined) return;
-  const { waiting, delayed, locked, retrying, dead } = described.counts;
-  const count = waiting + delayed + locked + retrying + dead;
-  if (count === 0) return;
-  output.note(
-    `strata: the queue starts with ${formatCounted(count, "job")}: the records that ` +
-      `${topic} already has, even if an earlier queue processed them. To skip them, delete ` +
-      "the queue and create it with --from end",
-  );
 }
 
 function addList(queue: Command, context: CliContext): void {

@@ -24,7 +24,6 @@ import { addDescribeTopic, printConfig, queuesOf } from "./describe-topic-comman
 import { addListTopics } from "./list-topics-command.ts";
 import { collect, collectSetting, partitionCount, replicaCount } from "../shared/option-parsers.ts";
 import { addRestoreTopic } from "../restore/restore-topic-command.ts";
-import { clientWarnings } from "../output/client-warnings.ts";
 import { briefRetentionWarning, retentionInWords } from "../safety/core/change-in-words.ts";
 import { confirmLosses } from "../safety/confirm-losses.ts";
 
@@ -99,7 +98,7 @@ function addCreate(topic: Command, context: CliContext): void {
     .option("-c, --config <name=value>", "set a topic setting (repeatable)", collectSetting)
     .option("--set <name=value>", "same as --config", collectSetting)
     .option("--archive", "enable tiered storage (remote.storage.enable=true)")
-    .option("--if-not-exists", "succeed if the topic already exists")
+    .option("--if-not-exists", "succeed if the topic exists and has the guarantees that you name")
     .addOption(dryRunOption())
     .addHelpText(
       "after",
@@ -166,7 +165,10 @@ function addAddPartitions(topic: Command, context: CliContext): void {
       "after",
       `
 Examples:
-  strata topic add-partitions orders --total 24`,
+  strata topic add-partitions orders --total 24
+
+A topic with records cannot grow if it has compaction, deduplication or an ordered queue. Copy it to
+a new topic with "strata produce --repartition" instead.`,
     )
     .action(
       async (
@@ -174,19 +176,12 @@ Examples:
         options: ConnectionOptions & DryRunFlag & { readonly total: number },
       ) => {
         const { total, dryRun } = options;
-        // The SDK logs the warning about a compacted topic, which must not appear twice.
-        const logged = new Set<string>();
-        const warn = (fields: Record<string, unknown>, message: string): void => {
-          logged.add(message);
-          clientWarnings.warn(fields, message);
-        };
-        const logger = { ...clientWarnings, warn };
-        const { topic: grown, warning } = await useClient({ ...options, logger }, (client) =>
+        const { topic: grown, warning } = await useClient(options, (client) =>
           client.admin().addPartitions(name, total, { signal: context.signal, dryRun }),
         );
         const verb = dryRun === true ? "would have" : "has";
         context.output.line(`${grown.name} ${verb} ${grown.partitions.length} partitions`);
-        if (!logged.has(warning)) context.output.note(warning);
+        context.output.note(warning);
         if (dryRun === true) context.output.note(DRY_RUN_NOTE);
       },
     );

@@ -17,7 +17,7 @@ import type { DeleteRecordsOptions, PartitionOffset, TopicDescription } from "./
 import { allPartitions } from "./all-partitions.ts";
 import { warnUnlessAllowed } from "./own-permissions.ts";
 import { askForTopic } from "./topic-changes.ts";
-import { hasProtection } from "./topic-settings.ts";
+import { settingOf } from "./existing-settings.ts";
 
 const END = placeOf(["latest"], ["offset", "timestamp"]);
 /** A leader spends up to half of an attempt's timeout on backing up the records. */
@@ -89,7 +89,7 @@ async function planDeletions(
 ): Promise<readonly LogStart[]> {
   await warnUnlessAllowed(cluster, [{ operation: "deleteRecords", name: topic }], signal);
   const described = await askForTopic(cluster, topic, signal);
-  if (hasProtection(described)) {
+  if (settingOf(described, "deletion.protection") === "true") {
     throw refusalError(protectionRefusal(topic, "its records cannot be deleted"));
   }
   refuseCompacted(described);

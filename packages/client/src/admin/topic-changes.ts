@@ -1,5 +1,5 @@
 // The calls of `Admin` that create, change and delete topics.
-import { CodedError } from "@stratalog/base";
+import { checkZeroRetention, CodedError } from "@stratalog/base";
 import { takeOptions } from "../core/options/option-check.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
 import type { Cluster } from "../connection/cluster.ts";
@@ -13,15 +13,12 @@ import type {
   TopicDescription,
 } from "./admin-types.ts";
 import { topicDescription } from "./describe.ts";
+import { compareTopic, refuseDifferences } from "./existing-settings.ts";
 import { NEW_TOPIC_OPTIONS } from "./new-topic-options.ts";
-import { warnOfDifferences, warnOfRisks } from "./setting-warnings.ts";
-import { compareTopic, newTopicSettings } from "./topic-settings.ts";
+import { warnOfRisks } from "./setting-warnings.ts";
+import { newTopicSettings, type SettingEntry } from "./topic-settings.ts";
 
 type Method = UnaryName<"AdminService">;
-
-const STALE_KEYS =
-  "The topic is compacted, and a key that moves leaves its last record in the old partition for " +
-  "ever. So views and other readers can get old values, and keys that were deleted";
 
 /** Asks any broker for a topic's description. */
 export async function askForTopic(
@@ -49,6 +46,9 @@ export async function createTopic(
     config: newTopicSettings(wanted),
     validateOnly: isDryRun,
   };
+  // An import or a restore copies the settings of a stored topic, and checks an existing one itself.
+  const isCopy = wanted.config?.["import.source"] !== undefined;
+  if (!isCopy) refuseZeroRetention(request.config);
   try {
     const response = await call(cluster, "createTopic", request, signal);
     const created = topicDescription(response.topic);
@@ -60,7 +60,7 @@ export async function createTopic(
     // Another client may have created it just now, so this waits until a broker knows the topic.
     await cluster.topic(name, signal);
     const found = await askForTopic(cluster, name, signal);
-    warnOfDifferences(logger, { kind: "topic", name }, compareTopic(wanted, found));
+    if (!isCopy) refuseDifferences(`topic ${name}`, compareTopic(wanted, found));
     return { ...found, isNew: false };
   }
 }
@@ -86,12 +86,7 @@ export async function addPartitions(
   const { topic, warning } = isDryRun
     ? await validate(cluster, { addPartitions: request }, signal)
     : await call(cluster, "addPartitions", request, signal);
-  const grown = topicDescription(topic);
-  const policy = grown.config.find(({ name }) => name === "cleanup.policy")?.value;
-  if (policy?.includes("compact") !== true) return { topic: grown, warning };
-  const text = `${warning}. ${STALE_KEYS}`;
-  if (!isDryRun) cluster.environment.logger.warn({ topic: grown.name }, text);
-  return { topic: grown, warning: text };
+  return { topic: topicDescription(topic), warning };
 }
 
 /** Sets and resets settings of a topic. */
@@ -105,6 +100,7 @@ export async function alterConfig(
   const { set, reset, deletionProtection } = takeOptions(CONFIG_CHANGES, changes);
   const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.alterConfig, options, changes);
   const entries = newTopicSettings({ name, config: set ?? {}, deletionProtection }, "alterConfig");
+  refuseZeroRetention(entries);
   const request = { name, set: entries, reset };
   const response = isDryRun
     ? await validate(cluster, { alterTopicConfig: request }, signal)
@@ -112,6 +108,13 @@ export async function alterConfig(
   const topic = topicDescription(response.topic);
   warnOfRisks(logger, topic, request.set);
   return topic;
+}
+
+function refuseZeroRetention(settings: readonly SettingEntry[]): void {
+  for (const { name, value } of settings) {
+    const wrong = checkZeroRetention(name, value);
+    if (wrong !== undefined) throw new CodedError("INVALID_CONFIG", wrong, { details: { name } });
+  }
 }
 
 function validate(

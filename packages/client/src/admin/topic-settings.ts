@@ -1,11 +1,7 @@
 import { CodedError } from "@stratalog/base";
-import type { NewTopic, TopicDescription } from "./admin-types.ts";
-import { COMPRESSION_DELAY, type ComparedSetting } from "./setting-warnings.ts";
+import type { NewTopic } from "./admin-types.ts";
 
 const DEDUPLICATION_WINDOW_MS = 24 * 60 * 60 * 1_000;
-const OFF_VALUES = ["false", "0", "-1", "-2", ""];
-/** Compression is the one feature that is on while its setting is unset. */
-const UNSET_VALUES = new Map([[COMPRESSION_DELAY, "600000"]]);
 
 /** A setting that a typed option of `createTopic` stands for. */
 type TypedSetting = readonly [option: string, name: string, value: boolean | number | undefined];
@@ -45,22 +41,6 @@ export function newTopicSettings(topic: NewTopic, owner = "createTopic"): readon
   return entries;
 }
 
-/** What `createTopic` was asked for, beside what an existing topic has. */
-export function compareTopic(wanted: NewTopic, found: TopicDescription): ComparedSetting[] {
-  const settings = newTopicSettings(wanted).flatMap(({ name, value }): ComparedSetting[] => {
-    const actual = found.config.find((each) => each.name === name)?.value ?? UNSET_VALUES.get(name);
-    if (actual !== undefined) return [[name, normalForm(value), normalForm(actual)]];
-    // Brokers list the settings of optional features only when they are set. Unset, they are off.
-    return OFF_VALUES.includes(normalForm(value)) ? [] : [[name, value, "unset"]];
-  });
-  return [
-    // 0 asks for the cluster's default.
-    ["partitions", wanted.partitions || undefined, found.partitions.length],
-    ["replicationFactor", wanted.replicationFactor || undefined, found.replicationFactor],
-    ...settings,
-  ];
-}
-
 /** Each typed option with its setting. The value is undefined if the topic leaves the option out. */
 export function typedSettings(topic: NewTopic): readonly TypedSetting[] {
   const { keyIndex, deduplication, removeDone, tieredStorage } = topic;
@@ -75,14 +55,8 @@ export function typedSettings(topic: NewTopic): readonly TypedSetting[] {
     ["tieredStorage.localRetentionMs", "local.retention.ms", tiers.localRetentionMs],
     ["tieredStorage.localRetentionBytes", "local.retention.bytes", tiers.localRetentionBytes],
     ["tieredStorage.uploadIntervalMs", "remote.upload.interval.ms", tiers.uploadIntervalMs],
-    ["compressionDelayMs", COMPRESSION_DELAY, topic.compressionDelayMs],
+    ["compressionDelayMs", "segment.compression.delay.ms", topic.compressionDelayMs],
   ];
-}
-
-export function hasProtection({ config }: TopicDescription): boolean {
-  return config.some(
-    ({ name, value }) => name === "deletion.protection" && normalForm(value) === "true",
-  );
 }
 
 /** The value of `message.id.window.ms` that the option stands for. */

@@ -206,7 +206,9 @@ export class Admin {
 
   /**
    * Increases a topic's number of partitions to `partitions` in total. New records of a key may
-   * then go to a different partition, which the returned `warning` points out.
+   * then go to a different partition, which the returned `warning` points out. The call rejects
+   * with INVALID_PARTITIONS if the topic has records and compaction, deduplication or an ordered
+   * queue.
    */
   async addPartitions(
     name: string,
@@ -564,8 +566,8 @@ export class Admin {
    * Creates a queue, and also its topic if that is missing. If the queue exists, the call rejects
    * with QUEUE_ALREADY_EXISTS, or with `ifNotExists` returns the existing queue.
    *
-   * Unless `from` is "latest", the topic's existing records become jobs. That includes records that
-   * an earlier, deleted queue had already finished.
+   * If the topic already has records, a new queue needs `from`, or the call rejects with
+   * INVALID_CONFIG.
    *
    * @example
    * ```ts

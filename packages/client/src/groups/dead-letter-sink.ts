@@ -177,8 +177,12 @@ export class DeadLetterSink implements DeadLetterSender {
       await this.#cluster.refresh([topic], signal);
       if (this.#cluster.cache.topic(topic) === undefined) {
         const config = { "max.message.bytes": String(MESSAGE_BYTES_MAX) };
-        const wanted = { name: topic, partitions, config, ifNotExists: true };
-        await createTopic(this.#cluster, wanted, { signal });
+        await createTopic(this.#cluster, { name: topic, partitions, config }, { signal }).catch(
+          (error: unknown) => {
+            // Any topic of that name will do, whatever its number of partitions.
+            if (CodedError.from(error).code !== "TOPIC_ALREADY_EXISTS") throw error;
+          },
+        );
       }
     }
     return (await this.#cluster.topic(topic, signal)).leaders.length;

@@ -98,7 +98,7 @@ export interface NewQueue extends QueueSettings, DryRunOptions {
   readonly replicationFactor?: number | undefined;
   /**
    * With "earliest", the topic's existing records become jobs too. With "latest", only new records
-   * do. Default: "earliest".
+   * do. A new queue needs it if its topic has records. Default: "earliest" on an empty topic.
    */
   readonly from?: "earliest" | "latest" | undefined;
   /**
@@ -119,17 +119,18 @@ export interface NewQueue extends QueueSettings, DryRunOptions {
   readonly fairBy?: "key" | "none" | undefined;
   /**
    * Turns on deduplication for the queue's topic, as in `createTopic`, so that jobs can have an
-   * `id`. A topic that already has it keeps its window. Default: false.
+   * `id`. A topic that already has it keeps its window, which must be long enough. Default: false.
    */
   readonly deduplication?: boolean | DeduplicationOptions | undefined;
   /**
-   * Protects the queue's topic against deletion, as in `createTopic`. `false` does not remove a
-   * protection that the topic has. Default: false.
+   * Protects the queue's topic against deletion, as in `createTopic`, also if the queue exists.
+   * `false` does not remove a protection that the topic has. Default: false.
    */
   readonly deletionProtection?: boolean | undefined;
   /**
    * Returns an existing queue of this name unchanged, instead of rejecting with
-   * QUEUE_ALREADY_EXISTS. A warning names any settings that differ. Default: false.
+   * QUEUE_ALREADY_EXISTS. If the queue lacks something that this call names and that decides
+   * results, the call rejects with INVALID_CONFIG. Limits and delays may differ. Default: false.
    */
   readonly ifNotExists?: boolean | undefined;
 }

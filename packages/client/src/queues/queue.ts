@@ -383,10 +383,6 @@ export class Queue<
     await cluster.topic(queue.topic, signal);
     const suffix = Math.floor(cluster.environment.random.fraction() * 36 ** 6).toString(36);
     const worker = name ?? `${cluster.options.clientId.slice(0, CLIENT_ID_CHARACTERS)}-${suffix}`;
-    if (this.#resultSerde !== undefined && queue.keepResultsMs === undefined) {
-      const text = `queue ${queue.name} drops its results: set keepResultsMs with alterQueue`;
-      warnOnce(cluster.environment.logger, { queue: queue.name }, text);
-    }
     const resultSerde = this.#resultSerde ?? json();
     const jobOrigin = originOfJobs(cluster, queue);
     return { cluster, queue, jobOrigin, serdes: this.#serdes, resultSerde, worker, lockMs };

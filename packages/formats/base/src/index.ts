@@ -93,3 +93,4 @@ export { SlabMemory } from "./slab-memory.ts";
 export { Semaphore } from "./semaphore.ts";
 export { protectionRefusal } from "./protection-refusal.ts";
 export { idWindowError } from "./id-window-error.ts";
+export { checkZeroRetention } from "./zero-retention.ts";

@@ -19,6 +19,12 @@ interface ValueOfKind {
   readonly key: boolean;
 }
 
+/**
+ * What `ifNotExists` accepts in an existing topic or queue, compared with the value that the call
+ * names. "any" is for sizes and rates, which decide no result and which operators tune.
+ */
+export type ExistingRule = "same" | "at-least" | "at-most" | "any";
+
 interface Declaration {
   readonly kind: keyof ValueOfKind;
   readonly range?: { readonly min: number; readonly max: number };
@@ -27,6 +33,7 @@ interface Declaration {
    * read the queue. In a change, zero removes it.
    */
   readonly stored: "always" | "if-set" | "in-topic";
+  readonly ifExists: ExistingRule;
   /** Its name in the SDK and in messages. Default: the stored name. */
   readonly option?: string;
   /** Its name in the gRPC messages. Default: the name in the SDK. */
@@ -47,6 +54,7 @@ export const QUEUE_SETTING = {
     // A partition counts a job's attempts in 14 bits.
     range: { min: 1, max: 10_000 },
     stored: "always",
+    ifExists: "same",
     flag: "attempts",
     help: "number of attempts before a job is dead",
   },
@@ -54,6 +62,7 @@ export const QUEUE_SETTING = {
     kind: "duration",
     range: BACKOFF_MS,
     stored: "always",
+    ifExists: "any",
     flag: "backoff",
     help: "delay after the first failure; it doubles with each further failure",
   },
@@ -62,6 +71,7 @@ export const QUEUE_SETTING = {
     range: BACKOFF_MS,
     stored: "always",
     option: "maxBackoffMs",
+    ifExists: "any",
     flag: "max-backoff",
     help: "maximum delay between attempts",
   },
@@ -69,6 +79,7 @@ export const QUEUE_SETTING = {
     kind: "duration",
     range: { min: 1_000, max: DAY_MS / 2 },
     stored: "always",
+    ifExists: "any",
     flag: "lock",
     help: "how long a job stays locked after its worker dies",
   },
@@ -77,12 +88,14 @@ export const QUEUE_SETTING = {
     stored: "always",
     option: "orderBy",
     wire: "orderedByKey",
+    ifExists: "same",
     flag: "order-by",
     help: "key runs the jobs of each key one at a time, in order",
   },
   holdsRecords: {
     kind: "flag",
     stored: "always",
+    ifExists: "same",
     flag: "hold-records",
     help: "protect unfinished jobs from retention",
     helpIfOff: "let retention delete unfinished jobs",
@@ -91,6 +104,7 @@ export const QUEUE_SETTING = {
     kind: "flag",
     stored: "in-topic",
     option: "removeDone",
+    ifExists: "same",
     flag: "remove-done",
     help: "delete records once every queue on the topic has finished them",
     helpIfOff: "keep the records of finished jobs",
@@ -100,12 +114,14 @@ export const QUEUE_SETTING = {
     stored: "if-set",
     option: "unique",
     wire: "uniqueByKey",
+    ifExists: "same",
     flag: "unique",
     help: "key makes a new job replace the waiting one with the same key",
   },
   rate: {
     kind: "rate",
     stored: "if-set",
+    ifExists: "any",
     flag: "rate",
     help: "how fast jobs may start over all workers, such as 10/1s",
   },
@@ -113,6 +129,7 @@ export const QUEUE_SETTING = {
     kind: "count",
     range: JOB_COUNT,
     stored: "if-set",
+    ifExists: "any",
     flag: "max-running",
     help: "how many jobs may run at a time over all workers",
   },
@@ -120,6 +137,7 @@ export const QUEUE_SETTING = {
     kind: "duration",
     range: KEEP_MS,
     stored: "if-set",
+    ifExists: "at-least",
     flag: "keep-dead",
     help: "how long a dead job is kept, such as 14d",
     offWord: "forever",
@@ -128,6 +146,7 @@ export const QUEUE_SETTING = {
     kind: "duration",
     range: KEEP_MS,
     stored: "if-set",
+    ifExists: "at-least",
     flag: "keep-results",
     help: "how long the values that handlers return are kept, such as 1d",
   },
@@ -136,6 +155,7 @@ export const QUEUE_SETTING = {
     stored: "if-set",
     option: "fairBy",
     wire: "fairByKey",
+    ifExists: "same",
     flag: "fair-by",
     help: "key gives each key a fair share of the workers",
   },
@@ -143,12 +163,14 @@ export const QUEUE_SETTING = {
     kind: "count",
     range: JOB_COUNT,
     stored: "if-set",
+    ifExists: "any",
     flag: "max-running-per-key",
     help: "how many jobs of one key may run at a time (needs --fair-by)",
   },
   keepFirst: {
     kind: "flag",
     stored: "if-set",
+    ifExists: "same",
     flag: "keep-first",
     help: "in a unique queue, keep a key's waiting job and drop the new one",
     helpIfOff: "in a unique queue, let a new job replace its key's waiting one",

@@ -18,7 +18,7 @@ export interface ClusterState {
 export interface TopicInCluster
   extends Pick<TopicDescription, "name" | "replicationFactor" | "config"> {
   readonly partitionCount: number;
-  /** Whether it never had a record. This is looked up only for topics that remove finished jobs. */
+  /** Whether it never had a record. This is looked up only where a plan can depend on it. */
   readonly isUnused?: boolean;
   /** Whether its key index is unfinished. This is looked up only if a file turns erasure on. */
   readonly isBuildingIndex?: boolean;

@@ -12,6 +12,7 @@ import {
 import { GRANT_KEYS } from "./read-grants.ts";
 import { DEFAULT_QUOTA } from "./read-users.ts";
 import { scheduleOptions } from "./schedule-options.ts";
+import { valueInFile } from "./topic-goal.ts";
 
 const { topic: TOPIC_OPTIONS, newTopicSettings, normalForm, typedSettings } = optionDeclarations;
 
@@ -37,7 +38,7 @@ function topicEntry(topic: TopicInCluster): object {
   const covered = new Set(newTopicSettings({ name, ...options }).map((setting) => setting.name));
   const config = Object.entries(settings)
     .filter(([setting]) => !covered.has(setting))
-    .map(([setting, text]) => [setting, scalarOf(text)]);
+    .map(([setting, text]) => [setting, scalarOf(valueInFile(setting, text))]);
   const rest = config.length > 0 && { config: Object.fromEntries(config) as object };
   return { name, partitions, replicationFactor, ...options, ...rest };
 }

@@ -59,7 +59,10 @@ function creation(queue: QueueGoal, topic: TopicGoal, planning: Planning): PlanS
         { right: "manage", resource: "group", pattern: name },
         { right: "read", resource: "topic", pattern: on },
       ],
-      call: { type: "createQueue", queue: { name, topic: on, ...valuesOf(given) } },
+      call: {
+        type: "createQueue",
+        queue: { name, topic: on, ...valuesOf(given), ...(startsAtZero && { from: "earliest" }) },
+      },
     },
   ];
 }

@@ -1,9 +1,11 @@
+import { checkZeroRetention } from "@stratalog/base";
 import {
   erasureMsOf,
   isCompacted,
   isProtected,
   PINNED_SETTINGS,
   refuseConfig,
+  REPARTITION_ADVICE,
   topicLosses,
   wantsKeyIndex,
 } from "@stratalog/metadata";
@@ -55,6 +57,10 @@ function checkSettings(goal: TopicGoal, { state, problems }: Planning): void {
   const lineOf = (name: unknown): number => changes.get(String(name))?.line ?? wanted.line;
   if (refusal !== undefined) {
     problems.add(lineOf(refusal.details?.["name"]), refusal.message, refusal.code);
+  }
+  for (const [name, { value, line }] of changes) {
+    const wrong = checkZeroRetention(name, value ?? "");
+    if (wrong !== undefined) problems.add(line, wrong);
   }
   for (const name of isProtected(settings) ? PINNED_SETTINGS : []) {
     const given = wanted.settings.get(name);
@@ -125,6 +131,9 @@ function growth(goal: ExistingGoal, { state, problems }: Planning): PlanStep[] {
   if (after < before) return refuse("partitions cannot be removed");
   const hasIndex = wantsKeyIndex(ownSettings(found));
   if (hasIndex && wantsKeyIndex(goal.settings)) return refuse("it has a key index");
+  // The brokers would not notice this, because the topic grows before its settings change.
+  if (isCompacted(goal.settings) && !isCompacted(ownSettings(found)) && found.isUnused !== true)
+    return refuse(`it has records and would be compacted. ${REPARTITION_ADVICE}`);
   const queues = state.queues.filter(({ topic }) => topic === name);
   for (const queue of queues) {
     const listed = goal.queues.find((each) => each.found === queue) ?? { found: queue };

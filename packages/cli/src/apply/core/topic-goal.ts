@@ -1,3 +1,4 @@
+import { checkZeroRetention } from "@stratalog/base";
 import { optionDeclarations } from "@stratalog/client/internal";
 import { topicSettingRule } from "@stratalog/metadata";
 import type { ClusterFile, WantedQueue, WantedSetting, WantedTopic } from "./cluster-file.ts";
@@ -91,7 +92,12 @@ function differs(name: string, wanted: WantedSetting, topic: TopicInCluster | un
   if (topic === undefined || found?.source === "default") return true;
   const actual = currentValue(name, topic);
   if (wanted.isSwitch === true) return !(Number(actual) > 0);
-  return normalForm(actual) !== normalForm(wanted.value);
+  return normalForm(valueInFile(name, actual)) !== normalForm(valueInFile(name, wanted.value));
+}
+
+/** Kafka's clients can store a retention of 0, which a file cannot set. 1 has the same effect. */
+export function valueInFile(name: string, stored: string): string {
+  return checkZeroRetention(name, stored) === undefined ? stored : "1";
 }
 
 /** Brokers describe the settings of optional features only when they are set. */

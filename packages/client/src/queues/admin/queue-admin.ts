@@ -1,4 +1,4 @@
-import { CodedError, decodeUtf8 } from "@stratalog/base";
+import { CodedError, decodeUtf8, type ErrorCode } from "@stratalog/base";
 import type {
   BusyKey as WireBusyKey,
   Input,
@@ -19,9 +19,10 @@ import type {
   AdminChangeOptions,
   TopicDescription,
 } from "../../admin/admin-types.ts";
-import { warnOfDifferences, warnOfRisks } from "../../admin/setting-warnings.ts";
+import { comparePartitionCount, refuseDifferences } from "../../admin/existing-settings.ts";
+import { warnOfRisks } from "../../admin/setting-warnings.ts";
 import { askForTopic } from "../../admin/topic-changes.ts";
-import { hasProtection, windowMsOf } from "../../admin/topic-settings.ts";
+import { windowMsOf } from "../../admin/topic-settings.ts";
 import type { Cluster } from "../../connection/cluster.ts";
 import { NEW_QUEUE_OPTIONS, ALTER_QUEUE_OPTIONS, withRetrySettings } from "./new-queue-options.ts";
 import {
@@ -32,10 +33,12 @@ import {
   findQueue,
   nameFields,
 } from "../queue-calls.ts";
+import { refuseUnclearStart } from "./queue-start.ts";
 import {
-  applyTopicOptions,
-  checkTopicOptions,
   compareDeduplication,
+  completeTopic,
+  hasTopicOptions,
+  prepareExistingTopic,
 } from "./queue-topic-options.ts";
 import type {
   BusyKey,
@@ -54,6 +57,13 @@ import {
   fixedSettingsToWire,
   settingsFromWire,
 } from "./setting-messages.ts";
+
+/** After these errors of a topic's description, the creation makes the topic or fails by itself. */
+const LEFT_TO_CREATION: readonly ErrorCode[] = [
+  "UNKNOWN_TOPIC_OR_PARTITION",
+  "INVALID_TOPIC",
+  "ACCESS_DENIED",
+];
 
 /** Implements the calls of `Admin` for queues. */
 export class QueueAdmin {
@@ -78,12 +88,19 @@ export class QueueAdmin {
       settings: changesToWire(queue, wanted),
     };
     try {
+      const topic = await this.#topicToCheck(wanted, signal);
+      if (topic !== undefined) {
+        // A queue that exists is found here, so a restart depends on no partition's leader.
+        await this.#validate({ createQueue: request }, signal);
+        if (wanted.from === undefined)
+          await refuseUnclearStart(cluster, { name: wanted.name, topic: topic.name }, signal);
+        await prepareExistingTopic(cluster, wanted, topic, { signal, isDryRun });
+      }
       const response = isDryRun
         ? await this.#validate({ createQueue: request }, signal)
         : await callQueue(cluster, "createQueue", request, signal);
       const created = summaryOf(response.queue);
-      if (isDryRun) await checkTopicOptions(cluster, wanted, created.topic, signal);
-      else await applyTopicOptions(cluster, wanted, created.topic, signal);
+      if (!isDryRun) await completeTopic(cluster, wanted, created.topic, signal);
       await this.#warnOfRisks(created, signal);
       return { ...created, isNew: true };
     } catch (error) {
@@ -93,7 +110,10 @@ export class QueueAdmin {
         // The name is taken on another topic than the one that was asked for.
         throw CodedError.is(failure) && failure.code === "QUEUE_NOT_FOUND" ? error : failure;
       });
-      await this.#warnOfDifferences(wanted, summaryOf(found), signal);
+      await this.#refuseDifferences(queue, wanted, summaryOf(found), signal);
+      // The instance that has created the queue may not have protected its topic yet.
+      if (!isDryRun && wanted.deletionProtection === true)
+        await completeTopic(cluster, wanted, found.topic, signal);
       return { ...summaryOf(found), isNew: false };
     }
   }
@@ -192,23 +212,35 @@ export class QueueAdmin {
     warnOfRisks(this.#cluster.environment.logger, topic, [{ name: "remove.done", value: "true" }]);
   }
 
-  async #warnOfDifferences(
+  /** The topic of a queue that is to be created, if it exists and the call depends on it. */
+  async #topicToCheck(
+    wanted: NewQueue,
+    signal: AbortSignal | undefined,
+  ): Promise<TopicDescription | undefined> {
+    if (wanted.from !== undefined && !hasTopicOptions(wanted)) return undefined;
+    try {
+      return await askForTopic(this.#cluster, wanted.topic || wanted.name, signal);
+    } catch (error) {
+      if (LEFT_TO_CREATION.includes(CodedError.from(error).code)) return undefined;
+      throw error;
+    }
+  }
+
+  async #refuseDifferences(
+    given: QueueSettings,
     wanted: NewQueue,
     found: QueueSummary,
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    const needsTopic =
-      (wanted.replicationFactor ?? wanted.deduplication ?? wanted.deletionProtection) !== undefined;
-    const topic = needsTopic ? await this.#topicIfKnown(found, signal) : undefined;
-    warnOfDifferences(this.#cluster.environment.logger, { kind: "queue", name: found.name }, [
-      ["partitions", wanted.partitions, found.partitionCount],
-      ["replicationFactor", wanted.replicationFactor, topic?.replicationFactor],
-      // A queue that was created with its topic says "earliest", whatever was asked for.
-      ["from", wanted.from === "earliest" ? wanted.from : undefined, found.from],
-      compareDeduplication(wanted, topic),
-      ["deletionProtection", wanted.deletionProtection, topic && hasProtection(topic)],
-      ...compareQueueSettings(wanted, found),
-    ]);
+    const compared = [
+      comparePartitionCount(wanted.partitions, found.partitionCount),
+      ...compareQueueSettings(given, wanted, found),
+    ];
+    if (wanted.deduplication !== undefined) {
+      const topic = await askForTopic(this.#cluster, found.topic, signal);
+      compared.push(...compareDeduplication(wanted, topic));
+    }
+    refuseDifferences(`queue ${found.name}`, compared);
   }
 
   /** Only warnings need the topic, so a failure to describe it must not fail the call. */

@@ -1,80 +1,86 @@
 // The options of `createQueue` that are settings of the queue's topic.
 import { CodedError } from "@stratalog/base";
+import type { TakenChange } from "../../admin/admin-call.ts";
 import type { TopicDescription } from "../../admin/admin-types.ts";
-import { type ComparedSetting, warnOfDifferences } from "../../admin/setting-warnings.ts";
+import {
+  type ComparedSetting,
+  compareTopic,
+  refuseDifferences,
+  settingOf,
+} from "../../admin/existing-settings.ts";
 import { alterConfig, askForTopic } from "../../admin/topic-changes.ts";
 import { windowMsOf } from "../../admin/topic-settings.ts";
 import type { Cluster } from "../../connection/cluster.ts";
 import type { NewQueue } from "../queue-types.ts";
-import { ownPermissions } from "../../admin/own-permissions.ts";
 
 const WINDOW = "message.id.window.ms";
 
+/** Whether a call asks for a setting of the queue's topic. */
+export function hasTopicOptions({ deduplication, deletionProtection }: NewQueue): boolean {
+  return (windowMsOf(deduplication) ?? 0) > 0 || deletionProtection === true;
+}
+
+/** The deduplication that a call names, beside that of the topic. */
+export function compareDeduplication(
+  { deduplication }: NewQueue,
+  topic: TopicDescription,
+): readonly ComparedSetting[] {
+  return compareTopic({ name: topic.name, deduplication }, topic);
+}
+
 /**
- * Protects the topic of a new queue, and turns deduplication on if the broker has not. That happens
- * when the topic existed. Other writers may rely on a window that is already set, so that stays.
+ * Checks that an existing topic can get the options of a new queue, and turns deduplication on.
+ * That comes first, or another instance could find the queue without it, and fail to start.
  */
-export async function applyTopicOptions(
+export async function prepareExistingTopic(
+  cluster: Cluster,
+  wanted: NewQueue,
+  topic: TopicDescription,
+  { signal, isDryRun }: Pick<TakenChange<unknown>, "signal" | "isDryRun">,
+): Promise<void> {
+  // Other writers may rely on a window that is already set, so that stays.
+  if (settingOf(topic, WINDOW) !== "0")
+    refuseDifferences(`topic ${topic.name}`, compareDeduplication(wanted, topic));
+  const set = missingSettings(wanted, topic);
+  if (Object.keys(set).length === 0) return;
+  await alterConfig(cluster, topic.name, { set }, { signal, dryRun: true });
+  const windowMs = set[WINDOW];
+  if (isDryRun || windowMs === undefined) return;
+  await alterConfig(cluster, topic.name, { set: { [WINDOW]: windowMs } }, { signal });
+}
+
+/**
+ * Sets what the topic of a queue still lacks. The protection comes after the queue, because it
+ * would refuse `removeDone`.
+ */
+export async function completeTopic(
   cluster: Cluster,
   wanted: NewQueue,
   name: string,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const windowMs = windowMsOf(wanted.deduplication) ?? 0;
-  const missing = new Map<string, readonly [name: string, value: string]>();
-  if (windowMs > 0) missing.set("deduplication", [WINDOW, String(windowMs)]);
-  if (wanted.deletionProtection === true)
-    missing.set("deletionProtection", ["deletion.protection", "true"]);
-  if (missing.size === 0) return;
+  if (!hasTopicOptions(wanted)) return;
   try {
     // Brokers hear of a new topic with a delay.
     await cluster.topic(name, signal);
-    const topic = await askForTopic(cluster, name, signal);
-    if (windowMsOfTopic(topic) > 0) {
-      missing.delete("deduplication");
-      const compared = [compareDeduplication(wanted, topic)];
-      warnOfDifferences(cluster.environment.logger, { kind: "topic", name }, compared);
-    }
-    const set = Object.fromEntries(missing.values());
-    if (missing.size > 0) await alterConfig(cluster, name, { set }, { signal });
+    const set = missingSettings(wanted, await askForTopic(cluster, name, signal));
+    if (Object.keys(set).length > 0) await alterConfig(cluster, name, { set }, { signal });
   } catch (cause) {
     if (!CodedError.is(cause) || signal?.aborted === true) throw cause;
-    const options = [...missing.keys()].join(" and ");
-    const settings = [...missing.values()].map(([setting]) => setting).join(" and ");
-    const message =
-      `queue ${wanted.name} was created, but ${options} may still be off; set ${settings} on ` +
-      `topic ${name}: ${cause.message}`;
+    const settings = Object.keys(missingSettings(wanted)).join(" and ");
+    const message = `queue ${wanted.name} exists, but topic ${name} may still lack ${settings}: ${cause.message}`;
     throw new CodedError(cause.code, message, { cause });
   }
 }
 
-/** The dry run of `applyTopicOptions`: throws if the user may not change the topic as needed. */
-export async function checkTopicOptions(
-  cluster: Cluster,
-  wanted: NewQueue,
-  name: string,
-  signal: AbortSignal | undefined,
-): Promise<void> {
-  const needsProtection = wanted.deletionProtection === true;
-  if (!needsProtection && (windowMsOf(wanted.deduplication) ?? 0) === 0) return;
-  const permissions = await ownPermissions(cluster, signal);
-  if (permissions.allows("alterTopic", name)) return;
-  // This user could not have created the topic, so it exists.
-  if (needsProtection || windowMsOfTopic(await askForTopic(cluster, name, signal)) === 0) {
-    permissions.demand("alterTopic", name);
-  }
-}
-
-/** The deduplication that was asked for, beside that of the topic. `true` accepts any window. */
-export function compareDeduplication(
-  { deduplication }: NewQueue,
-  topic: TopicDescription | undefined,
-): ComparedSetting {
-  return typeof deduplication === "object"
-    ? ["deduplication.windowMs", windowMsOf(deduplication), topic && windowMsOfTopic(topic)]
-    : ["deduplication", deduplication, topic && windowMsOfTopic(topic) > 0];
-}
-
-function windowMsOfTopic({ config }: TopicDescription): number {
-  return Number(config.find(({ name }) => name === WINDOW)?.value ?? 0);
+/** Without a topic, all settings that the call asks for. */
+function missingSettings(wanted: NewQueue, topic?: TopicDescription): Record<string, string> {
+  const isOff = (name: string): boolean =>
+    topic === undefined || ["0", "false"].includes(settingOf(topic, name));
+  const windowMs = windowMsOf(wanted.deduplication) ?? 0;
+  const needsProtection = wanted.deletionProtection === true && isOff("deletion.protection");
+  return {
+    ...(windowMs > 0 && isOff(WINDOW) && { [WINDOW]: String(windowMs) }),
+    ...(needsProtection && { "deletion.protection": "true" }),
+  };
 }

@@ -13,7 +13,7 @@ import type {
   QueueChanges,
   QueueDescription as WireQueue,
 } from "@stratalog/protocol";
-import type { ComparedSetting } from "../../admin/setting-warnings.ts";
+import type { ComparedSetting } from "../../admin/existing-settings.ts";
 import type { NewQueue, QueueSettings, QueueSummary } from "../queue-types.ts";
 
 type Option = QueueSetting["option"];
@@ -46,19 +46,28 @@ export function settingsFromWire(queue: WireQueue): Pick<QueueSummary, Option> {
   return settings as Pick<QueueSummary, Option>;
 }
 
-/** The settings that were asked for, beside those of the existing queue. */
+/** The settings that a call names, beside those of the existing queue. */
 export function compareQueueSettings(
-  wanted: NewQueue,
+  given: QueueSettings,
+  checked: NewQueue,
   found: QueueSummary,
 ): readonly ComparedSetting[] {
-  const asked = QUEUE_SETTINGS.filter(({ option }) => wanted[option] !== undefined);
-  return asked.map(({ option, kind }) => {
-    const value = kind === "flag" ? found[option] === true : found[option];
-    return [option, textOf(wanted[option]), textOf(value)];
+  const changes = changesToWire(given, checked);
+  return QUEUE_SETTINGS.flatMap((setting) => {
+    const { option: name, ifExists: rule } = setting;
+    const isFixed = setting.kind === "key";
+    const wanted = isFixed ? checked[name] : changes[setting.wire];
+    if (wanted === undefined) return [];
+    const advice = isFixed
+      ? `create another queue, because ${name} cannot be changed`
+      : 'change the queue with alterQueue or "strata queue alter"';
+    const texts = { wanted: textOf(setting, wanted), actual: textOf(setting, found[name]) };
+    return [{ name, rule, ...texts, advice }];
   });
 }
 
-function textOf(value: NewQueue[Option]): string {
-  if (value === undefined || value === null) return "none";
-  return typeof value === "object" ? `${value.max} per ${value.perMs} ms` : String(value);
+function textOf({ kind, offWord = "none" }: QueueSetting, value: unknown): string {
+  if (kind === "flag") return String(value === true);
+  if (value === undefined || value === 0) return offWord;
+  return typeof value === "string" ? value : JSON.stringify(value);
 }

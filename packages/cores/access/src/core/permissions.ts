@@ -1,4 +1,3 @@
-import { CodedError } from "@stratalog/base";
 import { GrantIndex } from "./grant-index.ts";
 import { ADMINISTRATION, type Grant, grantText } from "./grant.ts";
 import { NEEDS, type Operation } from "./needs.ts";
@@ -41,14 +40,5 @@ export class Permissions {
     return lacking.length === 0
       ? undefined
       : `user ${this.user} lacks ${[...new Set(lacking)].join(", ")}`;
-  }
-
-  /** Throws the ACCESS_DENIED that a broker would answer with. */
-  demand(operation: Operation, name = ""): void {
-    const message = this.lackOf([{ operation, name }]);
-    if (message === undefined) return;
-    const { user } = this;
-    const { right = "describe", resource } = NEEDS[operation];
-    throw new CodedError("ACCESS_DENIED", message, { details: { user, right, resource } });
   }
 }

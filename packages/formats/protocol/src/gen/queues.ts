@@ -566,7 +566,10 @@ export interface CreateQueueRequest {
   readonly partitionCount: number;
   /** For a topic that is created with the queue, as in CreateTopicRequest. */
   readonly replicationFactor: number;
-  /** Skips the records that the topic has now. Default false. */
+  /**
+   * Skips the records that the topic has now. Default false: they all become jobs, even those that a
+   * deleted queue has finished.
+   */
   readonly fromLatest: boolean;
   /** Hands out one job per key at a time, in the order of the log. It cannot be changed later. */
   readonly orderedByKey: boolean;

@@ -1,4 +1,4 @@
-import type { Stratalog } from "@stratalog/client";
+import { CodedError, type Stratalog } from "@stratalog/client";
 import type { Dice } from "@stratalog/simulator";
 import type { Workload } from "../../runner/simulation.ts";
 import { describe, Ledger, type Written } from "../ledger.ts";
@@ -68,7 +68,10 @@ export async function createQueue(log: Stratalog, topic: SharedTopic, dice: Dice
   const { name } = topic;
   const retries = { lockMs: 1_000, attempts: 100, backoffMs: 20, maxBackoffMs: 200 };
   const orderBy = dice.pick(["key", "none"]);
-  await log
-    .admin()
-    .createQueue({ name, topic: name, from: "earliest", orderBy, ifNotExists: true, ...retries });
+  try {
+    await log.admin().createQueue({ name, topic: name, from: "earliest", orderBy, ...retries });
+  } catch (error) {
+    // An earlier call may have drawn the other order, which `ifNotExists` would refuse.
+    if (CodedError.from(error).code !== "QUEUE_ALREADY_EXISTS") throw error;
+  }
 }

@@ -1,4 +1,5 @@
 import {
+  checkZeroRetention,
   CodedError,
   type Measure,
   measureOf,
@@ -52,7 +53,8 @@ export function TopicSettingDialog(props: { topic: TopicDescription; entry: Conf
   });
   const measure = measureOf(name);
   const value = withoutUnit(name, text.trim());
-  const problem = value === "" ? undefined : checkTopicSetting(name, value);
+  const problem =
+    value === "" ? undefined : (checkTopicSetting(name, value) ?? checkZeroRetention(name, value));
   const losses = problem === undefined ? lossesOf(topic, name, value) : [];
   const losesData = losses.length > 0;
   const settings = settingsByName(topic);
