@@ -185,20 +185,21 @@ describe("retry of a queue", () => {
 });
 
 describe("removeDone on a topic with a key index", () => {
-  it.each<[string, object, (name: string) => Promise<unknown>]>([
-    ["createTopic", { removeDone: true }, async () => {}],
-    ["alterConfig", {}, (name) => admin.alterConfig(name, { set: { "remove.done": "true" } })],
-    ["createQueue", {}, (name) => admin.createQueue({ name, removeDone: true })],
+  const create = (name: string, options = {}) =>
+    admin.createTopic({ name, partitions: 1, keyIndex: true, ...options });
+
+  it.each<[string, (name: string) => Promise<unknown>]>([
+    ["createTopic", (name) => create(`${name}-2`, { removeDone: true })],
+    ["alterConfig", (name) => admin.alterConfig(name, { set: { "remove.done": "true" } })],
+    ["createQueue", (name) => admin.createQueue({ name, removeDone: true })],
     [
       "alterQueue",
-      {},
       (name) =>
         admin.createQueue({ name }).then(() => admin.alterQueue(name, { removeDone: true })),
     ],
-  ])("works in %s, with a warning", async (name, options, change) => {
-    await admin.createTopic({ name, partitions: 1, keyIndex: true, ...options });
-    await change(name);
-    expect(warnings).toEqual([expect.stringContaining(`topic ${name} has a key index`)]);
+  ])("is refused by %s", async (name, change) => {
+    await create(name);
+    await expect(change(name)).rejects.toThrow("both a key index and removeDone");
   });
 });
 

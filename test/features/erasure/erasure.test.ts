@@ -78,13 +78,17 @@ describe("delete with erase", { timeout: 90_000 }, () => {
     await fresh.append("bob", [3], { expected: bob.revision });
   });
 
-  it("erases an entity that was deleted, or erased, or never existed", async () => {
+  it("erases an entity that was deleted, or erased, and an unknown key only if told to", async () => {
     await using stream = await newStream("deleted");
     await stream.append("ann", [1]);
     await stream.delete("ann");
     const written = [];
-    for (const key of ["ann", "ann", "nobody"])
-      written.push(await stream.delete(key, { erase: true }));
+    for (const key of ["ann", "ann"]) written.push(await stream.delete(key, { erase: true }));
+    const unknown = { code: "WRONG_EXPECTED_REVISION", details: { key: "nobody" } };
+    await expect(stream.delete("nobody", { erase: true })).rejects.toMatchObject(unknown);
+    const transaction = log.updateStreams((tx) => tx.delete(stream, "nobody", { erase: true }));
+    await expect(transaction).rejects.toMatchObject(unknown);
+    written.push(await stream.delete("nobody", { erase: true, expected: "any" }));
     await untilErased(written);
     expect(await stored("deleted")).toEqual(["2 ann null", "3 ann null", "4 nobody null"]);
   });
@@ -156,10 +160,10 @@ describe("an erasure with a known message id", { timeout: 90_000 }, () => {
 
   it("is a duplicate only of an erasure of the same entity", async () => {
     await using stream = await newStream("ids", { deduplication: true });
-    await stream.delete("bob", { erase: true });
+    await stream.delete("bob", { erase: true, expected: "any" });
     await stream.append("bob", [1], { id: "of-an-event" });
     await stream.delete("bob", { id: "of-a-deletion" });
-    const first = await stream.delete("ann", { erase: true, id: "of-ann" });
+    const first = await stream.delete("ann", { erase: true, expected: "any", id: "of-ann" });
     await stream.append("ann", [2]);
     const before = await stored("ids");
     await using producer = log.producer();
@@ -178,7 +182,7 @@ describe("an erasure with a known message id", { timeout: 90_000 }, () => {
     await using stream = await newStream(`id-on-${call}`, { deduplication: true });
     const carryOver = (key: string, id: string) =>
       log.updateStreams((tx) => {
-        tx.delete(stream, key, { erase: true, ...(call === "delete" && { id }) });
+        tx.delete(stream, key, { erase: true, expected: "any", ...(call === "delete" && { id }) });
         tx.append(stream, key, [1, 2], call === "append" ? { id } : {});
       });
     await stream.append("cy", [1]);
@@ -196,7 +200,7 @@ describe("an erasure with a known message id", { timeout: 90_000 }, () => {
     await using stream = await newStream("other-events", { deduplication: true });
     const carryOver = (key: string, id: string, count: number) =>
       log.updateStreams((tx) => {
-        tx.delete(stream, key, { erase: true });
+        tx.delete(stream, key, { erase: true, expected: "any" });
         for (let event = 0; event < count; event++) tx.append(stream, key, [event]);
         tx.append(stream, "audit", [1], { id });
       });
@@ -263,7 +267,7 @@ describe("describeErasure", { timeout: 90_000 }, () => {
     await using stream = await newStream("checked");
     const describeErasure = (written) => log.admin().describeErasure(written);
     const [appended, deleted] = [await stream.append("ann", [1]), await stream.delete("ann")];
-    const written = await stream.delete("bob", { erase: true });
+    const written = await stream.delete("bob", { erase: true, expected: "any" });
     const beyond = { topic: "checked", partition: 0, offset: 99 };
     const { topic, partition, offset } = deleted;
     for (const other of [
@@ -294,7 +298,7 @@ describe("describeErasure", { timeout: 90_000 }, () => {
     ];
     const [, mark] = await producer.sendBatch({ topic: "gone", records });
     await untilErased(mark);
-    const written = await stream.delete("bob", { erase: true });
+    const written = await stream.delete("bob", { erase: true, expected: "any" });
     const deleted = await stream.delete("cy");
     await log.admin().deleteRecords("gone", { before: "latest" });
     await expect(log.admin().describeErasure(deleted)).rejects.toThrow("is no erasure mark");

@@ -182,7 +182,7 @@ test("a range without a good copy is named, and holds it back until its segment 
   await using accounts = cluster.log.stream({ topic: "damaged" });
   await accounts.append("bob", [lost]);
   // This pass seals the segment, and removes its copy from the write-ahead log.
-  await cluster.expectErased(await accounts.delete("cy", { erase: true }), []);
+  await cluster.expectErased(await accounts.delete("cy", { erase: true, expected: "any" }), []);
   // A broker would repair the others from its cache.
   await Promise.all([1, 2, 3].map((id) => restart(id, {})));
   await accounts.append("ann", [secret]);

@@ -81,7 +81,7 @@ describe.concurrent("features that work together", () => {
     }, true);
   });
 
-  it("queues and key index: events run as jobs, and stay in their stream until removeDone", async () => {
+  it("queues and key index: events run as jobs, and stay in their stream", async () => {
     const topic = await newTopic(INDEXED);
     await topic.createQueue({ orderBy: "key" });
     const [ran, stream] = [await topic.work(), log.stream({ topic: topic.name })];
@@ -91,8 +91,6 @@ describe.concurrent("features that work together", () => {
     await stream.append("k", [2], { expected: revision });
     await becomes(() => ran, ["1", "2"]);
     expect(await eventsOf(topic, "k")).toEqual(["1", "2"]);
-    await log.admin().alterQueue(topic.name, { removeDone: true });
-    await becomes(() => eventsOf(topic, "k"), []);
   });
 
   it("queues and tiered storage: a backlog runs from the archive, which removeDone empties", async () => {
@@ -270,6 +268,13 @@ describe.concurrent("refused pairs", () => {
     await expect(queued.set(COMPACTED)).rejects.toMatchObject(refusal("has a queue"));
   });
 
+  it("removeDone and key index, in either order", async () => {
+    const removing = { "remove.done": "true" };
+    const refused = refusal("both a key index and removeDone");
+    await expect((await newTopic(INDEXED)).set(removing)).rejects.toMatchObject(refused);
+    await expect((await newTopic(removing)).set(INDEXED)).rejects.toMatchObject(refused);
+  });
+
   it("transactions and key index, although earlier transactions are indexed", async () => {
     const topic = await newTopic();
     await topic.abort({ key: "k", value: "1" });
@@ -307,14 +312,6 @@ describe("dangerous pairs", () => {
   const warningsOf = ({ name }) => warnings.filter((text) => text.startsWith(`topic ${name} has`));
 
   it.each([
-    ["key index and removeDone", INDEXED, "queue create TOPIC --remove-done"],
-    ["key index and removeDone", REMOVING, "topic alter TOPIC --set index.keys=true"],
-    [
-      "key index and compaction",
-      INDEXED,
-      "topic alter TOPIC --set cleanup.policy=compact --dry-run",
-    ],
-    ["key index and compaction", COMPACTED, "topic alter TOPIC --set index.keys=true --dry-run"],
     ["tiered storage and removeDone", TIERED, "queue create TOPIC --remove-done --dry-run"],
     [
       "tiered storage and removeDone",
@@ -329,7 +326,7 @@ describe("dangerous pairs", () => {
   });
 
   it("the SDK warns of a new topic and a changed queue, but not of a key-value table", async () => {
-    expect(warningsOf(await newTopic(INDEXED, TIERED, REMOVING))).toHaveLength(2);
+    expect(warningsOf(await newTopic(TIERED, REMOVING))).toHaveLength(1);
     expect(warningsOf(await newTopic(INDEXED, COMPACTED))).toEqual([]);
     const topic = await newTopic(TIERED);
     await topic.createQueue();

@@ -68,7 +68,6 @@ describe("an event that could not be read back", { timeout: 60_000 }, () => {
     );
     await writer(() => Promise.reject(new Error("not implemented"))).append("a", [2]);
     expect((await reader.read("a")).events).toEqual([1, 2]);
-    expect(warnings).toContainEqual(expect.stringContaining("set readBack: false"));
   });
 });
 
@@ -184,7 +183,6 @@ describe("a fold", { timeout: 60_000 }, () => {
       retriable: false,
     });
     expect((await stream.read("a")).events).toEqual(["tea", 7]);
-    expect(warnings.filter((text) => text.includes("not plain data"))).toHaveLength(1);
   });
 
   it("gives an instance each stored event once, and no other", async () => {
@@ -350,18 +348,18 @@ describe("the options of streams and views", { timeout: 60_000 }, () => {
 });
 
 describe("a time in place of a revision", () => {
-  it("gets a warning as milliseconds, and an error that mentions a Date as text", async () => {
-    const stream = await newStream("milliseconds", sum);
+  it("is refused like any revision beyond the end, with the advice to pass a Date", async () => {
+    const stream = await newStream("milliseconds", { ...sum, initial: () => 0 });
     const { revision } = await stream.append("a", [1]);
-    const before = warnings.length;
-    for (const to of [revision, 99, Number.MAX_SAFE_INTEGER]) await stream.load("a", { to });
-    expect(warnings.slice(before)).toEqual([]);
-    await stream.load("a", { to: Date.parse("2024-06-30") });
-    await stream.read("a", { from: Date.parse("2024-06-30") });
-    expect(warnings.slice(before)).toEqual([
-      expect.stringMatching(/^load: to looks like a time.*new Date/),
-      expect.stringMatching(/^read: from looks like a time/),
-    ]);
+    expect((await stream.load("a", { to: revision })).state).toBe(1);
+    expect((await stream.read("a", { from: 1 })).events).toEqual([]);
+    const refusal = { code: "OFFSET_OUT_OF_RANGE" };
+    for (const to of [1, Date.parse("2024-06-30")]) {
+      const message = expect.stringContaining("pass a Date");
+      await expect(stream.load("a", { to })).rejects.toMatchObject({ ...refusal, message });
+      await expect(stream.read("a", { from: to + 1 })).rejects.toMatchObject(refusal);
+      await expect(stream.last("a", { from: to + 1 })).rejects.toMatchObject(refusal);
+    }
     await expect(stream.load("a", { to: "2024-06-01" })).rejects.toMatchObject({
       code: "INVALID_REQUEST",
       message: expect.stringContaining("pass a Date"),
@@ -373,22 +371,22 @@ describe("a fold that returns undefined", () => {
   it.each([
     ["last", ["Added", "Renamed"]],
     ["earlier", ["Renamed", "Added"]],
-  ])("fails with the type of the %s event", async (name, types) => {
+  ])("fails the call with the type of the %s event", async (name, types) => {
     const fold = (cart, { type }) => (type === "Added" ? { ...cart, isEmpty: false } : undefined);
     const stream = await newStream(`unfolded-${name}`, { initial: () => ({}), fold });
     const events = types.map((type) => ({ type }));
-    const problem = 'returned undefined for an event of type "Renamed"';
-    await expect(stream.update("a", { decide: () => events })).rejects.toThrow(problem);
+    const blame = 'returned undefined for an event of type "Renamed"';
+    for (const own of [{}, { initial: {}, fold }]) {
+      await expect(stream.update("a", { ...own, decide: () => events })).rejects.toThrow(blame);
+    }
     await stream.append("a", events, { expected: "none" });
-    await expect(stream.load("a")).rejects.toThrow(problem);
+    await expect(stream.load("a")).rejects.toThrow(blame);
   });
 
   it("is not blamed if the initial state is undefined too", async () => {
     const fold = (_, { type }) => (type === "Opened" ? {} : undefined);
     const stream = await newStream("closed", { initial: () => undefined, fold });
-    const before = warnings.length;
     await stream.update("a", { decide: () => [{ type: "Opened" }, { type: "Closed" }] });
-    await stream.load("a");
-    expect(warnings.slice(before).join()).not.toContain("returned undefined");
+    expect(await stream.load("a")).toMatchObject({ state: undefined, count: 2 });
   });
 });

@@ -29,6 +29,7 @@ const adding = (...events) => ({ decide: () => events });
 const refuse = (state) => {
   throw new Error(`refused at ${state.join()}.`);
 };
+const EXPIRING = { deduplication: undefined, config: { "retention.ms": "86400000" } };
 const create = (name, settings = {}) =>
   other
     .admin()
@@ -377,7 +378,7 @@ describe("a snapshot", { timeout: 60_000 }, () => {
   });
 
   it("is not used once retention has removed some of its events", async () => {
-    const { topic, open, loadCold } = await scene({ deduplication: undefined });
+    const { topic, open, loadCold } = await scene(EXPIRING);
     const stream = open();
     await stream.update("a", adding(1, 2, 3));
     await loadCold();
@@ -388,15 +389,12 @@ describe("a snapshot", { timeout: 60_000 }, () => {
     ]);
   });
 
-  it.each([1, 3])("stays, with a warning, when %i of its events are removed", async (offset) => {
-    const { topic, loadCold, stored, outsider } = await scene({ deduplication: undefined });
-    const isWarned = () => warnings.some((text) => text.includes(`${topic} may be incomplete`));
+  it.each([1, 3])("stays when %i of its events are removed", async (offset) => {
+    const { topic, loadCold, stored, outsider } = await scene(EXPIRING);
     await outsider.append("a", [1, 2, 3]);
     await loadCold();
-    expect(isWarned()).toBe(false);
     await other.admin().deleteRecords(topic, { before: { offset } });
     await loadCold();
-    expect(isWarned()).toBe(true);
     await outsider.append("a", [4, 5, 6]);
     await loadCold();
     expect((await stored.last("a")).revision).toBe(0n);
@@ -473,17 +471,6 @@ describe("a snapshot", { timeout: 60_000 }, () => {
     await stream.delete("a");
     expect(warnings).toContainEqual(expect.stringContaining("in missing could not be read"));
   });
-});
-
-it.each([
-  ["load", (stream) => stream.load("a")],
-  ["an update with a fold", (stream) => stream.update("a", { ...list, initial: [], ...adding() })],
-])("%s warns of removed records that it has never seen", { timeout: 60_000 }, async (_, call) => {
-  const { topic, open, outsider } = await scene({ deduplication: undefined });
-  await outsider.append("a", [1, 2]);
-  await other.admin().deleteRecords(topic, { before: { offset: 1 } });
-  await call(open());
-  expect(warnings).toContainEqual(expect.stringContaining(`${topic} may be incomplete`));
 });
 
 describe("the origin of a result", { timeout: 60_000 }, () => {

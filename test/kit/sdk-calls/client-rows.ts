@@ -258,7 +258,7 @@ export const WITHOUT_OPTIONS: Readonly<Record<string, readonly string[]>> = {
 /** Methods that are marked `@internal`, or that only the SDK itself calls. */
 export const INTERNAL: Readonly<Record<string, readonly string[]>> = {
   Consumer: ["claimOffsets", "drain", "pass"],
-  EventStream: ["idle"],
+  EventStream: ["idle", "readRecords"],
   MaterializedView: ["load"],
   Producer: ["idle"],
   Queue: ["drain"],

@@ -127,10 +127,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     await tab.press("Save");
     await tab.sees(/index.keys\s+This topic\s+true/);
     await change("cleanup.policy", "compact");
-    await tab.sees("The topic will have a key index and compaction");
-    await tab.press("Cancel");
-    await change("remove.done");
-    await tab.sees("permanently deleted from its stream");
+    await tab.sees("compaction deletes all but the last record of each key");
     await tab.press("Cancel");
     await tab.go("topics/indexed/history", { key: "ä" });
     await tab.sees(/Key index ready[^]*1,000 records from the key index[^]*"sign": "€"/);

@@ -55,10 +55,11 @@ async function sendWithKafkajs(username: string, key: string): Promise<void> {
   }
 }
 
+const ERASE_ANY = { erase: true, expected: "any" } as const;
 const WAYS: Record<string, (log: Stratalog, key: string, user: string) => Promise<unknown>> = {
-  "stream.delete": (log, key) => log.stream({ topic }).delete(key, { erase: true }),
+  "stream.delete": (log, key) => log.stream({ topic }).delete(key, ERASE_ANY),
   "tx.delete": (log, key) =>
-    log.updateStreams((tx) => tx.delete(log.stream({ topic }), key, { erase: true })),
+    log.updateStreams((tx) => tx.delete(log.stream({ topic }), key, ERASE_ANY)),
   "producer.send": (log, key) => log.producer().send({ topic, key, ...MARK }),
   "gRPC's Produce": (log, key) =>
     call(log, "ProduceService", "produce", {
@@ -98,7 +99,7 @@ it("a refused erasure does not fail the appends around it", async () => {
 
 it("nothing is erased without the permission for the snapshots too", async () => {
   const stream = rig.connect({ user: "manager", password }).stream({ topic, ...SNAPSHOTS });
-  await expect(stream.delete("saved", { erase: true })).rejects.toMatchObject({
+  await expect(stream.delete("saved", ERASE_ANY)).rejects.toMatchObject({
     code: "ACCESS_DENIED",
     message: expect.stringContaining("nothing was erased"),
   });

@@ -270,12 +270,14 @@ export const brokerSettings = z.object({
     ),
   "retention.ms": wholeOrUnlimited(1, retentionMs.max)
     .default(-1)
-    .describe("Records older than this are deleted. -1 means no limit."),
+    .describe(
+      "Records older than this are deleted, except in topics with a key index. -1 means no limit.",
+    ),
   "retention.bytes": wholeOrUnlimited(1, retentionBytes.max)
     .default(-1)
     .describe(
-      "When a partition grows beyond this size, its oldest records are deleted. -1 means no " +
-        "limit.",
+      "When a partition grows beyond this size, its oldest records are deleted, except in " +
+        "topics with a key index. -1 means no limit.",
     ),
   "max.message.bytes": whole(messageBytes.min, messageBytes.max)
     .default(MIB)

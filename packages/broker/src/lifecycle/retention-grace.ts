@@ -1,5 +1,10 @@
 import { type Clock, slowestWallMs } from "@stratalog/base";
-import { type MetadataImage, migratedMsOf, resolveTopicConfig } from "@stratalog/metadata";
+import {
+  inheritedSettings,
+  type MetadataImage,
+  migratedMsOf,
+  resolveTopicConfig,
+} from "@stratalog/metadata";
 import type { ReplicaRegistry } from "@stratalog/replicas";
 import type { BrokerConfig } from "../config/broker-config.ts";
 
@@ -60,11 +65,11 @@ export function topicsWithRetention(
 ): readonly string[] {
   return [...image.topics.values()]
     .filter(({ kind, config }) => {
-      const { retentionMs, retentionBytes } = resolveTopicConfig({
+      const inherited = inheritedSettings(config, {
         "retention.ms": String(defaults.retentionMs),
         "retention.bytes": String(defaults.retentionBytes),
-        ...config,
       });
+      const { retentionMs, retentionBytes } = resolveTopicConfig({ ...inherited, ...config });
       return kind === "clients" && (retentionMs >= 0 || retentionBytes >= 0);
     })
     .map(({ name }) => name)

@@ -5,10 +5,12 @@ import { type ImportTarget, SOURCE_SETTING } from "@stratalog/kafka-import";
 import {
   checkReplicaMinimum,
   erasureMsOf,
+  hasLostEvents,
   isProtected,
   keyIndexState,
   type TopicConfigOverrides,
   type TopicImage,
+  wantsKeyIndex,
 } from "@stratalog/metadata";
 import { faultsOf, timeText } from "../cluster/cluster-restore.ts";
 import type { RestoreTopicOptions } from "./restore-topic-options.ts";
@@ -117,6 +119,8 @@ export function planNotes(archived: ArchivedTopic, plan: TopicRestorePlan): read
     ...partitions.flatMap((one) => faultsOf(`${name}/${one.partition}`, one)),
     partitions.some(({ startOffset }) => startOffset > 0) &&
       "earlier offsets were deleted: an earlier --at gets them back only within remote.backup.retention.ms",
+    partitions.some((start) => hasLostEvents(config, start)) &&
+      `its entities may lack events, and cannot be read until you set a retention or run \`strata stream accept-loss ${name}\``,
     list("settings", settings(true)),
     list("settings that are not restored", settings(false)),
     `${name} has no retention until you set one`,
@@ -181,7 +185,7 @@ export function retentionAdvice(
 ): readonly string[] {
   const former = Object.keys(NO_RETENTION).flatMap((name) => {
     const value = topic.config[name];
-    if (value === undefined) return `--reset ${name}`;
+    if (value === undefined) return wantsKeyIndex(plan.config) ? [] : `--reset ${name}`;
     return Number(value) < 0 ? [] : `--set ${name}=${value}`;
   });
   if (former.length === 0) return [];

@@ -103,9 +103,10 @@ async function readLines({ file, encoding }: StreamAppendOptions, context: CliCo
 /** Whether the key's newest event is a JSON object; undefined if it does not tell the format. */
 async function hasJsonEvents(stream: EventStream<Uint8Array>, key: string, signal: AbortSignal) {
   const { event } = await stream.last(key, { signal }).catch((error: unknown) => {
-    // An append needs neither a key index nor permission to read.
+    // An append needs neither a key index, nor the key's history, nor permission to read.
     const { code } = CodedError.from(error);
-    if (code === "INVALID_REQUEST" || code === "ACCESS_DENIED") return { event: undefined };
+    const isUnreadable = ["INVALID_REQUEST", "OFFSET_OUT_OF_RANGE", "ACCESS_DENIED"].includes(code);
+    if (isUnreadable) return { event: undefined };
     throw error;
   });
   if (event === undefined) return undefined;

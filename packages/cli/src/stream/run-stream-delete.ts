@@ -35,7 +35,7 @@ export interface StreamErasureOptions extends FormatOptions {
 
 /** Options of `strata stream delete`. */
 export interface StreamDeleteOptions extends StreamErasureOptions, DryRunFlag {
-  readonly expect: ReturnType<typeof expectedRevision>;
+  readonly expect?: ReturnType<typeof expectedRevision>;
   readonly erase?: boolean;
   readonly yes?: boolean;
 }
@@ -51,7 +51,8 @@ export async function runStreamDelete(
   return await useClient(options, async (client) => {
     if (options.dryRun === true) return await preview(client, { topic, key }, options, context);
     await using stream = client.stream({ topic, value: bytes });
-    const written = await stream.delete(key, { expected, erase, signal });
+    const condition = expected !== undefined && { expected };
+    const written = await stream.delete(key, { ...condition, erase, signal });
     options.notice?.show();
     if (erase || options.output === "json") output.line(JSON.stringify(written));
     if (!erase) {
@@ -92,10 +93,15 @@ async function preview(
     const message = `topic ${name} does not have erasure turned on: set erasure.ms on it`;
     throw new CodedError("INVALID_REQUEST", message);
   }
-  const { revision } = await client.stream({ topic, value: bytes }).last(key, { signal });
+  const newest = { direction: "backwards", max: 1, signal } as const;
+  const { revision, records } = await client.stream({ topic, value: bytes }).read(key, newest);
+  if (erase === true && expect === undefined && records.length === 0) {
+    const message = `${topic} has no record with this key: check the key, or pass --expect any`;
+    throw new CodedError("WRONG_EXPECTED_REVISION", message);
+  }
   const state = `${JSON.stringify(key)} at revision ${revision}`;
   const isMet = expect === "some" ? revision !== "none" : `${expect}` === `${revision}`;
-  if (expect !== "any" && !isMet) {
+  if (expect !== undefined && expect !== "any" && !isMet) {
     throw new CodedError("WRONG_EXPECTED_REVISION", `expected ${expect}, but found ${state}`);
   }
   notice?.show();

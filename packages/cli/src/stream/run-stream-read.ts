@@ -32,7 +32,7 @@ export async function runStreamRead(
       let leftCount = options.max ?? Infinity;
       do {
         const max = Math.min(leftCount, PAGE_RECORDS);
-        const page = await stream.read(key, { direction, from, max, signal });
+        const page = await stream.readRecords(key, { direction, from, max, signal });
         // Only the page with the newest events has a revision that fits what is printed.
         if (direction === "forwards" || notes.revision === "") {
           notes.revision = revisionText(key, page.revision);

@@ -1,6 +1,10 @@
 import type { Command } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
-import { withClusterOption, withFormatOptions } from "../shared/client-command.ts";
+import {
+  type FormatOptions,
+  withClusterOption,
+  withFormatOptions,
+} from "../shared/client-command.ts";
 import {
   collectPairs,
   encodingName,
@@ -68,6 +72,15 @@ The command prints the new revision. --expect provides optimistic concurrency: i
 the expected revision, the command exits with code 6. The topic needs index.keys=true for --expect,
 and message.id.window.ms for --id.`;
 
+const ACCEPT_LOSS_EXAMPLES = `
+Examples:
+  strata stream accept-loss orders
+
+Once the first records of a partition are gone, its keys may lack events, so reads by key and
+conditional appends fail. After this command they work with the events that are left. It deletes
+nothing, and stores each partition's first offset in the topic's accepted.start.offsets. A later
+loss makes the calls fail again.`;
+
 /** Adds `strata stream`. */
 export function addStreamCommand(program: Command, context: CliContext): void {
   const stream = program
@@ -80,6 +93,17 @@ export function addStreamCommand(program: Command, context: CliContext): void {
   addLast(stream, context);
   addAppend(stream, context);
   addStreamDeletion(stream, context);
+  addAcceptLoss(stream, context);
+}
+
+function addAcceptLoss(stream: Command, context: CliContext): void {
+  withFormatOptions(stream.command("accept-loss <topic>"))
+    .description("Serves the keys of a topic again after its first records were removed.")
+    .addHelpText("after", ACCEPT_LOSS_EXAMPLES)
+    .action(async (topic: string, options: FormatOptions) => {
+      const { runAcceptLoss } = await import("./run-accept-loss.ts");
+      context.setExitCode(await runAcceptLoss(topic, options, context));
+    });
 }
 
 function addList(stream: Command, context: CliContext): void {

@@ -16,7 +16,9 @@ Examples:
 Without --erase, the key's events stay on disk. With it, the brokers remove them and the key's
 snapshots for good, as the GDPR may require for personal data. The topic and its snapshot topics need
 the setting erasure.ms, and you need the permission to manage them. The command then prints a receipt
-for "strata stream erasure".`;
+for "strata stream erasure".
+
+An erasure of a key that has no record at all exits with code 6, unless you pass --expect any.`;
 
 const ERASURE_EXAMPLES = `
 Examples:
@@ -37,7 +39,6 @@ export function addStreamDeletion(stream: Command, context: CliContext): void {
       "--expect <revision>",
       "delete only if the key is at this revision; also none, some or any",
       expectedRevision,
-      "any",
     )
     .option("--erase", "also remove the key's events from all disks and the archive")
     .option("--yes", "confirm the erasure")

@@ -47,6 +47,7 @@ describe("strata stream delete", { timeout: 60_000 }, () => {
     }
     await run("topic alter states --set snapshots.of=bank");
     await run("stream append bank ann 1 2");
+    await run("stream append bank bob 1");
     await expect(run("stream delete bank ann --erase")).rejects.toThrow("confirm with --yes");
     await expect(run("stream delete bank ann --wait")).rejects.toThrow("needs --erase");
     const preview = "stream delete bank ann --erase --dry-run --expect";
@@ -67,12 +68,29 @@ describe("strata stream delete", { timeout: 60_000 }, () => {
     expect(JSON.parse(text)).toEqual({ isErased: true, waitsFor: [] });
   });
 
+  it("refuses to erase a key without a record, unless any revision is expected", async () => {
+    for (const flag of ["--yes", "--dry-run"]) {
+      await expect(run(`stream delete bank anm --erase ${flag}`)).rejects.toThrow("check the key");
+    }
+    expect((await run("stream delete bank anm --erase --yes --expect any")).code).toBe(0);
+  });
+
   it("without --erase gives nothing that could be confirmed", async () => {
     const { text } = await run("stream delete bank cy -o json");
     await expect(run("stream erasure", text)).rejects.toThrow("is no erasure mark");
     await expect(run("stream erasure cy")).rejects.toThrow("is no receipt");
   });
 });
+
+it("strata stream accept-loss serves a topic again whose first records are gone", async () => {
+  await run("topic create cut -p 3 -c index.keys=true");
+  await run("stream append cut ann 1 2");
+  await run("topic delete-records cut --before end --yes");
+  await expect(run("stream read cut ann")).rejects.toThrow("strata stream accept-loss cut");
+  const { text } = await run("stream accept-loss cut -o json");
+  expect(JSON.parse(text)).toMatchObject([{ offset: "2" }]);
+  expect((await run("stream append cut ann 3 --expect none")).text).toBe("2");
+}, 60_000);
 
 it("strata apply turns erasure on only with --yes, and export writes it", async () => {
   const file = join(folder, "cluster.yaml");

@@ -48,7 +48,10 @@ Examples:
   strata topic delete-records clicks --before end --yes
   strata topic delete-records clicks --before @-30d --dry-run
   strata topic delete-records clicks --before @-30d --yes
-  strata topic delete-records clicks --before 1200 --partition 3 --yes`,
+  strata topic delete-records clicks --before 1200 --partition 3 --yes
+
+A topic with a key index then refuses reads by key until you run "strata stream accept-loss", unless
+it is compacted or has its own retention.`,
     )
     .action(async (name: string, options: DeletionOptions, command: Command) => {
       const { before: end, partition: partitions, dryRun = false } = options;

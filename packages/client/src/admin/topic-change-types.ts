@@ -19,7 +19,10 @@ export interface NewTopic extends DryRunOptions {
    * defaults.
    */
   readonly config?: Readonly<Record<string, string>>;
-  /** Maintains a key index, which event streams need. Sets `index.keys`. Default: false. */
+  /**
+   * Maintains a key index, which event streams need. The topic then inherits no retention. Sets
+   * `index.keys`. Default: false.
+   */
   readonly keyIndex?: boolean | undefined;
   /**
    * Lets `delete` with `erase` remove an entity's events from all disks and the archive. It needs

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, SUBCODE } from "@stratalog/base";
 import {
   aText,
   checkedLater,
@@ -135,7 +135,14 @@ async function readPages(
   for (let { from } = options; ; ) {
     const count = Math.min(max - records.length, PAGE_RECORDS);
     const query = { key, from, direction, max: count, format: "text" };
-    const page = await gateway.call<EventPage>({ path, query, signal }, "revision");
+    const page = await gateway
+      .call<EventPage>({ path, query, signal }, "revision")
+      .catch((error: unknown) => {
+        const isDeleted = CodedError.from(error).details["subcode"] === SUBCODE.entityDeleted;
+        if (!isDeleted || options.from !== undefined) throw error;
+      });
+    // The caller has none of the earlier pages yet, so the read can begin again.
+    if (page === undefined) return await readPages(gateway, path, key, options);
     revision ??= page.revision;
     if (revision === "none") return { records, revision };
     for (const record of page.records) {

@@ -161,7 +161,7 @@ export class RecordProducer<Key = unknown, Value = unknown> {
   async flush(options: WaitOptions = {}): Promise<void> {
     const { signal } = takeOptions(FLUSH_OPTIONS, options);
     this.scope.check(signal);
-    await this.scope.race(this.#drain(), signal);
+    await this.scope.race(this.drain(), signal);
     this.#throwFirstFailure();
   }
 
@@ -183,7 +183,7 @@ export class RecordProducer<Key = unknown, Value = unknown> {
   }
 
   async #close(timeoutMs: number, ending: Promise<void> | undefined): Promise<void> {
-    await this.scope.waitFor(this.#drain(), timeoutMs);
+    await this.scope.waitFor(this.drain(), timeoutMs);
     if (ending !== undefined) await ending;
     // Gives up the remaining records.
     const released = this.#ownPipeline?.release();
@@ -192,7 +192,8 @@ export class RecordProducer<Key = unknown, Value = unknown> {
     this.#throwFirstFailure();
   }
 
-  async #drain(): Promise<void> {
+  /** Resolves when the records that were sent so far have an outcome, whichever it is. */
+  async drain(): Promise<void> {
     await this.#ownPipeline?.drain();
   }
 

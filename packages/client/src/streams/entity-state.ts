@@ -6,6 +6,7 @@ import { toPublicOffset } from "../core/public-offset.ts";
 import { ChangeGuard } from "../states/change-guard.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import { lastOffsetAt } from "./expected-revision.ts";
+import { discardedState } from "./state-folder.ts";
 import type { TopicIdentity } from "./stream-states.ts";
 import type { ReadResult, Revision, UpdateOptions } from "./stream-types.ts";
 import type { Commit, UpdatedEntity } from "./update.ts";
@@ -19,7 +20,6 @@ interface Source<Event> {
   readonly name: string;
   readonly topic: TopicIdentity;
   readAfter(revision: Revision): Promise<ReadResult<Event> & { readonly topic: TopicIdentity }>;
-  warn(text: string): void;
 }
 
 /**
@@ -90,10 +90,6 @@ export class EntityState<Event, State> implements UpdatedEntity<Event, State> {
       const state = await this.#fold(events, this.revision, guard);
       return (offset) => this.#moveTo(state, toPublicOffset(offset));
     }
-    this.#source.warn(
-      "update: the state is not plain data, so events are stored before this call's fold sees " +
-        "them; pass initial and fold to log.stream to have them folded first",
-    );
     return async (offset) => {
       const revision = toPublicOffset(offset);
       this.#moveTo(await this.#fold(events, revision, guard), revision);
@@ -142,6 +138,7 @@ export class EntityState<Event, State> implements UpdatedEntity<Event, State> {
       for (const event of events) {
         const next = fold(state, event);
         state = isPromiseLike(next) ? restoreInitial((await next) as State) : next;
+        if (state === undefined && initial !== undefined) throw discardedState(event);
         isInPlace ||= state === before;
       }
     } finally {

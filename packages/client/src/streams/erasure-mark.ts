@@ -1,3 +1,4 @@
+import { CodedError, decodeUtf8 } from "@stratalog/base";
 import { ERASE_HEADER } from "@stratalog/record-batch";
 import type { Cluster } from "../connection/cluster.ts";
 import { type SendResult, StoredPlace } from "../core/send-result.ts";
@@ -16,6 +17,28 @@ export function asErasureMark<Value>(
 ): RecordContent<Uint8Array, Value> {
   const header = { key: ERASE_HEADER, value: new Uint8Array() };
   return { ...tombstone, headers: [...encodeHeaders(tombstone.headers ?? []), header] };
+}
+
+/**
+ * Throws WRONG_EXPECTED_REVISION for a key without any record, whose erasure would be confirmed
+ * while the intended one is not made. A deleted or erased entity still has its tombstone or mark.
+ * `earlier` resolves when the caller's earlier writes have ended, which may create the entity.
+ */
+export async function checkEverStored(
+  { cluster, topic }: { readonly cluster: Cluster; readonly topic: string },
+  key: Uint8Array,
+  signal: AbortSignal | undefined,
+  earlier?: Promise<void>,
+): Promise<void> {
+  const query = { topic, key, backwards: true, maxRecords: 1, signal, serdes: SERDES };
+  if ((await readKey(cluster, query)).records.length > 0) return;
+  if (earlier !== undefined)
+    return await earlier.then(() => checkEverStored({ cluster, topic }, key, signal));
+  const message =
+    `${topic} has no record with this key, so nothing was erased: check the key, or expect ` +
+    '"any" if the entity need not exist';
+  const details = { key: decodeUtf8(key), expectedRevision: "some", actualRevision: "none" };
+  throw new CodedError("WRONG_EXPECTED_REVISION", message, { details });
 }
 
 /**

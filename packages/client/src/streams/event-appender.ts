@@ -1,4 +1,4 @@
-import { CodedError, type ErrorCode, type Logger, present } from "@stratalog/base";
+import { CodedError, type ErrorCode, present } from "@stratalog/base";
 import { withBufferValues } from "../runtime/as-buffer.ts";
 import { serdeFor } from "../core/serdes/per-record.ts";
 import type { SendResult } from "../core/send-result.ts";
@@ -6,7 +6,6 @@ import type { RecordProducer } from "../produce/record-producer.ts";
 import { handled } from "../produce/field-encoding.ts";
 import { encodeHeaders, type RecordContent } from "../produce/producer-record.ts";
 import type { AtomicAppend, WaitOptions } from "../produce/producer-requests.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
 import { appendOf, expectedOf, IMPOSSIBLE_REVISION } from "./append-request.ts";
 import { asErasureMark } from "./erasure-mark.ts";
 import { type EventWriter, eventWriter } from "./event-codec.ts";
@@ -18,7 +17,6 @@ interface AppenderOptions<Event> {
   readonly serde: EventSerde<Event>;
   readonly readsBack: boolean;
   readonly producer: Pick<RecordProducer<Uint8Array, EventWriter | null>, "appendAtomically">;
-  readonly logger: Logger;
 }
 
 /** A serialized event with its key, or a tombstone. */
@@ -140,8 +138,7 @@ export class EventAppender<Event, Input = Event> {
     const stored: Event[] = given;
     const append = appendOf(key, given, options, (event, at) => {
       const onEvent = (read: Event): void => void (stored[at] = read);
-      const readBack = { onEvent, onWriteOnly: () => this.#warnOfWriteOnly() };
-      return eventWriter(serde, event, readsBack ? readBack : undefined);
+      return eventWriter(serde, event, readsBack ? onEvent : undefined);
     });
     return { records: append.records, condition: append.condition, stored };
   }
@@ -195,12 +192,6 @@ export class EventAppender<Event, Input = Event> {
     return producer
       .appendAtomically({ topic, records, condition, origin, isProbe, erases }, wait)
       .then((results) => present(results.at(-1), "a result"));
-  }
-
-  #warnOfWriteOnly(): void {
-    const { topic, logger } = this.#options;
-    const text = `the serde of the stream ${topic} cannot read, so its events are appended unchecked: set readBack: false`;
-    warnOnce(logger, { topic }, text);
   }
 }
 

@@ -24,11 +24,7 @@ export interface EncodedEvents<Event> {
 }
 
 /** What to do with the event that a reader would get. */
-export interface ReadBack<Event> {
-  readonly onEvent: (event: Event) => void;
-  /** Called instead when the serde can only write. */
-  readonly onWriteOnly: () => void;
-}
+type ReadBack<Event> = (event: Event) => void;
 
 /**
  * Serializes an event and, with `readBack`, deserializes it again. Fails with SERDE_FAILED if that
@@ -63,7 +59,7 @@ export async function decodeEvents<Event>(records: readonly EventRecord<Event>[]
 function checkReadable<Event>(
   serde: EventSerde<Event>,
   serialized: Uint8Array,
-  { onEvent, onWriteOnly }: ReadBack<Event>,
+  onEvent: ReadBack<Event>,
 ): Uint8Array | Promise<Uint8Array> {
   // The serde may use its buffer again, and may decode in place.
   const bytes = Buffer.from(serialized);
@@ -79,7 +75,6 @@ function checkReadable<Event>(
         "a stream that only writes can set readBack: false";
       throw unreadable(`${String(cause)}; ${advice}`, cause);
     }
-    onWriteOnly();
     return bytes;
   };
   try {

@@ -1,6 +1,5 @@
 import { bytesInPlace } from "../core/consumed-record.ts";
 import { fromPublicOffset, toPublicOffset } from "../core/public-offset.ts";
-import { withOrigin } from "../core/public-result.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { decodeEvents } from "./event-codec.ts";
 import { FIRST_PAGE_RECORDS, type KeyPage, type KeyQuery } from "../fetch/read-key.ts";
@@ -18,6 +17,14 @@ export type ReadPage<Event> = (
  */
 export type DeletionMode = "all" | "skips" | "continues";
 
+/** The result of a read, with what it has seen of the log. */
+export interface EventRead<Event> extends ReadResult<Event> {
+  /** The end of the partition. */
+  readonly endOffset: number;
+  /** The offset after the newest deletion that the read has found, or 0. */
+  readonly liveOffset: number;
+}
+
 /** Reads the events of entities, without those that a deletion has ended. */
 export class EventReader<Event> {
   readonly #readPage: ReadPage<Event>;
@@ -32,7 +39,7 @@ export class EventReader<Event> {
     key: Uint8Array,
     options: ReadOptions,
     mode: DeletionMode = "all",
-  ): Promise<ReadResult<Event>> {
+  ): Promise<EventRead<Event>> {
     const { direction, from, max = Infinity, pageBytes, signal } = options;
     const backwards = direction === "backwards";
     let fromOffset = from === undefined ? undefined : fromPublicOffset(from, "from");
@@ -47,9 +54,9 @@ export class EventReader<Event> {
       const skipsDeleted = isFirst && mode === "skips";
       // Only a read that leaves the newest records out can miss the deletion of its events.
       const mayBeLast = maxBytes !== undefined || (maxRecords === leftCount && max < Infinity);
-      const findsDeletion = backwards
-        ? isFirst && from !== undefined
-        : mode !== "continues" && mayBeLast;
+      // Asking also tells the broker that a read with `from` is about a history, and no replay.
+      const continuesHistory = isFirst && from !== undefined;
+      const findsDeletion = continuesHistory || (!backwards && mode !== "continues" && mayBeLast);
       const query = { key, backwards, fromOffset, maxRecords, findsDeletion, skipsDeleted, signal };
       const page: KeyPage<string, Event> = await this.#readPage({ ...query, maxBytes });
       for (const record of page.records) records.push(record);
@@ -57,21 +64,22 @@ export class EventReader<Event> {
       if (!backwards || newest === undefined) newest = page;
       fromOffset = page.nextOffset;
     } while (fromOffset !== undefined && records.length < max && (maxBytes ?? 1) > 0);
-    const { revision } = newest;
+    const { revision, endOffset, origin } = newest;
     const ascending = backwards ? records.toReversed() : records;
     const last = mode === "continues" ? undefined : ascending.at(-1);
     const liveOffset = liveOffsetOf(newest, last);
-    const live = ascending
-      .slice(ascending.findLastIndex(isTombstone) + 1)
-      .filter(({ position }) => position >= liveOffset);
+    const deletion = ascending.findLast(isTombstone)?.position ?? -1;
+    const live = ascending.filter(({ position }) => position > deletion && position >= liveOffset);
     const decoding = decodeEvents(backwards ? live.toReversed() : live);
-    const result = {
+    return {
       events: await this.#scope.race(decoding, signal),
       records,
       revision: revision === "none" ? revision : toPublicOffset(revision),
       next: fromOffset === undefined ? undefined : toPublicOffset(fromOffset),
+      endOffset,
+      liveOffset: Math.max(deletion + 1, newest.liveOffset ?? 0),
+      origin,
     };
-    return withOrigin(result, newest.origin);
   }
 
   /** Whether the log has a record of a key at an offset. */

@@ -13,18 +13,18 @@ import type { WaitOptions } from "../produce/producer-requests.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { closeChecked } from "../connection/shutdown.ts";
 import { newProducer } from "../tracing/traced-producer.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
 import { expectedOf } from "./append-request.ts";
 import { CachedEntity } from "./cached-entity.ts";
 import { EntityState } from "./entity-state.ts";
+import { checkEverStored } from "./erasure-mark.ts";
 import { EventAppender } from "./event-appender.ts";
 import { EVENT_WRITERS, type EventWriter } from "./event-codec.ts";
+import { readEventPage, readRecordPage } from "./event-page.ts";
 import { EventReader } from "./event-reader.ts";
 import { follow } from "./follow.ts";
 import { LIST_OPTIONS, listPage } from "./list-page.ts";
 import type { ListOptions, ListResult } from "./list-types.ts";
-import { loadRangeOf, warnIfTime } from "./load-range.ts";
-import { LogStartWatch } from "./log-start-watch.ts";
+import { loadRangeOf } from "./load-range.ts";
 import { Precedence } from "./precedence.ts";
 import { readKey, streamKey } from "../fetch/read-key.ts";
 import { SnapshotEraser } from "./snapshot-eraser.ts";
@@ -74,7 +74,6 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     options: Stream.StreamOptions<Event, Stream.EventSerde<Event>> &
       Partial<Stream.StateOptions<Event, State>>,
   ) {
-    const { environment } = cluster;
     const { topic, value = json<Event>(), readBack = true } = options;
     const sending = takeOptions(STREAM_PRODUCER_OPTIONS, options.producer);
     this.topic = topic;
@@ -99,13 +98,12 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
       // `update` folds what was read back, and must not get the input of a schema instead.
       readsBack: readBack || roundTrips(value) || hasFold(options),
       producer: this.#producer,
-      logger: environment.logger,
     });
     this.#updates = new KeyedMutex(this.#scope);
     const [scope, reader] = [this.#scope, this.#reader];
     const states = hasFold(options) ? new StreamStates(cluster, scope, reader, options) : undefined;
     const eraser = new SnapshotEraser(cluster, scope, topic, states && options.snapshots?.topic);
-    this.parts = { cluster, scope, topic, appender: this.#appender, eraser, states };
+    this.parts = { cluster, scope, topic, reader, appender: this.#appender, eraser, states };
   }
 
   /** Resolves when this object or its client has closed. */
@@ -115,23 +113,30 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
 
   /**
    * Reads an entity's events. The result includes every event that was acknowledged before the
-   * call.
+   * call. It rejects with OFFSET_OUT_OF_RANGE if the entity was deleted after `from`, or if events
+   * may be missing.
    */
   async read(
     key: Stream.StreamKey,
     options: Stream.ReadOptions = {},
   ): Promise<Stream.ReadResult<Event>> {
-    const { logger } = this.#cluster.environment;
     const taken = takeOptions(READ_OPTIONS, options);
-    warnIfTime(logger, Number(taken.from), "read: from");
-    return await this.#reader.read(streamKey(key), taken);
+    return await readEventPage(this.parts, streamKey(key), taken);
+  }
+
+  /** @internal Like `read`, but its pages go on through deletions and the events before them. */
+  async readRecords(
+    key: Stream.StreamKey,
+    options: Stream.ReadOptions,
+  ): Promise<Stream.ReadResult<Event>> {
+    return await readRecordPage(this.parts, streamKey(key), options);
   }
 
   /** Returns an entity's newest event and its current revision. */
   async last(key: Stream.StreamKey, options: WaitOptions = {}): Promise<Stream.LastResult<Event>> {
     const taken = takeOptions(LAST_OPTIONS, options);
     const newest = { ...taken, direction: "backwards", max: 1 } as const;
-    const { events, records, revision } = await this.#reader.read(streamKey(key), newest);
+    const { events, records, revision } = await readRecordPage(this.parts, streamKey(key), newest);
     const record = events.length === 0 ? undefined : records[0];
     return publicResult({ event: events[0], record, revision });
   }
@@ -207,7 +212,7 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
   ): Promise<Stream.LoadResult<State>> {
     const taken = takeOptions(LOAD_OPTIONS, options);
     this.#scope.check(taken.signal);
-    const range = loadRangeOf(taken, this.#cluster.environment.logger);
+    const range = loadRangeOf(taken);
     const { state, folded } = await statesOf(this.parts, "load").load(streamKey(key), range);
     const count = folded.history?.count ?? 0;
     return withOrigin({ state, revision: revisionAt(folded), count }, folded.origin);
@@ -303,13 +308,20 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
   async #erase(key: Uint8Array, options: Stream.DeleteOptions): Promise<Stream.DeleteResult> {
     const { appender, eraser, states } = this.parts;
     const topics = handled(eraser.findTopics(key, options.signal));
-    const erasure = appender.erase(key, options, topics).finally(() => states?.drop(key));
+    const allowed = Promise.all([topics, this.#checkErased(key, options)]);
+    const erasure = appender.erase(key, options, allowed).finally(() => states?.drop(key));
     const [{ duplicate, place }, ofSnapshot] = await Promise.all([
       erasure,
       eraser.erase([key], topics, erasure),
     ]);
     const marks = [place, ...ofSnapshot];
     return withPlace({ revision: "none", duplicate, marks } as const, place);
+  }
+
+  /** Unless an erasure has a condition of its own, it expects a key that has been used. */
+  async #checkErased(key: Uint8Array, options: Stream.DeleteOptions): Promise<void> {
+    if ("expected" in options) return;
+    await checkEverStored(this.parts, key, options.signal, handled(this.#producer.drain()));
   }
 
   async #updateCached(command: FullCommand<Event, Input, State>) {
@@ -339,7 +351,6 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
         name: `${topic.origin}/${keyName(key)}`,
         topic,
         readAfter: (revision) => this.#readAfter(key, revision, options),
-        warn: (text) => warnOnce(this.#cluster.environment.logger, { topic: this.topic }, text),
       },
       { ...options, initial },
     );
@@ -356,11 +367,8 @@ export class EventStream<Event = unknown, Input = Event, State = unknown>
     { id, signal }: Stream.CommandOptions<Input, State>,
   ) {
     const from = revision === "none" ? undefined : revision + 1n;
-    const [read] = await Promise.all([
-      // A command is also a repeat if a deleted event has its id.
-      this.#reader.read(key, { from, signal }, id === undefined ? "skips" : "all"),
-      from === undefined && new LogStartWatch(this.#cluster, this.topic).check(key, signal),
-    ]);
+    // A command is also a repeat if a deleted event has its id.
+    const read = await this.#reader.read(key, { from, signal }, id === undefined ? "skips" : "all");
     return { ...read, topic: await this.#cluster.topic(this.topic, signal) };
   }
 

@@ -13,6 +13,16 @@ export type FoldingOptions<Event, State> = Omit<
   readonly withMetadata?: boolean | undefined;
 };
 
+/** The error for a fold that returns undefined, although its initial state is something else. */
+export function discardedState(event: unknown): CodedError {
+  const { type } = Object(event) as { type?: unknown };
+  const which = typeof type === "string" ? `an event of type "${type}"` : "an event";
+  const message =
+    `fold returned undefined for ${which}, which would discard the entity's state: return the ` +
+    "state also for events that do not change it, or null for an empty state";
+  return new CodedError("INVALID_CONFIG", message);
+}
+
 /** Calls a stream's `initial`, its `fold` and the serde of its states. */
 export class StateFolder<Event, State> {
   readonly #options: FoldingOptions<Event, State>;
@@ -40,24 +50,10 @@ export class StateFolder<Event, State> {
       const next = metadata
         ? options.fold(state, event, present(metadata[at++], "an event's metadata"))
         : plain.fold(state, event);
-      const hadState = state !== undefined;
       state = (isPromiseLike(next) ? await next : next) as State;
-      if (state === undefined && hadState) this.#checkUndefined(event);
+      if (state === undefined && this.initial() !== undefined) throw discardedState(event);
     }
     return state;
-  }
-
-  #checkUndefined(event: Event): void {
-    const { topic, state: serde } = this.#options;
-    // The serde or the initial state can show that undefined is meant as a state.
-    if (packState(undefined as State, serde).loss === undefined) return;
-    if (this.initial() === undefined) return;
-    const { type } = Object(event) as { type?: unknown };
-    const which = typeof type === "string" ? `an event of type "${type}"` : "an event";
-    const message =
-      `the fold of the stream ${topic} returned undefined for ${which}, which would discard the ` +
-      "state: return the state also for events that do not change it, or null for an empty state";
-    throw new CodedError("INVALID_CONFIG", message, { details: { topic } });
   }
 
   /** Copies the initial state where it can, because `initial` may give one object to all entities. */

@@ -2,6 +2,7 @@ import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import type { Scope } from "../runtime/scope.ts";
 import type { EventAppender } from "./event-appender.ts";
+import type { EventReader } from "./event-reader.ts";
 import type { SnapshotEraser } from "./snapshot-eraser.ts";
 import type { StreamStates } from "./stream-states.ts";
 
@@ -10,6 +11,7 @@ export interface StreamDependencies<Event = unknown, Input = unknown, State = un
   readonly cluster: Cluster;
   readonly scope: Scope;
   readonly topic: string;
+  readonly reader: EventReader<Event>;
   readonly appender: EventAppender<Event, Input>;
   readonly eraser: SnapshotEraser;
   /** Undefined for a stream without a fold. */

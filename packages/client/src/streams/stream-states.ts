@@ -13,12 +13,12 @@ import { lossInCopy } from "../states/core/state-loss.ts";
 import { CommandState } from "./command-state.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import { eventMetadata, fixMetadata } from "./event-metadata.ts";
+import { beyondEnd, startOffsetOf } from "./event-page.ts";
 import type { EventReader } from "./event-reader.ts";
 import { deletedMeanwhileError } from "./expected-revision.ts";
 import { eventChecksum, extendedHistory } from "./extended-history.ts";
 import { KnownFolds } from "./known-folds.ts";
-import type { LoadRange } from "./load-range.ts";
-import { LogStartWatch } from "./log-start-watch.ts";
+import { DATE_ADVICE, type LoadRange } from "./load-range.ts";
 import { SharedLoads } from "./shared-loads.ts";
 import { firstSnapshots } from "./snapshot-owners.ts";
 import { SnapshotTopic } from "./snapshot-topic.ts";
@@ -69,7 +69,7 @@ const CACHE_BYTES = 64 * 1024 * 1024;
 const ENTRY_BYTES = 300;
 const PAGE_RECORDS = 5_000;
 const SNAPSHOT_EVERY = 200;
-/** An append checks only the newest event, so this limits how long the loss of old ones goes unseen. */
+/** An append checks only the newest event, so this limits how long expired ones stay in a state. */
 const TRUSTED_MS = 60_000;
 const NO_START: Start = { history: undefined, packed: undefined, savedCount: 0 };
 /** A program may make a stream object for each request, so a client checks each fold only once. */
@@ -88,7 +88,6 @@ export class StreamStates<Event, State> {
   readonly #reader: EventReader<Event>;
   readonly #options: FoldingOptions<Event, State>;
   readonly #folder: StateFolder<Event, State>;
-  readonly #logStart: LogStartWatch;
   readonly #version: number;
   readonly #folds: KnownFolds;
   readonly #loads: SharedLoads<LoadedState<State>>;
@@ -113,7 +112,6 @@ export class StreamStates<Event, State> {
     this.#reader = reader;
     this.#options = options;
     this.#folder = new StateFolder(options, cluster.environment.logger);
-    this.#logStart = new LogStartWatch(cluster, topic);
     this.#version = version;
     this.#folds = new KnownFolds(options);
     this.#loads = new SharedLoads(scope, (key, signal) => this.#loadAlone(key, { signal }));
@@ -282,12 +280,7 @@ export class StreamStates<Event, State> {
       const fromSnapshot = start && (await this.#foldFrom(start, topic, key, range));
       if (fromSnapshot) return fromSnapshot;
     }
-    const isSuspected = range.to === undefined && (recent ?? snapshot) !== undefined;
-    const [fromEvents] = await Promise.all([
-      this.#foldFrom(NO_START, topic, key, range),
-      this.#logStart.check(key, range.signal, isSuspected),
-    ]);
-    const loaded = present(fromEvents, "a folded state");
+    const loaded = present(await this.#foldFrom(NO_START, topic, key, range), "a folded state");
     const { firstOffset = Infinity } = loaded.folded.history ?? {};
     // A writer that does not know the snapshots may have deleted the entity.
     if (snapshot && range.to === undefined && snapshot.history.lastOffset < firstOffset) {
@@ -363,6 +356,7 @@ export class StreamStates<Event, State> {
       ? this.#readAfter(key, history, FIRST_PAGE_RECORDS, signal)
       : this.#reader.read(key, { max: FIRST_PAGE_RECORDS, signal }, "skips"));
     if (page === undefined) return undefined;
+    if (to < Infinity && to >= page.endOffset) throw beyondEnd(`load: to ${to}`, page, DATE_ADVICE);
     let offset = history?.lastOffset ?? -1;
     for (;;) {
       const { records, events } = page;
@@ -394,14 +388,15 @@ export class StreamStates<Event, State> {
    */
   async #readAfter(key: Uint8Array, history: FoldedHistory, max: number, signal?: AbortSignal) {
     const { firstOffset, lastOffset, checksum } = history;
-    const [{ records, events, next }, hasFirst] = await Promise.all([
+    const [page, hasFirst] = await Promise.all([
       this.#reader.read(key, { from: lastOffset, max, signal }, "skips"),
       firstOffset === lastOffset || this.#reader.has(key, firstOffset, signal),
     ]);
+    const { records, events } = page;
     const [last] = records;
     const hasLast = events.length === records.length && last?.position === lastOffset;
     if (!hasFirst || !hasLast || eventChecksum(last) !== checksum) return undefined;
-    return { records: records.slice(1), events: events.slice(1), next };
+    return { ...page, records: records.slice(1), events: events.slice(1) };
   }
 
   async #isInLog(key: Uint8Array, history: FoldedHistory): Promise<boolean> {
@@ -411,7 +406,8 @@ export class StreamStates<Event, State> {
 
   /** Whether the log has dropped a history's first event, although the entity was not deleted. */
   async #hasLostStart(key: Uint8Array, history: FoldedHistory): Promise<boolean> {
-    if (history.firstOffset >= (await this.#logStart.offset(key))) return false;
+    const source = { cluster: this.#cluster, topic: this.#options.topic };
+    if (history.firstOffset >= (await startOffsetOf(source, key))) return false;
     const { records, events } = await this.#reader.read(key, { from: history.lastOffset, max: 1 });
     return events.length === records.length;
   }

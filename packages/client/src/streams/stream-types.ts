@@ -44,7 +44,8 @@ export interface StateOptions<Event, State> {
   readonly initial: () => State;
   /**
    * Returns the state after an event. It may change the state in place, and must depend on nothing
-   * but its arguments. Default: none, so each `update` has to bring its own.
+   * but its arguments. The call fails if it returns undefined and `initial` does not.
+   * Default: none, so each `update` has to bring its own.
    */
   readonly fold: (state: State, event: Event) => State | PromiseLike<State>;
   /**
@@ -117,8 +118,8 @@ export interface ReadOptions extends WaitOptions {
   /** "forwards" returns the oldest event first, and "backwards" the newest. Default: "forwards". */
   readonly direction?: "forwards" | "backwards" | undefined;
   /**
-   * The first revision to read, inclusive. Default: the oldest, or the newest when reading
-   * backwards.
+   * The first revision to read, inclusive, such as the `next` of the page before. Default: the
+   * oldest, or the newest when reading backwards.
    */
   readonly from?: bigint | number | undefined;
   /** The maximum number of records to read. Default: all. */
@@ -205,7 +206,8 @@ export interface AppendOptions<Event> extends WriteOptions<Event> {
 export interface DeleteOptions extends Omit<AppendOptions<null>, "ids"> {
   /**
    * Also removes the entity's events and snapshots from all disks and the archive, within the
-   * topic's `erasure.withinMs`. It needs the permission to manage the topic. Default: false.
+   * topic's `erasure.withinMs`. It needs the permission to manage the topic. Without `expected`, it
+   * rejects with WRONG_EXPECTED_REVISION if the key has no record at all. Default: false.
    */
   readonly erase?: boolean | undefined;
 }

@@ -4,7 +4,7 @@ import { refuseFurtherOptions } from "../core/options/call-options.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { handled } from "../produce/field-encoding.ts";
 import { appendOf, expectedOf } from "./append-request.ts";
-import { asErasureMark } from "./erasure-mark.ts";
+import { asErasureMark, checkEverStored } from "./erasure-mark.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import { stricterOf, conflictError, type Expected } from "./expected-revision.ts";
 import type { Precedence } from "./precedence.ts";
@@ -146,7 +146,11 @@ export class TransactionDraft {
     const records = options.erase === true ? tombstones.map(asErasureMark) : tombstones;
     if (options.erase === true) entity.mark = records[0];
     call.ids = idsIn(options);
-    void this.#queueStep(call, () => {
+    const expectsUsedKey = options.erase === true && !("expected" in given);
+    void this.#queueStep(call, async () => {
+      if (expectsUsedKey && entity.records.length === 0) {
+        await checkEverStored(call.stream, entity.key, this.#options.signal);
+      }
       requireForWrite(entity, expected);
       addRecords(call, records);
       entity.deletedCount = entity.records.length;

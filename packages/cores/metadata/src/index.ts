@@ -31,6 +31,12 @@ export {
 } from "./core/feature-level.ts";
 export * from "./core/broker-state.ts";
 export { PINNED_SETTINGS, pinnedDefaults } from "./core/deletion-protection.ts";
+export {
+  ACCEPTED_STARTS,
+  compactsEvents,
+  hasLostEvents,
+  inheritedSettings,
+} from "./core/event-store.ts";
 export * from "./core/image.ts";
 export {
   machineAt,

@@ -46,6 +46,10 @@ export const SUBCODE = {
   cursorBeyondEnd: "cursor-beyond-end",
   /** A write or a job belongs to another topic or cluster, such as the one before a restore. */
   otherOrigin: "other-origin",
+  /** Events of an entity may have been removed from the start of its partition. */
+  eventsRemoved: "events-removed",
+  /** An entity has been deleted or replaced since the page before. */
+  entityDeleted: "entity-deleted",
   /** A snapshot may not fit its view, and the topic no longer has the records to rebuild it. */
   snapshotMismatch: "snapshot-mismatch",
   /** A topic cannot be read until `strata topic restore` has finished. */

@@ -62,6 +62,8 @@ export const ARCHIVE_SETTING = "remote.storage.url=file:///archive";
 export const ARCHIVED = { "remote.storage.enable": "true", "remote.upload.interval.ms": "1000" };
 /** Segments of the usual simulated size are too small to be compressed. */
 export const COMPRESSED = { "segment.bytes": "16384", "segment.compression.delay.ms": "0" };
+/** Keeps an event store of two partitions readable while the operator deletes its records. */
+export const ACCEPTS_EVERY_LOSS = { "accepted.start.offsets": "0:1000000000,1:1000000000" };
 export const COMPACTED = {
   "cleanup.policy": "compact",
   "max.compaction.lag.ms": "100",

@@ -4,7 +4,7 @@ import { weighted } from "../faults/fault-list.ts";
 import { operate } from "../faults/operator.ts";
 import type { ClientProcess } from "../runner/client-process.ts";
 import type { Plan, Simulation, WorkloadRun } from "../runner/simulation.ts";
-import { COMPACTED } from "../runner/world.ts";
+import { ACCEPTS_EVERY_LOSS, COMPACTED } from "../runner/world.ts";
 import { checkStreams } from "./check-streams.ts";
 import { compareIndexes, logStartsOf, unsettled } from "./compare-indexes.ts";
 import { EntityWriter } from "./entity-writer.ts";
@@ -39,7 +39,7 @@ const COVERED = [
 const [PROCESS_COUNT, WRITERS_PER_PROCESS] = [2, 16];
 const TIMEOUT_MS = 1_500;
 const WINDOW = { "message.id.window.ms": "3600000" };
-const INDEXED = { "index.keys": "true" };
+const INDEXED = { "index.keys": "true", ...ACCEPTS_EVERY_LOSS };
 
 interface Shape {
   /** With `ids`, the entities have a window of ids, and the topic of ids is there. */

@@ -1,7 +1,13 @@
 import { encodeUtf8 } from "@stratalog/base";
 import { partitionOfKey } from "@stratalog/record-batch";
 import type { Dice } from "@stratalog/simulator";
-import { ARCHIVED, COMPACTED, COMPRESSED, type TopicPlan } from "../runner/world.ts";
+import {
+  ACCEPTS_EVERY_LOSS,
+  ARCHIVED,
+  COMPACTED,
+  COMPRESSED,
+  type TopicPlan,
+} from "../runner/world.ts";
 
 export const ID_WINDOW_MS = 1_000;
 const ERASES_IN_WINDOW = { "erasure.ms": String(ID_WINDOW_MS) };
@@ -12,7 +18,7 @@ const SETTINGS = {
   transactions: [{}],
   // With `delete` as well, retention applies too.
   compaction: [{ ...COMPACTED, "cleanup.policy": "compact,delete" }],
-  "key index": [{ "index.keys": "true" }],
+  "key index": [{ "index.keys": "true", ...ACCEPTS_EVERY_LOSS }],
   "message ids": [{ "message.id.window.ms": String(ID_WINDOW_MS) }],
   queue: [{}],
   erasure: [{ "erasure.ms": String(2 * ID_WINDOW_MS) }, ERASES_IN_WINDOW],
@@ -35,6 +41,7 @@ const REFUSED_PAIRS: readonly (readonly [Feature, Feature])[] = [
 ];
 /** What cannot be turned on after a feature. */
 const EARLIER: Partial<Record<Feature, readonly Feature[]>> = {
+  "key index": ["compaction"],
   erasure: ["key index"],
   archive: ["compaction", "key index"],
 };

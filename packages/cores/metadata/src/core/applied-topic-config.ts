@@ -175,7 +175,18 @@ export const TOPIC_CONFIG = {
     isUnlisted: true,
     meaning:
       "Maintains a key index, for reads by key and optimistic concurrency. The topic then " +
-      "refuses transactions, more partitions, and records outside their key's murmur2 partition.",
+      "inherits no retention, and refuses transactions, more partitions, remove.done, and records " +
+      "outside their key's murmur2 partition.",
+  },
+  "accepted.start.offsets": {
+    kind: "offsets",
+    type: "list",
+    default: "",
+    isUnlisted: true,
+    level: LEVEL.acceptedStarts,
+    meaning:
+      "Set by `strata stream accept-loss`. A topic with a key index serves its entities although " +
+      "the records before these offsets are gone. The setting deletes nothing.",
   },
   "message.id.window.ms": {
     kind: "number",

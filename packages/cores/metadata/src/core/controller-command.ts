@@ -75,6 +75,7 @@ import { handleRegisterBroker, registerBrokerShape } from "./commands/register-b
 import { withResultsTopics } from "./commands/results-topics.ts";
 import { textMapShape, topicIdShape } from "./fields.ts";
 import { refuseProtectedLoss } from "./deletion-protection.ts";
+import { refuseRemovedEvents } from "./event-store.ts";
 import type { MetadataImage } from "./image.ts";
 import { type QueueImage, queueImageShape } from "./queue-image.ts";
 import type { TopicConfigOverrides } from "./topic-config.ts";
@@ -211,7 +212,8 @@ export function handleControllerCommand(
   const result = withResultsTopics(image, decide(image, command, context), context);
   // A failed build must turn the key index off again, also on a protected topic.
   if (!result.ok || command.type === "report-key-index") return result;
-  return refuseProtectedLoss(image, result.records) ?? result;
+  const { records } = result;
+  return refuseRemovedEvents(image, records) ?? refuseProtectedLoss(image, records) ?? result;
 }
 
 function decide(

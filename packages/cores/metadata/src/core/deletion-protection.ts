@@ -1,4 +1,5 @@
 import { protectionRefusal, type Refusal } from "@stratalog/base";
+import { inheritedSettings } from "./event-store.ts";
 import type { MetadataImage, TopicImage } from "./image.ts";
 import type { QueueImage } from "./queue-image.ts";
 import type { MetadataRecord } from "./records.ts";
@@ -14,12 +15,14 @@ import { topicLosses } from "./topic-losses.ts";
 /** A protected topic always sets these itself, so that the brokers' defaults cannot change them. */
 export const PINNED_SETTINGS = ["retention.ms", "retention.bytes"] as const;
 
-/** The defaults of a broker that a topic takes over if `set` protects it. */
+/** The defaults of a broker that a topic with the settings `before` takes over if `set` protects it. */
 export function pinnedDefaults(
   set: TopicConfigOverrides,
-  defaults: TopicConfigOverrides,
+  brokerDefaults: TopicConfigOverrides,
+  before: TopicConfigOverrides = {},
 ): TopicConfigOverrides | undefined {
   if (!isProtected(set)) return undefined;
+  const defaults = inheritedSettings({ ...before, ...set }, brokerDefaults);
   return Object.fromEntries(PINNED_SETTINGS.map((name) => [name, topicSetting(defaults, name)]));
 }
 

@@ -21,6 +21,8 @@ export const LEVEL = {
   erasureInWindow: 11,
   /** The topic setting `snapshots.of`. */
   snapshotOwners: 11,
+  /** `accepted.start.offsets`, without which an event store that has lost records is refused. */
+  acceptedStarts: 11,
 } as const;
 
 /** The levels below the base that the migration and the readers of stored data compare with. */

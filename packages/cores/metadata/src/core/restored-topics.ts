@@ -6,6 +6,7 @@ export const RESTORE_SOURCE = "restore ";
 
 /** The settings that say where one topic's records come from. They are wrong for any other topic. */
 export const HISTORY_SETTINGS: ReadonlySet<string> = new Set([
+  "accepted.start.offsets",
   "import.source",
   "imported.from",
   "restored.from",

@@ -61,7 +61,7 @@ const RULES: readonly LossRule[] = [
   {
     settings: ["index.keys"],
     kept: (settings) => Number(wantsKeyIndex(settings)),
-    loss: "the key index is deleted, so streams and reads by key stop working",
+    loss: "the key index is deleted, so streams and reads by key stop working, and a default retention applies",
   },
   {
     settings: ["erasure.ms"],

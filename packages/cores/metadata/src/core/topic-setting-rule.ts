@@ -31,9 +31,9 @@ interface ChoiceRule extends Rule {
   readonly because?: string;
 }
 
-/** The replicas whose copying Kafka slows down. */
-interface ReplicaListRule extends Rule {
-  readonly kind: "replicas";
+/** Partitions, each with a broker whose copying Kafka slows down, or with an offset. */
+interface PartitionListRule extends Rule {
+  readonly kind: "replicas" | "offsets";
   readonly type: "list";
   readonly default: "";
 }
@@ -55,7 +55,7 @@ interface TextRule extends Rule {
 }
 
 /** What a setting accepts, and its default. */
-export type TopicSettingRule = NumberRule | ChoiceRule | ReplicaListRule | VersionRule | TextRule;
+export type TopicSettingRule = NumberRule | ChoiceRule | PartitionListRule | VersionRule | TextRule;
 
 /** The largest 64-bit number. In Kafka it means "never" or "no limit". */
 export const LONG_MAX = "9223372036854775807";
@@ -93,6 +93,8 @@ export function allowedValues(rule: TopicSettingRule): string {
       return `${rule.type === "list" ? "a list of " : ""}${rule.choices.join(" or ")}`;
     case "replicas":
       return "* or a list of partition:broker";
+    case "offsets":
+      return "a list of partition:offset";
     case "version":
       return "a version of Kafka";
     case "text":
@@ -114,6 +116,8 @@ function isAllowed(rule: TopicSettingRule, value: string): boolean {
     }
     case "replicas":
       return value === "*" || itemsOf(value).every((item) => /^(\d+:\d+)?$/.test(item));
+    case "offsets":
+      return itemsOf(value).every((item) => /^\d+:\d+$/.test(item));
     case "version":
       return VERSION.test(value);
     case "text":

@@ -199,6 +199,7 @@ export class AppendCheck {
   }
 
   #failedConditions(): Map<number, KeyRevision> {
+    this.#request.checkHistory?.();
     const failed = new Map<number, KeyRevision>();
     const span = this.#keySpan;
     for (const [at, { expected }] of this.#conditions.entries()) {

@@ -72,9 +72,9 @@ export class KeyReader {
     if (direction === "backwards") {
       const postings = hasAll ? recent : await this.#find(span, maxRecords + 1);
       const offsets = pageOf(postings, maxRecords);
-      const oldest = offsets.page.at(-1);
-      const isWanted = findsDeletion && oldest !== undefined;
-      return { offsets, tombstone: isWanted ? await this.#findTombstone(oldest) : undefined };
+      // The page is empty if an erasure has removed it, and the reader must learn of the mark.
+      const oldest = offsets.page.at(-1) ?? Math.max(span.fromOffset, span.endOffset);
+      return { offsets, tombstone: findsDeletion ? await this.#findTombstone(oldest) : undefined };
     }
     let tombstone: number | undefined;
     if (findsDeletion || skipsDeleted) {

@@ -42,6 +42,8 @@ export interface KeyedRequest extends ProduceRequest {
    * mark is refused, so that no path into a partition can forget the permission.
    */
   readonly checkErasure?: (() => void) | undefined;
+  /** Called at the moment when the conditions are checked, and throws to refuse the batch. */
+  readonly checkHistory?: (() => void) | undefined;
 }
 
 export interface KeyReadRequest {

@@ -8,6 +8,10 @@ import type { WireHeader, WireRecord } from "./record.ts";
  * The records of one key, in a topic with index.keys=true. The broker finds the key's partition.
  * Only its leader answers. Another broker relays the call there if it can, and otherwise returns
  * NOT_LEADER with a hint. While the index is being built, calls fail with INDEX_NOT_READY.
+ * If a partition's first records are gone, reads and conditional appends fail with
+ * OFFSET_OUT_OF_RANGE, unless the topic has its own retention or compaction, or its
+ * accepted.start.offsets cover the loss. A forward read from an offset that is left still works,
+ * without find_deletion and skip_deleted.
  */
 export interface StreamService {
   /** Reads a key's records. The response has everything that was acknowledged before the call. */

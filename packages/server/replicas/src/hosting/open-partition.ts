@@ -8,6 +8,7 @@ import type {
 } from "@stratalog/base";
 import {
   defaultSegmentBytes,
+  inheritedSettings,
   isResultsTopic,
   resolveTopicConfig,
   type TopicConfig,
@@ -182,15 +183,15 @@ export function forgetPartition(keyValue: KeyValueStore, group: GroupNumber): Pr
 
 /** A topic's configuration: its own settings, then those of this broker, then the defaults. */
 function effectiveConfig(topic: TopicImage, defaults: LogDefaults): TopicConfig {
-  return resolveTopicConfig({
+  const inherited = inheritedSettings(topic.config, {
     "segment.bytes": String(defaultSegmentBytes(topic.config, defaults.segmentBytes)),
     "segment.ms": String(defaults.segmentMs),
     "retention.ms": String(defaults.retentionMs),
     "retention.bytes": String(defaults.retentionBytes),
     "max.message.bytes": String(defaults.maxMessageBytes),
     ...(isResultsTopic(topic.name) && { "segment.compression.delay.ms": "-1" }),
-    ...topic.config,
   });
+  return resolveTopicConfig({ ...inherited, ...topic.config });
 }
 
 function configureLog(log: HostedLog, config: TopicConfig): SegmentRule {

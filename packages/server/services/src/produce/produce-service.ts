@@ -8,11 +8,17 @@ import {
 } from "@stratalog/base";
 import type { KeyedRequest } from "@stratalog/key-index";
 import {
+  LEVEL,
   resolveTopicConfig,
   type TopicConfig,
   type TopicConfigOverrides,
 } from "@stratalog/metadata";
-import type { ProduceRequest, ProduceResult, RecordImport } from "@stratalog/partition";
+import type {
+  PartitionService,
+  ProduceRequest,
+  ProduceResult,
+  RecordImport,
+} from "@stratalog/partition";
 import {
   BATCH_HEADER_BYTES,
   BatchBuilder,
@@ -27,7 +33,7 @@ import type { Quotas } from "../access/quotas.ts";
 import type { Call } from "../call.ts";
 import type { BatchRecoder } from "../ports/batch-recoder.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
-import { refuseIds, refuseKeys } from "../streams/index-refusals.ts";
+import { refuseIds, refuseKeys, refuseLostEvents } from "../streams/index-refusals.ts";
 import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
 import type { TransactionRights } from "../transactions/transaction-rights.ts";
 import { CheckedAppends } from "./checked-appends.ts";
@@ -119,6 +125,7 @@ export class ProduceService {
       if (config.isImporting) throw stillImporting(request.topic);
       const guarded = this.#withIndexCheck(
         this.#withTransactionCheck(request, principal),
+        replica,
         principal,
       );
       share = this.backpressure.shareOf(replica);
@@ -207,7 +214,11 @@ export class ProduceService {
   }
 
   /** The partition gets a refused batch too, because it answers one that it has stored already. */
-  #withIndexCheck(request: BatchRequest, principal: Principal): BatchRequest & KeyedRequest {
+  #withIndexCheck(
+    request: BatchRequest,
+    replica: PartitionService,
+    principal: Principal,
+  ): BatchRequest & KeyedRequest {
     const { expected, conditions, checksIds = false } = request;
     const isConditional = expected !== undefined || conditions !== undefined;
     if (!isConditional && !checksIds) return request;
@@ -216,8 +227,16 @@ export class ProduceService {
     const topic = this.#finder.topic(request.topic, operation, principal);
     const refusal =
       (isConditional ? refuseKeys(topic) : undefined) ?? (checksIds ? refuseIds(topic) : undefined);
-    if (refusal === undefined) return request;
-    return { ...request, expected: undefined, conditions: undefined, checksIds: false, refusal };
+    if (refusal !== undefined) {
+      return { ...request, expected: undefined, conditions: undefined, checksIds: false, refusal };
+    }
+    if (!isConditional || this.#finder.featureLevel < LEVEL.acceptedStarts) return request;
+    const checkHistory = (): void => {
+      const start = { partition: request.partition, startOffset: replica.bounds.logStartOffset };
+      const loss = refuseLostEvents(topic, start);
+      if (loss !== undefined) throw loss;
+    };
+    return { ...request, checkHistory };
   }
 
   /** Undefined when the batch's records need not be read. */

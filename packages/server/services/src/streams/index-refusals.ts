@@ -2,6 +2,7 @@ import { CodedError, SUBCODE } from "@stratalog/base";
 import {
   erasureMsOf,
   hasCleanupPolicy,
+  hasLostEvents,
   idWindowMsOf,
   keyIndexState,
   type TopicImage,
@@ -15,6 +16,20 @@ export function refuseKeys(topic: TopicImage): CodedError | undefined {
   if (state !== "building") return missing(name, "has no key index: set index.keys=true on it");
   const message = `the key index of topic ${name} is being built; retry later`;
   return new CodedError("INDEX_NOT_READY", message, { details: { topic: name } });
+}
+
+/** Why a partition cannot say what its entities are. The log does not show whose events are gone. */
+export function refuseLostEvents(
+  { name: topic, config }: TopicImage,
+  { partition, startOffset }: { readonly partition: number; readonly startOffset: number },
+): CodedError | undefined {
+  if (!hasLostEvents(config, { partition, startOffset })) return undefined;
+  const message =
+    `the records of ${topic}/${partition} before offset ${startOffset} are gone, so its entities ` +
+    `may lack events. Restore the topic, or run \`strata stream accept-loss ${topic}\` to go on ` +
+    "with the events that are left. A topic whose events should expire needs its own retention.ms";
+  const details = { topic, partition, logStartOffset: startOffset, subcode: SUBCODE.eventsRemoved };
+  return new CodedError("OFFSET_OUT_OF_RANGE", message, { details });
 }
 
 /** Why a topic takes no message ids; undefined when it does. */

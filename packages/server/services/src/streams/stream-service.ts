@@ -1,4 +1,4 @@
-import { CodedError, encodeUtf8, present } from "@stratalog/base";
+import { CodedError, encodeUtf8, present, RefusalLog } from "@stratalog/base";
 import {
   FailedConditions,
   idOfOtherKey,
@@ -7,6 +7,7 @@ import {
   KnownMessageIds,
   shownKey,
 } from "@stratalog/key-index";
+import { LEVEL } from "@stratalog/metadata";
 import {
   decodeBatch,
   partitionOfKey,
@@ -18,11 +19,14 @@ import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
 import type { Quotas } from "../access/quotas.ts";
 import { ResponseBudget } from "../fetch/response-budget.ts";
+import type { AccessHost } from "../ports/access-host.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { ProduceOptions, ProduceService } from "../produce/produce-service.ts";
 import type { PartitionFinder } from "../topics/partition-finder.ts";
-import { refuseKeys, refusePartitions } from "./index-refusals.ts";
+import { refuseKeys, refuseLostEvents, refusePartitions } from "./index-refusals.ts";
 import { type EntityListing, type EntityPage, listEntities } from "./list-entities.ts";
+
+const LOSS_WARNING_MS = 3_600_000;
 
 /** A read of one key. */
 export interface StreamRead extends KeyReadRequest {
@@ -64,14 +68,18 @@ export interface StreamServiceOptions {
   readonly quotas: Quotas;
   readonly produce: ProduceService;
   readonly metrics: ServiceMetrics;
+  readonly accessHost: Pick<AccessHost, "logger" | "time">;
 }
 
 /** Reads and appends records by key, in the partition that the SDK would choose. */
 export class StreamService {
   readonly #options: StreamServiceOptions;
+  readonly #losses: RefusalLog;
 
   constructor(options: StreamServiceOptions) {
+    const { logger, time } = options.accessHost;
     this.#options = options;
+    this.#losses = new RefusalLog(logger, time.clock, LOSS_WARNING_MS);
   }
 
   /** Has everything that was acknowledged before the call. Rejects with a CodedError. */
@@ -83,16 +91,29 @@ export class StreamService {
     const topic = finder.topic(request.topic, "fetch", principal);
     finder.checkRestored(topic.name);
     const partition = partitionOfKey(request.key, topic.partitions.length);
-    const { keys } = finder.findParts({ partition, ...request }, "fetch", principal);
+    const { replica, keys } = finder.findParts({ partition, ...request }, "fetch", principal);
     const refusal = refuseKeys(topic);
     if (refusal !== undefined) throw refusal;
     const result = await present(keys, "the index of a partition").read(request);
     // The right may have been taken away during the read.
     access.demand(principal, "fetch", topic.name);
+    // Records may also have been removed during the read.
+    const startOffset = replica.bounds.logStartOffset;
+    if (!isRangeFrom(startOffset, request)) {
+      this.#throwLoss(refuseLostEvents(topic, { partition, startOffset }));
+    }
     const bytes = result.batches.reduce((sum, { length }) => sum + length, 0);
     quotas.charge(principal, "fetch", bytes);
     metrics.fetched(result.batches.length, bytes);
     return { partition, ...result };
+  }
+
+  /** A loss cannot be accepted below its feature level, so a refusal would lock the store out. */
+  #throwLoss(loss: CodedError | undefined): void {
+    if (loss === undefined) return;
+    if (this.#options.finder.featureLevel >= LEVEL.acceptedStarts) throw loss;
+    const text = `reads by key will be refused from feature level ${LEVEL.acceptedStarts}`;
+    this.#losses.warn(loss.message, { reason: loss.message }, text);
   }
 
   /** Returns a page of the keys that have events. Rejects with a CodedError. */
@@ -172,6 +193,13 @@ export class StreamService {
       throw new CodedError(error.code, `${JSON.stringify(key)}: ${error.message}`, { details });
     }
   }
+}
+
+/** Whether a read asks only for records that are left, as a replay does, and not for a history. */
+function isRangeFrom(startOffset: number, request: KeyReadRequest): boolean {
+  const { direction, fromOffset = 0, findsDeletion, skipsDeleted } = request;
+  const asksForHistory = findsDeletion === true || skipsDeleted === true;
+  return direction === "forwards" && fromOffset >= startOffset && !asksForHistory;
 }
 
 function recordsOf({ key, events }: StreamWrite): RecordInput[] {

@@ -24,7 +24,7 @@ export const TOPIC_SETTINGS_MAX = 64;
 const SETTING_CHARACTERS_MAX = 1_024;
 /** Kafka's limit. A list of throttled replicas has an entry for each replica of a topic. */
 const REPLICA_LIST_CHARACTERS_MAX = 32_767;
-const KEPT_SETTINGS = ["deletion.protection", "snapshots.of"];
+const KEPT_SETTINGS = ["deletion.protection", "snapshots.of", "accepted.start.offsets"];
 
 /** Sets settings of a topic and returns others to their defaults. */
 export interface TopicConfigChange {
@@ -87,7 +87,7 @@ export class TopicConfigService {
     });
   }
 
-  /** Sets the given settings and resets all others, except the deletion protection and the owner. */
+  /** Sets the given settings and resets all others, except those of `KEPT_SETTINGS`. */
   replace(
     topic: {
       readonly name: string;
@@ -153,7 +153,7 @@ export class TopicConfigService {
   }
 
   async #change(change: TopicConfigChange, call: Call): Promise<void> {
-    const { access, audit, defaults, metadata, controller, timers } = this.#options;
+    const { access, audit, metadata, controller, timers } = this.#options;
     checkFormed(metadata);
     const { name, set, reset, isDryRun = false } = change;
     if (!this.#isWritersClaim(change, call)) access.demand(call.principal, "alterTopic", name);
@@ -162,7 +162,7 @@ export class TopicConfigService {
     if (both !== undefined) {
       throw new CodedError("INVALID_REQUEST", `${both} is both set and reset`);
     }
-    const command = changeCommand(change, defaults.config);
+    const command = changeCommand(change, this.#options);
     if (isDryRun) return void dryRun(this.#options, command);
     const shown = (): TopicConfigOverrides => topicByName(metadata.image, name)?.config ?? {};
     const changes = settingChanges(shown(), change);
@@ -182,12 +182,12 @@ export class TopicConfigService {
   }
 }
 
-/** The controller's command for a change. `defaults` are this broker's. */
+/** The controller's command for a change. */
 export function changeCommand(
   { name, set, reset }: TopicConfigChange,
-  defaults: TopicConfigOverrides,
+  { defaults, metadata }: Pick<TopicConfigServiceOptions, "defaults" | "metadata">,
 ) {
-  const pinned = pinnedDefaults(set, defaults);
+  const pinned = pinnedDefaults(set, defaults.config, topicByName(metadata.image, name)?.config);
   return { type: "alter-topic-config", name, set, reset, ...(pinned && { pinned }) } as const;
 }
 
@@ -206,8 +206,9 @@ function settingChanges(
 /** Refuses values that are too long to store. */
 export function checkSettingSizes(config: TopicConfigOverrides): void {
   const long = Object.keys(config).find((name) => {
-    const isReplicaList = topicSettingRule(name)?.kind === "replicas";
-    const lengthMax = isReplicaList ? REPLICA_LIST_CHARACTERS_MAX : SETTING_CHARACTERS_MAX;
+    const kind = topicSettingRule(name)?.kind;
+    const isPartitionList = kind === "replicas" || kind === "offsets";
+    const lengthMax = isPartitionList ? REPLICA_LIST_CHARACTERS_MAX : SETTING_CHARACTERS_MAX;
     return (config[name] ?? "").length > lengthMax;
   });
   if (long !== undefined) throw new CodedError("INVALID_REQUEST", `${long} is too long`);

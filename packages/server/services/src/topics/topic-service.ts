@@ -310,10 +310,7 @@ export class TopicService {
     await this.#options.topicConfig.change(change, call);
     const { name, isDryRun = false } = change;
     if (!isDryRun) return this.#describe(name);
-    return this.#preview(
-      name,
-      dryRun(this.#options, changeCommand(change, this.#options.defaults.config)),
-    );
+    return this.#preview(name, dryRun(this.#options, changeCommand(change, this.#options)));
   }
 
   /** What is known of a new topic without this broker's metadata; its partitions are not listed. */

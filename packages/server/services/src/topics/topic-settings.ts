@@ -1,5 +1,6 @@
 import {
   ALL_TOPIC_SETTINGS,
+  inheritedSettings,
   majorityOf,
   type TopicConfigOverrides,
   type TopicImage,
@@ -25,11 +26,12 @@ interface SettingValue {
   readonly source: SettingSource;
 }
 
-/** All settings of a topic, sorted by name. `defaults` are the broker's. */
+/** All settings of a topic, sorted by name. */
 export function topicSettings(
   topic: Pick<TopicImage, "config" | "replicationFactor">,
-  defaults: TopicConfigOverrides,
+  brokerDefaults: TopicConfigOverrides,
 ): readonly TopicSettingDetails[] {
+  const defaults = inheritedSettings(topic.config, brokerDefaults);
   return ALL_TOPIC_SETTINGS.flatMap((name) => {
     const rule = topicSettingRule(name);
     if (rule === undefined) return [];

@@ -3,6 +3,7 @@ import {
   brokersOf,
   type ChangeReason,
   defaultSegmentBytes,
+  inheritedSettings,
   isResultsTopic,
   keyIndexState,
   type KeyIndexState,
@@ -91,12 +92,13 @@ export function isInternal(topic: TopicImage): boolean {
   return topic.kind !== "clients" || isResultsTopic(topic.name);
 }
 
-/** Describes a topic. `defaults` are the broker's and override the built-in ones. */
+/** Describes a topic. The broker's defaults override the built-in ones. */
 export function describeTopic(
   topic: TopicImage,
   leaders: Leaders,
-  defaults: TopicConfigOverrides,
+  brokerDefaults: TopicConfigOverrides,
 ): TopicDetails {
+  const defaults = inheritedSettings(topic.config, brokerDefaults);
   return {
     name: topic.name,
     topicId: topic.topicId,

@@ -73,7 +73,12 @@ async function streamStartOf(
   from: OffsetInHistory | undefined,
   cursor: string | undefined,
 ): Promise<StreamStart> {
-  const originAt = async (place?: OffsetInHistory) => (await read(call, place, { max: 1 })).origin;
+  const originAt = async (place?: OffsetInHistory) => {
+    // A stream reports a deletion after `place` as a record, so it must not read from there.
+    const { origin } = await read(call, undefined, { max: 1, direction: "backwards" });
+    checkOrigin(call.parameters.topic, place, origin);
+    return origin;
+  };
   const { after } = call.parameters;
   // A cursor checks its origin itself.
   if (cursor !== undefined) return { start: { cursor }, origin: await originAt() };
@@ -107,10 +112,22 @@ async function read(
   await lease.awaitRoom(READ_BYTES);
   const reading = client.stream(topic).read(key, { ...options, ...limits, from: from?.offset });
   const result = await reading.catch((error: unknown) => {
+    // What is wrong with an offset of another origin would mislead.
+    const { origin } = CodedError.from(error).details;
+    if (typeof origin === "string") checkOrigin(topic, from, origin);
     throw exchange.interruption ?? error;
   });
   lease.resize(0);
-  if ((from?.origin ?? result.origin) === result.origin) return result;
+  checkOrigin(topic, from, result.origin);
+  return result;
+}
+
+function checkOrigin(
+  topic: string,
+  place: OffsetInHistory | undefined,
+  origin: string | undefined,
+): void {
+  if ((place?.origin ?? origin) === origin) return;
   throw new CodedError(
     "OFFSET_OUT_OF_RANGE",
     `the revision belongs to another topic or cluster, or is from before ${topic} was restored ` +

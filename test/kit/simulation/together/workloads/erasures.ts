@@ -50,7 +50,11 @@ export const erasures: Workload<SharedTopic> = {
         const { topic, stream } = dice.pick(streams);
         if (!topic.isOn("erasure") || !dice.oneIn(3)) return void (await confirm(log));
         const mark = ledger.draw(topic, undefined, "mark");
-        const erasing = stream.delete(mark.key, { erase: true, headers: mark.headers });
+        const erasing = stream.delete(mark.key, {
+          erase: true,
+          expected: "any",
+          headers: mark.headers,
+        });
         const receipt = await ledger.writing([mark], erasing);
         ledger.onStored(mark, Number(receipt.offset), instance);
         receipts.set(mark, receipt);

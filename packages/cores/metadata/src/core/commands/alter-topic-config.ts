@@ -1,4 +1,5 @@
 import { accept, refuse, shape, type Shaped } from "@stratalog/base";
+import { inheritedSettings } from "../event-store.ts";
 import { textMapShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
 import {
@@ -35,7 +36,9 @@ export function handleAlterTopicConfig(
   const isRead = command.reset.length === 0 && Object.keys(command.set).length === 0;
   if (isRead) return accept([], { config: topic.config });
   const kept = Object.entries(topic.config).filter(([name]) => !command.reset.includes(name));
-  const config = { ...command.pinned, ...Object.fromEntries(kept), ...command.set };
+  const own = { ...Object.fromEntries(kept), ...command.set };
+  // The broker that pinned its defaults may not have known of the key index.
+  const config = { ...(command.pinned && inheritedSettings(own, command.pinned)), ...own };
   const wrong = refuseConfig(config, topic.replicationFactor);
   // A missing key index is explained better by the rules for changes.
   if (wrong !== undefined && wrong.details?.["name"] !== "index.keys") return wrong;

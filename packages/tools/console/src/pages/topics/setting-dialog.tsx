@@ -30,8 +30,8 @@ const EXPLANATIONS: Readonly<Record<string, string>> = {
     "With true, the brokers refuse to delete the topic or its records, and refuse settings that " +
     "would lose records. The current retention and compaction go on.",
   "index.keys":
-    "With true, the brokers index the topic's records by key. The topic then refuses " +
-    "transactions, more partitions, and records outside their key's partition.",
+    "With true, the brokers index the topic's records by key. The topic then inherits no " +
+    "retention, and refuses transactions, more partitions, and records outside their key's partition.",
   "erasure.ms":
     "The time within which an erased entity's events leave all disks and the archive. Erasure " +
     "needs a key index, and neither can be turned off afterwards.",
