@@ -7,7 +7,7 @@ await log.admin().createTopic({ name: "payments", partitions: 6, ifNotExists: tr
 await log.producer().send({ topic: "payments", key: "p-1", value: { amount: 12 } });
 
 // The members of a group share the partitions, and go on from the group's committed offsets.
-const consumer = log.consumer({ group: "accounting", topics: ["payments"], from: "earliest" });
+const consumer = log.consumer({ group: "accounting", topics: ["payments"] });
 for await (const record of consumer) {
   console.log(record.offset, record.keyText(), record.json()); // 0n p-1 { amount: 12 }
   await consumer.commit();

@@ -88,7 +88,7 @@ describe("publish-subscribe.ts", () => {
     const heard = { archive: [] as string[], radio: [] as string[] };
     const subscribers = (["archive", "radio"] as const).map((name) => {
       const isArchive = name === "archive";
-      return subscribe(reader, { name, fromBeginning: isArchive }, (news) => {
+      return subscribe(reader, { name, ...(!isArchive && { from: "latest" }) }, (news) => {
         heard[name].push(news);
       });
     });

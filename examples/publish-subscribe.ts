@@ -6,11 +6,11 @@ import type { Stratalog } from "@stratalog/client";
  */
 export async function subscribe(
   log: Stratalog,
-  subscriber: { readonly name: string; readonly fromBeginning?: boolean },
+  subscriber: { readonly name: string; readonly from?: "earliest" | "latest" },
   onNews: (news: string, signal: AbortSignal) => Promise<void> | void,
 ): Promise<void> {
-  const { name, fromBeginning = false } = subscriber;
-  await using consumer = log.consumer({ group: name, topics: ["news"], fromBeginning });
+  const { name, from = "earliest" } = subscriber;
+  await using consumer = log.consumer({ group: name, topics: ["news"], from });
   await consumer.run({
     handler: (record, { signal }) => onNews(record.text() ?? "", signal),
   });

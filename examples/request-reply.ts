@@ -8,11 +8,7 @@ export async function serve(
   signal: AbortSignal,
 ): Promise<void> {
   await using producer = log.producer();
-  await using requests = log.consumer({
-    group: "servers",
-    topics: ["requests"],
-    from: "earliest",
-  });
+  await using requests = log.consumer({ group: "servers", topics: ["requests"] });
   await requests.run({
     signal,
     concurrency: 20,

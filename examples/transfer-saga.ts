@@ -69,7 +69,7 @@ export async function requestTransfer(ledger: Ledger, id: string, payment: Payme
 
 /** Takes the next step of a transfer after each of its events, until the client closes. */
 export function runTransfers(log: Stratalog, ledger: Ledger, group = "transfers"): Promise<void> {
-  return log.consumer({ group, topics: ["transfers"], from: "earliest", key: string }).run({
+  return log.consumer({ group, topics: ["transfers"], key: string }).run({
     orderBy: "key",
     concurrency: 16,
     handler: async ({ key: id }) => {

@@ -54,7 +54,7 @@ export class OrdersConsumer implements OnApplicationBootstrap, OnModuleDestroy {
   }
 
   onApplicationBootstrap(): void {
-    this.#consumer = this.#log.consumer({ group: "billing", topics: ["orders"], from: "earliest" });
+    this.#consumer = this.#log.consumer({ group: "billing", topics: ["orders"] });
     // Do not await this: it resolves only when the consumer closes. A rejection ends the process.
     void this.#consumer.transform({
       handler: ({ key, value }) => ({ topic: "receipts", key, value }),

@@ -19,7 +19,6 @@ export async function startCheckout(
   const consumer = log.consumer({
     group: "checkout",
     topics: ["orders"],
-    from: "earliest",
     key: string,
     value: orderEvent,
   });

@@ -227,7 +227,7 @@ describe("strata queue", () => {
     expect((await run("queue purge d --dry-run")).out).toBe("would purge 2 jobs of d\n");
     await run("queue purge d --state dead --yes");
     expect(await queue.counts()).toMatchObject({ waiting: 1, locked: 1, dead: 0 });
-    await queue.close();
+    await queue.close({ timeoutMs: 1_000 });
   });
 });
 

@@ -52,6 +52,7 @@ describe("a cluster with a virtual clock", () => {
     expect((await records.next()).value?.text()).toBe("first");
     expect(events).toEqual(["assigned", "lost", "assigned"]);
     expect((await log.admin().describeGroup("billing")).groupEpoch).toBeGreaterThan(atFirst);
+    await records.return();
   });
 
   it("aborts a transaction that was open for its timeout", async () => {

@@ -136,7 +136,7 @@ it("readers wait for the end of a restore, and then get the whole topic", async 
       if (length === count) return;
     }
   };
-  const member = log.consumer({ group: "sdk", topics: [topic, "other"] });
+  const member = log.consumer({ group: "sdk", topics: [topic, "other"], from: "latest" });
   const readers = Promise.all([
     read("replay", log.replay({ topic })),
     read("live", log.replay({ topic, follow: true, from: { offset: 3 } }), 1),

@@ -49,7 +49,11 @@ test("a waiting group and queue continue once the lost store is replaced", async
   await mkdir(store);
   await send();
   const [read, worked] = [new Set<number>(), new Set<number>()];
-  await using consumer = log.consumer({ group: "billing", topics: ["orders"] });
+  await using consumer = log.consumer({
+    group: "billing",
+    topics: ["orders"],
+    autoOffsetReset: "earliest",
+  });
   const reading = (async () => {
     for await (const { offset } of consumer) if (read.add(Number(offset)).has(RECORD_COUNT)) break;
   })();

@@ -160,8 +160,10 @@ describe("with --allow-gaps", () => {
   it("a group whose offset lies in a gap continues after it", async () => {
     const { log } = restored;
     await log.admin().commitOffsets("billing", [{ topic: "orders", partition: 0, offset: 2n }]);
-    await using consumer = log.consumer({ group: "billing", topics: ["orders"] });
-    expect((await consumer[Symbol.asyncIterator]().next()).value.offset).toBe(3n);
+    await using consumer = log.consumer({ group: "billing", topics: ["orders"], from: "latest" });
+    const records = consumer[Symbol.asyncIterator]();
+    expect((await records.next()).value.offset).toBe(3n);
+    await records.return();
   });
 
   it("a Kafka client passes the gaps", async () => {

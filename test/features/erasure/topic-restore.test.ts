@@ -96,7 +96,7 @@ test.skipIf(!canRun(needsS3Server("the restore of single topics from an S3 bucke
     const restoreBoth = async () => {
       expect(await restore(`bank --at ${at} --execute`).finished).toMatchObject({ code: 0 });
       const line = `orders --at ${at} --as orders-back --group billing --execute`;
-      await using member = log.consumer({ group: "billing", topics: ["other"] });
+      await using member = log.consumer({ group: "billing", topics: ["other"], from: "latest" });
       void member.run({ handler: () => {} });
       await eventually("a member", () => member.assignment.length > 0);
       const runs = await Promise.all([restore(line).finished, restore(line).finished]);

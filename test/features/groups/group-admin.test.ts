@@ -41,7 +41,12 @@ async function committed(): Promise<readonly bigint[]> {
 describe("offsets of a group", () => {
   it("have a text beside them that a member or anybody may give", async () => {
     const place = { topic: TOPIC, partition: 0 };
-    await using member = log.consumer({ group: "audit", topics: [TOPIC], commit: "manual" });
+    await using member = log.consumer({
+      group: "audit",
+      topics: [TOPIC],
+      from: "latest",
+      commit: "manual",
+    });
     member[Symbol.asyncIterator]()
       .next()
       .catch(() => {});
@@ -56,7 +61,12 @@ describe("offsets of a group", () => {
   });
 
   it("that are not there yet make no lag of 0", async () => {
-    await using member = log.consumer({ group: "new", topics: [TOPIC], commit: "manual" });
+    await using member = log.consumer({
+      group: "new",
+      topics: [TOPIC],
+      from: "latest",
+      commit: "manual",
+    });
     member[Symbol.asyncIterator]()
       .next()
       .catch(() => {});
@@ -98,8 +108,7 @@ describe("offsets of a group", () => {
 
   it("are not set, nor the group deleted, while it has members", async () => {
     const consumer = log.consumer({ group: GROUP, topics: [TOPIC] });
-    const records = consumer[Symbol.asyncIterator]();
-    await records.next();
+    for await (const _ of consumer) break;
     const admin = log.admin();
     const refused = { code: "GROUP_NOT_EMPTY" };
     await expect(admin.planOffsetReset(GROUP, { to: "earliest" })).rejects.toMatchObject(refused);
@@ -170,8 +179,13 @@ describe("offsets of one topic", () => {
   it("are deleted while the group reads another topic, but not that one's", async () => {
     const admin = log.admin();
     await admin.commitOffsets("moved", [kept, at(0), at(1), at(2)]);
-    await using member = log.consumer({ group: "moved", topics: [TOPIC], commit: "manual" });
-    await member[Symbol.asyncIterator]().next();
+    await using member = log.consumer({
+      group: "moved",
+      topics: [TOPIC],
+      from: "latest",
+      commit: "manual",
+    });
+    for await (const _ of member) break;
     for (const dryRun of [true, false]) {
       await expect(admin.deleteOffsets("moved", { topic: TOPIC, dryRun })).rejects.toMatchObject({
         code: "GROUP_NOT_EMPTY",

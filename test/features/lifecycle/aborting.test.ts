@@ -31,7 +31,7 @@ describe.concurrent("a member whose signal has aborted", () => {
     await log.producer().send({ topic: name, value: "one" });
     if (hasCompany) {
       await log.admin().createTopic({ name: `${name}-other`, partitions: 1 });
-      const other = log.consumer({ group: name, topics: [`${name}-other`] });
+      const other = log.consumer({ group: name, topics: [`${name}-other`], from: "latest" });
       void other.run({ handler() {} });
       await vi.waitUntil(() => other.assignment.length > 0, PATIENT);
     }
@@ -112,7 +112,7 @@ it("an aborted worker returns its job, without using up an attempt", async () =>
     started.resolve();
     return once(signal, "abort");
   };
-  const worker = await queue.work({ signal: end.signal, handler });
+  const worker = await queue.work({ signal: end.signal, drainTimeoutMs: 100, handler });
   await started.promise;
   end.abort();
   await worker.finished;

@@ -101,7 +101,7 @@ describe("closing a client", { timeout: 60_000 }, () => {
       void log.producer({ lingerMs: 30_000 }).enqueue({ topic, value: "flushed" });
     };
     await log.queue({ name }).work({ handler });
-    await work.outlast(LONG, 5_000);
+    await work.outlast({}, 20_000);
     expect(await stored(topic)).toEqual(["sent", "committed", "flushed"]);
     expect(await stored(next)).toEqual(["added"]);
     expect(await unfinishedJobs(name)).toBe(1);
@@ -207,16 +207,18 @@ describe("closing a client", { timeout: 60_000 }, () => {
     expect(() => log.admin()).toThrow("closed");
   });
 
-  it("does not wait for a loop that closes it without a timeout", async () => {
+  it("commits the record of a loop that closes it", async () => {
     const input = await newTopic(1, 2);
-    for await (const _ of consumerOf(input)) await log.close();
-    expect(await committed(input)).toBe(0n);
+    const consumer = consumerOf(input);
+    for await (const _ of consumer) await log.close();
+    await log.close();
+    expect(await committed(input)).toBe(1n);
   });
 });
 
 describe.each([
   ["its drainTimeoutMs, under a long timeout", { drainTimeoutMs: 500 }, LONG, 1_000],
-  ["the default time, without a timeout", {}, {}, 4_000],
+  ["the default time, without a timeout", {}, {}, 25_100],
   [
     "the timeout, under a long drainTimeoutMs",
     { drainTimeoutMs: 90_000 },

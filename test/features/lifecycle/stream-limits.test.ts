@@ -25,7 +25,8 @@ beforeEach(() => {
   log = cluster.connect({ logger: silentLogger });
 });
 
-afterEach(() => log.close(), 60_000);
+// The readers still hold their records.
+afterEach(() => log.close({ timeoutMs: 2_000 }), 60_000);
 afterAll(() => cluster.stop());
 
 function refusal(what: string) {

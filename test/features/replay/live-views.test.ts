@@ -475,7 +475,7 @@ describe("waitForGroup", () => {
     await send({ ann: 1 }, { partition: 1 });
     const options = { group: topic, topics: [topic], from: "earliest", commit: "manual" };
     await using consumer = writer.consumer(options);
-    await consumer[Symbol.asyncIterator]().next();
+    for await (const _ of consumer) break;
     const polls = await countCalls("describeGroup");
     const onEnd = vi.fn();
     const waiting = log.admin().waitForGroup(topic, { topic, to: "end" }).then(onEnd);

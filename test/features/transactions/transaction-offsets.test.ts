@@ -1,7 +1,7 @@
 // Loops that commit their offsets in their own transactions: no record is skipped or doubled.
 import { CodedError, deferred, silentLogger } from "@stratalog/base";
 import type { ConsumedRecord, Consumer, Stratalog, Transaction } from "@stratalog/client";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import {
   leaveOpen,
@@ -49,7 +49,9 @@ async function newLine(count: number, partitions = 1) {
 }
 
 async function firstBatch(consumer: Consumer) {
-  const { value } = await consumer.batches().next();
+  const batches = consumer.batches();
+  onTestFinished(async () => void (await batches.return()));
+  const { value } = await batches.next();
   return value ?? expect.unreachable();
 }
 
@@ -60,7 +62,7 @@ describe("a transaction that reads a batch", { timeout: 60_000 }, () => {
     ["after an await, and failed after commitOffsets", true, 5],
   ])("gets it again when it read %s", async (_name, isLate, failAt) => {
     const line = await newLine(5);
-    await using consumer = log.consumer(line.reading);
+    const consumer = log.consumer(line.reading);
     const batch = await firstBatch(consumer);
     const run = (fails: boolean) =>
       line.producer.transaction(async (tx) => {
@@ -80,7 +82,7 @@ describe("a transaction that reads a batch", { timeout: 60_000 }, () => {
 
   it("is aborted once when the failed reader can only be guessed", async () => {
     const line = await newLine(5);
-    await using consumer = log.consumer(line.reading);
+    const consumer = log.consumer(line.reading);
     const batch = await firstBatch(consumer);
     const run = (fails: boolean) =>
       line.producer.transaction(async (tx) => {
@@ -99,7 +101,7 @@ describe("a transaction that reads a batch", { timeout: 60_000 }, () => {
 
   it("keeps the parts that committed, and loses none to a function that still runs", async () => {
     const line = await newLine(6);
-    await using consumer = log.consumer(line.reading);
+    const consumer = log.consumer(line.reading);
     const batch = await firstBatch(consumer);
     const copyThree = async (tx: Transaction) => {
       const [a, b, c] = batch;
@@ -130,7 +132,7 @@ describe("a transaction that reads a batch", { timeout: 60_000 }, () => {
 
   it("does not commit past the records that a pause has kept back", async () => {
     const line = await newLine(5);
-    await using consumer = log.consumer(line.reading);
+    const consumer = log.consumer(line.reading);
     const batch = await firstBatch(consumer);
     const run = () =>
       line.producer.transaction(async (tx) => {
@@ -200,9 +202,19 @@ describe("a loop that gathers records", { timeout: 60_000 }, () => {
         await onRevoked(moved!.partition, flush, drop);
       });
     }
+    let inBody: (() => Promise<void>) | undefined;
     void (async () => {
-      for await (const record of gatherer) gathered.push(record);
+      for await (const record of gatherer) {
+        gathered.push(record);
+        await inBody?.();
+      }
     })();
+    const flushInLoop = async () => {
+      const outcome = deferred<void>();
+      inBody = () => flush(false).then(outcome.resolve, outcome.reject);
+      await line.producer.send({ topic: line.input, value: "6" });
+      await outcome.promise;
+    };
     await until(() => expect(gathered).toHaveLength(6));
     const visitor = log.consumer(line.reading);
     const records = visitor[Symbol.asyncIterator]();
@@ -215,9 +227,10 @@ describe("a loop that gathers records", { timeout: 60_000 }, () => {
       );
       next = records.next();
     }
+    await records.return();
     await visitor.close();
     await until(() => expect(gatherer.positions.map(({ offset }) => offset)).toEqual([3n, 3n]));
-    return { ...line, flush, [Symbol.asyncDispose]: () => gatherer.close() };
+    return { ...line, flush, flushInLoop, [Symbol.asyncDispose]: () => gatherer.close() };
   }
 
   it.each([0, 1, 3])("is aborted when a partition was away for %i commits", async (count) => {
@@ -226,6 +239,12 @@ describe("a loop that gathers records", { timeout: 60_000 }, () => {
     await expect(line.flush()).rejects.toMatchObject(MOVED);
     await expect(line.flush()).rejects.toMatchObject(MOVED);
     expect(await line.outputs()).toHaveLength(count);
+  });
+
+  it("is aborted when it commits all that it has read, inside an iteration", async () => {
+    await using line = await afterVisit(1);
+    await expect(line.flushInLoop()).rejects.toMatchObject(MOVED);
+    expect(await line.outputs()).toHaveLength(1);
   });
 
   it("is aborted when its listener has kept records that another member committed", async () => {
@@ -250,7 +269,8 @@ describe("a consumer with manual commits", { timeout: 60_000 }, () => {
     const line = await newLine(2);
     const reading = { ...line.reading, fromBeginning: false };
     const before = log.consumer(reading);
-    const first = before[Symbol.asyncIterator]().next();
+    const records = before[Symbol.asyncIterator]();
+    const first = records.next();
     await until(() => expect(before.assignment).toHaveLength(1));
     await line.producer.send({ topic: line.input, value: "new" });
     expect((await first).value.text()).toBe("new");
@@ -260,6 +280,7 @@ describe("a consumer with manual commits", { timeout: 60_000 }, () => {
       throw new Error("the database is down");
     });
     await expect(failing).rejects.toThrow("the database is down");
+    await records.return();
     await before.close();
     expect(await line.committed()).toBe(2n);
   });
@@ -286,7 +307,7 @@ describe("a consumer with manual commits", { timeout: 60_000 }, () => {
     const line = await newLine(1);
     await using other = await startTestCluster();
     await using foreign = other.connect();
-    await using consumer = log.consumer(line.reading);
+    const consumer = log.consumer(line.reading);
     await firstBatch(consumer);
     await expect(
       foreign.producer().transaction((tx) => void tx.commitOffsets(consumer)),

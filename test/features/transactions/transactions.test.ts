@@ -408,6 +408,7 @@ describe("a reader", { timeout: 60_000 }, () => {
     await open.commit();
     expect(await whole).toEqual(["before", "inside", "behind"]);
     expect((await first).value.text()).toBe("inside");
+    await latest.close({ timeoutMs: 100 });
   });
 
   it.each(["loop", "batches", "run"])("in a %s commits past aborted records", async (way) => {

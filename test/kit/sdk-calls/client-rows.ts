@@ -257,10 +257,10 @@ export const WITHOUT_OPTIONS: Readonly<Record<string, readonly string[]>> = {
 
 /** Methods that are marked `@internal`, or that only the SDK itself calls. */
 export const INTERNAL: Readonly<Record<string, readonly string[]>> = {
-  Consumer: ["claimOffsets", "drain", "pass"],
+  Consumer: ["claimOffsets", "drain", "pass", "running", "storeDone"],
   EventStream: ["idle", "readRecords"],
   MaterializedView: ["load"],
-  Producer: ["idle"],
-  Queue: ["drain"],
-  Worker: ["drain"],
+  Producer: ["idle", "sendNow", "storeDone"],
+  Queue: ["drain", "running", "storeDone"],
+  Worker: ["drain", "running", "storeDone"],
 };

@@ -77,7 +77,12 @@ it("shows the transaction that holds a topic's readers, and aborts it", async ()
   expect(await open.commit()).toBe("TRANSACTION_ABORTED");
   expect(await printed("replay held")).toBe("a\nb\n");
   expect(await printed("replay held --from -1")).toBe("b\n");
-  await using member = log.consumer({ group: "billing", topics: ["held"], commitIntervalMs: 10 });
+  await using member = log.consumer({
+    group: "billing",
+    topics: ["held"],
+    from: "latest",
+    commitIntervalMs: 10,
+  });
   void member.run({ handler: () => {} });
   const passed = [{ committed: 4n, end: 4n, lag: 0n }];
   await expect

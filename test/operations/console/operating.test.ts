@@ -169,7 +169,7 @@ describe.skipIf(!canUseBrowser())("the console for an operator", () => {
     await log.admin().pauseQueue("mail");
     await log.admin().resetOffsets("busy", { topics: ["orders"], to: "earliest" });
     await using member = log.consumer({ group: "busy", topics: ["orders"], commit: "manual" });
-    await member[Symbol.asyncIterator]().next();
+    for await (const _ of member) break;
     await using tab = await open();
     await expect
       .poll(() => concerns(tab))

@@ -88,6 +88,7 @@ describe.skipIf(!canUseBrowser())("a queue in the console", () => {
     for (const key of [MARKUP, "ü", "last"]) await queue.add({ key, value: "", attempts: 7 });
     await using _worker = await queue.work({
       concurrency: 3,
+      drainTimeoutMs: 1_000,
       handler: async (job) => {
         if (job.offset === 2n) return;
         job.progress(job.offset === 0n ? 0.29 : { step: TAG });
@@ -197,7 +198,7 @@ describe.skipIf(!canUseBrowser())("a queue in the console", () => {
     await expectAccessible(tab);
     await tab.go("queues/tenants/settings");
     await tab.sees(/Fairness\s+By key[^]*Limit for each key\s+2 running jobs/);
-    await queue.close();
+    await queue.close({ timeoutMs: 1_000 });
   });
 
   it("charts what all leaders have counted, and nothing of an earlier queue of its name", async () => {

@@ -127,7 +127,8 @@ class Redrive implements RedriveResult {
     await using consumer = this.#client.consumer({
       group: redriveGroupOf(topic),
       topics: [topic],
-      fromBeginning: true,
+      // Dead letters that have expired since the last redrive must not hold up the others.
+      autoOffsetReset: "earliest",
       commit: "manual",
     });
     const close = (): void => void consumer.close();

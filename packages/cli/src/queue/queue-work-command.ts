@@ -85,7 +85,7 @@ export function addQueueWork(queue: Command, context: CliContext): void {
       duration(WAIT_MS_MAX, 1),
     )
     .addOption(
-      drain.argParser(duration(WAIT_MS_MAX, 0)).default(1_000, "1s, or with --url the timeout"),
+      drain.argParser(duration(WAIT_MS_MAX, 0)).default(25_000, "25s, or with --url the timeout"),
     )
     .option("--max <count>", "stop after this many attempts", jobCount)
     .option("--lock <duration>", "override the queue's lock duration", duration(LOCK_MS_MAX))

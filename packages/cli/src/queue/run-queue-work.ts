@@ -122,7 +122,8 @@ class JobWorker {
       else await job.release().catch(() => {});
       await (this.#startedCount === max ? this.#untilRunning(0) : this.#untilFree());
       // Leaving the loop ends the renewal of locks, so the attempts have to end first.
-      if (this.#ending !== undefined || this.#startedCount === max) return await this.#end(0);
+      if (this.#ending !== undefined || this.#startedCount === max)
+        return await this.#untilRunning(0);
     }
   }
 

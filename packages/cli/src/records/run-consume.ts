@@ -96,5 +96,7 @@ async function withoutGroup(
   reading: TopicReading,
 ): Promise<ConsumerOptions> {
   const found = await offsetsAt(client, start, reading);
-  return { assign: found.map(({ topic, partition, offset }) => ({ topic, partition, offset })) };
+  const assign = found.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
+  // A reader that only prints goes on after deleted records, with a warning.
+  return { assign, autoOffsetReset: "latest" };
 }

@@ -31,7 +31,7 @@ export class TourMember {
 
   async #read({ plan, deliveries }: TourContext): Promise<void> {
     const { group, ordersTopic } = plan;
-    const consumer = this.#client.consumer({ group, topics: [ordersTopic], fromBeginning: true });
+    const consumer = this.#client.consumer({ group, topics: [ordersTopic] });
     for await (const record of consumer) deliveries.note(this.name, record);
   }
 }

@@ -6,6 +6,7 @@ import { toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
 import type { TopicPartition } from "../core/topic-partition.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
+import { listTopics } from "../admin/list-topics.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { OffsetCommit } from "../groups/consumer-options.ts";
 import { offsetSpecOf } from "../connection/list-offsets.ts";
@@ -106,9 +107,6 @@ import { waitForGroup, type WaitForGroupOptions } from "../groups/admin/wait-for
 import { brokerDescription } from "../admin/describe.ts";
 
 const BROKER_TIMEOUT_MS = 2_000;
-const PAGE_SIZE = 1_000;
-/** 100,000 topics, more than a cluster holds: a limit against a broker that never ends the list. */
-const PAGES_MAX = 100;
 
 /**
  * Manages topics, consumer groups, queues, transactions and the cluster. Created by
@@ -170,18 +168,7 @@ export class Admin {
     } = {},
   ): Promise<readonly TopicSummary[]> {
     const { prefix, includeInternal, signal } = this.#read("listTopics", options);
-    const topics: TopicSummary[] = [];
-    let pageToken = "";
-    for (let page = 0; page < PAGES_MAX; page++) {
-      const request = { prefix, includeInternal, pageSize: PAGE_SIZE, pageToken };
-      const response = await this.#ask("listTopics", request, signal);
-      for (const { internal, ...topic } of response.topics) {
-        topics.push({ ...topic, isInternal: internal });
-      }
-      pageToken = response.nextPageToken;
-      if (pageToken === "") return topics;
-    }
-    throw new CodedError("INTERNAL", `the list of topics does not end after ${PAGES_MAX} pages`);
+    return await listTopics(this.#cluster, { prefix, includeInternal }, signal);
   }
 
   /**

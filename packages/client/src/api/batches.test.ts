@@ -126,7 +126,7 @@ test("a loop reads the partitions in turn", async () => {
 test("a paused partition's lag keeps growing", async () => {
   await sendSingly(1);
   const consumer = orders.member();
-  await consumer[Symbol.asyncIterator]().next();
+  for await (const _ of consumer) break;
   consumer.pause();
   await sendSingly(4);
   await expect.poll(() => consumer.positions.find((each) => each.partition === 0)?.lag).toBe(4n);

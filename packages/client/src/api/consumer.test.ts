@@ -160,17 +160,17 @@ describe("a consumer", () => {
     expect(seen).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
   });
 
-  test("continues at the oldest record when its offset was deleted, unless told not to", async () => {
+  test("fails when its offset was deleted, unless told to continue at the oldest record", async () => {
     await orders.fillEvenly(400);
     orders.cluster.partition("orders", 0).start = 50;
     const assign = [{ topic: "orders", partition: 0, offset: 10 }];
     const lenient = orders.log.consumer({ assign, autoOffsetReset: "earliest" });
     expect((await take(lenient, 1)).length).toBe(1);
     expect(lenient.positions[0]?.offset).toBe(51n);
-    const usual = orders.log.consumer({ assign });
+    const usual = orders.log.consumer({ assign, autoOffsetReset: "latest" });
     expect((await take(usual, 1)).length).toBe(1);
     expect(usual.positions[0]?.offset).toBe(51n);
-    const strict = orders.log.consumer({ assign, autoOffsetReset: "none" });
+    const strict = orders.log.consumer({ assign });
     await expect(take(strict, 1)).rejects.toMatchObject({ code: "OFFSET_OUT_OF_RANGE" });
     await expect(take(strict, 1)).rejects.toMatchObject({ code: "OFFSET_OUT_OF_RANGE" });
     await strict.seekTo("earliest");

@@ -2,19 +2,21 @@ import { CodedError, isError } from "@stratalog/base";
 import type { InferInputs, InputOf } from "../core/serdes/serde-types.ts";
 import { takeOptions } from "../core/options/option-check.ts";
 import { signalOptions } from "../core/options/call-options.ts";
-import { type CloseTimes, closeTimes } from "../runtime/core/close-times.ts";
+import { drainShareOf, drainTimeOf } from "../runtime/core/close-times.ts";
 import type { ConsumedBatch } from "../fetch/core/consumed-batch.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import { fromPublicOffset, toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
-import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
+import type { TopicPartition } from "../core/topic-partition.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
+import { type FunctionMark, markOfCaller, watchLoop } from "../runtime/function-marks.ts";
+import { awaitClose, type RunningCode } from "../connection/await-close.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { BatchQueue } from "../fetch/batch-queue.ts";
 import { BATCH_OPTIONS, type BatchOptions, batchSizeOf } from "../fetch/core/batch-size.ts";
 import { offsetSpecOf } from "../connection/list-offsets.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
-import { type Closing, closeChecked } from "../connection/shutdown.ts";
+import { type Closing, closeChecked, timeAfterDrain } from "../connection/shutdown.ts";
 import { newTransform, type RunDependencies } from "../transactions/new-transform.ts";
 import type { OffsetClaim, OffsetsToCommit } from "../groups/transactional-offsets.ts";
 import { TRANSFORM_OPTIONS, type TransformOptions } from "../transactions/transform-options.ts";
@@ -44,7 +46,8 @@ import { RecordLoop } from "../groups/record-loop.ts";
 import { RUN_OPTIONS, type RunOptions, runSettings } from "../groups/run-options.ts";
 import { startSpecOf } from "../groups/start-offsets.ts";
 
-const DEFAULT_TIMES: CloseTimes = { drainMs: 3_000, totalMs: 5_000 };
+/** Without a `timeoutMs`, the time for the last commit and for leaving the group. */
+const LEAVE_MS = 5_000;
 const COMMIT_OPTIONS = signalOptions("commit");
 
 interface Run<Key, Value> {
@@ -78,6 +81,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   readonly #loop: RecordLoop<Key, Value>;
   readonly #commits: AskedCommits;
   #run: Run<Key, Value> | undefined;
+  /** The function that contains the latest loop. Undefined if the program calls `next` itself. */
+  #loopMark: FunctionMark | undefined;
   #closing: Closing | undefined;
   /** Whether its signal has closed the consumer, and the application has not. */
   #isReleased = false;
@@ -86,7 +91,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   /** Use {@link Stratalog.consumer} instead of calling this. */
   constructor(cluster: Cluster, options: ConsumerOptions<Key, Value>, onClosed?: () => void) {
     this.#cluster = cluster;
-    this.#settings = consumerSettings(options, cluster.environment.logger);
+    this.#settings = consumerSettings(options);
     this.#signal = options.signal;
     const settings = this.#settings;
     const scope = new Scope("consumer", cluster.environment.timers, cluster.scope);
@@ -184,6 +189,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
 
   /** Iterates over the records one by one, until the consumer closes. */
   [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<Key, Value, Null>> {
+    this.#loopMark = markOfCaller(Consumer.prototype[Symbol.asyncIterator]);
     return this.#loop.records() as AsyncIterator<ConsumedRecord<Key, Value, Null>>;
   }
 
@@ -202,7 +208,9 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
    */
   batches(options?: BatchOptions): AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void> {
     const size = batchSizeOf(takeOptions(BATCH_OPTIONS, options));
-    return this.#loop.batches(size) as AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void>;
+    this.#loopMark = undefined;
+    const batches = watchLoop(this.#loop.batches(size), (mark) => (this.#loopMark = mark));
+    return batches as AsyncGenerator<ConsumedBatch<Key, Value, Null>, void, void>;
   }
 
   /**
@@ -216,7 +224,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
    *
    * @example
    * ```ts
-   * const consumer = log.consumer({ group: "billing", topics: ["orders"], from: "earliest" });
+   * const consumer = log.consumer({ group: "billing", topics: ["orders"] });
    * await consumer.run({
    *   concurrency: 16,
    *   orderBy: "key",
@@ -251,7 +259,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
    *
    * @example
    * ```ts
-   * const consumer = log.consumer({ group: "invoicing", topics: ["orders"], from: "earliest" });
+   * const consumer = log.consumer({ group: "invoicing", topics: ["orders"] });
    * await consumer.transform({
    *   handler: async (record) => {
    *     const invoice = await invoiceOf(record.json<Order>());
@@ -307,7 +315,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
    * it commits exactly those.
    *
    * Rejects with FENCED_MEMBER_EPOCH or UNKNOWN_MEMBER if another member owns the partition, and
-   * with INVALID_REQUEST if a run has earlier records that are not done.
+   * with INVALID_REQUEST if a run has earlier records that are not done, or if an offset passes
+   * records of a batch that has ended early.
    */
   async commit(
     what?: ConsumedRecord<Key, Value> | readonly OffsetCommit[],
@@ -322,14 +331,14 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     if (this.#run?.isTransform === true) {
       throw new CodedError("INVALID_REQUEST", "transform commits by itself, in its transactions");
     }
-    if (what === undefined) this.#controls.warnOfUnstoredSeeks();
+    if (what === undefined) this.#checkSeeks();
     await this.#commits.commit(what, signal);
   }
 
   /** @internal The offsets for `Transaction.commitOffsets`. */
   claimOffsets(what: OffsetsToCommit | undefined): OffsetClaim {
     if (!this.#isReleased) this.#scope.check();
-    if (what === undefined) this.#controls.warnOfUnstoredSeeks();
+    if (what === undefined) this.#checkSeeks();
     if (this.#run === undefined) return this.#commits.claim(what);
     const advice = "use a for await loop, or consumer.transform instead of run";
     throw new CodedError(
@@ -379,26 +388,44 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   }
 
   /**
-   * Ends the loop or the run, commits the records that are done, and leaves the group. Do not await
-   * it inside a handler, because it waits for the handlers.
+   * Ends the loop or the run, commits the records that are done, and leaves the group.
    *
-   * Running handlers get `drainTimeoutMs` if that is set. Otherwise they get all but the last
-   * second of `timeoutMs`, or 3 seconds without a timeout. The call takes at most about
-   * `timeoutMs`, even if the brokers are down. By default, that is 2 seconds more than the handlers
-   * get.
+   * Running handlers and a loop's body get 25 seconds, or the run's `drainTimeoutMs`. The last
+   * commit then gets 5 more. With `timeoutMs`, the call takes at most about that long, even if the
+   * brokers are down, and handlers may use all but its last second.
+   *
+   * A handler or loop that awaits this call does not wait for itself. The consumer then closes when
+   * that record is finished.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     this.#isReleased = false;
-    return closeChecked(options, (ms) => (this.#closing ??= this.#close(ms, false)).closed);
+    return closeChecked(options, (timeoutMs) =>
+      awaitClose(this.#cluster, this, this.#close(timeoutMs).closed),
+    );
   }
 
-  /**
-   * @internal Begins to close, and resolves when the application works on no record. A loop is
-   * awaited only with a `timeoutMs`, because programs also close their client inside of a loop.
-   */
+  /** @internal Begins to close, and resolves when the application works on no record. */
   drain(timeoutMs: number | undefined): Promise<void> {
-    this.#closing ??= this.#close(timeoutMs, timeoutMs !== undefined);
-    return this.#closing.drained;
+    return this.#close(timeoutMs).drained;
+  }
+
+  /** @internal The handlers or the loop that a close waits for. */
+  running(): readonly RunningCode[] {
+    if (this.#run !== undefined) return [this.#run.reader.running];
+    const delivery = this.#delivery;
+    const endIfDone = (): boolean => {
+      if (delivery.position === undefined) delivery.suspend();
+      return !delivery.isInBody;
+    };
+    const mark = this.#loopMark;
+    // Without a loop, nothing tells when the code after a commit has ended.
+    const isBusy = delivery.isInBody && (mark !== undefined || delivery.position !== undefined);
+    return [{ count: isBusy ? 1 : 0, mark, endIfDone }];
+  }
+
+  /** @internal Commits the records that are done. */
+  storeDone(): Promise<void> {
+    return this.#owner.commitDone();
   }
 
   /** Calls `close` at the end of an `await using` block. */
@@ -408,7 +435,6 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
 
   #newLoop(): RecordLoop<Key, Value> {
     const owner = this.#owner;
-    const { group = "" } = this.#settings;
     return new RecordLoop({
       source: this.#source,
       table: this.#table,
@@ -475,6 +501,16 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     this.#table.rewind("all");
   }
 
+  /** A consumer applies its seeks only when it is read, so this commit would store nothing. */
+  #checkSeeks(): void {
+    if (this.#owner.hasBegun || !this.#controls.hasEarlySeeks) return;
+    throw new CodedError(
+      "INVALID_REQUEST",
+      "a seek is neither applied nor committed until the consumer is read and gets partitions: " +
+        "to move a group without reading, use admin.resetOffsets",
+    );
+  }
+
   #checkNoRun(): void {
     if (this.#run === undefined) return;
     throw new TypeError(
@@ -496,22 +532,43 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
     );
     if (this.#closing !== undefined || this.#scope.isClosed) return;
     this.#isReleased = true;
-    this.#closing = this.#close(undefined, false);
+    // A loop has had its time.
+    this.#delivery.suspend();
     // A later call of `close` reports a failure.
-    await Promise.allSettled([this.#closing.closed]);
+    await Promise.allSettled([this.#close(undefined).closed]);
   }
 
-  #close(timeoutMs: number | undefined, awaitsLoop: boolean): Closing {
-    const run = this.#run;
-    const drainTimeoutMs = run?.reader.drainTimeoutMs;
-    const { drainMs, totalMs } = closeTimes({ timeoutMs, drainTimeoutMs }, DEFAULT_TIMES);
-    run?.reader.limitDrain(drainMs);
-    this.#owner.close();
-    const names = new Set(awaitsLoop ? this.assignment.map(partitionName) : []);
+  /** A further close with a `timeoutMs` runs beside the first, and the earlier deadline counts. */
+  #close(timeoutMs: number | undefined): Closing {
+    const first = this.#closing;
+    if (first !== undefined && timeoutMs === undefined) return first;
+    const [scope, owner, run] = [this.#scope, this.#owner, this.#run];
+    const drainMs = drainTimeOf(timeoutMs, run?.reader.drainTimeoutMs);
+    const leftMs = timeAfterDrain(this.#cluster, timeoutMs, LEAVE_MS);
+    owner.close();
+    const handled = run?.reader.endWithin(drainMs) ?? this.#endLoopWithin(drainMs);
+    // The process may be killed before its handlers have finished.
+    if (first === undefined) void scope.waitFor(scope.closed, 0).then(() => owner.commitDone());
     // The caller of `run` gets its error. A transform commits once more after its last handler.
-    const over = run?.over.catch(() => {}) ?? this.#delivery.drain(names);
-    const drained = this.#scope.waitFor(over, (drainMs + totalMs) / 2);
-    const left = drained.then(() => this.#owner.leave(totalMs));
-    return { drained, closed: this.#scope.waitFor(left, totalMs).then(() => this.#scope.close()) };
+    const over = Promise.allSettled([run?.over]);
+    const drained = handled.then(() => scope.waitFor(over, drainShareOf(leftMs())));
+    const closed = drained
+      .then(() => scope.waitFor(first?.closed ?? owner.leave(leftMs()), leftMs()))
+      .then(() => scope.close());
+    this.#closing = { drained, closed };
+    return this.#closing;
+  }
+
+  async #endLoopWithin(drainMs: number): Promise<void> {
+    const isBusy = (): boolean => this.#run === undefined && this.running()[0]?.count === 1;
+    await this.#scope.waitFor(this.#delivery.waitWhile(isBusy), drainMs);
+    if (!isBusy()) return;
+    this.#delivery.suspend();
+    const { group } = this.#settings;
+    this.#cluster.environment.logger.warn(
+      { group },
+      `a consumer closes while its loop has not come back after ${Math.round(drainMs)} ms. Pass a ` +
+        "longer timeoutMs to close(), or call return() on an iterator that you no longer read",
+    );
   }
 }

@@ -178,6 +178,16 @@ export class Producer<Key = unknown, Value = unknown> implements AsyncDisposable
     return this.#records.close(options, (timeoutMs) => this.#transactions?.close(timeoutMs));
   }
 
+  /** @internal Sends the records that wait for their batch to fill. */
+  sendNow(): void {
+    void this.#records.drain();
+  }
+
+  /** @internal The same as `flush`, unless the producer has closed. */
+  async storeDone(): Promise<void> {
+    if (!this.#records.scope.isClosed) await this.flush();
+  }
+
   /** @internal Resolves when the transactions that have been called so far have ended. */
   async idle(): Promise<void> {
     await this.#transactions?.idle();

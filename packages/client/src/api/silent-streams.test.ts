@@ -117,7 +117,7 @@ describe("a consume stream", () => {
 
 it("a join without an answer is repeated on a new stream", async () => {
   const { log, streams, pass } = setUp();
-  void log.consumer({ group: "billing", topics: ["orders"] }).run({ handler() {} });
+  void log.consumer({ group: "billing", topics: ["orders"], from: "latest" }).run({ handler() {} });
   await pass(25);
   expect(streams.map(({ isCancelled }) => isCancelled)).toEqual([true, false]);
   expect(streams[1].written).toEqual(streams[0].written);

@@ -1,4 +1,4 @@
-import { CodedError, type Logger } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type {
   InferInputs,
   InferNull,
@@ -15,6 +15,7 @@ import type { ClientEnvironment } from "../ports/environment.ts";
 import type { Connection } from "../ports/transport.ts";
 import { AccessAdmin } from "../access/access-admin.ts";
 import { Admin } from "./admin.ts";
+import { awaitClose } from "../connection/await-close.ts";
 import { Cluster } from "../connection/cluster.ts";
 import { Consumer } from "./consumer.ts";
 import { CONSUMER_OPTIONS, type ConsumerOptions } from "../groups/consumer-options.ts";
@@ -97,7 +98,6 @@ const CONNECTION_OPTIONS = {
 export class Stratalog implements AsyncDisposable {
   readonly #scope: Scope;
   readonly #cluster: Cluster;
-  readonly #logger: Logger;
   /** Weak, because a program may make a producer for each request and never close it. */
   readonly #closables = new WeakMembers<Closable>();
   /** Consumers and projections stay in memory until they are closed. */
@@ -107,7 +107,6 @@ export class Stratalog implements AsyncDisposable {
 
   /** @internal Use {@link connect}. Simulations pass an environment of their own. */
   constructor(environment: ClientEnvironment, options: ClientOptions) {
-    this.#logger = environment.logger;
     this.#scope = new Scope("client", environment.timers);
     this.#cluster = new Cluster(
       environment,
@@ -147,8 +146,7 @@ export class Stratalog implements AsyncDisposable {
    *
    * @example
    * ```ts
-   * // Without `from`, a new group would skip the records that the topic already has.
-   * const consumer = log.consumer({ group: "billing", topics: ["orders"], from: "earliest" });
+   * const consumer = log.consumer({ group: "billing", topics: ["orders"] });
    * for await (const record of consumer) {
    *   await bill(record.json<Order>()); // After a crash, a record can arrive again.
    * }
@@ -434,22 +432,35 @@ export class Stratalog implements AsyncDisposable {
    * transactions may finish, and can still send records. Then producers flush, and all connections
    * close.
    *
-   * With `timeoutMs`, the whole shutdown takes at most about that long, even if the brokers are
-   * down. Handlers may use all but the last second, unless they have a shorter `drainTimeoutMs`.
-   * Without `timeoutMs`, job handlers get 1 second and record handlers get 3. Transactions and
-   * unsent records then get 10 more seconds.
+   * Handlers and loop bodies get 25 seconds, or their `drainTimeoutMs`. Transactions and unsent
+   * records then get 10 more. With `timeoutMs`, the whole shutdown takes at most about that long,
+   * even if the brokers are down, and handlers may use all but its last second.
+   *
+   * A handler or loop that awaits this call does not wait for itself. The client then closes when
+   * that record or job is finished.
    *
    * Rejects with the first failure of a producer or consumer.
    *
    * @example
    * ```ts
    * for (const signal of ["SIGINT", "SIGTERM"]) {
-   *   process.once(signal, () => void log.close({ timeoutMs: 25_000 }));
+   *   process.once(signal, () => void log.close());
    * }
    * ```
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    return closeChecked(options, (ms) => (this.#closing ??= this.#close(ms)));
+    return closeChecked(options, (timeoutMs) => {
+      // A further call can shorten the wait for handlers.
+      if (this.#closing !== undefined && timeoutMs !== undefined) {
+        void Promise.allSettled(this.#open().map(async (each) => await each.drain?.(timeoutMs)));
+      }
+      const running = () => this.#open().flatMap((each) => each.running?.() ?? []);
+      const storeDone = async (): Promise<void> => {
+        await Promise.all(this.#open().map(async (each) => await each.storeDone?.()));
+      };
+      this.#closing ??= this.#close(timeoutMs);
+      return awaitClose(this.#cluster, { running, storeDone }, this.#closing);
+    });
   }
 
   /** Calls `close` at the end of an `await using` block. */
@@ -458,14 +469,16 @@ export class Stratalog implements AsyncDisposable {
   }
 
   async #close(timeoutMs: number | undefined): Promise<void> {
-    const listOpen = (): Closable[] =>
-      [...this.#consumers, ...this.#closables].filter(({ isClosed }) => isClosed !== true);
-    const outcomes = await closeInOrder(this.#cluster, listOpen, timeoutMs);
+    const outcomes = await closeInOrder(this.#cluster, () => this.#open(), timeoutMs);
     this.#consumers.clear();
     this.#scope.close();
     this.#cluster.close();
     const failure = outcomes.find((outcome) => outcome.status === "rejected");
     if (failure !== undefined) throw CodedError.from(failure.reason);
+  }
+
+  #open(): Closable[] {
+    return [...this.#consumers, ...this.#closables].filter(({ isClosed }) => isClosed !== true);
   }
 
   #keep<T extends Closable>(closable: T): T {

@@ -1,10 +1,11 @@
 import { drainShareOf } from "../runtime/core/close-times.ts";
 import { closeOptions } from "../core/options/call-options.ts";
 import { takeOptions } from "../core/options/option-check.ts";
+import type { RunsCode } from "./await-close.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** A producer, consumer, queue or stream, as its client closes it. */
-export interface Closable {
+export interface Closable extends Partial<RunsCode> {
   /** One that is closed is left alone, because closing it again would repeat its failure. */
   readonly isClosed?: boolean;
   /**
@@ -12,6 +13,8 @@ export interface Closable {
    * given up because their time was over.
    */
   drain?(timeoutMs: number | undefined): Promise<void>;
+  /** Sends the records that wait for their batch to fill. */
+  sendNow?(): void;
   /** Resolves when the transactions or updates that have been called so far have ended. */
   idle?(): Promise<unknown>;
   close(options?: { readonly timeoutMs?: number }): Promise<void>;
@@ -54,20 +57,30 @@ export async function closeInOrder(
   listOpen: () => readonly Closable[],
   timeoutMs: number | undefined,
 ): Promise<readonly PromiseSettledResult<void>[]> {
-  const callerLeftMs = timeoutMs === undefined ? undefined : timeLeft(cluster, timeoutMs);
+  const leftMs = timeAfterDrain(cluster, timeoutMs, FLUSH_TIMEOUT_MS);
+  // The process may be killed before its handlers have finished.
+  for (const each of listOpen()) each.sendNow?.();
   const drained = new Set<Closable>();
   for (let open = listOpen(); open.length > 0; ) {
     for (const each of open) drained.add(each);
-    await Promise.allSettled(open.map(async (each) => await each.drain?.(callerLeftMs?.())));
+    const callerLeftMs = timeoutMs === undefined ? undefined : leftMs();
+    await Promise.allSettled(open.map(async (each) => await each.drain?.(callerLeftMs)));
     open = listOpen().filter((each) => !drained.has(each));
   }
-  const leftMs = callerLeftMs ?? timeLeft(cluster, FLUSH_TIMEOUT_MS);
   const idle = Promise.allSettled(listOpen().map(async (each) => await each.idle?.()));
   await cluster.scope.waitFor(idle, drainShareOf(leftMs()));
   return await Promise.allSettled(listOpen().map((each) => each.close({ timeoutMs: leftMs() })));
 }
 
-function timeLeft(cluster: Cluster, timeoutMs: number): () => number {
-  const leftMs = cluster.timeLeft(timeoutMs);
-  return () => Math.max(0, leftMs());
+/**
+ * The time that a close has left for what follows its handlers. A `timeoutMs` counts from now.
+ * Without one, `defaultMs` count from the first call of the result.
+ */
+export function timeAfterDrain(
+  cluster: Cluster,
+  timeoutMs: number | undefined,
+  defaultMs: number,
+): () => number {
+  let leftMs = timeoutMs === undefined ? undefined : cluster.timeLeft(timeoutMs);
+  return () => Math.max(0, (leftMs ??= cluster.timeLeft(defaultMs))());
 }

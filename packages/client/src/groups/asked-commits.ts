@@ -1,7 +1,6 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, type ErrorCode } from "@stratalog/base";
 import { ConsumedRecord } from "../core/consumed-record.ts";
 import type { Scope } from "../runtime/scope.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
 import type { OffsetClaim, OffsetsToCommit } from "./transactional-offsets.ts";
 import { type CommitOffset, Committer, innerOffset, offsetAfter } from "./committer.ts";
 import type { ConsumerSettings } from "./consumer-options.ts";
@@ -109,7 +108,8 @@ export class AskedCommits {
           'create it with commit: "manual"',
       );
     }
-    const offsets = what === undefined ? this.#readOffsets() : this.#offsetsOf(what);
+    const offsets =
+      what === undefined ? this.#readOffsets() : this.#offsetsOf(what, "INVALID_TRANSACTION_STATE");
     const isCurrentRecord =
       what instanceof ConsumedRecord &&
       table.get(what) === delivery.position &&
@@ -131,10 +131,11 @@ export class AskedCommits {
     });
   }
 
-  #offsetsOf(what: OffsetsToCommit): readonly CommitOffset[] {
+  /** Throws `code` for offsets that pass records which were not delivered. */
+  #offsetsOf(what: OffsetsToCommit, code: ErrorCode = "INVALID_REQUEST"): readonly CommitOffset[] {
     if (!(what instanceof ConsumedRecord)) {
       const offsets = what.map(innerOffset);
-      for (const each of offsets) this.#warnOfSkip(each);
+      for (const each of offsets) this.#checkDelivered(each, code);
       return offsets;
     }
     this.#checkDelivery();
@@ -145,15 +146,13 @@ export class AskedCommits {
     return [offsetAfter(what)];
   }
 
-  #warnOfSkip(next: CommitOffset): void {
+  #checkDelivered(next: CommitOffset, code: ErrorCode): void {
     const { table, delivery } = this.#deps;
     const position = table.get(next);
     if (position === undefined || !delivery.skipsRecords(position, next.offset)) return;
-    const { cluster, groupId } = this.#committer();
-    warnOnce(
-      cluster.environment.logger,
-      { group: groupId },
-      `a commit of group ${groupId} skips records that were not delivered, because a rebalance, ` +
+    throw new CodedError(
+      code,
+      `offset ${next.offset} would skip records that were not delivered, because a rebalance, ` +
         "pause or seek ended their batch early: read batch.endOffset after your loop over the " +
         "batch, or use batches({ whole: true })",
     );

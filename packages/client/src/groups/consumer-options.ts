@@ -1,4 +1,4 @@
-import { CodedError, type Logger } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { NO_KEY_FILTER } from "../core/options/call-options.ts";
 import { builtInClassOf } from "../core/serdes/json-form.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
@@ -16,10 +16,9 @@ import {
 import type { Deserializer } from "../core/serdes/serde.ts";
 import type { TopicPartition } from "../core/topic-partition.ts";
 import { BUFFER_BYTES, BUFFER_BYTES_DEFAULT } from "../fetch/buffer-bytes.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
-import { START_POINT, type StartPoint, whyFromIsIgnored } from "./start-point.ts";
+import { START_POINT, type StartPoint } from "./start-point.ts";
 
-/** Where a consumer starts if it has no committed offset, or if that offset is out of range. */
+/** What a consumer does if its offset is out of range, or if it has neither an offset nor `from`. */
 export type OffsetReset = "earliest" | "latest" | "none";
 
 /** A partition that a consumer reads without joining a group, and where to start in it. */
@@ -80,13 +79,13 @@ interface CommonOptions<Key, Value> {
   /** Aborting this signal ends the loop or the run with ABORTED, and then closes the consumer. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * Where to start if there is no committed offset, as in Kafka. With "latest", a new group skips
-   * the existing records. If retention has deleted the records at a committed offset, reading
-   * continues at the oldest record, except that "none" fails with OFFSET_OUT_OF_RANGE. Default:
-   * "latest".
+   * With "earliest" or "latest", the consumer skips records that were deleted before it had read
+   * them, and continues at the oldest one. Without `from`, this also says where to start, as in
+   * Kafka, and "none" needs a committed offset. Default: deleted records fail with
+   * OFFSET_OUT_OF_RANGE.
    */
   readonly autoOffsetReset?: OffsetReset;
-  /** The same as `autoOffsetReset: "earliest"`. Default: false. */
+  /** True is the same as `from: "earliest"`, and false as `from: "latest"`. */
   readonly fromBeginning?: boolean;
   /**
    * When offsets are committed. "after" commits records once they are done, so a crash repeats some
@@ -120,7 +119,9 @@ export interface GroupConsumerOptions<Key = Uint8Array, Value = Uint8Array>
   readonly assign?: never;
   /**
    * Where to start in a partition for which the group has no committed offset. It has no effect
-   * once the group has committed. Default: "latest".
+   * once the group has committed. Default: a new group starts at "earliest". With manual commits,
+   * or in a group that has other offsets, such a partition fails with INVALID_CONFIG if it has
+   * records.
    */
   readonly from?: StartPoint;
   /**
@@ -216,10 +217,12 @@ export interface ConsumerSettings {
   readonly topics: readonly string[];
   readonly topicPrefixes: readonly string[];
   readonly assign: readonly AssignedPartition[] | undefined;
-  /** Where to begin without a committed offset. */
-  readonly from: StartPoint | "none";
+  /** Where to begin without a committed offset. Undefined if the application has not said it. */
+  readonly from: StartPoint | "none" | undefined;
   /** Where to continue when an offset is out of range. */
   readonly reset: OffsetReset;
+  /** Whether the application has asked to go on after records that were deleted unread. */
+  readonly skipsDeleted: boolean;
   readonly isUncommitted: boolean;
   /** "manual" without a group. */
   readonly commit: CommitMode;
@@ -235,38 +238,25 @@ export interface ConsumerSettings {
 /** Fills in the defaults of checked options. Throws INVALID_CONFIG for options that contradict. */
 export function consumerSettings<Key, Value>(
   options: ConsumerOptions<Key, Value>,
-  logger: Logger,
 ): ConsumerSettings {
   const member: Partial<GroupConsumerOptions<Key, Value>> =
     options.assign === undefined ? options : {};
-  const { fromBeginning, group } = options;
+  const { autoOffsetReset, group } = options;
   const topics = member.topics ?? [];
   const topicPrefixes = member.topicPrefixes ?? [];
   const isWhole = group !== undefined && topics.length + topicPrefixes.length > 0;
   if (options.assign === undefined && !isWhole) {
     throw new CodedError("INVALID_CONFIG", "a consumer needs group and topics, or assign");
   }
-  const isFromBeginning = fromBeginning === true;
-  if (isFromBeginning && (options.autoOffsetReset ?? "earliest") !== "earliest") {
-    throw new CodedError(
-      "INVALID_CONFIG",
-      "fromBeginning and autoOffsetReset contradict each other: set only one",
-    );
-  }
-  const why = whyFromIsIgnored(options);
-  if (why !== undefined) {
-    warnOnce(logger, { option: "from" }, `consumer: "from" is ignored, because ${why}`);
-  }
-  const from = why === undefined ? member.from : undefined;
-  const isFromEarliest = isFromBeginning || from === "earliest";
-  const reset = options.autoOffsetReset ?? (isFromEarliest ? "earliest" : "latest");
+  const from = startOf(options);
   return {
     group,
     topics,
     topicPrefixes,
     assign: options.assign,
-    from: from ?? reset,
-    reset,
+    from,
+    reset: autoOffsetReset ?? (from === "earliest" ? "earliest" : "latest"),
+    skipsDeleted: autoOffsetReset !== undefined && autoOffsetReset !== "none",
     isUncommitted: options.uncommitted ?? false,
     commit: group === undefined ? "manual" : (options.commit ?? "after"),
     commitIntervalMs: options.commitIntervalMs ?? 1_000,
@@ -277,4 +267,23 @@ export function consumerSettings<Key, Value>(
     maxPollIntervalMs: member.maxPollIntervalMs ?? 300_000,
     assignor: member.assignor ?? "",
   };
+}
+
+function startOf(
+  options: Pick<GroupConsumerOptions, "from" | "fromBeginning" | "autoOffsetReset"> & {
+    readonly assign?: unknown;
+  },
+): ConsumerSettings["from"] {
+  const { from, fromBeginning, autoOffsetReset, assign } = options;
+  if (from !== undefined && assign !== undefined) {
+    const message = "from cannot be combined with assign: give each partition its own offset";
+    throw new CodedError("INVALID_CONFIG", message);
+  }
+  const named = from ?? autoOffsetReset;
+  if (fromBeginning === undefined) return named;
+  if (!fromBeginning) return named ?? "latest";
+  if (named === undefined || named === "earliest") return "earliest";
+  const other = from === undefined ? "autoOffsetReset" : "from";
+  const message = `fromBeginning and ${other} contradict each other: set only one`;
+  throw new CodedError("INVALID_CONFIG", message);
 }

@@ -23,6 +23,7 @@ export class CurrentDelivery implements PartitionReader {
     | { readonly position: PartitionPosition | undefined; readonly reading: Reading }
     | undefined;
   #isSuspended = false;
+  #isInBody = false;
   /** True from the end of a loop, or of `Consumer.run`, until a loop requests a record. */
   #isLeft = false;
   #completedCount = 0;
@@ -51,6 +52,11 @@ export class CurrentDelivery implements PartitionReader {
     return this.#isSuspended;
   }
 
+  /** True from a delivery until the loop requests the next one or is left, also after a commit. */
+  get isInBody(): boolean {
+    return this.#isInBody;
+  }
+
   /** The offset after the records that were read. A batch of which none was read counts whole. */
   get readTo(): number {
     const reading = this.#reading;
@@ -67,6 +73,7 @@ export class CurrentDelivery implements PartitionReader {
     }
     this.#position = position;
     this.#end = end;
+    this.#isInBody = true;
   }
 
   /**
@@ -95,9 +102,10 @@ export class CurrentDelivery implements PartitionReader {
   complete(): void {
     this.#completedCount++;
     this.#isLeft = false;
+    this.#isInBody = false;
     this.#held = undefined;
     const position = this.#position;
-    if (position === undefined) return;
+    if (position === undefined) return this.#wakeWaiters();
     if (this.#reading !== undefined) keepUntilSeek(this.#reading, position, this.#end);
     position.pass(this.#end);
     this.clear();
@@ -120,6 +128,7 @@ export class CurrentDelivery implements PartitionReader {
   /** The loop was left: the delivery is not done, but a revocation need not wait for it. */
   suspend(): void {
     this.#isLeft = true;
+    this.#isInBody = false;
     this.#isSuspended = this.#position !== undefined;
     this.#wakeWaiters();
   }
@@ -130,8 +139,13 @@ export class CurrentDelivery implements PartitionReader {
   }
 
   /** Resolves when no loop is processing records of these partitions. */
-  async drain(keys: ReadonlySet<string>): Promise<void> {
-    while (this.#isBusyWith(keys)) {
+  drain(keys: ReadonlySet<string>): Promise<void> {
+    return this.waitWhile(() => this.#isBusyWith(keys));
+  }
+
+  /** Asks `isBusy` again whenever a delivery or the loop's body ends. */
+  async waitWhile(isBusy: () => boolean): Promise<void> {
+    while (isBusy()) {
       this.#cleared ??= deferred<void>();
       await this.#cleared.promise;
     }

@@ -49,10 +49,19 @@ describe("from", () => {
     [{ from: { offset: 3 } }, [3, 3, 3, 3]],
     [{ from: { offsets: { 1: 7 } } }, [0, 7, 0, 0]],
     [{ from: { timestamp: new Date(0) } }, [0, 0, 0, 0]],
-    [{ from: "latest", fromBeginning: true }, [0, 0, 0, 0]],
-    [{ from: "earliest", autoOffsetReset: "latest" }, [10, 10, 10, 10]],
+    [{}, [0, 0, 0, 0]],
+    [{ fromBeginning: false }, [10, 10, 10, 10]],
+    [{ autoOffsetReset: "latest" }, [10, 10, 10, 10]],
+    [{ from: "earliest", autoOffsetReset: "latest" }, [0, 0, 0, 0]],
+    [{ from: "latest", autoOffsetReset: "none" }, [10, 10, 10, 10]],
   ])("%o starts a new group at %j", async (options, expected) => {
     expect(await startsOf(options)).toEqual(expected);
+  });
+
+  test("is refused beside an option that names another start", () => {
+    expect(() => orders.member({ from: "latest", fromBeginning: true })).toThrow("contradict");
+    const assign = [{ topic: "orders", partition: 0, offset: 0 }];
+    expect(() => orders.log.consumer({ assign, from: "latest" })).toThrow("assign");
   });
 
   test("yields to a committed offset", async () => {
@@ -94,11 +103,12 @@ describe("a member of a group", () => {
     expect([...seen].sort((a, b) => a - b)).toEqual(Array.from({ length: 400 }, (_, i) => i));
   });
 
-  test("begins at the end without a committed offset by default", async () => {
+  test("stores the end at which it begins", async () => {
     await orders.fillEvenly(40);
     const consumer = orders.log.consumer({
       group: "billing",
       topics: ["orders"],
+      from: "latest",
       commitIntervalMs: 20,
     });
     const assigned = new Promise<void>((resolve) => {

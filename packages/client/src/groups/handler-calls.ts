@@ -4,6 +4,7 @@ import type { Work } from "./core/work-window.ts";
 import type { TelemetrySpan } from "../ports/client-telemetry.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { isolateCalls } from "../handlers/isolate-calls.ts";
+import { type FunctionMark, markClosure } from "../runtime/function-marks.ts";
 import { Tracer } from "../tracing/tracer.ts";
 import { CallContext } from "./call-context.ts";
 import type { HandledRecord } from "./partition-run.ts";
@@ -26,11 +27,14 @@ export class HandlerCalls<Key, Value> {
   readonly #options: HandlerCallsOptions<Key, Value>;
   /** The time limits of the calls that are running. */
   readonly #timers = new Set<Timer>();
+  /** Shows in the stack of whatever the handler awaits. */
+  readonly mark: FunctionMark;
 
   constructor(options: HandlerCallsOptions<Key, Value>) {
     const tracer = Tracer.of(options.cluster);
     const calls = tracer === undefined ? options : withSpans(options, tracer);
     this.#options = { ...calls, handler: isolateCalls(calls.handler) };
+    this.mark = markClosure(this.#await);
   }
 
   /** Makes one attempt. The outcome of a synchronous handler is reported before this returns. */
@@ -49,7 +53,7 @@ export class HandlerCalls<Key, Value> {
       return;
     }
     if (isPromiseLike(outcome)) {
-      this.#await(work, outcome, context);
+      void this.#await(work, outcome, context);
       return;
     }
     context.end();
@@ -61,14 +65,22 @@ export class HandlerCalls<Key, Value> {
     for (const timer of this.#timers) timer.cancel();
   }
 
-  #await(work: RecordWork<Key, Value>, outcome: PromiseLike<unknown>, context: CallContext): void {
+  readonly #await = async (
+    work: RecordWork<Key, Value>,
+    outcome: PromiseLike<unknown>,
+    context: CallContext,
+  ): Promise<void> => {
     const { timeoutMs, onDone, onFailed } = this.#options;
     const timer = timeoutMs === undefined ? undefined : this.#limit(work, context, timeoutMs);
-    Promise.resolve(outcome).then(
-      (result) => this.#endInTime(context, timer) && onDone(work, result),
-      (error: unknown) => this.#endInTime(context, timer) && onFailed(work, error),
-    );
-  }
+    let result: unknown;
+    try {
+      result = await outcome;
+    } catch (error) {
+      if (this.#endInTime(context, timer)) onFailed(work, error);
+      return;
+    }
+    if (this.#endInTime(context, timer)) onDone(work, result);
+  };
 
   /** Returns false when the call has timed out, so that its outcome has been reported already. */
   #endInTime(context: CallContext, timer: Timer | undefined): boolean {

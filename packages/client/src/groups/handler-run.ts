@@ -3,8 +3,10 @@ import { retryDelayMs } from "../handlers/core/retry-policy.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import { UnpackLimit } from "./core/unpack-limit.ts";
 import { WorkScheduler } from "./core/work-scheduler.ts";
+import type { RunningCode } from "../connection/await-close.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { FailureLog } from "../handlers/failure-log.ts";
+import { DRAIN_MS_DEFAULT } from "../runtime/core/close-times.ts";
 import type { Scope } from "../runtime/scope.ts";
 import type { BatchSource, OwnedBatch } from "./batch-source.ts";
 import type { CommitOffset } from "./committer.ts";
@@ -43,7 +45,8 @@ export interface HandlerRunOptions<Key, Value> {
   readonly signal: AbortSignal | undefined;
 }
 
-const DRAIN_TIMEOUT_MS = 10_000;
+/** How long handlers get by default in a rebalance, during which their partition stands still. */
+const HANDOVER_MS = 10_000;
 
 /**
  * Calls a handler for every record of a consumer's partitions, several at a time, in the configured
@@ -64,8 +67,12 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   readonly #backoffs = new Map<RecordWork<Key, Value>, Timer>();
   /** Aborts when the run starts no more handlers. */
   readonly #stop = new AbortController();
-  /** Milliseconds that running handlers get when they must end. */
-  #drainMs: number;
+  /** Milliseconds that running handlers get, once the consumer closes. */
+  #closeMs: number | undefined;
+  /** Resolves when the time of a close is over. */
+  readonly #timeIsUp = deferred<void>();
+  /** Resolves at the end of `run`. Undefined until that has begun. */
+  #finished: Deferred<void> | undefined;
   /**
    * Whether a handler gets its record's bytes as views. A transfer of those must not hit a record
    * that is running or done out of order, or whose bytes a dead letter or a result still needs.
@@ -82,7 +89,6 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     this.#cluster = options.cluster;
     this.#options = options;
     this.#stop.signal.addEventListener("abort", () => (this.#isStopped = true));
-    this.#drainMs = options.settings.drainTimeoutMs ?? DRAIN_TIMEOUT_MS;
     const isSequential =
       options.settings.concurrency === 1 && options.settings.orderBy === "partition";
     this.#lendsBytes =
@@ -111,14 +117,21 @@ export class HandlerRun<Key, Value> implements PartitionReader {
     return this.#options.settings.drainTimeoutMs;
   }
 
-  /** Sets the time that handlers get from now on, because the consumer closes. */
-  limitDrain(drainMs: number): void {
-    this.#drainMs = drainMs;
+  get running(): RunningCode {
+    return { count: this.#scheduler.running.length, mark: this.#calls.mark };
+  }
+
+  /** Resolves when the handlers of a closing consumer have finished, or aborts them at `drainMs`. */
+  async endWithin(drainMs: number): Promise<void> {
+    this.#closeMs = drainMs;
+    await this.#options.scope.waitFor(this.#finished?.promise, drainMs);
+    this.#timeIsUp.resolve();
   }
 
   /** Runs until the consumer closes, the signal aborts, or a record fails permanently. */
   async run(): Promise<void> {
     const { source, signal } = this.#options;
+    this.#finished = deferred();
     this.#watchStuck();
     const onAbort = (): void => this.#stop.abort();
     signal?.addEventListener("abort", onAbort, { once: true });
@@ -138,6 +151,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       source.unpackOnly(undefined);
     }
     await this.finish();
+    this.#finished.resolve();
     if (this.#failure !== undefined) throw this.#failure;
     if (signal?.aborted === true) this.#options.scope.check(signal);
   }
@@ -175,9 +189,10 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       if (work.item.partitionRun.isLeaving) this.#retryNow(work);
     this.proceed();
     const idle = Promise.all(partitionRuns.map((partitionRun) => partitionRun.whenIdle()));
-    const drainMs = this.#drainMs;
-    await this.#options.scope.waitFor(idle, drainMs);
-    warnOfRunningHandlers(this.#cluster.environment.logger, partitionRuns, drainMs);
+    const defaultMs = this.#isStopped ? DRAIN_MS_DEFAULT : HANDOVER_MS;
+    const drainMs = (): number => this.#closeMs ?? this.drainTimeoutMs ?? defaultMs;
+    await this.#options.scope.waitFor(Promise.race([idle, this.#timeIsUp.promise]), drainMs());
+    warnOfRunningHandlers(this.#cluster.environment.logger, partitionRuns, drainMs());
     for (const partitionRun of partitionRuns.filter(({ isDiscarded }) => !isDiscarded)) {
       partitionRun.abort(
         new CodedError(

@@ -41,7 +41,7 @@ afterEach(async () => {
 async function joined(): Promise<Consumer> {
   await orders.fill(1, 1);
   const consumer = orders.member();
-  await consumer[Symbol.asyncIterator]().next();
+  for await (const _ of consumer) break;
   expect(orders.group.members.size).toBe(1);
   return consumer;
 }

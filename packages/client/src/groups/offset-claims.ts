@@ -3,7 +3,6 @@ import { movedError } from "./core/moved-partitions.ts";
 import type { PartitionPosition } from "./core/positions.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import type { OffsetClaim } from "./transactional-offsets.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
 import type { CommitOffset, Committer } from "./committer.ts";
 import type { CurrentDelivery } from "./current-delivery.ts";
 import type { PartitionTable } from "./partition-table.ts";
@@ -73,24 +72,13 @@ export class OffsetClaims {
   }
 
   #checkMoves(offsets: readonly CommitOffset[], areNamed: boolean): void {
-    const { table, delivery, committer } = this.#deps;
+    const { table } = this.#deps;
     if (areNamed) {
       for (const each of offsets) table.moves.check(each, table.get(each));
       return;
     }
     const moved = table.moves.unnoticed;
-    const isInLoop = delivery.position !== undefined && !delivery.isSuspended;
-    if (moved !== undefined && !isInLoop) throw movedError(moved);
-    if (moved === undefined && !table.moves.isLeaving) return;
-    // A loop that only skips some records looks the same as one that gathers them, and is exact.
-    warnOnce(
-      committer.cluster.environment.logger,
-      { group: committer.groupId },
-      `a partition of group ${committer.groupId} has moved with records that were read and not ` +
-        "committed. If the loop collects records over several iterations, " +
-        "their results are stored " +
-        'twice: name their offsets in tx.commitOffsets, and drop them in consumer.on("revoked")',
-    );
+    if (moved !== undefined) throw movedError(moved);
   }
 
   /**

@@ -24,7 +24,11 @@ async function fill(): Promise<void> {
 }
 
 test("still delivers the records that it had fetched", async () => {
-  const consumer = orders.log.consumer({ assign, bufferBytes: 10_000 });
+  const consumer = orders.log.consumer({
+    assign,
+    bufferBytes: 10_000,
+    autoOffsetReset: "earliest",
+  });
   const seen: number[] = [];
   for await (const record of consumer) {
     if (seen.push(record.position) === 1) {
@@ -40,6 +44,25 @@ test("still delivers the records that it had fetched", async () => {
   expect(seen).toEqual([...seen.slice(0, -1).keys(), 150]);
 });
 
+test("a group fails at deleted records, and its error names the way on", async () => {
+  orders.group.offsets.set("orders/0", 20);
+  orders.cluster.partition("orders", 0).start = 150;
+  const consumer = orders.member();
+  await expect(take(consumer, 1)).rejects.toMatchObject({
+    code: "OFFSET_OUT_OF_RANGE",
+    message: expect.stringContaining("reset-offsets billing --topic orders --partition 0"),
+  });
+  await consumer.close();
+  expect(orders.storedOf(0)).toBe(20);
+  expect(await take(orders.member({ autoOffsetReset: "earliest" }), 1)).toEqual([150]);
+});
+
+test("a new group does not fail at records that are deleted while it starts", async () => {
+  const consumer = orders.member({ fromBeginning: undefined });
+  consumer.on("assigned", () => void (orders.cluster.partition("orders", 0).start = 150));
+  expect(await take(consumer, 1)).toEqual([150]);
+});
+
 test("continues after an outage during the offset reset", async () => {
   await using log = connect({ brokers: orders.cluster.addresses, requestTimeoutMs: 200 });
   orders.cluster.partition("orders", 0).start = 150;
@@ -48,7 +71,7 @@ test("continues after an outage during the offset reset", async () => {
   };
   const { brokers } = orders.cluster;
   for (const broker of brokers) broker.extra.set("FetchService", { listOffsets });
-  const reading = take(log.consumer({ assign }), 1);
+  const reading = take(log.consumer({ assign, autoOffsetReset: "earliest" }), 1);
   await delay(500);
   for (const broker of brokers) broker.extra.delete("FetchService");
   expect(await reading).toEqual([150]);

@@ -4,9 +4,9 @@ import type { Cluster } from "../connection/cluster.ts";
 import type { BatchQueue } from "../fetch/batch-queue.ts";
 import type { Feed } from "../fetch/feed.ts";
 import type { Scope } from "../runtime/scope.ts";
-import type { ConsumerSettings } from "./consumer-options.ts";
+import type { ConsumerSettings, OffsetReset } from "./consumer-options.ts";
 import type { PartitionTable } from "./partition-table.ts";
-import { isOfNewTopic, resetAfter, resetOffset } from "./start-offsets.ts";
+import { resetOffset } from "./start-offsets.ts";
 
 /** What a reset needs of its consumer. */
 interface ResetDependencies {
@@ -21,7 +21,7 @@ interface ResetDependencies {
 /** Time in which a group revokes a deleted topic and assigns the recreated one. */
 const REASSIGNMENT_MS = 2_000;
 
-/** Moves a partition whose offset is out of range to where the `reset` setting says. */
+/** Moves a partition whose offset is out of range, unless that would skip records unasked. */
 export async function resetFeed(
   feed: Feed,
   error: CodedError,
@@ -29,8 +29,17 @@ export async function resetFeed(
 ): Promise<void> {
   const { cluster, scope, settings, table, queue } = deps;
   const { topic, partition, position: missingOffset } = feed;
-  const reset = resetAfter(error, missingOffset, settings.reset);
-  const isRecreated = isOfNewTopic(error);
+  const isRecreated = error.details["isNewTopic"] === true;
+  const { logStartOffset } = error.details;
+  const isDeleted =
+    !isRecreated && typeof logStartOffset === "number" && missingOffset < logStartOffset;
+  if (isDeleted && !settings.skipsDeleted && !table.hasNoPosition(feed)) {
+    queue.failAt(feed, deletedError(feed, error, settings));
+    return;
+  }
+  // "latest" would also skip the records that still exist.
+  const isFromFirst = isDeleted || (isRecreated && settings.reset !== "none");
+  const reset: OffsetReset = isFromFirst ? "earliest" : settings.reset;
   const isWanted = (): boolean => table.positionOf(feed) !== undefined && feed.state === "stopped";
   try {
     const isMember = settings.assign === undefined;
@@ -58,4 +67,21 @@ export async function resetFeed(
     if (scope.isClosed) return;
     queue.failAt(feed, reset === "none" ? error : CodedError.from(failure));
   }
+}
+
+function deletedError(feed: Feed, error: CodedError, settings: ConsumerSettings): CodedError {
+  const { topic, partition, position } = feed;
+  const { group, assign } = settings;
+  const once =
+    assign === undefined
+      ? "stop the group and run `strata group reset-offsets " +
+        `${group} --topic ${topic} --partition ${partition} --to start --execute\``
+      : 'assign the partition at "earliest"';
+  return new CodedError(
+    "OFFSET_OUT_OF_RANGE",
+    `${topic}/${partition} now begins at offset ${String(error.details["logStartOffset"])}, so its ` +
+      `records from offset ${position} were deleted before they were read. To go on without them, ` +
+      `${once}. To always skip deleted records, set autoOffsetReset: "earliest"`,
+    { details: error.details, cause: error },
+  );
 }

@@ -1,4 +1,5 @@
 import { CodedError, type Timer } from "@stratalog/base";
+import { RETRY_BACKOFF } from "../connection/core/backoff.ts";
 import type { PartitionPosition } from "./core/positions.ts";
 import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
 import type { Cluster } from "../connection/cluster.ts";
@@ -9,6 +10,7 @@ import type { AssignedPartition, ConsumerSettings } from "./consumer-options.ts"
 import type { SoughtOffsets } from "./early-seeks.ts";
 import { GroupMembership } from "./group-membership.ts";
 import { commitPastHoles } from "./hole-commits.ts";
+import { claimNewTopics } from "./new-group.ts";
 import type { PartitionReader } from "./partition-reader.ts";
 import type { PartitionTable } from "./partition-table.ts";
 import type { ReadingControls } from "./reading-controls.ts";
@@ -54,6 +56,10 @@ export class PartitionOwner {
   transform: { flush(): Promise<void> } | undefined;
   /** Whether the consumer has applied its first assignment, which may be an empty one. */
   hasStarted = false;
+  /** Whether a reader has requested records. */
+  hasBegun = false;
+  /** Whether the group had no offsets when this consumer first came to join it. */
+  #isNewGroup: boolean | undefined;
   #member: GroupMembership | undefined;
   #starting: Promise<void> | undefined;
   /**
@@ -63,10 +69,11 @@ export class PartitionOwner {
   #isStuck = false;
   /** The leave of the last member that was stuck. */
   #leavingAsStuck: Promise<void> | undefined;
-  /** Why the consumer has left as stuck, until it has joined again. */
-  #stuckError: CodedError | undefined;
+  /** Why the consumer has left as stuck or cannot begin to join, until it has joined. */
+  #joinError: CodedError | undefined;
   #tickTimer: Timer | undefined;
   #isCommitting = false;
+  #isLeaving = false;
   /** Whether the commit in `leave` has succeeded, or has logged its failure. */
   #isLastCommitOver = false;
 
@@ -96,7 +103,7 @@ export class PartitionOwner {
     const member = this.#member;
     const isEmpty = this.#table.positions().length === 0;
     const error = member?.session.error ?? (isEmpty ? member?.assignmentError : undefined);
-    return error ?? this.#stuckError;
+    return error ?? this.#joinError;
   }
 
   /**
@@ -104,6 +111,7 @@ export class PartitionOwner {
    * reader was stuck.
    */
   async begin(signal: AbortSignal | undefined): Promise<void> {
+    this.hasBegun = true;
     if (this.#isStuck) {
       await this.reading.race(this.reader.idle(), signal);
       this.#isStuck = false;
@@ -136,14 +144,27 @@ export class PartitionOwner {
   /** Ends reading, commits the records that are done, and leaves the group. */
   async leave(timeoutMs: number): Promise<void> {
     this.close();
+    this.#isLeaving = true;
     if (this.#starting !== undefined) await this.#commitLast(this.#table.positions());
     this.#isLastCommitOver = true;
     await Promise.all([this.#member?.leave(timeoutMs), this.#leavingAsStuck]);
   }
 
+  /** Commits what is done while the consumer closes, and its reader is still at work. */
+  async commitDone(): Promise<void> {
+    const { commit } = this.#settings;
+    if (this.#isLeaving) return;
+    if (this.transform !== undefined) return await this.transform.flush();
+    if (commit === "after") await this.#tryCommit(this.#table.uncommitted());
+    if (commit !== "before") return;
+    // Records that were committed ahead, and will no longer be delivered, go back to the group.
+    const ahead = this.#table.positions().filter((each) => each.committed > each.delivered);
+    await Promise.all(ahead.map((each) => this.#logFailure(this.#commitDelivered(each))));
+  }
+
   /** Starts the periodic commit, unless one is running. */
   commitInBackground(): void {
-    if (this.isClosing || this.transform !== undefined || this.#isCommitting) return;
+    if (this.#isLeaving || this.transform !== undefined || this.#isCommitting) return;
     this.#isCommitting = true;
     void this.#commitPeriodically().then(() => {
       this.#isCommitting = false;
@@ -156,14 +177,41 @@ export class PartitionOwner {
   }
 
   async #start(): Promise<void> {
-    const { assign, group } = this.#settings;
+    const { assign, group, from } = this.#settings;
     // After the first contact the consumer waits for brokers, so that a rolling restart does not
     // end its loop.
     await this.#cluster.contact(this.#scope.signal);
+    const isMember = assign === undefined && group !== undefined;
+    if (isMember && from === undefined && this.#commitsItself) await this.#claimNewTopics(group);
     if (this.isClosing) return;
     this.#tick();
-    if (assign === undefined && group !== undefined) this.#join(group);
+    if (isMember) this.#join(group);
     else await this.#addFixed(assign ?? []);
+  }
+
+  /** A program with manual commits may never commit, so as to begin at `from` each time. */
+  get #commitsItself(): boolean {
+    return this.#settings.commit !== "manual" || this.transform !== undefined;
+  }
+
+  async #claimNewTopics(group: string): Promise<void> {
+    const subscription = { ...this.#settings, group };
+    while (this.#isNewGroup === undefined && !this.isClosing) {
+      try {
+        this.#isNewGroup = await claimNewTopics(this.#cluster, subscription, this.reading.signal);
+      } catch (thrown) {
+        const error = CodedError.from(thrown);
+        if (!error.retriable && error.code !== "REQUEST_TIMED_OUT") throw thrown;
+        this.#joinError = error;
+        await this.reading.sleep(RETRY_BACKOFF.maxMs);
+      }
+    }
+  }
+
+  async #commitDelivered(position: PartitionPosition): Promise<void> {
+    const { topic, partition, delivered: offset } = position;
+    await this.committer?.commit([{ topic, partition, offset }], this.#scope.signal);
+    position.markCommitted(offset);
   }
 
   /** Adds the partitions of the `assign` setting, which no group manages. */
@@ -198,7 +246,7 @@ export class PartitionOwner {
         assign: (partitions, isWanted) => this.#takeOver(partitions, isWanted),
         onApplied: () => {
           this.hasStarted = true;
-          this.#stuckError = undefined;
+          this.#joinError = undefined;
           this.#options.wake();
         },
         lose: (error) => this.#onLost(error.message),
@@ -210,13 +258,16 @@ export class PartitionOwner {
   }
 
   async #takeOver(partitions: readonly TopicPartition[], isWanted: () => boolean): Promise<void> {
-    const { group, from, isUncommitted, commit } = this.#settings;
-    const rules = { group, from, isUncommitted, signal: this.#scope.signal };
+    const { from } = this.#settings;
+    const rules = {
+      ...this.#settings,
+      from: from ?? (this.#isNewGroup === true ? "earliest" : undefined),
+      commitsItself: this.#commitsItself,
+      signal: this.#scope.signal,
+    };
     const findStarts = async (sought: SoughtOffsets): Promise<readonly StartOffset[]> => {
       const found = await findStartOffsets(this.#cluster, partitions, { ...rules, sought });
-      // A program with manual commits may never commit, so as to begin at the end each time.
-      const commitsItself = commit !== "manual" || this.transform !== undefined;
-      const commitsStarts = commitsItself && from !== "earliest" && isWanted();
+      const commitsStarts = rules.commitsItself && from !== "earliest" && isWanted();
       return commitsStarts ? await this.#commitStarts(found) : found;
     };
     const positions = await this.#options.controls.addPartitions(partitions, findStarts, isWanted);
@@ -359,13 +410,13 @@ export class PartitionOwner {
 
   /** Commits periodically, and detects a stuck reader. */
   #tick(): void {
-    if (this.isClosing) return;
+    if (this.#isLeaving) return;
     const { commitIntervalMs, maxPollIntervalMs } = this.#settings;
     this.#tickTimer?.cancel();
     this.#tickTimer = this.#cluster.environment.timers.after(commitIntervalMs, () => this.#tick());
     this.commitInBackground();
-    if (this.#member !== undefined && this.reader.busyMs() >= maxPollIntervalMs)
-      this.#leaveAsStuck();
+    if (this.isClosing || this.#member === undefined) return;
+    if (this.reader.busyMs() >= maxPollIntervalMs) this.#leaveAsStuck();
   }
 
   /**
@@ -379,7 +430,7 @@ export class PartitionOwner {
     this.#starting = undefined;
     this.#tickTimer?.cancel();
     const why = `one record took longer than maxPollIntervalMs, ${this.#settings.maxPollIntervalMs} ms`;
-    this.#stuckError = new CodedError("UNKNOWN_MEMBER", `the consumer left its group: ${why}`);
+    this.#joinError = new CodedError("UNKNOWN_MEMBER", `the consumer left its group: ${why}`);
     this.#lose(why);
     this.#options.wake();
     this.#leavingAsStuck = member?.leave(LEAVE_TIMEOUT_MS);

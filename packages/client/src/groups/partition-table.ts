@@ -18,6 +18,8 @@ interface Row {
   /** Aborts when the partition is removed. */
   readonly ownership: AbortController;
   readonly pausedBy: Set<Pauser>;
+  /** Whether a rule has chosen the start, because the reader had no offset. */
+  readonly isByRule: boolean;
 }
 
 /**
@@ -37,10 +39,11 @@ export class PartitionTable {
   }
 
   add(start: StartOffset): PartitionPosition {
-    const { topic, partition, offset, committed } = start;
+    const { topic, partition, offset, committed, isByRule } = start;
     const feed = this.#fetcher.add(topic, partition, offset);
     const position = this.#positions.add({ topic, partition }, offset, committed);
-    const row = { feed, position, ownership: new AbortController(), pausedBy: new Set<Pauser>() };
+    const pausedBy = new Set<Pauser>();
+    const row = { feed, position, ownership: new AbortController(), pausedBy, isByRule };
     this.#rows.set(partitionName(start), row);
     this.#byFeed.set(feed, position);
     return position;
@@ -76,6 +79,12 @@ export class PartitionTable {
   /** Position of a feed; undefined after its partition was removed. */
   positionOf(feed: Feed): PartitionPosition | undefined {
     return this.#byFeed.get(feed);
+  }
+
+  /** Whether the reader came without an offset, and has fetched nothing since. */
+  hasNoPosition(feed: Feed): boolean {
+    const row = this.#rows.get(partitionName(feed));
+    return row?.isByRule === true && feed.position === row.position.start;
   }
 
   get(partition: TopicPartition): PartitionPosition | undefined {

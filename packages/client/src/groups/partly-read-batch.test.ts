@@ -1,7 +1,6 @@
 // A batch of which a loop has read a part.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { delay, FakeOrders, until } from "../testing/index.ts";
-import { connect } from "../api/connect.ts";
 import type { Consumer } from "../api/consumer.ts";
 
 let orders: FakeOrders;
@@ -76,22 +75,18 @@ async function firstBatch(consumer: Consumer) {
 
 describe("a batch that ends early", () => {
   test.each([
-    ["a pause", (consumer: Consumer) => consumer.pause(), 1],
-    ["a seek back", (consumer: Consumer) => consumer.seek({ ...at, offset: 0n }), 1],
-    ["a seek to its end", (consumer: Consumer) => consumer.seek({ ...at, offset: 10n }), 0],
-  ])("by %s shrinks, and warns of a commit that skips records", async (_name, cut, count) => {
-    const warnings: string[] = [];
-    const logger = { warn: (_fields, text) => warnings.push(text) };
-    await using log = connect({ brokers: orders.cluster.addresses, logger });
-    const consumer = orders.member({ commit: "manual" }, log);
+    ["a pause", (consumer: Consumer) => consumer.pause(), 3],
+    ["a seek back", (consumer: Consumer) => consumer.seek({ ...at, offset: 0n }), 3],
+    ["a seek to its end", (consumer: Consumer) => consumer.seek({ ...at, offset: 10n }), 10],
+  ])("by %s shrinks, and refuses a commit that skips records", async (_name, cut, stored) => {
+    const consumer = orders.member({ commit: "manual" });
     const batch = await firstBatch(consumer);
     for (const { offset } of batch) if (offset === 2n) cut(consumer);
     expect(batch).toMatchObject({ endOffset: 3n, count: 3 });
     await consumer.commit([{ ...at, offset: batch.endOffset }]);
-    expect(warnings).toEqual([]);
-    await consumer.commit([{ ...at, offset: 10n }]);
-    expect(warnings).toEqual(Array(count).fill(expect.stringContaining("skips records")));
-    expect(orders.storedOf(1)).toBe(10);
+    const refusal = await consumer.commit([{ ...at, offset: 10n }]).catch(({ code }) => code);
+    expect(refusal).toBe(stored === 10 ? undefined : "INVALID_REQUEST");
+    expect(orders.storedOf(1)).toBe(stored);
   });
 
   test("leaves records that were committed ahead to the next owner", async () => {

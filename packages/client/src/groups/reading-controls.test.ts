@@ -236,14 +236,12 @@ describe("a seek before the first assignment", () => {
     expect(warnings[1]).toContain("seek has no effect on orders/0");
   });
 
-  test.each(["commit", "close"] as const)("is not stored by %s, which warns", async (call) => {
+  test("cannot be committed by a consumer that nobody reads", async () => {
     const consumer = member();
     consumer.pass();
     await consumer.commit();
     await consumer.seekTo("latest");
-    expect(warnings).toEqual([]);
-    await consumer[call]();
-    expect(warnings).toEqual([expect.stringContaining("admin.resetOffsets")]);
+    await expect(consumer.commit()).rejects.toThrow("admin.resetOffsets");
     expect(orders.group.commits).toEqual([]);
   });
 });

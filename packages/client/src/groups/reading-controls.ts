@@ -42,7 +42,6 @@ export class ReadingControls {
     this.#cluster = cluster;
     this.#deps = deps;
     this.#earlySeeks = new EarlySeeks(cluster, deps.settings, deps.scope.signal);
-    deps.scope.onClose(() => this.warnOfUnstoredSeeks());
   }
 
   /** Whether the application has paused everything that the consumer could deliver. */
@@ -169,13 +168,9 @@ export class ReadingControls {
     this.#earlySeeks.clear();
   }
 
-  /** Warns that a commit or a close does not store the seeks that still wait for partitions. */
-  warnOfUnstoredSeeks(): void {
-    if (this.#earlySeeks.isEmpty || this.#deps.table.positions().length > 0) return;
-    this.#warn(
-      "a seek is neither applied nor committed until the consumer is read and gets partitions: " +
-        "to move a group without reading, use admin.resetOffsets",
-    );
+  /** Whether seeks wait for the first assignment. */
+  get hasEarlySeeks(): boolean {
+    return !this.#earlySeeks.isEmpty;
   }
 
   /** A member on standby is not early: its seek was not meant for a takeover hours later. */

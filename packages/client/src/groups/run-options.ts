@@ -107,8 +107,8 @@ export interface RunOptions<Key = Uint8Array, Value = Uint8Array, Null extends n
   readonly deadLetter?: boolean | DeadLetterOptions;
   /**
    * How long running handlers get to finish when their partition is revoked, the run ends or the
-   * consumer closes, in milliseconds. After that, their signals abort. Default: 10,000; in `close`,
-   * what its `timeoutMs` allows, or 3,000 without one.
+   * consumer closes, in milliseconds. After that, their signals abort. Default: 25,000, or what the
+   * `timeoutMs` of `close` allows; 10,000 in a rebalance.
    */
   readonly drainTimeoutMs?: number;
   /** Aborting this signal makes the run reject with ABORTED. */

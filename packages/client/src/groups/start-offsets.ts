@@ -6,7 +6,8 @@ import type { Cluster } from "../connection/cluster.ts";
 import { callCoordinator } from "../connection/group-calls.ts";
 import { listOffsets, type OffsetSpec, offsetSpecOf } from "../connection/list-offsets.ts";
 import { newestTopic } from "../replay/newest-topic.ts";
-import type { AssignedPartition, OffsetReset } from "./consumer-options.ts";
+import type { AssignedPartition, ConsumerSettings } from "./consumer-options.ts";
+import { committedTopics, FIRST_RECORD_METADATA, isNewTo } from "./new-group.ts";
 import type { StartPoint } from "./start-point.ts";
 
 /** Where reading of a partition begins. */
@@ -14,6 +15,8 @@ export interface StartOffset extends TopicPartition {
   readonly offset: number;
   /** The group's committed offset; −1 for none. */
   readonly committed: number;
+  /** Whether a rule such as "earliest" has chosen the offset, because the reader had none. */
+  readonly isByRule: boolean;
 }
 
 /** Where reading begins without a usable offset. */
@@ -32,8 +35,11 @@ export function startSpecOf(
 }
 
 /** Where reading begins. */
-export interface StartRules extends ResetRules {
-  readonly group: string | undefined;
+export interface StartRules
+  extends Omit<ResetRules, "from">,
+    Pick<ConsumerSettings, "group" | "from" | "topics" | "topicPrefixes"> {
+  /** False if only the application commits, so that the group stores no start. */
+  readonly commitsItself: boolean;
   /** The offsets that the application has chosen, by the name of their partition. */
   readonly sought: ReadonlyMap<string, number>;
 }
@@ -54,9 +60,11 @@ export async function findStartOffsets(
     (each) => !committed.has(partitionName(each)) && !sought.has(partitionName(each)),
   );
   const isNew = (each: TopicPartition): boolean => fromFirst.has(partitionName(each));
+  const older = missing.filter((each) => !isNew(each));
+  if (from === undefined) await checkUnread(cluster, older, rules);
   const found = new Map<string, number>();
   for (const [some, rule] of [
-    [missing.filter((each) => !isNew(each)), from],
+    [older, from ?? "earliest"],
     [missing.filter(isNew), "earliest"],
   ] as const) {
     if (some.length === 0) continue;
@@ -71,15 +79,51 @@ export async function findStartOffsets(
       ...each,
       offset: sought.get(key) ?? known ?? found.get(key) ?? 0,
       committed: known ?? -1,
+      isByRule: found.has(key),
     };
   });
+}
+
+/**
+ * Refuses to choose a start where the group may have skipped the records on purpose. Groups of
+ * earlier releases and of Kafka's clients began at the end, and did not always store that.
+ */
+async function checkUnread(
+  cluster: Cluster,
+  partitions: readonly TopicPartition[],
+  rules: StartRules,
+): Promise<void> {
+  const { group = "", commitsItself, signal } = rules;
+  if (partitions.length === 0) return;
+  let doubtful = partitions;
+  if (commitsItself) {
+    const known = await committedTopics(cluster, group, signal);
+    doubtful = partitions.filter(({ topic }) => !isNewTo(rules, known, topic));
+    if (doubtful.length === 0) return;
+  }
+  const offsetsAt = (at: OffsetSpec) =>
+    listOffsets(
+      cluster,
+      doubtful.map(({ topic, partition }) => ({ topic, partition, at })),
+      signal,
+    );
+  const [starts, ends] = await Promise.all([offsetsAt("earliest"), offsetsAt("latest")]);
+  const used = ends.find(({ offset }, index) => offset > (starts[index]?.offset ?? offset));
+  if (used === undefined) return;
+  const why = commitsItself ? "is not new" : "commits manually";
+  throw new CodedError(
+    "INVALID_CONFIG",
+    `group ${group} ${why} and has no offset in ${partitionName(used)}, which has records: ` +
+      'create the consumer with from: "earliest" to read them, or from: "latest" to skip them',
+    { details: { topic: used.topic, partition: used.partition } },
+  );
 }
 
 /** Where the partitions of the `assign` setting begin. */
 export async function findFixedOffsets(
   cluster: Cluster,
   wanted: readonly AssignedPartition[],
-  rules: Omit<StartRules, "group" | "from">,
+  rules: Pick<StartRules, "isUncommitted" | "signal" | "sought">,
 ): Promise<readonly StartOffset[]> {
   const queries = wanted.flatMap(({ topic, partition, offset: at }) => {
     if (typeof at === "bigint" || typeof at === "number") return [];
@@ -91,23 +135,10 @@ export async function findFixedOffsets(
     const name = partitionName({ topic, partition });
     const isNumeric = typeof at === "bigint" || typeof at === "number";
     const offset = isNumeric ? fromPublicOffset(at) : (offsets.get(name) ?? 0);
-    return { topic, partition, offset: rules.sought.get(name) ?? offset, committed: -1 };
+    const sought = rules.sought.get(name);
+    const isByRule = !isNumeric && sought === undefined;
+    return { topic, partition, offset: sought ?? offset, committed: -1, isByRule };
   });
-}
-
-/**
- * The rule for an offset that is out of range. If retention deleted the records there, or the topic
- * was recreated, "latest" becomes "earliest", so that no existing record is skipped.
- */
-export function resetAfter(error: CodedError, position: number, rule: OffsetReset): OffsetReset {
-  const { logStartOffset } = error.details;
-  const isRemoved = typeof logStartOffset === "number" && position < logStartOffset;
-  return (isRemoved || isOfNewTopic(error)) && rule === "latest" ? "earliest" : rule;
-}
-
-/** Whether the offset belongs to a deleted topic that was created again. */
-export function isOfNewTopic({ details }: CodedError): boolean {
-  return details["isNewTopic"] === true;
 }
 
 /** The offsets that `from` stands for. Throws OFFSET_OUT_OF_RANGE for "none". */
@@ -172,7 +203,7 @@ export async function resetOffset(
 /** The stored offsets of a group. */
 interface Stored {
   readonly committed: ReadonlyMap<string, number>;
-  /** Partitions that were created after the group: they are read from their first record. */
+  /** Partitions that are new to the group: they are read from their first record. */
   readonly fromFirst: ReadonlySet<string>;
 }
 
@@ -192,7 +223,9 @@ export async function fetchStored(
   const committed = new Map<string, number>();
   const fromFirst = new Set<string>();
   for (const each of response.offsets) {
-    if (each.offset >= 0) committed.set(partitionName(each), each.offset);
+    if (each.offset === 0 && each.metadata === FIRST_RECORD_METADATA)
+      fromFirst.add(partitionName(each));
+    else if (each.offset >= 0) committed.set(partitionName(each), each.offset);
     else if (each.fromFirst) fromFirst.add(partitionName(each));
   }
   return { committed, fromFirst };

@@ -20,21 +20,3 @@ export const START_POINT: OptionKind = {
   convert: (value) =>
     builtInClassOf(value) === "Date" ? { timestamp: value } : PLACE.convert?.(value),
 };
-
-interface StartOptions {
-  readonly from?: StartPoint;
-  readonly autoOffsetReset?: string;
-  readonly fromBeginning?: boolean;
-  readonly assign?: unknown;
-}
-
-/** Why a consumer's `from` is ignored, if it is. The other options that choose a start override it. */
-export function whyFromIsIgnored(options: StartOptions): string | undefined {
-  const { from, autoOffsetReset, fromBeginning, assign } = options;
-  if (from === undefined) return undefined;
-  if (assign !== undefined) return "each partition in assign has its own offset";
-  if (autoOffsetReset !== undefined && autoOffsetReset !== from) {
-    return `autoOffsetReset is "${autoOffsetReset}"`;
-  }
-  return fromBeginning === true && from !== "earliest" ? "fromBeginning is set" : undefined;
-}

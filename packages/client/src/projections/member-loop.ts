@@ -1,4 +1,5 @@
 import { deferred } from "@stratalog/base";
+import type { RunningCode } from "../connection/await-close.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { TopicPartition } from "../core/topic-partition.ts";
 import { batchSizeOf } from "../fetch/core/batch-size.ts";
@@ -51,6 +52,10 @@ export class MemberLoop<Key, Value> implements ProjectionLoop {
     this.#transactions = new StoreTransactions(cluster, scope, options);
     const { notes } = this.#transactions;
     if (owner.committer) owner.committer.metadataOf = (partition) => notes.metadataOf(partition);
+  }
+
+  get running(): RunningCode {
+    return this.#transactions.running;
   }
 
   get retried(): Error | undefined {

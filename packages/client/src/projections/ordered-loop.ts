@@ -1,4 +1,5 @@
 import { CodedError, deferred } from "@stratalog/base";
+import type { RunningCode } from "../connection/await-close.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { isTemporary } from "../connection/retry-until.ts";
 import { type ConsumerStatus, feedError } from "../groups/consumer-status.ts";
@@ -66,6 +67,10 @@ export class OrderedLoop<Key, Value> implements ProjectionLoop {
     this.#transactions = new StoreTransactions(cluster, scope, options);
     this.#retries = this.#transactions.newRetries();
     this.#mirror = new GroupMirror(cluster, options.group, scope.signal);
+  }
+
+  get running(): RunningCode {
+    return this.#transactions.running;
   }
 
   get retried(): Error | undefined {

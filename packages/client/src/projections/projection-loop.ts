@@ -1,4 +1,5 @@
 import type { Deferred } from "@stratalog/base";
+import type { RunningCode } from "../connection/await-close.ts";
 import type { ConsumerStatus } from "../groups/consumer-status.ts";
 import type { Scope } from "../runtime/scope.ts";
 
@@ -12,6 +13,8 @@ export interface ProjectionLoop {
   readonly retried: Error | undefined;
   /** Whether the brokers are in reach. */
   readonly connection: ConsumerStatus;
+  /** The call of `apply` that a close waits for. */
+  readonly running: RunningCode;
   /** Rejects if the projection cannot continue. */
   run(): Promise<void>;
   /** Gives up the current transaction. */

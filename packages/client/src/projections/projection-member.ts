@@ -53,7 +53,7 @@ export class ProjectionMember<Key, Value> {
     const idle = (): Promise<void> =>
       scope.waitFor(Promise.allSettled([listener.lastTransaction()]), HANDOVER_MS);
     this.consumer = consumerDependencies(cluster, {
-      settings: consumerSettings({ ...member, from: "earliest" }, cluster.environment.logger),
+      settings: consumerSettings({ ...member, from: "earliest" }),
       scope,
       fetching: scope,
       serdes: { key, value },

@@ -1,10 +1,16 @@
 import { CodedError, isError } from "@stratalog/base";
+import { awaitClose, type RunningCode } from "../connection/await-close.ts";
 import type { Cluster } from "../connection/cluster.ts";
-import { type Closable, type Closing, closeChecked } from "../connection/shutdown.ts";
+import {
+  type Closable,
+  type Closing,
+  closeChecked,
+  timeAfterDrain,
+} from "../connection/shutdown.ts";
 import { errorFields } from "../core/error-chain.ts";
 import { publicResult } from "../core/public-result.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
-import { type CloseTimes, closeTimes } from "../runtime/core/close-times.ts";
+import { drainTimeOf } from "../runtime/core/close-times.ts";
 import { Scope } from "../runtime/scope.ts";
 import { MemberLoop } from "./member-loop.ts";
 import { OrderedLoop } from "./ordered-loop.ts";
@@ -12,7 +18,8 @@ import { checkProjection, type ProjectOptions } from "./project-options.ts";
 import { withRestoreAdvice } from "./projection-errors.ts";
 import type { ProjectionLoop } from "./projection-loop.ts";
 
-const DEFAULT_TIMES: CloseTimes = { drainMs: 3_000, totalMs: 5_000 };
+/** Without a `timeoutMs`, the time for the last commit and for leaving the group. */
+const LEAVE_MS = 5_000;
 
 /** The value of {@link Projection.status}. */
 export interface ProjectionStatus {
@@ -29,8 +36,8 @@ export interface Projection extends AsyncDisposable {
   /** The state at this moment, for a readiness probe. Reading it calls no broker or database. */
   readonly status: ProjectionStatus;
   /**
-   * Stops the projection and leaves its group. A running transaction gets all but the last second
-   * of `timeoutMs`, or 3 seconds without a timeout. After that it is rolled back.
+   * Stops the projection and leaves its group. A running transaction gets 25 seconds, or all but
+   * the last second of `timeoutMs`. After that it is rolled back.
    */
   close(options?: { readonly timeoutMs?: number }): Promise<void>;
 }
@@ -80,8 +87,17 @@ export class RunningProjection<Key, Value> implements Projection, Closable {
   }
 
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    return closeChecked(options, (ms) => this.#close(ms).closed);
+    return closeChecked(options, (timeoutMs) =>
+      awaitClose(this.#cluster, this, this.#close(timeoutMs).closed),
+    );
   }
+
+  running(): readonly RunningCode[] {
+    return [this.#loop.running];
+  }
+
+  /** Each transaction has stored its own position. */
+  async storeDone(): Promise<void> {}
 
   drain(timeoutMs: number | undefined): Promise<void> {
     return this.#close(timeoutMs).drained;
@@ -94,16 +110,16 @@ export class RunningProjection<Key, Value> implements Projection, Closable {
   /** A further close with a `timeoutMs` runs beside the first, and the earlier deadline counts. */
   #close(timeoutMs: number | undefined): Closing {
     if (this.#closing !== undefined && timeoutMs === undefined) return this.#closing;
-    const { drainMs, totalMs } = closeTimes(
-      { timeoutMs, drainTimeoutMs: undefined },
-      DEFAULT_TIMES,
-    );
+    const leftMs = timeAfterDrain(this.#cluster, timeoutMs, LEAVE_MS);
     const scope = this.#scope;
     const loop = this.#loop;
     loop.reading.close();
-    const drained = scope.waitFor(this.#running, drainMs).then(() => loop.abort());
-    const left = this.#closing?.closed ?? drained.then(() => loop.leave(totalMs));
-    this.#closing = { drained, closed: scope.waitFor(left, totalMs).then(() => scope.close()) };
+    const drained = scope.waitFor(this.#running, drainTimeOf(timeoutMs)).then(() => loop.abort());
+    const first = this.#closing;
+    const closed = drained
+      .then(() => scope.waitFor(first?.closed ?? loop.leave(leftMs()), leftMs()))
+      .then(() => scope.close());
+    this.#closing = { drained, closed };
     return this.#closing;
   }
 }

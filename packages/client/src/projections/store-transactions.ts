@@ -1,4 +1,5 @@
 import { CodedError } from "@stratalog/base";
+import type { RunningCode } from "../connection/await-close.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import { CallContext } from "../groups/call-context.ts";
@@ -6,6 +7,7 @@ import { runSettings } from "../groups/run-options.ts";
 import { type RetryPolicy, retryDelayMs } from "../handlers/core/retry-policy.ts";
 import { FailureLog } from "../handlers/failure-log.ts";
 import { isolateCalls } from "../handlers/isolate-calls.ts";
+import { markClosure } from "../runtime/function-marks.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { endAfter } from "../tracing/end-after.ts";
 import { Tracer } from "../tracing/tracer.ts";
@@ -80,6 +82,16 @@ export class StoreTransactions<Key, Value> {
   readonly #failures: FailureLog<{ readonly name: string; readonly attempt: number }>;
   /** Isolating only `apply` would cut it off from a transaction in the store's AsyncLocalStorage. */
   readonly #isolated = isolateCalls((call: () => Promise<Committed | CodedError>) => call());
+  readonly #apply = async (apply: () => unknown): Promise<void> => {
+    this.#applyCount++;
+    try {
+      await apply();
+    } finally {
+      this.#applyCount--;
+    }
+  };
+  readonly #mark = markClosure(this.#apply);
+  #applyCount = 0;
   #hasStarted = false;
 
   constructor(cluster: Cluster, scope: Scope, options: ProjectOptions<unknown, Key, Value>) {
@@ -95,6 +107,11 @@ export class StoreTransactions<Key, Value> {
     scope.onClose(() => this.#failures.close());
     this.notes = new GroupNotes(cluster, options);
     this.startRetries = this.newRetries();
+  }
+
+  get running(): RunningCode {
+    // A call that has timed out may still run beside its repeat.
+    return { count: Math.min(this.#applyCount, 1), mark: this.#mark };
   }
 
   newRetries(): RetryState {
@@ -250,7 +267,9 @@ export class StoreTransactions<Key, Value> {
       const isNext = rows.every(({ move, stored }) => Number(stored.offset) === move.from);
       if (isNext) error = moves.map((move) => this.notes.tombstoneError(move)).find(Boolean);
       if (error !== undefined) return [error, unchanged];
-      if (isNext && records.length > 0) await this.#options.apply([...records], tx, context);
+      if (isNext && records.length > 0) {
+        await this.#apply(() => this.#options.apply([...records], tx, context));
+      }
       // `apply` may have reacted to its signal by returning early.
       signal.throwIfAborted();
       const offsets = rows.map(({ move, stored }) => (isNext ? move.end : Number(stored.offset)));

@@ -10,7 +10,9 @@ import type { Cluster } from "../connection/cluster.ts";
 import type { ProducerOptions } from "../produce/producer-options.ts";
 import type { ProducerRecord } from "../produce/producer-record.ts";
 import { abortedError, type Scope } from "../runtime/scope.ts";
-import { closeChecked } from "../connection/shutdown.ts";
+import { awaitClose, type RunningCode } from "../connection/await-close.ts";
+import { closeChecked, timeAfterDrain } from "../connection/shutdown.ts";
+import { type FunctionMark, markOfCaller, watchLoop } from "../runtime/function-marks.ts";
 import { interruptible } from "../runtime/interruptible.ts";
 import { warnOnce } from "../runtime/warn-once.ts";
 import {
@@ -284,12 +286,19 @@ export class Queue<
    * queue object is closed.
    */
   jobs(options: JobsOptions = {}): AsyncGenerator<Job<Key, Value, Null, ResultInput>, void, void> {
-    return interruptible((left) => this.#jobs(options, left));
+    return this.#loop(options, undefined);
+  }
+
+  #loop(options: JobsOptions, given: FunctionMark | undefined) {
+    let mark = given;
+    const jobs = interruptible((left) => this.#jobs(options, left, () => mark));
+    return watchLoop(jobs, (found) => (mark = found));
   }
 
   async *#jobs(
     options: JobsOptions,
     left: AbortSignal,
+    mark: () => FunctionMark | undefined,
   ): AsyncGenerator<Job<Key, Value, Null, ResultInput>, void, void> {
     const taken = takeOptions(JOBS_OPTIONS, options);
     const { signal } = taken;
@@ -299,7 +308,7 @@ export class Queue<
       if (!this.#isDraining || CodedError.from(error).code !== "CLOSED") throw error;
     });
     if (fetcherOptions === undefined || this.#isDraining || left.aborted) return;
-    const loop = new JobLoop(fetcherOptions, taken.timeoutMs);
+    const loop = new JobLoop(fetcherOptions, { timeoutMs: taken.timeoutMs, mark: mark() });
     this.#keep(loop, loop.fetcher.ended);
     const forget = signal && onAbort(signal, () => void loop.abort(abortedError(signal)));
     void loop.fetcher.ended.then(forget);
@@ -316,7 +325,7 @@ export class Queue<
 
   /** The same as `jobs()` without options. */
   [Symbol.asyncIterator](): AsyncGenerator<Job<Key, Value, Null, ResultInput>, void, void> {
-    return this.jobs();
+    return this.#loop({}, markOfCaller(Queue.prototype[Symbol.asyncIterator]));
   }
 
   /**
@@ -340,10 +349,26 @@ export class Queue<
 
   /**
    * Closes the workers and loops that this object started, and waits until the jobs that it added
-   * are stored. The queue itself continues to exist.
+   * are stored. Handlers and loop bodies get the same time as in {@link Worker.close}. The queue
+   * itself continues to exist.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    return closeChecked(options, (timeoutMs) => (this.#closing ??= this.#close(timeoutMs)));
+    return closeChecked(options, (timeoutMs) => {
+      // A further call can shorten the wait for handlers.
+      if (this.#closing !== undefined && timeoutMs !== undefined) void this.drain(timeoutMs);
+      return awaitClose(this.#cluster, this, (this.#closing ??= this.#close(timeoutMs)));
+    });
+  }
+
+  /** @internal The handlers and loops that a close waits for. */
+  running(): readonly RunningCode[] {
+    return [...this.#executors].flatMap((executor) => executor.running());
+  }
+
+  /** @internal Resolves when the brokers have the outcomes and the added jobs so far. */
+  async storeDone(): Promise<void> {
+    const outcomes = [...this.#executors].map((executor) => executor.storeDone());
+    await Promise.all([...outcomes, this.#sender.producer.drain()]);
   }
 
   /** @internal Closes the workers and loops, while jobs can still be added. */
@@ -364,13 +389,12 @@ export class Queue<
   }
 
   async #close(timeoutMs: number | undefined): Promise<void> {
-    const leftMs = this.#cluster.timeLeft(timeoutMs);
-    const options = timeoutMs === undefined ? {} : { timeoutMs };
-    this.#isDraining = true;
+    const leftMs = timeAfterDrain(this.#cluster, timeoutMs, CLOSE_TIMEOUT_MS);
+    await this.drain(timeoutMs);
     // Handlers that are finishing may still add jobs, so the producer closes last.
-    await Promise.all([...this.#executors].map((executor) => executor.close(options)));
+    await Promise.all([...this.#executors].map((each) => each.close({ timeoutMs: leftMs() })));
     this.#scope.close();
-    await this.#sender.close(timeoutMs === undefined ? CLOSE_TIMEOUT_MS : leftMs());
+    await this.#sender.close(leftMs());
   }
 
   async #fetcherOptions({ name, lockMs, signal }: JobsOptions): Promise<JobFetcherOptions> {

@@ -32,6 +32,7 @@ interface Member {
  * and fences commits.
  */
 export class FakeGroup {
+  readonly #metadata = new Map<string, string>();
   readonly #cluster: FakeCluster;
   readonly members = new Map<string, Member>();
   readonly offsets = new Map<string, number>();
@@ -191,20 +192,26 @@ export class FakeGroup {
     return {};
   }
 
-  #store(offsets: readonly (TopicPartition & { readonly offset: number })[]): void {
+  #store(offsets: CommitOffsetsRequest["offsets"]): void {
     this.commits.push(offsets.map((each) => `${partitionName(each)}@${each.offset}`));
-    for (const each of offsets) this.offsets.set(partitionName(each), each.offset);
+    for (const each of offsets) {
+      this.offsets.set(partitionName(each), each.offset);
+      this.#metadata.set(partitionName(each), each.metadata);
+    }
   }
 
   #fetch(request: FetchOffsetsRequest): object {
+    const all = [...this.offsets.keys()].map((name) => {
+      const [topic = "", partition] = name.split("/");
+      return { topic, partition: Number(partition) };
+    });
+    const wanted = request.partitions.length === 0 ? all : ungroup(request.partitions);
     return {
-      offsets: request.partitions.flatMap(({ topic, partitions }) =>
-        partitions.map((partition) => ({
-          topic,
-          partition,
-          offset: this.offsets.get(partitionName({ topic, partition })) ?? -1,
-        })),
-      ),
+      offsets: wanted.map((each) => ({
+        ...each,
+        offset: this.offsets.get(partitionName(each)) ?? -1,
+        metadata: this.#metadata.get(partitionName(each)),
+      })),
     };
   }
 

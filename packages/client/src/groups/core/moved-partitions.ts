@@ -63,16 +63,10 @@ export class MovedPartitions {
     if (this.#moves.size > 0) this.#moves.delete(partitionName(partition));
   }
 
-  /** A partition whose uncommitted records the application may still hold. */
+  /** A partition whose uncommitted records the application may still hold, or is dropping just now. */
   get unnoticed(): TopicPartition | undefined {
-    for (const move of this.#moves.values()) if (!move.isKnown) return move;
+    for (const move of this.#moves.values()) if (!move.isKnown || move.isLeaving) return move;
     return undefined;
-  }
-
-  /** Whether "revoked" listeners are running for a partition with uncommitted records. */
-  get isLeaving(): boolean {
-    for (const move of this.#moves.values()) if (move.isLeaving) return true;
-    return false;
   }
 
   /**
@@ -103,7 +97,8 @@ export function movedError(partition: TopicPartition): CodedError {
     `${partitionName(partition)} has moved since records of it were read and not committed, so ` +
       "their results could be stored twice: " +
       "drop the collected records and create a new consumer. " +
-      'To avoid this, drop the records of a partition in consumer.on("revoked")',
+      'To avoid this, drop the records of a partition in consumer.on("revoked"). A loop that ' +
+      "only skips records needs just an empty listener",
     { details: { topic: partition.topic, partition: partition.partition } },
   );
 }

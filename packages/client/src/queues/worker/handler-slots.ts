@@ -1,4 +1,5 @@
 import { CodedError, type Deferred, deferred, type Timer } from "@stratalog/base";
+import type { RunningCode } from "../../connection/await-close.ts";
 import { errorChain } from "../../core/error-chain.ts";
 import { isPromiseLike } from "../../core/serdes/json-form.ts";
 import { jobErrorOf } from "../core/job-error.ts";
@@ -8,6 +9,7 @@ import { deservesAnotherAttempt } from "../../handlers/core/retry-policy.ts";
 import type { TelemetrySpan } from "../../ports/client-telemetry.ts";
 import type { ClientEnvironment } from "../../ports/environment.ts";
 import { isolateCalls } from "../../handlers/isolate-calls.ts";
+import { type FunctionMark, markClosure } from "../../runtime/function-marks.ts";
 import type { Scope } from "../../runtime/scope.ts";
 import { Tracer } from "../../tracing/tracer.ts";
 import { ErrorReports } from "./error-reports.ts";
@@ -45,6 +47,7 @@ export class HandlerSlots implements JobExecutor {
   readonly #tracer: Tracer | undefined;
   readonly #spans = new Map<HeldJob, TelemetrySpan>();
   readonly #call = isolateCalls(this.#callHandler.bind(this));
+  readonly #mark: FunctionMark;
   /** With the timer of `timeoutMs`. */
   readonly #running = new Map<HeldJob, Timer | undefined>();
   /** Undefined until a handler begins in this turn. */
@@ -55,6 +58,7 @@ export class HandlerSlots implements JobExecutor {
     this.#environment = fetcherOptions.cluster.environment;
     this.#scope = fetcherOptions.cluster.scope;
     this.#options = options;
+    this.#mark = markClosure(this.#await);
     this.#tracer = Tracer.of(fetcherOptions.cluster);
     this.#pace = new WorkPace(options.concurrency);
     this.#queue = fetcherOptions.queue.name;
@@ -89,6 +93,10 @@ export class HandlerSlots implements JobExecutor {
     this.fetcher.flushSoon();
     // No handler starts inside of the application's assignment.
     this.#environment.timers.endOfTurn(() => this.onJobs());
+  }
+
+  get running(): RunningCode {
+    return { count: this.#running.size, mark: this.#mark };
   }
 
   get freeCount(): number {
@@ -176,17 +184,21 @@ export class HandlerSlots implements JobExecutor {
       this.#finish(job, job.doneWith(result), startMs);
       return;
     }
-    Promise.resolve(result).then(
-      (returned) => {
-        this.#finish(job, job.doneWith(returned), startMs);
-        this.onJobs();
-      },
-      (error: unknown) => {
-        this.#fail(job, error, startMs);
-        this.onJobs();
-      },
-    );
+    void this.#await(job, result, startMs);
   }
+
+  readonly #await = async (job: HeldJob, result: PromiseLike<unknown>, startMs: number) => {
+    let returned: unknown;
+    try {
+      returned = await result;
+    } catch (error) {
+      this.#fail(job, error, startMs);
+      this.onJobs();
+      return;
+    }
+    this.#finish(job, job.doneWith(returned), startMs);
+    this.onJobs();
+  };
 
   #callHandler(job: HeldJob, record: Job<unknown, unknown>): unknown {
     const { handler } = this.#options;

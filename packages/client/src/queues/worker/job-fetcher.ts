@@ -199,7 +199,7 @@ export class JobFetcher implements Settler {
   /** Resolves when the brokers have answered all outcomes and asks, or at the end. */
   async quiet(): Promise<void> {
     this.flushSoon();
-    if (!this.hasEnded) await (this.#quiet = deferred<void>()).promise;
+    if (!this.hasEnded) await (this.#quiet ??= deferred<void>()).promise;
   }
 
   /** Lets the locks run out. */
@@ -341,7 +341,10 @@ export class JobFetcher implements Settler {
       link.flush();
       isIdle &&= link.openCount === 0;
     }
-    if (isIdle) this.#quiet?.resolve();
+    if (isIdle) {
+      this.#quiet?.resolve();
+      this.#quiet = undefined;
+    }
     if (isIdle && this.#state === "closing") this.#end(undefined);
   }
 

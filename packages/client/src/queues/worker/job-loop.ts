@@ -1,7 +1,9 @@
 import { CodedError, type Deferred, deferred } from "@stratalog/base";
-import { drainShareOf } from "../../runtime/core/close-times.ts";
+import { drainTimeOf } from "../../runtime/core/close-times.ts";
+import type { FunctionMark } from "../../runtime/function-marks.ts";
 import { jobErrorOf } from "../core/job-error.ts";
 import { JOB_RELEASED } from "../core/settlement.ts";
+import type { RunningCode } from "../../connection/await-close.ts";
 import type { Cluster } from "../../connection/cluster.ts";
 import type { HeldJob } from "./held-job.ts";
 import { Interruptions } from "./interruptions.ts";
@@ -29,15 +31,24 @@ export class JobLoop implements JobExecutor {
   readonly #timeoutMs: number | undefined;
   /** Resolves when the application has left its loop. */
   readonly #left = deferred<void>();
+  /** The function that contains the loop. Undefined if the program calls `next` itself. */
+  readonly #mark: FunctionMark | undefined;
+  /** Present from the start of a close until it no longer waits for the loop. */
+  #draining: Deferred<void> | undefined;
   /** Jobs that the loop has got; settled ones are removed now and then. */
   #given: HeldJob[] = [];
   #nextJob: Deferred<HeldJob | undefined> | undefined;
   #isOver = false;
+  #hasLeft = false;
   /** `next` has returned the end of the jobs, so the loop was not left by a `break` or a throw. */
   #isExhausted = false;
   #failure: CodedError | undefined;
 
-  constructor(options: JobFetcherOptions, timeoutMs: number | undefined) {
+  constructor(
+    options: JobFetcherOptions,
+    { timeoutMs, mark }: { timeoutMs: number | undefined; mark: FunctionMark | undefined },
+  ) {
+    this.#mark = mark;
     this.#cluster = options.cluster;
     this.#queue = options.queue.name;
     this.#timeoutMs = timeoutMs;
@@ -95,6 +106,7 @@ export class JobLoop implements JobExecutor {
    */
   async leave(): Promise<void> {
     this.#left.resolve();
+    this.#hasLeft = true;
     this.#stop();
     if (!this.#isExhausted) this.fetcher.stopRenewing();
     await this.#closeWhenSettled();
@@ -130,17 +142,35 @@ export class JobLoop implements JobExecutor {
     await this.close();
   }
 
-  /**
-   * Ends the loop. With a `timeoutMs`, a loop that was running gets the time to finish its pass and
-   * to settle its jobs. Without one nothing waits for it, because the close may have been called
-   * inside of the loop.
-   */
+  /** Ends the loop. One that was running gets the time to finish its body and to settle its jobs. */
   async drain(timeoutMs: number | undefined): Promise<void> {
-    const wasRunning = !this.#isOver;
+    if (!this.#isOver) {
+      this.#draining = deferred();
+      // Without a loop, nothing tells when the code after the last outcome has ended.
+      const left = this.#mark === undefined ? Promise.resolve() : this.#left.promise;
+      void left.then(() => this.#allSettled()).then(() => this.#endDrain());
+    }
     this.#stop();
-    if (timeoutMs === undefined || !wasRunning) return;
-    const finished = this.#left.promise.then(() => this.#allSettled());
-    await this.#cluster.scope.waitFor(finished, drainShareOf(timeoutMs));
+    await this.#cluster.scope.waitFor(this.#draining?.promise, drainTimeOf(timeoutMs));
+    this.#endDrain();
+  }
+
+  running(): readonly RunningCode[] {
+    const endIfDone = (): boolean => {
+      if (!this.#hasOpenJobs) this.#endDrain();
+      return this.#draining === undefined;
+    };
+    const isInBody = this.#draining !== undefined && !this.#hasLeft;
+    return [{ count: isInBody ? 1 : 0, mark: this.#mark, endIfDone }];
+  }
+
+  storeDone(): Promise<void> {
+    return this.fetcher.quiet();
+  }
+
+  #endDrain(): void {
+    this.#draining?.resolve();
+    this.#draining = undefined;
   }
 
   /** Ends the loop, and interrupts the jobs that have not been settled. */
@@ -154,9 +184,11 @@ export class JobLoop implements JobExecutor {
 
   /** Resolves when every job of the loop is settled or has lost its lock. */
   async #allSettled(): Promise<void> {
-    while (this.#given.some((job) => !job.isSettled && !job.lock.isLost)) {
-      await this.#cluster.scope.waitFor(this.fetcher.ended, LINGER_MS);
-    }
+    while (this.#hasOpenJobs) await this.#cluster.scope.waitFor(this.fetcher.ended, LINGER_MS);
+  }
+
+  get #hasOpenJobs(): boolean {
+    return this.#given.some((job) => !job.isSettled && !job.lock.isLost);
   }
 
   async #interruptUnsettledJobs(leftMs: number): Promise<void> {
@@ -168,7 +200,7 @@ export class JobLoop implements JobExecutor {
     this.#cluster.environment.logger.warn(
       { queue: this.#queue, count },
       `a loop over queue ${this.#queue} closes, and gives back its unsettled jobs (${count}), ` +
-        `so ${consequence}. To let the loop finish first, close the client with a timeoutMs`,
+        `so ${consequence}. Settle every job, or pass a longer timeoutMs to close()`,
     );
   }
 

@@ -93,7 +93,7 @@ export interface WorkOptions<
   /**
    * How long running handlers get to finish when the worker closes, in milliseconds. After that,
    * their signals abort and their jobs return to the queue, or become dead with `attempts: 1`.
-   * Default: what the `timeoutMs` of `close` allows, or 1,000 without one.
+   * Default: 25,000, or what the `timeoutMs` of `close` allows.
    */
   readonly drainTimeoutMs?: number | undefined;
 }

@@ -32,10 +32,39 @@ it("a loop finishes its pass with an open client, also after it has settled its 
     await sleep(time, 3_000);
     wasOpen = !log.producer().isClosed;
   });
-  const closed = script.log.close({ timeoutMs: 25_000 });
+  const closed = script.log.close();
   await script.time.advanceAsync(4_000);
   await closed;
   expect(wasOpen).toBe(true);
+});
+
+it.each(["worker", "queue", "client"])("handlers may await the close of their %s", async (what) => {
+  const script = new ScriptedQueue();
+  const { log, time } = script;
+  const queue = log.queue({ name: "mail" });
+  const steps: string[] = [];
+  const handler = async ({ offset }: Job) => {
+    await sleep(time, offset === 2n ? 5_000 : 100);
+    if (offset < 2n) await { worker: await starting, queue, client: log }[what].close();
+    steps.push(`${offset} after ${script.settled()[0]}`);
+  };
+  const starting = queue.work({ concurrency: 3, handler });
+  await time.advanceAsync(200);
+  script.add(3);
+  await time.advanceAsync(6_000);
+  expect(steps.toSorted()).toEqual(["0 after 2 done", "1 after 2 done", "2 after undefined"]);
+  expect(script.settled().toSorted()).toEqual(["0 done", "1 done", "2 done"]);
+  expect([(await starting).status.state, script.warnings]).toEqual(["closed", []]);
+});
+
+it("a loop may await the close of its client, and settle its job afterwards", async () => {
+  const script = await looping(async (job, { log }) => {
+    await log.close();
+    await job.done();
+  });
+  await script.time.advanceAsync(1_000);
+  expect([script.settled(), script.warnings]).toEqual([["0 done"], []]);
+  expect(() => script.log.admin()).toThrow("closed");
 });
 
 it("a loop may put its own origin on a job", async () => {
@@ -71,7 +100,7 @@ describe("a running job with a single attempt", () => {
   }
 
   async function close(script: ScriptedQueue) {
-    await Promise.all([script.log.close(), script.time.advanceAsync(2_000)]);
+    await Promise.all([script.log.close(), script.time.advanceAsync(26_000)]);
     return script.settled();
   }
 

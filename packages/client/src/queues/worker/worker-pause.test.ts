@@ -53,7 +53,7 @@ describe("a paused worker", () => {
     await time.advanceAsync(10);
     const pausing = worker.pause();
     void worker[call]();
-    await time.advanceAsync(2_000);
+    await time.advanceAsync(26_000);
     await expect(pausing).resolves.toBeUndefined();
   });
 });

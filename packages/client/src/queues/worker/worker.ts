@@ -1,17 +1,17 @@
 import { CodedError, type Deferred, deferred } from "@stratalog/base";
-import { type CloseTimes, closeTimes, MORE_TIME_ADVICE } from "../../runtime/core/close-times.ts";
 import { takeOptions } from "../../core/options/option-check.ts";
+import { drainTimeOf, MORE_TIME_ADVICE } from "../../runtime/core/close-times.ts";
 import { publicResult } from "../../core/public-result.ts";
 import { onAbort } from "../../runtime/abort-watch.ts";
+import { awaitClose, type RunningCode } from "../../connection/await-close.ts";
 import type { Cluster } from "../../connection/cluster.ts";
 import { abortedError } from "../../runtime/scope.ts";
-import { type Closing, closeChecked } from "../../connection/shutdown.ts";
+import { type Closing, closeChecked, timeAfterDrain } from "../../connection/shutdown.ts";
 import type { HandlerSlots } from "./handler-slots.ts";
 import { CONCURRENCY_CHANGE, WORKER_PAUSE_OPTIONS } from "./work-options.ts";
 
 /** Default timeout of `close`, beyond the time that handlers get. */
 export const CLOSE_TIMEOUT_MS = 10_000;
-const DEFAULT_TIMES: CloseTimes = { drainMs: 1_000, totalMs: 1_000 + CLOSE_TIMEOUT_MS };
 
 interface WorkerOptions {
   readonly queue: string;
@@ -130,17 +130,31 @@ export class Worker implements AsyncDisposable {
   /**
    * Stops the worker. Jobs that have not started return to the queue immediately.
    *
-   * Running handlers get `drainTimeoutMs` if that is set. Otherwise they get all but the last
-   * second of `timeoutMs`, or 1 second without a timeout. After that, their signals abort and their
-   * jobs return to the queue, with a warning. A returned job does not use up an attempt. A job
-   * with `attempts: 1` becomes dead instead, unless its handler reacts with `job.release()`.
+   * Running handlers get 25 seconds, or their `drainTimeoutMs`. After that, their signals abort and
+   * their jobs return to the queue, with a warning. A returned job does not use up an attempt. A
+   * job with `attempts: 1` becomes dead instead, unless its handler reacts with `job.release()`.
    * Every failure so far is passed to `onError`, and each of its calls gets up to 5 seconds.
    *
-   * The call takes at most about `timeoutMs`. By default, that is 10 seconds more than the handlers
-   * get.
+   * The brokers then get 10 seconds to confirm. With `timeoutMs`, the whole call takes at most
+   * about that long, and handlers may use all but its last second.
+   *
+   * A handler that awaits this call does not wait for itself. The worker then closes when that job
+   * is finished.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    return closeChecked(options, (timeoutMs) => this.#close(timeoutMs).closed);
+    return closeChecked(options, (timeoutMs) =>
+      awaitClose(this.#cluster, this, this.#close(timeoutMs).closed),
+    );
+  }
+
+  /** @internal The handlers that a close waits for. */
+  running(): readonly RunningCode[] {
+    return [this.#slots.running];
+  }
+
+  /** @internal Resolves when the brokers have confirmed the outcomes so far. */
+  storeDone(): Promise<void> {
+    return this.#slots.fetcher.quiet();
   }
 
   /** @internal Begins to close, and resolves when no handler counts as running any more. */
@@ -164,20 +178,19 @@ export class Worker implements AsyncDisposable {
   /** A further close with a `timeoutMs` runs beside the first, and the earlier deadline counts. */
   #close(timeoutMs: number | undefined, aborted?: CodedError): Closing {
     if (this.#closing !== undefined && timeoutMs === undefined) return this.#closing;
-    const { drainTimeoutMs } = this.#options;
-    const { drainMs, totalMs } = closeTimes({ timeoutMs, drainTimeoutMs }, DEFAULT_TIMES);
-    const leftMs = this.#cluster.timeLeft(totalMs);
+    const drainMs = drainTimeOf(timeoutMs, this.#options.drainTimeoutMs);
+    const leftMs = timeAfterDrain(this.#cluster, timeoutMs, CLOSE_TIMEOUT_MS);
     const { fetcher, errors, interruptions } = this.#slots;
     if (fetcher.isRunning) this.#finalError = fetcher.links.problem;
     fetcher.stop();
     const idle = Promise.all([
       this.#cluster.scope.waitFor(this.#slots.idle(), drainMs),
-      interruptions.prepare(fetcher.locks.jobs(), totalMs),
+      interruptions.prepare(fetcher.locks.jobs(), timeoutMs ?? CLOSE_TIMEOUT_MS),
     ]).then(() => this.#interruptRunningJobs(drainMs, leftMs(), aborted));
     // `onError` may use the client's producers, which close once the worker has drained.
     const drained = idle.then(() => errors?.flush(leftMs() / 2));
     const closed = idle.then(async () => {
-      await fetcher.close(Math.max(0, leftMs()));
+      await fetcher.close(leftMs());
       await errors?.close(leftMs());
     });
     this.#closing = { drained, closed };

@@ -1,10 +1,5 @@
-/** How a worker or a consumer divides the time of its `close`. */
-export interface CloseTimes {
-  /** Milliseconds that running handlers get. */
-  readonly drainMs: number;
-  /** Milliseconds for the whole close, which includes telling the brokers what is done. */
-  readonly totalMs: number;
-}
+/** How long a close waits for handlers and loop bodies. Kubernetes kills a process after 30 s. */
+export const DRAIN_MS_DEFAULT = 25_000;
 
 /** Ends the warning about handlers that did not finish in time. */
 export const MORE_TIME_ADVICE =
@@ -24,15 +19,7 @@ export function drainShareOf(timeoutMs: number): number {
  * Handlers get their `drainTimeoutMs`, or without one as much as the caller's `timeoutMs` allows.
  * A close never outlasts its `timeoutMs`, because the process may be killed soon after it.
  */
-export function closeTimes(
-  given: { readonly timeoutMs: number | undefined; readonly drainTimeoutMs: number | undefined },
-  defaults: CloseTimes,
-): CloseTimes {
-  const { timeoutMs, drainTimeoutMs } = given;
-  if (timeoutMs !== undefined) {
-    const drainMs = Math.min(drainTimeoutMs ?? Number.POSITIVE_INFINITY, drainShareOf(timeoutMs));
-    return { drainMs, totalMs: timeoutMs };
-  }
-  const drainMs = drainTimeoutMs ?? defaults.drainMs;
-  return { drainMs, totalMs: defaults.totalMs + Math.max(0, drainMs - defaults.drainMs) };
+export function drainTimeOf(timeoutMs: number | undefined, drainTimeoutMs?: number): number {
+  if (timeoutMs === undefined) return drainTimeoutMs ?? DRAIN_MS_DEFAULT;
+  return Math.min(drainTimeoutMs ?? Number.POSITIVE_INFINITY, drainShareOf(timeoutMs));
 }

@@ -59,7 +59,7 @@ export const firstGroupSnippet: SnippetFor = (brokers) => ({
   command: command(brokers, "consume", "orders", "--group", "billing", "--from", "start"),
   program: program(
     brokers,
-    'const consumer = log.consumer({ group: "billing", topics: ["orders"], fromBeginning: true });',
+    'const consumer = log.consumer({ group: "billing", topics: ["orders"] });',
     "await consumer.run({",
     "  retry: { attempts: 5 },",
     "  deadLetter: true,",

@@ -11,7 +11,7 @@ const MISHAPS = `import { connect } from "@stratalog/client";
 const log = connect({ brokers: ["127.0.0.1:9105"] });
 await log.admin().createTopic({ name: "signups" });
 for (const value of ["ann", "bob", "cy"]) await log.producer().send({ topic: "signups", value });
-const running = log.consumer({ group: "welcome", topics: ["signups"] }).run({ handler() {} });
+const running = log.consumer({ group: "welcome", topics: ["signups"], from: "latest" }).run({ handler() {} });
 await log.admin().createQueue({ name: "invitations" });
 const queue = log.queue({ name: "invitations" });
 await queue.add({ value: "ann" });
