@@ -4,7 +4,7 @@ import { bytes, type Job, type JobError, type Serde } from "@stratalog/client";
 import { RESULT_BYTES_MAX } from "@stratalog/record-batch";
 import type { Output } from "../output/output.ts";
 import { durationAsFlag } from "../shared/duration-text.ts";
-import { type Doubt, doubtAbout } from "./core/doubtful-success.ts";
+import { type SuccessDoubt, doubtAbout } from "./core/doubtful-success.ts";
 import { EndpointPace } from "./core/endpoint-pace.ts";
 import { FAILURES_IN_ROW } from "./core/failure-history.ts";
 import type { JobVerdict } from "./core/job-verdict.ts";
@@ -148,7 +148,7 @@ function replyOfResponse(
   };
 }
 
-function doubtText(doubt: Doubt, status: number): string {
+function doubtText(doubt: SuccessDoubt, status: number): string {
   if (doubt === "web page") return `a web page completes a job only with --done-status ${status}: `;
   return doubt === "cut off" ? "the response was cut off: " : "";
 }

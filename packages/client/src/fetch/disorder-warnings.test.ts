@@ -59,19 +59,19 @@ test("each partition whose time goes back is named once, with both offsets and t
       "orders/0 at offset 8 (2026-01-31T10:00:00.000Z) comes after " +
         "orders/0 at offset 7 (2026-01-31T11:00:00.000Z)",
     ),
-    expect.stringContaining("wrong: orders/1 at offset 1"),
+    expect.stringContaining("out of order: orders/1 at offset 1"),
   ]);
 });
 
 test("a live reader notices an old record, although its own partition does not go back", () => {
   expect(warningsOf([batch(0, 0, -2), batch(1, 0, -1), batch(0, 1, -2)])).toEqual([
-    expect.stringMatching(/wrong: orders\/0 at offset 1 .* after orders\/1 at offset 0/),
+    expect.stringMatching(/out of order: orders\/0 at offset 1 .* after orders\/1 at offset 0/),
   ]);
 });
 
 test.for([0.001, 24])("a clock that is %d hours ahead is blamed on its own partition", (hours) => {
   expect(warningsOf([batch(0, 0, hours), batch(1, 0, 0), batch(2, 0, 0), batch(0, 1, 0)])).toEqual([
-    expect.stringMatching(/wrong: orders\/0 at offset 0 .* is ahead of this machine's clock/),
+    expect.stringMatching(/out of order: orders\/0 at offset 0 .* is in the future/),
   ]);
 });
 

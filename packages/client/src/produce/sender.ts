@@ -191,8 +191,9 @@ export class Sender implements ScheduledSender {
   #dispatchQueue(queue: PartitionQueue, nowMs: number): void {
     const { sequencer } = queue;
     const { gate } = this.#settings;
-    if (gate !== undefined && !queue.isEmpty && !gate(queue, this)) return;
+    // The gate of a transaction must see whether the sequencer needs a new identity.
     sequencer.settle();
+    if (gate !== undefined && !queue.isEmpty && !gate(queue, this)) return;
     if (this.#mayClose(queue, nowMs)) this.#closeOpen(queue);
     else if (queue.isHeldUp(nowMs)) this.#settings.moveOn(queue);
     if (queue.isEmpty) {

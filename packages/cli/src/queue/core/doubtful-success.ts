@@ -11,13 +11,13 @@ interface SuccessResponse {
 }
 
 /** Why a 2xx response does not show that its job has run to the end. */
-export type Doubt = "web page" | "cut off" | "other status";
+export type SuccessDoubt = "web page" | "cut off" | "other status";
 
 /** The doubt about a 2xx response. There is none about `doneStatus`, which the user has chosen. */
 export function doubtAbout(
   { status, body, isCutOff }: SuccessResponse,
   doneStatus: number | undefined,
-): Doubt | undefined {
+): SuccessDoubt | undefined {
   if (status === doneStatus) return undefined;
   if (WEB_PAGE.test(decodeUtf8(body.subarray(0, WEB_PAGE_START_BYTES)))) return "web page";
   if (doneStatus !== undefined) return "other status";

@@ -1,5 +1,5 @@
 import type { JobError } from "@stratalog/client";
-import type { Doubt } from "./doubtful-success.ts";
+import type { SuccessDoubt } from "./doubtful-success.ts";
 import type { JobVerdict } from "./job-verdict.ts";
 
 /** 422 Unprocessable Content: the job is wrong, so another attempt is of no use. */
@@ -14,7 +14,7 @@ const RETRY_AFTER_MS_MAX = 3_600_000;
 /** What has come of a request. */
 export interface PushReply {
   /** The response's status, the doubt about a 2xx status, or why there is no response. */
-  readonly end: number | Doubt | "unsent" | "disconnected" | "timed out" | "malformed";
+  readonly end: number | SuccessDoubt | "unsent" | "disconnected" | "timed out" | "malformed";
   /** What is stored with the job if the reply is a failure. */
   readonly error: JobError;
   /** What is stored with the job if the reply is a success. */

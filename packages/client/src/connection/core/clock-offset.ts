@@ -26,12 +26,12 @@ export function allows({ leastMs, mostMs }: ClockSample, offsetMs: number): bool
  * What a client adds to its wall clock to get the brokers' time. One broker can confirm the client's
  * clock, but only a majority can correct it, because the broker's own clock may be the wrong one.
  *
- * | state        | records         | because                                                    |
- * | ------------ | --------------- | ---------------------------------------------------------- |
- * | unmeasured   | wait            | there is no sample since the client began or its clock was set |
- * | contradicted | wait for a vote | the first such sample differs from the client's clock      |
- * | doubted      | are stamped     | a later sample differs, or the last vote had no majority   |
- * | trusted      | are stamped     | the last sample or vote agrees                             |
+ * | state        | records     | because                                                  |
+ * | ------------ | ----------- | -------------------------------------------------------- |
+ * | unmeasured   | wait        | there is no sample since the start, or the last jump     |
+ * | contradicted | wait        | the first sample differs, so a vote has to decide        |
+ * | doubted      | are stamped | a later sample differs, or the last vote had no majority |
+ * | trusted      | are stamped | the last sample or vote agrees                           |
  */
 export class ClockOffset {
   #state: "unmeasured" | "contradicted" | "doubted" | "trusted" = "unmeasured";
@@ -127,7 +127,7 @@ export class ClockOffset {
   }
 }
 
-/** The offset that a majority supports. Undefined if too few brokers have told their time. */
+/** The offset that a majority supports. Undefined if there are too few samples. */
 function votedOffsetMs(
   samples: readonly ClockSample[],
   majority: number,

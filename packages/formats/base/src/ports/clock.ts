@@ -10,8 +10,8 @@ export interface Clock {
    */
   wallMs(): number;
   /**
-   * A test may set this wall clock to skip time. Backoffs and retention then follow its jumps, and a
-   * client does not correct it.
+   * A test may set this wall clock to skip time. Backoffs and retention then follow its jumps,
+   * and a client does not correct it.
    */
   readonly isSetOnPurpose?: boolean;
   /**
