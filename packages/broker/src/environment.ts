@@ -31,7 +31,7 @@ import {
   compactionFilterOn,
   type CompactionFilter,
 } from "@stratalog/log-store";
-import { redactQueueCommand } from "@stratalog/queues/redaction";
+import { redactQueueCommand } from "@stratalog/queues";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { type PeerLink, type TcpLimits, TcpPeerLink } from "@stratalog/raft-host";
 import type { ArchiveStore, partitionOpener } from "@stratalog/replicas";

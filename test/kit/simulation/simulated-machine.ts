@@ -15,7 +15,7 @@ import {
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { findRevisions, makeRun, type RunMaker } from "@stratalog/key-index";
 import { compactionFilterOn } from "@stratalog/log-store";
-import { redactQueueCommand } from "@stratalog/queues/redaction";
+import { redactQueueCommand } from "@stratalog/queues";
 import type { MemoryFileSystem } from "@stratalog/log-store/testing";
 import { type ObjectStore, RetryingObjectStore } from "@stratalog/object-store";
 import { batchTasks, loadBlockCodec } from "@stratalog/record-batch";

@@ -8,7 +8,7 @@ import {
   FrameFilter,
   type CompactionFilterOptions,
 } from "@stratalog/log-store";
-import { redactQueueCommand } from "@stratalog/queues/redaction";
+import { redactQueueCommand } from "@stratalog/queues";
 import type { Numbered } from "./task-thread.ts";
 import type { CompactionFilterAnswer, CompactionFilterTask } from "./threaded-filter.ts";
 

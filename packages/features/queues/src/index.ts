@@ -1,4 +1,5 @@
 export { combinedOutcome } from "./core/cancellation.ts";
+export { redactQueueCommand } from "./core/redact-command.ts";
 export * from "./core/job.ts";
 export type { TopicQueues } from "./core/queue-definition.ts";
 export * from "./core/queue-limits.ts";
