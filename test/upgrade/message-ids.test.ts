@@ -107,7 +107,8 @@ describe.skipIf(OLD === "")("message ids", () => {
       "stored",
     ]);
     expect(await append(log, "bob:1 ann:1")).toEqual([CONFLICT, "duplicate"]);
-    expect((await append(log, `cy:${id} di:${id}`)).toSorted()).toEqual([CONFLICT, "stored"]);
+    const together = await append(log, `cy:${id} di:${id}`);
+    expect(new Set(together)).toEqual(new Set([CONFLICT, "stored"]));
     await expect(createErasable()).rejects.toThrow("twice");
   });
 

@@ -1,6 +1,6 @@
-import { CodedError, decodeUtf8 } from "@stratalog/base";
+import { CodedError, decodeUtf8, idOfOtherKey } from "@stratalog/base";
 import type { KeyAppend, ExpectedKey } from "./key-append.ts";
-import { idOfOtherKey, type KnownIds } from "./known-ids.ts";
+import type { KnownIds } from "./known-ids.ts";
 
 /** What a broker names when it refuses a batch for message ids or conditions. */
 export interface Objections {

@@ -1,4 +1,4 @@
-import { CodedError, decodeUtf8 } from "@stratalog/base";
+import { decodeUtf8 } from "@stratalog/base";
 import { MESSAGE_ID_HEADER, type RecordInput } from "@stratalog/record-batch";
 import type { RecordWaiter } from "./batch-waiters.ts";
 import type { ProduceBatch } from "./produce-batch.ts";
@@ -62,15 +62,6 @@ export function sortByKnownIds(
   const ids = firstOfEach(all, idOf);
   if (ids.size === all.length) return undefined;
   return { duplicates, foreign: [...ids.values()].flat(), rest: [...ids.keys()] };
-}
-
-/** The error for a write whose id belongs to another key, in a cluster that cannot store both. */
-export function idOfOtherKey(topic: string, offset: number | undefined): CodedError {
-  const where = offset === undefined ? "in the same batch for" : `at offset ${offset} of`;
-  const message =
-    `another key has this message id, ${where} ${topic}; nothing was stored. ` +
-    "Use another id until the cluster has reached feature level 11";
-  return new CodedError("MESSAGE_ID_CONFLICT", message);
 }
 
 /** Maps the first record with each name to the later ones. Each record without a name is a first. */

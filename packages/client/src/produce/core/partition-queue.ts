@@ -1,9 +1,9 @@
-import type { CodedError, ErrorCode } from "@stratalog/base";
+import { type CodedError, type ErrorCode, idOfOtherKey } from "@stratalog/base";
 import { decodeBatch, type RecordInput } from "@stratalog/record-batch";
 import type { Objections } from "./append-verdicts.ts";
 import type { BatchBuffers } from "./batch-buffers.ts";
 import type { RecordWaiter } from "./batch-waiters.ts";
-import { idOfOtherKey, type KnownRecord, sortByKnownIds } from "./known-ids.ts";
+import { type KnownRecord, sortByKnownIds } from "./known-ids.ts";
 import { OpenBatch, type Recipient } from "./open-batch.ts";
 import { SHORT_BACKLOG_MS } from "./partitioner.ts";
 import { type AppendCondition, isInDoubt, type ProduceBatch } from "./produce-batch.ts";
@@ -252,7 +252,7 @@ export class PartitionQueue {
         waiter,
         tag,
         recordCount: 1,
-        error: batch.mayBeStored ? error.withOutcomeUnknown() : error,
+        error: isInDoubt(batch) ? error.withOutcomeUnknown() : error,
       };
     });
     // An earlier send can still arrive, and would pass if its ids have left their window by then.

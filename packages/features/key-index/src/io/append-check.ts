@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, idOfOtherKey } from "@stratalog/base";
 import type { PartContext } from "@stratalog/partition";
 import { partitionOfKey, recordCountOf } from "@stratalog/record-batch";
 import type { BatchMessage, BatchPostings } from "../core/batch-postings.ts";
@@ -8,7 +8,6 @@ import type { KeyCondition, KeyedRequest, KeyRevision } from "../ports/partition
 import { IdCheck, type Original, type ScopeKeys } from "./id-check.ts";
 import {
   FailedConditions,
-  idOfOtherKey,
   idOfOtherRecord,
   KnownMessageIds,
   orNotReady,

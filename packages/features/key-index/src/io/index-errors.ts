@@ -70,14 +70,6 @@ export function idOfOtherRecord(name: string, offset: number): CodedError {
   return new CodedError("MESSAGE_ID_CONFLICT", message);
 }
 
-/** The error for an append whose message id was stored under another key, below feature level 11. */
-export function idOfOtherKey(name: string, offset: number): CodedError {
-  const message =
-    `another key has this message id, at offset ${offset} of ${name}; nothing was stored. ` +
-    "Use another id until the cluster has reached feature level 11";
-  return new CodedError("MESSAGE_ID_CONFLICT", message);
-}
-
 /** Returns the beginning of a key as a string, for messages. */
 export function shownKey(key: Uint8Array): string {
   return decodeUtf8(key.subarray(0, SHOWN_BYTES_MAX));

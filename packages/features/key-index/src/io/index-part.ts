@@ -229,8 +229,8 @@ export class IndexPart implements KeyedPart, PartitionKeys {
   }
 
   /**
-   * Begins to file ids under their keys once the cluster allows it. The earlier postings stay, since
-   * rebuilding all indexes of a cluster at the same moment would stop its writers.
+   * Begins to file ids under their keys once the cluster allows it. The earlier postings stay,
+   * since rebuilding all indexes of a cluster at the same moment would stop its writers.
    */
   #followFeatureLevel(): void {
     const hasBareIds = this.#index?.rules.filesIdsByKey === false && this.#settings.idWindowMs > 0;

@@ -1,7 +1,6 @@
-import { CodedError, encodeUtf8, present, RefusalLog } from "@stratalog/base";
+import { CodedError, encodeUtf8, idOfOtherKey, present, RefusalLog } from "@stratalog/base";
 import {
   FailedConditions,
-  idOfOtherKey,
   type KeyReadRequest,
   type KeyReadResult,
   KnownMessageIds,
