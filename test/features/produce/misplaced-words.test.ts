@@ -120,11 +120,12 @@ describe("a word that a producer would ignore", { timeout: 60_000 }, () => {
       await producer.send(record);
       await producer.sendBatch({ topic, records: [record] });
       await queue.add(record);
-      await producer.send({ ...record, topic, key: record.key, value: record.value });
-      await expect(producer.send({ ...record, topic })).rejects.toThrow("a spread does not copy");
+      const spread = { ...(record as object), topic };
+      await producer.send({ ...spread, key: record.key, value: record.value });
+      await expect(producer.send(spread)).rejects.toThrow("a spread does not copy");
     }
     for await (const record of http.replay({ topic: source })) {
-      const copy = { ...record, key: record.keyBytes, value: record.valueBytes };
+      const copy = { ...(record as object), key: record.keyBytes, value: record.valueBytes };
       await http.producer().sendBatch({ topic, records: [copy] });
       await producer.send({ ...copy, topic });
     }

@@ -262,5 +262,6 @@ export const INTERNAL: Readonly<Record<string, readonly string[]>> = {
   MaterializedView: ["load"],
   Producer: ["idle", "sendNow", "storeDone"],
   Queue: ["drain", "running", "storeDone"],
+  Stratalog: ["checkedClock"],
   Worker: ["drain", "running", "storeDone"],
 };

@@ -1,7 +1,6 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { FakeOrders, until } from "../testing/index.ts";
-import { connect } from "./connect.ts";
 
 const topic = "orders";
 const FOR_EVER = 3_600_000;

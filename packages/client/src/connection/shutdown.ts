@@ -41,7 +41,9 @@ export function closeChecked(
   close: (timeoutMs: number | undefined) => Promise<void>,
 ): Promise<void> {
   try {
-    return close(takeOptions(CLOSE_OPTIONS, options).timeoutMs);
+    // As a listener of a process signal, `close` gets its name. A refusal would lose unsent records.
+    const isListener = typeof options === "string" && /^SIG[A-Z\d]+$/.test(options);
+    return close(takeOptions(CLOSE_OPTIONS, isListener ? {} : options).timeoutMs);
   } catch (error) {
     return Promise.reject(error);
   }

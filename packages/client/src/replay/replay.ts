@@ -12,7 +12,6 @@ import {
 } from "../fetch/core/batch-size.ts";
 import { onAbort } from "../runtime/abort-watch.ts";
 import { interruptible } from "../runtime/interruptible.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
 import type { ReplayOptions } from "./replay-options.ts";
 import type { ReplayProgress } from "./replay-progress.ts";
 import type { TopicBatch } from "./topic-batch.ts";

@@ -161,9 +161,11 @@ function refusal({ code, owner }: OptionSet, problem: string): CodedError {
 
 /** A value as messages show it. Objects, functions and URLs with a user may contain a secret. */
 function shown(value: unknown): string {
-  if (typeof value === "object" || typeof value === "function") return typeOf(value);
-  if (typeof value !== "string") return String(value).slice(0, SHOWN_LENGTH_MAX);
-  return value.includes("@") ? "a string" : JSON.stringify(value.slice(0, SHOWN_LENGTH_MAX));
+  if (typeof value === "string") {
+    return value.includes("@") ? "a string" : JSON.stringify(value.slice(0, SHOWN_LENGTH_MAX));
+  }
+  const isPlain = typeof value !== "object" && typeof value !== "function";
+  return isPlain ? String(value as number).slice(0, SHOWN_LENGTH_MAX) : typeOf(value);
 }
 
 function typeOf(value: unknown): string {
