@@ -94,8 +94,9 @@ export function checkUnknownName(set: OptionSet, options: object, name: string):
 
 /** The fields of an object that have a rule. A spread would lose those that are getters of a class. */
 export function knownFields({ rules }: OptionSet, given: object): Record<string, unknown> {
-  const names = Object.keys(rules).filter((name) => name in given);
-  return Object.fromEntries(names.map((name) => [name, Reflect.get(given, name)]));
+  const fields: Record<string, unknown> = {};
+  for (const name in rules) if (name in given) fields[name] = (given as Fields)[name];
+  return fields;
 }
 
 /** The rules of a call that takes only some of another's options. `advice` is for the others. */
