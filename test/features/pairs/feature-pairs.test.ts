@@ -275,6 +275,15 @@ describe.concurrent("refused pairs", () => {
     await expect((await newTopic(removing)).set(INDEXED)).rejects.toMatchObject(refused);
   });
 
+  it("compaction after a key index, once the topic has records", async () => {
+    const [empty, used] = [await newTopic(INDEXED), await newTopic(INDEXED)];
+    await used.send({ key: "k", value: "1" });
+    await expect(used.set(COMPACTED)).rejects.toMatchObject(refusal("a key index and records"));
+    await empty.set(COMPACTED);
+    await empty.send({ key: "k", value: "1" });
+    await empty.set({ "cleanup.policy": "compact,delete" });
+  });
+
   it("transactions and key index, although earlier transactions are indexed", async () => {
     const topic = await newTopic();
     await topic.abort({ key: "k", value: "1" });

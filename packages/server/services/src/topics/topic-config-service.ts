@@ -1,7 +1,8 @@
-import { CodedError, type Timers, type Random } from "@stratalog/base";
+import { type Clock, CodedError, type Timers, type Random } from "@stratalog/base";
 import {
   ALL_TOPIC_SETTINGS,
   checkTopicSettingName,
+  compactsEvents,
   pinnedDefaults,
   snapshotOwnerOf,
   topicByName,
@@ -11,11 +12,13 @@ import {
 } from "@stratalog/metadata";
 import type { Access } from "../access/access.ts";
 import type { AuditLog, SettingChange } from "../access/audit-log.ts";
-import type { Call } from "../call.ts";
+import { ANSWER_SHARE, type Call } from "../call.ts";
 import { dryRun } from "../cluster/dry-run.ts";
 import { checkFormed, followChange } from "../cluster/metadata-wait.ts";
-import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
+import type { ClusterMetadata, Controller, Leaders } from "../ports/cluster.ts";
+import type { PartitionContents } from "../ports/partition-contents.ts";
 import { existingTopic } from "./partition-finder.ts";
+import { topicHasRecords } from "./topic-has-records.ts";
 import type { TopicRefusals } from "./topic-refusals.ts";
 import { topicSettings, type TopicSettingDetails } from "./topic-settings.ts";
 
@@ -55,7 +58,10 @@ export interface TopicConfigServiceOptions {
   readonly audit: AuditLog;
   readonly metadata: ClusterMetadata;
   readonly controller: Controller;
+  readonly leaders: Leaders;
+  readonly contents: PartitionContents;
   readonly random: Random;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly refusals: TopicRefusals;
   /** This broker's defaults for topic settings. */
@@ -163,6 +169,7 @@ export class TopicConfigService {
       throw new CodedError("INVALID_REQUEST", `${both} is both set and reset`);
     }
     const command = changeCommand(change, this.#options);
+    await this.#refuseCompactedEvents(command, call);
     if (isDryRun) return void dryRun(this.#options, command);
     const shown = (): TopicConfigOverrides => topicByName(metadata.image, name)?.config ?? {};
     const changes = settingChanges(shown(), change);
@@ -179,6 +186,26 @@ export class TopicConfigService {
     await followChange(metadata, { ...call, timers }, () =>
       showsChange(shown(), { set, reset: unset }),
     );
+  }
+
+  /** The controller does not know whether a topic has records, so this broker asks the leaders. */
+  async #refuseCompactedEvents(
+    command: ReturnType<typeof changeCommand>,
+    call: Call,
+  ): Promise<void> {
+    const { metadata, clock } = this.#options;
+    const topic = topicByName(metadata.image, command.name);
+    if (topic === undefined) return;
+    // A reset of the index does not count, because Kafka's AlterConfigs resets it unasked.
+    if (!compactsEvents(topic.config, { ...topic.config, ...command.set })) return;
+    // The controller's refusals come first, because they hold for an empty topic too.
+    dryRun(this.#options, command);
+    const deadlineMs = clock.monotonicMs() + call.timeoutMs * ANSWER_SHARE;
+    if (!(await topicHasRecords(this.#options, topic, deadlineMs))) return;
+    const message =
+      `topic ${topic.name} has a key index and records, and compaction would delete all but the ` +
+      "last event of each stream. For a key-value table, create a topic with both settings";
+    throw new CodedError("INVALID_CONFIG", message, { details: { name: "cleanup.policy" } });
   }
 }
 
