@@ -8,7 +8,7 @@ import type { OpenController } from "@stratalog/controller";
 import type { GroupCoordinators, TransactionCoordinators } from "@stratalog/coordinators";
 import { forgetState } from "@stratalog/data-directory";
 import type { LogStore } from "@stratalog/log-store";
-import { restoreWarnings, sharedAddressWarnings } from "@stratalog/metadata";
+import { LEVEL, restoreWarnings, sharedAddressWarnings } from "@stratalog/metadata";
 import { Deadlines, type RackRoutes, type StoragePressure } from "@stratalog/partition";
 import {
   type ErasureCheck,
@@ -103,6 +103,7 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
     pressure: (replicas) =>
       fullDisks.leaveNoMajority(replicas) ? "full" : pressureOf(storage.logs),
     recentMigrationMs: () => grace.recentMigrationMs(),
+    storesTimes: () => view.image.featureLevel >= LEVEL.recordTimes,
     queues: queues.options,
     askCoordinator: (group) => (producerId, joiner) => link.ask(group, producerId, joiner),
     indexes: hostIndexes(deps),

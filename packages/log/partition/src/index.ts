@@ -5,6 +5,7 @@ export type { ArchivedRecords } from "./ports/archived-records.ts";
 export type { ReplicaLog } from "./ports/replica-log.ts";
 export type { StoragePressure } from "./io/overload-errors.ts";
 export { type Deadline, Deadlines } from "./io/deadlines.ts";
+export type { DeletedTimes } from "./core/deleted-times.ts";
 export { type Chunks, encodePartitionSnapshot } from "./core/partition-snapshot.ts";
 export { ProducerBudget } from "./core/producer-budget.ts";
 export {

@@ -23,6 +23,8 @@ export const LEVEL = {
   snapshotOwners: 11,
   /** `accepted.start.offsets`, without which an event store that has lost records is refused. */
   acceptedStarts: 11,
+  /** What a partition remembers of its records' timestamps, in commands, snapshots and archives. */
+  recordTimes: 11,
 } as const;
 
 /** The levels below the base that the migration and the readers of stored data compare with. */

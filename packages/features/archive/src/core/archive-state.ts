@@ -64,6 +64,12 @@ export const archiveStateShape = shape.exact({
   lostEndOffset: shape.optional(count),
   /** Offsets that a restore has given up. They are sorted and do not touch. */
   gaps: shape.optional(shape.list(shape.exact({ fromOffset: count, endOffset: count }))),
+  /** The offsets that have records far in the future of their upload, which no name tells of. */
+  ahead: shape.optional(
+    shape.exact({ fromOffset: count, endOffset: count, maxTimestampMs: count }),
+  ),
+  /** What the partition remembered of its deleted records. Only a restore point keeps this current. */
+  deleted: shape.optional(shape.exact({ offset: count, spans: shape.list(shape.integer(-1)) })),
 });
 
 const commandShape = shape.tagged({
@@ -78,8 +84,8 @@ const commandShape = shape.tagged({
     startOffset: count,
     nowMs: count,
   }),
-  /** Records that an object has been stored. */
-  uploaded: shape.exact({ firstOffset: count, ...tipFields }),
+  /** Records that an object has been stored. `aheadMs` is its newest time, if that is far ahead. */
+  uploaded: shape.exact({ firstOffset: count, ...tipFields, aheadMs: shape.optional(count) }),
   /** Records that all objects of a base have been stored. */
   rebased: shape.exact({ base: baseShape }),
   end: shape.exact({}),
@@ -121,10 +127,17 @@ export function applyArchiveCommand(
       return { ...state, isWhole, homes: [...state.homes, ...added] };
     }
     case "uploaded": {
-      const { type: _, firstOffset, ...tip } = command;
+      const { type: _, firstOffset, aheadMs, ...tip } = command;
       // A deletion of records may have moved the archive's end into this object, or past it.
       const continues = firstOffset <= state.endOffset && tip.endOffset > state.endOffset;
-      return continues ? { ...state, ...tip } : state;
+      if (!continues) return state;
+      if (aheadMs === undefined) return { ...state, ...tip };
+      const { fromOffset = firstOffset, maxTimestampMs = 0 } = remainingAhead(state) ?? {};
+      const newest = {
+        endOffset: tip.endOffset,
+        maxTimestampMs: Math.max(maxTimestampMs, aheadMs),
+      };
+      return { ...state, ...tip, ahead: { fromOffset, ...newest } };
     }
     case "rebased": {
       const completeOffset = Math.max(state.completeOffset, state.endOffset);
@@ -150,6 +163,11 @@ function begun(command: Extract<ArchiveCommand, { type: "begin" }>, offset: numb
   const homes = [{ clusterId, fromOffset: startOffset }];
   const tip = { endOffset: startOffset, totalBytes: 0, maxTimestampMs: 0 };
   return { turn, isOn: true, isWhole, begunMs, homes, startOffset, ...tip, completeOffset: offset };
+}
+
+/** The state's `ahead`, unless all of those records are deleted. */
+export function remainingAhead({ ahead, startOffset }: ArchiveState): ArchiveState["ahead"] {
+  return ahead !== undefined && ahead.endOffset > startOffset ? ahead : undefined;
 }
 
 /** No replica has dropped the records from the returned offset on from its disk. */

@@ -5,19 +5,30 @@ import {
   loadCodec,
   maxTimestampOf,
 } from "@stratalog/record-batch";
-import { type ArchiveState, clusterPrefixesOf } from "../core/archive-state.ts";
+import { type ArchiveState, clusterPrefixesOf, remainingAhead } from "../core/archive-state.ts";
 import { partitionFolder } from "../core/object-name.ts";
+import { folderRangeAt } from "../core/restore-points.ts";
 import type { ArchiveReader } from "./archive-reader.ts";
 
-/** Finds the first archived record below `endOffset` with a timestamp of at least `timestampMs`. */
+/**
+ * The times in names are capped at the upload. A record that is further ahead than this is noted in
+ * the state, and a nearer one is found by a search that begins this much earlier.
+ */
+export const AHEAD_MS_MAX = 60_000;
+
+/**
+ * Finds the first archived record below `endOffset` with a timestamp of at least `timestampMs`. It
+ * misses one that was more than `slackMs` in the future at its upload.
+ */
 export async function findArchivedTime(
   reader: ArchiveReader,
   state: () => ArchiveState,
   timestampMs: number,
   endOffset: number,
+  slackMs = 0,
 ): Promise<TimedOffset | undefined> {
-  if (state().maxTimestampMs < timestampMs) return undefined;
-  const bisect = (): Promise<number> => firstCandidate(reader, state(), timestampMs);
+  if (state().maxTimestampMs < timestampMs - slackMs) return undefined;
+  const bisect = (): Promise<number> => firstCandidate(reader, state(), timestampMs - slackMs);
   let offset = await reader.retrying(state().startOffset, bisect);
   const query = { timestampMs, nowMs: Infinity };
   while ((offset = Math.max(offset, state().startOffset)) < endOffset) {
@@ -57,8 +68,26 @@ async function firstCandidate(
   return low;
 }
 
-/** Returns the largest timestamp in the batches, capped at `nowMs`, or 0 if there is none. */
-export async function newestTimeIn(batches: readonly Uint8Array[], nowMs: number): Promise<number> {
+/** The last object that ends at or below an offset and before all records that were far ahead. */
+export async function objectBelow(
+  { stored }: ArchiveReader,
+  state: ArchiveState,
+  offset: number,
+): Promise<Pick<ArchiveState, "endOffset" | "maxTimestampMs"> | undefined> {
+  let endOffset = Math.min(offset, remainingAhead(state)?.fromOffset ?? Infinity);
+  if (endOffset >= state.endOffset) return state;
+  while (endOffset > state.startOffset) {
+    const { folder } = folderRangeAt(stored.place, state, endOffset - 1);
+    const [object] = await stored.page(folder, endOffset - 1, 1);
+    if (object === undefined || object.firstOffset >= endOffset) return undefined;
+    if (object.endOffset <= endOffset) return object;
+    endOffset = object.firstOffset;
+  }
+  return undefined;
+}
+
+/** Returns the largest timestamp in the batches, or 0 if there is none. */
+export async function newestTimeIn(batches: readonly Uint8Array[]): Promise<number> {
   let newestMs = 0;
   for (const batch of batches) {
     // Earlier releases stored batches whose headers lack the time.
@@ -66,5 +95,5 @@ export async function newestTimeIn(batches: readonly Uint8Array[], nowMs: number
     if (lacksTime) await loadCodec(compressionTypeOf(batch, 0) ?? "none");
     newestMs = Math.max(newestMs, lacksTime ? newestRecordMs(batch, 0) : maxTimestampOf(batch, 0));
   }
-  return Math.min(newestMs, nowMs);
+  return Math.min(newestMs, Number.MAX_SAFE_INTEGER);
 }

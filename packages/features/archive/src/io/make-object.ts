@@ -4,7 +4,7 @@ import type { ArchiveTip } from "../core/archive-state.ts";
 import { writtenByMs } from "../core/backlog.ts";
 import { ObjectBuilder } from "../core/object-format.ts";
 import type { ObjectNameFields } from "../core/object-name.ts";
-import { newestTimeIn } from "./archived-times.ts";
+import { AHEAD_MS_MAX, newestTimeIn } from "./archived-times.ts";
 import type { ArchiveContext } from "./archive-context.ts";
 
 /** An object that has been built in memory and is ready for upload. */
@@ -13,6 +13,8 @@ export interface MadeObject {
   readonly parts: readonly Uint8Array[];
   /** The archive's end and totals once this object is added. */
   readonly tip: ArchiveTip;
+  /** Its newest time, if that lies so far in the future that the archive's state must note it. */
+  readonly aheadMs: number | undefined;
 }
 
 /**
@@ -32,6 +34,7 @@ export async function makeObject(
   const builder = new ObjectBuilder(blockBytes);
   const firstOffset = before.endOffset;
   let [endOffset, lastCrc] = [firstOffset, 0];
+  let aheadMs: number | undefined;
   while (endOffset < limitOffset && builder.sizeBytes < objectBytes) {
     const { forgottenBelow } = transactions.aborted;
     const read = await bucket.logReads.run(async () => {
@@ -48,7 +51,11 @@ export async function makeObject(
     );
     endOffset = read.nextOffset;
     lastCrc = crcEndingAt(read.batches, endOffset);
-    builder.add(settled, endOffset, await newestTimeIn(settled, clock.wallMs()));
+    const newestMs = await newestTimeIn(settled);
+    const nowMs = clock.wallMs();
+    const isAhead = newestMs > nowMs + AHEAD_MS_MAX && replica.storesTimes();
+    if (isAhead) aheadMs = Math.max(aheadMs ?? 0, newestMs);
+    builder.add(settled, endOffset, Math.min(newestMs, nowMs));
     read.release?.();
   }
   const blocks = builder.end(endOffset);
@@ -67,7 +74,7 @@ export async function makeObject(
   context.made.plainBytes += builder.sizeBytes;
   context.made.storedBytes += totalBytes - bytesBefore;
   const fields = { firstOffset, endOffset, bytesBefore, maxTimestampMs, closedMs, lastCrc };
-  return { fields, parts, tip: { endOffset, totalBytes, maxTimestampMs } };
+  return { fields, parts, tip: { endOffset, totalBytes, maxTimestampMs }, aheadMs };
 }
 
 /** Returns the checksum of the last batch if that batch ends at `endOffset`, and otherwise 0. */

@@ -11,7 +11,7 @@ import {
   type VerifyRequest,
 } from "@stratalog/partition";
 import type { ArchiveSettings } from "../core/archive-settings.ts";
-import { type ArchiveState, replicatedFrom } from "../core/archive-state.ts";
+import { type ArchiveState, remainingAhead, replicatedFrom } from "../core/archive-state.ts";
 import {
   UploadBacklog,
   bytesBetween,
@@ -25,7 +25,7 @@ import { proposeToArchive } from "./archive-context.ts";
 import { ArchiveEnding } from "./archive-ending.ts";
 import { ArchiveLeader } from "./archive-leader.ts";
 import { ArchiveReader } from "./archive-reader.ts";
-import { findArchivedTime } from "./archived-times.ts";
+import { AHEAD_MS_MAX, findArchivedTime, objectBelow } from "./archived-times.ts";
 import type { Bucket } from "./bucket.ts";
 import { StoredPartition } from "./stored-partition.ts";
 import { uncheckedStep, ArchiveVerifier } from "./archive-verifier.ts";
@@ -166,6 +166,25 @@ export class RunningArchive implements ArchivedRecords {
 
   async findByTimestamp(timestampMs: number, endOffset: number) {
     return await findArchivedTime(this.#openReader(), () => this.state, timestampMs, endOffset);
+  }
+
+  async findAllFrom(timestampMs: number, endOffset: number) {
+    const ahead = remainingAhead(this.state);
+    const isAhead = ahead !== undefined && ahead.maxTimestampMs >= timestampMs;
+    const offset = isAhead ? Math.max(ahead.fromOffset, this.startOffset) : Infinity;
+    const [reader, limit] = [this.#openReader(), Math.min(offset, endOffset)];
+    const found = await findArchivedTime(
+      reader,
+      () => this.state,
+      timestampMs,
+      limit,
+      AHEAD_MS_MAX,
+    );
+    return found ?? (offset < endOffset ? { offset } : undefined);
+  }
+
+  async objectsBelow(offset: number) {
+    return await objectBelow(this.#openReader(), this.state, offset);
   }
 
   async findNewest(sinceMs: number, endOffset: number) {

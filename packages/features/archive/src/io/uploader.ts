@@ -77,12 +77,17 @@ export class Uploader {
     }
   }
 
-  async #store({ fields, parts, tip }: MadeObject, earlier: Promise<void>): Promise<void> {
+  async #store({ fields, parts, tip, aheadMs }: MadeObject, earlier: Promise<void>): Promise<void> {
     const { bucket, stored, signal } = this.#context;
     const folder = partitionFolder(bucket.clusterId, stored.place);
     await bucket.put(objectName(folder, fields), parts, signal);
     await earlier;
-    proposeOrThrow(this.#context, { type: "uploaded", firstOffset: fields.firstOffset, ...tip });
+    proposeOrThrow(this.#context, {
+      type: "uploaded",
+      firstOffset: fields.firstOffset,
+      ...tip,
+      ...(aheadMs !== undefined && { aheadMs }),
+    });
     if (tip.endOffset > (this.#proposedTip?.endOffset ?? 0)) this.#proposedTip = tip;
   }
 }

@@ -151,6 +151,19 @@ export interface ConsumePartition {
    * This has no effect unless ConsumeOpen names all codecs and sets sparse_batches. Default false.
    */
   readonly readsBlocks: boolean;
+  /**
+   * The client wants only records with these timestamps. The broker may then pass batches that have
+   * none, as it passes aborted ones. It still sends some, so the client must check each record.
+   */
+  readonly times: TimeRange | null;
+}
+
+/** Timestamps, in milliseconds since 1970. */
+export interface TimeRange {
+  /** The first one; -1 includes records without a timestamp. */
+  readonly fromMs: number;
+  /** The one after the last. */
+  readonly toMs: number;
 }
 
 /** Moves one subscription. */
@@ -394,6 +407,11 @@ export interface OffsetQuery {
   readonly timestampMs?: number;
   /** The stable offset, confirmed like `latest`. */
   readonly stable?: Stable;
+  /**
+   * With timestamp_ms: no record before the answer has that time or a later one. By default, the
+   * search passes records that are dated in the future if older ones follow them.
+   */
+  readonly missesNone: boolean;
 }
 
 /** Selects the first offset. */
@@ -451,6 +469,15 @@ export interface OffsetAnswer {
   readonly index: IndexStatus | null;
   /** Present when the topic is archived. */
   readonly archive: PartitionArchive | null;
+  /** The query had misses_none, and the broker knows that field. Those before 0.11.0 do not. */
+  readonly missesNone: boolean;
+  /**
+   * For earliest: ranges that contain the timestamps of deleted records. Each is a pair of its first
+   * millisecond and the one after its last.
+   */
+  readonly deletedTimes: readonly number[];
+  /** For earliest: deleted_times covers all offsets below the answer. */
+  readonly knowsDeletedTimes: boolean;
 }
 
 /** The index of keys and message ids at the leader of a partition. */

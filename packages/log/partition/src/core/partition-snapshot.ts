@@ -1,6 +1,8 @@
 import { decodeBase64, decodeJson, encodeBase64, encodeJson, shape } from "@stratalog/base";
+import { type DeletedTimes, deletedTimesShape, timeSpansShape } from "./deleted-times.ts";
 import { REMEMBERED_BATCHES } from "./producer-history.ts";
 import type { ProducerEntry } from "./producer-table.ts";
+import type { TimeZone } from "./time-map.ts";
 
 /**
  * All state that a replica derives from its log. A restart loads it and replays only the frames
@@ -11,6 +13,8 @@ export interface PartitionSnapshot {
   readonly nextOffset: number;
   readonly logStartOffset: number;
   readonly producers: readonly (readonly [producerId: number, entry: ProducerEntry])[];
+  readonly deleted?: DeletedTimes | undefined;
+  readonly timeZones?: readonly TimeZone[] | undefined;
   /** The keyed parts that have state, by name; undefined when there is none. */
   readonly parts?: ReadonlyMap<string, PartSnapshot> | undefined;
 }
@@ -34,6 +38,17 @@ const snapshotShape = shape.object({
   index: counter,
   nextOffset: counter,
   logStartOffset: counter,
+  deleted: shape.optional(deletedTimesShape),
+  timeZones: shape.optional(
+    shape.list(
+      shape.exact({
+        fromOffset: counter,
+        endOffset: counter,
+        sizeBytes: counter,
+        spans: timeSpansShape,
+      }),
+    ),
+  ),
   producers: shape.list(
     shape.object({
       id: counter,
@@ -75,14 +90,14 @@ export function encodePartitionSnapshot(
   snapshot: PartitionSnapshot,
   form: "inline" | "named" = "inline",
 ): Uint8Array {
-  const { index, nextOffset, logStartOffset } = snapshot;
+  const { index, nextOffset, logStartOffset, deleted, timeZones } = snapshot;
   const producers = snapshot.producers.map(([id, { history, seenWallMs }]) => ({
     id,
     epoch: history.epoch,
     seenWallMs,
     batches: history.batches,
   }));
-  const common = { index, nextOffset, logStartOffset, producers };
+  const common = { index, nextOffset, logStartOffset, deleted, timeZones, producers };
   if (snapshot.parts === undefined) return encodeJson({ ...common, version: 1 });
   const parts = [...snapshot.parts].map(([part, saved]) => ({
     name: part,
@@ -107,13 +122,14 @@ export function decodePartitionSnapshot(
     const version = decodeJson(bytes, versionShape);
     return !version.ok && version.isLater === true ? "later" : undefined;
   }
-  const { version, index, nextOffset, logStartOffset } = decoding.value;
+  const { version, index, nextOffset, logStartOffset, deleted, timeZones } = decoding.value;
   const producers: (readonly [number, ProducerEntry])[] = [];
   for (const { id, epoch, seenWallMs, batches } of decoding.value.producers) {
     if (batches.length > REMEMBERED_BATCHES) return version === 1 ? undefined : "later";
     producers.push([id, { history: { epoch, batches }, seenWallMs }]);
   }
-  const common = { index, nextOffset, logStartOffset, producers };
+  const times = { ...(deleted && { deleted }), ...(timeZones && { timeZones }) };
+  const common = { index, nextOffset, logStartOffset, ...times, producers };
   if (version === 1) return common;
   const parts = decodeParts(bytes, storedChunk);
   return parts === undefined ? "later" : { ...common, parts };

@@ -1,5 +1,5 @@
 import type { BatchRange, BatchRead, CompressedBatches } from "@stratalog/log-store";
-import { type Clock, CodedError } from "@stratalog/base";
+import { type Clock, CodedError, type DeletedRecords, type TimeRange } from "@stratalog/base";
 import { fetchPosition } from "../core/fetch-position.ts";
 import { withoutAborted } from "../core/without-aborted.ts";
 import type { PartitionLimits } from "../partition-config.ts";
@@ -14,6 +14,7 @@ import type {
   PartitionReadRequest,
 } from "../ports/partition-service.ts";
 import type { RackRoutes } from "../ports/rack-routes.ts";
+import { DECODED_BYTES, loadCodecsOf, zonesOfRead } from "./batch-times.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { FetchWaiters } from "./fetch-waiters.ts";
 import { findByTime } from "./find-by-time.ts";
@@ -116,6 +117,41 @@ export class Reader {
 
   /** Returns the available batches, if any. It waits neither for more nor for the archive. */
   read(request: PartitionReadRequest): FetchResult | Promise<FetchResult> {
+    const { times } = request;
+    return times === undefined ? this.#readRouted(request) : this.#readByTime(request, times);
+  }
+
+  /** Each call takes one step, so a long search neither blocks the session nor looks like an outage. */
+  #readByTime(request: PartitionReadRequest, times: TimeRange): FetchResult | Promise<FetchResult> {
+    const { offset, leaderEpoch, rack } = request;
+    const state = this.#state;
+    if (offset < state.startOffset || offset >= state.highWatermark)
+      return this.#readRouted(request);
+    const step = state.timeMap.stepAt(offset, times, request.maxBytes);
+    if (step.kind === "read") return this.#readRouted({ ...request, maxBytes: step.maxBytes });
+    if (step.kind === "unknown") return this.#mapAndRead(request, times);
+    const isFollower =
+      !state.isLeader && rack !== undefined && this.#racks?.isOwnRack(rack) === true;
+    if (isFollower) this.#lease.check(offset, leaderEpoch);
+    else checkLeader(state, leaderEpoch);
+    const nextOffset = Math.min(step.endOffset, state.highWatermark);
+    return this.#result(request, { batches: NO_BATCHES, bytes: 0, nextOffset });
+  }
+
+  /** The map serves all readers, so it gets the records of open and aborted transactions too. */
+  async #mapAndRead(request: PartitionReadRequest, times: TimeRange): Promise<FetchResult> {
+    const { offset } = request;
+    const plain = { isUncommitted: true, readerChecks: false, mayJoin: false, readsBlocks: false };
+    const read = await this.#readRouted({ ...request, ...plain, maxBytes: DECODED_BYTES });
+    if (read.nextOffset === offset) return read;
+    await loadCodecsOf(read.batches);
+    for (const zone of zonesOfRead(offset, read)) this.#state.timeMap.add(zone);
+    read.release?.();
+    const isKnown = this.#state.timeMap.stepAt(offset, times, 1).kind !== "unknown";
+    return await (isKnown ? this.#readByTime(request, times) : this.#readRouted(request));
+  }
+
+  #readRouted(request: PartitionReadRequest): FetchResult | Promise<FetchResult> {
     const { rack, offset, leaderEpoch } = request;
     if (rack === undefined || this.#racks === undefined) return this.#read(request, "peek");
     const state = this.#state;
@@ -244,7 +280,7 @@ export class Reader {
       // A new leader waits for its first entry: the command that raised the log start may be
       // committed but not yet applied here.
       if (!this.#state.replication.isLeaderReady) await this.#confirmedEnd();
-      return this.#listed({ offset: this.#state.startOffset });
+      return { ...this.#listed({ offset: this.#state.startOffset }), ...this.#deletedRecords() };
     }
     const endOffset = await this.#confirmedEnd();
     if (target === "latest") return this.#listed({ offset: endOffset });
@@ -256,6 +292,20 @@ export class Reader {
   endOfEpoch({ epoch, leaderEpoch }: EpochQuery): EpochEnd | undefined {
     checkLeader(this.#state, leaderEpoch);
     return epoch < 0 ? undefined : this.#state.log.endOfEpoch(epoch);
+  }
+
+  #deletedRecords(): DeletedRecords {
+    const { deleted, startOffset, highWatermark, log, trimmedByMs } = this.#state;
+    const deletedTimes = deleted?.spans ?? [];
+    const knowsDeletedTimes = (deleted?.offset ?? 0) >= startOffset;
+    if (knowsDeletedTimes || startOffset < highWatermark)
+      return { deletedTimes, knowsDeletedTimes };
+    // No remaining record stands for the deleted ones, so the time by which they were written does.
+    // Without it, a quiet partition would fail replays for ever.
+    const newest = log.segments().at(-1);
+    const writtenMs = newest ? Math.max(newest.createdMs, newest.maxTimestampMs) : trimmedByMs;
+    const endMs = Math.floor(Math.min(writtenMs, trimmedByMs)) + 1;
+    return { deletedTimes: [-1, endMs, ...deletedTimes], knowsDeletedTimes: true };
   }
 
   #listed(found: Pick<ListedOffset, "offset" | "timestampMs">): ListedOffset {

@@ -1,6 +1,8 @@
 import { assert, present } from "@stratalog/base";
 import type { BatchRange, BatchRead } from "@stratalog/log-store";
 import type { Replication } from "@stratalog/raft-host";
+import type { DeletedTimes } from "../core/deleted-times.ts";
+import { TimeMap } from "../core/time-map.ts";
 import { TransactionTable } from "../core/transaction-table.ts";
 import type { ArchivedRecords } from "../ports/archived-records.ts";
 import type { ReplicaLog } from "../ports/replica-log.ts";
@@ -16,6 +18,13 @@ export class ReplicaProgress {
   readonly partition: number;
   readonly log: ReplicaLog;
   readonly transactions = new TransactionTable();
+  readonly timeMap = new TimeMap();
+  /** Whether the cluster's feature level allows storing the times of records. */
+  readonly storesTimes: () => boolean;
+  /** Set by the log start. */
+  deleted: DeletedTimes | undefined;
+  /** Set by the log start: a time by which the log had its present start. */
+  trimmedByMs = 0;
   #replication: Replication | undefined;
   #highWatermark: number;
   #appliedIndex: number;
@@ -42,7 +51,9 @@ export class ReplicaProgress {
     readonly log: ReplicaLog;
     readonly appliedIndex: number;
     readonly appliedEndOffset: number;
+    readonly storesTimes?: (() => boolean) | undefined;
   }) {
+    this.storesTimes = options.storesTimes ?? (() => false);
     this.topic = options.topic;
     this.partition = options.partition;
     this.log = options.log;

@@ -1,4 +1,4 @@
-import type { Acks, CodedError } from "@stratalog/base";
+import type { Acks, CodedError, DeletedRecords, TimeRange } from "@stratalog/base";
 import type { CompactionStatus, CompressedBatches } from "@stratalog/log-store";
 import type { ImportedRange } from "../core/import-plan.ts";
 import type { AbortedSpan } from "../core/without-aborted.ts";
@@ -133,6 +133,8 @@ export interface PartitionReadRequest {
    * rack serves the read while it has a lease.
    */
   readonly rack?: string | undefined;
+  /** Lets `read` pass batches without a record in this range. It may still return some. */
+  readonly times?: TimeRange | undefined;
 }
 
 export interface FetchRequest extends PartitionReadRequest {
@@ -186,14 +188,16 @@ export interface FetchResult {
   readonly release?: () => void;
 }
 
-export type OffsetTarget =
-  | "earliest"
-  | "latest"
-  | "stable"
-  | "newest"
-  | { readonly timestampMs: number };
+export type OffsetTarget = "earliest" | "latest" | "stable" | "newest" | TimeTarget;
 
-export interface ListedOffset {
+export interface TimeTarget {
+  readonly timestampMs: number;
+  /** Also stops at a record that is dated in the future, which a search for a position passes. */
+  readonly missesNone?: boolean;
+}
+
+/** The answer for "earliest" also tells of the deleted records. */
+export interface ListedOffset extends Partial<DeletedRecords> {
   readonly offset: number;
   readonly timestampMs?: number;
   readonly stableOffset: number;

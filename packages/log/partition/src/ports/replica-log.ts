@@ -87,6 +87,7 @@ export interface ReplicaLog {
   /** The log's segments, oldest first. Appends go to the newest, unless it is sealed. */
   segments(): readonly (RetentionSegment & {
     readonly isSealed?: boolean;
+    readonly hasAllTimes?: boolean | undefined;
     readonly lastIndex?: number;
   })[];
   /** Closes the newest segment in the background if it is large or old. */

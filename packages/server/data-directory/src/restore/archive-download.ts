@@ -68,6 +68,8 @@ export class ArchiveDownload {
             queueOffsetOf: (queue) => queueOffsetIn(archived, queue),
             savedQueues: archived.resumedQueues,
             archive: archived.isContinued ? state : undefined,
+            // A restore to an earlier time may bring deleted records back.
+            deleted: (state.deleted?.offset ?? 0) <= state.startOffset ? state.deleted : undefined,
           }),
       }),
     );

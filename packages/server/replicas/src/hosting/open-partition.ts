@@ -58,6 +58,7 @@ export interface PartitionOpenerOptions {
   /** Whether the disks of these replicas can take more records, or are busy or full. */
   readonly pressure: (replicas: readonly ReplicaIdentity[]) => StoragePressure;
   readonly recentMigrationMs?: PartitionReplicaOptions["recentMigrationMs"];
+  readonly storesTimes?: PartitionReplicaOptions["storesTimes"];
   readonly queues: QueueOptions & SharedScheduleOptions;
   readonly indexes: ReplicaIndexes;
   readonly archives: ReplicaArchives;
@@ -163,6 +164,7 @@ function fixedOptions(
     limits,
     askCoordinator: options.askCoordinator?.(group),
     recentMigrationMs: options.recentMigrationMs,
+    storesTimes: options.storesTimes,
     racks: options.racks?.(group),
     snapshots: { store: keyValue, key: snapshotKey(group) },
   };

@@ -1,7 +1,7 @@
 import { ARCHIVE_PART, archiveChunks, type ArchiveState } from "@stratalog/archive";
 import type { GroupNumber, KeyValueChange } from "@stratalog/base";
 import type { TopicImage } from "@stratalog/metadata";
-import { encodePartitionSnapshot } from "@stratalog/partition";
+import { type DeletedTimes, encodePartitionSnapshot } from "@stratalog/partition";
 import { initialQueueChunks, QUEUES_PART, type SavedJobs } from "@stratalog/queues";
 import { snapshotKey } from "./open-partition.ts";
 
@@ -18,6 +18,7 @@ export interface RebuiltState {
     | readonly { readonly queue: number; readonly jobs: SavedJobs }[]
     | undefined;
   readonly archive: ArchiveState | undefined;
+  readonly deleted?: DeletedTimes | undefined;
 }
 
 /**
@@ -29,7 +30,7 @@ export function rebuiltSnapshot(
   { queues = [] }: Pick<TopicImage, "queues">,
   state: RebuiltState,
 ): KeyValueChange {
-  const { replayAfter, lastIndex: index, logStartOffset, archive } = state;
+  const { replayAfter, lastIndex: index, logStartOffset, archive, deleted } = state;
   const begun = queues.map(({ number, isOrderedByKey }) => {
     const saved = state.savedQueues?.find(({ queue }) => queue === number)?.jobs;
     const jobs = saved ?? { scannedTo: state.queueOffsetOf(number), unfinished: [], dead: [] };
@@ -37,6 +38,12 @@ export function rebuiltSnapshot(
   });
   const parts = new Map([[QUEUES_PART, { index, chunks: initialQueueChunks(begun) }]]);
   if (archive !== undefined) parts.set(ARCHIVE_PART, { index, chunks: archiveChunks(archive) });
-  const value = encodePartitionSnapshot({ ...replayAfter, logStartOffset, producers: [], parts });
+  const value = encodePartitionSnapshot({
+    ...replayAfter,
+    logStartOffset,
+    deleted,
+    producers: [],
+    parts,
+  });
   return { type: "put", key: snapshotKey(group), value };
 }

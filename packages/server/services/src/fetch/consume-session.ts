@@ -309,10 +309,10 @@ export class ConsumeSession {
     const creditBytes = Math.min(this.#creditBytes, subscription.creditBytes);
     const maxBytes = Math.min(this.#limits.partitionBytes, roomBytes, creditBytes);
     const epoch = leaderEpoch === undefined ? {} : { leaderEpoch };
-    const { readsBlocks } = subscription;
+    const { readsBlocks, times } = subscription;
     const form = { isUncommitted: this.#isUncommitted, mayJoin: this.#stream.mayJoin, readsBlocks };
     try {
-      const request = { offset, maxBytes, readerChecks, rack, ...form, ...epoch };
+      const request = { offset, maxBytes, readerChecks, rack, times, ...form, ...epoch };
       const answer = this.#readPartition(replica, request);
       if (!(answer instanceof Promise)) {
         this.#take(subscription, generation, answer);

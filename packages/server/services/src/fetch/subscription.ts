@@ -1,3 +1,4 @@
+import type { TimeRange } from "@stratalog/base";
 import type { PartitionBounds, PartitionService } from "@stratalog/partition";
 
 /** One partition of a consume stream. Only its session changes it. */
@@ -12,6 +13,7 @@ export interface PartitionSubscription {
   readonly rack: string | undefined;
   /** Next offset to read. */
   offset: number;
+  readonly times: TimeRange | undefined;
   /** Number of the client's last seek. Results of reads from before it are dropped. */
   generation: number;
   /** Bytes that this subscription may still be sent; infinite if it has no credit of its own. */
@@ -55,6 +57,8 @@ export interface SubscribeRequest {
   readonly readsBlocks?: boolean;
   /** The client's rack, if it can continue at a follower there. */
   readonly rack?: string | undefined;
+  /** The client wants only the records of these times. */
+  readonly times?: TimeRange | undefined;
   /** Credit of this subscription alone. Default: it needs only the stream's credit. */
   readonly creditBytes?: number | undefined;
 }
@@ -76,6 +80,7 @@ export function newSubscription(
     // A block may have batches that the client cannot read.
     readsBlocks: request.readsBlocks === true && !mayRecode,
     rack: request.rack,
+    times: request.times,
     offset: request.offset,
     generation: 0,
     creditBytes: creditBytes === undefined ? Infinity : Math.min(creditBytes, creditBytesMax),

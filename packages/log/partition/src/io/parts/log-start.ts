@@ -1,5 +1,6 @@
-import { type Clock, CodedError, type Logger, unreadable } from "@stratalog/base";
+import { type Clock, CodedError, type Logger, type TimeSpans, unreadable } from "@stratalog/base";
 import type { Frame } from "@stratalog/raft-host";
+import type { DeletedTimes } from "../../core/deleted-times.ts";
 import { decodePartitionCommand, encodePartitionCommand } from "../../core/partition-command.ts";
 import { retentionTimeMs } from "../../core/retention.ts";
 import { RetentionWatch } from "../../core/retention-watch.ts";
@@ -9,7 +10,19 @@ import { confirmLeader } from "../confirm-leader.ts";
 import type { Deadlines } from "../deadlines.ts";
 import { checkLeader, deposedDuring, offsetOutOfRange } from "../partition-errors.ts";
 import type { ReplicaProgress } from "../replica-progress.ts";
+import { timesBelow } from "../times-below.ts";
 import type { Part, PartContext } from "./part.ts";
+
+/** How long retention looks for the times of expired records, before it deletes them without. */
+const TIMING_MS_MAX = 60_000;
+/** Retention is checked at this interval, so a search that ends sooner still has current settings. */
+const CHECK_MS = 1_000;
+
+/** The search for the times of the expired records below an offset. */
+interface Timing {
+  readonly offset: number;
+  result?: { readonly times: TimeSpans | undefined };
+}
 
 /** A call that waits until the log begins at its offset. */
 interface Waiter {
@@ -45,6 +58,7 @@ export class LogStart implements Part<number> {
   /** The highest one that anything has proposed during this leadership. */
   proposedOffset = 0;
   #retention = new RetentionWatch();
+  #timing: Timing | undefined;
   /** Where the log began of the archived replica whose state this one has taken. */
   #inheritedOffset = 0;
 
@@ -54,15 +68,22 @@ export class LogStart implements Part<number> {
     this.#deadlines = context.deadlines;
     this.#logger = context.logger;
     this.#others = others;
+    context.state.trimmedByMs = context.clock.wallMs();
   }
 
   applyCommand(frame: Frame): void {
     const command = decodePartitionCommand(frame.payload);
     // A replica that skipped a command would differ from the others.
     if (!command.ok) throw unreadable(`the command at index ${frame.index}`, command);
-    const { offset } = command.value;
+    const { offset, times } = command.value;
+    this.noteDeleted(times && { offset, spans: times });
     this.#state.archive?.onDeleted(offset);
     this.#move(offset);
+  }
+
+  /** A snapshot may be ahead of the commands that are replayed after it. */
+  noteDeleted(deleted: DeletedTimes | undefined): void {
+    if ((deleted?.offset ?? 0) > (this.#state.deleted?.offset ?? 0)) this.#state.deleted = deleted;
   }
 
   save(): number {
@@ -97,6 +118,7 @@ export class LogStart implements Part<number> {
   dropProposed(): void {
     this.#expiredOffset = this.proposedOffset = 0;
     this.#retention = new RetentionWatch();
+    this.#timing = undefined;
     for (const waiter of this.#waiters) waiter.onLost();
   }
 
@@ -118,20 +140,27 @@ export class LogStart implements Part<number> {
     const offset = before === "end" ? highWatermark : before;
     if (offset < 0 || offset > highWatermark) throw offsetOutOfRange(state, offset);
     if (offset > state.startOffset) {
-      if (prepare !== undefined && offset <= this.#others.firstNeededOffset()) {
-        await prepare(offset);
+      let times: TimeSpans | undefined;
+      if (offset <= this.#others.firstNeededOffset()) {
+        if (state.storesTimes()) {
+          times = await timesBelow(state, offset, {
+            clock: this.#clock,
+            dueMs: dueMs - timeoutMs / 2,
+          });
+        }
+        if (prepare !== undefined) await prepare(offset);
         checkLeader(state, undefined);
       }
-      this.#proposeOrThrow(offset);
+      this.#proposeOrThrow(offset, times);
       await this.#waitUntilMoved(offset, Math.max(1, Math.ceil(dueMs - this.#clock.monotonicMs())));
     }
     return state.startOffset;
   }
 
   /** Proposes to delete the records below an offset. Returns whether it was proposed. */
-  propose(offset: number): boolean {
+  propose(offset: number, times?: TimeSpans): boolean {
     if (offset > this.#others.firstNeededOffset()) return false;
-    const payload = encodePartitionCommand({ type: "log-start", offset });
+    const payload = encodePartitionCommand({ type: "log-start", offset, times });
     const { ok } = this.#state.replication.propose({ kind: "command", payload, span: 0 });
     if (ok) this.proposedOffset = Math.max(this.proposedOffset, offset);
     return ok;
@@ -154,8 +183,29 @@ export class LogStart implements Part<number> {
       this.#logger.warn({ partition: name, clockMovedMs }, message);
     }
     if (start === undefined || start <= Math.max(this.#expiredOffset, startOffset)) return;
-    // Once per offset: a lost proposal is repeated by the next leader or for the next segment.
-    if (this.propose(start)) this.#expiredOffset = start;
+    if (!this.#state.storesTimes()) return this.#proposeExpired(start, undefined);
+    const timing = this.#timing;
+    if (timing !== undefined && timing.result === undefined) return;
+    this.#timing = undefined;
+    // Less may have expired since the search began, because a part has come to need records.
+    if (timing !== undefined && timing.offset <= start && timing.offset > startOffset) {
+      this.#proposeExpired(timing.offset, timing.result?.times);
+    } else void this.#findTimes(start, config);
+  }
+
+  /** Once per offset: a lost proposal is repeated by the next leader or for the next segment. */
+  #proposeExpired(offset: number, times: TimeSpans | undefined): void {
+    if (this.propose(offset, times)) this.#expiredOffset = offset;
+  }
+
+  /** Deletes nothing itself, because the topic's retention may change during a long search. */
+  async #findTimes(offset: number, config: PartitionConfig): Promise<void> {
+    const clock = this.#clock;
+    const startMs = clock.monotonicMs();
+    const timing: Timing = (this.#timing = { offset });
+    const times = await timesBelow(this.#state, offset, { clock, dueMs: startMs + TIMING_MS_MAX });
+    timing.result = { times };
+    if (this.#timing === timing && clock.monotonicMs() < startMs + CHECK_MS) this.expire(config);
   }
 
   /**
@@ -182,15 +232,18 @@ export class LogStart implements Part<number> {
   #move(offset: number): void {
     const { log } = this.#state;
     const isHigher = offset > log.logStartOffset;
-    if (isHigher) log.setLogStart(offset);
+    if (isHigher) {
+      log.setLogStart(offset);
+      this.#state.trimmedByMs = this.#clock.wallMs();
+    }
     for (const waiter of this.#waiters) {
       if (waiter.offset <= this.#state.startOffset) waiter.onMoved();
     }
     if (isHigher) this.#others.onMoved(offset);
   }
 
-  #proposeOrThrow(offset: number): void {
-    if (this.propose(offset)) return;
+  #proposeOrThrow(offset: number, times: TimeSpans | undefined): void {
+    if (this.propose(offset, times)) return;
     const { name } = this.#state;
     const firstNeededOffset = this.#others.firstNeededOffset();
     if (offset > firstNeededOffset) {

@@ -228,6 +228,7 @@ export class PartSet {
       index: end.index,
       nextOffset: end.nextOffset,
       logStartOffset: this.logStart.save(),
+      ...this.#timesUpTo(end.nextOffset),
       producers: this.producers.stateAt(end),
       parts: this.#keyedSnapshots(end),
     });
@@ -277,6 +278,8 @@ export class PartSet {
   #restore(snapshot: PartitionSnapshot | undefined, index: number): void {
     for (const slot of this.#slots) slot.index = index;
     this.producers.restore(snapshot?.producers);
+    this.logStart.noteDeleted(snapshot?.deleted);
+    this.#state.timeMap.restore(snapshot?.timeZones ?? []);
     for (const slot of this.#keyed) {
       const saved = snapshot?.parts?.get(slot.part.name);
       slot.part.restore(saved?.chunks);
@@ -294,8 +297,19 @@ export class PartSet {
       index: this.#state.appliedIndex,
       nextOffset: this.#state.appliedEndOffset,
       logStartOffset: this.logStart.save(),
+      ...this.#timesUpTo(this.#state.appliedEndOffset),
       producers: this.producers.save(),
       parts: this.#keyedSnapshots(),
+    };
+  }
+
+  /** A zone beyond the snapshot's end would be wrong after a recovery that gives up its records. */
+  #timesUpTo(endOffset: number): Pick<PartitionSnapshot, "deleted" | "timeZones"> {
+    const { deleted, timeMap, startOffset, storesTimes } = this.#state;
+    const timeZones = timeMap.zonesIn(startOffset, endOffset);
+    return {
+      ...(deleted && { deleted }),
+      ...(timeZones.length > 0 && storesTimes() && { timeZones }),
     };
   }
 

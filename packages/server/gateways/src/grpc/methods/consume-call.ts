@@ -200,6 +200,7 @@ function subscribeAll(session: ConsumeSession, { partitions }: ConsumeSubscribe)
       readerChecks: wire.readerChecks,
       readsBlocks: wire.readsBlocks,
       rack: rackFromWire(wire.rack),
+      times: wire.times ?? undefined,
       creditBytes: wire.creditBytes === 0 ? undefined : wire.creditBytes,
       offset: offsetFromWire(wire.offset, "offset"),
       ...(leaderEpoch === undefined ? {} : { leaderEpoch }),

@@ -69,8 +69,8 @@ function offsetListing(
     const answers = await environment.services.offsets.list(offsetQueries, call.principal);
     return {
       answers: answers.map((answer, index) => {
-        const { topic = "", partition = 0 } = queries[index] ?? {};
-        return { topic, partition, ...answerOf(environment, answer) };
+        const { topic = "", partition = 0, missesNone = false } = queries[index] ?? {};
+        return { topic, partition, ...answerOf(environment, answer), missesNone };
       }),
     };
   });
@@ -107,10 +107,10 @@ function targetOf(query: Omit<WireQuery, "topic" | "partition">): OffsetTarget {
   if (query.earliest !== undefined) return "earliest";
   if (query.latest !== undefined) return "latest";
   if (query.stable !== undefined) return "stable";
-  const { timestampMs } = query;
+  const { timestampMs, missesNone } = query;
   if (timestampMs === undefined)
     throw invalidRequest("a query needs earliest, latest, stable or a time");
-  if (Number.isSafeInteger(timestampMs) && timestampMs >= 0) return { timestampMs };
+  if (Number.isSafeInteger(timestampMs) && timestampMs >= 0) return { timestampMs, missesNone };
   throw invalidRequest(`timestamp_ms is ${timestampMs}; it may be 0 to 2^53 - 1`);
 }
 
