@@ -23,6 +23,9 @@ export interface FoundOffset
     | "stableOffset"
     | "openTransaction"
     | "abortedTransactionCount"
+    | "missesNone"
+    | "deletedTimes"
+    | "knowsDeletedTimes"
   > {
   readonly topic: string;
   readonly partition: number;

@@ -5,7 +5,11 @@ import { askLeaders, type FoundOffset, type LeaderQuery } from "./ask-leaders.ts
 import type { Cluster } from "./cluster.ts";
 
 /** Which offset of a partition to look up. */
-export type OffsetSpec = "earliest" | "latest" | "stable" | { readonly timestampMs: number };
+export type OffsetSpec =
+  | "earliest"
+  | "latest"
+  | "stable"
+  | { readonly timestampMs: number; readonly missesNone?: boolean };
 
 /** Checks and converts a position that the application passed. Throws INVALID_REQUEST. */
 export function offsetSpecOf(
@@ -41,7 +45,7 @@ export async function listOffsets(
         if (at === "earliest") return { topic, partition, earliest: {} };
         // The answer for "latest" has the stable offset too.
         if (at === "latest" || at === "stable") return { topic, partition, latest: {} };
-        return { topic, partition, timestampMs: at.timestampMs };
+        return { topic, partition, ...at };
       });
       const { answers } = await connection.call("FetchService", "listOffsets", { queries }, limits);
       return answers.map((answer, index) =>

@@ -1,4 +1,10 @@
-import { type CodedError, deferred, type Deferred, type Timer } from "@stratalog/base";
+import {
+  type CodedError,
+  deferred,
+  type Deferred,
+  type Timer,
+  type TimeRange,
+} from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import { ByteCopier } from "../core/byte-copier.ts";
 import type { ConsumerSerdes, RecordOrigin } from "../core/consumed-record.ts";
@@ -26,6 +32,8 @@ export interface BatchQueueOptions<Key, Value> {
   readonly isUncommitted: boolean;
   /** Offset at which a partition's reading ends. */
   readonly endOf: (feed: Feed) => number;
+  /** Lets brokers pass batches that have no record of these times. */
+  readonly times?: TimeRange | undefined;
   readonly onOutOfRange: (feed: Feed, error: CodedError) => void;
   /** Called after each message from a broker, with the feed that it was for. */
   readonly onData: (feed: Feed | undefined) => void;

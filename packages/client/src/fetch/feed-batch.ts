@@ -76,6 +76,11 @@ export class FeedBatch<Key, Value> implements BatchExtent {
     return new BatchReader(this.#origin, rewoundTo(offset, this.#runs), this.#onDetached);
   }
 
+  /** A reader for a look at the records, which changes nothing. It ends early after a transfer. */
+  preview(): Reader<Key, Value> {
+    return new BatchReader(this.#origin, rewoundTo(this.from, this.#runs), () => {});
+  }
+
   /** False after a seek, pause or removal of its feed. */
   isCurrent(): boolean {
     return this.#generation === this.feed.generation;

@@ -1,4 +1,4 @@
-import type { CodedError } from "@stratalog/base";
+import type { CodedError, TimeRange } from "@stratalog/base";
 import type { ConsumePush } from "@stratalog/protocol";
 import { baseOffsetOf, endOffsetOf, JoinedBatches, totalBytesOf } from "@stratalog/record-batch";
 import { type BatchCounter, FeedInbox } from "./core/feed-inbox.ts";
@@ -107,9 +107,14 @@ export function newFeed(
 }
 
 /** The request for a feed's current subscription. */
-export function subscriptionOf(feed: Feed, rack: string | undefined): FeedSubscription {
+export function subscriptionOf(
+  feed: Feed,
+  rack: string | undefined,
+  times?: TimeRange,
+): FeedSubscription {
   const { subscription, topic, partition, position: offset, topicId } = feed;
-  return { subscription, topic, partition, offset, topicId, readerChecks: !feed.isSuspect, rack };
+  const readerChecks = !feed.isSuspect;
+  return { subscription, topic, partition, offset, topicId, readerChecks, rack, times };
 }
 
 /** Takes the partition's state from a push, before the feed's position passes its batches. */

@@ -1,4 +1,4 @@
-import type { CodedError } from "@stratalog/base";
+import type { CodedError, TimeRange } from "@stratalog/base";
 import { type ConsumePush, fromWireError } from "@stratalog/protocol";
 import {
   isCodecLoaded,
@@ -49,6 +49,8 @@ export interface FetcherOptions {
   readonly isUncommitted: boolean;
   /** Offset at which a partition's reading ends. */
   readonly endOf: (feed: Feed) => number;
+  /** Lets brokers pass batches that have no record of these times. */
+  readonly times?: TimeRange | undefined;
   readonly listener: FetcherListener;
 }
 
@@ -254,7 +256,10 @@ export class Fetcher {
       groups.get(stream)?.push(feed);
     }
     for (const [stream, feeds] of groups) {
-      const wanted = feeds.map((feed) => subscriptionOf(feed, this.#followers?.rackFor(feed)));
+      const { times } = this.#options;
+      const wanted = feeds.map((feed) =>
+        subscriptionOf(feed, this.#followers?.rackFor(feed), times),
+      );
       stream.subscribe(wanted, loadedBlockCodec() !== undefined);
     }
     if (leaderless.size > 0) this.#findLeaders([...leaderless]);

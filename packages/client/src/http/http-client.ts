@@ -2,7 +2,7 @@ import { present } from "@stratalog/base";
 import { aText, checkedLater, flag } from "../core/options/option-kind.ts";
 import { takeOptions } from "../core/options/option-check.ts";
 import { fieldsToWrite } from "../core/read-record.ts";
-import { FOLLOW_RULES } from "./read-options.ts";
+import { FOLLOW_RULES, TIME_POINT } from "./read-options.ts";
 import { callRules } from "./core/call-rules.ts";
 import { pathSegment } from "./core/path-segment.ts";
 import { GatewayConnection } from "./gateway-connection.ts";
@@ -17,6 +17,7 @@ const PRODUCER_OPTIONS = callRules("producer", {});
 const REPLAY_OPTIONS = callRules("replay", {
   topic: TOPIC,
   follow: { kind: flag },
+  to: { kind: TIME_POINT },
   ...FOLLOW_RULES,
 });
 const BATCH_FIELDS = callRules("sendBatch", {

@@ -119,6 +119,11 @@ export interface HttpFollowOptions extends HttpCallOptions {
 export interface HttpReplayOptions extends HttpFollowOptions {
   /** The name of the topic. */
   readonly topic: string;
+  /**
+   * Returns only the records before this time, as a time in `from` returns only those from then on.
+   * Pass it again with a cursor. Default: all records up to the present end.
+   */
+  readonly to?: { readonly timestamp: number | Date | string } | undefined;
   /** Goes on with new records, and once it has started, outlasts any outage. Default: false. */
   readonly follow?: boolean | undefined;
 }

@@ -1,3 +1,4 @@
+import { CodedError } from "@stratalog/base";
 import type { HttpRecord } from "./core/http-record.ts";
 import { pathSegment } from "./core/path-segment.ts";
 import { startQueryOf } from "./read-options.ts";
@@ -13,6 +14,9 @@ export function openReplay(
   gateway: GatewayConnection,
   options: HttpReplayOptions,
 ): HttpReader<HttpRecord> {
+  if (options.follow === true && options.to !== undefined) {
+    throw new CodedError("INVALID_REQUEST", "replay: pass either follow or to, not both");
+  }
   if (options.follow === true) return followTopic(gateway, options, (record) => record);
   const replay = new PagedReplay(gateway, options);
   return readerOf(replay.records(), replay);

@@ -3,7 +3,7 @@ import { Failure, unanswered } from "./core/failure.ts";
 import { pathSegment } from "./core/path-segment.ts";
 import { HttpRecord } from "./core/http-record.ts";
 import { endOffsetsOf, PagePosition, type RecordPageAnswer } from "./core/page-position.ts";
-import { cursorIn, startQueryOf } from "./read-options.ts";
+import { cursorIn, startQueryOf, timeQueryOf } from "./read-options.ts";
 import type { GatewayConnection, GatewayQuery } from "./gateway-connection.ts";
 import type { HttpReplayOptions } from "./http-types.ts";
 
@@ -18,14 +18,15 @@ export class PagedReplay {
   readonly #path: string;
   #position: { readonly cursor: string | undefined };
   #starting: Promise<string> | undefined;
-  /** A proxy refuses `to` if it makes the URL too long. */
-  #sendsEnd = true;
+  /** A proxy refuses the end's cursor if it makes the URL too long. */
+  #sendsEnd: boolean;
 
   constructor(gateway: GatewayConnection, options: HttpReplayOptions) {
     this.#gateway = gateway;
     this.#options = options;
     this.#path = `/topics/${pathSegment("topic", options.topic)}/records`;
     this.#position = { cursor: cursorIn(options.from) };
+    this.#sendsEnd = options.to === undefined;
   }
 
   get cursor(): string | undefined {
@@ -78,10 +79,15 @@ export class PagedReplay {
    * limit the page, but the outage that begins with its first failure.
    */
   async #nextPage(place: GatewayQuery, end: string): Promise<RecordPageAnswer> {
-    const { key, signal } = this.#options;
+    const { key, to, signal } = this.#options;
     let retries: Retries | undefined;
     while (!signal?.aborted) {
-      const query = { key, format: "text", ...place, to: this.#sendsEnd ? end : undefined };
+      const query = {
+        key,
+        format: "text",
+        ...place,
+        to: this.#sendsEnd ? end : to && timeQueryOf(to),
+      };
       const request = { path: this.#path, query, signal };
       const answer = await this.#gateway.ask<RecordPageAnswer>(request, "cursor", SILENCE_MS);
       const page = answer instanceof Failure ? answer : unlessStuck(answer, place);

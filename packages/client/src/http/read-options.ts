@@ -3,14 +3,24 @@ import { WITH_SIGNAL } from "./core/call-rules.ts";
 import { fromPublicTime } from "../core/public-time.ts";
 import type { HttpFollowOptions } from "./http-types.ts";
 
+/** A time that goes into a query. */
+export const TIME_POINT: OptionKind = {
+  allowed: "{ timestamp }",
+  accepts(point) {
+    if (typeof point !== "object" || point === null || Object.keys(point).length !== 1)
+      return false;
+    const timeMs = "timestamp" in point ? fromPublicTime(point.timestamp, "timestamp") : -1;
+    return timeMs >= 0 && timeMs <= 8.64e15;
+  },
+};
+
 const START: OptionKind = {
   allowed: '"earliest", "latest", { cursor } with a cursor, or { timestamp }',
   accepts(from) {
     if (typeof from !== "object" || from === null) return from === "earliest" || from === "latest";
     if (Object.keys(from).length !== 1) return false;
     if ("cursor" in from) return typeof from.cursor === "string" && from.cursor !== "";
-    const timeMs = "timestamp" in from ? fromPublicTime(from.timestamp, "timestamp") : -1;
-    return timeMs >= 0 && timeMs <= 8.64e15;
+    return TIME_POINT.accepts(from);
   },
 };
 
@@ -32,6 +42,9 @@ export function startQueryOf(
   from: HttpFollowOptions["from"] = "earliest",
 ): { readonly cursor: string } | { readonly from: string } {
   if (typeof from === "string") return { from };
-  if ("cursor" in from) return from;
-  return { from: new Date(Math.ceil(fromPublicTime(from.timestamp, "timestamp"))).toISOString() };
+  return "cursor" in from ? from : { from: timeQueryOf(from) };
+}
+
+export function timeQueryOf({ timestamp }: { readonly timestamp: unknown }): string {
+  return new Date(Math.ceil(fromPublicTime(timestamp, "timestamp"))).toISOString();
 }

@@ -18,7 +18,10 @@ import type { ReplayProgress } from "./replay-progress.ts";
 /**
  * A position in a topic. `offset` is the same offset in every partition. `offsets` maps partition
  * numbers to offsets, and partitions that it leaves out are read from their start or to their end.
- * `timestamp` is the first record at or after a time. `cursor` comes from {@link Replay.cursor}.
+ * `cursor` comes from {@link Replay.cursor}.
+ *
+ * In a replay without `follow`, a `timestamp` selects records by their own timestamps, in whatever
+ * order they were stored. Elsewhere it stands for the first record at or after that time.
  */
 export type ReplayPoint =
   | { readonly offset: bigint | number }
@@ -50,7 +53,10 @@ export interface ReplayOptions<Key = Uint8Array, Value = Uint8Array> {
    * unless you also set `partitions`.
    */
   readonly keys?: readonly (string | Uint8Array)[];
-  /** Where to start, inclusive. "latest" skips the existing records. Default: "earliest". */
+  /**
+   * Where to start, inclusive. "latest" skips the existing records. A time fails with
+   * OFFSET_OUT_OF_RANGE if records of the range may have been deleted. Default: "earliest".
+   */
   readonly from?: "earliest" | "latest" | ReplayPoint;
   /**
    * Where to stop, exclusive. "end" is the end of each partition when the replay starts. "stable"

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, type TimeRange } from "@stratalog/base";
 import { partitionOfKey } from "@stratalog/record-batch";
 import type { KnownTopic } from "../connection/core/metadata-cache.ts";
 import { fromPublicOffset } from "../core/public-offset.ts";
@@ -9,6 +9,7 @@ import { listOffsets, offsetSpecOf, type OffsetSpec } from "../connection/list-o
 import { streamKey } from "../fetch/read-key.ts";
 import { wholeTopic } from "./newest-topic.ts";
 import { cursorIn, REPLAY_END, type ReplayEnd, type ReplayOptions } from "./replay-options.ts";
+import { checkNoneDeleted, firstOffsetsOf } from "./time-selection.ts";
 
 type RangeOptions = Pick<
   ReplayOptions,
@@ -30,12 +31,14 @@ export function rangesOf(
 
 /**
  * Looks up, for each partition, the offsets that `from` and `to` stand for (`wantedStart`,
- * `wantedEnd`) and the offsets that the log has (`earliest`, `latest`).
+ * `wantedEnd`) and the offsets that the log has (`earliest`, `latest`). A time is a position,
+ * unless the caller selects the records by their `times`: the offsets then enclose all of those.
  */
 export async function resolveBounds(
   cluster: Cluster,
   options: RangeOptions,
   signal?: AbortSignal,
+  times?: TimeRange,
 ): Promise<readonly ReplayPartition[]> {
   const { topic, from = "earliest", to = "end", uncommitted = false } = options;
   // A malformed cursor costs no request.
@@ -44,8 +47,8 @@ export async function resolveBounds(
   const known = await wholeTopic(cluster, topic, signal);
   const all = known.leaders.map((_leader, partition) => partition);
   const partitions = [...new Set(options.partitions ?? all)];
-  const ask = (at: OffsetSpec) => {
-    const queries = partitions.map((partition) => ({ topic, partition, at }));
+  const ask = (at: OffsetSpec, some: readonly number[] = partitions) => {
+    const queries = some.map((partition) => ({ topic, partition, at }));
     return listOffsets(cluster, queries, signal);
   };
   const resolve = async (at: OffsetSpec) => (await ask(at)).map(({ offset }) => offset);
@@ -54,15 +57,28 @@ export async function resolveBounds(
   // As for a consumer, "latest" lies before the open transactions, whose records are yet to appear.
   const latest = await resolve(from === "latest" && !uncommitted ? "stable" : "latest");
   const place = { known, partitions, resolve };
-  const wantedEnd = await resolvePoint(to, { ...place, named: latest });
+  const toMs = times?.toMs ?? Infinity;
+  // A late record can be anywhere. An end skips nothing, so the cursor of any replay may be one.
+  const wantedEnd =
+    toMs < Infinity ? latest : await resolvePoint(to, { ...place, named: latest, toMs: -Infinity });
+  const lookUp = { ask, nowMs: cluster.environment.clock.wallMs() };
+  const selects = times !== undefined && times.fromMs >= 0 && isTime(from);
+  // This comes before the partitions' starts, so that no deletion can pass between the two unseen.
+  const firstOffsets = selects ? await firstOffsetsOf(times, partitions, lookUp) : undefined;
   const starts = await ask("earliest");
+  const homes = homesOf(known, options.keys);
+  if (selects) {
+    const read = starts.filter(({ partition }) => homes?.has(partition) !== false);
+    await checkNoneDeleted(times, read, lookUp);
+  }
   const earliest = starts.map(({ offset }) => offset);
   // A start by time may find a record that was appended after `latest` was looked up. Clamping
   // makes such a range empty instead of out of range.
   const start =
-    from === "latest" ? latest : await resolvePoint(from, { ...place, named: earliest });
+    from === "latest"
+      ? latest
+      : (firstOffsets ?? (await resolvePoint(from, { ...place, named: earliest, toMs })));
   // So does a key's revision in the partitions that cannot have the keys.
-  const homes = homesOf(known, options.keys);
   const wantedStart = start.map((offset, index) => {
     const isLoose = isTime(from) || homes?.has(partitions[index] ?? 0) === false;
     return isLoose ? clamp(offset, earliest[index] ?? 0, latest[index] ?? 0) : offset;
@@ -113,10 +129,12 @@ async function resolvePoint(
     readonly partitions: readonly number[];
     /** Each partition's offset for "earliest" or "end"; also used where `offsets` has no entry. */
     readonly named: readonly number[];
+    /** The time before which records are read from this point on. */
+    readonly toMs: number;
     readonly resolve: (at: OffsetSpec) => Promise<readonly number[]>;
   },
 ): Promise<readonly number[]> {
-  const { known, partitions, named, resolve } = place;
+  const { known, partitions, named, resolve, toMs } = place;
   if (point === "earliest" || point === "end") return named;
   if (point === "stable") return await resolve(point);
   if (!REPLAY_END.accepts(point)) {
@@ -133,5 +151,5 @@ async function resolvePoint(
     });
   if ("offsets" in point) return pick(point.offsets);
   if ("timestamp" in point) return await resolve(offsetSpecOf(point));
-  return pick(offsetsOfCursor(point.cursor, known));
+  return pick(offsetsOfCursor(point.cursor, known, toMs));
 }

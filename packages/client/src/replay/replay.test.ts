@@ -107,6 +107,16 @@ describe("a replay", () => {
     ]);
   });
 
+  test("selects by time although its brokers skip nothing, as those of 0.10.0", async () => {
+    const records = [2, 1, 9, 3, 4].map((index) => ({ value: { index }, timestamp: index }));
+    await log.producer().sendBatch({ topic: "orders", partition: 0, records });
+    expect(await collect({ from: { timestamp: 2 }, to: { timestamp: 4 } })).toEqual([
+      [2, 3],
+      [],
+      [],
+    ]);
+  });
+
   test("refuses a start outside a partition's range, and names the range", async () => {
     await fill(30);
     expect(await collect({ partitions: [0], from: { offset: 10 } })).toEqual([[], [], []]);

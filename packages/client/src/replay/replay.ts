@@ -14,7 +14,7 @@ import { onAbort } from "../runtime/abort-watch.ts";
 import { interruptible } from "../runtime/interruptible.ts";
 import type { ReplayOptions } from "./replay-options.ts";
 import type { ReplayProgress } from "./replay-progress.ts";
-import type { TopicBatch } from "./topic-batch.ts";
+import { extentWithin, isWithin, type TopicBatch } from "./topic-batch.ts";
 import { isInterruption, TopicReader } from "./topic-reader.ts";
 
 /**
@@ -44,7 +44,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
     if (follow && to !== undefined) {
       throw new CodedError("INVALID_REQUEST", "replay: pass either follow or to, not both");
     }
-    this.#reader = new TopicReader(cluster, options, { scope: cluster.scope });
+    this.#reader = new TopicReader(cluster, options, { scope: cluster.scope, selectsTimes: !follow });
     this.#filter = keys === undefined ? undefined : new KeyFilter(keys);
     this.#isByTime = options.orderBy === "time";
     this.#hasOnProgress = options.onProgress !== undefined;
@@ -78,6 +78,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
    * Pass `max` to get batches of that size, however the records were written. In time order, a batch
    * also ends where another partition is next.
    *
+   * A replay by time leaves records out, so its batches can be smaller than `max`.
    * With `keys`, a batch's `count` includes records that do not match, but iterating over the batch
    * skips them. With `whole`, the replay scans the topic instead of using its key index.
    */
@@ -100,7 +101,11 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
       for (;;) {
         const batch = this.#reader.take(size) ?? (await this.#next(size));
         if (batch === undefined) return;
-        const { feed, from, end, count } = batch;
+        const { times } = this.#reader;
+        const extent = times === undefined ? batch : extentWithin(batch, times);
+        if (extent === undefined) continue;
+        const { feed, end, count } = batch;
+        const { from } = extent;
         const { topic, partition, highWatermark } = feed;
         if (!size.isWhole) batch.lend();
         const next = (): ConsumedRecord<Key, Value> | undefined => this.#nextOf(batch);
@@ -112,7 +117,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
           count,
           highWatermark,
           next,
-          extent: batch,
+          extent,
         });
       }
     } catch (error) {
@@ -183,8 +188,10 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
   }
 
   #nextOf({ feed, reader }: TopicBatch<Key, Value>): ConsumedRecord<Key, Value, Null> | undefined {
+    const { times } = this.#reader;
     for (let record = reader.next(); record !== undefined; record = reader.next()) {
       this.#reader.pass(feed.partition, record.position + 1);
+      if (times !== undefined && !isWithin(record, times)) continue;
       if (this.#filter === undefined || this.#filter.accepts(record)) {
         return record as ConsumedRecord<Key, Value, Null>;
       }

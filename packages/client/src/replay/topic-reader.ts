@@ -1,4 +1,4 @@
-import { CodedError, present } from "@stratalog/base";
+import { CodedError, present, type TimeRange } from "@stratalog/base";
 import type { KnownTopic } from "../connection/core/metadata-cache.ts";
 import type { PartitionRange, ReplayPartition } from "./core/replay-plan.ts";
 import { type CursorOffsets, formatCursor, offsetsOfCursor } from "./core/topic-cursor.ts";
@@ -15,6 +15,7 @@ import { IndexedBatches, type TopicBatch } from "./topic-batch.ts";
 import { cursorIn, type ReplayOptions } from "./replay-options.ts";
 import { ProgressMeter } from "./replay-progress.ts";
 import { homesOf, rangesOf, resolveBounds } from "./replay-ranges.ts";
+import { selectedTimes } from "./time-selection.ts";
 
 /** How often a reader that waits for stored records checks that its topic still exists. */
 const STORED_CHECK_MS = 500;
@@ -29,6 +30,8 @@ interface ReaderOwner {
   readonly fixed?: readonly ReplayPartition[];
   /** Whether `nextLive` returns offsets without records too, as batches with a `count` of 0. */
   readonly wantsHoles?: boolean;
+  /** Whether the owner leaves out the records outside `times`. Otherwise a time is a position. */
+  readonly selectsTimes?: boolean;
 }
 
 /** What a reader has found out at its start. */
@@ -50,6 +53,8 @@ export class TopicReader<Key, Value> {
   readonly meter: ProgressMeter;
   /** The fetcher's reading state, by partition. */
   readonly feeds = new Map<number, Feed>();
+  /** The timestamps that the options select, from the start on. Batches may have other ones too. */
+  times: TimeRange | undefined;
   readonly #cluster: Cluster;
   readonly #options: ReplayOptions<Key, Value>;
   readonly #owner: ReaderOwner;
@@ -82,7 +87,7 @@ export class TopicReader<Key, Value> {
   /** The positions as a string. Before the start it is the cursor of `from`, if there is one. */
   get cursor(): string | undefined {
     if (this.#topic === undefined) return cursorIn(this.#options.from);
-    return formatCursor(this.#topic, this.#positions);
+    return formatCursor(this.#topic, this.#positions, this.times);
   }
 
   get positions(): CursorOffsets {
@@ -185,12 +190,14 @@ export class TopicReader<Key, Value> {
     const { scope } = this;
     this.check();
     if (signal !== undefined) scope.onClose(onAbort(signal, () => scope.close()));
+    const times = this.#owner.selectsTimes === true ? selectedTimes(this.#options) : undefined;
+    this.times = times;
     const bounds =
-      this.#owner.fixed ?? (await resolveBounds(this.#cluster, this.#options, scope.signal));
+      this.#owner.fixed ?? (await resolveBounds(this.#cluster, this.#options, scope.signal, times));
     const known = await this.#cluster.topic(topic, scope.signal);
     const ranges = rangesOf(bounds, from);
     const cursor = cursorIn(from);
-    const given = cursor === undefined ? [] : offsetsOfCursor(cursor, known);
+    const given = cursor === undefined ? [] : offsetsOfCursor(cursor, known, times?.toMs);
     // A partition that was added since the bounds were looked up must count as a new one.
     const { length } = this.#options.partitions === undefined ? ranges : known.leaders;
     this.#positions = Array.from({ length }, (_none, partition) => given[partition]);
@@ -259,6 +266,7 @@ export class TopicReader<Key, Value> {
     this.#fetchScope?.close();
     this.feeds.clear();
     this.#ends.clear();
+    const { fromMs = -1, toMs = Infinity } = this.times ?? {};
     this.#fetchScope = new Scope("replay", this.#cluster.environment.timers, this.scope);
     const queue: BatchQueue<Key, Value> = new BatchQueue({
       cluster: this.#cluster,
@@ -267,6 +275,8 @@ export class TopicReader<Key, Value> {
       order: this.#options.orderBy === "time" ? "time" : "arrival",
       serdes: { key, value },
       isUncommitted: uncommitted,
+      // Without an end in time, nearly all that follows the start is wanted.
+      times: toMs < Infinity ? { fromMs: Math.max(fromMs, -1), toMs } : undefined,
       endOf: ({ partition }) => this.#endOf(partition),
       onData: (feed) => {
         this.#hasNews = true;

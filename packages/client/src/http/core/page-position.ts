@@ -17,17 +17,17 @@ export class PagePosition {
   readonly records: readonly RecordAnswer[];
   /** Whether the replay ends with this page. */
   readonly isLast: boolean;
-  readonly #topicHash: string;
+  readonly #subject: string;
   readonly #afterPage: readonly number[];
   #offsets: number[];
 
   /** `endOf` gives the offset at which the replay ends in a partition. */
   constructor(page: RecordPageAnswer, endOf: (partition: number) => number) {
-    const { topicHash, offsets } = parseCursor(page.cursor);
+    const { subject, offsets } = parseCursor(page.cursor);
     this.records = page.records.filter(
       ({ partition, offset }) => Number(offset) < endOf(partition),
     );
-    this.#topicHash = topicHash;
+    this.#subject = subject;
     this.#afterPage = offsets.map((offset = 0, partition) => Math.min(offset, endOf(partition)));
     this.isLast = !page.hasMore || this.#afterPage.every((offset, at) => offset === endOf(at));
     // In each partition, the page has found nothing for the program before its first record there.
@@ -38,7 +38,7 @@ export class PagePosition {
   }
 
   get cursor(): string {
-    return joinCursor(this.#topicHash, this.#offsets);
+    return joinCursor(this.#subject, this.#offsets);
   }
 
   /** Moves past one of the records. */

@@ -1,6 +1,7 @@
 // A cursor is "c1.TOPIC.OFFSET.OFFSET….CHECKSUM", with numbers in base 36. TOPIC is a hash of the
 // topic's origin. Applications store cursors, so those that have a hash of its id stay readable.
-import { CodedError, encodeUtf8, SUBCODE } from "@stratalog/base";
+// A replay by time writes "TOPIC_FROM_TO". Fetch clients of 0.10.0 rebuild cursors, and keep that.
+import { CodedError, encodeUtf8, SUBCODE, type TimeRange } from "@stratalog/base";
 import { murmur2 } from "@stratalog/record-batch";
 import type { KnownTopic } from "../../connection/core/metadata-cache.ts";
 
@@ -15,16 +16,42 @@ const LENGTH_MAX = 128 * 1024;
 export function formatCursor(
   { origin }: Pick<KnownTopic, "origin">,
   offsets: CursorOffsets,
+  times?: TimeRange,
 ): string {
-  return joinCursor(hashOf(origin), offsets);
+  const limits = times === undefined ? [] : [times.fromMs, times.toMs];
+  const fields = limits.map((timeMs) => (Number.isFinite(timeMs) ? timeMs.toString(36) : ""));
+  return joinCursor([hashOf(origin), ...fields].join("_"), offsets);
 }
 
-/** The offsets of a cursor, for every partition that the topic has now. Throws if it is unusable. */
+/** The times that the replay of a cursor has selected. An open side is infinite. */
+export function timesOfCursor(cursor: unknown): TimeRange {
+  const [, from = "", to = ""] = parseCursor(cursor).subject.split("_");
+  return {
+    fromMs: from === "" ? -Infinity : Number.parseInt(from, 36),
+    toMs: to === "" ? Infinity : Number.parseInt(to, 36),
+  };
+}
+
+/**
+ * The offsets of a cursor, for every partition that the topic has now. Throws if it is unusable.
+ * `toMs` is the time before which the caller reads.
+ */
 export function offsetsOfCursor(
   cursor: unknown,
   { name: topic, topicId, origin, leaders }: KnownTopic,
+  toMs = Infinity,
 ): CursorOffsets {
-  const { topicHash, offsets } = parseCursor(cursor);
+  const { subject, offsets } = parseCursor(cursor);
+  const [topicHash] = subject.split("_");
+  const passedMs = timesOfCursor(cursor).toMs;
+  if (toMs > passedMs) {
+    throw new CodedError(
+      "INVALID_REQUEST",
+      `the cursor is of a replay to ${new Date(passedMs).toJSON()}, and has passed later records: ` +
+        "pass the same to again, or read those records from that time instead of the cursor",
+      { details: { topic } },
+    );
+  }
   if (topicHash !== hashOf(origin) && topicHash !== hashOf(topicId)) {
     throw new CodedError(
       "OFFSET_OUT_OF_RANGE",
@@ -57,13 +84,16 @@ export function cursorOutOfRange(
   });
 }
 
-/** Throws INVALID_REQUEST for anything that `formatCursor` cannot have written. */
-export function parseCursor(cursor: unknown): { topicHash: string; offsets: CursorOffsets } {
+/**
+ * `subject` is the topic with the times. Throws INVALID_REQUEST for anything that `formatCursor`
+ * cannot have written.
+ */
+export function parseCursor(cursor: unknown): { subject: string; offsets: CursorOffsets } {
   if (typeof cursor === "string" && cursor.length <= LENGTH_MAX) {
-    const [, topicHash = "", ...fields] = cursor.split(".").slice(0, -1);
+    const [, subject = "", ...fields] = cursor.split(".").slice(0, -1);
     const offsets = fields.map((field) => (field === "" ? undefined : Number.parseInt(field, 36)));
     const areValid = offsets.every((offset = 0) => Number.isSafeInteger(offset) && offset >= 0);
-    if (areValid && joinCursor(topicHash, offsets) === cursor) return { topicHash, offsets };
+    if (areValid && joinCursor(subject, offsets) === cursor) return { subject, offsets };
   }
   // The message leaves the cursor out, because it may be any text that a browser has sent.
   throw new CodedError(
@@ -77,8 +107,8 @@ export function parseCursor(cursor: unknown): { topicHash: string; offsets: Curs
  * Writes what `parseCursor` reads. Without the checksum, a truncated cursor would be a valid one that
  * repeats records.
  */
-export function joinCursor(topicHash: string, offsets: CursorOffsets): string {
-  const body = [VERSION, topicHash, ...offsets.map((offset) => offset?.toString(36))].join(".");
+export function joinCursor(subject: string, offsets: CursorOffsets): string {
+  const body = [VERSION, subject, ...offsets.map((offset) => offset?.toString(36))].join(".");
   return `${body}.${hashOf(body)}`;
 }
 

@@ -1,3 +1,4 @@
+import { mayLackTimes } from "@stratalog/base";
 import type { TopicPartition } from "@stratalog/client";
 import type { OffsetAnswer } from "@stratalog/protocol";
 import { partitionLabel } from "../core/cluster-overview.ts";
@@ -33,7 +34,10 @@ export async function placesOf(names: readonly string[]): Promise<readonly Place
     );
 }
 
-type OffsetAt = "earliest" | "latest" | { readonly timestampMs: number };
+type OffsetAt =
+  | "earliest"
+  | "latest"
+  | { readonly timestampMs: number; readonly missesNone?: boolean };
 
 /** Asks each leader for one offset of its partitions. Leaves out those without an answer. */
 export async function offsetAnswers(
@@ -62,6 +66,24 @@ export async function lookUpOffsets(
     at === "stable" ? (stableOffset ?? offset) : offset;
   const offsets = new Map(found.map((answer) => [partitionLabel(answer), offsetOf(answer)]));
   return (place) => offsets.get(partitionLabel(place));
+}
+
+/** The numbers of one topic's partitions that may have deleted records of a time or a later one. */
+export async function partitionsLacking(
+  places: readonly PlaceWithLeader[],
+  fromMs: number,
+  nowMs: number,
+): Promise<readonly number[]> {
+  const cut = (await offsetAnswers(places, "earliest")).filter(({ offset }) => offset > 0);
+  const isKnown = cut.every(({ knowsDeletedTimes }) => knowsDeletedTimes);
+  const firsts = isKnown ? [] : await offsetAnswers(places, { timestampMs: 0 });
+  const firstTimes = new Map(firsts.map(({ partition, timestampMs }) => [partition, timestampMs]));
+  const times = { fromMs, toMs: Infinity };
+  return cut
+    .filter((start) =>
+      mayLackTimes(start, times, { firstMs: firstTimes.get(start.partition), nowMs }),
+    )
+    .map(({ partition }) => partition);
 }
 
 /** The first offsets of partitions, and their ends for readers. */

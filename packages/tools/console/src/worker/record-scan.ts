@@ -1,12 +1,19 @@
 import { CodedError } from "@stratalog/base";
 import type { RecordView } from "@stratalog/record-batch";
+import { browserClock } from "../browser/browser-time.ts";
 import { totalOf } from "../core/count-text.ts";
 import type { FilterTerm } from "../core/filter-syntax.ts";
 import { filterVerdict } from "../core/record-filter.ts";
 import { type DecodedRecord, hasSchemaId, type RecordRow, recordRow } from "../core/record-row.ts";
 import type { ReadStart } from "../core/snippets.ts";
 import { TimeMerge } from "../core/time-merge.ts";
-import { type PlaceWithLeader, lookUpBounds, lookUpOffsets, placesOf } from "../data/offsets.ts";
+import {
+  type PlaceWithLeader,
+  lookUpBounds,
+  lookUpOffsets,
+  partitionsLacking,
+  placesOf,
+} from "../data/offsets.ts";
 import {
   BLOCK_BYTES_MAX,
   type OffsetSpan,
@@ -24,6 +31,7 @@ const TAIL_BYTES = BLOCK_BYTES_MAX;
 const TAIL_BACKLOG_MAX = 10_000;
 const TAIL_KEPT_RECORDS = 200;
 const NO_LEADER = "it has no leader";
+const DELETED = "some of that time may have been deleted";
 
 export interface RecordQuery {
   readonly topic: string;
@@ -82,6 +90,7 @@ export class RecordScan {
     const scan = new RecordScan(query);
     for (const { partition } of places) scan.progress.lost.set(partition, NO_LEADER);
     for (const span of await spansOf(query, places)) scan.#begin(span);
+    await scan.#noteDeleted(places);
     return scan;
   }
 
@@ -102,7 +111,15 @@ export class RecordScan {
       if (hasMore && [...this.#listed].some((other) => other !== span.partition))
         late.add(span.partition);
     }
+    if (spans.length > 0) await this.#noteDeleted(places);
     return { hasResumed: spans.length > 0, progress: this.progress };
+  }
+
+  async #noteDeleted(places: readonly PlaceWithLeader[]): Promise<void> {
+    const fromMs = startTimeOf(this.#query);
+    if (fromMs === undefined) return;
+    const lacking = await partitionsLacking(places, fromMs, browserClock.wallMs());
+    for (const partition of lacking) this.progress.problems.set(partition, DELETED);
   }
 
   /** Lets the merge read a partition, for the first time or again. Returns whether records are left. */
@@ -233,7 +250,9 @@ export class RecordScan {
     if (block.problem !== undefined) this.progress.problems.set(partition, block.problem);
     const rows: RecordRow[] = [];
     const decoding = new SchemaDecoding(this.#query.topic);
+    const fromMs = startTimeOf(this.#query) ?? -Infinity;
     for (const stored of records) {
+      if (stored.timestampMs < fromMs) continue;
       const record: DecodedRecord = hasSchemaId(stored) ? await decoding.decode(stored) : stored;
       this.#noteUndecoded(record);
       const verdict = filterVerdict(record, this.#query.terms);
@@ -251,6 +270,10 @@ export class RecordScan {
   }
 }
 
+function startTimeOf({ from }: RecordQuery): number | undefined {
+  return typeof from === "object" && "timestampMs" in from ? from.timestampMs : undefined;
+}
+
 /** The offsets of a query in those partitions whose leaders answer. */
 async function spansOf(
   { from, floors }: RecordQuery,
@@ -259,7 +282,7 @@ async function spansOf(
   const isByTime = typeof from === "object" && "timestampMs" in from;
   const offset = typeof from === "object" && "offset" in from ? Number(from.offset) : 0;
   const [startOf, endOf] = await Promise.all([
-    lookUpOffsets(places, isByTime ? from : "earliest"),
+    lookUpOffsets(places, isByTime ? { ...from, missesNone: true } : "earliest"),
     lookUpOffsets(places, "stable"),
   ]);
   return places.flatMap((place) => {

@@ -26,6 +26,7 @@ it.each([
   ['{"value":1,"headers":{"a":"b","c":1}}', "the field headers"],
   ['{"value":1,"headers":null}', "the field headers"],
   [`[${'{"value":1},'.repeat(1_000)}{"value":1}]`, "at most 1000 lines"],
+  ['{"value":1,"timestamp":1767225600}', "looks like seconds"],
   ['{"key":"a"}', "exactly one of"],
   ['{"value":1,"text":"1"}', "exactly one of"],
   ['{"value":1,"key":"a","keyBase64":"YQ=="}', "key and keyBase64"],

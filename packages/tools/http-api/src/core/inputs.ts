@@ -110,12 +110,16 @@ export const PARAMETERS = {
     key: key.optional().describe("Reads only the records with this key."),
     from: timeOr(z.enum(["earliest", "latest"]), '"earliest", "latest"')
       .optional()
-      .describe("Where to start if there is no cursor. Default: earliest."),
+      .describe(
+        "Where to start if there is no cursor. In pages that do not wait, a time selects the records from that time on. Default: earliest.",
+      ),
     cursor,
     to: z
       .string()
       .optional()
-      .describe("Pages: a cursor at which to end, such as that of a page from `latest`."),
+      .describe(
+        "Pages: a time in ISO 8601 that selects the records before it, or a cursor at which to end, such as that of a page from `latest`. Pass it with every page.",
+      ),
     max,
     waitMs: waitMs("Pages: how long to wait if there is no record."),
     format,

@@ -1,5 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import type { ReplayOptions, ReplayProgress } from "@stratalog/client";
+import type { ReplayOptions, ReplayPoint, ReplayProgress } from "@stratalog/client";
 import type { RecordToWrite } from "../core/record-json.ts";
 import type { RouteCall } from "./route-call.ts";
 
@@ -18,8 +18,10 @@ export interface ReadSubject {
   readonly topic: string;
   readonly key: string | undefined;
   readonly from: NonNullable<ReplayOptions["from"]>;
-  /** A cursor at which the stored records end. Default: the topic's end when the read starts. */
-  readonly to?: string | undefined;
+  /** Where the stored records end. Default: the topic's end when the read starts. */
+  readonly to?: ReplayPoint | undefined;
+  /** Whether new records may follow the stored ones. A time in `from` is then only a position. */
+  readonly follows?: boolean;
 }
 
 /** Where the stored records end. */
@@ -41,7 +43,7 @@ export class CursorReader {
   constructor(call: RouteCall, subject: ReadSubject) {
     this.#call = call;
     this.#subject = subject;
-    this.#end = subject.to === undefined ? CURRENT_END : { to: { cursor: subject.to } };
+    this.#end = subject.to === undefined ? CURRENT_END : { to: subject.to };
   }
 
   /** The position after the last record that was taken. It is empty before the start. */
@@ -59,13 +61,19 @@ export class CursorReader {
     onStart?: (partitionCount: number) => void,
   ): Promise<boolean> {
     const { client, exchange, lease } = this.#call;
-    const { key } = this.#subject;
+    const { key, follows = false } = this.#subject;
     await lease.awaitRoom(BEHIND_BYTES);
     const keys = key === undefined ? {} : { keys: [key] };
-    const replay = client.log.replay({ ...this.#options(), ...keys, ...this.#end });
-    await replay.start().catch((error: unknown) => {
+    const fail = (error: unknown): never => {
       throw exchange.interruption ?? error;
-    });
+    };
+    const { from } = this.#options();
+    if (follows && typeof from === "object" && "timestamp" in from) {
+      const following = client.log.replay({ ...this.#options(), follow: true });
+      this.#position = { cursor: await following.start().catch(fail) };
+    }
+    const replay = client.log.replay({ ...this.#options(), ...keys, ...this.#end });
+    await replay.start().catch(fail);
     this.#position = replay;
     const { partitions } = replay.progress;
     onStart?.(partitions.length);

@@ -41,14 +41,16 @@ export async function sendRecords(call: RouteCall<"sendRecords">): Promise<strin
 export async function readRecords(call: RouteCall<"readRecords">): Promise<string | undefined> {
   const { exchange, lease, parameters } = call;
   const { topic, key, to, max, waitMs, format = "json" } = parameters;
-  const subject = { topic, key, from: startOf(call), to };
+  const subject = { topic, key, from: startOf(call), to: endOf(to) };
   const jsonOf = (record: RecordToWrite): string => recordJson(record, format);
   exchange.limitTime(GATEWAY_LIMITS.waitMs);
-  if (wantsStream(exchange, { to, max, waitMs })) return await streamRecords(call, subject, jsonOf);
+  if (wantsStream(exchange, { to, max, waitMs })) {
+    return await streamRecords(call, { ...subject, follows: true }, jsonOf);
+  }
   if (to !== undefined && waitMs)
     throw badRequest("a read that ends at `to` cannot wait: leave waitMs out");
 
-  const reader = new CursorReader(call, subject);
+  const reader = new CursorReader(call, { ...subject, follows: Boolean(waitMs) });
   const page = new RecordPage(max);
   const take = (record: RecordToWrite): boolean => {
     page.add(jsonOf(record));
@@ -65,6 +67,12 @@ export async function readRecords(call: RouteCall<"readRecords">): Promise<strin
     isAtEnd = page.count === 0;
   }
   return page.finish({ cursor: reader.cursor, hasMore: !isAtEnd }, lease);
+}
+
+/** A cursor begins with a letter. The SDK checks either form. */
+function endOf(to: string | undefined): ReadSubject["to"] {
+  if (to === undefined) return undefined;
+  return /^\d/.test(to) ? { timestamp: to } : { cursor: to };
 }
 
 function startOf({ exchange, parameters }: RouteCall<"readRecords">): ReadSubject["from"] {

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, present } from "@stratalog/base";
 import type { ReplayOptions, Stratalog } from "@stratalog/client";
 import { must } from "@stratalog/simulator";
 import type { ClientProcess } from "../../runner/client-process.ts";
@@ -24,6 +24,7 @@ export function lookups(hasTrueClocks: boolean): Workload<SharedTopic> {
         const target = dice.pick(stored);
         const isByTime = hasTrueClocks && target.timestamp !== undefined && !dice.oneIn(3);
         await (isByTime ? lookUpTime : lookUpOffset)(log, process, target);
+        if (isByTime) await selectTimes(log, process, target);
       };
       const check = async (): Promise<void> => {
         const process = simulation.process("judge");
@@ -49,7 +50,7 @@ async function lookUpOffset(
   const [ledger, { topic, partition, offset = 0 }] = [Ledger.of(world), target];
   const to = Math.min(offset + 1 + world.dice.below(10), ledger.end(topic, partition));
   try {
-    const got = await read(log, process, target, { from: { offset }, to });
+    const got = await read(log, process, target, { from: { offset }, to: { offset: to } });
     ledger.onRange({ topic, partition, from: offset, to }, got, instance);
     world.coverage.add("lookup by offset");
   } catch (error) {
@@ -65,7 +66,14 @@ async function lookUpTime(log: Stratalog, process: ClientProcess, target: Writte
   const { world, instance } = process;
   const [ledger, { topic, partition, offset = 0 }] = [Ledger.of(world), target];
   const [timestamp, to] = [Number(target.timestamp) - world.dice.pick([0, 0, 1]), offset + 1];
-  const got = await read(log, process, target, { from: { timestamp }, to });
+  const at = { timestamp: new Date(timestamp) };
+  const [found] = await log.admin().listOffsets({ topic: topic.name, partitions: [partition], at });
+  const start = present(found, "an offset");
+  const got = await unlessDeleted(
+    target,
+    read(log, process, target, { from: { offset: start.offset }, to: { offset: to } }),
+  );
+  if (got === undefined) return;
   const from = got[0]?.offset ?? to;
   const who = `${instance}, which looks for the time ${timestamp},`;
   ledger.onRange({ topic, partition, from, to }, got, who);
@@ -82,17 +90,53 @@ async function lookUpTime(log: Stratalog, process: ClientProcess, target: Writte
   world.coverage.add("lookup by time");
 }
 
+/** A replay between two times has every record of those times that is left, and no other. */
+async function selectTimes(log: Stratalog, process: ClientProcess, target: Written): Promise<void> {
+  const { world, instance } = process;
+  const [ledger, { topic, partition }] = [Ledger.of(world), target];
+  const fromMs = Number(target.timestamp) - world.dice.pick([0, 1, 200]);
+  const toMs = Number(target.timestamp) + world.dice.pick([1, 200]);
+  const isWithin = ({ timestamp = -1 }: Written) => timestamp >= fromMs && timestamp < toMs;
+  const wanted = ledger
+    .stored(topic)
+    .filter((each) => each.partition === partition && isWithin(each));
+  const range = { from: { timestamp: new Date(fromMs) }, to: { timestamp: new Date(toMs) } };
+  const got = await unlessDeleted(target, read(log, process, target, range));
+  if (got === undefined) return;
+  const who = `${instance}, which reads the times from ${fromMs} to ${toMs},`;
+  for (const each of got)
+    must(each.timestamp === undefined || isWithin(each), `${who} gets ${describe(each)}`);
+  for (const each of wanted) {
+    must(got.includes(each) || ledger.mayLack(each), `${who} lacks ${describe(each)}`);
+  }
+  world.coverage.add("replay between two times");
+}
+
+async function unlessDeleted<T>({ topic }: Written, reading: Promise<T>): Promise<T | undefined> {
+  try {
+    return await reading;
+  } catch (error) {
+    const isOutOfRange = CodedError.is(error) && error.code === "OFFSET_OUT_OF_RANGE";
+    if (isOutOfRange && topic.has("retention")) return undefined;
+    throw error;
+  }
+}
+
 async function read(
   log: Stratalog,
   { world, instance }: ClientProcess,
   { topic, partition }: Written,
-  { from, to }: Required<Pick<ReplayOptions, "from">> & { readonly to: number },
+  { from, to }: Required<Pick<ReplayOptions, "from" | "to">>,
 ): Promise<readonly Written[]> {
   const [sinceMs, bufferBytes] = [world.nowMs, world.dice.pick(BUFFER_SIZES)];
-  const range = { topic: topic.name, partitions: [partition], from, to: { offset: to } };
+  const range = { topic: topic.name, partitions: [partition], from, to };
+  const endOffset = typeof to === "object" && "offset" in to ? to.offset : Infinity;
   const got: Written[] = [];
   for await (const record of log.replay({ ...range, bufferBytes })) {
-    must(record.offset < to, `${instance} reads to offset ${to}, and gets ${record.offset}`);
+    must(
+      record.offset < endOffset,
+      `${instance} reads to offset ${endOffset}, and gets ${record.offset}`,
+    );
     got.push(Ledger.of(world).onRead(record, instance, sinceMs));
   }
   return got;
