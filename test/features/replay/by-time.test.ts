@@ -163,6 +163,20 @@ describe.each(Object.entries(FORMS))("a %s log of five years", (topic, config) =
   });
 });
 
+it("a record of 1970 can be stored by its Date, and sent on as it was read", async () => {
+  const [topic, timestamp] = ["old", 1_767_225_600];
+  await log.admin().createTopic({ name: topic, partitions: 1, config: SEGMENTS });
+  for (const client of [log, http]) {
+    const producer = client.producer();
+    await expect(producer.send({ topic, value: 1, timestamp })).rejects.toThrow("seconds");
+    await producer.send({ topic, value: 1, timestamp: new Date(timestamp) });
+    const [record] = await readAll(client.replay({ topic }));
+    await producer.send({ ...record, topic, value: 2 });
+  }
+  const stored = await readAll(log.replay({ topic }));
+  expect(stored.map((record) => record.timestamp)).toEqual(Array(4).fill(timestamp));
+});
+
 describe("a few days in the wrong order", () => {
   const topic = "days";
   const daysOf = async (options) =>

@@ -43,7 +43,7 @@ describe("a record's timestamp", () => {
   it("may look like seconds only in the copy of a stored record", () => {
     expect(() => timestampOf({}, SECONDS)).toThrow("looks like seconds");
     expect(timestampOf({ keepIdHeader: true }, SECONDS)).toBe(SECONDS);
-    expect(timestampOf({ position: 0 }, SECONDS)).toBe(SECONDS);
+    expect(timestampOf({ position: 0, timestamp: SECONDS }, SECONDS)).toBe(SECONDS);
   });
 
   it("reaches the gateway in a form that is not taken for seconds", () => {

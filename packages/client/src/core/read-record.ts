@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, looksLikeSeconds } from "@stratalog/base";
 import { checkUnknownName, knownFields, type OptionSet } from "./options/option-check.ts";
 
 /** The fields in which a record that a reader gave says where it was read. */
@@ -23,5 +23,11 @@ export function fieldsToWrite<Given>(set: OptionSet, given: Given): Given {
     if (Object.hasOwn(set.rules, name) || (wasRead && PLACE_FIELDS.includes(name))) continue;
     checkUnknownName(set, given, name);
   }
-  return knownFields(set, given) as Given;
+  const fields = knownFields(set, given) as { timestamp?: unknown };
+  const { timestamp } = fields;
+  // Without its place, the copy no longer shows that this number is a stored timestamp.
+  if (wasRead && typeof timestamp === "number" && looksLikeSeconds(timestamp)) {
+    fields.timestamp = new Date(timestamp);
+  }
+  return fields as Given;
 }

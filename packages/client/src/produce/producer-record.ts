@@ -10,6 +10,7 @@ import {
 } from "@stratalog/record-batch";
 import { withBufferValues } from "../runtime/as-buffer.ts";
 import { hidesContent } from "../core/serdes/json-form.ts";
+import { isReadRecord } from "../core/read-record.ts";
 import { fromPublicTime, invalidTime } from "../core/public-time.ts";
 import { checkKey, type Serializer } from "../core/serdes/serde.ts";
 import { isPerRecord, serdeFor } from "../core/serdes/per-record.ts";
@@ -286,11 +287,11 @@ function encodeId(id: unknown): Uint8Array {
 
 /** The milliseconds of the `timestamp` that a record has. Throws INVALID_REQUEST. */
 export function timestampOf(record: RecordContent, timestamp: unknown): number {
-  // A stored record may have any timestamp, and one that a reader gave has a position.
+  // A stored record may have any timestamp.
   const isStored =
     typeof timestamp === "number" &&
     looksLikeSeconds(timestamp) &&
-    (record.keepIdHeader === true || "position" in record);
+    (record.keepIdHeader === true || isReadRecord(record));
   const timestampMs = isStored ? timestamp : fromPublicTime(timestamp, "timestamp");
   if (isTimestampMs(timestampMs)) return timestampMs;
   throw invalidTime("timestamp", timestamp, "it must be a whole millisecond since 1970");

@@ -44,7 +44,10 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
     if (follow && to !== undefined) {
       throw new CodedError("INVALID_REQUEST", "replay: pass either follow or to, not both");
     }
-    this.#reader = new TopicReader(cluster, options, { scope: cluster.scope, selectsTimes: !follow });
+    this.#reader = new TopicReader(cluster, options, {
+      scope: cluster.scope,
+      selectsTimes: !follow,
+    });
     this.#filter = keys === undefined ? undefined : new KeyFilter(keys);
     this.#isByTime = options.orderBy === "time";
     this.#hasOnProgress = options.onProgress !== undefined;
