@@ -215,6 +215,18 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     expect(lines[0]).toContain("did not finish within timeoutMs");
   });
 
+  it("finishes a transaction that awaits its close", async () => {
+    const projection = await project({
+      apply: async (records, tx) => {
+        await projection.close();
+        await apply(records, tx);
+      },
+    });
+    await send(1);
+    await projection.finished;
+    expect(store.rows).toEqual([1]);
+  });
+
   it("finishes its transaction when its signal aborts", async () => {
     await send(1);
     const [stop, gate] = [new AbortController(), deferred()];
