@@ -10,18 +10,25 @@ export const views: Workload<SharedTopic> = {
     const { world } = simulation;
     const [ledger, topic] = [Ledger.of(world), world.dice.pick(topics)];
     // A view cannot resume once retention has deleted the records behind its snapshot.
-    const snapshots = !topic.has("retention") && {
-      name: "view",
-      store: new MemorySnapshotStore(),
-      snapshotEvery: 5,
-    };
+    const saved = topic.has("retention") ? undefined : new MemorySnapshotStore();
+    // The SDK takes turns at a store object, so each process has its own: a killed one never ends its turn.
+    const snapshots = () =>
+      saved && {
+        name: "view",
+        store: {
+          load: saved.load.bind(saved),
+          save: saved.save.bind(saved),
+          clear: saved.clear.bind(saved),
+        },
+        snapshotEvery: 5,
+      };
     let view: MaterializedView<number> | undefined;
     simulation.reader("view", async (process) => {
       view = await process.sdk().materialize<number>({
         topic: topic.name,
         from: "earliest",
         follow: true,
-        ...snapshots,
+        ...snapshots(),
         fold: (before = -1, read) => {
           const record = ledger.onRead(read, process.instance);
           must(
