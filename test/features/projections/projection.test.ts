@@ -349,7 +349,7 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     const to = await log.producer().send({ topic: later, partition: 1, value: 3 });
     await project(options);
     await Promise.all([caughtUp(), log.admin().waitForGroup(topic, { to })]);
-    expect(store.rows.toSorted()).toEqual([2, 2, 2, 3]);
+    expect(store.rows.toSorted((a, b) => a - b)).toEqual([2, 2, 2, 3]);
   });
 
   it("takes a time as a position, also for a rebuild while it runs", async () => {

@@ -228,8 +228,8 @@ export class SnapshotTopic {
 }
 
 /**
- * Throws INVALID_CONFIG for the snapshot topic of another event topic. It also throws for an unknown
- * topic, because reads and writes would wait several seconds for it to appear.
+ * Throws INVALID_CONFIG for the snapshot topic of another event topic. It also throws for an
+ * unknown topic, because reads and writes would wait several seconds for it to appear.
  */
 export async function checkSnapshotTopic(
   cluster: Cluster,

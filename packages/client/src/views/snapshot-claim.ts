@@ -27,7 +27,7 @@ const usesByStore = new WeakMap<SnapshotStore, Map<string, NameUse>>();
 
 /**
  * A view's use of its name in a store. The same view may be open twice in a process, because one
- * that is not live need not be closed, and a live one may start before the one that it replaces ends.
+ * that is not live need not be closed, and a live one may start before its predecessor ends.
  */
 export class SnapshotClaim {
   /** Whether a live view has the name with another closure of the same code, which may differ. */

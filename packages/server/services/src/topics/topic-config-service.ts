@@ -140,8 +140,8 @@ export class TopicConfigService {
   }
 
   /**
-   * Whoever may store snapshots of an event topic may also say whose they are, unless another has
-   * the topic. Erasures would otherwise miss the snapshots of every service without `manage`.
+   * A user who may store snapshots may also name their event topic, unless the snapshot topic has
+   * another owner. Erasures would otherwise miss the snapshots of every service without `manage`.
    */
   #isWritersClaim({ name, set, reset }: TopicConfigChange, { principal }: Call): boolean {
     const { access, metadata } = this.#options;
