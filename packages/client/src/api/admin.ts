@@ -75,7 +75,7 @@ import {
   resetOffsets,
 } from "../groups/admin/group-changes.ts";
 import { groupLag } from "../groups/admin/group-offsets.ts";
-import { describeErasure } from "../admin/erasure.ts";
+import { describeErasure } from "../streams/erasure-confirmation.ts";
 import type { ErasureDescription, WrittenErasure } from "../admin/erasure-types.ts";
 import { describeKeyIndex, type KeyIndexDescription } from "../admin/key-index.ts";
 import { RepairAdmin } from "../admin/repair-admin.ts";

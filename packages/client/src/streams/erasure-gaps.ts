@@ -5,7 +5,7 @@ import type { TopicPartition } from "../core/topic-partition.ts";
 import { ANY_SIZE } from "../fetch/core/batch-size.ts";
 import { readKey } from "../fetch/read-key.ts";
 import { TopicReader } from "../replay/topic-reader.ts";
-import { findSnapshotTopics } from "../streams/snapshot-owners.ts";
+import { findSnapshotTopics } from "./snapshot-owners.ts";
 
 /** The place of an erasure mark. */
 interface Mark extends TopicPartition {
