@@ -14,9 +14,9 @@ Examples:
   strata stream delete bank ann --erase --yes --wait
 
 Without --erase, the key's events stay on disk. With it, the brokers remove them and the key's
-snapshots for good, as the GDPR may require for personal data. The topic and its snapshot topics need
-the setting erasure.ms, and you need the permission to manage them. The command then prints a receipt
-for "strata stream erasure".
+snapshots for good, as the GDPR may require for personal data. The topic and its snapshot topics
+need the setting erasure.ms, and you need the permission to manage them. The command then prints a
+receipt for "strata stream erasure".
 
 An erasure of a key that has no record at all exits with code 6, unless you pass --expect any.`;
 

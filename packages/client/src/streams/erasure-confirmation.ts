@@ -6,7 +6,11 @@ import { retryUntil } from "../connection/retry-until.ts";
 import { publicResult } from "../core/public-result.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import { writtenPlaces, type ReadGoal, type Written } from "../core/written.ts";
-import type { ErasureDescription, ErasureObstacle, WrittenErasure } from "../admin/erasure-types.ts";
+import type {
+  ErasureDescription,
+  ErasureObstacle,
+  WrittenErasure,
+} from "../admin/erasure-types.ts";
 import { unerasedSnapshots } from "./erasure-gaps.ts";
 
 const OFFSETS_PER_REQUEST = 1_000;
