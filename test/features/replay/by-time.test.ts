@@ -171,6 +171,7 @@ it("a record of 1970 can be stored by its Date, and sent on as it was read", asy
     await expect(producer.send({ topic, value: 1, timestamp })).rejects.toThrow("seconds");
     await producer.send({ topic, value: 1, timestamp: new Date(timestamp) });
     const [record] = await readAll(client.replay({ topic }));
+    // oxlint-disable-next-line typescript/no-misused-spread -- applications copy records this way
     await producer.send({ ...record, topic, value: 2 });
   }
   const stored = await readAll(log.replay({ topic }));

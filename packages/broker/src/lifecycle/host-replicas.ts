@@ -100,8 +100,7 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
     keyValue: storage.directory.keyValue,
     logger: logger.child({ part: "partitions" }),
     defaults: config.topicDefaults,
-    pressure: (replicas) =>
-      fullDisks.leaveNoMajority(replicas) ? "full" : pressureOf(storage.logs),
+    pressure: (all) => (fullDisks.leaveNoMajority(all) ? "full" : pressureOf(storage.logs)),
     recentMigrationMs: () => grace.recentMigrationMs(),
     storesTimes: () => view.image.featureLevel >= LEVEL.recordTimes,
     queues: queues.options,

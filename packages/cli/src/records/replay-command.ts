@@ -22,7 +22,7 @@ Without --follow, the replay stops at the end that each partition had when it st
 in order within each partition. An offset outside a partition's range is moved to the nearest end;
 with --partition it is an error.
 
-Without --follow, a time selects the records by their timestamps, in whatever order they were stored.
+Without --follow, a time selects records by their timestamps, in whatever order they were stored.
 The replay fails if some of them may have been deleted; --from start reads what is left.
 
 A replay waits for open transactions in its range to end. Use --to stable to stop before them

@@ -1,4 +1,4 @@
-import { CodedError, looksLikeSeconds } from "@stratalog/base";
+import { CodedError, isoTextOf, looksLikeSeconds } from "@stratalog/base";
 import { checkUnknownName, knownFields, type OptionSet } from "./options/option-check.ts";
 
 /** The fields in which a record that a reader gave says where it was read. */
@@ -27,7 +27,7 @@ export function fieldsToWrite<Given>(set: OptionSet, given: Given): Given {
   const { timestamp } = fields;
   // Without its place, the copy no longer shows that this number is a stored timestamp.
   if (wasRead && typeof timestamp === "number" && looksLikeSeconds(timestamp)) {
-    fields.timestamp = new Date(timestamp);
+    fields.timestamp = isoTextOf(timestamp);
   }
   return fields as Given;
 }

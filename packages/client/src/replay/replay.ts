@@ -14,7 +14,7 @@ import { onAbort } from "../runtime/abort-watch.ts";
 import { interruptible } from "../runtime/interruptible.ts";
 import type { ReplayOptions } from "./replay-options.ts";
 import type { ReplayProgress } from "./replay-progress.ts";
-import { extentWithin, isWithin, type TopicBatch } from "./topic-batch.ts";
+import { extentWithin, hasTimeIn, type TopicBatch } from "./topic-batch.ts";
 import { isInterruption, TopicReader } from "./topic-reader.ts";
 
 /**
@@ -194,7 +194,7 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
     const { times } = this.#reader;
     for (let record = reader.next(); record !== undefined; record = reader.next()) {
       this.#reader.pass(feed.partition, record.position + 1);
-      if (times !== undefined && !isWithin(record, times)) continue;
+      if (times !== undefined && !hasTimeIn(record, times)) continue;
       if (this.#filter === undefined || this.#filter.accepts(record)) {
         return record as ConsumedRecord<Key, Value, Null>;
       }

@@ -1,4 +1,4 @@
-import { CodedError, mayLackTimes, type TimeRange } from "@stratalog/base";
+import { CodedError, isoTextOf, mayLackTimes, type TimeRange } from "@stratalog/base";
 import type { FoundOffset } from "../connection/ask-leaders.ts";
 import type { OffsetSpec } from "../connection/list-offsets.ts";
 import { fromPublicTime } from "../core/public-time.ts";
@@ -68,7 +68,7 @@ export async function checkNoneDeleted(
   throw new CodedError(
     "OFFSET_OUT_OF_RANGE",
     `${topic}/${partition} has deleted records, which may include some of the time from ` +
-      `${new Date(times.fromMs).toJSON()} on: start later, or from "earliest" to read what is left`,
+      `${isoTextOf(times.fromMs)} on: start later, or from "earliest" to read what is left`,
     { details: { topic, partition, logStartOffset } },
   );
 }

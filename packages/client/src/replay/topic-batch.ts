@@ -14,7 +14,10 @@ export interface TopicBatch<Key, Value>
   readonly feed: Pick<Feed, "topic" | "partition" | "highWatermark">;
 }
 
-export function isWithin({ timestamp }: { readonly timestamp: number }, times: TimeRange): boolean {
+export function hasTimeIn(
+  { timestamp }: { readonly timestamp: number },
+  times: TimeRange,
+): boolean {
   return timestamp >= times.fromMs && timestamp < times.toMs;
 }
 
@@ -29,7 +32,7 @@ export function extentWithin<Key, Value>(
   const reader = batch.preview();
   const nextOffset = (): number | undefined => {
     let record = reader.next();
-    while (record !== undefined && !isWithin(record, times)) record = reader.next();
+    while (record !== undefined && !hasTimeIn(record, times)) record = reader.next();
     return record?.position;
   };
   const from = nextOffset();

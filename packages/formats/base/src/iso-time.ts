@@ -27,3 +27,9 @@ export function parseIsoTime(text: string, defaultZone?: "local" | "UTC"): numbe
 export function looksLikeSeconds(time: number): boolean {
   return time < 1e10 && time >= 1e9;
 }
+
+/** A time in ISO 8601 and UTC, or its number if it lies beyond the range of dates. */
+export function isoTextOf(timeMs: number): string {
+  const text: string | null = new Date(timeMs).toJSON();
+  return text ?? String(timeMs);
+}

@@ -6,7 +6,7 @@ export interface TimeRange {
 
 /**
  * Ranges that contain the timestamps of some records, as ascending pairs of `fromMs` and `toMs`.
- * With only one range, a single record of the present would make old history seem to last until now.
+ * With only one range, a record of the present would make old history seem to last until now.
  */
 export type TimeSpans = readonly number[];
 
@@ -52,7 +52,7 @@ export interface DeletedRecords {
 const OPEN_END_MS = 86_400_000;
 
 /**
- * Whether deleted records may have had a timestamp in the range. Those whose times are unknown count
+ * Whether deleted records may have had a timestamp in the range. Those of unknown times count
  * as older than the first remaining record, or without one, as older than the present.
  */
 export function mayLackTimes(

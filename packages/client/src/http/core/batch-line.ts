@@ -1,5 +1,5 @@
 // Every write goes to a `/batch` route, because only its lines can carry any key, header and value.
-import { CodedError, encodeBase64, encodeUtf8, looksLikeSeconds } from "@stratalog/base";
+import { CodedError, encodeBase64, encodeUtf8, isoTextOf, looksLikeSeconds } from "@stratalog/base";
 import { fromPublicTime } from "../../core/public-time.ts";
 import { bufferBytes } from "../../core/serdes/buffer-source.ts";
 import { builtInClassOf, jsonForm } from "../../core/serdes/json-form.ts";
@@ -50,7 +50,7 @@ export function eventLine(event: unknown, headers: unknown): string {
 function lineTime(time: unknown, name: string): number | string | undefined {
   if (time === undefined) return undefined;
   const timeMs = fromPublicTime(time, name);
-  return looksLikeSeconds(timeMs) ? new Date(timeMs).toISOString() : timeMs;
+  return looksLikeSeconds(timeMs) ? isoTextOf(timeMs) : timeMs;
 }
 
 /** The gateway takes only integers, but a random jitter makes fractions, which the SDK takes. */

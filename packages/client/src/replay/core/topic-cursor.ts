@@ -1,7 +1,7 @@
 // A cursor is "c1.TOPIC.OFFSET.OFFSET….CHECKSUM", with numbers in base 36. TOPIC is a hash of the
 // topic's origin. Applications store cursors, so those that have a hash of its id stay readable.
 // A replay by time writes "TOPIC_FROM_TO". Fetch clients of 0.10.0 rebuild cursors, and keep that.
-import { CodedError, encodeUtf8, SUBCODE, type TimeRange } from "@stratalog/base";
+import { CodedError, encodeUtf8, isoTextOf, SUBCODE, type TimeRange } from "@stratalog/base";
 import { murmur2 } from "@stratalog/record-batch";
 import type { KnownTopic } from "../../connection/core/metadata-cache.ts";
 
@@ -47,7 +47,7 @@ export function offsetsOfCursor(
   if (toMs > passedMs) {
     throw new CodedError(
       "INVALID_REQUEST",
-      `the cursor is of a replay to ${new Date(passedMs).toJSON()}, and has passed later records: ` +
+      `the cursor is of a replay to ${isoTextOf(passedMs)}, and has passed later records: ` +
         "pass the same to again, or read those records from that time instead of the cursor",
       { details: { topic } },
     );

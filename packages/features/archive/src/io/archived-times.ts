@@ -23,9 +23,8 @@ export const AHEAD_MS_MAX = 60_000;
 export async function findArchivedTime(
   reader: ArchiveReader,
   state: () => ArchiveState,
-  timestampMs: number,
+  { timestampMs, slackMs = 0 }: { readonly timestampMs: number; readonly slackMs?: number },
   endOffset: number,
-  slackMs = 0,
 ): Promise<TimedOffset | undefined> {
   if (state().maxTimestampMs < timestampMs - slackMs) return undefined;
   const bisect = (): Promise<number> => firstCandidate(reader, state(), timestampMs - slackMs);

@@ -165,7 +165,7 @@ export class RunningArchive implements ArchivedRecords {
   }
 
   async findByTimestamp(timestampMs: number, endOffset: number) {
-    return await findArchivedTime(this.#openReader(), () => this.state, timestampMs, endOffset);
+    return await findArchivedTime(this.#openReader(), () => this.state, { timestampMs }, endOffset);
   }
 
   async findAllFrom(timestampMs: number, endOffset: number) {
@@ -173,13 +173,8 @@ export class RunningArchive implements ArchivedRecords {
     const isAhead = ahead !== undefined && ahead.maxTimestampMs >= timestampMs;
     const offset = isAhead ? Math.max(ahead.fromOffset, this.startOffset) : Infinity;
     const [reader, limit] = [this.#openReader(), Math.min(offset, endOffset)];
-    const found = await findArchivedTime(
-      reader,
-      () => this.state,
-      timestampMs,
-      limit,
-      AHEAD_MS_MAX,
-    );
+    const query = { timestampMs, slackMs: AHEAD_MS_MAX };
+    const found = await findArchivedTime(reader, () => this.state, query, limit);
     return found ?? (offset < endOffset ? { offset } : undefined);
   }
 

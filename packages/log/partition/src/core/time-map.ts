@@ -26,10 +26,10 @@ export const ZONE_BYTES_MIN = 8 * 1024;
 const ZONES_MAX = 1_024;
 
 /**
- * Which times the records of a partition have where. Indexes know only the largest timestamp so far,
- * which cannot tell that no late record follows. The map is a cache that readers fill, and may lack
- * any offsets. Committed records never change, so a zone stays true on every replica, and whether its
- * records are compacted, compressed or archived later.
+ * Which times the records of a partition have where. Indexes know only the largest timestamp so
+ * far, which cannot tell that no late record follows. The map is a cache that readers fill, and may
+ * lack any offsets. Committed records never change, so a zone stays true on every replica, also
+ * when its records are compacted, compressed or archived later.
  */
 export class TimeMap {
   #zones: TimeZone[] = [];

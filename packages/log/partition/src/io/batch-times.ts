@@ -15,7 +15,7 @@ const TIMESTAMP_MAX = Number.MAX_SAFE_INTEGER - 1;
 const NEAR_MS = 1_000;
 
 /** Loads the codecs of the batches, which `timesOfBatches` needs. */
-export async function loadCodecsOf(batches: readonly Uint8Array[]): Promise<void> {
+export async function loadBatchCodecs(batches: readonly Uint8Array[]): Promise<void> {
   for (const codec of new Set(batches.map((batch) => compressionTypeOf(batch, 0) ?? "none"))) {
     if (!isCodecLoaded(codec)) await loadCodec(codec);
   }

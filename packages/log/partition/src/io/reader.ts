@@ -14,7 +14,7 @@ import type {
   PartitionReadRequest,
 } from "../ports/partition-service.ts";
 import type { RackRoutes } from "../ports/rack-routes.ts";
-import { DECODED_BYTES, loadCodecsOf, zonesOfRead } from "./batch-times.ts";
+import { DECODED_BYTES, loadBatchCodecs, zonesOfRead } from "./batch-times.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { FetchWaiters } from "./fetch-waiters.ts";
 import { findByTime } from "./find-by-time.ts";
@@ -144,7 +144,7 @@ export class Reader {
     const plain = { isUncommitted: true, readerChecks: false, mayJoin: false, readsBlocks: false };
     const read = await this.#readRouted({ ...request, ...plain, maxBytes: DECODED_BYTES });
     if (read.nextOffset === offset) return read;
-    await loadCodecsOf(read.batches);
+    await loadBatchCodecs(read.batches);
     for (const zone of zonesOfRead(offset, read)) this.#state.timeMap.add(zone);
     read.release?.();
     const isKnown = this.#state.timeMap.stepAt(offset, times, 1).kind !== "unknown";
