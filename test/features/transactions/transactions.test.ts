@@ -185,7 +185,6 @@ describe("a transaction", { timeout: 60_000 }, () => {
     await producer.transaction((tx) => tx.send({ topic, value: "first" }));
     await producer.transaction(slow, { timeoutMs: 600_000 });
     expect(await producer.transaction(timeoutOf)).toBe(20_000);
-    expect(await producer.transaction(timeoutOf, { timeoutMs: 2 ** 30 })).toBe(3_600_000);
     expect(await producer.transaction(timeoutOf, { timeoutMs: 0 })).toBe(20_000);
     expect(await valuesOf(log, topic)).toEqual(["first", "slow", "still open"]);
   });
@@ -283,6 +282,17 @@ describe("a transaction", { timeout: 60_000 }, () => {
     await expect(producer.transaction(() => expect.unreachable())).rejects.toMatchObject({
       code: "INVALID_TRANSACTION_TIMEOUT",
     });
+  });
+
+  it("refuses such a timeout of one call too, and the producer goes on", async () => {
+    const topic = await newTopic();
+    await using producer = log.producer({ transactionalId: topic });
+    await producer.transaction((tx) => tx.send({ topic, value: "before" }));
+    const refused = producer.transaction(() => expect.unreachable(), { timeoutMs: 2 ** 30 });
+    await expect(refused).rejects.toMatchObject({ code: "INVALID_TRANSACTION_TIMEOUT" });
+    await producer.initTransactions();
+    await producer.transaction((tx) => tx.send({ topic, value: "after" }));
+    expect(await valuesOf(log, topic)).toEqual(["before", "after"]);
   });
 
   it.each(["send", "commit"])("is fenced for good at its next %s by a namesake", async (step) => {

@@ -2,10 +2,10 @@ import type { Logger } from "@stratalog/base";
 
 /** Warnings already logged, by logger: a program may make a client for every request. */
 const logged = new WeakMap<Logger, Set<string>>();
-/** Most warnings per logger: bounds the memory when a program generates option names. */
+/** Most warnings per logger: bounds the memory when their texts have ever new names. */
 const LOGGED_MAX = 100;
 
-/** Logs a warning about how the SDK is called, unless the logger has had it already. */
+/** Logs a warning, unless the logger has had it already. */
 export function warnOnce(logger: Logger, fields: Record<string, string>, text: string): void {
   const texts = logged.get(logger) ?? new Set();
   logged.set(logger, texts);

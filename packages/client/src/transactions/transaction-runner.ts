@@ -3,8 +3,6 @@ import { onAbort, raceAbort } from "../runtime/abort-watch.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { ProducerOptions, SendGate } from "../produce/producer-options.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
-import { warnOnce } from "../runtime/warn-once.ts";
-import type { LinkLimits } from "../connection/coordinator-link.ts";
 import { closeWhenDropped } from "./dropped-sessions.ts";
 import { abortedBy, isUnanswered, timedOut, TIMEOUT_HINTS } from "./endings.ts";
 import { RunningTransaction, type RecordWriter } from "./running-transaction.ts";
@@ -104,6 +102,7 @@ export class TransactionRunner {
       try {
         await this.#cluster.contact(interrupted);
         const leftMs = this.#cluster.timeLeft(options.timeoutMs);
+        this.#session.useTimeout(this.#timeoutMs);
         await this.#session.ready({ leftMs, signal: interrupted });
       } catch (error) {
         throw interrupted.aborted ? interrupted.reason : error;
@@ -192,30 +191,15 @@ export class TransactionRunner {
     try {
       await cluster.contact(interrupted);
       const leftMs = cluster.timeLeft(requestTimeoutMs - waitedMs);
-      await this.#readyFor(timeoutMs, { leftMs, signal: interrupted });
+      // The coordinator must not abort a transaction before the timeout that its call has set.
+      this.#session.useTimeout(Math.max(this.#timeoutMs, Math.ceil(timeoutMs ?? 0)));
+      await this.#session.ready({ leftMs, signal: interrupted });
       if (interrupted.aborted) throw interrupted.reason;
     } catch (thrown) {
       if (interrupted.aborted) throw interrupted.reason;
       const error = CodedError.from(thrown);
       if (isUnanswered(error)) this.#outage = { sinceMs: outage?.sinceMs ?? startMs, error };
       throw error;
-    }
-  }
-
-  /** The coordinator must not abort a transaction before the timeout that its call has set. */
-  async #readyFor(timeoutMs: number | undefined, limits: LinkLimits): Promise<void> {
-    const session = this.#session;
-    session.useTimeout(Math.max(this.#timeoutMs, Math.ceil(timeoutMs ?? 0)));
-    try {
-      await session.ready(limits);
-    } catch (thrown) {
-      const { code, details } = CodedError.from(thrown);
-      const maxMs = Number(details["maxMs"]);
-      if (code !== "INVALID_TRANSACTION_TIMEOUT" || !(this.#timeoutMs <= maxMs)) throw thrown;
-      const text = `transaction: timeoutMs is above the brokers' transaction.max.timeout.ms, so ${maxMs} ms apply`;
-      warnOnce(this.#cluster.environment.logger, { option: "timeoutMs" }, text);
-      session.useTimeout(maxMs);
-      await session.ready(limits);
     }
   }
 
