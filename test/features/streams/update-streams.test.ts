@@ -87,6 +87,16 @@ describe("updateStreams", { timeout: 60_000 }, () => {
     expect(await balances()).toEqual([101, 1]);
   });
 
+  it("takes more entities and ids than a request may name as their scope", async () => {
+    const { accounts } = await bank();
+    const payAll = () =>
+      log.updateStreams((tx) => {
+        for (let at = 0; at < 10_001; at++) tx.append(accounts, `${at}`, [1], { id: "t" });
+      });
+    expect((await payAll()).written).toHaveLength(10_001);
+    expect((await accounts.append("0", [1], { id: "t" })).duplicate).toBe(true);
+  });
+
   it("never overdraws under contention", async () => {
     const { topic, accounts, balances } = await bank();
     const streams = [accounts, open(topic)];

@@ -7,6 +7,12 @@ import {
 import type { Objections } from "./core/append-verdicts.ts";
 import type { AppendCondition, ProduceBatch } from "./core/produce-batch.ts";
 
+/**
+ * Brokers refuse more keys or records in the scopes of a batch. So large an append is alone in its
+ * batch, and its further ids still count under their own keys.
+ */
+const SCOPE_ITEMS_MAX = 10_000;
+
 /** The fields of a request that carry a batch's condition. */
 export function conditionToWire({ offset, revision, keys }: AppendCondition): Input<BatchAppend> {
   return {
@@ -19,10 +25,12 @@ export function conditionToWire({ offset, revision, keys }: AppendCondition): In
 /** The fields of a request that have the broker check a batch's message ids. */
 export function idCheckToWire({ appends = [] }: ProduceBatch): Input<BatchAppend> {
   let endIndex = 0;
-  const idScopes = appends.flatMap(({ idKeys: keys, idIndexes, recordCount }) => {
+  const idScopes = appends.flatMap(({ idKeys, idIndexes, recordCount }) => {
     const first = endIndex;
     endIndex += recordCount;
-    return keys === undefined ? [] : { keys, recordIndexes: idIndexes.map((at) => first + at) };
+    if (idKeys === undefined) return [];
+    const recordIndexes = idIndexes.slice(0, SCOPE_ITEMS_MAX).map((at) => first + at);
+    return { keys: idKeys.slice(0, SCOPE_ITEMS_MAX), recordIndexes };
   });
   return { checkMessageIds: true, idsByKey: true, idScopes };
 }
