@@ -87,6 +87,19 @@ describe("updateStreams", { timeout: 60_000 }, () => {
     expect(await balances()).toEqual([101, 1]);
   });
 
+  it("knows a repeat that shares only a later entity with the id", async () => {
+    const { accounts, balances } = await bank();
+    const book = (seat) =>
+      log.updateStreams(async (tx) => {
+        tx.append(accounts, seat, [1], { id: "t", expected: "none" });
+        await tx.update(accounts, "ann", { id: "t", decide: withdraw(10) });
+        await tx.update(accounts, "ann", { id: "t", decide: withdraw(1) });
+      });
+    expect((await book("seat-1")).duplicate).toBe(false);
+    expect((await book("seat-2")).duplicate).toBe(true);
+    expect(await balances()).toEqual([89, 0]);
+  });
+
   it("takes more entities and ids than a request may name as their scope", async () => {
     const { accounts } = await bank();
     const payAll = () =>
@@ -94,7 +107,8 @@ describe("updateStreams", { timeout: 60_000 }, () => {
         for (let at = 0; at < 10_001; at++) tx.append(accounts, `${at}`, [1], { id: "t" });
       });
     expect((await payAll()).written).toHaveLength(10_001);
-    expect((await accounts.append("0", [1], { id: "t" })).duplicate).toBe(true);
+    const last = await accounts.append("10000", [1], { id: "t" });
+    expect(last.duplicate).toBe(true);
   });
 
   it("never overdraws under contention", async () => {

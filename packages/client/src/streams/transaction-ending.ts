@@ -6,6 +6,7 @@ import { bytes } from "../core/serdes/serde.ts";
 import { findErasureMark } from "./erasure-mark.ts";
 import type { EncodedEvents } from "./event-codec.ts";
 import { conflictError, isConflict, meets } from "./expected-revision.ts";
+import { keyName } from "./keyed-mutex.ts";
 import { readKey } from "../fetch/read-key.ts";
 import type { StreamDependencies } from "./stream-dependencies.ts";
 import { type Folded, revisionAt } from "./stream-states.ts";
@@ -26,6 +27,8 @@ export type DraftOutcome =
 
 type Records = EncodedEvents<unknown>["records"];
 
+/** Below this feature level, brokers refuse a batch that has one id under several keys. */
+const KEYED_IDS_LEVEL = 11;
 const NOTHING: DraftOutcome = { written: [], duplicate: false };
 const SERDES = { key: bytes, value: bytes };
 
@@ -114,7 +117,8 @@ class TransactionEnding {
   async #store(): Promise<DraftOutcome> {
     const { calls, topic: readIn } = this.#draft;
     const given = calls.flatMap((call) => call.records);
-    const records = withEachIdOnce(given, this.#firstId);
+    const hasKeyedIds = this.#stream.cluster.cache.featureLevel >= KEYED_IDS_LEVEL;
+    const records = withEachIdOnce(given, this.#firstId, hasKeyedIds);
     const conditions = this.#conditions();
     const { appender, topic } = this.#stream;
     const erased = this.#erased;
@@ -259,16 +263,19 @@ class TransactionEnding {
 }
 
 /**
- * An id stands for the whole transaction, so several calls may name it. If the calls with ids have
- * no events, another event carries the first id, or a repeat would be stored again.
+ * An id stands for the whole transaction, so several calls may name it. Where ids count under their
+ * keys, each of those keys stores it, because a repeat may share only one of them. If the calls
+ * with ids have no events, another event carries the first id, or a repeat would be stored again.
  */
-function withEachIdOnce(records: Records, firstId: string | undefined): Records {
+function withEachIdOnce(records: Records, firstId: string | undefined, isByKey: boolean): Records {
   if (firstId === undefined) return records;
   const seen = new Set<unknown>();
   const once = records.map((record) => {
     const { id, ...rest } = record;
-    if (id === undefined || seen.has(id)) return rest;
-    seen.add(id);
+    if (id === undefined) return rest;
+    const name = isByKey ? JSON.stringify([keyName(present(record.key, "a key")), id]) : id;
+    if (seen.has(name)) return rest;
+    seen.add(name);
     return record;
   });
   return seen.size > 0 ? once : once.with(0, { ...present(once[0], "a record"), id: firstId });
