@@ -400,7 +400,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     this.#isReleased = false;
     return closeChecked(options, (timeoutMs) =>
-      awaitClose(this.#cluster, this, this.#close(timeoutMs).closed),
+      awaitClose(this.#cluster, this, { closed: this.#close(timeoutMs).closed, timeoutMs }),
     );
   }
 

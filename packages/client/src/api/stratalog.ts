@@ -459,7 +459,11 @@ export class Stratalog implements AsyncDisposable {
         await Promise.all(this.#open().map(async (each) => await each.storeDone?.()));
       };
       this.#closing ??= this.#close(timeoutMs);
-      return awaitClose(this.#cluster, { running, storeDone }, this.#closing);
+      return awaitClose(
+        this.#cluster,
+        { running, storeDone },
+        { closed: this.#closing, timeoutMs },
+      );
     });
   }
 

@@ -36,6 +36,15 @@ const READERS: Record<string, (consumer: Consumer, work: Work) => Promise<void>>
   "loop over batches": async (consumer, work) => {
     for await (const batch of consumer.batches({ max: 1 })) await work(batch.firstOffset);
   },
+  "loop over generators": async (consumer, work) => {
+    async function* offsets() {
+      for await (const { offset } of consumer) yield offset;
+    }
+    async function* delegated() {
+      yield* offsets();
+    }
+    for await (const offset of delegated()) await work(offset);
+  },
 };
 
 describe.each(Object.entries(READERS))("a %s", (_name, read) => {
@@ -50,6 +59,17 @@ describe.each(Object.entries(READERS))("a %s", (_name, read) => {
     });
     await consumer.closed;
     expect([storedAtClose, orders.storedOf(0), orders.group.members.size]).toEqual([1, 2, 0]);
+  });
+
+  test("that awaits its close through a callback completes its record", async () => {
+    const consumer = member();
+    await read(consumer, async () => {
+      const closed = deferred<void>();
+      void consumer.close({ timeoutMs: 3_500 }).then(() => closed.resolve());
+      await closed.promise;
+    });
+    await consumer.closed;
+    expect(orders.storedOf(0)).toBe(1);
   });
 
   test("holds up a close from outside, which commits and flushes at once", async () => {
@@ -87,6 +107,29 @@ test("a handler that closes its client waits for the other handlers", async () =
   });
   await log.close();
   expect([steps[0], orders.storedOf(0)]).toEqual([1n, 3]);
+});
+
+test("a handler that closes its client completes its record beside one that hangs", async () => {
+  await member().run({
+    concurrency: 2,
+    orderBy: "none",
+    drainTimeoutMs: 2_500,
+    handler: ({ offset }) =>
+      offset === 0n ? delay(50).then(() => log.close()) : deferred().promise,
+  });
+  await log.close();
+  expect([orders.storedOf(0), warnings.splice(0).length]).toEqual([1, 1]);
+});
+
+test("a close that a handler has begun and does not await waits for that handler", async () => {
+  const stored = deferred<number>();
+  await member().run({
+    handler: async () => {
+      void log.close().then(() => stored.resolve(orders.storedOf(0)));
+      await delay(300);
+    },
+  });
+  expect(await stored.promise).toBe(1);
 });
 
 test("a handler that closes another consumer waits for that one's handler", async () => {

@@ -4,7 +4,7 @@ import type { Work } from "./core/work-window.ts";
 import type { TelemetrySpan } from "../ports/client-telemetry.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { isolateCalls } from "../handlers/isolate-calls.ts";
-import { type FunctionMark, markClosure } from "../runtime/function-marks.ts";
+import { type FunctionMark, markClosures } from "../runtime/function-marks.ts";
 import { Tracer } from "../tracing/tracer.ts";
 import { CallContext } from "./call-context.ts";
 import type { HandledRecord } from "./partition-run.ts";
@@ -27,14 +27,14 @@ export class HandlerCalls<Key, Value> {
   readonly #options: HandlerCallsOptions<Key, Value>;
   /** The time limits of the calls that are running. */
   readonly #timers = new Set<Timer>();
-  /** Shows in the stack of whatever the handler awaits. */
+  /** Shows in the stack of whatever the handler calls or awaits. */
   readonly mark: FunctionMark;
 
   constructor(options: HandlerCallsOptions<Key, Value>) {
     const tracer = Tracer.of(options.cluster);
     const calls = tracer === undefined ? options : withSpans(options, tracer);
     this.#options = { ...calls, handler: isolateCalls(calls.handler) };
-    this.mark = markClosure(this.#await);
+    this.mark = markClosures(this.#options.handler, this.#await);
   }
 
   /** Makes one attempt. The outcome of a synchronous handler is reported before this returns. */

@@ -118,7 +118,8 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   }
 
   get running(): RunningCode {
-    return { count: this.#scheduler.running.length, mark: this.#calls.mark };
+    const { drainTimeoutMs } = this;
+    return { count: this.#scheduler.running.length, mark: this.#calls.mark, drainTimeoutMs };
   }
 
   /** Resolves when the handlers of a closing consumer have finished, or aborts them at `drainMs`. */

@@ -88,7 +88,7 @@ export class RunningProjection<Key, Value> implements Projection, Closable {
 
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     return closeChecked(options, (timeoutMs) =>
-      awaitClose(this.#cluster, this, this.#close(timeoutMs).closed),
+      awaitClose(this.#cluster, this, { closed: this.#close(timeoutMs).closed, timeoutMs }),
     );
   }
 

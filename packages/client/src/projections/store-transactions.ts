@@ -7,7 +7,7 @@ import { runSettings } from "../groups/run-options.ts";
 import { type RetryPolicy, retryDelayMs } from "../handlers/core/retry-policy.ts";
 import { FailureLog } from "../handlers/failure-log.ts";
 import { isolateCalls } from "../handlers/isolate-calls.ts";
-import { markClosure } from "../runtime/function-marks.ts";
+import { markClosures } from "../runtime/function-marks.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { endAfter } from "../tracing/end-after.ts";
 import { Tracer } from "../tracing/tracer.ts";
@@ -90,7 +90,7 @@ export class StoreTransactions<Key, Value> {
       this.#applyCount--;
     }
   };
-  readonly #mark = markClosure(this.#apply);
+  readonly #mark = markClosures(this.#apply);
   #applyCount = 0;
   #hasStarted = false;
 

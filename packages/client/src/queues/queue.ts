@@ -356,7 +356,8 @@ export class Queue<
     return closeChecked(options, (timeoutMs) => {
       // A further call can shorten the wait for handlers.
       if (this.#closing !== undefined && timeoutMs !== undefined) void this.drain(timeoutMs);
-      return awaitClose(this.#cluster, this, (this.#closing ??= this.#close(timeoutMs)));
+      this.#closing ??= this.#close(timeoutMs);
+      return awaitClose(this.#cluster, this, { closed: this.#closing, timeoutMs });
     });
   }
 

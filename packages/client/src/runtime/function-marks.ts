@@ -1,9 +1,12 @@
 /**
- * A mark identifies a function in V8's asynchronous stack traces, which list the functions that
- * await the current one. They cost nothing until one is taken, while `AsyncLocalStorage` slows
- * every promise of the process before Node 24.
+ * A mark identifies some functions in V8's asynchronous stack traces, which list the functions that
+ * call or await the current one. They cost nothing until one is taken, while `AsyncLocalStorage`
+ * slows every promise of the process before Node 24.
  */
-export type FunctionMark = string;
+export type FunctionMark = readonly string[];
+
+/** The names and places of the functions in one stack trace. */
+export type Callers = ReadonlySet<string>;
 
 type AnyFunction = (...args: never[]) => unknown;
 
@@ -16,23 +19,32 @@ type Frame = NodeJS.CallSite & {
 const FRAMES_MAX = 200;
 let markedCount = 0;
 
-/** Gives a closure a name that no other has, because all closures of one function look alike. */
-export function markClosure(closure: AnyFunction): FunctionMark {
+/** Gives closures a name that no other has, because all closures of one function look alike. */
+export function markClosures(...closures: readonly AnyFunction[]): FunctionMark {
   const value = `stratalogHandler${++markedCount}`;
-  Object.defineProperty(closure, "name", { value });
-  return value;
+  for (const closure of closures) Object.defineProperty(closure, "name", { value });
+  return [value];
 }
 
-/** The function that has called `callee`, which must be running. */
+/**
+ * The function that has called `callee`, which must be running. If that is a generator, the mark
+ * includes its reader, whose loop gets the generator's items.
+ */
 export function markOfCaller(callee: AnyFunction): FunctionMark {
-  const [caller] = framesBelow(callee, 1);
-  return caller === undefined ? "" : placeOf(caller);
+  const frames = framesBelow(callee, FRAMES_MAX);
+  let last = 0;
+  while (isGeneratorStep(frames[last + 1])) last += 2;
+  return frames.filter((_frame, index) => index <= last && index % 2 === 0).map(placeOf);
 }
 
-/** The functions that await the caller, directly or through others. Call it after an `await`. */
-export function awaitingMarks(): ReadonlySet<FunctionMark> {
-  const frames = framesBelow(awaitingMarks, FRAMES_MAX);
+/** The functions that call or await the current one, directly or through others. */
+export function currentCallers(): Callers {
+  const frames = framesBelow(currentCallers, FRAMES_MAX);
   return new Set(frames.flatMap((frame) => [frame.getFunctionName() ?? "?", placeOf(frame)]));
+}
+
+export function isAmong(mark: FunctionMark | undefined, callers: Callers): boolean {
+  return mark?.some((each) => callers.has(each)) === true;
 }
 
 /** Calls `onLoop` with the function whose `for await` reads a generator. A plain `next` does not. */
@@ -47,7 +59,12 @@ export function watchLoop<Items extends AsyncIterable<unknown>>(
   return Object.defineProperty(items, Symbol.asyncIterator, { value, configurable: true });
 }
 
-function placeOf(frame: Frame): FunctionMark {
+/** Whether a frame is the built-in `next`, which runs a generator. */
+function isGeneratorStep(frame: Frame | undefined): boolean {
+  return frame?.getFunctionName() === "next" && typeof frame.getFileName() !== "string";
+}
+
+function placeOf(frame: Frame): string {
   const start = [frame.getEnclosingLineNumber?.(), frame.getEnclosingColumnNumber?.()];
   return [frame.getFunctionName(), frame.getFileName(), ...start].join(":");
 }

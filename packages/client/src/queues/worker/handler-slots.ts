@@ -9,7 +9,7 @@ import { deservesAnotherAttempt } from "../../handlers/core/retry-policy.ts";
 import type { TelemetrySpan } from "../../ports/client-telemetry.ts";
 import type { ClientEnvironment } from "../../ports/environment.ts";
 import { isolateCalls } from "../../handlers/isolate-calls.ts";
-import { type FunctionMark, markClosure } from "../../runtime/function-marks.ts";
+import { type FunctionMark, markClosures } from "../../runtime/function-marks.ts";
 import type { Scope } from "../../runtime/scope.ts";
 import { Tracer } from "../../tracing/tracer.ts";
 import { ErrorReports } from "./error-reports.ts";
@@ -58,7 +58,7 @@ export class HandlerSlots implements JobExecutor {
     this.#environment = fetcherOptions.cluster.environment;
     this.#scope = fetcherOptions.cluster.scope;
     this.#options = options;
-    this.#mark = markClosure(this.#await);
+    this.#mark = markClosures(this.#call, this.#await);
     this.#tracer = Tracer.of(fetcherOptions.cluster);
     this.#pace = new WorkPace(options.concurrency);
     this.#queue = fetcherOptions.queue.name;

@@ -67,6 +67,20 @@ it("a loop may await the close of its client, and settle its job afterwards", as
   expect(() => script.log.admin()).toThrow("closed");
 });
 
+it("a handler completes its job although its close has a second listener", async () => {
+  const script = new ScriptedQueue();
+  const handler = async () => {
+    const closed = script.log.close();
+    closed.catch(() => {});
+    await closed;
+  };
+  void script.log.queue({ name: "mail" }).work({ handler });
+  await script.time.advanceAsync(200);
+  script.add(1);
+  await script.time.advanceAsync(26_000);
+  expect([script.settled(), script.warnings]).toEqual([["0 done"], []]);
+});
+
 it("a loop may put its own origin on a job", async () => {
   let origin: unknown;
   await looping((job) => ({ origin } = Object.assign(job, { origin: "web" })));

@@ -143,13 +143,13 @@ export class Worker implements AsyncDisposable {
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     return closeChecked(options, (timeoutMs) =>
-      awaitClose(this.#cluster, this, this.#close(timeoutMs).closed),
+      awaitClose(this.#cluster, this, { closed: this.#close(timeoutMs).closed, timeoutMs }),
     );
   }
 
   /** @internal The handlers that a close waits for. */
   running(): readonly RunningCode[] {
-    return [this.#slots.running];
+    return [{ ...this.#slots.running, drainTimeoutMs: this.#options.drainTimeoutMs }];
   }
 
   /** @internal Resolves when the brokers have confirmed the outcomes so far. */
