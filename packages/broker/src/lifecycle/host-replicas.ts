@@ -27,6 +27,7 @@ import {
   replicaCleaning,
   ReplicaHealth,
   ReplicaRegistry,
+  serveCutEventStores,
 } from "@stratalog/replicas";
 import {
   type Drains,
@@ -141,7 +142,8 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
   const ofStorage = () => [...ofDamage(), ...storage.keptFiles.warnings, ...archive.warnings];
   const ofErasures = watchErasures(deps, eraser, replicas);
   const ofCleaner = () => [...stalls.warnings(view.image, brokerId), ...ofErasures()];
-  const ofSettings = () => [...configWarnings(deps), ...grace.warnings(replicas)];
+  const ofEvents = serveCutEventStores(localBrokerOf(deps), replicas);
+  const ofSettings = () => [...configWarnings(deps), ...grace.warnings(replicas), ...ofEvents()];
   const health = new ReplicaHealth(localBrokerOf(deps), replicas, cleaner, {
     ownStore: () => ownStoreOf(archive, config.archive),
     warnings: () => [...replicas.warnings, ...ofStorage(), ...ofCleaner(), ...ofSettings()],

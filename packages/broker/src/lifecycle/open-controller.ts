@@ -6,6 +6,7 @@ import {
   type FormedCluster,
   startUpgrade,
 } from "@stratalog/controller";
+import { findCutEventStores } from "@stratalog/replicas";
 import type { ClusterUpgrade } from "@stratalog/services";
 import type { BrokerDependencies } from "./broker-dependencies.ts";
 
@@ -43,6 +44,7 @@ export async function openUpgrade(
     store: storage.directory.keyValue,
     calls: peers.hub.calls,
     claims: () => peers.claims,
+    findObstacles: () => findCutEventStores({ calls: peers.hub.calls, view: node.view }),
     clock: environment.clock,
     timers: environment.steadyTime.timers,
     logger: environment.logger.child({ part: "upgrade" }),

@@ -14,6 +14,7 @@ const ready: UpgradeDescription = {
   risesAtMs: NOW_MS + 5 * 3_600_000 - 1,
   brokers: [broker(1, 2), broker(2, 2)],
   silentVoters: [],
+  obstacles: [],
 };
 
 const text = (changes: Partial<UpgradeDescription>): string =>
@@ -46,6 +47,12 @@ describe("strata cluster upgrade", () => {
   it("shows a hold, with the commands that end it", () => {
     const held = text({ isHeld: true, risesAtMs: undefined });
     expect(held).toMatch(/`strata cluster upgrade finish` begins it\n.*held.*upgrade resume`/);
+  });
+
+  it("names what keeps the level from rising by itself", () => {
+    expect(text({ risesAtMs: undefined, obstacles: ["topic bank is cut"] })).toBe(
+      "feature level 1; level 2 does not begin automatically:\ntopic bank is cut",
+    );
   });
 
   it("waits for nothing when no broker supports a higher level", () => {

@@ -36,7 +36,7 @@ function rangeOf(featureLevels: BrokerFeatureLevels["featureLevels"]): string {
  * and say what the next level waits for.
  */
 export function upgradeText(upgrade: UpgradeDescription, nowMs: number): readonly string[] {
-  const { featureLevel, brokers, isHeld, risesAtMs, silentVoters } = upgrade;
+  const { featureLevel, brokers, isHeld, risesAtMs, silentVoters, obstacles } = upgrade;
   const highest = brokers.map(({ featureLevels }) => featureLevels?.max ?? 0);
   // One wait takes the cluster to the highest level that all brokers support.
   const next = Math.max(featureLevel + 1, Math.min(...highest));
@@ -56,6 +56,8 @@ export function upgradeText(upgrade: UpgradeDescription, nowMs: number): readonl
     const names = unready.map(({ brokerId }) => brokerId).join(", ");
     return [`${level}; level ${next} waits for broker ${names} to run the new release`, ...hold];
   }
+  if (obstacles.length > 0)
+    return [`${level}; level ${next} does not begin automatically:`, ...obstacles, ...hold];
   if (isHeld)
     return [`${level}; every broker supports level ${next}: ${finish} begins it`, ...hold];
   if (risesAtMs === undefined) {

@@ -6,7 +6,7 @@ export interface UpgradeDescription {
   readonly isHeld: boolean;
   /**
    * When the feature level rises automatically, in milliseconds since 1970. It is undefined while
-   * the upgrade is held or waiting for a broker.
+   * the upgrade is held, waits for a broker or has obstacles.
    */
   readonly risesAtMs: number | undefined;
   /** The levels that each broker supports, sorted by broker id. */
@@ -16,6 +16,11 @@ export interface UpgradeDescription {
    * is empty once a majority has confirmed, and while some broker does not support the level.
    */
   readonly silentVoters: readonly number[];
+  /**
+   * Why the next level does not begin automatically although every broker supports it. "finish"
+   * raises the level anyway.
+   */
+  readonly obstacles: readonly string[];
 }
 
 /** The feature levels that one broker's release supports. */

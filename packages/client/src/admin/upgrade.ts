@@ -55,7 +55,7 @@ function descriptionOf(
   upgrade: MethodResponse<"AdminService", "describeUpgrade">["upgrade"],
 ): UpgradeDescription {
   if (upgrade === null) throw new CodedError("INTERNAL", "the broker's response has no upgrade");
-  const { featureLevel, held, risesAtMs, brokers, silentVoterIds } = upgrade;
+  const { featureLevel, held, risesAtMs, brokers, silentVoterIds, obstacles } = upgrade;
   return {
     featureLevel,
     isHeld: held,
@@ -66,5 +66,6 @@ function descriptionOf(
         featureLevelMax === 0 ? undefined : { min: featureLevelMin, max: featureLevelMax },
     })),
     silentVoters: silentVoterIds,
+    obstacles,
   };
 }

@@ -36,6 +36,7 @@ export {
   compactsEvents,
   hasLostEvents,
   inheritedSettings,
+  keepsEveryEvent,
 } from "./core/event-store.ts";
 export * from "./core/image.ts";
 export {

@@ -164,7 +164,7 @@ export function createServices(options: ServicesOptions): Services {
     leaders,
     finder,
     produce,
-    streams: new StreamService({ ...options, finder, access, quotas, produce }),
+    streams: new StreamService({ finder, access, quotas, produce, metrics }),
     erasures: new ErasureService({ ...options, finder }),
     fetch: new FetchService({ ...options, finder, access, quotas, recodedReads }),
     recodedReads,

@@ -681,7 +681,7 @@ export interface UpgradeDescription {
   readonly held: boolean;
   /**
    * When the next level takes effect automatically, in milliseconds since 1970. Absent while it is
-   * held or waits for a broker.
+   * held, waits for a broker or has obstacles.
    */
   readonly risesAtMs?: number;
   /** What each broker supports, by number. */
@@ -691,6 +691,8 @@ export interface UpgradeDescription {
    * majority has, and while a broker does not support it.
    */
   readonly silentVoterIds: readonly number[];
+  /** Why the next level does not begin automatically although every broker supports it. */
+  readonly obstacles: readonly string[];
 }
 
 /** The feature levels of one broker. */

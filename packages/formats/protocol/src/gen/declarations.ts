@@ -80,7 +80,7 @@ export const DECLARATIONS: Readonly<Record<string, Declaration>> = {
   ChangeUpgradeRequest: {"fields":{"action":{"type":"UpgradeAction","id":1},"withoutBrokerIds":{"rule":"repeated","type":"uint32","id":2}}},
   ChangeUpgradeResponse: {"fields":{"upgrade":{"type":"UpgradeDescription","id":1}}},
   UpgradeAction: {"values":{"UPGRADE_ACTION_UNSPECIFIED":0,"UPGRADE_ACTION_FINISH":1,"UPGRADE_ACTION_HOLD":2,"UPGRADE_ACTION_RESUME":3}},
-  UpgradeDescription: {"oneofs":{"_risesAtMs":{"oneof":["risesAtMs"]}},"fields":{"featureLevel":{"type":"uint32","id":1},"held":{"type":"bool","id":2},"risesAtMs":{"type":"int64","id":3,"options":{"proto3_optional":true}},"brokers":{"rule":"repeated","type":"BrokerUpgrade","id":4},"silentVoterIds":{"rule":"repeated","type":"uint32","id":5}}},
+  UpgradeDescription: {"oneofs":{"_risesAtMs":{"oneof":["risesAtMs"]}},"fields":{"featureLevel":{"type":"uint32","id":1},"held":{"type":"bool","id":2},"risesAtMs":{"type":"int64","id":3,"options":{"proto3_optional":true}},"brokers":{"rule":"repeated","type":"BrokerUpgrade","id":4},"silentVoterIds":{"rule":"repeated","type":"uint32","id":5},"obstacles":{"rule":"repeated","type":"string","id":6}}},
   BrokerUpgrade: {"fields":{"brokerId":{"type":"uint32","id":1},"featureLevelMax":{"type":"uint32","id":2},"featureLevelMin":{"type":"uint32","id":3}}},
   DescribeDrainRequest: {"fields":{"brokerId":{"type":"uint32","id":1}}},
   DescribeDrainResponse: {"fields":{"drain":{"type":"DrainDescription","id":1}}},

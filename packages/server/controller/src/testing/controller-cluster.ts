@@ -127,6 +127,7 @@ export class ControllerCluster {
       store,
       calls,
       claims: () => this.#claims,
+      findObstacles: () => Promise.resolve([]),
       clock,
       timers: time,
       logger: this.logger,

@@ -1,4 +1,4 @@
-import { CodedError, encodeUtf8, idOfOtherKey, present, RefusalLog } from "@stratalog/base";
+import { CodedError, encodeUtf8, idOfOtherKey, present } from "@stratalog/base";
 import {
   FailedConditions,
   type KeyReadRequest,
@@ -18,14 +18,11 @@ import type { Access } from "../access/access.ts";
 import type { Principal } from "../access/principal.ts";
 import type { Quotas } from "../access/quotas.ts";
 import { ResponseBudget } from "../fetch/response-budget.ts";
-import type { AccessHost } from "../ports/access-host.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import type { ProduceOptions, ProduceService } from "../produce/produce-service.ts";
 import type { PartitionFinder } from "../topics/partition-finder.ts";
 import { refuseKeys, refuseLostEvents, refusePartitions } from "./index-refusals.ts";
 import { type EntityListing, type EntityPage, listEntities } from "./list-entities.ts";
-
-const LOSS_WARNING_MS = 3_600_000;
 
 /** A read of one key. */
 export interface StreamRead extends KeyReadRequest {
@@ -67,18 +64,14 @@ export interface StreamServiceOptions {
   readonly quotas: Quotas;
   readonly produce: ProduceService;
   readonly metrics: ServiceMetrics;
-  readonly accessHost: Pick<AccessHost, "logger" | "time">;
 }
 
 /** Reads and appends records by key, in the partition that the SDK would choose. */
 export class StreamService {
   readonly #options: StreamServiceOptions;
-  readonly #losses: RefusalLog;
 
   constructor(options: StreamServiceOptions) {
-    const { logger, time } = options.accessHost;
     this.#options = options;
-    this.#losses = new RefusalLog(logger, time.clock, LOSS_WARNING_MS);
   }
 
   /** Has everything that was acknowledged before the call. Rejects with a CodedError. */
@@ -98,21 +91,15 @@ export class StreamService {
     access.demand(principal, "fetch", topic.name);
     // Records may also have been removed during the read.
     const startOffset = replica.bounds.logStartOffset;
-    if (!isRangeFrom(startOffset, request)) {
-      this.#throwLoss(refuseLostEvents(topic, { partition, startOffset }));
+    // A loss cannot be accepted below its feature level, so a refusal would lock the store out.
+    if (finder.featureLevel >= LEVEL.acceptedStarts && !isRangeFrom(startOffset, request)) {
+      const loss = refuseLostEvents(topic, { partition, startOffset });
+      if (loss !== undefined) throw loss;
     }
     const bytes = result.batches.reduce((sum, { length }) => sum + length, 0);
     quotas.charge(principal, "fetch", bytes);
     metrics.fetched(result.batches.length, bytes);
     return { partition, ...result };
-  }
-
-  /** A loss cannot be accepted below its feature level, so a refusal would lock the store out. */
-  #throwLoss(loss: CodedError | undefined): void {
-    if (loss === undefined) return;
-    if (this.#options.finder.featureLevel >= LEVEL.acceptedStarts) throw loss;
-    const text = `reads by key will be refused from feature level ${LEVEL.acceptedStarts}`;
-    this.#losses.warn(loss.message, { reason: loss.message }, text);
   }
 
   /** Returns a page of the keys that have events. Rejects with a CodedError. */

@@ -13,6 +13,7 @@ export class FakeUpgrade implements ClusterUpgrade {
     isHeld: false,
     risesAtMs: undefined,
     silentVoters: [],
+    obstacles: [],
   };
 
   describe(): Promise<UpgradeView> {

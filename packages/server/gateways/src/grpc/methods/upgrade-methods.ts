@@ -40,6 +40,7 @@ function upgradeToWire(view: UpgradeView): Input<UpgradeDescription> {
     held,
     ...(risesAtMs !== undefined && { risesAtMs }),
     silentVoterIds,
+    obstacles: view.obstacles,
     brokers: brokers.map(({ brokerId, featureLevels }) => ({
       brokerId,
       featureLevelMin: featureLevels?.min ?? 0,
