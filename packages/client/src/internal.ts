@@ -2,6 +2,6 @@
 // the SDK's API. The SDK's archive does not have this entry.
 export { optionDeclarations } from "./api/option-declarations.ts";
 export { redriveGroupOf } from "./groups/core/dead-letter.ts";
-export { type GroupReading, RedriveCheck } from "./groups/redrive-check.ts";
+export { type GroupReading, listEveryGroup, RedriveCheck } from "./groups/redrive-check.ts";
 export { type ResetRule, resetTarget } from "./groups/core/offset-reset.ts";
 export type { Connection, OutgoingStream, StreamListener } from "./ports/transport.ts";

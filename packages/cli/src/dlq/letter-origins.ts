@@ -1,10 +1,11 @@
 import { CodedError, mapConcurrently } from "@stratalog/base";
 import { type ConsumedRecord, readDeadLetter, type Stratalog } from "@stratalog/client";
-import { type GroupReading, RedriveCheck } from "@stratalog/client/internal";
+import { type GroupReading, listEveryGroup, RedriveCheck } from "@stratalog/client/internal";
 import { permissionsOf } from "../access/permissions-of.ts";
 import { turnsIndexOn } from "../stream/key-index-text.ts";
 
 const GROUPS = { concurrency: 16 };
+const LIST_TIMEOUT_MS = 10_000;
 
 /** What a redrive does where its copies would reach others than the group that has failed. */
 export interface OriginOptions {
@@ -70,13 +71,24 @@ export class LetterOrigins {
   async #groups(): Promise<readonly GroupReading[] | undefined> {
     const [admin, { signal }] = [this.#client.admin(), this.#options];
     if (!(await permissionsOf(this.#client, signal)).allows("describeGroup", "*")) return undefined;
-    const listed = await admin.listGroups({ signal });
-    const groups = await mapConcurrently(listed, GROUPS, ({ groupId }) =>
+    const groups = await mapConcurrently(await this.#groupIds(), GROUPS, (groupId) =>
       admin.describeGroup(groupId, { signal }).catch((error: unknown) => {
         if (CodedError.from(error).code === "GROUP_NOT_FOUND") return undefined;
         throw error;
       }),
     );
     return groups.filter((group) => group !== undefined);
+  }
+
+  /** `admin.listGroups` would leave out the groups of a broker that does not answer. */
+  async #groupIds(): Promise<readonly string[]> {
+    const { signal } = this.#options;
+    const limits = { timeoutMs: LIST_TIMEOUT_MS, signal };
+    const anyBroker = await this.#client.connection({ signal });
+    const { brokers } = await anyBroker.call("MetadataService", "getMetadata", {}, limits);
+    return await listEveryGroup(brokers, async (brokerId) => {
+      const broker = await this.#client.connection({ brokerId, signal });
+      return await broker.call("GroupService", "listGroups", {}, limits);
+    });
   }
 }

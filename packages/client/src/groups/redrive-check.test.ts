@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { type GroupReading, RedriveCheck } from "./redrive-check.ts";
+import { type GroupReading, listEveryGroup, RedriveCheck } from "./redrive-check.ts";
 
 function check(groups: readonly GroupReading[] | undefined): Promise<void> {
   return new RedriveCheck({
@@ -20,4 +20,20 @@ it.each([
 
 it("refuses a user from whom readers may be hidden", async () => {
   await expect(check(undefined)).rejects.toThrow("permission to describe all groups");
+});
+
+it("lists no groups while a broker that may coordinate some is silent", async () => {
+  const listWith = (fenced: boolean) =>
+    listEveryGroup(
+      [
+        { brokerId: 1, fenced: false },
+        { brokerId: 2, fenced },
+      ],
+      async (brokerId) => {
+        if (brokerId === 2) throw new Error("no answer");
+        return { groups: [{ groupId: "shipping" }] };
+      },
+    );
+  await expect(listWith(false)).rejects.toThrow("broker 2 has not listed its groups");
+  expect(await listWith(true)).toEqual(["shipping"]);
 });

@@ -75,6 +75,30 @@ export class RedriveCheck {
   }
 }
 
+/**
+ * The ids of all groups. Each broker lists only those that it coordinates, so this rejects if one
+ * does not answer, unless it is fenced and others have taken its groups over.
+ */
+export async function listEveryGroup(
+  brokers: readonly { readonly brokerId: number; readonly fenced: boolean }[],
+  listAt: (brokerId: number) => Promise<{ readonly groups: readonly { groupId: string }[] }>,
+): Promise<readonly string[]> {
+  const lists = await Promise.all(
+    brokers
+      .filter(({ fenced }) => !fenced)
+      .map(({ brokerId }) =>
+        listAt(brokerId).catch((thrown: unknown) => {
+          const cause = CodedError.from(thrown);
+          const message =
+            `the topic's other readers are unknown, because broker ${brokerId} has not listed ` +
+            `its groups: ${cause.message}`;
+          throw new CodedError(cause.code, message, { cause });
+        }),
+      ),
+  );
+  return lists.flatMap(({ groups }) => groups.map(({ groupId }) => groupId));
+}
+
 /** A group that is stopped still has its offsets, and would get the copy when it starts again. */
 function reads({ offsets, members }: GroupReading, topic: string): boolean {
   const isOfTopic = (each: { readonly topic: string }): boolean => each.topic === topic;

@@ -1,13 +1,13 @@
 import { CodedError } from "@stratalog/base";
 import { originalHeaders, readDeadLetter } from "@stratalog/client";
-import { RedriveCheck, redriveGroupOf } from "@stratalog/client/internal";
+import { listEveryGroup, RedriveCheck, redriveGroupOf } from "@stratalog/client/internal";
 import type { DescribeGroupResponse } from "@stratalog/protocol";
 import { inWorker } from "../browser/worker-client.ts";
 import { totalOf } from "../core/count-text.ts";
 import type { PlacedRecord } from "../core/record-row.ts";
 import { hasKeyIndex } from "../core/topic-settings.ts";
 import { type ApiCall, CALLS_PER_REQUEST, callApi, callInOrder, demandUnlocked } from "./api.ts";
-import { listAllGroups, membersInTheWay } from "./groups.ts";
+import { membersInTheWay } from "./groups.ts";
 import { lookUpBounds, placesOf } from "./offsets.ts";
 import { recordInRequest } from "./sending.ts";
 import { may, type RequiredPermission } from "./session.ts";
@@ -152,8 +152,9 @@ function newRedriveCheck(): RedriveCheck {
     queuesOn: async (topic) => (await callApi("listQueues", { topic })).queues,
     groups: async () => {
       if (!may("describeGroup", "*")) return undefined;
-      const { groups } = await listAllGroups();
-      const found = await Promise.all(groups.map(({ groupId }) => findGroup(groupId)));
+      const { brokers } = await callApi("getMetadata", {});
+      const ids = await listEveryGroup(brokers, (broker) => callApi("listGroups", {}, { broker }));
+      const found = await Promise.all(ids.map((groupId) => findGroup(groupId)));
       return found.filter((group) => group !== undefined);
     },
   });
