@@ -81,8 +81,8 @@ interface CommonOptions<Key, Value> {
   /**
    * With "earliest" or "latest", the consumer skips records that were deleted before it had read
    * them, and continues at the oldest one. Without `from`, this also says where to start, as in
-   * Kafka, and "none" needs a committed offset. Default: deleted records fail with
-   * OFFSET_OUT_OF_RANGE.
+   * Kafka, and "none" needs a committed offset. Default: deleted records, and an offset beyond the
+   * end, fail with OFFSET_OUT_OF_RANGE.
    */
   readonly autoOffsetReset?: OffsetReset;
   /** True is the same as `from: "earliest"`, and false as `from: "latest"`. */
@@ -219,10 +219,8 @@ export interface ConsumerSettings {
   readonly assign: readonly AssignedPartition[] | undefined;
   /** Where to begin without a committed offset. Undefined if the application has not said it. */
   readonly from: StartPoint | "none" | undefined;
-  /** Where to continue when an offset is out of range. */
-  readonly reset: OffsetReset;
-  /** Whether the application has asked to go on after records that were deleted unread. */
-  readonly skipsDeleted: boolean;
+  /** Where to continue when an offset is out of range, if the application has said it. */
+  readonly reset: OffsetReset | undefined;
   readonly isUncommitted: boolean;
   /** "manual" without a group. */
   readonly commit: CommitMode;
@@ -255,8 +253,7 @@ export function consumerSettings<Key, Value>(
     topicPrefixes,
     assign: options.assign,
     from,
-    reset: autoOffsetReset ?? (from === "earliest" ? "earliest" : "latest"),
-    skipsDeleted: autoOffsetReset !== undefined && autoOffsetReset !== "none",
+    reset: autoOffsetReset,
     isUncommitted: options.uncommitted ?? false,
     commit: group === undefined ? "manual" : (options.commit ?? "after"),
     commitIntervalMs: options.commitIntervalMs ?? 1_000,

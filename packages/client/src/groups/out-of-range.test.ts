@@ -57,6 +57,14 @@ test("a group fails at deleted records, and its error names the way on", async (
   expect(await take(orders.member({ autoOffsetReset: "earliest" }), 1)).toEqual([150]);
 });
 
+test("a group fails at an offset beyond the end, and does not skip the records before it", async () => {
+  orders.group.offsets.set("orders/0", 900);
+  const consumer = orders.member();
+  await expect(take(consumer, 1)).rejects.toThrow("orders/0 ends before offset 900");
+  await consumer.close();
+  expect(await take(orders.member({ autoOffsetReset: "earliest" }), 1)).toEqual([0]);
+});
+
 test("a new group does not fail at records that are deleted while it starts", async () => {
   const consumer = orders.member({ fromBeginning: undefined });
   consumer.on("assigned", () => void (orders.cluster.partition("orders", 0).start = 150));

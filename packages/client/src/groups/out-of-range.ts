@@ -4,7 +4,7 @@ import type { Cluster } from "../connection/cluster.ts";
 import type { BatchQueue } from "../fetch/batch-queue.ts";
 import type { Feed } from "../fetch/feed.ts";
 import type { Scope } from "../runtime/scope.ts";
-import type { ConsumerSettings, OffsetReset } from "./consumer-options.ts";
+import type { ConsumerSettings } from "./consumer-options.ts";
 import type { PartitionTable } from "./partition-table.ts";
 import { resetOffset } from "./start-offsets.ts";
 
@@ -33,13 +33,19 @@ export async function resetFeed(
   const { logStartOffset } = error.details;
   const isDeleted =
     !isRecreated && typeof logStartOffset === "number" && missingOffset < logStartOffset;
-  if (isDeleted && !settings.skipsDeleted && !table.hasNoPosition(feed)) {
-    queue.failAt(feed, deletedError(feed, error, settings));
+  const losesNothing = isRecreated
+    ? settings.reset !== "none"
+    : isDeleted && table.hasNoPosition(feed);
+  const asked = settings.reset ?? "none";
+  if (asked === "none" && !losesNothing) {
+    queue.failAt(
+      feed,
+      isRecreated ? error : outOfRangeError(feed, error, { ...settings, isDeleted }),
+    );
     return;
   }
   // "latest" would also skip the records that still exist.
-  const isFromFirst = isDeleted || (isRecreated && settings.reset !== "none");
-  const reset: OffsetReset = isFromFirst ? "earliest" : settings.reset;
+  const reset = isDeleted || isRecreated ? "earliest" : asked;
   const isWanted = (): boolean => table.positionOf(feed) !== undefined && feed.state === "stopped";
   try {
     const isMember = settings.assign === undefined;
@@ -47,7 +53,7 @@ export async function resetFeed(
     if (isMember && isRecreated) await scope.sleep(REASSIGNMENT_MS);
     if (!isWanted()) return;
     const place = reset === "earliest" ? "its first record" : "its end";
-    const message = `${error.message}${reset === "none" ? "" : `; reading continues at ${place}`}`;
+    const message = `${error.message}; reading continues at ${place}`;
     cluster.environment.logger.warn({ topic, partition, reset }, message);
     const offset = await resetOffset(cluster, feed, {
       isUncommitted: settings.isUncommitted,
@@ -65,23 +71,25 @@ export async function resetFeed(
     else deps.moveTo(feed, offset);
   } catch (failure) {
     if (scope.isClosed) return;
-    queue.failAt(feed, reset === "none" ? error : CodedError.from(failure));
+    queue.failAt(feed, CodedError.from(failure));
   }
 }
 
-function deletedError(feed: Feed, error: CodedError, settings: ConsumerSettings): CodedError {
-  const { topic, partition, position } = feed;
-  const { group, assign } = settings;
+function outOfRangeError(
+  { topic, partition, position }: Feed,
+  cause: CodedError,
+  { group, assign, isDeleted }: ConsumerSettings & { readonly isDeleted: boolean },
+): CodedError {
+  const [flag, reset] = isDeleted ? ["start", "earliest"] : ["end", "latest"];
   const once =
     assign === undefined
       ? "stop the group and run `strata group reset-offsets " +
-        `${group} --topic ${topic} --partition ${partition} --to start --execute\``
-      : 'assign the partition at "earliest"';
-  return new CodedError(
-    "OFFSET_OUT_OF_RANGE",
-    `${topic}/${partition} now begins at offset ${String(error.details["logStartOffset"])}, so its ` +
-      `records from offset ${position} were deleted before they were read. To go on without them, ` +
-      `${once}. To always skip deleted records, set autoOffsetReset: "earliest"`,
-    { details: error.details, cause: error },
-  );
+        `${group} --topic ${topic} --partition ${partition} --to ${flag} --execute\``
+      : `assign the partition at "${reset}"`;
+  const problem = isDeleted
+    ? `now begins at offset ${String(cause.details["logStartOffset"])}, so its records from offset ` +
+      `${position} were deleted before they were read. To go on without them`
+    : `ends before offset ${position}, so it is unclear which records were read. To go on at its end`;
+  const message = `${topic}/${partition} ${problem}, ${once}. To always do that, set autoOffsetReset: "${reset}"`;
+  return new CodedError("OFFSET_OUT_OF_RANGE", message, { details: cause.details, cause });
 }
