@@ -28,6 +28,7 @@ export class RecordedKeyValue implements KeyValueStore {
     this.batches.push(changes);
     return this.inner.write(changes, options);
   };
+  purge: KeyValueStore["purge"] = (range) => this.inner.purge(range);
   close: KeyValueStore["close"] = () => this.inner.close();
 }
 
@@ -57,6 +58,7 @@ class FrozenKeyValue implements KeyValueStore {
     for (const { key } of changes) this.#refusals.delete(key);
     return this.#values.write(changes, options);
   };
+  purge: KeyValueStore["purge"] = () => this.#values.purge();
   close: KeyValueStore["close"] = () => this.#values.close();
 }
 

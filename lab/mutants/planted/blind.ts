@@ -8,8 +8,8 @@ export const PLANTED_BLIND: readonly Mutant[] = [
   {
     id: "a producer takes every refused batch for not stored",
     path: "packages/client/src/produce/core/batch-sequencer.ts",
-    find: "}\n    if (error.outcomeUnknown) batch.mayBeStored = batch.hasStray = true;",
-    replace: "}",
+    find: "if (error.outcomeUnknown) batch.mayBeStored = batch.hasStray = true;",
+    replace: "",
   },
   {
     id: "a duplicate does not wait for its original's commit",

@@ -117,7 +117,7 @@ export const PLANTED_IN_RECORDS: readonly Mutant[] = [
   {
     id: "retention deletes only once in a leadership",
     path: "packages/log/partition/src/io/parts/log-start.ts",
-    find: "this.#expiredOffset = start;",
+    find: "this.#expiredOffset = offset;",
     replace: "this.#expiredOffset = Infinity;",
   },
 ];

@@ -211,7 +211,11 @@ describe("a loop that gathers records", { timeout: 60_000 }, () => {
     })();
     const flushInLoop = async () => {
       const outcome = deferred<void>();
-      inBody = () => flush(false).then(outcome.resolve, outcome.reject);
+      inBody = () =>
+        flush(false).then(
+          () => outcome.resolve(),
+          (error) => outcome.reject(error),
+        );
       await line.producer.send({ topic: line.input, value: "6" });
       await outcome.promise;
     };

@@ -185,7 +185,7 @@ describe("a transaction", { timeout: 60_000 }, () => {
     await producer.transaction((tx) => tx.send({ topic, value: "first" }));
     await producer.transaction(slow, { timeoutMs: 600_000 });
     expect(await producer.transaction(timeoutOf)).toBe(20_000);
-    expect(await producer.transaction(timeoutOf, { timeoutMs: 0 })).toBe(20_000);
+    await expect(producer.transaction(timeoutOf, { timeoutMs: 0 })).rejects.toThrow("timeoutMs");
     expect(await valuesOf(log, topic)).toEqual(["first", "slow", "still open"]);
   });
 

@@ -152,7 +152,7 @@ describe("a run whose partitions are revoked", () => {
 
   test("closes after its handlers, but does not wait for one that never ends", async () => {
     await orders.fill(4, 4);
-    const consumer = orders.member({ drainTimeoutMs: 600_000 });
+    const consumer = orders.member();
     const ends: string[] = [];
     let begun = 0;
     const running = consumer.run({
