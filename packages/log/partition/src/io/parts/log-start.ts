@@ -2,7 +2,7 @@ import { type Clock, CodedError, type Logger, type TimeSpans, unreadable } from 
 import type { Frame } from "@stratalog/raft-host";
 import type { DeletedTimes } from "../../core/deleted-times.ts";
 import { decodePartitionCommand, encodePartitionCommand } from "../../core/partition-command.ts";
-import { retentionTimeMs } from "../../core/retention.ts";
+import { retentionStart, retentionTimeMs } from "../../core/retention.ts";
 import { RetentionWatch } from "../../core/retention-watch.ts";
 import type { PartitionConfig } from "../../partition-config.ts";
 import type { RecordDeletion } from "../../ports/partition-service.ts";
@@ -177,20 +177,22 @@ export class LogStart implements Part<number> {
       // Retention leaves needed records alone, as it does uncommitted ones.
       highWatermark: Math.min(highWatermark, firstKept),
     };
+    if (this.#timing !== undefined) {
+      const { offset, result } = this.#timing;
+      if (result === undefined) return;
+      this.#timing = undefined;
+      // During the search, the retention may have changed, or a part may have come to need records.
+      const isExpired = offset <= (retentionStart(segments, config, now) ?? 0);
+      if (isExpired && offset > startOffset) return this.#proposeExpired(offset, result.times);
+    }
     const { start, clockMovedMs } = this.#retention.check(segments, config, now);
     if (clockMovedMs !== undefined) {
       const message = "the clock has jumped: expired records are checked again later";
       this.#logger.warn({ partition: name, clockMovedMs }, message);
     }
     if (start === undefined || start <= Math.max(this.#expiredOffset, startOffset)) return;
-    if (!this.#state.storesTimes()) return this.#proposeExpired(start, undefined);
-    const timing = this.#timing;
-    if (timing !== undefined && timing.result === undefined) return;
-    this.#timing = undefined;
-    // Less may have expired since the search began, because a part has come to need records.
-    if (timing !== undefined && timing.offset <= start && timing.offset > startOffset) {
-      this.#proposeExpired(timing.offset, timing.result?.times);
-    } else void this.#findTimes(start, config);
+    if (this.#state.storesTimes()) void this.#findTimes(start, config);
+    else this.#proposeExpired(start, undefined);
   }
 
   /** Once per offset: a lost proposal is repeated by the next leader or for the next segment. */
