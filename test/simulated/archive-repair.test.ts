@@ -229,7 +229,7 @@ test("a replica that has lost its stored state does not rebuild it without the l
 });
 
 test("a block is repaired although its first records are deleted", async () => {
-  using cluster = await simpleHistory(1);
+  using cluster = await simpleHistory(1, { config: { "accepted.start.offsets": "0:2" } });
   await cluster.retried(0, (leader) => leader.deleteRecords({ before: 2, timeoutMs: 5_000 }));
   await cluster.age();
   damage(cluster, [1]);

@@ -50,7 +50,8 @@ describe("an event that could not be read back", { timeout: 60_000 }, () => {
   ])("is refused: %s", async (name, value) => {
     const stream = await newStream(`unreadable-${name}`, { value });
     const events = [{ at: new Date() }];
-    const refused = { code: "SERDE_FAILED", message: expect.stringContaining("read back") };
+    const cause = name === "validator" ? "json(schema) would store" : "read back";
+    const refused = { code: "SERDE_FAILED", message: expect.stringContaining(cause) };
     await expect(stream.append("a", events)).rejects.toMatchObject(refused);
     await expect(stream.update("a", { ...sum, decide: () => events })).rejects.toMatchObject(
       refused,

@@ -87,13 +87,12 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
   const { view } = controller.node;
   const deadlines = openDeadlines(deps);
   const census = oncePerScrape(() => new ReplicaCensus(replicas.running()));
-  const coordinators = hostCoordinators(deps, () => replicas, census);
-  const { hosts, groups: coordinator, transactions, link } = coordinators;
+  const { hosts, groups, transactions, link } = hostCoordinators(deps, () => replicas, census);
   // A broker with a full disk is sent the partitions' log starts, so that it can delete records.
   const fullDisks = watchFullDisks(deps, (broker) => logStarts.sendTo(broker));
   const { cleaner, eraser, erasures, stalls } = openCleaner(deps, () => ({ archive, replicas }));
   const queues = hostQueues(deps, census);
-  const archive = hostArchive(deps, coordinator, (): ReplicaRegistry => replicas);
+  const archive = hostArchive(deps, groups, (): ReplicaRegistry => replicas);
   const grace = new RetentionGrace(view, clock);
   const clients = (environment.wrapPartitions?.(partitionOpener) ?? partitionOpener)({
     clock,
@@ -131,7 +130,7 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
   });
   const logStarts = gossipLogStarts(deps, replicas);
   const announceLeaders = await publishLeaders(deps, replicas);
-  addGauges(deps, { replicas, coordinator }, census);
+  addGauges(deps, { replicas, coordinator: groups }, census);
   addArchiveMetrics(deps.metrics, archive, () => census().archives);
   stops.add("replicas", () => replicas.stop());
   const { drains, elections, moves } = moveLeaderships(deps, { replicas, fullDisks });
@@ -152,7 +151,7 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
   stops.add("replica reports", () => health.stop());
   const queuePorts = { queueLeaders: queues.serve(replicas), queueActivity: queues.activity };
   const upkeep = { drains, elections, repairs, stores, health, archive, scrub, erasures };
-  return { replicas, coordinator, transactions, ...queuePorts, ...upkeep };
+  return { replicas, coordinator: groups, transactions, ...queuePorts, ...upkeep };
 }
 
 /**

@@ -13,6 +13,7 @@ it("the help of topic create lists every setting that users have a reason to set
   expect(missing).toEqual([
     "compression.type",
     "message.timestamp.difference.max.ms",
+    "accepted.start.offsets",
     "import.source",
     "restored.from",
     "imported.from",

@@ -1,7 +1,7 @@
 import { errorFields } from "../core/error-chain.ts";
 import { drainShareOf, drainTimeOf } from "../runtime/core/close-times.ts";
 import {
-  type Callers,
+  type StackFunctions,
   currentCallers,
   type FunctionMark,
   isAmong,
@@ -35,7 +35,7 @@ const CHECK_MS = 50;
 const STORE_MS_MAX = 5_000;
 
 /** For each client, the stacks of the handler calls and loops that are waiting for a close. */
-const blocked = new WeakMap<Cluster, Set<Callers>>();
+const blocked = new WeakMap<Cluster, Set<StackFunctions>>();
 /** The closes that the application has asked for more than once. */
 const isRepeated = new WeakMap<Promise<void>, boolean>();
 
@@ -68,7 +68,7 @@ async function waitUnlessOwn(cluster: Cluster, closing: RunsCode, call: CloseCal
   const over = Promise.allSettled([closed]).then(() => (isOver = true));
   const waiters = blocked.get(cluster) ?? new Set();
   blocked.set(cluster, waiters);
-  let self: Callers | undefined;
+  let self: StackFunctions | undefined;
   try {
     for (;;) {
       await scope.waitFor(over, CHECK_MS);

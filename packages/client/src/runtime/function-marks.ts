@@ -6,7 +6,7 @@
 export type FunctionMark = readonly string[];
 
 /** The names and places of the functions in one stack trace. */
-export type Callers = ReadonlySet<string>;
+export type StackFunctions = ReadonlySet<string>;
 
 type AnyFunction = (...args: never[]) => unknown;
 
@@ -38,12 +38,12 @@ export function markOfCaller(callee: AnyFunction): FunctionMark {
 }
 
 /** The functions that call or await the current one, directly or through others. */
-export function currentCallers(): Callers {
+export function currentCallers(): StackFunctions {
   const frames = framesBelow(currentCallers, FRAMES_MAX);
   return new Set(frames.flatMap((frame) => [frame.getFunctionName() ?? "?", placeOf(frame)]));
 }
 
-export function isAmong(mark: FunctionMark | undefined, callers: Callers): boolean {
+export function isAmong(mark: FunctionMark | undefined, callers: StackFunctions): boolean {
   return mark?.some((each) => callers.has(each)) === true;
 }
 

@@ -1,5 +1,5 @@
 // An event store whose first records are gone is served below `LEVEL.acceptedStarts`, and refused
-// from then on. So that level must not begin by itself, and stop a service that nobody is watching.
+// from then on. So that level must not begin by itself, which would stop a running service.
 import { type BrokerId, type GroupNumber, shape } from "@stratalog/base";
 import {
   brokersOf,
