@@ -207,12 +207,14 @@ export class IdCheck {
 /** A list for `lookUpAll`, which takes each hash only once. */
 class DistinctHashes {
   readonly all: KeyHash[] = [];
-  readonly #places = new Map<string, number>();
+  /** By a part of the hash, or by the next free number. A string for each hash would cost more. */
+  readonly #places = new Map<number, number>();
 
   placeOf(hash: KeyHash): number {
-    const name = hash.join();
-    const place = this.#places.get(name) ?? this.all.push(hash) - 1;
-    this.#places.set(name, place);
-    return place;
+    for (let slot = (hash[0] as number) >>> 2; ; slot++) {
+      const place = this.#places.get(slot) ?? this.all.push(hash) - 1;
+      this.#places.set(slot, place);
+      if (compareHashes(this.all[place] as KeyHash, hash) === 0) return place;
+    }
   }
 }
