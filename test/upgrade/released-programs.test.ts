@@ -28,7 +28,13 @@ const NOT_RUN: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** The breaks that the changelog lists under "To upgrade", each with the step that it asks for. */
-const LISTED_BREAKS: readonly (readonly [RegExp, string])[] = [[/\bconnectExtended\b/g, "connect"]];
+const LISTED_BREAKS: readonly (readonly [RegExp, string])[] = [
+  [/\bconnectExtended\b/g, "connect"],
+  [
+    /DROP TABLE IF EXISTS customers, sales, stratalog_offsets.*\n/g,
+    '$&if (run === "rebuild") await log.admin().deleteGroup("sales");\n',
+  ],
+];
 
 /** What else the test changes in a program, apart from which it runs as it was printed. */
 const EDITS: readonly (readonly [RegExp, string])[] = [
@@ -108,7 +114,7 @@ describe("the examples and guide programs of the releases", PATIENT, () => {
     }
     for (const release of TESTED) {
       for (const [path, text] of filesOf(release, /^examples\/.*\.ts$/)) {
-        await project.write(join(release.version, path), text);
+        await project.write(join(release.version, path), edited(text, LISTED_BREAKS));
       }
       for (const { path, code } of fragmentsOf(release)) {
         await project.write(path, edited(code, LISTED_BREAKS));
