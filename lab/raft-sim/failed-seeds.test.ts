@@ -30,6 +30,8 @@ const FAILED_SEEDS = [
   { level: "queues", seed: 1_450_641_026 },
   // A power cut brought back a removed file whose space was in use again, which no real disk does.
   { level: "all", seed: 1_453_332_475 },
+  // The check expected time order, although some writers had followed three wrong clocks.
+  { level: "all", seed: 1_221_866_634 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {

@@ -143,5 +143,7 @@ function setClocks({ world, outages, skewsMs }: FaultTools, brokers: readonly nu
     node.skew.wallMs = skewMs;
     outages.last(() => (node.skew.wallMs = 0), Infinity);
   }
+  const wrong = world.cluster.machines.filter(({ node }) => node.skew.wallMs !== 0);
+  if (2 * wrong.length > (world.plan.founders ?? 3)) world.hasTrueTimestamps = false;
   world.cluster.note(`the clocks of ${brokers.join()} are off by ${skewMs} ms`);
 }

@@ -107,6 +107,8 @@ export class World {
   /** An operator's calls to delete the records below an offset, and when each has succeeded. */
   readonly deletions: (Place & { readonly offset: number; doneMs?: number })[] = [];
   phase: Phase = "set-up";
+  /** False once most brokers have had a wrong clock, which writers follow until they ask again. */
+  hasTrueTimestamps = true;
   readonly #listeners: ((step: Step) => void)[] = [];
   #serial = 0;
 

@@ -84,7 +84,8 @@ const projectionsBy = (orderBy: "partition" | "time", group: string): Workload<S
           const got = records.map((record) => ledger.onRead(record, process.instance));
           checkContinues(process, tx, got);
           tx.push(got);
-          if (orderBy === "time") checkTimeOrder(tx.flat(), process.instance);
+          if (orderBy === "time" && process.world.hasTrueTimestamps)
+            checkTimeOrder(tx.flat(), process.instance);
           world.coverage.add("batch of a projection");
         },
       });

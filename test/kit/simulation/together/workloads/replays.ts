@@ -30,7 +30,7 @@ export async function replay(
   for await (const record of log.replay({ topic: topic.name, bufferBytes, orderBy })) {
     got.push(ledger.onRead(record, instance, sinceMs));
   }
-  if (orderBy === "time") checkTimeOrder(got, instance);
+  if (orderBy === "time" && world.hasTrueTimestamps) checkTimeOrder(got, instance);
   for (const [partition, to] of ends.entries()) {
     const own = got.filter((record) => record.partition === partition);
     ledger.onRange({ topic, partition, from: 0, to }, own, instance);
