@@ -151,6 +151,7 @@ export class Run {
       const {
         partitions: _,
         warnings: __,
+        dangers: ___,
         ...rest
       } = await this.client.admin().describeReplication();
       const troubles = Object.entries(rest).filter(([, found]) =>

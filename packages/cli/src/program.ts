@@ -80,7 +80,7 @@ STRATALOG_TOKEN.
 
 Exit codes: 0 success, 1 failure, 2 invalid command line, 3 not found, 4 no broker responded, 5
 authentication failed or permission denied, 6 already exists or in use, 7 a job did not succeed, 8 a
-job did not end in time, 10 unhealthy, 130 interrupted.`;
+job did not end in time, 10 unhealthy, 11 data is lost or in danger, 130 interrupted.`;
 
 /** The tree of commands. A command imports its code when it runs, so that help is quick. */
 export function createProgram(context: CliContext): Command {

@@ -32,6 +32,7 @@ case "$*" in
 esac
 step="$step \${HOST:-$(echo "$*" | grep -o 'broker-[0-9]' | head -1)}"
 echo "$step" >> "$STEPS"
+case $step in health*) [ ! -f "$STEPS.health" ] || exit "$(cat "$STEPS.health")" ;; esac
 [ "$step" != "$FAILING" ]
 `;
 
@@ -71,6 +72,14 @@ describe.each([
   it("checks the cluster and the settings before it restarts each broker", async () => {
     const { run } = await deploy(flags);
     expect(await run("restart")).toMatchObject({ code: 0, steps: [...RESTART, "health broker-3"] });
+  });
+
+  it("restarts the brokers although data is in danger, but not during a problem", async () => {
+    const { folder, run } = await deploy(flags);
+    writeFileSync(join(folder, "steps.health"), "11");
+    expect(await run("restart")).toMatchObject({ code: 0, steps: [...RESTART, "health broker-3"] });
+    writeFileSync(join(folder, "steps.health"), "10");
+    expect(await run("restart")).toMatchObject({ code: 1, steps: ["health broker-1"] });
   });
 
   it("starts the gateway after the brokers", async () => {

@@ -138,3 +138,30 @@ it("a pass survives a restart, and ends by naming a range without a good copy", 
   await producer.send({ topic: TOPIC, key: "new", value: "still writable" });
   expect(await run(cluster, "scrub", "9")).toMatchObject({ code: 3 });
 });
+
+it("health exits with 11 for a range that has no good copy, and does not wait for it", async () => {
+  await using cluster = await ProcessCluster.start({ brokers: 1 });
+  {
+    await using client = connect({ brokers: cluster.addresses });
+    await client.admin().createTopic({ name: TOPIC, config: { "segment.bytes": "1048576" } });
+    for (let at = 0; at < 30; at++) {
+      await client.producer().send({ topic: TOPIC, value: `entry ${at};`.padEnd(100_000) });
+    }
+  }
+  await cluster.broker(1).stop();
+  await flipStoredBit(cluster.broker(1).plan.directory, "entry 7;");
+  await cluster.startAll();
+  await run(cluster, "health", "--wait", "60");
+  await run(cluster, "scrub", "--wait");
+
+  const danger =
+    "ledger/0: offset 7 is damaged on broker 1: there is no other replica and no archive";
+  const health = await run(cluster, "health", "--wait", "3600");
+  expect(health).toMatchObject({ code: 11, stdout: `danger: ${danger}\n` });
+  expect(health.stderr).not.toContain(danger);
+  expect(JSON.parse((await run(cluster, "health", "--json")).stdout)).toMatchObject({
+    isHealthy: false,
+    problems: [],
+    dangers: [danger],
+  });
+});

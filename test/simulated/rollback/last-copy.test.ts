@@ -18,7 +18,7 @@ async function startCluster() {
 }
 
 function warningsOf(cluster: ChangingCluster): string {
-  return cluster.serving.flatMap((one) => one.services!.cluster.replication(CALL).warnings).join();
+  return cluster.serving.flatMap((one) => one.services!.cluster.replication(CALL).dangers).join();
 }
 
 async function healed(cluster: ChangingCluster): Promise<void> {

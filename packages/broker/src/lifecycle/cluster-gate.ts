@@ -194,6 +194,7 @@ function healthGate(current: () => Health | undefined): Health {
     failingCompactionCount: 0,
     underReplicatedInternal: [],
     warnings: [],
+    dangers: [],
   };
   return {
     laggingBrokers: (group) => current()?.laggingBrokers(group) ?? [],

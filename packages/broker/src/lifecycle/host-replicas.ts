@@ -41,7 +41,7 @@ import {
 } from "@stratalog/services";
 import { addArchiveMetrics } from "../telemetry/archive-metrics.ts";
 import { oncePerScrape } from "../telemetry/broker-metrics.ts";
-import { certificateWarnings } from "../telemetry/certificate-expiry.ts";
+import { certificateWarnings, expiryWarnings } from "../telemetry/certificate-expiry.ts";
 import { ReplicaCensus } from "../telemetry/replica-census.ts";
 import { addTopicSizeMetric } from "../telemetry/topic-size-metric.ts";
 import { addBrokerGauges } from "./broker-gauges.ts";
@@ -90,7 +90,8 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
   const { hosts, groups, transactions, link } = hostCoordinators(deps, () => replicas, census);
   // A broker with a full disk is sent the partitions' log starts, so that it can delete records.
   const fullDisks = watchFullDisks(deps, (broker) => logStarts.sendTo(broker));
-  const { cleaner, eraser, erasures, stalls } = openCleaner(deps, () => ({ archive, replicas }));
+  const cleaning = openCleaner(deps, () => ({ archive, replicas }));
+  const { cleaner, eraser, erasures } = cleaning;
   const queues = hostQueues(deps, census);
   const archive = hostArchive(deps, groups, (): ReplicaRegistry => replicas);
   const grace = new RetentionGrace(view, clock);
@@ -136,22 +137,51 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
   const { drains, elections, moves } = moveLeaderships(deps, { replicas, fullDisks });
   const repairs = openRepairs(deps, replicas, (broker) => drains.maintenanceLeftMs(broker));
   const stores = openStoreReplacements(deps, archive, replicas, moves);
-  const { scrub, warnings: ofDamage } = await healDamage(deps, replicas, moves);
+  const damage = await healDamage(deps, replicas, moves);
+  const { scrub } = damage;
   logSharedAddresses(deps);
-  const ofStorage = () => [...ofDamage(), ...storage.keptFiles.warnings, ...archive.warnings];
-  const ofErasures = watchErasures(deps, eraser, replicas);
-  const ofCleaner = () => [...stalls.warnings(view.image, brokerId), ...ofErasures()];
-  const ofEvents = serveCutEventStores(localBrokerOf(deps), replicas);
-  const ofSettings = () => [...configWarnings(deps), ...grace.warnings(replicas), ...ofEvents()];
-  const health = new ReplicaHealth(localBrokerOf(deps), replicas, cleaner, {
-    ownStore: () => ownStoreOf(archive, config.archive),
-    warnings: () => [...replicas.warnings, ...ofStorage(), ...ofCleaner(), ...ofSettings()],
-  });
-  health.start();
-  stops.add("replica reports", () => health.stop());
+  const health = watchHealth(deps, replicas, { ...cleaning, archive, grace, damage });
   const queuePorts = { queueLeaders: queues.serve(replicas), queueActivity: queues.activity };
   const upkeep = { drains, elections, repairs, stores, health, archive, scrub, erasures };
   return { replicas, coordinator: groups, transactions, ...queuePorts, ...upkeep };
+}
+
+interface HealthSources extends ReturnType<typeof openCleaner> {
+  readonly archive: BrokerArchive;
+  readonly grace: RetentionGrace;
+  readonly damage: Awaited<ReturnType<typeof healDamage>>;
+}
+
+/** Starts to report the condition of the replicas, with this broker's dangers and warnings. */
+function watchHealth(
+  deps: JoinedDependencies,
+  replicas: ReplicaRegistry,
+  { cleaner, eraser, stalls, archive, grace, damage }: HealthSources,
+): ReplicaHealth {
+  const { brokerId, config, storage, controller, stops } = deps;
+  const ofErasures = watchErasures(deps, eraser, replicas);
+  const ofEvents = serveCutEventStores(localBrokerOf(deps), replicas);
+  const health = new ReplicaHealth(localBrokerOf(deps), replicas, cleaner, {
+    ownStore: () => ownStoreOf(archive, config.archive),
+    dangers: () => [
+      ...damage.ofRanges(),
+      ...storage.keptFiles.warnings,
+      ...ofErasures(),
+      ...expiredCertificates(deps),
+    ],
+    warnings: () => [
+      ...replicas.warnings,
+      ...damage.ofScrub(),
+      ...archive.warnings,
+      ...stalls.warnings(controller.node.view.image, brokerId),
+      ...configWarnings(deps),
+      ...grace.warnings(replicas),
+      ...ofEvents(),
+    ],
+  });
+  health.start();
+  stops.add("replica reports", () => health.stop());
+  return health;
 }
 
 /**
@@ -250,6 +280,13 @@ function tlsWarnings({ brokerId, environment }: JoinedDependencies): readonly st
   return certificateWarnings(environment.certificateFiles(), brokerId, wallMs);
 }
 
+function expiredCertificates({ brokerId, environment }: JoinedDependencies): readonly string[] {
+  const wallMs = environment.steadyTime.clock.wallMs();
+  return expiryWarnings(environment.certificateFiles(), brokerId, wallMs)
+    .filter(({ hasExpired }) => hasExpired)
+    .map(({ text }) => text);
+}
+
 /**
  * Logs each address that brokers come to share. Such a broker is not refused, because the
  * listener may be one that no client uses.
@@ -271,7 +308,9 @@ async function healDamage(
   deps: JoinedDependencies,
   replicas: ReplicaRegistry,
   moves: LeadershipMoves,
-): Promise<Pick<HostedReplicas, "scrub"> & { warnings: () => readonly string[] }> {
+): Promise<
+  Pick<HostedReplicas, "scrub"> & Record<"ofRanges" | "ofScrub", () => readonly string[]>
+> {
   const { clock, logger } = deps.environment;
   const rangeRepairer = new RangeRepairer(localBrokerOf(deps), {
     replicas,
@@ -282,7 +321,7 @@ async function healDamage(
   rangeRepairer.start();
   deps.stops.add("mender", () => rangeRepairer.stop());
   const { scrub, warnings } = await openScrub(deps, replicas, rangeRepairer);
-  return { scrub, warnings: () => [...rangeRepairer.warnings, ...warnings()] };
+  return { scrub, ofRanges: () => rangeRepairer.warnings, ofScrub: warnings };
 }
 
 /** Lets followers serve the readers in their racks. Returns the routes of each partition. */

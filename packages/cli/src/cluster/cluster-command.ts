@@ -48,11 +48,24 @@ broker. "level" is the highest feature level that its release supports.`,
       const { showStatus } = await import("./cluster-status.ts");
       await showStatus(options, context);
     });
+  addHealth(cluster, context);
+  addMembershipCommands(cluster, context);
+  addReplicaCommands(cluster, context);
+  addScrub(cluster, context);
+  addDrain(cluster, context);
+  addUpgrade(cluster, context);
+  addRecover(cluster, context);
+  addRestore(cluster, context);
+}
+
+function addHealth(cluster: Command, context: CliContext): void {
   withFormatOptions(cluster.command("health"))
-    .description("Lists the cluster's problems, and exits with code 10 if there are any.")
+    .description(
+      "Checks the cluster. Exits with 10 for a problem, and with 11 if data is in danger.",
+    )
     .option(
       "--wait <seconds>",
-      "wait up to this long for the cluster to become healthy",
+      "wait up to this long for the cluster's problems to end",
       wholeNumber(0, 3_600),
       0,
     )
@@ -67,23 +80,18 @@ A healthy cluster has a controller, a leader for every partition, and all replic
 broker is fenced, no replica is damaged or lost, no disk is full and no repair is blocked.
 Compaction and tiered storage work. Replica moves that are not repairs do not count as problems.
 
-Warnings do not change the exit code. They report risks, and signs of lost data: another cluster's
-backup in the object store, or files that may be the only copy of acknowledged records. They also
-name each topic whose uploads or compaction do not advance, and the reason, as well as damaged
-ranges, overdue scrubs, and the largest topics on a full disk. Once all brokers have completed a
+Without such a problem, the exit code is 11 if data is lost or in danger, as with a damaged range
+that has no good copy, kept files, an overdue erasure or an expired certificate. A danger needs an
+operator, so --wait does not wait for it to end. A rolling restart may go on after 0 and after 11.
+
+Warnings do not change the exit code. They report risks, such as uploads or compaction that do not
+advance, overdue scrubs, and the largest topics on a full disk. Once all brokers have completed a
 scrub, a note gives its time.`,
     )
     .action(async (options: ClusterHealthOptions) => {
       const { checkHealth } = await import("./cluster-health.ts");
       context.setExitCode(await checkHealth(options, context));
     });
-  addMembershipCommands(cluster, context);
-  addReplicaCommands(cluster, context);
-  addScrub(cluster, context);
-  addDrain(cluster, context);
-  addUpgrade(cluster, context);
-  addRecover(cluster, context);
-  addRestore(cluster, context);
 }
 
 function addBroker(text: string, previous: readonly number[] = []): readonly number[] {

@@ -19,6 +19,12 @@ export interface ClusterHealthOptions extends FormatOptions {
   readonly wait: number;
 }
 
+interface Health extends Findings {
+  /** Signs of lost or endangered data. Unlike problems, they make no restart unsafe. */
+  readonly dangers: readonly string[];
+  readonly scrub?: ScrubSummary | undefined;
+}
+
 /** Runs `strata cluster health` and resolves to its exit code. */
 export async function checkHealth(
   options: ClusterHealthOptions,
@@ -30,19 +36,12 @@ export async function checkHealth(
   return useClient(options, async (client) => {
     for (;;) {
       const found = await examine(client.admin(), { signal, isLast: isLast() });
-      const { problems, warnings, scrub } = found;
-      const isHealthy = problems.length === 0;
-      if (isHealthy || isLast()) {
-        if (options.output === "json") {
-          const json = { isHealthy, problems, ...(warnings.length > 0 && { warnings }), scrub };
-          output.line(JSON.stringify(json, undefined, 2));
-        } else {
-          output.line(isHealthy ? "healthy" : problems.join("\n"));
-          for (const warning of warnings) output.note(`warning: ${warning}`);
-          if (scrub !== undefined) output.note(summaryText(scrub));
-        }
-        if (isHealthy) return EXIT.ok;
-        return signal.aborted ? EXIT.interrupted : EXIT.unhealthy;
+      const { problems, dangers } = found;
+      // A danger lasts until an operator acts, so waiting for it would only stall a rolling restart.
+      if (problems.length === 0 || isLast()) {
+        printHealth(found, options, context);
+        if (problems.length > 0) return signal.aborted ? EXIT.interrupted : EXIT.unhealthy;
+        return dangers.length > 0 ? EXIT.dataInDanger : EXIT.ok;
       }
       output.progress(`waiting: ${problems[0]}`);
       await sleep(machineTimers, POLL_MS);
@@ -50,11 +49,31 @@ export async function checkHealth(
   });
 }
 
+function printHealth(
+  { problems, dangers, warnings, scrub }: Health,
+  options: FormatOptions,
+  { output }: CliContext,
+): void {
+  const isHealthy = problems.length === 0 && dangers.length === 0;
+  if (options.output === "json") {
+    const rare = {
+      ...(dangers.length > 0 && { dangers }),
+      ...(warnings.length > 0 && { warnings }),
+    };
+    output.line(JSON.stringify({ isHealthy, problems, ...rare, scrub }, undefined, 2));
+    return;
+  }
+  const lines = [...problems, ...dangers.map((danger) => `danger: ${danger}`)];
+  output.line(isHealthy ? "healthy" : lines.join("\n"));
+  for (const warning of warnings) output.note(`warning: ${warning}`);
+  if (scrub !== undefined) output.note(summaryText(scrub));
+}
+
 /** Polls the cluster once. A retriable error counts as a problem, but the last poll throws it. */
 async function examine(
   admin: Admin,
   { signal, isLast }: { readonly signal: AbortSignal; readonly isLast: boolean },
-): Promise<Findings & { readonly scrub?: ScrubSummary | undefined }> {
+): Promise<Health> {
   try {
     const status = await admin.describeCluster({ signal });
     const [replication, archive, scrubs] = await Promise.all([
@@ -64,11 +83,13 @@ async function examine(
     ]);
     const ofRepairs = status.controller === undefined ? [] : await askRepairs(admin, signal);
     const full = status.brokers.filter((broker) => hasFullDisk(broker, replication));
+    const { dangers = [], warnings = [] } = replication;
     return {
       problems: [...problemsOf(status, replication), ...ofRepairs, ...archive.problems],
+      dangers,
       warnings: [
         ...(await askLargestTopics(admin, full, signal)),
-        ...(replication.warnings ?? []),
+        ...warnings.filter((warning) => !dangers.includes(warning)),
         ...majorityWarnings(status),
         ...singleCopyWarnings(status, replication),
         ...archive.warnings,
@@ -78,7 +99,7 @@ async function examine(
   } catch (error) {
     const coded = CodedError.from(error);
     if (isLast || !coded.retriable) throw coded;
-    return { problems: [coded.message], warnings: [] };
+    return { problems: [coded.message], dangers: [], warnings: [] };
   }
 }
 

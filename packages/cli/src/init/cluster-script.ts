@@ -1,4 +1,5 @@
 import { bracketed } from "../cluster/host-address.ts";
+import { EXIT } from "../output/exit-codes.ts";
 import {
   ADMINISTRATOR,
   FILES,
@@ -73,7 +74,8 @@ as_admin() {
     --user ${ADMINISTRATOR} --password-file /dev/stdin < ${FILES.adminPassword}
 }
 
-healthy() { as_admin "$1" cluster health --wait "$wait"; }
+# Code ${EXIT.dataInDanger} reports a danger to data, which a restart does not make worse.
+healthy() { as_admin "$1" cluster health --wait "$wait" || [ $? = ${EXIT.dataInDanger} ]; }
 
 give_up() {
   logs "$1" >&2

@@ -21,6 +21,8 @@ export const EXIT = {
   jobUnfinished: 8,
   /** The command ran and found the cluster unhealthy. */
   unhealthy: 10,
+  /** The cluster works and its brokers may be restarted, but data is lost or in danger. */
+  dataInDanger: 11,
   /** Ctrl-C ended the command early. */
   interrupted: 130,
 } as const;

@@ -52,6 +52,11 @@ export interface ReplicationDescription {
    * certificates that could not be renewed, and certificates and tokens that expire soon.
    */
   readonly warnings?: readonly string[];
+  /**
+   * Those of the warnings that mean that data is lost or in danger, such as a damaged range without
+   * a good copy. They need an operator, but do not make it unsafe to restart a broker.
+   */
+  readonly dangers?: readonly string[];
   /** The brokers that did not respond, with the reason. */
   readonly silentBrokers: readonly { readonly brokerId: number; readonly reason: string }[];
 }
@@ -64,6 +69,7 @@ interface Answer {
   readonly failingCompactionCount?: number;
   readonly underReplicatedInternal?: readonly string[];
   readonly warnings?: readonly string[];
+  readonly dangers?: readonly string[];
   readonly failure: CodedError | undefined;
 }
 
@@ -107,6 +113,7 @@ export async function replicationOf(
       ...new Set(answers.flatMap((each) => each.underReplicatedInternal ?? [])),
     ],
     warnings: [...new Set(answers.flatMap((each) => each.warnings ?? []))],
+    dangers: [...new Set(answers.flatMap((each) => each.dangers ?? []))],
     silentBrokers: all.flatMap(({ brokerId, failure }) =>
       failure === undefined ? [] : [{ brokerId, reason: failure.message }],
     ),

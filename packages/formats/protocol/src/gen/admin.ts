@@ -598,6 +598,11 @@ export interface DescribeReplicationResponse {
    * or certificates and tokens that expire. Several brokers may send the same one.
    */
   readonly warnings: readonly string[];
+  /**
+   * Those of the warnings that mean that data is lost or in danger, such as a damaged range without
+   * a good copy. They need an operator, but do not make it unsafe to restart a broker.
+   */
+  readonly dangers: readonly string[];
 }
 
 /** A partition as its leader sees it. */

@@ -12,6 +12,7 @@ import { ReplicaReports, type ReportedReplica } from "./replica-reports.ts";
 export class ReplicaHealth implements Health {
   readonly ownStore: () => OwnStore | undefined;
   readonly #warnings: () => readonly string[];
+  readonly #dangers: () => readonly string[];
   readonly #local: LocalBroker;
   readonly #replicas: ReplicaRegistry;
   readonly #cleaner: Cleaner;
@@ -22,7 +23,13 @@ export class ReplicaHealth implements Health {
     local: LocalBroker,
     replicas: ReplicaRegistry,
     cleaner: Cleaner,
-    storage: { readonly ownStore: Health["ownStore"]; readonly warnings: () => readonly string[] },
+    storage: {
+      readonly ownStore: Health["ownStore"];
+      /** Signs of lost or endangered data, which fail the check of health. */
+      readonly dangers: () => readonly string[];
+      /** Risks, which leave the cluster healthy. */
+      readonly warnings: () => readonly string[];
+    },
   ) {
     const { leaders, gossip, steadyTime } = local;
     this.#local = local;
@@ -30,6 +37,7 @@ export class ReplicaHealth implements Health {
     this.#cleaner = cleaner;
     this.ownStore = storage.ownStore;
     this.#warnings = storage.warnings;
+    this.#dangers = storage.dangers;
     this.#reports = new ReplicaReports({
       channel: gossip,
       timers: steadyTime.timers,
@@ -79,13 +87,15 @@ export class ReplicaHealth implements Health {
     if (controller.group !== undefined) {
       internal.unshift({ name: "controller", group: controller.group });
     }
+    const dangers = this.#dangers();
     return {
       isDiskFull: logs.stats().isDiskFull,
       failingCompactionCount: this.#cleaner.failingCount,
       underReplicatedInternal: internal
         .filter(({ group }) => this.#laggingFollowers(group).length > 0)
         .map(({ name }) => name),
-      warnings: this.#warnings(),
+      warnings: [...new Set([...dangers, ...this.#warnings()])],
+      dangers,
     };
   }
 

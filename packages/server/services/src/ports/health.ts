@@ -10,6 +10,8 @@ export interface OwnTroubles {
   readonly underReplicatedInternal: readonly string[];
   /** Signs of lost data, misconfigured brokers or stalled compaction, each with what to do. */
   readonly warnings: readonly string[];
+  /** Those of `warnings` that fail the check of health, although brokers may still be restarted. */
+  readonly dangers: readonly string[];
 }
 
 /** This broker's object store. */

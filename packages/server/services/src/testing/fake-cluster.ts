@@ -238,6 +238,7 @@ export class FakeCluster
       failingCompactionCount: 0,
       underReplicatedInternal: [],
       warnings: [],
+      dangers: [],
     };
   }
 

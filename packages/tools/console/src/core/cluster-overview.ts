@@ -35,7 +35,9 @@ export interface ClusterOverview {
     /** The cluster's own groups that it leads and that have a replica out of sync. */
     readonly laggingInternalCount: number;
   }[];
-  /** Signs of lost data and other warnings, in the brokers' words. */
+  /** Signs of lost or endangered data, in the brokers' words. */
+  readonly dangers: readonly string[];
+  /** The brokers' other warnings. */
   readonly warnings: readonly string[];
   readonly topics: readonly TopicOverview[];
   /** By `partitionLabel`. */
@@ -93,8 +95,12 @@ export function clusterOverview(
     laggingInternalCount: reportOf.get(brokerId)?.underReplicatedInternal.length ?? 0,
   }));
   const partitions = new Map(all.map((each) => [partitionLabel(each), each]));
-  const warnings = [...new Set(reports.flatMap((report) => report.warnings))];
-  return { atMs, controllerId: metadata.controllerId, brokers, warnings, topics, partitions };
+  const dangers = [...new Set(reports.flatMap((report) => report.dangers))];
+  const warnings = [...new Set(reports.flatMap((report) => report.warnings))].filter(
+    (warning) => !dangers.includes(warning),
+  );
+  const { controllerId } = metadata;
+  return { atMs, controllerId, brokers, dangers, warnings, topics, partitions };
 }
 
 function roleOf(brokerId: number, leaderState: PartitionOverview["leaderState"]): ReplicaRole {

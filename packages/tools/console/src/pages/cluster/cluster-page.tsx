@@ -38,8 +38,11 @@ export function ClusterPage() {
       <LoadNote of={loaded} />
       {watch && (
         <>
+          {watch.overview.dangers.map((text) => (
+            <BrokerWarning key={text} tone="bad" text={text} />
+          ))}
           {watch.overview.warnings.map((text) => (
-            <BrokerWarning key={text} text={text} />
+            <BrokerWarning key={text} tone="warn" text={text} />
           ))}
           {watch.refusal && (
             <Callout tone="warn">
@@ -69,10 +72,10 @@ export function ClusterPage() {
 }
 
 /** Brokers put commands between backticks. */
-function BrokerWarning({ text }: { text: string }) {
+function BrokerWarning({ tone, text }: { tone: "bad" | "warn"; text: string }) {
   const parts = visible(text).split("`");
   return (
-    <Callout tone="warn">
+    <Callout tone={tone}>
       <p class="sentence">
         {parts.map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}.
       </p>
@@ -80,9 +83,9 @@ function BrokerWarning({ text }: { text: string }) {
   );
 }
 
-function Health({ overview }: { overview: ClusterOverview }) {
+function troublesOf(overview: ClusterOverview) {
   const partitions = [...overview.partitions.values()];
-  const troubles = [
+  return [
     ["bad", overview.brokers.filter(({ isUp }) => !isUp).length, "broker", "down"],
     [
       "bad",
@@ -91,6 +94,7 @@ function Health({ overview }: { overview: ClusterOverview }) {
       "without a leader",
     ],
     ["bad", totalOf(overview.brokers, (broker) => broker.damagedCount), "replica", "damaged"],
+    ["bad", overview.dangers.length, "danger", "to data"],
     ["bad", overview.brokers.filter(({ isDiskFull }) => isDiskFull).length, "disk", "full"],
     [
       "bad",
@@ -130,7 +134,10 @@ function Health({ overview }: { overview: ClusterOverview }) {
     ],
     ["warn", overview.warnings.length, "warning", "from brokers"],
   ] as const;
-  const badges = troubles
+}
+
+function Health({ overview }: { overview: ClusterOverview }) {
+  const badges = troublesOf(overview)
     .filter(([, count]) => count > 0)
     .map(([tone, count, noun, state]) => (
       <Badge key={state} tone={tone}>
