@@ -78,6 +78,17 @@ const RULES: ReadonlyMap<string, TopicSettingRule> = new Map(
 /** Names of all settings that a topic accepts, sorted. */
 export const ALL_TOPIC_SETTINGS: readonly string[] = [...RULES.keys()].toSorted();
 
+/**
+ * Names of the settings that Kafka 3 or 4 has too. A further setting of Stratalog's own is unlisted,
+ * and so stays out of this list by itself.
+ */
+export const KAFKA_TOPIC_SETTINGS: readonly string[] = ALL_TOPIC_SETTINGS.filter(
+  (name) =>
+    RULES.get(name)?.isUnlisted !== true ||
+    name in KEPT_TOPIC_CONFIG ||
+    name === "message.timestamp.difference.max.ms",
+);
+
 /** Names of the settings that have an effect, in the order of their tables. */
 export const EFFECTIVE_TOPIC_SETTINGS: readonly string[] = Object.keys({
   ...TOPIC_CONFIG,

@@ -3,6 +3,7 @@ import {
   ALL_TOPIC_SETTINGS,
   checkTopicSettingName,
   compactsEvents,
+  KAFKA_TOPIC_SETTINGS,
   pinnedDefaults,
   snapshotOwnerOf,
   topicByName,
@@ -27,7 +28,6 @@ export const TOPIC_SETTINGS_MAX = 64;
 const SETTING_CHARACTERS_MAX = 1_024;
 /** Kafka's limit. A list of throttled replicas has an entry for each replica of a topic. */
 const REPLICA_LIST_CHARACTERS_MAX = 32_767;
-const KEPT_SETTINGS = ["deletion.protection", "snapshots.of", "accepted.start.offsets"];
 
 /** Sets settings of a topic and returns others to their defaults. */
 export interface TopicConfigChange {
@@ -93,18 +93,26 @@ export class TopicConfigService {
     });
   }
 
-  /** Sets the given settings and resets all others, except those of `KEPT_SETTINGS`. */
+  /**
+   * Sets the given settings, and resets those that are null and all others that Kafka has. A tool
+   * for Kafka does not know the rest, and would turn off a key index or deduplication by omission.
+   */
   replace(
     topic: {
       readonly name: string;
-      readonly config: TopicConfigOverrides;
+      readonly config: Readonly<Record<string, string | null>>;
       readonly isDryRun: boolean;
     },
     call: Call,
   ): Promise<void> {
-    const { name, config: set, isDryRun } = topic;
-    const reset = ALL_TOPIC_SETTINGS.filter(
-      (setting) => !Object.hasOwn(set, setting) && !KEPT_SETTINGS.includes(setting),
+    const { name, config, isDryRun } = topic;
+    const set = Object.fromEntries(
+      Object.entries(config).filter((entry): entry is [string, string] => entry[1] !== null),
+    );
+    const reset = ALL_TOPIC_SETTINGS.filter((setting) =>
+      Object.hasOwn(config, setting)
+        ? config[setting] === null
+        : KAFKA_TOPIC_SETTINGS.includes(setting),
     );
     return this.#watch(name, call, () => this.#change({ name, set, reset, isDryRun }, call));
   }
@@ -196,8 +204,8 @@ export class TopicConfigService {
     const { metadata, clock } = this.#options;
     const topic = topicByName(metadata.image, command.name);
     if (topic === undefined) return;
-    // A reset of the index does not count, because Kafka's AlterConfigs resets it unasked.
-    if (!compactsEvents(topic.config, { ...topic.config, ...command.set })) return;
+    const kept = Object.entries(topic.config).filter(([name]) => !command.reset.includes(name));
+    if (!compactsEvents(topic.config, { ...Object.fromEntries(kept), ...command.set })) return;
     // The controller's refusals come first, because they hold for an empty topic too.
     dryRun(this.#options, command);
     const deadlineMs = clock.monotonicMs() + call.timeoutMs * ANSWER_SHARE;

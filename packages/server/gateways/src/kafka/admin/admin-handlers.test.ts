@@ -141,6 +141,29 @@ describe("settings", () => {
     expect(topicByName(port.cluster.image, "orders")?.config).toEqual({});
   });
 
+  it("that only Stratalog has stay when a replacement does not name them", async () => {
+    await using port = await startKafkaPort();
+    const client = await port.connect();
+    const replace = async (config: Record<string, string | null>) => {
+      const configs = Object.entries(config).map(([name, value]) => ({ name, value }));
+      const request = { resources: [{ ...resource, configs }], validateOnly: false };
+      const { responses } = await client.call(alterConfigsApi, 2, request);
+      expect(responses).toMatchObject([{ errorCode: KAFKA_ERRORS.NONE }]);
+      return topicByName(port.cluster.image, "orders")?.config;
+    };
+    const own = { "index.keys": "true", "message.id.window.ms": "1000", "hold.max.bytes": "-1" };
+    const ofKafka3 = {
+      "message.format.version": "2.8",
+      "message.timestamp.difference.max.ms": "5",
+    };
+    await replace({ ...own, ...ofKafka3, "segment.ms": "5000" });
+    expect(await replace({ "flush.ms": "5" })).toEqual({ ...own, "flush.ms": "5" });
+    expect(await replace({ "index.keys": null, "message.id.window.ms": "0" })).toEqual({
+      "message.id.window.ms": "0",
+      "hold.max.bytes": "-1",
+    });
+  });
+
   it("of this broker have Kafka's names, and only a restart changes them", async () => {
     await using port = await startKafkaPort({ autoCreateTopics: true });
     const client = await port.connect();

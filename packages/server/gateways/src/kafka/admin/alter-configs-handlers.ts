@@ -8,7 +8,7 @@ import { ownerOf, type ConfigResource, RESOURCE } from "./setting-codes.ts";
 /** Kinds of edits by their numbers. */
 const EDITS: readonly SettingEdit["kind"][] = ["set", "reset", "append", "subtract"];
 
-/** Replaces all settings of topics, groups or brokers. */
+/** Replaces Kafka's settings of topics, groups or brokers. */
 export const alterConfigsHandler = kafkaHandler(
   alterConfigsApi,
   "alterTopic",
@@ -16,14 +16,14 @@ export const alterConfigsHandler = kafkaHandler(
     responses: await changeEach(resources, call, (resource) => {
       const { topicConfig, settings } = call.services;
       // Kafka refuses null here. Clients send it for a setting that is to have its default.
+      if (resource.resourceType === RESOURCE.topic) {
+        const config = Object.fromEntries(resource.configs.map(({ name, value }) => [name, value]));
+        return topicConfig.replace({ name: resource.resourceName, config, isDryRun }, call);
+      }
       const edits = resource.configs.flatMap(({ name, value }) => {
         return value === null ? [] : [{ name, value, kind: "set" as const }];
       });
-      if (resource.resourceType !== RESOURCE.topic) {
-        return settings.change({ ...ownerOf(resource), edits, replacesAll: true, isDryRun }, call);
-      }
-      const config = Object.fromEntries(edits.map(({ name, value }) => [name, value]));
-      return topicConfig.replace({ name: resource.resourceName, config, isDryRun }, call);
+      return settings.change({ ...ownerOf(resource), edits, replacesAll: true, isDryRun }, call);
     }),
   }),
 );
