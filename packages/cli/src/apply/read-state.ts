@@ -73,9 +73,8 @@ async function readTopic(
   name: string,
   signal: AbortSignal,
 ): Promise<TopicInCluster> {
-  const admin = client.admin();
-  const { replicationFactor, config, partitions } = await admin.describeTopic(name, { signal });
-  return { name, replicationFactor, config, partitionCount: partitions.length };
+  const { partitions, ...topic } = await client.admin().describeTopic(name, { signal });
+  return { ...topic, partitionCount: partitions.length };
 }
 
 async function withUse(

@@ -51,6 +51,8 @@ export interface TopicDescription {
   readonly isInternal: boolean;
   /** How many brokers hold each partition. */
   readonly replicationFactor: number;
+  /** Present if nobody chose its single replica, so that it gets three when a third broker joins. */
+  readonly growsWithCluster?: true;
   /** The partitions, sorted by number. */
   readonly partitions: readonly PartitionDescription[];
   /** The effective value of every setting, sorted by name. */

@@ -19,6 +19,7 @@ export function topicDescription(topic: WireTopic | null): TopicDescription {
     topicId: topic.topicId,
     isInternal: topic.internal,
     replicationFactor: topic.replicationFactor,
+    ...(topic.growsWithCluster && { growsWithCluster: true }),
     partitions: topic.partitions.map(({ partition, leaderId, leaderEpoch, replicaIds, move }) => ({
       partition,
       leader: leaderId,

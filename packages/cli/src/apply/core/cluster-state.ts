@@ -16,7 +16,7 @@ export interface ClusterState {
 }
 
 export interface TopicInCluster
-  extends Pick<TopicDescription, "name" | "replicationFactor" | "config"> {
+  extends Pick<TopicDescription, "name" | "replicationFactor" | "growsWithCluster" | "config"> {
   readonly partitionCount: number;
   /** Whether it never had a record. This is looked up only where a plan can depend on it. */
   readonly isUnused?: boolean;

@@ -40,7 +40,9 @@ function topicEntry(topic: TopicInCluster): object {
     .filter(([setting]) => !covered.has(setting))
     .map(([setting, text]) => [setting, scalarOf(valueInFile(setting, text))]);
   const rest = config.length > 0 && { config: Object.fromEntries(config) as object };
-  return { name, partitions, replicationFactor, ...options, ...rest };
+  // In a file, the default of a small cluster would be a choice of one copy for a large one.
+  const factor = topic.growsWithCluster !== true && { replicationFactor };
+  return { name, partitions, ...factor, ...options, ...rest };
 }
 
 /** The options, such as `keyIndex`, that stand for some of these settings and for no others. */

@@ -259,6 +259,8 @@ export interface TopicDescription {
   readonly misplacedKey: MisplacedKey | null;
   /** Why brokers do not compress its closed segments. Absent if they do. */
   readonly uncompressedReason?: string;
+  /** True if nobody chose its single replica, so that it gets three when a third broker joins. */
+  readonly growsWithCluster: boolean;
 }
 
 /**

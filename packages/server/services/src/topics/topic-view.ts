@@ -52,6 +52,7 @@ export interface TopicDetails {
   readonly topicId?: TopicId;
   readonly isInternal: boolean;
   readonly replicationFactor: number;
+  readonly growsWithCluster?: boolean | undefined;
   readonly partitions: readonly PartitionView[];
   readonly config: readonly TopicSetting[];
   readonly keyIndex?: KeyIndexState;
@@ -104,6 +105,7 @@ export function describeTopic(
     topicId: topic.topicId,
     isInternal: isInternal(topic),
     replicationFactor: topic.replicationFactor,
+    growsWithCluster: topic.growsWithCluster,
     partitions: topic.partitions.map((partition) => {
       return partitionView(partition, leaders.currentLeaderOf(partition.group));
     }),

@@ -265,5 +265,6 @@ function topicToWire(topic: TopicDetails): Input<WireTopic> {
     keyIndex: keyIndexToWire(topic.keyIndex),
     misplacedKey: topic.misplacedKey,
     uncompressedReason: topic.uncompressedReason,
+    growsWithCluster: topic.growsWithCluster,
   };
 }
