@@ -5,6 +5,7 @@ import { addArchiveCommand } from "./archive/archive-command.ts";
 import { addBenchCommand } from "./bench/bench-command.ts";
 import { addBrokerCommand } from "./broker/broker-command.ts";
 import type { CliContext } from "./shared/cli-context.ts";
+import { mayChange } from "./shared/cluster-choice.ts";
 import { addClusterCommand } from "./cluster/cluster-command.ts";
 import { addCompletionCommand } from "./completion/completion-command.ts";
 import { addConsoleCommand } from "./console/console-command.ts";
@@ -70,7 +71,8 @@ Examples:
 Data goes to standard output, and messages go to standard error.
 
 Select a cluster with --brokers or --profile. Without them, strata uses the default profile, then a
-running "strata dev" cluster in .stratalog in this directory or a parent, then 127.0.0.1:9105.
+running "strata dev" cluster in .stratalog in this directory or a parent, then 127.0.0.1:9105. If both
+of the first two exist, a command that changes something needs one of the flags.
 
 You can set any flag with an environment variable made of STRATA, the command and the flag, such as
 STRATA_TOPIC_CREATE_PARTITIONS. For a repeatable flag, put one value on each line. Connection flags
@@ -97,6 +99,10 @@ function createTree(context: CliContext): Command {
     .showSuggestionAfterError()
     .configureHelp({ optionDescription: plainDescription })
     .configureOutput({ outputError: (text, write) => write(withoutValue(text)) })
+    .hook("preAction", (_root, command) => {
+      if (command.options.some(({ long }) => long === "--profile"))
+        command.setOptionValue("mayChange", mayChange(command));
+    })
     .exitOverride();
   for (const [heading, commands] of Object.entries(COMMAND_GROUPS)) {
     program.commandsGroup(`${heading}:`);

@@ -4,6 +4,7 @@ import { type AuthOptions, withAuthOptions } from "./auth-options.ts";
 import type { CliContext } from "./cli-context.ts";
 import { clientWarnings } from "../output/client-warnings.ts";
 import { clusterAddresses } from "./cluster-address.ts";
+import { refuseAmbiguousCluster } from "./cluster-choice.ts";
 import { duration } from "./option-parsers.ts";
 import type { RegistryOptions } from "./schema-options.ts";
 import { CLUSTER_GROUP, followTls, type TlsOptions, withTlsOptions } from "./tls-options.ts";
@@ -21,6 +22,8 @@ export interface ConnectionOptions extends TlsOptions, AuthOptions, RegistryOpti
   readonly rack?: string;
   /** Only commands that were declared with `destructive` have it. */
   readonly notice?: ClusterNotice;
+  /** Whether the command may change the cluster. The program sets it before every action. */
+  readonly mayChange?: boolean;
   /** Replaces `clientWarnings`. */
   readonly logger?: ConnectOptions["logger"];
 }
@@ -92,6 +95,9 @@ export async function selectedCluster(options: ConnectionOptions): Promise<{
 }> {
   const profile = await profileFor(options);
   const brokers = await clusterAddresses(options.brokers ?? profile.brokers);
+  const isByDefault = options.profile === undefined;
+  if (options.mayChange === true && isByDefault && profile.profile !== undefined)
+    await refuseAmbiguousCluster(profile.profile, brokers);
   const name = profile.profile === undefined ? "" : `profile ${profile.profile} at `;
   return { profile, brokers, label: `cluster: ${name}${brokers.join(",")}` };
 }

@@ -15,12 +15,17 @@ export async function clusterAddresses(named: string | undefined): Promise<strin
       .map((address) => address.trim())
       .filter((address) => address !== "");
   }
+  return (await devClusterAddresses()) ?? [`${LOOPBACK}:${usualPorts(1).clientPort}`];
+}
+
+/** Addresses of the cluster that `strata dev` runs in this directory or a parent, if any. */
+export async function devClusterAddresses(): Promise<string[] | undefined> {
   const top = parse(resolve(".")).root;
   for (let folder = resolve("."); ; folder = dirname(folder)) {
     const running = await findRunning(new DevDirectory(join(folder, DEV_DIRECTORY_NAME)));
     if (running !== undefined) {
       return running.plan.brokers.map(({ clientPort }) => `${LOOPBACK}:${clientPort}`);
     }
-    if (folder === top) return [`${LOOPBACK}:${usualPorts(1).clientPort}`];
+    if (folder === top) return undefined;
   }
 }

@@ -5,10 +5,12 @@ import { get } from "node:http";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { startTestCluster } from "@stratalog/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { freePorts } from "../../../kit/clusters/free-ports.ts";
 import { canRun, isRequired, outsideFolder } from "../../../kit/skips.ts";
-import { type RunningProgram, startStrata, strata } from "../../../kit/strata/strata-process.ts";
+import { STRATA } from "../../../kit/strata/strata-program.ts";
+import { RunningProgram, startStrata, strata } from "../../../kit/strata/strata-process.ts";
 
 let folder = "";
 let running: RunningProgram | undefined;
@@ -50,6 +52,27 @@ function isAlive(pid: number): boolean {
 }
 
 describe("strata dev", () => {
+  it("keeps a change in its directory from going to the default profile", async () => {
+    await using production = await startTestCluster({ brokers: 1 });
+    running = startStrata(["dev", "--data", join(folder, ".stratalog"), "--brokers", "1"]);
+    await running.says("Ctrl-C stops the cluster");
+    const dev = clientAddresses(running);
+    const place = { cwd: folder, env: { XDG_CONFIG_HOME: folder } };
+    const run = (line: string) =>
+      new RunningProgram(process.execPath, [STRATA, ...line.split(" ")], place).finished;
+    await run(`profile add production --brokers ${production.addresses[0]}`);
+    expect(await run("topic create orders --profile production")).toMatchObject({ code: 0 });
+    for (const line of ["topic delete orders --yes", "consume orders --group billing"]) {
+      const { code, stderr } = await run(line);
+      expect(code).toBe(1);
+      expect(stderr).toContain(`--profile production for the first, or --brokers ${dev}`);
+    }
+    expect((await run("topic list")).stdout).toContain("orders");
+
+    await run(`profile add production --brokers ${dev}`);
+    expect(await run("topic create orders")).toMatchObject({ code: 0 });
+  });
+
   it("says at a second start what runs where, stops everything at Ctrl-C, and resumes", async () => {
     const first = await startDev();
     const pids = brokerPids(first);
