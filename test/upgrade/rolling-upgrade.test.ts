@@ -85,7 +85,7 @@ async function answers(program: string, brokers: readonly string[], tag: string)
   }
   for (const command of [
     ["topic", "describe", topic],
-    ["topic", "alter", topic, "--set", "retention.ms=60000"],
+    ["topic", "alter", topic, "--set", "retention.ms=60000", "--yes"],
     ["cluster", "status"],
     ["group", "list"],
   ]) {

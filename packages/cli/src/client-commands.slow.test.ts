@@ -97,7 +97,7 @@ describe("strata queue", () => {
     expect((await run(create)).out).toBe("created a on the topic t: 2 partitions\n");
     expect(await run(create)).toMatchObject({ code: 6, err: expect.stringContaining("describe") });
     expect((await run(`${create} --if-not-exists`)).out).toBe("a exists\n");
-    const altered = await run("queue alter a --lock 10m --no-hold-records");
+    const altered = await run("queue alter a --lock 10m --no-hold-records --yes");
     expect(altered.out).toMatch(/backoff +250ms\n.*lock +10m\n.*key\n.*records +no\n.*done +yes/s);
     await run("queue pause a");
     expect((await run("queue list --topic t")).out).toMatch(/^a +t( +0){5} +- +paused$/m);
@@ -494,7 +494,7 @@ describe("a command that writes a message id again", () => {
   });
 });
 
-it("a redrive and its dry run warn where an old record replaces a newer one", async () => {
+it("a redrive needs --yes where an old record replaces a newer one", async () => {
   await run("topic create rates -p 1 -c cleanup.policy=compact");
   await run("topic create rates.dlq -p 1");
   await log.admin().createQueue({ name: "reminders", partitions: 1, unique: "key" });
@@ -504,7 +504,11 @@ it("a redrive and its dry run warn where an old record replaces a newer one", as
     return { key: "k", value: "old", headers: letterHeaders(topic) };
   });
   await log.producer().sendBatch({ topic: "rates.dlq", records });
-  for (const flag of [" --dry-run", ""]) {
+  expect((await run("dlq redrive rates.dlq --all-readers")).err).toContain("confirm with --yes");
+  expect(await log.admin().listOffsets({ topic: "rates", at: "latest" })).toMatchObject([
+    { offset: 0n },
+  ]);
+  for (const flag of [" --dry-run", " --yes"]) {
     const { err } = await run(`dlq redrive rates.dlq --all-readers${flag}`);
     expect(err.match(/\S+(?= is compacted| has unique keys)/g)).toEqual(["rates", "reminders"]);
   }

@@ -88,7 +88,7 @@ describe("the command line", () => {
       .filter((command) => command.getOptionValue("notice") === undefined)
       .map(pathOf);
     // These delete nothing, or name the cluster when they warn of a loss.
-    const others = / (?:restore|restore-once|plan|topic alter|queue alter|queue create)$/;
+    const others = / (?:restore|restore-once|plan|topic alter|queue alter|queue create|redrive)$/;
     expect(silent.filter((path) => !others.test(path))).toEqual([]);
   });
 

@@ -144,7 +144,7 @@ test("a dry run refuses to delete records until their window of message ids is s
       "offset 0 on; delete fewer, or shorten the window",
     );
   }
-  expect((await strata("topic alter ids --set message.id.window.ms=1000")).code).toBe(0);
+  expect((await strata("topic alter ids --set message.id.window.ms=1000 --yes")).code).toBe(0);
   await eventually("the window's end", async () => (await remove("--dry-run")).code === 0);
   expect((await remove("--yes")).code).toBe(0);
 });

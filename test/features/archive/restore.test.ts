@@ -266,7 +266,7 @@ test("a cluster comes back from its archive: beside itself, for good, and once m
     expect(await contentOf(original.log)).toEqual(content);
     await original[Symbol.asyncDispose]();
 
-    const taken = await strata("cluster", "take-over", "--brokers", rehearsal.address);
+    const taken = await strata("cluster", "take-over", "--yes", "--brokers", rehearsal.address);
     expect(taken.stdout).toContain(formerClusterId);
     const recordObjects = async () =>
       (await objects(formerClusterId)).filter((name) => /\/0\/0/.test(name));
@@ -327,7 +327,7 @@ test("a take-over asks first, and the original can repair its backup after a mis
         (name) => !name.startsWith(clusterId) && name.endsWith("whole"),
       );
     await expect.poll(copies).toHaveLength(2);
-    await run(`profile add practice --brokers ${practice.address} --confirm`);
+    await run(`profile add practice --brokers ${practice.address}`);
     const takeOver = () => run("cluster take-over --profile practice");
     const stderr = expect.stringContaining(`deletes the backup of cluster ${clusterId}`);
     expect(await atTerminal("n\n", takeOver)).toMatchObject({ code: 2, stderr });

@@ -114,7 +114,6 @@ describe("a new deployment", () => {
           tlsCa: at("ca.crt"),
           user: "admin",
           passwordFile: at("secrets/admin.password"),
-          confirm: true,
         },
       },
     });

@@ -87,7 +87,7 @@ export function remedyLines(
     return [
       ...lines,
       "Or upload the topic again, because the disks still have all its records:",
-      `  strata topic alter ${topic} --set ${ENABLE}=false --set remote.log.delete.on.disable=true`,
+      `  strata topic alter ${topic} --set ${ENABLE}=false --set remote.log.delete.on.disable=true --yes`,
       `  strata topic alter ${topic} --set ${ENABLE}=true --reset remote.log.delete.on.disable`,
     ];
   }

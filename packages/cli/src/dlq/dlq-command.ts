@@ -1,5 +1,9 @@
 import { type Command, Option } from "commander";
-import { withClusterOption, withFormatOptions } from "../shared/client-command.ts";
+import {
+  acceptLossOption,
+  withClusterOption,
+  withFormatOptions,
+} from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { wholeNumber } from "../shared/option-parsers.ts";
 import { withDecodingOptions } from "../shared/schema-options.ts";
@@ -83,6 +87,7 @@ function addRedrive(dlq: Command, context: CliContext): void {
         "mark dead letters from a topic that has a key index as done, without sending them",
       ).choices(["skip"]),
     )
+    .addOption(acceptLossOption())
     .addHelpText(
       "after",
       `
@@ -103,7 +108,10 @@ earlier in a rebuild than it did live. The header redrive.original.timestamp the
 
 Every reader of a topic gets a record that is sent back, even with deduplication. So the command
 stops before a dead letter if another group or a queue reads its topic, or if that has a key index.
-Handle such letters with a consumer of the dead-letter topic, or pass --all-readers.`,
+Handle such letters with a consumer of the dead-letter topic, or pass --all-readers.
+
+In a compacted topic, or a queue with unique keys, a record that is sent back replaces the newer one
+of its key. The command asks before it sends the first such record. Without a terminal, it needs --yes.`,
     )
     .action(async (topic: string, options: DlqRedriveOptions) => {
       const { runDlqRedrive } = await import("./run-dlq.ts");

@@ -1,7 +1,9 @@
 import { CodedError, mapConcurrently } from "@stratalog/base";
 import { type ConsumedRecord, readDeadLetter, type Stratalog } from "@stratalog/client";
 import { type GroupReading, listEveryGroup, RedriveCheck } from "@stratalog/client/internal";
+import { isCompacted } from "@stratalog/metadata";
 import { permissionsOf } from "../access/permissions-of.ts";
+import { unlessDenied } from "../access/unless-denied.ts";
 import { turnsIndexOn } from "../stream/key-index-text.ts";
 
 const GROUPS = { concurrency: 16 };
@@ -13,15 +15,20 @@ export interface OriginOptions {
   readonly isForAllReaders: boolean;
   /** Counts the letters of topics with a key index as done, without sending them. */
   readonly skipsIndexed: boolean;
+  /** Rejects unless the user accepts that letters replace newer records. */
+  readonly confirm: (losses: readonly string[]) => Promise<void>;
   readonly signal: AbortSignal;
 }
+
+type Settings = Readonly<Record<string, string>>;
 
 /** Knows which dead letters may go back to their original topics. */
 export class LetterOrigins {
   readonly #client: Stratalog;
   readonly #options: OriginOptions;
   readonly #readers: RedriveCheck;
-  readonly #isIndexed = new Map<string, boolean>();
+  readonly #settings = new Map<string, Settings>();
+  readonly #confirmed = new Set<string>();
 
   constructor(client: Stratalog, options: OriginOptions) {
     this.#client = client;
@@ -36,34 +43,54 @@ export class LetterOrigins {
   /** Looks up the origins of records, and rejects if one of them must not be sent back. */
   async check(records: readonly ConsumedRecord[]): Promise<void> {
     const { isForAllReaders, skipsIndexed } = this.#options;
-    for (const { headers } of records) {
+    for (const { headers, keyBytes } of records) {
       const letter = readDeadLetter(headers);
       if (letter === undefined) continue;
       if (skipsIndexed && (await this.#hasKeyIndex(letter.topic))) continue;
       if (!isForAllReaders) await this.#readers.demandOnlyReader(letter);
+      if (keyBytes !== null) await this.#confirmReplacing(letter.topic);
     }
   }
 
   /** Whether the letters of a topic that was checked are left out. */
   skips(topic: string): boolean {
-    return this.#options.skipsIndexed && this.#isIndexed.get(topic) === true;
+    return this.#options.skipsIndexed && turnsIndexOn(this.#settings.get(topic));
+  }
+
+  /** An old record that is sent back becomes the newest one of its key. */
+  async #confirmReplacing(topic: string): Promise<void> {
+    if (this.#confirmed.has(topic)) return;
+    const { confirm, signal } = this.#options;
+    const effect = "so a record that is sent back replaces";
+    const queues = await unlessDenied(this.#client.admin().listQueues({ topic, signal }));
+    const losses = (queues ?? [])
+      .filter(({ unique }) => unique === "key")
+      .map(({ name }) => `queue ${name} has unique keys, ${effect} the waiting job of its key`);
+    if (isCompacted(await this.#settingsOf(topic)))
+      losses.push(`${topic} is compacted, ${effect} any newer value of its key`);
+    await confirm(losses);
+    this.#confirmed.add(topic);
   }
 
   async #hasKeyIndex(topic: string): Promise<boolean> {
-    const isIndexed = this.#isIndexed.get(topic) ?? (await this.#askForKeyIndex(topic));
-    this.#isIndexed.set(topic, isIndexed);
-    return isIndexed;
+    return turnsIndexOn(await this.#settingsOf(topic));
   }
 
-  async #askForKeyIndex(topic: string): Promise<boolean> {
+  async #settingsOf(topic: string): Promise<Settings> {
+    const settings = this.#settings.get(topic) ?? (await this.#askForSettings(topic));
+    this.#settings.set(topic, settings);
+    return settings;
+  }
+
+  async #askForSettings(topic: string): Promise<Settings> {
     const { signal } = this.#options;
     try {
       const { config } = await this.#client.admin().describeTopic(topic, { signal });
-      return turnsIndexOn(Object.fromEntries(config.map(({ name, value }) => [name, value])));
+      return Object.fromEntries(config.map(({ name, value }) => [name, value]));
     } catch (error) {
       // A dry run only counts these letters, and sending them fails with the same error.
       const { code } = CodedError.from(error);
-      if (code === "UNKNOWN_TOPIC_OR_PARTITION" || code === "ACCESS_DENIED") return false;
+      if (code === "UNKNOWN_TOPIC_OR_PARTITION" || code === "ACCESS_DENIED") return {};
       throw error;
     }
   }

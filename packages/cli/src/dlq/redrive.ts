@@ -6,6 +6,7 @@ import {
   type Stratalog,
 } from "@stratalog/client";
 import { redriveGroupOf } from "@stratalog/client/internal";
+import { CommanderError } from "commander";
 import { noteUnlessAllowed } from "../access/permissions-of.ts";
 import { whenAborted } from "../shared/when-aborted.ts";
 import { formatCounted } from "../output/figures.ts";
@@ -76,7 +77,7 @@ export async function redrive(client: Stratalog, options: RedriveOptions): Promi
 }
 
 function stoppedHalfWay(error: unknown, doneCount: number): unknown {
-  if (doneCount === 0) return error;
+  if (doneCount === 0 || error instanceof CommanderError) return error;
   const { code, message, details } = CodedError.from(error);
   const text = `${formatCounted(doneCount, "record")} sent back; run the same command to send the rest`;
   return new CodedError(code, `${message}; ${text}`, { details, cause: error });
@@ -208,11 +209,10 @@ class Redrive implements RedriveResult {
   /** Refuses, or warns about, letters that would repeat, replace or precede a record. */
   async #check(records: readonly ConsumedRecord[]): Promise<void> {
     await this.#origins.check(records);
-    for (const { headers, keyBytes } of records) {
+    for (const { headers } of records) {
       const topic = readDeadLetter(headers)?.topic;
       if (topic === undefined || this.#origins.skips(topic)) continue;
       await this.#options.copyChecks.checkId(topic, headers);
-      await this.#options.copyChecks.checkKey(topic, keyBytes);
       if (!this.#options.hasNewTimestamp) await this.#options.copyChecks.checkRedrivenTime(topic);
     }
   }

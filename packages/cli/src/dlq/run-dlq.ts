@@ -2,6 +2,7 @@ import { readDeadLetter } from "@stratalog/client";
 import {
   type ConnectionOptions,
   type FormatOptions,
+  type LossOptions,
   printOutput,
   useClient,
 } from "../shared/client-command.ts";
@@ -10,6 +11,7 @@ import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { formatTable } from "../output/table.ts";
 import { describeQueues } from "../shared/find-queues.ts";
+import { confirmLosses } from "../safety/confirm-losses.ts";
 import { CopyChecks } from "../records/copy-checks.ts";
 import { holdLines } from "../transaction/hold-text.ts";
 import { type DeadLetterTopic, describeDeadLetters, waitingCount } from "./dead-letter-topic.ts";
@@ -114,9 +116,8 @@ export async function runDlqShow(
 }
 
 /** Options of `strata dlq redrive`. */
-export interface DlqRedriveOptions extends FormatOptions {
+export interface DlqRedriveOptions extends FormatOptions, LossOptions {
   readonly max?: number;
-  readonly dryRun?: boolean;
   readonly newTimestamp?: boolean;
   readonly allReaders?: boolean;
   readonly indexed?: "skip";
@@ -138,6 +139,7 @@ export async function runDlqRedrive(
       isForAllReaders: options.allReaders === true,
       skipsIndexed: options.indexed === "skip",
       hasNewTimestamp: options.newTimestamp === true,
+      confirm: (losses) => confirmLosses(losses, async () => {}, options, context),
       copyChecks: new CopyChecks(client, context),
       signal,
       note: (text) => context.output.note(text),

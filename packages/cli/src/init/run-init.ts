@@ -134,7 +134,6 @@ async function saveProfile(
     tlsCa: resolve(directory.path, FILES.caCertificate),
     user: ADMINISTRATOR,
     passwordFile: resolve(directory.path, FILES.adminPassword),
-    confirm: true,
   };
   let reason = "it would be lost with this container";
   try {
@@ -153,7 +152,7 @@ async function saveProfile(
   output.note(
     `No profile was saved: ${reason}. To add it, run this in the deployment's directory:\n` +
       `  strata profile add ${name} --brokers ${shellArgument(profile.brokers)} ` +
-      `--tls-ca ${FILES.caCertificate} --user ${ADMINISTRATOR} --password-file ${FILES.adminPassword} --confirm`,
+      `--tls-ca ${FILES.caCertificate} --user ${ADMINISTRATOR} --password-file ${FILES.adminPassword}`,
   );
   return false;
 }

@@ -66,8 +66,6 @@ function addAdd(profile: Command, context: CliContext): void {
       addressList,
     )
     .addOption(routeOption())
-    .option("--confirm", "ask before a take-over, or a change of settings that loses records")
-    .option("--no-confirm", "stop asking, if the profile that is replaced did")
     .addHelpText(
       "after",
       `

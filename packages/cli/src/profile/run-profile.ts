@@ -23,7 +23,6 @@ import {
 export interface ProfileOptions extends TlsOptions, AuthOptions, RegistryOptions {
   readonly brokers: string;
   readonly route?: Profile["route"];
-  readonly confirm?: boolean;
   readonly schemaRegistry?: string;
 }
 
@@ -31,18 +30,15 @@ export interface ProfileOptions extends TlsOptions, AuthOptions, RegistryOptions
 export async function listProfiles(options: FormatOptions, context: CliContext): Promise<void> {
   const { current, profiles } = await readProfiles(profilePath(process.env));
   const rows = [...profiles].toSorted(([a], [b]) => (a < b ? -1 : 1));
-  // Scripts that read the table see a new column only if they use its feature.
-  const hasConfirm = rows.some(([, profile]) => profile.confirm === true);
   await printOutput(context, options, {
     json: rows.map(([name, profile]) => ({ name, isCurrent: name === current, ...profile })),
-    headings: ["profile", "used", "brokers", "tls", "login", ...(hasConfirm ? ["confirm"] : [])],
+    headings: ["profile", "used", "brokers", "tls", "login"],
     rows: rows.map(([name, profile]) => [
       name,
       name === current ? "yes" : "",
       profile.brokers,
       tlsText(profile),
       profile.user ?? (profile.tokenFile === undefined ? "" : "token"),
-      ...(hasConfirm ? [profile.confirm === true ? "yes" : ""] : []),
     ]),
   });
 }
@@ -67,11 +63,8 @@ export async function addProfile(
   if (tokenFile !== undefined) await readSecret(tokenFile, "--token-file");
   await registryOf(options);
   const { schemaRegistry, schemaRegistryAuthFile: authFile, schemaRegistryCa: ca } = options;
-  // New addresses or certificates must not remove the safeguard.
-  const confirm = options.confirm ?? content.profiles.get(name)?.confirm;
   const profile: Profile = {
     brokers,
-    ...(confirm === true ? { confirm } : {}),
     ...(route === undefined ? {} : { route }),
     ...(tls === undefined ? {} : { tls }),
     ...(tlsCa === undefined ? {} : { tlsCa: resolve(tlsCa) }),

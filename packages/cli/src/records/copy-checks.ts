@@ -11,7 +11,6 @@ export class CopyChecks {
   readonly #client: Stratalog;
   readonly #context: CliContext;
   readonly #checkedForIds = new Set<string>();
-  readonly #checkedForKeys = new Set<string>();
   readonly #checkedForTimes = new Set<string>();
 
   constructor(client: Stratalog, context: CliContext) {
@@ -28,24 +27,6 @@ export class CopyChecks {
     if (this.#checkedForIds.has(topic)) return undefined;
     this.#checkedForIds.add(topic);
     return this.#warnOfIds(topic);
-  }
-
-  /** An old record that is sent back becomes the newest one of its key. */
-  async checkKey(topic: string, key: Uint8Array | null): Promise<void> {
-    if (key === null || this.#checkedForKeys.has(topic)) return;
-    this.#checkedForKeys.add(topic);
-    const { signal, output } = this.#context;
-    const effect = "so a record that is sent back replaces";
-    if ((await this.#setting(topic, "cleanup.policy"))?.includes("compact") === true) {
-      output.note(`strata: ${topic} is compacted, ${effect} any newer value of its key`);
-    }
-    const queues = await this.#client
-      .admin()
-      .listQueues({ topic, signal })
-      .catch(() => []);
-    for (const { name } of queues.filter(({ unique }) => unique === "key")) {
-      output.note(`strata: queue ${name} has unique keys, ${effect} the waiting job of its key`);
-    }
   }
 
   /** A record that is sent back is a new event with an old timestamp. */

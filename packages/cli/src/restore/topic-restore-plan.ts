@@ -189,9 +189,11 @@ export function retentionAdvice(
     return Number(value) < 0 ? [] : `--set ${name}=${value}`;
   });
   if (former.length === 0) return [];
+  // Without --yes, the question would take the next pasted line as its answer.
+  const shortening = `${former.join(" ")} --yes`;
   const changes = isProtected(plan.config)
-    ? ["--set deletion.protection=false", former.join(" "), "--set deletion.protection=true"]
-    : [former.join(" ")];
+    ? ["--set deletion.protection=false", shortening, "--set deletion.protection=true"]
+    : [shortening];
   return [
     "to set the former retention, which deletes any records beyond it, run:",
     ...changes.map((change) => `  strata topic alter ${plan.name} ${change}`),

@@ -5,7 +5,7 @@ import { type LossOptions, selectedCluster } from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 
 /**
- * Warns of what a change loses, and under a profile with `confirm` throws unless the user agrees.
+ * Warns of what a change loses, and throws unless the user agrees or has passed `--yes`.
  * `check` is the change's dry run, which spares the question if the brokers refuse the change.
  */
 export async function confirmLosses(
@@ -16,16 +16,15 @@ export async function confirmLosses(
 ): Promise<void> {
   if (losses.length === 0) return;
   await check();
-  const { label, profile } = await selectedCluster(options);
-  if (options.notice === undefined) output.note(label);
+  if (options.notice === undefined) output.note((await selectedCluster(options)).label);
   else options.notice.show();
   for (const loss of losses) output.note(`warning: ${loss}`);
-  if (profile.confirm !== true || options.yes === true || options.dryRun === true) return;
+  if (options.yes === true || options.dryRun === true) return;
   const canAsk = process.stdin.isTTY && process.stderr.isTTY;
   if (canAsk && (await isAgreed(signal))) return;
   const message = canAsk
     ? "nothing was changed"
-    : "error: this profile asks before such a change, and there is no terminal; confirm with --yes";
+    : "error: there is no terminal to ask whether you accept this loss; confirm with --yes";
   output.note(message);
   signal.throwIfAborted();
   throw new CommanderError(EXIT.usage, "strata.unconfirmed", message);

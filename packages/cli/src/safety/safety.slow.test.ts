@@ -1,6 +1,6 @@
-import { mkdtemp, rm, truncate, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { type Command, CommanderError } from "commander";
@@ -18,7 +18,7 @@ beforeAll(async () => {
   vi.stubEnv("XDG_CONFIG_HOME", folder);
   staging = await startTestCluster({ brokers: 1 });
   production = await startTestCluster({ brokers: 3 });
-  await run(`profile add production --brokers ${production.addresses[0]} --confirm`);
+  await run(`profile add production --brokers ${production.addresses[0]}`);
   await run(`profile add staging --brokers ${staging.addresses[0]}`);
   label = `cluster: profile production at ${production.addresses[0]}`;
   await run("queue create kept -p 1 --keep-results 1d");
@@ -123,7 +123,7 @@ describe("a change that loses records", () => {
     ["topic alter kept -r 1", "from 3 to 1"],
     ["queue alter kept --keep-results none", "from 1 day to none"],
     ["queue alter kept --remove-done", "finished jobs are deleted"],
-    ["queue create other --topic kept --remove-done", "finished jobs are deleted"],
+    ["queue create other --topic kept --from start --remove-done", "finished jobs are deleted"],
   ])("is not made by `%s` unless it is confirmed", async (line, words) => {
     const before = await run("export");
     for (const typed of [undefined, "\n", "no\n", ""]) {
@@ -151,21 +151,15 @@ describe("a change that loses records", () => {
     },
   );
 
-  it("only warns under another profile, even on a terminal", async () => {
-    const created = await run("topic create brief -p 1 -c retention.ms=90 --profile staging");
+  it("also needs a confirmation without a profile", async () => {
+    const brokers = `--brokers ${staging.addresses[0]}`;
+    const created = await run(`topic create brief -p 1 -c retention.ms=90 ${brokers}`);
     expect(created.stderr).toContain("for days, write 90d");
-    const altered = await run("topic alter brief --set retention.ms=30 --profile staging", "n\n");
-    expect(altered.state).toBe("done");
-    expect(altered.stderr).toContain("from 90 ms to 30 ms");
-  });
-
-  it("still asks after the profile was replaced, until --no-confirm", async () => {
-    const states: string[] = [];
-    for (const flag of [" --confirm", "", " --no-confirm"]) {
-      await run(`profile add again --brokers ${production.addresses[0]}${flag}`);
-      states.push((await run("queue alter kept --keep-dead 1d --profile again")).state);
+    for (const setting of ["retention.ms=30", "cleanup.policy=compact,delete"]) {
+      const { state, stderr } = await run(`topic alter brief --set ${setting} ${brokers}`);
+      expect(state, stderr).toBe("unconfirmed");
+      expect(stderr).toContain("confirm with --yes");
     }
-    expect(states).toEqual(["unconfirmed", "unconfirmed", "done"]);
   });
 });
 
@@ -185,12 +179,17 @@ it("produce does not take an import for a missing setting", async () => {
   expect(stderr).not.toContain("topic alter");
 });
 
-it("profile list has the column CONFIRM only if a profile asks", async () => {
-  expect((await run("profile list")).stdout).toMatch(/LOGIN +CONFIRM\n/);
-  vi.stubEnv("XDG_CONFIG_HOME", join(folder, "other"));
+it("a profile of 0.10.0 with `confirm` works, and keeps that field for that release", async () => {
+  const home = join(folder, "other");
+  const path = join(home, "stratalog", "profiles.json");
+  const old = { brokers: production.addresses[0], confirm: true };
+  await mkdir(dirname(path), { recursive: true });
+  await writeFile(path, JSON.stringify({ current: "old", profiles: { old } }));
+  vi.stubEnv("XDG_CONFIG_HOME", home);
   onTestFinished(() => void vi.stubEnv("XDG_CONFIG_HOME", folder));
+  expect((await run("topic list")).stdout).toContain("kept");
   await run(`profile add staging --brokers ${staging.addresses[0]}`);
-  expect((await run("profile list")).stdout).toMatch(/LOGIN\n/);
+  expect(JSON.parse(await readFile(path, "utf8")).profiles.old).toEqual(old);
 });
 
 describe("apply", () => {
@@ -211,11 +210,13 @@ describe("apply", () => {
 
   it("does not silently give production the one replica of a single broker", async () => {
     await run("topic create orders -p 1 --profile staging");
+    await run("topic create scratch -p 1 -r 1 --profile staging");
     const json = (await run("export --json --profile staging")).stdout;
-    expect((await apply(json, "--dry-run")).stderr).toContain("orders gets only one replica");
-    const yaml = (await run("export --profile staging")).stdout;
-    expect(yaml).toContain("replicationFactor: 1");
-    expect((await apply(yaml)).stderr).toContain("orders gets only one replica");
+    expect((await apply(json, "--dry-run")).stderr).toContain("scratch gets only one replica");
+    await apply((await run("export --profile staging")).stdout);
+    const { stdout } = await run("topic list");
+    expect(stdout).toMatch(/^orders +1 +3$/m);
+    expect(stdout).toMatch(/^scratch +1 +1$/m);
   });
 
   it("says that it has not compared an existing user's password", async () => {

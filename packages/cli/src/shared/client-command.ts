@@ -28,9 +28,6 @@ export interface ConnectionOptions extends TlsOptions, AuthOptions, RegistryOpti
   readonly logger?: ConnectOptions["logger"];
 }
 
-/** What a profile supplies, and its name as `profile`. */
-type ProfileValues = ConnectionOptions & { readonly confirm?: boolean };
-
 /** Options of every command that prints a table or JSON. */
 export interface FormatOptions extends ConnectionOptions {
   readonly output: "table" | "json";
@@ -89,7 +86,7 @@ export function destructive(command: Command, { output }: CliContext): Command {
 
 /** The cluster that the options select, and a line that names it. */
 export async function selectedCluster(options: ConnectionOptions): Promise<{
-  readonly profile: ProfileValues;
+  readonly profile: ConnectionOptions;
   readonly brokers: string[];
   readonly label: string;
 }> {
@@ -136,7 +133,7 @@ export async function useClient<T>(
  * The options of the named profile, else of the default one. With `--brokers` the default profile
  * is ignored: its certificates and tokens must not go to another cluster.
  */
-export async function profileFor(options: ConnectionOptions): Promise<ProfileValues> {
+export async function profileFor(options: ConnectionOptions): Promise<ConnectionOptions> {
   if (options.profile === undefined && options.brokers !== undefined) return {};
   const { profileNamed, profilePath, readProfiles } = await import("./profile-file.ts");
   const content = await readProfiles(profilePath(process.env));
@@ -157,14 +154,14 @@ export function dryRunOption(): Option {
   return new Option("--dry-run", "show what would happen without changing anything");
 }
 
-/** Options of a command whose change of settings may lose records. */
+/** Options of a command whose change may lose records. */
 export interface LossOptions extends ConnectionOptions, DryRunFlag {
   readonly yes?: boolean;
 }
 
 /** The flag `--yes` of such a command. */
 export function acceptLossOption(): Option {
-  return new Option("--yes", "accept a loss of records, if the profile would ask first");
+  return new Option("--yes", "accept a loss of records without being asked");
 }
 
 /** A subcommand that deletes an object after `--yes`, or checks the deletion with `--dry-run`. */

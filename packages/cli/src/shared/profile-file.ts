@@ -6,7 +6,6 @@ import { CodedError, decodeJson, type Shaped, shape, utf8OfFile } from "@stratal
 const FIELDS = {
   brokers: shape.text,
   route: shape.optional(shape.oneOf(["auto", "direct", "entry"])),
-  confirm: shape.optional(shape.flag),
   tls: shape.optional(shape.flag),
   tlsCa: shape.optional(shape.text),
   tlsCert: shape.optional(shape.text),
@@ -88,7 +87,7 @@ export async function writeProfiles(path: string, content: Profiles): Promise<vo
   }
 }
 
-/** All releases on a machine share the file, so the fields of a later one must survive a write. */
+/** All releases on a machine share the file, so the fields of another one must survive a write. */
 function withUnknownFields({ current, profiles }: Profiles, formerFile: Uint8Array): object {
   const decoded = decodeJson(formerFile, ANY_FIELDS);
   const file = Object.fromEntries(decoded.ok ? decoded.value : []);

@@ -59,7 +59,8 @@ describe("strata stream delete", { timeout: 60_000 }, () => {
       code: 8,
       text: expect.stringMatching(/bank\/\d+: the replica.*states\/\d+: the replica/s),
     });
-    for (const name of ["bank", "states"]) await run(`topic alter ${name} --set erasure.ms=1000`);
+    for (const name of ["bank", "states"])
+      await run(`topic alter ${name} --set erasure.ms=1000 --yes`);
     const pretty = JSON.stringify(JSON.parse(receipt), null, 2);
     expect(await run("stream erasure --wait", pretty)).toMatchObject({ code: 0, text: "erased" });
     const second = await run("stream delete bank bob --erase --yes --wait");

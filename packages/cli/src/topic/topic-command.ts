@@ -215,6 +215,8 @@ Examples:
   strata topic alter orders --replication-factor 3
   strata topic alter __groups --replication-factor 5 --dry-run
 
+A change that loses records asks first. Without a terminal, it needs --yes.
+
 Retention deletes whole segments and keeps a partition's newest one. With tiered storage, it deletes
 archived records in that segment too. To empty a topic, use "strata topic delete-records".
 
