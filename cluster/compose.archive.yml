@@ -1,4 +1,4 @@
-# Adds an S3 server (SeaweedFS), and enables tiered storage for every new topic:
+# Adds an S3 server (SeaweedFS), to which every topic is backed up:
 #   docker compose -f docker-compose.yml -f cluster/compose.archive.yml up -d --build --wait
 # Use it only to try tiered storage out: the keys are in this file, and the data is on the same
 # machine as the brokers. Only containers in this network can reach the server.
@@ -13,7 +13,6 @@ x-archiving: &archiving
     <<: *keys
     STRATALOG_REMOTE_STORAGE_URL: s3://stratalog/archive
     STRATALOG_REMOTE_STORAGE_ENDPOINT: http://s3:8333
-    STRATALOG_REMOTE_STORAGE_DEFAULT: "true"
 
 services:
   s3:

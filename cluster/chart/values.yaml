@@ -91,15 +91,16 @@ external:
   # With LoadBalancer, the networks that may connect. If empty, all may.
   sourceRanges: []
 
-# Tiered storage.
+# The backup, and tiered storage.
 archive:
-  # s3://bucket/prefix. If empty, tiered storage is off.
+  # s3://bucket/prefix. If empty, there is no backup.
   url: ""
   # Defaults to Amazon S3.
   endpoint: ""
   region: ""
-  # Whether new topics use tiered storage by default.
-  default: false
+  # Every topic is backed up, unless this is false. A cluster that had a url before 0.11.0 must set
+  # true or false.
+  default: null
   # A Secret whose key "keys" has the lines AWS_ACCESS_KEY_ID=... and AWS_SECRET_ACCESS_KEY=...
   secretName: ""
   # A Secret with the endpoint's ca.crt. Defaults to the system's CA certificates.

@@ -21,7 +21,7 @@ const PLAIN_BYTES = VALUES.join("").length;
 
 /** A cluster whose replicas of `orders/0` have `VALUES`, nearly all in compressed segments. */
 async function compressedCluster(founders: number, { joiners = 0, config = {}, pauseMs = 0 } = {}) {
-  const settings = ["log.cleaner.backoff.ms=300", ARCHIVE_SETTING];
+  const settings = ["log.cleaner.backoff.ms=300", ARCHIVE_SETTING, "remote.storage.default=false"];
   const cluster = new AgingCluster({ seed: testSeed(), founders, joiners, settings });
   onTestFailed(() => console.log(cluster.lines.slice(-40).join("\n")));
   const store = new MemoryObjectStore();

@@ -19,7 +19,7 @@ async function filled(founders: number, config = {}, { timesMs = TIMES_MS, level
     seed: testSeed(),
     founders,
     joiners: 1,
-    settings: [ARCHIVE_SETTING],
+    settings: [ARCHIVE_SETTING, "remote.storage.default=false"],
   });
   onTestFailed(() => console.log(cluster.lines.slice(-30).join("\n")));
   const store = new MemoryObjectStore();

@@ -118,7 +118,7 @@ describe.each([
   });
 
   it("uploads nothing that the backup would not keep", async () => {
-    const rig = await found({}, ["remote.delete.delay.ms=0"]);
+    const rig = await found({}, ["remote.delete.delay.ms=0", "remote.backup.retention.ms=0"]);
     await rig[deletion]();
     expect(rig.store.names().filter((name) => name.includes("/0/0"))).toEqual([]);
     expect(rig.warnings).toEqual([]);

@@ -105,7 +105,9 @@ access.admin.password.file: /etc/stratalog/admin/password
 {{- with .Values.archive }}
 {{- if .url }}
 remote.storage.url: {{ quote .url }}
+{{- if kindIs "bool" .default }}
 remote.storage.default: {{ .default }}
+{{- end }}
 {{- with .endpoint }}
 remote.storage.endpoint: {{ quote . }}
 {{- end }}

@@ -22,7 +22,7 @@ export interface TestClusterOptions {
    */
   readonly startAt?: Date | number | string;
   /**
-   * A directory for tiered storage, which new topics then use. It is created if necessary, and is
+   * A directory for tiered storage and every topic's backup. It is created if necessary, and is
    * kept when the cluster stops.
    */
   readonly archive?: string;

@@ -338,7 +338,7 @@ function refuseClientTls([flags = []]: readonly (readonly string[])[]): void {
 async function archiveSettingsOf(directory: string | undefined): Promise<Record<string, string>> {
   if (directory === undefined) return {};
   await mkdir(directory, { recursive: true });
-  return { "remote.storage.url": pathToFileURL(directory).href, "remote.storage.default": "true" };
+  return { "remote.storage.url": pathToFileURL(directory).href };
 }
 
 async function flagsOf(

@@ -117,7 +117,7 @@ it("compose.archive.yml gives all brokers one bucket and its keys, and publishes
     const environment = { ...imageVariables(), ...services[name]?.environment };
     expect(environment).toMatchObject({ ...services["s3"]?.environment });
     expect(loadBrokerConfig({ environment })).toMatchObject({
-      archive: { isDefault: true, store: { bucket: "stratalog", endpoint: "http://s3:8333" } },
+      archive: { store: { bucket: "stratalog", endpoint: "http://s3:8333" } },
       warnings: [],
     });
   }

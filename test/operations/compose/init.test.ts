@@ -179,7 +179,6 @@ describe("a new deployment", () => {
       const { stderr } = await init(`--image ${image} --backup s3://logs --backup-aws-role`);
       expect(stderr).not.toContain("warning");
       expect(parse(text("stratalog.yaml")).topics).toMatchObject([{ deletionProtection: true }]);
-      expect(parse(text("broker/broker.yaml"))["remote.backup.retention.ms"]).toBe(7 * 86_400_000);
     },
   );
 
@@ -195,9 +194,8 @@ describe("a new deployment", () => {
     const store = "--backup s3://logs/prod --backup-endpoint https://127.0.0.1:1";
     await init(`${store} --backup-keys-file ${keys}`);
     expect(await checked(services()["broker-1"])).toMatchObject({
-      archive: { isDefault: true, store: { bucket: "logs", endpoint: "https://127.0.0.1:1" } },
+      archive: { store: { bucket: "logs", endpoint: "https://127.0.0.1:1" } },
     });
-    expect(parse(text("broker/broker.yaml"))["remote.backup.retention.ms"]).toBe(7 * 86_400_000);
     expect(statSync(at("broker/s3-keys")).mode & 0o777).toBe(0o600);
   });
 

@@ -22,7 +22,7 @@ it.runIf(runsOn("POSIX", "paths without a drive"))("a directory needs nothing bu
     ignoredClusters: [],
     cacheBytes: 268_435_456,
     deleteDelayMs: 604_800_000,
-    backupRetentionMs: 0,
+    backupRetentionMs: 604_800_000,
   });
 });
 

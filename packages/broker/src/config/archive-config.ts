@@ -37,7 +37,10 @@ export function withDeleteDelay(
 }
 
 /** Problems of the archive's settings, one line each. None quotes an address. */
-export function archiveProblems(values: SettingValues): string[] {
+export function archiveProblems(
+  values: SettingValues,
+  isGiven: (key: string) => boolean,
+): string[] {
   const url = values["remote.storage.url"];
   const location = url === undefined ? undefined : parseStoreUrl(url);
   if (location && "problem" in location) return [`remote.storage.url ${location.problem}`];
@@ -61,10 +64,11 @@ export function archiveProblems(values: SettingValues): string[] {
   if (location === undefined && values["remote.storage.ignored.clusters"].length > 0) {
     problems.push("remote.storage.ignored.clusters needs remote.storage.url");
   }
-  if (location === undefined && values["remote.backup.retention.ms"] > 0) {
-    problems.push("remote.backup.retention.ms needs remote.storage.url");
+  const retention = "remote.backup.retention.ms";
+  if (location === undefined && isGiven(retention) && values[retention] > 0) {
+    problems.push(`${retention} needs remote.storage.url`);
   }
-  if (location === undefined && values["remote.storage.default"]) {
+  if (location === undefined && values["remote.storage.default"] === true) {
     problems.push("remote.storage.default needs remote.storage.url");
   }
   return problems;

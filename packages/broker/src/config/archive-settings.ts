@@ -9,16 +9,17 @@ export const archiveSettings = {
   "remote.storage.url": nonEmptyText()
     .optional()
     .describe(
-      "Enables tiered storage, and says where the archive is: s3://bucket/prefix, or " +
+      "Enables the backup and tiered storage, and says where the archive is: s3://bucket/prefix, or " +
         "file:///path for a directory that all brokers share. Use the same value on every " +
         "broker. The bucket or directory must already exist.",
     ),
   "remote.storage.default": z
     .preprocess(parseScalar, z.boolean())
-    .default(false)
+    .optional()
     .describe(
-      "Whether new topics use tiered storage by default. A topic can override this with " +
-        "remote.storage.enable.",
+      "Whether every topic is backed up unless it sets remote.storage.enable=false. Defaults to " +
+        "true. A cluster that had a store before 0.11.0 must set it either way. Changing it " +
+        "to false ends no backup that has begun.",
     ),
   "remote.storage.endpoint": nonEmptyText()
     .optional()
@@ -87,7 +88,7 @@ export const archiveSettings = {
         "broker warns of any unrelated cluster that is not listed, because it may be a lost one.",
     ),
   "remote.backup.retention.ms": whole(0, Number.MAX_SAFE_INTEGER)
-    .default(0)
+    .default(7 * DAY_MS)
     .describe(
       "How long the archive keeps records after retention or `delete-records` has removed them, " +
         "so that a restore to an earlier time gets them back. It does not apply to topics with " +

@@ -194,8 +194,8 @@ export interface ConsoleConfig {
 /** The archive of a broker that has one. */
 export interface ArchiveConfig {
   readonly store: StoreAddress;
-  /** Whether a new topic is archived unless it says otherwise. */
-  readonly isDefault: boolean;
+  /** Whether a topic is archived unless it says otherwise. Undefined if the operator has not said. */
+  readonly isDefault: boolean | undefined;
   readonly cacheBytes: number;
   /** Time for which the objects of a deleted topic are kept. */
   readonly deleteDelayMs: number;

@@ -83,7 +83,7 @@ export function loadBrokerConfig(sources: ConfigSources): BrokerConfig {
   const parsed = withDeleteDelay(brokerSettings.parse(raw), isGiven);
   const fit = fitToMemory(parsed, isGiven, sources);
   const { values, buffers } = fit;
-  refuse(contradictions(values));
+  refuse(contradictions(values, isGiven));
   const risks = [...(found ? [found.warning] : []), ...fit.warnings];
   const healthWarnings = risks.map((risk) => `broker ${values["node.id"]}: ${risk}`);
   warnings.push(...healthWarnings, ...consoleWarnings(values), ...archiveWarnings(values));
@@ -129,7 +129,7 @@ function repeatedKeys(ofFile: readonly GivenValue[]): string[] {
 }
 
 /** Problems between settings whose values are each valid alone. */
-function contradictions(values: SettingValues): string[] {
+function contradictions(values: SettingValues, isGiven: (key: string) => boolean): string[] {
   const problems = accessProblems(values);
   const nodeId = values["node.id"];
   if (defaultPort("http", nodeId) > PORT_MAX) {
@@ -171,7 +171,7 @@ function contradictions(values: SettingValues): string[] {
   problems.push(
     ...listenerProblems(values),
     ...consoleProblems(values),
-    ...archiveProblems(values),
+    ...archiveProblems(values, isGiven),
   );
   return problems;
 }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { archiveFindings } from "./archive-findings.ts";
+import { archiveFindings, backupDangers } from "./archive-findings.ts";
 
 const store = (brokerId, overrides = {}) => {
   return { brokerId, url: "s3://b", isUsable: true, answerMs: 5, ...overrides };
@@ -71,5 +71,23 @@ it("overdue uploads are named with their own reasons", () => {
   expect(archiveFindings({ brokers: [store(1)], topics }, "warnings").warnings).toEqual([
     expect.stringMatching(/of a\/0 are overdue.*reason a$/),
     expect.stringMatching(/of b\/0 are overdue.*reason b$/),
+  ]);
+});
+
+it("an older store without a default is a danger only once every broker says so", () => {
+  const dangers = (...brokers) => backupDangers({ brokers, silentBrokers: [], topics: [] });
+  const undecided = { needsDefault: true };
+  expect(dangers(store(1, undecided), store(2))).toEqual([]);
+  expect(dangers(store(1, undecided), store(2, undecided))).toEqual([
+    expect.stringContaining("set remote.storage.default"),
+  ]);
+});
+
+it("a broker that has yet to get the store does not stop the restart that brings it", () => {
+  const brokers = [store(1), store(2, NONE)];
+  const topics = [{ name: "t", partitions: [{ isWhole: true }] }];
+  expect(findings(brokers, { isWhole: true }).problems).toEqual([]);
+  expect(backupDangers({ brokers, silentBrokers: [], topics })).toEqual([
+    "no archive on broker 2: set remote.storage.url on every broker",
   ]);
 });

@@ -7,6 +7,9 @@ import { formatDuration, formatSpan } from "../output/figures.ts";
 /** The store's answer is one small object, which takes milliseconds. */
 const SLOW_MS = 2_000;
 const TROUBLES_MAX = 5;
+const UNDECIDED =
+  "only topics with remote.storage.enable=true are backed up, because the store is from before " +
+  "0.11.0: set remote.storage.default on every broker, to true to back up all topics, or to false";
 
 type NamedArchive = PartitionArchive & { readonly topic: string; readonly name: string };
 
@@ -19,7 +22,7 @@ export function archiveFindings(
     own.map((each) => ({ ...each, topic, name: `${topic}/${each.partition}` })),
   );
   const without = brokers.filter(({ url }) => url === undefined);
-  const noStore = `no archive on ${brokersText(without)}: set remote.storage.url on every broker`;
+  const noStore = noStoreLine(without);
   const isNeeded = topics.length > 0;
   // The setting reaches the brokers one restart at a time, with a check of health between.
   const isUneven = !isNeeded && without.length < brokers.length;
@@ -32,7 +35,7 @@ export function archiveFindings(
   return {
     problems: [
       ...failing.map(([why, some]) => `the archive fails on ${brokersText(some)}: ${why}`),
-      ...(without.length > 0 && isNeeded ? [noStore] : []),
+      ...(without.length > 0 && isNeeded && !lacksOnlyBackup({ brokers, topics }) ? [noStore] : []),
       ...(isExplained ? [] : troubleLines(partitions)),
       ...(overdueAs === "problems" ? overdue : []),
     ],
@@ -45,6 +48,28 @@ export function archiveFindings(
         : []),
     ],
   };
+}
+
+/** Why records may have no backup, where that makes no restart unsafe. A line each. */
+export function backupDangers(described: ArchiveDescription): readonly string[] {
+  const { brokers, silentBrokers } = described;
+  // Brokers of the last release never ask for the default, so a rolling upgrade is not held up.
+  const isUndecided = silentBrokers.length === 0 && brokers.every((one) => one.needsDefault);
+  return [
+    ...(isUndecided ? [UNDECIDED] : []),
+    ...(lacksOnlyBackup(described) ? [noStoreLine(brokers.filter(({ url }) => !url))] : []),
+  ];
+}
+
+/** Whether some brokers have no store yet, and the disks still have all archived records. */
+function lacksOnlyBackup({ brokers, topics }: Pick<ArchiveDescription, "brokers" | "topics">) {
+  const isUneven = new Set(brokers.map(({ url }) => url === undefined)).size > 1;
+  const isWhole = topics.every(({ partitions }) => partitions.every((one) => one.isWhole));
+  return isUneven && topics.length > 0 && isWhole;
+}
+
+function noStoreLine(without: readonly BrokerStore[]): string {
+  return `no archive on ${brokersText(without)}: set remote.storage.url on every broker`;
 }
 
 function slowLine(slow: readonly BrokerStore[]): string {

@@ -9,7 +9,7 @@ import {
 } from "../shared/client-command.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted, formatDuration } from "../output/figures.ts";
-import { archiveFindings } from "./archive-findings.ts";
+import { archiveFindings, backupDangers } from "./archive-findings.ts";
 import { FIGURE_HEADINGS, figureCells, partitionsOutput } from "./archive-text.ts";
 
 export const NO_TOPICS =
@@ -34,7 +34,7 @@ export async function runArchiveStatus(
     throw new CodedError("INVALID_REQUEST", message);
   }
   const found = archiveFindings(described);
-  const problems = [...found.problems, ...gapsOf(described)];
+  const problems = [...found.problems, ...backupDangers(described), ...gapsOf(described)];
   const json = { ...described, problems, warnings: found.warnings };
   const hasStore = described.brokers.some(({ url }) => url !== undefined);
   if (options.output === "json" || hasStore || first !== undefined) {

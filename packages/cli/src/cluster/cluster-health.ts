@@ -1,6 +1,6 @@
 import { CodedError, machineClock, machineTimers, sleep } from "@stratalog/base";
 import type { Admin, ClusterDescription, Repair, ReplicationDescription } from "@stratalog/client";
-import { archiveFindings } from "../archive/archive-findings.ts";
+import { archiveFindings, backupDangers } from "../archive/archive-findings.ts";
 import { type FormatOptions, useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
@@ -86,7 +86,7 @@ async function examine(
     const { dangers = [], warnings = [] } = replication;
     return {
       problems: [...problemsOf(status, replication), ...ofRepairs, ...archive.problems],
-      dangers,
+      dangers: [...dangers, ...archive.dangers],
       warnings: [
         ...(await askLargestTopics(admin, full, signal)),
         ...warnings.filter((warning) => !dangers.includes(warning)),
@@ -123,10 +123,11 @@ async function askLargestTopics(
 }
 
 /** Without an answer there is no archive yet, or the brokers are reported as silent anyway. */
-async function askArchive(admin: Admin, signal: AbortSignal): Promise<Findings> {
+async function askArchive(admin: Admin, signal: AbortSignal): Promise<Health> {
   const { value } = await optionalAnswer((call) => admin.describeArchive(call), signal);
+  if (value === undefined) return { problems: [], dangers: [], warnings: [] };
   // The first upload of a large topic may take hours, and makes no restart unsafe.
-  return value === undefined ? { problems: [], warnings: [] } : archiveFindings(value, "warnings");
+  return { ...archiveFindings(value, "warnings"), dangers: backupDangers(value) };
 }
 
 async function askRepairs(admin: Admin, signal: AbortSignal): Promise<readonly string[]> {

@@ -6,7 +6,7 @@ import { archiveFlags } from "./dev-archive.ts";
 it("--archive names a directory from here, whatever its characters", () => {
   const flags = archiveFlags({ data: "d", set: [], archive: "old logs #1 100%" });
   const { archive } = loadBrokerConfig({ flags: ["node.id=1", "data.dir=d", ...flags] });
-  expect(archive).toMatchObject({ store: { path: resolve("old logs #1 100%") }, isDefault: true });
+  expect(archive).toMatchObject({ store: { path: resolve("old logs #1 100%") } });
 });
 
 it.each([

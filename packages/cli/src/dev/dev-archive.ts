@@ -16,7 +16,7 @@ export function archiveFlags({ archive, set }: DevCommandOptions): string[] {
     const message = "--archive takes a directory; for a URL, use --set remote.storage.url=…";
     throw new CodedError("INVALID_CONFIG", message);
   }
-  return [`remote.storage.url=${pathToFileURL(archive).href}`, "remote.storage.default=true"];
+  return [`remote.storage.url=${pathToFileURL(archive).href}`];
 }
 
 /** Brokers never create the directory of their archive. Rejects with DIRECTORY_UNUSABLE. */

@@ -10,7 +10,7 @@ Examples:
   strata dev                              three brokers in ./.stratalog, until Ctrl-C
   strata dev --brokers 1 --data ./mine    one broker in ./mine
   strata dev --brokers 3 --data ./mine    grow that cluster to three brokers
-  strata dev --archive ./history          archive new topics in ./history
+  strata dev --archive ./history          back up all topics in ./history
   strata dev --apply stratalog.yaml       create the topics, queues and users of a file
   strata dev --tour                       take a one-minute tour, then keep running (npm start)
   strata dev --tour --exit                exit after the tour, with code 0 if all checks passed
@@ -34,7 +34,7 @@ export function addDevCommand(program: Command, context: CliContext): void {
     .option("--data <dir>", "data directory", DEV_DIRECTORY_NAME)
     .option(
       "--archive <dir>",
-      "use this directory as tiered storage for new topics; pass it on every start",
+      "use this directory for the backup and tiered storage; pass it on every start",
     )
     .option("--set <key=value>", "override a setting on every broker (repeatable)", collect, [])
     .option(

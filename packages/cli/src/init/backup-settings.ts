@@ -14,7 +14,6 @@ export async function backupSettings(options: InitComposeOptions): Promise<Deplo
     ...(options.backupAwsRole === true
       ? { "remote.storage.credentials": "aws" }
       : { "remote.storage.keys.file": mounted(FILES.backupKeys) }),
-    "remote.storage.default": true,
   };
   const { loadBrokerConfig } = await import("@stratalog/broker");
   const flags = Object.entries(settings).map((pair) => pair.join("="));

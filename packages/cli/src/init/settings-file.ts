@@ -34,9 +34,6 @@ listeners:
     port: ${PORTS.peer}
     tls:${PEER_TLS}`;
 
-const KEPT_RECORDS = `# The backup keeps records this long after retention or delete-records has removed them.
-remote.backup.retention.ms: 604800000 # seven days`;
-
 /** The text of the settings that all brokers share. */
 export function settingsFile(deployment: Deployment): string {
   const seeds = peerHosts(deployment).map((host, index) =>
@@ -54,7 +51,7 @@ seeds: [${seeds.join(", ")}]
 access.admin.file: ${mounted(FILES.admin)}
 
 ${deployment.kind === "hosts" ? HOST_LISTENERS : machineListeners(deployment)}
-${backup === "" ? "" : `\n# Backs up every new topic, the groups' offsets and the users.\n${backup}\n${KEPT_RECORDS}\n`}`;
+${backup === "" ? "" : `\n# Backs up every topic, the groups' offsets and the users.\n${backup}\n`}`;
 }
 
 function machineListeners({ address }: OneMachine): string {

@@ -11,6 +11,7 @@ import {
   type TopicConfigOverrides,
   type TopicImage,
   wantsKeyIndex,
+  withoutDefaultBackup,
 } from "@stratalog/metadata";
 import { faultsOf, timeText } from "../cluster/cluster-restore.ts";
 import type { RestoreTopicOptions } from "./restore-topic-options.ts";
@@ -78,7 +79,7 @@ function restoredSettings(
   newName: string,
   replicationFactor: number,
 ): TopicConfigOverrides {
-  const kept = Object.entries(topic.config).filter(([name, value]) => {
+  const kept = Object.entries(withoutDefaultBackup(topic.config)).filter(([name, value]) => {
     // Only a finished build has checked that every key is in its partition.
     if (name === "index.keys") return keyIndexState(topic) !== "building";
     // A copy under another name may be meant for a copy of the event topic.
@@ -105,7 +106,7 @@ export function planNotes(archived: ArchivedTopic, plan: TopicRestorePlan): read
   const list = (what: string, items: readonly string[]): string | false =>
     items.length > 0 && `${what}: ${items.join(", ")}`;
   const settings = (isKept: boolean): readonly string[] =>
-    Object.entries(topic.config)
+    Object.entries(withoutDefaultBackup(topic.config))
       .filter(([setting, value]) => (config[setting] === value) === isKept)
       .map((entry) => entry.join("="));
   const restored = plan.groups.map(({ groupId }) => groupId);

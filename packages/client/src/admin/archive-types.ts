@@ -59,6 +59,8 @@ export interface BrokerStore {
   readonly answerMs: number;
   /** How long the objects of a deleted topic are kept, in milliseconds. */
   readonly deleteDelayMs: number | undefined;
+  /** Set if the cluster had its store before 0.11.0, and this broker lacks `remote.storage.default`. */
+  readonly needsDefault?: true;
 }
 
 /** A topic that uses tiered storage. */

@@ -43,9 +43,19 @@ export async function describeArchive(
     (answers.length === 0 ? failures[0] : undefined);
   if (refusal !== undefined) throw refusal.error;
   return {
-    brokers: answers.map(({ brokerId, url, usable, trouble, answerMs, deleteDelayMs }) => {
-      return { brokerId, url, isUsable: usable, trouble, answerMs, deleteDelayMs };
-    }),
+    brokers: answers.map(
+      ({ brokerId, url, usable, trouble, answerMs, deleteDelayMs, needsDefault }) => {
+        return {
+          brokerId,
+          url,
+          isUsable: usable,
+          trouble,
+          answerMs,
+          deleteDelayMs,
+          ...(needsDefault && { needsDefault }),
+        };
+      },
+    ),
     silentBrokers: failures.map(({ brokerId, error }) => ({ brokerId, reason: error.message })),
     topics: topicsOf(answers),
   };

@@ -40,8 +40,8 @@ export interface NewTopic extends DryRunOptions {
    */
   readonly removeDone?: boolean | undefined;
   /**
-   * Uploads the records to the cluster's object store. Sets `remote.storage.enable`. Default: the
-   * cluster's `remote.storage.default`.
+   * Lets records leave the disks once they are in the cluster's object store. With false, they are
+   * not even backed up. Sets `remote.storage.enable`. Default: only a backup, if there is a store.
    */
   readonly tieredStorage?: boolean | TieredStorageOptions | undefined;
   /**

@@ -8,9 +8,11 @@ export {
   archiveFlag,
   archiveNumbers,
   defaultSegmentBytes,
+  hasDefaultBackup,
   isArchived,
+  withoutDefaultBackup,
 } from "./core/archive-topic-config.ts";
-export { staysWhole } from "./core/commands/change-archive.ts";
+export { lacksDefaultBackup, staysWhole } from "./core/commands/change-archive.ts";
 export { markGrowingTopics } from "./core/commands/migrate.ts";
 export { explainRefusal, migratedMsOf, refusePeer } from "./core/migration.ts";
 export {

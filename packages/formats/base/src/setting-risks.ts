@@ -2,6 +2,7 @@
 interface Setting {
   readonly name: string;
   readonly value: string;
+  readonly source?: string;
 }
 
 const RISKY_PAIR = ["remote.storage.enable", "remove.done"];
@@ -15,7 +16,8 @@ const WARNING =
  */
 export function settingRisks(settings: readonly Setting[], changes: readonly Setting[]): string[] {
   const isOn = (name: string): boolean =>
-    [...changes, ...settings]
+    // A default backup promises no history, so it is no reason to warn of every such queue.
+    [...changes, ...settings.filter(({ source }) => source !== "default")]
       .find((each) => each.name === name)
       ?.value.trim()
       .toLowerCase() === "true";

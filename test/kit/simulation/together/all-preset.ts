@@ -159,9 +159,12 @@ function busyPlan(dice: Dice): Plan<SharedTopic> {
     return { ...plan, workloads: [...plan.workloads, slowReaders] };
   }
   const keptMs = dice.pick([0, 2_000, 6_000]);
+  const isDefault = dice.fork("default backup").oneIn(2);
+  if (isDefault) for (const topic of topics) topic.useDefaultBackup();
+  const ofArchive = [`remote.storage.default=${isDefault}`, `remote.backup.retention.ms=${keptMs}`];
   return {
     ...plan,
-    settings: [...SETTINGS, ARCHIVE_SETTING, `remote.backup.retention.ms=${keptMs}`],
+    settings: [...SETTINGS, ARCHIVE_SETTING, ...ofArchive],
     workloads: [
       ...plan.workloads,
       keptObjects(keptMs, faults.includes("failing archive")),

@@ -76,6 +76,8 @@ export class SharedTopic implements TopicPlan {
   readonly later = new Map<Feature, Record<string, string>>();
   /** The features that a workload has seen at work. */
   readonly acted = new Set<Feature>();
+  /** It is backed up from the start, so it may get an index or compaction afterwards. */
+  hasDefaultBackup = false;
   readonly #features: ReadonlySet<Feature>;
 
   /** With compression, the features that end it come later, and so meet compressed segments. */
@@ -104,6 +106,17 @@ export class SharedTopic implements TopicPlan {
     if (isProtected) this.config["deletion.protection"] = "true";
     this.deletable = features.has("retention") && !isProtected ? "records" : undefined;
     this.#features = features;
+  }
+
+  /** For brokers that back up by default. An archive without a local retention is then that backup. */
+  useDefaultBackup(): void {
+    const settings = { ...this.config, ...this.later.get("archive") };
+    this.hasDefaultBackup = this.has("archive") && !("local.retention.ms" in settings);
+    this.config["remote.storage.enable"] ??= "false";
+    if (!this.hasDefaultBackup) return;
+    this.later.delete("archive");
+    Object.assign(this.config, ARCHIVED);
+    delete this.config["remote.storage.enable"];
   }
 
   /** Whether the topic has a feature, or will get it. */

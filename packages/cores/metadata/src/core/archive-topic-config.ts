@@ -4,11 +4,18 @@ const AS_RETENTION = -2;
 /** Only whole segments leave a disk, and a new replica copies up to one that is archived. */
 const ARCHIVED_SEGMENT_BYTES = 64 * 1024 * 1024;
 
+/**
+ * The controller stores this among the settings of a topic with a default backup, so that a later
+ * change of the brokers' default deletes no backup. Clients can neither see nor set it.
+ */
+export const DEFAULT_BACKUP = "remote.storage.by.default";
+
 /** The settings of a topic's archive. All but the interval have Kafka's names. */
 export const ARCHIVE_TOPIC_CONFIG = {
   "remote.storage.enable": flag(
-    "Enables tiered storage, which uploads the topic's records to the cluster's archive. " +
-      "`segment.bytes` then defaults to 64 MiB.",
+    "Whether the topic's records are uploaded to the cluster's archive. Without a value, the " +
+      "brokers' `remote.storage.default` decides, and the archive is only a backup. With true, " +
+      "uploaded records may leave the disks, and `segment.bytes` defaults to 64 MiB.",
   ),
   "local.retention.ms": local(
     "How long archived records also stay on the brokers' disks, in milliseconds",
@@ -32,7 +39,8 @@ export const ARCHIVE_TOPIC_CONFIG = {
   ),
   "remote.log.delete.on.disable": flag(
     "Allows you to set `remote.storage.enable=false`, which deletes all archived records, " +
-      "including their local copies. A compacted or indexed topic loses only its backup.",
+      "including their local copies. A compacted or indexed topic loses only its backup. A " +
+      "default backup can be turned off without this.",
   ),
 } as const satisfies Record<string, TopicSettingRule>;
 
@@ -46,12 +54,24 @@ export function archiveFlag(
 }
 
 export function isArchived(overrides: Overrides): boolean {
-  return archiveFlag(overrides, "remote.storage.enable");
+  return hasDefaultBackup(overrides) || archiveFlag(overrides, "remote.storage.enable");
+}
+
+/** Whether a topic is archived by the cluster's default. Such a topic drops nothing from its disks. */
+export function hasDefaultBackup(overrides: Overrides): boolean {
+  return overrides["remote.storage.enable"] === undefined && DEFAULT_BACKUP in overrides;
+}
+
+/** A topic's stored settings without what only the controller may write. */
+export function withoutDefaultBackup(overrides: Overrides): Overrides {
+  const { [DEFAULT_BACKUP]: _, ...own } = overrides;
+  return own;
 }
 
 /** `segment.bytes` of a topic that sets none, where other topics have `otherBytes`. */
 export function defaultSegmentBytes(overrides: Overrides, otherBytes: number): number {
-  return isArchived(overrides) ? Math.min(otherBytes, ARCHIVED_SEGMENT_BYTES) : otherBytes;
+  const isTiered = archiveFlag(overrides, "remote.storage.enable");
+  return isTiered ? Math.min(otherBytes, ARCHIVED_SEGMENT_BYTES) : otherBytes;
 }
 
 /**

@@ -5,7 +5,7 @@ import { topicIdShape } from "./fields.ts";
 export const clusterArchiveShape = shape.exact({
   /** Whether the controller has a store. */
   isConfigured: shape.flag,
-  /** Whether new topics are archived. */
+  /** Whether topics are archived unless they opt out. */
   isDefault: shape.flag,
   /** The cluster id whose object `id` is written. A recovery or restore gives the cluster another. */
   claimedBy: shape.optional(shape.text),

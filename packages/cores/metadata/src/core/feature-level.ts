@@ -25,6 +25,8 @@ export const LEVEL = {
   acceptedStarts: 11,
   /** What a partition remembers of its records' timestamps, in commands, snapshots and archives. */
   recordTimes: 11,
+  /** Topics that are archived by default, and keep all their records on the disks. */
+  defaultBackups: 11,
 } as const;
 
 /** The levels below the base that the migration and the readers of stored data compare with. */

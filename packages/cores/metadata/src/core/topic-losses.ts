@@ -1,4 +1,4 @@
-import { archiveFlag } from "./archive-topic-config.ts";
+import { isArchived } from "./archive-topic-config.ts";
 import {
   erasureMsOf,
   hasCleanupPolicy,
@@ -70,7 +70,7 @@ const RULES: readonly LossRule[] = [
   },
   {
     settings: ["remote.storage.enable"],
-    kept: (settings) => Number(archiveFlag(settings, "remote.storage.enable")),
+    kept: (settings) => Number(isArchived(settings)),
     loss: "the archived records are deleted",
   },
 ];
@@ -100,7 +100,7 @@ export function topicLosses(
 }
 
 function backupException(settings: Settings): string {
-  if (!archiveFlag(settings, "remote.storage.enable")) return "";
+  if (!isArchived(settings)) return "";
   const text = ", and the backup will not keep them, because the topic";
   if (erasureMsOf(settings) !== undefined) return `${text} has erasure`;
   return isCompacted(settings) ? `${text} is compacted` : "";

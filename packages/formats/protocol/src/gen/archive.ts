@@ -23,7 +23,9 @@ export interface PartitionArchive {
   readonly overdue: boolean;
   /** True with remote.log.copy.disable. */
   readonly paused: boolean;
-  /** True when the disks keep all records too: the topic is compacted or indexed. */
+  /**
+   * True when the disks keep all records too: the topic is compacted or indexed, or has a default backup.
+   */
   readonly whole: boolean;
   /** Why the leader cannot upload, delete or read, as a sentence; otherwise absent. */
   readonly trouble?: string;
@@ -53,9 +55,13 @@ export interface DescribeArchiveResponse {
   readonly deleteDelayMs?: number;
   /** The archived topics, by name. */
   readonly topics: readonly ArchivedTopic[];
+  /**
+   * True when the cluster had its store before 0.11.0, and this broker has no remote.storage.default.
+   */
+  readonly needsDefault: boolean;
 }
 
-/** A topic with remote.storage.enable. */
+/** A topic that is uploaded to the archive. */
 export interface ArchivedTopic {
   /** Name of the topic. */
   readonly name: string;

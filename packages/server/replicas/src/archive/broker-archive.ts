@@ -14,6 +14,7 @@ import type { ObjectStore } from "@stratalog/object-store";
 import type { BlockTasks } from "@stratalog/record-batch";
 import type { Controller } from "@stratalog/services";
 import type { LocalBroker } from "../local-broker.ts";
+import { ArchiveDefault } from "./archive-default.ts";
 import { ArchiveDeletions } from "./archive-deletions.ts";
 import { type BackedUpStates, ClusterBackups } from "./cluster-backups.ts";
 import { FinalBackups } from "./final-backups.ts";
@@ -35,7 +36,7 @@ export interface ArchiveStore extends ObjectStore {
 /** A broker's object store, with its settings. */
 export interface ConfiguredStore {
   readonly store: ArchiveStore;
-  readonly isDefault: boolean;
+  readonly isDefault: boolean | undefined;
   readonly cacheBytes: number;
   /** For how long the objects of a deleted topic stay. */
   readonly deleteDelayMs: number;
@@ -70,6 +71,7 @@ export class BrokerArchive implements ReplicaArchives {
   readonly clusterId: string;
   readonly bucket: Bucket | undefined;
   readonly finalBackups: FinalBackups;
+  readonly default: ArchiveDefault;
   readonly #local: LocalBroker;
   readonly #options: BrokerArchiveOptions;
   readonly #metadata: RetriedTask;
@@ -96,6 +98,7 @@ export class BrokerArchive implements ReplicaArchives {
     const blockTasks = configured?.store.blockTasks;
     this.bucket =
       configured && new Bucket({ ...options, ...configured, takenOverIds, storeId, blockTasks });
+    this.default = new ArchiveDefault(local, configured);
     serveProgress(local.calls, options.progress);
     const collector = new ProgressCollector(local, options.progress.groupsTopic);
     this.#others = configured && new OtherClusters({ ...options, ...configured });
@@ -121,7 +124,7 @@ export class BrokerArchive implements ReplicaArchives {
   }
 
   get warnings(): readonly string[] {
-    return this.#others?.warnings ?? [];
+    return [...(this.#others?.warnings ?? []), ...this.default.warnings];
   }
 
   start(): void {
@@ -130,8 +133,9 @@ export class BrokerArchive implements ReplicaArchives {
 
   /** Tells a new cluster of the store at once: its first topic may want it. Never rejects. */
   async announce(): Promise<void> {
-    if (this.#local.view.image.archive !== undefined || !this.#differs()) return;
-    await this.#metadata.run(() => this.#publish());
+    const { change } = this.default;
+    if (this.#local.view.image.archive !== undefined || change === undefined) return;
+    await this.#metadata.run(() => this.#submit(change));
     this.#others?.step(this.#local.view.image);
   }
 
@@ -152,7 +156,8 @@ export class BrokerArchive implements ReplicaArchives {
     const { bucket } = this;
     const { archive } = this.#local.view.image;
     const leads = this.#local.controller.group?.role === "leader";
-    if (leads && this.#differs()) this.#metadata.start(() => this.#publish());
+    const change = leads ? this.default.change : undefined;
+    if (change !== undefined) this.#metadata.start(() => this.#submit(change));
     if (bucket === undefined || archive === undefined) return;
     this.#space.start(() => this.#measureDisk());
     if (archive.claimedBy === this.clusterId) bucket.maintain();
@@ -163,6 +168,12 @@ export class BrokerArchive implements ReplicaArchives {
       });
     }
     if (!bucket.isVerified) return;
+    if (leads && change === undefined && this.default.hasDueTopics) {
+      this.#metadata.start(async () => {
+        const backups = await this.default.nextBackups();
+        if (backups !== undefined) await this.#submit(backups);
+      });
+    }
     this.#others?.step(this.#local.view.image);
     this.#backups?.step();
     this.#deletions = leads ? (this.#deletions ?? this.#openDeletions(bucket)) : undefined;
@@ -176,22 +187,6 @@ export class BrokerArchive implements ReplicaArchives {
       signal: this.#stopping.signal,
       submit: (change) => this.#submit(change),
     });
-  }
-
-  #differs(): boolean {
-    const { archive } = this.#local.view.image;
-    const { isConfigured = false, isDefault = false } = archive ?? {};
-    const own = this.#own;
-    return own.isConfigured !== isConfigured || own.isDefault !== isDefault;
-  }
-
-  get #own() {
-    const { configured } = this.#options;
-    return { isConfigured: configured !== undefined, isDefault: configured?.isDefault ?? false };
-  }
-
-  #publish(): Promise<void> {
-    return this.#submit(this.#own);
   }
 
   async #submit(change: Omit<Extract<ControllerCommand, { type: "change-archive" }>, "type">) {

@@ -25,6 +25,8 @@ export interface OwnStore {
   readonly answerMs: number;
   /** For how long the objects of a deleted topic stay. */
   readonly deleteDelayMs: number;
+  /** The store is older than backups by default, and `remote.storage.default` is not set. */
+  readonly needsDefault: boolean;
 }
 
 /** The condition of replicas and brokers as this broker sees it now. Nothing of it is stored. */

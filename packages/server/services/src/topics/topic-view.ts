@@ -3,6 +3,7 @@ import {
   brokersOf,
   type ChangeReason,
   defaultSegmentBytes,
+  hasDefaultBackup,
   inheritedSettings,
   isResultsTopic,
   keyIndexState,
@@ -15,6 +16,7 @@ import {
   type TopicImage,
   topicSettingRule,
   whyUncompressed,
+  withoutDefaultBackup,
 } from "@stratalog/metadata";
 import type { GroupLeader, Leaders } from "../ports/cluster.ts";
 
@@ -127,12 +129,15 @@ function uncompressedReason(topic: TopicImage, defaults: TopicConfigOverrides): 
 
 /** The value of a setting that a topic does not set: the broker's, or else the built-in one. */
 export function defaultOf(config: TopicConfigOverrides, name: string, onBroker?: string): string {
+  if (name === "remote.storage.enable") return String(hasDefaultBackup(config));
   const value = onBroker ?? String(topicSettingRule(name)?.default);
   return name === "segment.bytes" ? String(defaultSegmentBytes(config, Number(value))) : value;
 }
 
-/** The settings that are shown only when they are set on a topic. */
+/** The settings that are shown only when they are set on a topic, or turned on by default. */
 function keptSettingsOf(topic: TopicImage): readonly string[] {
   const applied: readonly string[] = TOPIC_CONFIG_NAMES;
-  return Object.keys(topic.config).filter((name) => !applied.includes(name));
+  const own = Object.keys(withoutDefaultBackup(topic.config));
+  const ofDefault = hasDefaultBackup(topic.config) ? ["remote.storage.enable"] : [];
+  return [...ofDefault, ...own.filter((name) => !applied.includes(name))];
 }

@@ -70,7 +70,11 @@ class LogStart {
     this.#ledger = Ledger.of(world);
     this.#topic = topic;
     this.#place = place;
-    this.#isTiered = topic.has("archive") && !topic.has("compaction") && !topic.has("key index");
+    this.#isTiered =
+      topic.has("archive") &&
+      !topic.hasDefaultBackup &&
+      !topic.has("compaction") &&
+      !topic.has("key index");
     this.#replicas = world.cluster.replicasOf(nameOf(place));
     this.#retentionMs = Number(settings["retention.ms"] ?? Infinity);
     this.#retentionBytes = Number(settings["retention.bytes"] ?? Infinity);

@@ -1,4 +1,5 @@
 import { accept, type Done, shape, type Shaped } from "@stratalog/base";
+import { withoutDefaultBackup } from "../archive-topic-config.ts";
 import type { MetadataImage } from "../image.ts";
 import { namedTopic } from "./change-topic.ts";
 import type { CommandResult } from "./command-result.ts";
@@ -23,7 +24,7 @@ export function handleAlterReplicationFactor(
   if ("code" in topic) return topic;
   const refusal =
     refuseReplicationFactor(image, replicationFactor) ??
-    refuseConfig(topic.config, replicationFactor);
+    refuseConfig(withoutDefaultBackup(topic.config), replicationFactor);
   if (refusal !== undefined) return refusal;
   // `growsWithCluster` marks a default factor of 1, which rises to 3 when a third broker joins.
   // Clearing the mark keeps that automatic rise from overriding the factor set here.

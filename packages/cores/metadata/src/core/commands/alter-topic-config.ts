@@ -1,4 +1,5 @@
 import { accept, refuse, shape, type Shaped } from "@stratalog/base";
+import { withoutDefaultBackup } from "../archive-topic-config.ts";
 import { inheritedSettings } from "../event-store.ts";
 import { textMapShape } from "../fields.ts";
 import type { MetadataImage } from "../image.ts";
@@ -9,7 +10,7 @@ import {
   wantsKeyIndex,
 } from "../topic-config.ts";
 import { beginKeyIndex } from "./build-key-index.ts";
-import { changeTopicArchive } from "./change-archive.ts";
+import { changeTopicArchive, withArchiveDefault } from "./change-archive.ts";
 import { changeableTopic } from "./change-topic.ts";
 import type { CommandResult } from "./command-result.ts";
 import { refuseConfig, refuseEarlySetting, refuseIndexOfImport } from "./create-topic.ts";
@@ -35,11 +36,13 @@ export function handleAlterTopicConfig(
   if ("code" in topic) return topic;
   const isRead = command.reset.length === 0 && Object.keys(command.set).length === 0;
   if (isRead) return accept([], { config: topic.config });
-  const kept = Object.entries(topic.config).filter(([name]) => !command.reset.includes(name));
+  const before = Object.entries(withoutDefaultBackup(topic.config));
+  const kept = before.filter(([name]) => !command.reset.includes(name));
   const own = { ...Object.fromEntries(kept), ...command.set };
   // The broker that pinned its defaults may not have known of the key index.
-  const config = { ...(command.pinned && inheritedSettings(own, command.pinned)), ...own };
-  const wrong = refuseConfig(config, topic.replicationFactor);
+  const given = { ...(command.pinned && inheritedSettings(own, command.pinned)), ...own };
+  const config = withArchiveDefault(image, given, topic.config);
+  const wrong = refuseConfig(given, topic.replicationFactor);
   // A missing key index is explained better by the rules for changes.
   if (wrong !== undefined && wrong.details?.["name"] !== "index.keys") return wrong;
   const refusal = refuseErasureChange(topic, config) ?? wrong ?? refuseEarlySetting(image, config);

@@ -1,17 +1,22 @@
 import { expect, test } from "vitest";
 import { ModelCluster } from "../../testing/model-cluster.ts";
+import { isArchived } from "../archive-topic-config.ts";
+import { LEVEL } from "../feature-level.ts";
 import { topicByName } from "../image.ts";
 import { metadataFormat } from "../snapshot.ts";
+import { staysWhole } from "./change-archive.ts";
 
 const ON = { "remote.storage.enable": "true" };
 const OFF = { "remote.storage.enable": "false", "remote.log.delete.on.disable": "true" };
+const UPGRADED = { featureLevel: LEVEL.defaultBackups };
+const ENABLE = "remote.storage.enable";
 
-function clusterWith(archive) {
-  const cluster = new ModelCluster([undefined]);
+function clusterWith(archive, options) {
+  const cluster = new ModelCluster([undefined], options);
   if (archive) cluster.run({ type: "change-archive", isConfigured: true, ...archive });
   cluster.createTopic("orders", 1);
-  const alter = (set) =>
-    cluster.run({ type: "alter-topic-config", name: "orders", set, reset: [] });
+  const alter = (set, reset = []) =>
+    cluster.run({ type: "alter-topic-config", name: "orders", set, reset });
   return { cluster, alter, orders: () => topicByName(cluster.image, "orders") };
 }
 
@@ -20,7 +25,7 @@ test("a topic is archived only in a cluster with a store", () => {
   expect(() => alter(ON)).toThrow("set remote.storage.url");
 });
 
-test("the default is written into new topics", () => {
+test("before the upgrade is finished, the default is written into new topics", () => {
   expect(clusterWith({ isDefault: true }).orders().config).toEqual(ON);
   expect(clusterWith({ isDefault: false }).orders().config).toEqual({});
 });
@@ -55,4 +60,49 @@ test("only a deleted topic that was archived leaves a record, until its folders 
   expect([...value.deletedArchives.values()]).toEqual([{ topicId, name: "orders", sinceMs: 5 }]);
   cluster.run({ type: "change-archive", emptied: topicId });
   expect(cluster.image.deletedArchives.size).toBe(0);
+});
+
+test("only a new store is the default without being asked", () => {
+  expect(clusterWith({}).cluster.image.archive.isDefault).toBe(true);
+  const { cluster } = clusterWith({ isDefault: false });
+  cluster.run({ type: "change-archive", isConfigured: true });
+  expect(cluster.image.archive.isDefault).toBe(false);
+});
+
+test("a default backup allows an index and compaction, and outlasts a reset and the default", () => {
+  const { cluster, alter, orders } = clusterWith({}, UPGRADED);
+  cluster.run({ type: "change-archive", isDefault: false });
+  for (const policy of ["compact", "delete"]) alter({ "cleanup.policy": policy });
+  alter({ "index.keys": "true" });
+  alter({}, ["index.keys", ENABLE]);
+  cluster.run({ type: "alter-replication-factor", name: "orders", replicationFactor: 1 });
+  expect([isArchived(orders().config), staysWhole(orders().config)]).toEqual([true, true]);
+  expect(orders().archiveGeneration).toBeUndefined();
+});
+
+test("a default backup ends without consent, and begins again when the opt-out is reset", () => {
+  const { alter, orders } = clusterWith({}, UPGRADED);
+  alter({ [ENABLE]: "false" });
+  expect(orders()).toMatchObject({ config: { [ENABLE]: "false" }, archiveGeneration: 1 });
+  alter({}, [ENABLE]);
+  expect([isArchived(orders().config), staysWhole(orders().config)]).toEqual([true, true]);
+});
+
+test("a local retention turns a default backup into tiered storage for good", () => {
+  const { alter, orders } = clusterWith({}, UPGRADED);
+  alter({ "local.retention.ms": "1000" });
+  alter({}, ["local.retention.ms"]);
+  expect(orders().config).toEqual(ON);
+  expect(() => alter({ "remote.storage.by.default": "true" })).toThrow("unknown topic config");
+  expect(() => alter({}, [ENABLE])).toThrow("deletes all its archived");
+});
+
+test("older topics get a default backup, unless they have opted out", () => {
+  const { cluster, alter, orders } = clusterWith(undefined, UPGRADED);
+  alter({ [ENABLE]: "false" });
+  cluster.createTopic("older", 1);
+  const backsUp = [...cluster.image.topics.keys()];
+  cluster.run({ type: "change-archive", isConfigured: true, backsUp });
+  expect(isArchived(topicByName(cluster.image, "older").config)).toBe(true);
+  expect(isArchived(orders().config)).toBe(false);
 });

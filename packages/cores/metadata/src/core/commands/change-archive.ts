@@ -1,5 +1,12 @@
 import { accept, type Done, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
-import { archiveFlag, isArchived } from "../archive-topic-config.ts";
+import {
+  archiveFlag,
+  archiveNumbers,
+  DEFAULT_BACKUP,
+  hasDefaultBackup,
+  isArchived,
+} from "../archive-topic-config.ts";
+import { LEVEL } from "../feature-level.ts";
 import { topicIdShape } from "../fields.ts";
 import type { MetadataImage, TopicImage } from "../image.ts";
 import type { MetadataRecord } from "../records.ts";
@@ -11,7 +18,10 @@ const ENABLE = "remote.storage.enable";
 /** Changes the given fields of the cluster's archive. */
 export const changeArchiveShape = shape.object({
   isConfigured: shape.optional(shape.flag),
+  /** Without it, a new store is the default. */
   isDefault: shape.optional(shape.flag),
+  /** Gives these topics a default backup, unless they have made a choice meanwhile. */
+  backsUp: shape.optional(shape.list(topicIdShape)),
   claimedBy: shape.optional(shape.text),
   /** Lets the cluster delete under all its earlier ids. */
   takesOver: shape.optional(shape.flag),
@@ -24,13 +34,15 @@ export type ChangeArchive = Shaped<typeof changeArchiveShape>;
 
 export function handleChangeArchive(
   image: MetadataImage,
-  { takesOver, deletedMs, emptied, ...change }: ChangeArchive,
+  { takesOver, deletedMs, emptied, backsUp = [], ...change }: ChangeArchive,
 ): CommandResult<Done> {
   const before = image.archive ?? { isConfigured: false, isDefault: false, earlier: [] };
   const earlier = before.earlier.map(({ clusterId, isTakenOver }) => {
     return { clusterId, isTakenOver: isTakenOver || takesOver === true };
   });
-  const archive = { ...before, ...change, earlier };
+  // A broker's copy of the metadata may be old, so only the controller knows that a store is new.
+  const ofNewStore = change.isConfigured === true && !before.isConfigured && { isDefault: true };
+  const archive = { ...before, ...ofNewStore, ...change, earlier };
   const records: MetadataRecord[] = [{ type: "archive-changed", archive }];
   for (const deleted of image.deletedArchives.values()) {
     if (deleted.topicId === emptied) {
@@ -39,7 +51,17 @@ export function handleChangeArchive(
       records.push({ type: "deleted-archive-noted", deleted: { ...deleted, sinceMs: deletedMs } });
     }
   }
+  for (const topicId of backsUp) {
+    const topic = image.topics.get(topicId);
+    if (topic === undefined || !lacksDefaultBackup(topic)) continue;
+    records.push({ type: "topic-config-changed", topicId, config: backedUp(topic.config) });
+  }
   return accept(records, {});
+}
+
+/** Whether a topic of clients has no backup, although it has not opted out. */
+export function lacksDefaultBackup({ kind, config }: TopicImage): boolean {
+  return kind === "clients" && config[ENABLE] === undefined && !hasDefaultBackup(config);
 }
 
 /** What the deletion of a topic leaves behind, if it was ever archived. */
@@ -49,12 +71,28 @@ export function noteDeletedArchive(topic: TopicImage): readonly MetadataRecord[]
   return hasObjects ? [{ type: "deleted-archive-noted", deleted: { topicId, name } }] : [];
 }
 
-/** A new topic's settings with the cluster's default. It is stored, so that it stays what it was. */
+/**
+ * A topic's own settings with the cluster's default. It is stored, so that it stays what it was.
+ * `before` has the stored settings of an existing topic.
+ */
 export function withArchiveDefault(
-  { archive }: MetadataImage,
-  config: TopicConfigOverrides,
+  { archive, featureLevel }: MetadataImage,
+  own: TopicConfigOverrides,
+  before?: TopicConfigOverrides,
 ): TopicConfigOverrides {
-  return archive?.isDefault === true ? { [ENABLE]: "true", ...config } : config;
+  if (own[ENABLE] !== undefined) return own;
+  if (before !== undefined && hasDefaultBackup(before)) return backedUp(own);
+  if (archive?.isDefault !== true) return own;
+  if (featureLevel < LEVEL.defaultBackups) return before ? own : { [ENABLE]: "true", ...own };
+  const endsOptOut = before?.[ENABLE] !== undefined && !isArchived(before);
+  return before === undefined || endsOptOut ? backedUp(own) : own;
+}
+
+/** A local retention asks for records to leave the disks, which a default backup never does. */
+function backedUp(own: TopicConfigOverrides): TopicConfigOverrides {
+  const { retentionMs, retentionBytes } = archiveNumbers(own);
+  const isTiered = retentionMs >= 0 || retentionBytes >= 0;
+  return { [isTiered ? ENABLE : DEFAULT_BACKUP]: "true", ...own };
 }
 
 /** Refuses to turn an archive on in a cluster that has no store. */
@@ -76,7 +114,10 @@ export function changeTopicArchive(
   if (!isArchived(before)) return refuseNewArchive(image, config) ?? [];
   const refused = (setting: string, why: string): Refusal =>
     refuse("INVALID_CONFIG", `topic ${name} is archived, ${why}`, { name: setting });
-  if (hasCleanupPolicy(before, "compact") !== hasCleanupPolicy(config, "compact")) {
+  const isBackupOnly = hasDefaultBackup(before) && (staysWhole(config) || !isArchived(config));
+  const togglesCompaction =
+    hasCleanupPolicy(before, "compact") !== hasCleanupPolicy(config, "compact");
+  if (togglesCompaction && !isBackupOnly) {
     return refused("cleanup.policy", "so its compaction cannot be turned on or off");
   }
   if (wantsKeyIndex(config) && !staysWhole(before)) {
@@ -84,7 +125,7 @@ export function changeTopicArchive(
     return refused("index.keys", why);
   }
   if (isArchived(config)) return [];
-  if (archiveFlag(config, "remote.log.delete.on.disable")) {
+  if (isBackupOnly || archiveFlag(config, "remote.log.delete.on.disable")) {
     return [{ type: "topic-archive-ended", topicId, turn: archiveGeneration + 1 }];
   }
   const lost = staysWhole(before) ? "its backup" : "all its archived records, from the disks too";
@@ -97,5 +138,5 @@ export function changeTopicArchive(
 
 /** Whether an archived topic keeps all its records on the disks too. */
 export function staysWhole(config: TopicConfigOverrides): boolean {
-  return hasCleanupPolicy(config, "compact") || wantsKeyIndex(config);
+  return hasDefaultBackup(config) || hasCleanupPolicy(config, "compact") || wantsKeyIndex(config);
 }

@@ -95,7 +95,7 @@ export function handleCreateTopic(
   const named = placement && namedReplicas(image, placement, wanted);
   if (named !== undefined && "code" in named) return named;
   const wrongConfig =
-    refuseConfig(config, replicationFactor) ??
+    refuseConfig(given, replicationFactor) ??
     refuseEarlySetting(image, config) ??
     refuseNewArchive(image, config);
   if (wrongConfig !== undefined) return wrongConfig;

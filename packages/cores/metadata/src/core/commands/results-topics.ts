@@ -1,4 +1,5 @@
 import { randomUuid, type Refusal, type TopicId } from "@stratalog/base";
+import { isArchived, withoutDefaultBackup } from "../archive-topic-config.ts";
 import { stayingBrokers } from "../broker-state.ts";
 import type { MetadataImage, TopicImage } from "../image.ts";
 import type { QueueImage } from "../queue-image.ts";
@@ -74,7 +75,9 @@ function follow(
     return created.ok ? created.records : created;
   }
   const { topicId } = results;
-  const archive = changeTopicArchive(image, results, config);
+  // The jobs' topic may turn a default backup off without this consent.
+  const consent = { "remote.log.delete.on.disable": "true" };
+  const archive = changeTopicArchive(image, results, { ...config, ...consent });
   if ("code" in archive) return archive;
   const records = [...archive];
   if (JSON.stringify(config) !== JSON.stringify(results.config)) {
@@ -88,7 +91,8 @@ function follow(
 }
 
 function configOf(jobs: TopicImage, { keepResultsMs = 0 }: QueueImage): TopicConfigOverrides {
-  const ofArchive = Object.entries(jobs.config).filter(([name]) => name.startsWith("remote."));
+  const own = Object.entries(withoutDefaultBackup(jobs.config));
+  const ofArchive = own.filter(([name]) => name.startsWith("remote."));
   return {
     "index.keys": "true",
     "retention.ms": String(keepResultsMs),
@@ -96,7 +100,7 @@ function configOf(jobs: TopicImage, { keepResultsMs = 0 }: QueueImage): TopicCon
     "retention.bytes": "-1",
     "segment.ms": String(Math.max(SEGMENT_MS_MIN, Math.ceil(keepResultsMs * SEGMENT_SHARE))),
     "max.message.bytes": String(2 * MIB),
-    "remote.storage.enable": "false",
+    "remote.storage.enable": String(isArchived(jobs.config)),
     ...Object.fromEntries(ofArchive),
   };
 }

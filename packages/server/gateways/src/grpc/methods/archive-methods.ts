@@ -18,10 +18,11 @@ export function archiveMethods(
   return {
     describeArchive: unary(({ topic }, call) => {
       const { store, topics } = archive.describe(topic === "" ? undefined : topic, call);
-      const { isUsable: usable = false, ...info } = store ?? {};
+      const { isUsable: usable = false, needsDefault = false, ...info } = store ?? {};
       return {
         ...info,
         usable,
+        needsDefault,
         topics: topics.map(({ led, ...named }) => ({
           ...named,
           led: led.map(({ partition, status }) => {

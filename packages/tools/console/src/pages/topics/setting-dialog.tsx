@@ -37,7 +37,7 @@ const EXPLANATIONS: Readonly<Record<string, string>> = {
     "needs a key index, and neither can be turned off afterwards.",
   "remote.storage.enable":
     "Turning tiered storage off permanently deletes the archived records, including their local " +
-    "copies. A compacted or indexed topic loses only its backup.",
+    "copies. A compacted or indexed topic, or one with the default backup, loses only its backup.",
   "segment.compression.delay.ms":
     "How long a closed segment stays plain before the brokers compress it. With -1 they compress " +
     "nothing further, and what is compressed stays so.",

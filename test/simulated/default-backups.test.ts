@@ -1,0 +1,116 @@
+import { BASE_LEVEL } from "@stratalog/base";
+import { testSeed } from "@stratalog/base/testing";
+import { BUILD_FEATURE_LEVELS, isArchived, topicByName } from "@stratalog/metadata";
+import { MemoryObjectStore } from "@stratalog/object-store";
+import { expect, it, onTestFailed, onTestFinished } from "vitest";
+import { hasText } from "../kit/observers/zstd-frames.ts";
+import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
+
+const STORE = "remote.storage.url=file:///archive";
+const QUICK = { "remote.upload.interval.ms": "1000" };
+const VALUES = Array.from({ length: 30 }, (_, at) => `order-${at}`.padEnd(200, "."));
+const IDS = [1, 2, 3];
+const WHILE_MS = 10_000;
+
+/** Three brokers with a topic `orders` that makes no choice about its backup. */
+async function found(settings: string[], { level = BUILD_FEATURE_LEVELS.max } = {}) {
+  const seed = testSeed();
+  const store = new MemoryObjectStore();
+  const cluster = new ChangingCluster({ seed, founders: 3, joiners: 0 });
+  onTestFailed(() => console.log([`seed ${seed}`, ...cluster.lines.slice(-40)].join("\n")));
+  onTestFinished(() => cluster[Symbol.dispose]());
+  const usual = cluster.machine(1).settings;
+  for (const machine of cluster.machines) {
+    const featureLevels = { min: BASE_LEVEL, max: level };
+    Object.assign(machine, { store, featureLevels, settings: [...usual, ...settings] });
+  }
+  await cluster.start(...IDS);
+  await cluster.pass(3_000);
+  const rig = {
+    cluster,
+    async fill() {
+      await cluster.createTopic(QUICK);
+      await cluster.produce(0, VALUES);
+      await cluster.pass(3_000);
+    },
+    async restart(ids: number[], own: string[]) {
+      for (const id of ids) {
+        cluster.crash(id);
+        const changes = { featureLevels: BUILD_FEATURE_LEVELS, settings: [...usual, ...own] };
+        Object.assign(cluster.machine(id), changes);
+        await cluster.start(id);
+        await cluster.pass(WHILE_MS);
+      }
+    },
+    async alter(set: Record<string, string>) {
+      const change = { name: "orders", set, reset: [] };
+      await cluster.settled(cluster.services.topicConfig.change(change, CALL));
+      await cluster.pass(WHILE_MS);
+    },
+    async finishUpgrade() {
+      for (const machine of cluster.machines) machine.aheadMs += 86_400_000;
+      await cluster.reach(() => (cluster.image.featureLevel > BASE_LEVEL ? [] : ["the old level"]));
+      await cluster.pass(WHILE_MS);
+    },
+    isArchived: () => isArchived(topicByName(cluster.image, "orders").config),
+    isUploaded: () => [...store.objects.values()].some((bytes) => hasText(bytes, "order-29")),
+    needsDefault: () =>
+      cluster.serving.map(
+        ({ services }) => services.archive.describe(undefined, CALL).store.needsDefault,
+      ),
+  };
+  return rig;
+}
+
+it("an older topic is backed up once every broker has the store", async () => {
+  const rig = await found([]);
+  await rig.fill();
+  await rig.restart([1, 2], [STORE]);
+  expect(rig.isArchived()).toBe(false);
+  await rig.restart([3], [STORE]);
+  expect(rig.isUploaded()).toBe(true);
+  expect(rig.needsDefault()).toEqual([false, false, false]);
+});
+
+it("turning a default backup off loses no record, also on a replaced disk", async () => {
+  const rig = await found([STORE]);
+  const { cluster } = rig;
+  await rig.fill();
+  expect(rig.isUploaded()).toBe(true);
+  cluster.crash(3);
+  cluster.wipe(3);
+  await cluster.replace(3);
+  await cluster.start(3);
+  await cluster.pass(3 * WHILE_MS);
+  await rig.alter({ "remote.storage.enable": "false" });
+  expect(rig.isUploaded()).toBe(false);
+  for (const id of IDS) {
+    cluster.crash(id);
+    expect(await cluster.read(0)).toEqual(VALUES);
+    await cluster.start(id);
+    await cluster.pass(WHILE_MS);
+  }
+});
+
+it.each([{ "index.keys": "true" }, { "cleanup.policy": "compact" }])(
+  "a topic with a default backup gets %j, and keeps its backup",
+  async (set) => {
+    const rig = await found([STORE]);
+    await rig.fill();
+    await rig.alter(set);
+    expect(rig.isUploaded()).toBe(true);
+    expect(rig.cluster.leaderNow(0).describe().archive).toMatchObject({ isWhole: true });
+  },
+);
+
+it("an older store gets no further topic until the default is set and the upgrade is finished", async () => {
+  const rig = await found([STORE, "remote.storage.default=false"], { level: BASE_LEVEL });
+  await rig.fill();
+  await rig.restart(IDS, [STORE]);
+  expect([rig.isArchived(), ...rig.needsDefault()]).toEqual([false, true, true, true]);
+  await rig.restart(IDS, [STORE, "remote.storage.default=true"]);
+  expect([rig.isArchived(), ...rig.needsDefault()]).toEqual([false, false, false, false]);
+  await rig.finishUpgrade();
+  expect(rig.isUploaded()).toBe(true);
+  expect(rig.cluster.image.archive.isDefault).toBe(true);
+});
