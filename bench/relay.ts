@@ -57,7 +57,7 @@ async function measure(cluster: ProcessCluster, route: "direct" | "entry") {
     const record = { topic, partition: partitions[0] ?? 0, value: value.subarray(0, 200) };
     for (let count = 0; count < SINGLE_SENDS; count++) await producer.send(record);
   });
-  await log.admin().deleteTopic(topic);
+  await log.admin().deleteTopic(topic, { now: true });
   return {
     "sendBatch 1 KiB, ms per MiB": writeMs / options.mib,
     "replay 1 KiB, ms per MiB": readMs / options.mib / REPLAYS,

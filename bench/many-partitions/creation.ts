@@ -42,7 +42,7 @@ export async function* creationFigures(
   const latePercent = await idlePercent(cluster, IDLE_MS);
   yield costFigure("idle, 60 to 70 s after a record to each", latePercent, "% of a core");
   // Fresh brokers are no baseline: their code is not compiled yet.
-  await client.admin().deleteTopic("first");
+  await client.admin().deleteTopic("first", { now: true });
   await delay(2 * IDLE_MS);
   const basePercent = await idlePercent(cluster, IDLE_MS);
   yield costFigure("idle, after the topic is deleted", basePercent, "% of a core");

@@ -176,7 +176,7 @@ export const WORK: Readonly<Record<string, Work>> = {
       const view = await log.materialize({ topic: name, fold: () => 1, follow: true });
       await view.close();
       await cluster.broker(1 + (serial % cluster.brokers.length)).get("/metrics");
-      await admin.deleteTopic(name);
+      await admin.deleteTopic(name, { now: true });
     },
   },
 };

@@ -156,7 +156,7 @@ describe("a recovery", () => {
     using cluster = await OperatedCluster.found(3, 2, [NO_BALANCE]);
     await cluster.start(4, 5);
     await cluster.pass(2_000);
-    await cluster.settled(cluster.services.topics.delete({ name: "orders" }, CALL));
+    await cluster.settled(cluster.services.topics.delete({ name: "orders", isFinal: true }, CALL));
     await create(cluster, "orders", 5);
     await cluster.produce(0, ["a"]);
     await cluster.pass(50);

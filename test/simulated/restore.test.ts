@@ -96,7 +96,7 @@ function isDuplicate(
 }
 
 function deleteOrders(cluster: OperatedCluster): Promise<unknown> {
-  return cluster.settled(cluster.services.topics.delete({ name: "orders" }, CALL));
+  return cluster.settled(cluster.services.topics.delete({ name: "orders", isFinal: true }, CALL));
 }
 
 describe("a restore", () => {

@@ -81,7 +81,7 @@ describe("a cluster with a virtual clock", () => {
     await admin.commitOffsets("billing", [{ topic: "orders", partition: 0, offset: 1n }]);
     await admin.createTopic({ name: "drafts", partitions: 1 });
     await admin.commitOffsets("trial", [{ topic: "drafts", partition: 0, offset: 0n }]);
-    await admin.deleteTopic("drafts");
+    await admin.deleteTopic("drafts", { now: true });
     const groups = async () => (await admin.listGroups()).map(({ groupId }) => groupId).toSorted();
     await cluster.advance(6.9 * DAY_MS);
     expect(await groups()).toEqual(["billing", "trial"]);

@@ -168,7 +168,7 @@ test("refusals say what would work, and change nothing", async () => {
   await expectRefusal("never", "The archive has no topic of that name");
   expect(await admin.listTopics()).toEqual(topics);
 
-  await admin.deleteTopic("taken");
+  await admin.deleteTopic("taken", { now: true });
   await planned("taken", "there is no topic taken");
   const [, from, to] = /a time from (\S+) to (\S+)/.exec((await restore("taken")).stderr);
   await enforced.user("operator", "describe cluster", "manage topic taken");
@@ -196,7 +196,7 @@ test("a damaged object interrupts a restore, which continues after a repair or w
     { offset: 1n },
   ]);
   await expect(send("repaired", "early")).rejects.toThrow("strata topic restore");
-  await admin.deleteTopic("abandoned");
+  await admin.deleteTopic("abandoned", { now: true });
   await expectDone("prices --as gapped --allow-gaps");
   expect(await recordsOf("gapped")).toEqual(["0 a", "2 c"]);
   await rm(second);
@@ -218,7 +218,7 @@ test("a slow restore does not say that it waits for itself", async () => {
 test("an unfinished restore is not offered as a backup of its topic", async () => {
   const [, second] = await objectsOf(await create("halted"), ["a", "b"]);
   const line = `halted --at ${Date.now()}`;
-  await admin.deleteTopic("halted");
+  await admin.deleteTopic("halted", { now: true });
   const repair = await damage(second);
   await expectRefusal(line, "STORAGE_DAMAGED");
   await planned("halted", "warning: at that time, halted was an unfinished restore");
@@ -266,7 +266,7 @@ test("groups get their offsets only on request, and never beyond the restored re
   for (const [group, offset] of Object.entries(groups))
     await admin.commitOffsets(group, [{ topic, partition: 0, offset }]);
   const atMs = await planned("clicks --as plan", "records: ahead, behind, other. Add --group '*'");
-  await admin.deleteTopic(topic);
+  await admin.deleteTopic(topic, { now: true });
   const notes = await expectDone(`clicks --at ${atMs} --group ahead --group behind`);
   expect(notes).toMatch(/warning: .* records: other\. .*reset-offsets.*\ndone/);
   const offsetsOf = async (group) =>
@@ -283,7 +283,7 @@ test("partitions that were added later come back, and groups skip nothing in the
   await using producer = log.producer();
   for (const key of ["b", "c"]) await producer.send({ topic, partition: 1, key, value: "1" });
   await planned(topic, "0 to 1");
-  await admin.deleteTopic(topic);
+  await admin.deleteTopic(topic, { now: true });
   const notes = await expectDone(`grown --at ${atMs} --group *`);
   expect(notes).toContain("billing had no offset in partition 1, and starts at the first record");
   expect(notes).not.toContain("warning");
@@ -345,7 +345,7 @@ test("a topic that lost records and was then deleted comes back whole under its 
   await admin.deleteRecords("cut", { before: "latest" });
   await send("cut", "later");
   await planned("cut", "2 to 2");
-  await admin.deleteTopic("cut");
+  await admin.deleteTopic("cut", { now: true });
   await expectDone(`cut --at ${atMs}`);
   expect(await recordsOf("cut")).toEqual(["0 a", "1 b", "2 later"]);
 });
@@ -377,12 +377,12 @@ test("a view keeps the only copy of its totals through two restores, but not for
   await admin.deleteRecords(topic, { before: { offset: 1 } });
   for (const text of ["1 to 1", "restored.from"]) {
     const atMs = await planned(topic, text);
-    await admin.deleteTopic(topic);
+    await admin.deleteTopic(topic, { now: true });
     await expectDone(`${topic} --at ${atMs}`);
     await expect(log.materialize(view)).rejects.toThrow("acceptSnapshot");
   }
   expect((await log.materialize({ ...view, acceptSnapshot: true })).get("ann")).toBe(2);
-  await admin.deleteTopic(topic);
+  await admin.deleteTopic(topic, { now: true });
   await create(topic);
   expect((await log.materialize(view)).size).toBe(0);
 });

@@ -83,7 +83,7 @@ test.skipIf(!canRun(needsS3Server("the restore of single topics from an S3 bucke
     await admin.alterConfig("orders", { set: { "retention.ms": "30" } });
     await cluster.expectErased(await bank.erase(log), bank.texts);
     const events = await recordsOf(cluster, "bank");
-    await admin.deleteTopic("bank");
+    await admin.deleteTopic("bank", { now: true });
     const starts = () => admin.listOffsets({ topic: "orders", at: "earliest" });
     await eventually(
       "the cut",

@@ -75,6 +75,10 @@ function adminRows({ name, topicId }: Subject): GrpcRows["AdminService"] {
   return {
     createTopic: [["manageTopic", { name, validateOnly: true }, { meets: "TOPIC_ALREADY_EXISTS" }]],
     deleteTopic: [["manageTopic", { name, topicId }, { deletes: true }]],
+    undeleteTopic: [
+      ["manageTopic", { name, topicId: "none" }, { meets: "UNKNOWN_TOPIC_OR_PARTITION" }],
+    ],
+    listDeletedTopics: [["anyUser", {}]],
     describeTopic: [["seeTopic", { name }]],
     listTopics: [["seeTopic", {}, { lists: true }]],
     describeTopicSizes: [["seeTopic", {}, { lists: true }]],

@@ -30,6 +30,12 @@ export const ADMIN_ROWS: Readonly<Record<string, CallRow>> = {
   ),
   "Admin.createTopic": hasDryRun(admin((a, o) => a.createTopic({ name: topic }, o))),
   "Admin.deleteTopic": hasDryRun(admin((a, o) => a.deleteTopic("nowhere", o))),
+  "Admin.listDeletedTopics": reads(admin((a, o) => a.listDeletedTopics(o))),
+  "Admin.undeleteTopic (topic)": hasDryRun(
+    admin((a, o) => a.undeleteTopic(plus({ name: "nowhere" }, o))),
+    [],
+  ),
+  "Admin.undeleteTopic": hasDryRun(admin((a, o) => a.undeleteTopic({ name: "nowhere" }, o))),
   "Admin.describeTopic": reads(admin((a, o) => a.describeTopic(topic, o))),
   "Admin.listTopics": reads(admin((a, o) => a.listTopics(o))),
   "Admin.addPartitions": hasDryRun(admin((a, o) => a.addPartitions(topic, 1, o))),

@@ -24,7 +24,7 @@ export function leftovers(cluster: ChangingCluster): readonly string[] {
     if (set.wanted !== undefined) found.push(`${name} has not settled`);
     else if (running.length !== factor || set.replicas.length !== factor)
       found.push(`${name} runs ${running.length} of ${factor} replicas`);
-    if (topic?.growsWithCluster === true && image.brokers.size >= 3)
+    if (topic?.growsWithCluster === true && !topic.deletion && image.brokers.size >= 3)
       found.push(`${name} has not grown`);
   }
   for (const id of image.brokers.keys()) {

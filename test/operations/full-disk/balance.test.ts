@@ -81,7 +81,7 @@ it.runIf(runs)(
     await eventually("a new topic that avoids broker 1", async () => {
       await admin.createTopic({ name: "new", partitions: 5, replicationFactor: 1 });
       const brokers = (await placement("new")).flat();
-      await admin.deleteTopic("new");
+      await admin.deleteTopic("new", { now: true });
       return !brokers.includes(1);
     });
 

@@ -140,7 +140,10 @@ export class ClusterGate {
     this.scrub = scrubGate(() => formed().scrub);
     this.erasures = { waitsFor: async (...mark) => formed().erasures.waitsFor(...mark) };
     this.backups = { backUp: async (...call) => formed().archive.finalBackups.backUp(...call) };
-    this.contents = { hasRecords: async (...query) => formed().contents.hasRecords(...query) };
+    this.contents = {
+      hasRecords: async (...query) => formed().contents.hasRecords(...query),
+      sizeBytes: async (...query) => formed().contents.sizeBytes(...query),
+    };
     this.stores = { replaceStore: async (change) => formed().stores.replaceStore(change) };
     this.queueActivity = { read: (...query) => formed().queueActivity.read(...query) };
     this.queueLeaders = { queuesAt: (...place) => formed().queueLeaders.queuesAt(...place) };

@@ -75,6 +75,7 @@ function createNode(deps: BrokerDependencies, cluster: FormedCluster): Controlle
     store: storage.directory.keyValue,
     calls: peers.hub.calls,
     ...environment.steadyTime,
+    topicTimeMs: () => agreedWallMs(environment.clock),
     random: environment.random,
     logger: environment.logger.child({ part: "controller" }),
     liveness: config.liveness,

@@ -1,5 +1,11 @@
 import type { BrokerId } from "@stratalog/base";
-import { type ReplicaRegistry, type RunningRepairs, startRepairs } from "@stratalog/replicas";
+import type { Eraser } from "@stratalog/partition";
+import {
+  isErasureStuck,
+  type ReplicaRegistry,
+  type RunningRepairs,
+  startRepairs,
+} from "@stratalog/replicas";
 import type { Repairs } from "@stratalog/services";
 import { oncePerScrape } from "../telemetry/broker-metrics.ts";
 import { type JoinedDependencies, localBrokerOf } from "./broker-dependencies.ts";
@@ -9,6 +15,7 @@ export function openRepairs(
   deps: JoinedDependencies,
   replicas: ReplicaRegistry,
   maintenanceLeftMs: (broker: BrokerId) => number,
+  eraser: Eraser,
 ): Repairs {
   const { environment, config, storage, storedMetadata, stops, controller } = deps;
   const repairs = startRepairs(localBrokerOf(deps), {
@@ -22,6 +29,7 @@ export function openRepairs(
     directory: config.dataDir,
     freeBytes: () => storage.freeSpace.bytes,
     reserveBytes: config.storage.diskReserveBytes,
+    isErasureStuck: (group) => isErasureStuck(eraser, group),
     wallClock: environment.clock,
     logger: environment.logger.child({ part: "repair" }),
   });

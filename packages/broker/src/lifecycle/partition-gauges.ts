@@ -133,7 +133,9 @@ export async function groupLags(
     for (const commits of commitsOf(group)) {
       const sums = lagOf(commits, boundsByTopic.get(commits.topicId) ?? []);
       if (sums === undefined) continue;
-      lags.push({ labels: { group: group.groupId, topic: commits.topic }, ...sums });
+      // A restore may have renamed the topic since the commit.
+      const topic = view.image.topics.get(commits.topicId)?.name ?? commits.topic;
+      lags.push({ labels: { group: group.groupId, topic }, ...sums });
     }
   }
   const behind = ({ lag, missed }: Lag): number => lag + missed;

@@ -25,6 +25,7 @@ export async function probeSchedules(replicas: ReplicaRegistry): Promise<readonl
   for (const { replica, wanted, group } of replicas.running()) {
     const { queues, schedules } = replica;
     if (queues === undefined || schedules === undefined) continue;
+    if (wanted.topic.deletion !== undefined) continue;
     const all = schedulesOf(wanted.topic);
     for (const { number, name: queue } of wanted.topic.queues ?? []) {
       for (const { name, partition } of schedulesOfQueue(all, number)) {

@@ -44,6 +44,7 @@ export class RetentionGrace {
     const migratedMs = this.recentMigrationMs();
     if (migratedMs === undefined) return [];
     const topics = [...replicas.running()]
+      .filter(({ wanted }) => wanted.topic.deletion === undefined)
       .filter(({ replica }) => replica.keepsOverdueRecords?.() === true)
       .map(({ wanted }) => wanted.topic.name);
     if (topics.length === 0) return [];

@@ -1,7 +1,7 @@
 import type { ArchiveStatus, PartitionService } from "@stratalog/partition";
 import type { RunningReplica } from "@stratalog/replicas";
 
-/** What the metrics need to know of this broker's replicas, without the internal ones. */
+/** What the metrics need to know of this broker's replicas, without internal and deleted topics. */
 export class ReplicaCensus {
   readonly partitions: PartitionService[] = [];
   /** The archives of the partitions that are led here. */
@@ -18,7 +18,7 @@ export class ReplicaCensus {
     for (const running of replicas) {
       const { replica, group, wanted } = running;
       const { service } = replica;
-      if (service === undefined) continue;
+      if (service === undefined || wanted.topic.deletion !== undefined) continue;
       this.partitions.push(service);
       const ofTopic = this.byTopic.get(wanted.topic.name) ?? [];
       ofTopic.push(service);

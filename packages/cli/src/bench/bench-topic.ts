@@ -31,7 +31,7 @@ export async function withBenchTopic<T>(
   try {
     return await measure(name);
   } finally {
-    await client.admin().deleteTopic(name);
+    await client.admin().deleteTopic(name, { now: true });
   }
 }
 

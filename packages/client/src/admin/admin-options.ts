@@ -59,7 +59,9 @@ const NOT_BY_KEY = "records are deleted only from the start of a partition, up t
 /** The rules of the last argument of each call of `Admin`. */
 export const ADMIN_OPTIONS = {
   createTopic: changeCall("createTopic"),
-  deleteTopic: changeCall("deleteTopic"),
+  deleteTopic: changeCall("deleteTopic", { now: FLAG, topicId: { kind: aName, restricts: true } }),
+  listDeletedTopics: readCall("listDeletedTopics", { prefix: TEXT_FILTER }),
+  undeleteTopic: changeCall("undeleteTopic"),
   describeTopic: readCall("describeTopic"),
   listTopics: readCall("listTopics", { prefix: TEXT_FILTER, includeInternal: FLAG }),
   addPartitions: changeCall("addPartitions"),
@@ -159,6 +161,18 @@ export const CONFIG_CHANGES: OptionSet = {
     set: { kind: objectWith("an object") },
     reset: NAMES,
     deletionProtection: { kind: flag },
+    ...DRY_RUN_RULES,
+  },
+};
+
+/** The rules of the first argument of `undeleteTopic`. */
+export const TOPIC_TO_UNDELETE: OptionSet = {
+  owner: "undeleteTopic",
+  code: "INVALID_REQUEST",
+  rules: {
+    name: { kind: aName, isRequired: true },
+    topicId: { kind: aName, restricts: true },
+    as: { kind: aName },
     ...DRY_RUN_RULES,
   },
 };

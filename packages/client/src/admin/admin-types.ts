@@ -84,6 +84,50 @@ export interface TopicSummary {
   readonly replicationFactor: number;
 }
 
+/** The result of `deleteTopic`. */
+export interface TopicDeletion {
+  /**
+   * Until when `undeleteTopic` can bring the topic back. It is undefined if the deletion is final,
+   * as it is with `now`, and before a cluster has finished its upgrade to 0.11.0.
+   */
+  readonly restorableUntil: Date | undefined;
+}
+
+/** A topic in the result of `listDeletedTopics`. */
+export interface DeletedTopic {
+  /** The name that the topic had. Several deleted topics may have the same one. */
+  readonly name: string;
+  /** The topic's UUID. */
+  readonly topicId: string;
+  /** The number of partitions. */
+  readonly partitionCount: number;
+  /** When the topic was deleted. */
+  readonly deletedAt: Date;
+  /** When the topic is removed for good, unless the cluster needs the room earlier. */
+  readonly restorableUntil: Date;
+  /**
+   * The size of one copy on the brokers' disks at the deletion, before their compression. It is
+   * undefined if a partition had no leader then.
+   */
+  readonly sizeBytes: number | undefined;
+}
+
+/** The deleted topic that `undeleteTopic` brings back. */
+export interface TopicToUndelete {
+  /** The name that the topic had. */
+  readonly name: string;
+  /** Chooses among several deleted topics of that name. The default is the latest deletion. */
+  readonly topicId?: string;
+  /** Another name for the topic, for when a new topic has taken the old one. */
+  readonly as?: string | undefined;
+}
+
+/** The result of `undeleteTopic`. */
+export interface UndeletedTopic extends TopicDescription {
+  /** The queues that got a new name with `as`, because other queues had taken theirs. */
+  readonly renamedQueues: readonly { readonly from: string; readonly to: string }[];
+}
+
 /** A connection of a Kafka client that uses a topic. */
 export interface TopicClient {
   /** The client id from the client's configuration. It may be empty. */

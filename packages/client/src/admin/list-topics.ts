@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
-import type { TopicSummary } from "./admin-types.ts";
+import type { DeletedTopic, TopicSummary } from "./admin-types.ts";
 
 const PAGE_SIZE = 1_000;
 /** 100,000 topics, more than a cluster holds: a limit against a broker that never ends the list. */
@@ -22,6 +22,32 @@ export async function listTopics(
       topics.push({ ...topic, isInternal: internal });
     }
     pageToken = response.nextPageToken;
+    if (pageToken === "") return topics;
+  }
+  throw new CodedError("INTERNAL", `the list of topics does not end after ${PAGES_MAX} pages`);
+}
+
+/** Lists the deleted topics that can be restored. A broker of 0.10.0 keeps none. */
+export async function listDeletedTopics(
+  cluster: Cluster,
+  prefix: string | undefined,
+  signal: AbortSignal | undefined,
+): Promise<readonly DeletedTopic[]> {
+  const topics: DeletedTopic[] = [];
+  const call = { service: "AdminService", method: "listDeletedTopics", effect: "read" } as const;
+  let pageToken = "";
+  for (let page = 0; page < PAGES_MAX; page++) {
+    const response = await cluster
+      .callAny({ ...call, request: { prefix, pageToken }, signal })
+      .catch((error: unknown) => {
+        if (CodedError.is(error) && error.code === "UNSUPPORTED_VERSION") return undefined;
+        throw error;
+      });
+    for (const { deletedAtMs, restorableUntilMs, sizeBytes, ...topic } of response?.topics ?? []) {
+      const [deletedAt, restorableUntil] = [new Date(deletedAtMs), new Date(restorableUntilMs)];
+      topics.push({ ...topic, deletedAt, restorableUntil, sizeBytes });
+    }
+    pageToken = response?.nextPageToken ?? "";
     if (pageToken === "") return topics;
   }
   throw new CodedError("INTERNAL", `the list of topics does not end after ${PAGES_MAX} pages`);

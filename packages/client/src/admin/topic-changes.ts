@@ -4,13 +4,16 @@ import { takeOptions } from "../core/options/option-check.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { takeChange } from "./admin-call.ts";
-import { ADMIN_OPTIONS, CONFIG_CHANGES } from "./admin-options.ts";
+import { ADMIN_OPTIONS, CONFIG_CHANGES, TOPIC_TO_UNDELETE } from "./admin-options.ts";
 import type {
   AdminChangeOptions,
   ConfigChanges,
   CreatedTopic,
   NewTopic,
+  TopicDeletion,
   TopicDescription,
+  TopicToUndelete,
+  UndeletedTopic,
 } from "./admin-types.ts";
 import { topicDescription } from "./describe.ts";
 import { compareTopic, refuseDifferences } from "./existing-settings.ts";
@@ -69,11 +72,27 @@ export async function createTopic(
 export async function deleteTopic(
   cluster: Cluster,
   name: string,
+  given: AdminChangeOptions & { readonly now?: boolean | undefined; readonly topicId?: string },
+): Promise<TopicDeletion> {
+  const { options, signal, isDryRun } = takeChange(ADMIN_OPTIONS.deleteTopic, given);
+  const request = { name, topicId: options.topicId, now: options.now };
+  const { restorableUntilMs: untilMs } = isDryRun
+    ? await validate(cluster, { deleteTopic: request }, signal)
+    : await call(cluster, "deleteTopic", request, signal);
+  return { restorableUntil: untilMs === undefined ? undefined : new Date(untilMs) };
+}
+
+/** Brings a deleted topic back. */
+export async function undeleteTopic(
+  cluster: Cluster,
+  topic: TopicToUndelete,
   options: AdminChangeOptions,
-): Promise<void> {
-  const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.deleteTopic, options);
-  if (isDryRun) await validate(cluster, { deleteTopic: { name } }, signal);
-  else await call(cluster, "deleteTopic", { name }, signal);
+): Promise<UndeletedTopic> {
+  const { name, topicId, as: newName } = takeOptions(TOPIC_TO_UNDELETE, topic);
+  const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.undeleteTopic, options, topic);
+  const request = { name, topicId, newName, validateOnly: isDryRun };
+  const response = await call(cluster, "undeleteTopic", request, signal);
+  return { ...topicDescription(response.topic), renamedQueues: response.renamedQueues };
 }
 
 /** Grows a topic. */

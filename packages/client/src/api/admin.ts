@@ -6,7 +6,7 @@ import { toPublicOffset } from "../core/public-offset.ts";
 import { publicResult } from "../core/public-result.ts";
 import type { TopicPartition } from "../core/topic-partition.ts";
 import type { MethodRequest, MethodResponse, UnaryName } from "../ports/transport.ts";
-import { listTopics } from "../admin/list-topics.ts";
+import { listDeletedTopics, listTopics } from "../admin/list-topics.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { OffsetCommit } from "../groups/consumer-options.ts";
 import { offsetSpecOf } from "../connection/list-offsets.ts";
@@ -28,6 +28,7 @@ import type {
   CommittedOffset,
   ConfigChanges,
   CreatedTopic,
+  DeletedTopic,
   DeleteOffsetsOptions,
   DeleteRecordsOptions,
   DrainDescription,
@@ -39,9 +40,12 @@ import type {
   PartitionReset,
   OffsetResetOptions,
   PartitionOffset,
+  TopicDeletion,
   TopicDescription,
   TopicSummary,
   TopicClient,
+  TopicToUndelete,
+  UndeletedTopic,
   UpgradeAction,
   UpgradeDescription,
 } from "../admin/admin-types.ts";
@@ -89,6 +93,7 @@ import {
   createTopic,
   deleteTopic,
   askForTopic,
+  undeleteTopic,
 } from "../admin/topic-changes.ts";
 import type { TopicSizes, TopicSizesOptions } from "../admin/size-types.ts";
 import { listTopicClients } from "../admin/topic-clients.ts";
@@ -147,9 +152,45 @@ export class Admin {
     return await createTopic(this.#cluster, topic, options);
   }
 
-  /** Deletes a topic and its records permanently. */
-  async deleteTopic(name: string, options: AdminChangeOptions = {}): Promise<void> {
-    await deleteTopic(this.#cluster, name, options);
+  /**
+   * Deletes a topic. Its name is free at once, and `undeleteTopic` can bring it back for a day.
+   *
+   * With `now`, the deletion is final. If no topic has the name, `now` removes the deleted topics
+   * that had it. `topicId` restricts the call to one topic, which with `now` may be a deleted one.
+   */
+  async deleteTopic(
+    name: string,
+    options: AdminChangeOptions & {
+      readonly now?: boolean | undefined;
+      readonly topicId?: string;
+    } = {},
+  ): Promise<TopicDeletion> {
+    return await deleteTopic(this.#cluster, name, options);
+  }
+
+  /** Lists the deleted topics that can be restored: by name, and then the latest deletion first. */
+  async listDeletedTopics(
+    options: AdminCallOptions & { readonly prefix?: string } = {},
+  ): Promise<readonly DeletedTopic[]> {
+    const { prefix, signal } = this.#read("listDeletedTopics", options);
+    return await listDeletedTopics(this.#cluster, prefix, signal);
+  }
+
+  /**
+   * Brings a deleted topic back with its id, records, group offsets, queues and schedules. Rejects
+   * with UNKNOWN_TOPIC_OR_PARTITION if there is none. If another topic or queue has taken a name,
+   * it rejects with TOPIC_ALREADY_EXISTS or QUEUE_ALREADY_EXISTS: then pass `as`.
+   *
+   * @example
+   * ```ts
+   * await log.admin().undeleteTopic({ name: "orders", as: "orders-old" });
+   * ```
+   */
+  async undeleteTopic(
+    topic: TopicToUndelete,
+    options: AdminChangeOptions = {},
+  ): Promise<UndeletedTopic> {
+    return await undeleteTopic(this.#cluster, topic, options);
   }
 
   /**

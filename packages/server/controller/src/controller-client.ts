@@ -48,6 +48,7 @@ const SILENT: ReadonlySet<ErrorCode> = new Set(["BROKER_NOT_AVAILABLE", "REQUEST
 /** Commands whose repetition would be refused, or would take effect twice. */
 const NOT_REPEATABLE: ReadonlySet<ControllerCommand["type"]> = new Set([
   "delete-topic",
+  "undelete-topic",
   "add-partitions",
   "change-access",
 ]);

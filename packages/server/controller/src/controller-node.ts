@@ -20,6 +20,7 @@ import { BrokerSessions, type BrokerSessionsOptions, serveHeartbeats } from "./b
 import { RetryingControllerClient } from "./controller-client.ts";
 import { serveController } from "./controller-server.ts";
 import { FeatureLevelGate, type FeatureLevelMark } from "./feature-level-gate.ts";
+import { logPurges } from "./log-purges.ts";
 import { MetadataFeed } from "./metadata-feed.ts";
 import { MetadataFollower } from "./metadata-follower.ts";
 import { type ControllerReplica, leadingMetadataMachine } from "./metadata-machine.ts";
@@ -41,6 +42,8 @@ export interface ControllerNodeOptions {
   readonly store: KeyValueStore;
   readonly calls: Calls;
   readonly clock: Clock;
+  /** Dates the creation and the deletion of topics. Default: the wall clock of `clock`. */
+  readonly topicTimeMs?: () => number;
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
@@ -113,7 +116,7 @@ export class ControllerNode {
     const shared = { clock, timers, logger };
     const machine = await ReplicatedStateMachine.open({
       ...shared,
-      definition: leadingMetadataMachine({ clock, random }),
+      definition: leadingMetadataMachine({ ...this.#options, clock, random }),
       store,
       keyPrefix: CONTROLLER_PREFIX,
       random,
@@ -124,6 +127,9 @@ export class ControllerNode {
     const { state, appliedIndex } = machine;
     void this.#feed.add({ state, index: appliedIndex, afterIndex: 0, records: undefined });
     machine.onChange((change) => void this.#feed.add(change));
+    machine.onChange(({ records = [] }) => {
+      if (machine.isLeader) logPurges(logger, records);
+    });
     const attach = (group: Replication): void => {
       machine.attach(group);
       this.#machine = machine;

@@ -30,13 +30,16 @@ export const metadataMachine: StateMachineDefinition<
 export function leadingMetadataMachine(options: {
   readonly clock: Clock;
   readonly random: Random;
+  readonly topicTimeMs?: () => number;
 }): typeof metadataMachine {
   const skips = new ProducerIdSkips(options);
   const firstProducerId = (counter: number): number => skips.firstId(counter);
   return {
     ...metadataMachine,
-    handle: (image, command, context) =>
-      handleControllerCommand(image, command, { ...context, firstProducerId }),
+    handle: (image, command, context) => {
+      const nowMs = options.topicTimeMs?.() ?? context.nowMs;
+      return handleControllerCommand(image, command, { ...context, nowMs, firstProducerId });
+    },
   };
 }
 

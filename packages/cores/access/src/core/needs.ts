@@ -39,6 +39,7 @@ const TABLE = {
   /** Also erasure marks, which need `produce` besides. */
   deleteRecords: need("manage", "topic"),
   importRecords: need("manage", "topic", ["requests", "produce"]),
+  /** Also a restore. One under another name needs `fetch` besides, and `createTopic` there. */
   deleteTopic: need("manage", "topic"),
   /** A deep check downloads the whole archive, which no quota counts. */
   verifyArchive: need("manage", "topic"),

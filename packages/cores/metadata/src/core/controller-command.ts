@@ -1,12 +1,5 @@
 import { accessCommandShape } from "@stratalog/access";
-import {
-  type Done,
-  type Shape,
-  shape,
-  type Shaped,
-  type TopicId,
-  unreachable,
-} from "@stratalog/base";
+import { type Done, type Shape, shape, type Shaped, unreachable } from "@stratalog/base";
 import {
   addPartitionsShape,
   handleAddPartitions,
@@ -26,6 +19,7 @@ import { alterTopicConfigShape, handleAlterTopicConfig } from "./commands/alter-
 import { handleReportKeyIndex, reportKeyIndexShape } from "./commands/build-key-index.ts";
 import { handleChangeAccess } from "./commands/change-access.ts";
 import { changeArchiveShape, handleChangeArchive } from "./commands/change-archive.ts";
+import { handlePurgeTopics, purgeTopicsShape, withRoom } from "./commands/purge-topics.ts";
 import { handleReplaceStore, replaceStoreShape } from "./commands/replace-store.ts";
 import {
   decommissionBrokersShape,
@@ -62,7 +56,12 @@ import {
 import type { ControllerContext, CommandResult } from "./commands/command-result.ts";
 import { createQueueShape, handleCreateQueue, type QueueCreated } from "./commands/create-queue.ts";
 import { createTopicShape, handleCreateTopic, type TopicCreated } from "./commands/create-topic.ts";
-import { deleteTopicShape, handleDeleteTopic } from "./commands/delete-topic.ts";
+import {
+  deleteTopicShape,
+  handleDeleteTopic,
+  type TopicDeleted,
+  topicDeletedShape,
+} from "./commands/delete-topic.ts";
 import {
   fenceBrokerShape,
   handleFenceBroker,
@@ -73,6 +72,12 @@ import { handleMigrate, migrateShape } from "./commands/migrate.ts";
 import { handleRaiseFeatureLevel, raiseFeatureLevelShape } from "./commands/raise-feature-level.ts";
 import { handleRegisterBroker, registerBrokerShape } from "./commands/register-broker.ts";
 import { withResultsTopics } from "./commands/results-topics.ts";
+import {
+  handleUndeleteTopic,
+  type TopicUndeleted,
+  topicUndeletedShape,
+  undeleteTopicShape,
+} from "./commands/undelete-topic.ts";
 import { textMapShape, topicIdShape } from "./fields.ts";
 import { refuseProtectedLoss } from "./deletion-protection.ts";
 import { refuseRemovedEvents } from "./event-store.ts";
@@ -91,6 +96,8 @@ export const controllerCommandShape = shape.tagged({
   "unfence-broker": fenceBrokerShape,
   "create-topic": createTopicShape,
   "delete-topic": deleteTopicShape,
+  "undelete-topic": undeleteTopicShape,
+  "purge-topics": purgeTopicsShape,
   "add-partitions": addPartitionsShape,
   "alter-topic-config": alterTopicConfigShape,
   "alter-settings": alterSettingsShape,
@@ -125,7 +132,9 @@ export interface ControllerResponses {
   readonly "fence-broker": Done;
   readonly "unfence-broker": Done;
   readonly "create-topic": TopicCreated;
-  readonly "delete-topic": { readonly topicId: TopicId };
+  readonly "delete-topic": TopicDeleted;
+  readonly "undelete-topic": TopicUndeleted;
+  readonly "purge-topics": Done;
   readonly "add-partitions": PartitionsAdded;
   readonly "alter-topic-config": { readonly config: TopicConfigOverrides };
   readonly "alter-settings": Done;
@@ -172,7 +181,9 @@ export const CONTROLLER_RESPONSE_SHAPES: {
     partitionCount: shape.integer(1),
     replicationFactor: shape.integer(1),
   }),
-  "delete-topic": shape.object({ topicId: topicIdShape }),
+  "delete-topic": topicDeletedShape,
+  "undelete-topic": topicUndeletedShape,
+  "purge-topics": doneShape,
   "add-partitions": shape.object({
     previousPartitionCount: shape.integer(1),
     partitionCount: shape.integer(1),
@@ -213,7 +224,8 @@ export function handleControllerCommand(
   // A failed build must turn the key index off again, also on a protected topic.
   if (!result.ok || command.type === "report-key-index") return result;
   const { records } = result;
-  return refuseRemovedEvents(image, records) ?? refuseProtectedLoss(image, records) ?? result;
+  const refusal = refuseRemovedEvents(image, records) ?? refuseProtectedLoss(image, records);
+  return refusal ?? withRoom(image, result);
 }
 
 function decide(
@@ -235,7 +247,11 @@ function decide(
     case "create-topic":
       return handleCreateTopic(image, command, context);
     case "delete-topic":
-      return handleDeleteTopic(image, command);
+      return handleDeleteTopic(image, command, context);
+    case "undelete-topic":
+      return handleUndeleteTopic(image, command);
+    case "purge-topics":
+      return handlePurgeTopics(image, command);
     case "add-partitions":
       return handleAddPartitions(image, command, context);
     case "alter-topic-config":

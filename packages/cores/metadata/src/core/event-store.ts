@@ -1,6 +1,6 @@
 // The rules by which a topic with a key index keeps its events.
 import { type Refusal, refuse } from "@stratalog/base";
-import type { MetadataImage } from "./image.ts";
+import { type MetadataImage, storedTopic } from "./image.ts";
 import type { MetadataRecord } from "./records.ts";
 import {
   hasCleanupPolicy,
@@ -54,7 +54,7 @@ export function refuseRemovedEvents(
 ): Refusal | undefined {
   for (const record of records) {
     if (record.type !== "topic-created" && record.type !== "topic-config-changed") continue;
-    const before = image.topics.get(record.topicId)?.config ?? {};
+    const before = storedTopic(image, record.topicId)?.config ?? {};
     if (!removesEvents(record.config) || removesEvents(before)) continue;
     const message =
       "a topic cannot have both a key index and removeDone (remove.done), which would delete " +

@@ -27,6 +27,8 @@ export const LEVEL = {
   recordTimes: 11,
   /** Topics that are archived by default, and keep all their records on the disks. */
   defaultBackups: 11,
+  /** Deleted topics that can be restored, and the times at which topics are created. */
+  deletedTopics: 11,
 } as const;
 
 /** The levels below the base that the migration and the readers of stored data compare with. */

@@ -51,7 +51,8 @@ const command: fc.Arbitrary<ControllerCommand> = fc.oneof(
       name: topicName,
       partitionCount,
     })),
-  fc.record({ type: fc.constant("delete-topic" as const), name }),
+  fc.record({ type: fc.constant("delete-topic" as const), name, isFinal: fc.boolean() }),
+  fc.record({ type: fc.constant("undelete-topic" as const), name, newName: name }),
   fc.record({
     type: fc.constant("add-partitions" as const),
     name,
@@ -109,7 +110,7 @@ function checkInvariants(image: MetadataImage): void {
   }
 
   expect(image.topicIds.size).toBe(image.topics.size);
-  expect(partitionTotal(image)).toBe(groups.size);
+  expect(partitionTotal(image.topics)).toBe(groups.size);
   const partitions = [...image.topics.values()].flatMap((topic) => topic.partitions);
   for (const id of image.brokers.keys()) {
     const places = partitions.map((each) => brokersOf(targetReplicas(each)).indexOf(id));

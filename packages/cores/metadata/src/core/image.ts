@@ -107,6 +107,23 @@ export interface TopicImage {
   readonly archiveGeneration?: number;
   /** The archives with a lower `archiveGeneration` were in a store that is lost. */
   readonly firstArchiveGeneration?: number;
+  /** By the controller's clock. Absent for a topic that is older than feature level 11. */
+  readonly createdMs?: number;
+  /** Present exactly for the topics in `deletedTopics`. */
+  readonly deletion?: TopicDeletion;
+}
+
+/** How a topic was deleted. */
+export interface TopicDeletion {
+  /** By the controller's clock. Of two deletions of one name, the later has the higher time. */
+  readonly deletedMs: number;
+  /** The plain size of one copy at that time. Absent if a partition's leader did not answer. */
+  readonly sizeBytes?: number;
+}
+
+/** A topic that was deleted and is not purged yet, so that it can be restored. */
+export interface DeletedTopic extends TopicImage {
+  readonly deletion: TopicDeletion;
 }
 
 /**
@@ -124,8 +141,11 @@ export interface MetadataImage {
   readonly brokers: ReadonlyMap<BrokerId, BrokerRegistration>;
   /** Only brokers whose state has ever changed. `brokerStateOf` gives the others a default. */
   readonly brokerStates: ReadonlyMap<BrokerId, BrokerState>;
+  /** The topics that clients see. Code that looks after replicas needs `storedTopics`. */
   readonly topics: PersistentMap<TopicId, TopicImage>;
   readonly topicIds: PersistentMap<string, TopicId>;
+  /** Their names are free, so several may have the same one. */
+  readonly deletedTopics: PersistentMap<TopicId, DeletedTopic>;
   /** Only groups and brokers on which something is set, by name. */
   readonly settings: Readonly<Record<SettingOwner, PersistentMap<string, StoredSettings>>>;
   readonly nextGroup: number;
@@ -156,6 +176,7 @@ export function emptyImage(): MetadataImage {
     brokerStates: new Map(),
     topics: PersistentMap.empty(),
     topicIds: PersistentMap.empty(),
+    deletedTopics: PersistentMap.empty(),
     settings: { group: PersistentMap.empty(), broker: PersistentMap.empty() },
     nextGroup: 1,
     nextEpoch: 1,
@@ -170,6 +191,31 @@ export function emptyImage(): MetadataImage {
 export function topicByName(image: MetadataImage, name: string): TopicImage | undefined {
   const topicId = image.topicIds.get(name);
   return topicId === undefined ? undefined : image.topics.get(topicId);
+}
+
+/** The two maps that have the topics with replicas. */
+export type StoredTopics = Pick<MetadataImage, "topics" | "deletedTopics">;
+
+/** All topics that have replicas, which deleted ones do until they are purged. */
+export function storedTopics({ topics, deletedTopics }: StoredTopics): readonly TopicImage[] {
+  return [...topics.values(), ...deletedTopics.values()];
+}
+
+/** Finds a topic that has replicas, whether it is deleted or not. */
+export function storedTopic(image: StoredTopics, topicId: TopicId): TopicImage | undefined {
+  return image.topics.get(topicId) ?? image.deletedTopics.get(topicId);
+}
+
+/** The topics with replicas that differ from an earlier image. Purged ones have undefined. */
+export function storedTopicChanges(
+  image: StoredTopics,
+  earlier: StoredTopics,
+): ReadonlyMap<TopicId, TopicImage | undefined> {
+  const changes = [
+    ...image.topics.changesSince(earlier.topics),
+    ...image.deletedTopics.changesSince(earlier.deletedTopics),
+  ];
+  return new Map(changes.map(([topicId]) => [topicId, storedTopic(image, topicId)]));
 }
 
 /** Each page of a list asks for the order again. */

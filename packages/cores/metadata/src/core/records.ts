@@ -1,6 +1,7 @@
 import { accessRecordShape } from "@stratalog/access";
 import { type Shaped, shape } from "@stratalog/base";
 import { clusterArchiveShape, deletedArchiveShape } from "./cluster-archive.ts";
+import { purgeReasonShape } from "./deleted-topics.ts";
 import {
   brokerIdShape,
   clusterIdShape,
@@ -57,6 +58,7 @@ export const metadataRecordShape = shape.tagged({
     growsWithCluster: shape.optional(shape.flag),
     config: textMapShape,
     partitions: shape.list(partitionImageShape),
+    createdMs: shape.optional(shape.integer()),
   }),
   "partitions-added": shape.exact({
     topicId: topicIdShape,
@@ -64,7 +66,21 @@ export const metadataRecordShape = shape.tagged({
   }),
   /** All settings after the change, not a difference. */
   "topic-config-changed": shape.exact({ topicId: topicIdShape, config: textMapShape }),
+  /** A final deletion. */
   "topic-deleted": shape.exact({ topicId: topicIdShape }),
+  /** A deletion that frees the name and keeps the replicas. One of the next two follows it. */
+  "topic-soft-deleted": shape.exact({
+    topicId: topicIdShape,
+    deletedMs: shape.integer(),
+    sizeBytes: shape.optional(counterShape),
+  }),
+  "topic-undeleted": shape.exact({ topicId: topicIdShape, name: shape.text }),
+  /** The name and the reason are for the brokers' log. */
+  "topic-purged": shape.exact({
+    topicId: topicIdShape,
+    name: shape.text,
+    reason: purgeReasonShape,
+  }),
   "producer-ids-allocated": shape.exact({ nextProducerId: counterShape }),
   /**
    * Written in snapshots. Numbers are never reused, and the other records of a snapshot do not show

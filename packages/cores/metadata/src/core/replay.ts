@@ -2,14 +2,19 @@ import { replayAccess } from "@stratalog/access";
 import {
   assert,
   type BrokerId,
-  type PersistentMap,
   present,
   type ReplicaEpoch,
   type TopicId,
   unreachable,
 } from "@stratalog/base";
 import type { DeletedArchive } from "./cluster-archive.ts";
-import type { BrokerRegistration, MetadataImage, PartitionImage, TopicImage } from "./image.ts";
+import {
+  type BrokerRegistration,
+  type MetadataImage,
+  type PartitionImage,
+  storedTopic,
+  type TopicImage,
+} from "./image.ts";
 import type { GroupAddress } from "./placed-group.ts";
 import type { MetadataRecord } from "./records.ts";
 import type { ReplicaSet } from "./replica-set.ts";
@@ -44,7 +49,15 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
     case "topic-config-changed":
       return withTopic(image, record.topicId, { config: record.config });
     case "topic-deleted":
-      return withoutTopic(image, topicOf(image.topics, record.topicId));
+      return withoutTopic(image, record.topicId);
+    case "topic-soft-deleted":
+      return withSoftDeletion(image, record);
+    case "topic-undeleted": {
+      const { deletion: _, ...topic } = deletedTopicOf(image, record.topicId);
+      return withNamedTopic(withoutDeleted(image, record.topicId), { ...topic, name: record.name });
+    }
+    case "topic-purged":
+      return withoutDeleted(image, record.topicId);
     case "producer-ids-allocated":
       assert(record.nextProducerId >= image.nextProducerId, "producer ids only grow");
       return { ...image, nextProducerId: record.nextProducerId };
@@ -100,30 +113,45 @@ function withCluster(image: MetadataImage, record: RecordOf<"cluster-formed">): 
 
 function withNewTopic(image: MetadataImage, record: RecordOf<"topic-created">): MetadataImage {
   const { type: _, ...topic } = record;
+  return withNamedTopic(withPartitionCounters(image, topic.partitions), topic);
+}
+
+function withNamedTopic(image: MetadataImage, topic: TopicImage): MetadataImage {
   assert(!image.topicIds.has(topic.name), () => `topic ${topic.name} exists`);
   return {
-    ...withPartitionCounters(image, topic.partitions),
+    ...image,
     topics: image.topics.with(topic.topicId, topic),
     topicIds: image.topicIds.with(topic.name, topic.topicId),
   };
 }
 
-function withoutTopic(image: MetadataImage, { topicId, name }: TopicImage): MetadataImage {
+function withSoftDeletion(
+  image: MetadataImage,
+  { type: _, topicId, ...deletion }: RecordOf<"topic-soft-deleted">,
+): MetadataImage {
+  const deletedTopics = image.deletedTopics.with(topicId, { ...topicOf(image, topicId), deletion });
+  return { ...withoutTopic(image, topicId), deletedTopics };
+}
+
+function withoutDeleted(image: MetadataImage, topicId: TopicId): MetadataImage {
+  assert(image.deletedTopics.has(topicId), () => `topic ${topicId} is deleted`);
+  return { ...image, deletedTopics: image.deletedTopics.without(topicId) };
+}
+
+function withoutTopic(image: MetadataImage, topicId: TopicId): MetadataImage {
+  const { name } = present(image.topics.get(topicId), `topic ${topicId}`);
   const topics = image.topics.without(topicId);
   return { ...image, topics, topicIds: image.topicIds.without(name) };
 }
 
 function withPartitions(image: MetadataImage, record: RecordOf<"partitions-added">): MetadataImage {
-  const topic = topicOf(image.topics, record.topicId);
+  const topic = topicOf(image, record.topicId);
   const partitions = [...topic.partitions, ...record.partitions];
   assert(
     partitions.every((partition, index) => partition.partition === index),
     () => `partitions of ${topic.name} are dense`,
   );
-  return {
-    ...withPartitionCounters(image, record.partitions),
-    topics: image.topics.with(topic.topicId, { ...topic, partitions }),
-  };
+  return withTopic(withPartitionCounters(image, record.partitions), topic.topicId, { partitions });
 }
 
 function withReplicaSet(
@@ -134,40 +162,37 @@ function withReplicaSet(
   // Revisions are drawn from the same counter as epochs.
   const nextEpoch = Math.max(image.nextEpoch, (set.revision ?? 0) + 1);
   if (address.type === "controller") return { ...image, nextEpoch, controller: set };
-  const topic = topicOf(image.topics, address.topicId);
+  const topic = topicOf(image, address.topicId);
   const { partition, group } = present(topic.partitions[address.partition], "the partition");
   const partitions = topic.partitions.with(partition, { partition, group, ...set });
-  return {
-    ...image,
-    nextEpoch,
-    topics: image.topics.with(topic.topicId, { ...topic, partitions }),
-  };
+  return withTopic({ ...image, nextEpoch }, topic.topicId, { partitions });
 }
 
 function withFactor(
   image: MetadataImage,
   { topicIds, replicationFactor, growsWithCluster }: RecordOf<"replication-factor-changed">,
 ): MetadataImage {
-  let { topics } = image;
-  for (const id of topicIds) {
-    topics = topics.with(id, { ...topicOf(topics, id), replicationFactor, growsWithCluster });
-  }
-  return { ...image, topics };
+  const change = { replicationFactor, growsWithCluster };
+  return topicIds.reduce((changed, id) => withTopic(changed, id, change), image);
 }
 
 function withTopic(image: MetadataImage, id: TopicId, change: Partial<TopicImage>): MetadataImage {
-  return { ...image, topics: image.topics.with(id, { ...topicOf(image.topics, id), ...change }) };
+  const deleted = image.deletedTopics.get(id);
+  if (deleted !== undefined) {
+    return { ...image, deletedTopics: image.deletedTopics.with(id, { ...deleted, ...change }) };
+  }
+  return { ...image, topics: image.topics.with(id, { ...topicOf(image, id), ...change }) };
 }
 
 function withQueues(image: MetadataImage, record: RecordOf<"queues-changed">): MetadataImage {
   const { topicId, queues, nextNumber: nextQueueNumber } = record;
-  const { schedules } = topicOf(image.topics, topicId);
+  const { schedules } = topicOf(image, topicId);
   const kept = schedules && { schedules: withOnlyQueues(schedules, queues) };
   return withTopic(image, topicId, { queues, nextQueueNumber, ...kept });
 }
 
 function withSchedules(image: MetadataImage, record: ScheduleRecord): MetadataImage {
-  const schedules = replaySchedules(topicOf(image.topics, record.topicId), record);
+  const schedules = replaySchedules(topicOf(image, record.topicId), record);
   return withTopic(image, record.topicId, { schedules });
 }
 
@@ -215,8 +240,12 @@ function withPartitionCounters(
   return { ...image, nextGroup, nextEpoch };
 }
 
-function topicOf(topics: PersistentMap<TopicId, TopicImage>, topicId: TopicId): TopicImage {
-  return present(topics.get(topicId), `topic ${topicId}`);
+function topicOf(image: MetadataImage, topicId: TopicId): TopicImage {
+  return present(storedTopic(image, topicId), `topic ${topicId}`);
+}
+
+function deletedTopicOf(image: MetadataImage, topicId: TopicId): TopicImage {
+  return present(image.deletedTopics.get(topicId), `deleted topic ${topicId}`);
 }
 
 function withLostArchive(

@@ -32,6 +32,12 @@ export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
   for (const state of image.brokerStates.values()) {
     records.push({ type: "broker-state-changed", ...state });
   }
+  // These come first, because each needs its name for a moment.
+  const deletedTopics = [...image.deletedTopics.values()];
+  for (const { deletion, ...topic } of deletedTopics.toSorted(byTopicId)) {
+    const { topicId } = topic;
+    records.push(...topicRecordsOf(topic), { type: "topic-soft-deleted", topicId, ...deletion });
+  }
   for (const topic of topicsByName(image)) records.push(...topicRecordsOf(topic));
   for (const owner of SETTING_OWNERS) {
     const owned = [...image.settings[owner].entries()].toSorted(([a], [b]) => (a < b ? -1 : 1));
@@ -45,11 +51,15 @@ export function recordsOf(image: MetadataImage): readonly MetadataRecord[] {
   const { archive, nextGroup, nextEpoch, nextProducerId } = image;
   if (archive !== undefined) records.push({ type: "archive-changed", archive });
   const deletions = [...image.deletedArchives.values()];
-  for (const deleted of deletions.toSorted((a, b) => (a.topicId < b.topicId ? -1 : 1))) {
+  for (const deleted of deletions.toSorted(byTopicId)) {
     records.push({ type: "deleted-archive-noted", deleted });
   }
   records.push({ type: "counters-raised", nextGroup, nextEpoch, nextProducerId });
   return records;
+}
+
+function byTopicId(a: { readonly topicId: string }, b: { readonly topicId: string }): number {
+  return a.topicId < b.topicId ? -1 : 1;
 }
 
 function* topicRecordsOf(image: TopicImage): Iterable<MetadataRecord> {

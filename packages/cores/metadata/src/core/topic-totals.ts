@@ -11,6 +11,8 @@ interface ReplicaTotals {
   leaderCount: number;
 }
 
+type Topics = MetadataImage["topics"];
+
 const countsOf = PersistentMap.summarizer((topics: Iterable<TopicImage>) => {
   let partitionCount = 0;
   const brokers = new Map<BrokerId, ReplicaTotals>();
@@ -43,20 +45,20 @@ const scheduleSumsOf = PersistentMap.summarizer((topics: Iterable<TopicImage>) =
   return sum;
 });
 
-/** The number of schedules of all topics, and the size of their jobs. */
-export function scheduleTotals(image: MetadataImage): { count: number; jobBytes: number } {
-  return scheduleSumsOf(image.topics).reduce((a, b) => ({
+/** The number of schedules of these topics, and the size of their jobs. */
+export function scheduleTotals(topics: Topics): { count: number; jobBytes: number } {
+  return scheduleSumsOf(topics).reduce((a, b) => ({
     count: a.count + b.count,
     jobBytes: a.jobBytes + b.jobBytes,
   }));
 }
 
-/** The number of partitions of all topics. */
-export function partitionTotal(image: MetadataImage): number {
-  return countsOf(image.topics).reduce((sum, { partitionCount }) => sum + partitionCount, 0);
+/** The number of partitions of these topics. */
+export function partitionTotal(topics: Topics): number {
+  return countsOf(topics).reduce((sum, { partitionCount }) => sum + partitionCount, 0);
 }
 
-/** A broker's share of all topics. */
+/** A broker's share of the topics. Deleted ones are left out, because they will soon be gone. */
 export function replicaTotals(image: MetadataImage, broker: BrokerId): ReplicaTotals {
   const sum = { replicaCount: 0, leaderCount: 0 };
   for (const { brokers } of countsOf(image.topics)) {

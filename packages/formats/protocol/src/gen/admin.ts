@@ -19,8 +19,15 @@ export interface AdminService {
    * afterwards.
    */
   readonly createTopic: UnaryMethod<CreateTopicRequest, CreateTopicResponse>;
-  /** Deletes a topic and its records. */
+  /** Deletes a topic. Its name is free at once, and UndeleteTopic can bring it back for a day. */
   readonly deleteTopic: UnaryMethod<DeleteTopicRequest, DeleteTopicResponse>;
+  /** The deleted topics that can be restored and that the caller may describe, page by page. */
+  readonly listDeletedTopics: UnaryMethod<ListDeletedTopicsRequest, ListDeletedTopicsResponse>;
+  /**
+   * Brings a deleted topic back with its id, records, group offsets, queues and schedules. Fails
+   * with UNKNOWN_TOPIC_OR_PARTITION, TOPIC_ALREADY_EXISTS or QUEUE_ALREADY_EXISTS.
+   */
+  readonly undeleteTopic: UnaryMethod<UndeleteTopicRequest, UndeleteTopicResponse>;
   /** Describes one topic. */
   readonly describeTopic: UnaryMethod<DescribeTopicRequest, DescribeTopicResponse>;
   /** Topics by name, page by page. */
@@ -193,10 +200,77 @@ export interface DeleteTopicRequest {
    * another id. Empty: not checked.
    */
   readonly topicId: string;
+  /**
+   * Deletes for good. If no existing topic has the name, or topic_id is that of a deleted topic,
+   * it purges the deleted topics of the name, or that one.
+   */
+  readonly now: boolean;
 }
 
 /** The topic was deleted. */
 export interface DeleteTopicResponse {
+  /** Until when it can be restored, in milliseconds since 1970. Absent if the deletion is final. */
+  readonly restorableUntilMs?: number;
+}
+
+/** A page of the deleted topics. */
+export interface ListDeletedTopicsRequest {
+  /** Only names that begin with this. */
+  readonly prefix: string;
+  /** From the previous response; empty for the first page. */
+  readonly pageToken: string;
+}
+
+/** Up to 1,000 deleted topics: by name, and then the latest deletion first. */
+export interface ListDeletedTopicsResponse {
+  /** The topics. */
+  readonly topics: readonly DeletedTopic[];
+  /** Empty after the last page. */
+  readonly nextPageToken: string;
+}
+
+/** A deleted topic that can be restored. */
+export interface DeletedTopic {
+  /** The name that it had. */
+  readonly name: string;
+  /** Its id, a UUID string. */
+  readonly topicId: string;
+  /** Its number of partitions. */
+  readonly partitionCount: number;
+  /** When it was deleted, in milliseconds since 1970. */
+  readonly deletedAtMs: number;
+  /** When it is purged, unless the cluster needs the room earlier. */
+  readonly restorableUntilMs: number;
+  /** The plain size of one copy on the brokers' disks at the deletion. Absent if it is unknown. */
+  readonly sizeBytes?: number;
+}
+
+/** A deleted topic to restore. */
+export interface UndeleteTopicRequest {
+  /** The name that it had. */
+  readonly name: string;
+  /** Its id. Empty: the latest deletion of the name. */
+  readonly topicId: string;
+  /** The name that it gets. Empty: the one that it had. */
+  readonly newName: string;
+  /** Checks the request, and changes nothing. */
+  readonly validateOnly: boolean;
+}
+
+/** The topic is back. */
+export interface UndeleteTopicResponse {
+  /** The topic. */
+  readonly topic: TopicDescription | null;
+  /** Its queues whose names other queues had taken meanwhile. Only with new_name. */
+  readonly renamedQueues: readonly RenamedQueue[];
+}
+
+/** A queue that a restore has renamed. */
+export interface RenamedQueue {
+  /** The name that it had. */
+  readonly from: string;
+  /** The name that it has now. */
+  readonly to: string;
 }
 
 /** Records to delete. */
@@ -812,4 +886,6 @@ export interface ValidateTopicChangeResponse {
   readonly topic: TopicDescription | null;
   /** As in AddPartitionsResponse. Empty for the other changes. */
   readonly warning: string;
+  /** As in DeleteTopicResponse. Absent for the other changes. */
+  readonly restorableUntilMs?: number;
 }

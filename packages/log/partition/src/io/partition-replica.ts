@@ -293,6 +293,11 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     this.#notifyAvailable();
   }
 
+  /** Sets the topic's name, which errors tell clients. A restore can change it. */
+  rename(topic: string): void {
+    this.#state.topic = topic;
+  }
+
   /** Applies changed topic settings, and gives the parts their current settings. */
   updateConfig(config: PartitionConfig): void {
     this.#appender.config = config;

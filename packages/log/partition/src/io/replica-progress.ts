@@ -14,7 +14,7 @@ import type { ReplicaLog } from "../ports/replica-log.ts";
  * appliedIndex and appliedEndOffset do so only in `restartAt`.
  */
 export class ReplicaProgress {
-  readonly topic: string;
+  topic: string;
   readonly partition: number;
   readonly log: ReplicaLog;
   readonly transactions = new TransactionTable();

@@ -15,7 +15,7 @@ import type {
   TopicsFollowed,
   TopicsView,
 } from "@stratalog/groups";
-import type { MetadataImage } from "@stratalog/metadata";
+import { type MetadataImage, storedTopicChanges } from "@stratalog/metadata";
 import type { AskCoordinator, TransactionStatus } from "@stratalog/transactions";
 import { leaderKnownTo } from "../host/coordinator-host.ts";
 import type {
@@ -110,7 +110,7 @@ export class GroupsPartition implements CoordinatorReplica {
   readonly #watch: MemberWatch;
   readonly #sessions = new Map<MemberKey, AttachedSession>();
   readonly #stopWatchingTopics: () => void;
-  /** Deleted topics that are not yet removed from the groups. */
+  /** Topics that are gone for good, and not yet removed from the groups. */
   #deletedTopics = new Set<TopicId>();
   #topicsTimer: Timer | undefined;
   #expiryTimer: Timer | undefined;
@@ -272,11 +272,11 @@ export class GroupsPartition implements CoordinatorReplica {
   }
 
   #onTopics(image: MetadataImage, previous: MetadataImage): void {
-    if (!this.#isLeading || image.topics === previous.topics) return;
-    for (const topicId of previous.topics.keys()) {
-      if (!image.topics.has(topicId)) this.#deletedTopics.add(topicId);
-    }
-    this.#scheduleTopics();
+    if (!this.#isLeading) return;
+    const changes = storedTopicChanges(image, previous);
+    // A deleted topic keeps its offsets until it is purged, because it may be restored.
+    for (const [topicId, topic] of changes) if (!topic) this.#deletedTopics.add(topicId);
+    if (changes.size > 0) this.#scheduleTopics();
   }
 
   #scheduleTopics(): void {

@@ -53,7 +53,11 @@ export function offsetsWithPending(
 export function allOffsets(group: Group | undefined, image: MetadataImage): readonly GroupOffset[] {
   if (group === undefined) return [];
   return offsetFields(group)
-    .filter(({ topicId }) => image.topics.has(topicId))
+    .flatMap((offset) => {
+      // A restore may have renamed the topic since the commit.
+      const topic = image.topics.get(offset.topicId)?.name;
+      return topic === undefined ? [] : { ...offset, topic };
+    })
     .map(({ topic, partition, offset, leaderEpoch, metadata }) => ({
       topic,
       partition,
@@ -80,7 +84,12 @@ function topicFinder(
     const known = topicByName(image, name)?.topicId;
     if (known !== undefined || group === undefined) return known;
     committed ??= new Map(
-      [group, ...group.pending].flatMap(offsetFields).map(({ topic, topicId }) => [topic, topicId]),
+      [group, ...group.pending]
+        .flatMap(offsetFields)
+        .filter(({ topicId }) => !image.deletedTopics.has(topicId))
+        // A restore may have renamed the topic since the commit.
+        .filter(({ topic, topicId }) => (image.topics.get(topicId)?.name ?? topic) === topic)
+        .map(({ topic, topicId }) => [topic, topicId]),
     );
     return committed.get(name);
   };

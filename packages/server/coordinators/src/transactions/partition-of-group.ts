@@ -23,9 +23,12 @@ export function partitionOfGroup(image: MetadataImage, group: number): Partition
 }
 
 /**
- * Whether a Raft group's topic was deleted. An image that has not come to the group's number yet is
- * behind, and finishing without that participant would tear the transaction.
+ * Whether a Raft group's topic is gone for good. Finishing without any other participant would tear
+ * the transaction: a deleted topic may be restored, and an image may be behind the group's number.
  */
 export function isDeleted(image: MetadataImage, group: number): boolean {
-  return group < image.nextGroup && partitionOfGroup(image, group) === undefined;
+  if (group >= image.nextGroup || partitionOfGroup(image, group) !== undefined) return false;
+  return ![...image.deletedTopics.values()].some(({ partitions }) =>
+    partitions.some((partition) => partition.group === group),
+  );
 }

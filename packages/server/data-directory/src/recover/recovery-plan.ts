@@ -22,6 +22,7 @@ import {
   STORED_LEVEL,
   replayMetadata,
   restartedSchedules,
+  storedTopics,
 } from "@stratalog/metadata";
 import { crc32c } from "@stratalog/record-batch";
 import { type DirectorySurvey, encodeSurveys, type SurveyedOffset } from "./directory-survey.ts";
@@ -178,7 +179,7 @@ function jumpRecords(image: MetadataImage): readonly MetadataRecord[] {
  */
 function queueRecords(image: MetadataImage): readonly MetadataRecord[] {
   if (image.featureLevel < STORED_LEVEL.queues) return [];
-  return [...image.topics.values()]
+  return storedTopics(image)
     .filter(({ kind }) => kind === "clients")
     .map(({ topicId, queues = [], nextQueueNumber = 1 }) => {
       return { type: "queues-changed", topicId, queues, nextNumber: nextQueueNumber + JUMP.queues };
@@ -187,7 +188,7 @@ function queueRecords(image: MetadataImage): readonly MetadataRecord[] {
 
 function scheduleRecords(image: MetadataImage): readonly MetadataRecord[] {
   if (image.featureLevel < STORED_LEVEL.schedules) return [];
-  return [...image.topics.values()]
+  return storedTopics(image)
     .filter(({ kind }) => kind === "clients")
     .flatMap((topic) => [...restartedSchedules(topic, JUMP.scheduleRevisions)]);
 }

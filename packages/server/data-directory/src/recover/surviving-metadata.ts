@@ -12,6 +12,7 @@ import {
   type MetadataImage,
   type PartitionImage,
   replayMetadata,
+  storedTopic,
 } from "@stratalog/metadata";
 import type { DirectorySurvey, LogSurvey } from "./directory-survey.ts";
 import { compareLogs } from "./surviving-logs.ts";
@@ -71,7 +72,7 @@ function withTopicOf(image: MetadataImage, logs: readonly LogSurvey[]): Metadata
   const topicId = present(logs[0]?.topicId, "a log's topic") as TopicId;
   const name = present(logs[0]?.topic, "a log's topic");
   const groups = new Map(logs.map(({ partition = 0, group }) => [partition, group]));
-  const knownCount = image.topics.get(topicId)?.partitions.length ?? 0;
+  const knownCount = storedTopic(image, topicId)?.partitions.length ?? 0;
   const partitions: PartitionImage[] = [];
   const last = Math.max(...groups.keys());
   for (let partition = knownCount; partition <= last; partition++) {

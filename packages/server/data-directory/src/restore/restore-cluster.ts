@@ -1,5 +1,5 @@
 import { brokerId as toBrokerId, CodedError, present } from "@stratalog/base";
-import { recordsOf } from "@stratalog/metadata";
+import { recordsOf, withoutDeletedTopics } from "@stratalog/metadata";
 import { BrokerDirectory } from "../directory/broker-directory.ts";
 import { applyRecovery, downloadFor } from "../recover/apply-recovery.ts";
 import type { DirectorySurvey } from "../recover/directory-survey.ts";
@@ -72,7 +72,9 @@ async function surveyOfBackup(options: ClusterRestore): Promise<DirectorySurvey>
     allowsGaps = false,
     metadataAtMs: backupsAtMs,
   } = options;
-  const { backup, image, damaged } = await backedUpMetadata(store, options);
+  const { backup, image: backedUp, damaged } = await backedUpMetadata(store, options);
+  // Deleted topics must not delay or fail the restore. `strata topic restore` finds their objects.
+  const image = withoutDeletedTopics(backedUp);
   const nowMs = Math.floor(options.directory.environment.clock.wallMs());
   const surveyed = await surveyArchive(options, image, { nowMs, backupsAtMs, allowsGaps });
   const { archive, resumption } = await planResumption(image, surveyed, options);

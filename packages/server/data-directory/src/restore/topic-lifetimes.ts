@@ -48,7 +48,9 @@ export function nameUseIn(
   name: string,
 ): NameUse {
   const topic = topicByName(image, name);
-  const deleted = [...image.deletedArchives.values()].filter((one) => one.name === name);
+  const deleted = [...image.deletedArchives.values(), ...image.deletedTopics.values()].filter(
+    (one) => one.name === name,
+  );
   return {
     backup,
     topic: topic && isArchived(topic.config) ? topic : undefined,

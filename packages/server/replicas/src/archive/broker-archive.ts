@@ -9,7 +9,7 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import type { FileSystem } from "@stratalog/log-store";
-import type { ControllerCommand } from "@stratalog/metadata";
+import { type ControllerCommand, storedTopic } from "@stratalog/metadata";
 import type { ObjectStore } from "@stratalog/object-store";
 import type { BlockTasks } from "@stratalog/record-batch";
 import type { Controller } from "@stratalog/services";
@@ -109,7 +109,7 @@ export class BrokerArchive implements ReplicaArchives {
   readonly isDiskShort = (): boolean => this.#isDiskShort;
 
   readonly firstGenerationOf = (topicId: TopicId): number =>
-    this.#local.view.image.topics.get(topicId)?.firstArchiveGeneration ?? 0;
+    storedTopic(this.#local.view.image, topicId)?.firstArchiveGeneration ?? 0;
 
   /** Aborts when the archive stops. */
   get stopping(): AbortSignal {

@@ -12,7 +12,7 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import { contradictionReason, type LogStore } from "@stratalog/log-store";
-import { type MetadataImage, resolveTopicConfig } from "@stratalog/metadata";
+import { type MetadataImage, resolveTopicConfig, storedTopic } from "@stratalog/metadata";
 import type { PeerHub, RaftHost } from "@stratalog/raft-host";
 import { answerAudit, AUDIT, type AuditQuery } from "./audit-call.ts";
 import { LogAudit, type Verdict } from "./log-audit.ts";
@@ -120,7 +120,7 @@ export class ReplicaAudits {
   #isRewritten(group: GroupNumber): boolean {
     // The cast is safe: the descriptor was made from the topic.
     const topicId = this.#options.logs.group(group)?.descriptor.topicId as TopicId | undefined;
-    const topic = topicId === undefined ? undefined : this.#options.image().topics.get(topicId);
+    const topic = topicId === undefined ? undefined : storedTopic(this.#options.image(), topicId);
     if (topic === undefined) return false;
     const { compaction, erasureMs } = resolveTopicConfig(topic.config);
     return compaction !== undefined || erasureMs !== undefined;

@@ -1,6 +1,6 @@
 import type { Logger, TopicId } from "@stratalog/base";
 import type { GroupDescriptor } from "@stratalog/log-store";
-import { isImporting } from "@stratalog/metadata";
+import { isImporting, storedTopic } from "@stratalog/metadata";
 import type { Load } from "../copy/load-watch.ts";
 import type { LocalBroker } from "../local-broker.ts";
 import { CleanerPace, type CleanerPaceOptions } from "./cleaner-pace.ts";
@@ -34,7 +34,7 @@ export async function runCompression(
   const importing = new CleanerPace({ ...pacing, load });
   const paceOf = ({ topicId }: GroupDescriptor): CleanerPace => {
     // The cast is safe: the descriptor was made from the topic's image.
-    const topic = view.image.topics.get(topicId as TopicId);
+    const topic = storedTopic(view.image, topicId as TopicId);
     return topic !== undefined && isImporting(topic.config) ? importing : usual;
   };
   signal.addEventListener("abort", () => compressor.onUrgent());

@@ -4,6 +4,7 @@ import {
   type ClusterView,
   type MetadataImage,
   placedReplicas,
+  storedTopic,
 } from "@stratalog/metadata";
 import type { LogCopier } from "../hosting/incoming-copies.ts";
 import { descriptorOf, type WantedReplica } from "../hosting/replica-plan.ts";
@@ -28,7 +29,7 @@ export function logCopier(copies: ReplicaCopies, view: ClusterView): LogCopier {
 
 /** Read for each piece, so that a throttle can be changed during a move. */
 function currentThrottle(image: MetadataImage, replica: WantedReplica, source: BrokerId): number {
-  const topic = image.topics.get(replica.topic.topicId) ?? replica.topic;
+  const topic = storedTopic(image, replica.topic.topicId) ?? replica.topic;
   const { partition } = replica.partition;
   return throttleOf(image, { topic, partition, source, receiver: replica.self.brokerId });
 }
@@ -38,7 +39,7 @@ function sourcesOf(
   image: MetadataImage,
   { topic, partition, self }: WantedReplica,
 ): readonly BrokerId[] {
-  const current = image.topics.get(topic.topicId)?.partitions[partition.partition] ?? partition;
+  const current = storedTopic(image, topic.topicId)?.partitions[partition.partition] ?? partition;
   const others = new Set(brokersOf(placedReplicas(current)));
   others.delete(self.brokerId);
   const rack = image.brokers.get(self.brokerId)?.rack;

@@ -1,5 +1,6 @@
 import { generationPrefixes } from "@stratalog/archive";
 import { type BrokerId, type GroupNumber, groupNumber, messageOf, shape } from "@stratalog/base";
+import { storedTopics } from "@stratalog/metadata";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
 import type { ReplicaArchives } from "../archive/replica-archives.ts";
 import type { RunningReplica } from "../hosting/hosting.ts";
@@ -86,7 +87,7 @@ export class ArchiveErasureCheck {
   #uploads(group: GroupNumber) {
     const { archive, replicas } = this.#archives();
     const [bucket, running] = [archive.bucket, replicas.runningReplica(group)];
-    const places = [...this.#local.view.image.topics.values()].flatMap(({ topicId, partitions }) =>
+    const places = storedTopics(this.#local.view.image).flatMap(({ topicId, partitions }) =>
       partitions
         .filter((each) => each.group === group)
         .map(({ partition }) => ({ topicId, partition })),

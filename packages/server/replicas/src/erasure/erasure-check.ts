@@ -6,7 +6,12 @@ import {
   replicaNumber,
   shape,
 } from "@stratalog/base";
-import { erasureMsOf, type PartitionImage, placedReplicas } from "@stratalog/metadata";
+import {
+  erasureMsOf,
+  type PartitionImage,
+  placedReplicas,
+  storedTopics,
+} from "@stratalog/metadata";
 import type { ErasedReplica, Eraser } from "@stratalog/partition";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
 import type { LocalBroker } from "../local-broker.ts";
@@ -33,7 +38,7 @@ const REPORT = declareCall({
 
 /** The partitions of all topics with erasure. */
 export function erasingPartitions({ view }: LocalBroker): readonly PartitionImage[] {
-  return [...view.image.topics.values()].flatMap(({ config, partitions }) =>
+  return storedTopics(view.image).flatMap(({ config, partitions }) =>
     erasureMsOf(config) === undefined ? [] : partitions,
   );
 }

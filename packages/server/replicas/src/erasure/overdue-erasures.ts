@@ -1,11 +1,24 @@
 import { type BrokerId, groupBy } from "@stratalog/base";
-import { type MetadataImage, topicsByName } from "@stratalog/metadata";
+import { type MetadataImage, shownTopicName, topicsByName } from "@stratalog/metadata";
 import type { ErasedReplica, Eraser } from "@stratalog/partition";
 
 /** A new replica finds marks that are long past their deadline, and gets this long for its pass. */
 const FIRST_PASS_MS = 3_600_000;
 const REASONS_MAX = 10;
 const NAMES_MAX = 20;
+
+/** Whether a replica's erasure has an obstacle, and only a quarter of its deadline is left. */
+export function isErasureStuck(
+  eraser: Pick<Eraser, "replicas" | "pendingOf">,
+  group: number,
+): boolean {
+  const erased = eraser.replicas.get(group);
+  const pending = erased && eraser.pendingOf(erased);
+  if (erased === undefined || pending?.obstacle === undefined) return false;
+  // A replica that has just opened finds old marks, and has obstacles that soon pass.
+  const hasHadTime = pending.waitedMs > Math.min(erased.withinMs / 4, FIRST_PASS_MS);
+  return hasHadTime && pending.ageMs > 0.75 * erased.withinMs;
+}
 
 /** Finds the replicas of this broker whose erasure has missed its topic's deadline. */
 export class OverdueErasures {
@@ -35,8 +48,10 @@ export class OverdueErasures {
   warnings(image: MetadataImage, broker: BrokerId): readonly string[] {
     const { reasons } = this;
     if (reasons.size === 0) return [];
-    const logs = topicsByName(image).flatMap(({ name, partitions }) =>
-      partitions.filter(({ group }) => reasons.has(group)).map(({ group }) => ({ name, group })),
+    const logs = [...topicsByName(image), ...image.deletedTopics.values()].flatMap((topic) =>
+      topic.partitions
+        .filter(({ group }) => reasons.has(group))
+        .map(({ group }) => ({ name: shownTopicName(topic), group })),
     );
     const byReason = [...groupBy(logs, ({ group }) => reasons.get(group))];
     return byReason.slice(0, REASONS_MAX).map(([reason, some]) => {

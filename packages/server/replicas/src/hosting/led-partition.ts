@@ -4,7 +4,7 @@ import { followerProgress } from "./follower-progress.ts";
 import type { RunningReplica } from "./hosting.ts";
 
 /**
- * Progress of the followers of a replica; undefined when it does not lead. `isUp` tells whether a
+ * Progress of the followers of a replica; undefined when it does not lead, or its topic is deleted. `isUp` tells whether a
  * broker is connected.
  */
 export function ledPartition(
@@ -13,6 +13,7 @@ export function ledPartition(
 ): LedPartition | undefined {
   const { topic, partition } = wanted;
   if (group.role !== "leader" || topic.kind !== "clients") return undefined;
+  if (topic.deletion !== undefined) return undefined;
   const status = group.status();
   const followers = followerProgress({ self: group.self, status: () => status }, isUp);
   return {

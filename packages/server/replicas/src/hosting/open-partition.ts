@@ -123,6 +123,7 @@ export function partitionOpener(options: PartitionOpenerOptions): ReplicaOpener 
         partition = changed.partitions[number] ?? partition;
         config = effectiveConfig(changed, defaults);
         rule = configureLog(place.log, config);
+        replica.rename(changed.name);
         replica.updateConfig(config);
         cleaning?.update({ replica, keys: parts.keys }, config, partition);
       },

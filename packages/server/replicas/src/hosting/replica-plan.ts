@@ -14,6 +14,8 @@ import {
   partitionGroup,
   type PartitionImage,
   replicaOn,
+  storedTopic,
+  storedTopics,
   type TopicImage,
 } from "@stratalog/metadata";
 
@@ -31,7 +33,7 @@ export interface WantedReplica {
 export function wantedReplicas(
   image: MetadataImage,
   broker: BrokerId,
-  topics: Iterable<TopicImage> = image.topics.values(),
+  topics: Iterable<TopicImage> = storedTopics(image),
 ): ReadonlyMap<GroupNumber, WantedReplica> {
   const wanted = new Map<GroupNumber, WantedReplica>();
   for (const topic of topics) {
@@ -101,20 +103,20 @@ export function isObsoleteReplica(
 /** Whether a stored replica belongs to a topic that is not in the metadata. */
 export function isOfUnknownTopic(image: MetadataImage, { topicId }: GroupDescriptor): boolean {
   // The cast is safe: the descriptor was made from the topic.
-  return topicId !== undefined && !image.topics.has(topicId as TopicId);
+  return topicId !== undefined && storedTopic(image, topicId as TopicId) === undefined;
 }
 
 /** The groups of all partitions in the metadata. */
 export function placedGroups(image: MetadataImage): ReadonlySet<GroupNumber> {
   const placed = new Set<GroupNumber>();
-  for (const topic of image.topics.values()) {
+  for (const topic of storedTopics(image)) {
     for (const { group } of topic.partitions) placed.add(group);
   }
   return placed;
 }
 
 /**
- * Whether the topic of a group was deleted, so that its files can go. Groups are numbered in order
+ * Whether the topic of a group was deleted for good, so that its files can go. Groups are numbered in order
  * of creation, so a missing group below `nextGroup` was deleted. Any other missing group is newer
  * than this metadata and must stay.
  */

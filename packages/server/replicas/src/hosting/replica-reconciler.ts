@@ -6,7 +6,13 @@ import {
   type Timers,
 } from "@stratalog/base";
 import { type GroupDescriptor, isContradiction } from "@stratalog/log-store";
-import type { MetadataImage, TopicImage } from "@stratalog/metadata";
+import {
+  type MetadataImage,
+  storedTopic,
+  storedTopicChanges,
+  type StoredTopics,
+  type TopicImage,
+} from "@stratalog/metadata";
 import type { RunningReplica } from "./hosting.ts";
 import { IncomingCopies, type LogCopier } from "./incoming-copies.ts";
 import {
@@ -60,7 +66,7 @@ export class ReplicaReconciler {
   readonly unopened = new Map<GroupNumber, WantedReplica>();
   readonly #options: ReconcilerOptions;
   /** The topics as of the last `reconcile`, if that left no work undone. */
-  #matchedTopics: MetadataImage["topics"] | undefined;
+  #matchedTopics: StoredTopics | undefined;
 
   /** `onCopied` asks for another call of `reconcile`. */
   constructor(options: ReconcilerOptions, onCopied: () => void) {
@@ -96,7 +102,7 @@ export class ReplicaReconciler {
       failures = await this.#runAll(this.#openings(wanted, mayOpen), OPENINGS_MAX);
     }
     const isMatched = failures.length === 0 && isCurrent && this.copies.all.size === 0;
-    if (isMatched) this.#matchedTopics = image.topics;
+    if (isMatched) this.#matchedTopics = image;
     return failures;
   }
 
@@ -104,10 +110,10 @@ export class ReplicaReconciler {
   #changedTopics(image: MetadataImage): readonly TopicImage[] | undefined {
     if (this.#matchedTopics === undefined) return undefined;
     const changed: TopicImage[] = [];
-    for (const [topicId, topic] of image.topics.changesSince(this.#matchedTopics)) {
+    for (const [topicId, topic] of storedTopicChanges(image, this.#matchedTopics)) {
       // Replicas may have to be removed or copied, which only `#compareAll` does.
       if (topic === undefined) return undefined;
-      if (hasMovesOn(this.#options.broker, topic, this.#matchedTopics.get(topicId)))
+      if (hasMovesOn(this.#options.broker, topic, storedTopic(this.#matchedTopics, topicId)))
         return undefined;
       changed.push(topic);
     }
@@ -146,7 +152,7 @@ export class ReplicaReconciler {
     return [...ofRemovals, ...ofCopies, ...ofOpenings];
   }
 
-  /** Deletes the replicas of deleted topics, and sets aside those that moved or were replaced. */
+  /** Deletes the replicas of purged topics, and sets aside those that moved or were replaced. */
   async #removeUnwanted(
     image: MetadataImage,
     wanted: Wanted,
@@ -198,6 +204,8 @@ export class ReplicaReconciler {
         this.running.set(group, { ...running, wanted });
         const { topic, partition } = running.wanted;
         const isAffected =
+          topic.name !== wanted.topic.name ||
+          topic.deletion !== wanted.topic.deletion ||
           topic.config !== wanted.topic.config ||
           topic.queues !== wanted.topic.queues ||
           topic.schedules !== wanted.topic.schedules ||

@@ -31,10 +31,12 @@ export function defineQueuePart(
 function topicQueuesOf(topic: TopicImage, partition: number): TopicQueues {
   const { queues = [], nextQueueNumber: nextNumber = 1, config } = topic;
   return {
-    queues: queues.map((queue) =>
+    queues: queues.map((queue) => ({
+      ...queue,
       // A producer may reach a new partition before its leader opens the queue.
-      partition < queue.firstPartitionCount ? queue : { ...queue, from: "earliest" },
-    ),
+      from: partition < queue.firstPartitionCount ? queue.from : "earliest",
+      isPaused: queue.isPaused || topic.deletion !== undefined,
+    })),
     nextNumber,
     ...queueRetention(config),
   };

@@ -34,9 +34,11 @@ export function defineSchedulePart(
     return Promise.reject(new CodedError("INVALID_REQUEST", message));
   };
   const queues = (): QueuePart => parts().queues;
+  const isResting = (): boolean => topic().deletion !== undefined;
   const settingsOf = followSchedules(partition);
   return {
-    create: (context) => new SchedulePart(context, { ...options, queues, produce, isDiskFull }),
+    create: (context) =>
+      new SchedulePart(context, { ...options, queues, produce, isDiskFull, isResting }),
     settings: () => settingsOf(topic()),
   };
 }

@@ -15,6 +15,7 @@ import {
   type MetadataImage,
   partitionGroup,
   type PlacedGroup,
+  storedTopicChanges,
   targetReplicas,
 } from "@stratalog/metadata";
 import type { GossipChannel, MemberStep, RaftGroup } from "@stratalog/raft-host";
@@ -72,7 +73,7 @@ export class MemberChanges {
   }
 
   #follow(image: MetadataImage, previous: MetadataImage): void {
-    for (const [topicId, topic] of image.topics.changesSince(previous.topics)) {
+    for (const [topicId, topic] of storedTopicChanges(image, previous)) {
       const changing = topic?.partitions
         .filter(({ wanted }) => wanted !== undefined)
         .map((partition) => partitionGroup(topic, partition));

@@ -24,7 +24,7 @@ import { type BrokerReport, REPAIR_REPORT } from "./broker-report.ts";
 import { type HealthRules, HealthWatch, knownBrokers } from "./health-watch.ts";
 import type { RepairConfig } from "./repair-config.ts";
 import { type RepairInfo, repairsView } from "./repairs-view.ts";
-import { upkeepCommands } from "./upkeep.ts";
+import { purgesOfStranded, upkeepCommands } from "./upkeep.ts";
 
 /** What the controller repairs with. */
 export interface RepairTermOptions {
@@ -123,6 +123,8 @@ export class RepairTerm {
       await this.#collectReports(withSizes);
     }
     const changes = this.#plan();
+    const purges = purgesOfStranded(view.image, this.#pending.filter(isBlocked));
+    await this.#submitAll(purges.map((command) => this.#submit(command)));
     // A plan made without sizes is not carried out, since it could overfill a disk. Planning has
     // set `isBusy`, so the repeated round asks for the sizes.
     if (withSizes) await this.#submitAll(changes.map((change) => this.#begin(change)));

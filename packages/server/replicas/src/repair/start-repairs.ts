@@ -1,9 +1,16 @@
-import { type BrokerId, type Clock, CONTROLLER_GROUP, type Logger } from "@stratalog/base";
+import {
+  type BrokerId,
+  type Clock,
+  CONTROLLER_GROUP,
+  type GroupNumber,
+  type Logger,
+} from "@stratalog/base";
 import type { FileSystem } from "@stratalog/log-store";
 import type { Controller, Repairs, RepairsView } from "@stratalog/services";
 import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
 import type { LocalBroker } from "../local-broker.ts";
 import { REPAIR_REPORT } from "./broker-report.ts";
+import { DeletedTopicWatch } from "./deleted-topic-watch.ts";
 import { MemberChanges } from "./member-changes.ts";
 import { OldFiles } from "./old-files.ts";
 import { OwnDisk, reportable } from "./own-disk.ts";
@@ -30,7 +37,9 @@ export interface RepairOptions {
   readonly freeBytes: () => number;
   /** Free bytes below which producers are refused. */
   readonly reserveBytes: number;
-  /** Measures the age of files that were set aside. */
+  /** Whether this broker's replica of a group is about to miss the deadline of an erasure. */
+  readonly isErasureStuck: (group: GroupNumber) => boolean;
+  /** Measures the age of files that were set aside, and of deletions. */
   readonly wallClock: Clock;
   readonly logger: Logger;
 }
@@ -52,7 +61,7 @@ export interface RunningRepairs {
 /**
  * Starts this broker's share in repairing and moving replicas. The broker reports its health to the
  * controller, changes the members of the Raft groups that it leads, and deletes the files of
- * replicas that have moved away. While it is the controller, it also plans the repairs.
+ * replicas that have moved away and purges deleted topics. While it is the controller, it also plans the repairs.
  */
 export function startRepairs(local: LocalBroker, options: RepairOptions): RunningRepairs {
   const { view, calls, leaders, controller } = local;
@@ -84,9 +93,10 @@ export function startRepairs(local: LocalBroker, options: RepairOptions): Runnin
     needsRoom: () => roomBytes(options) === 0 || ownDisk.isFilling,
     wallClock: options.wallClock,
   });
+  const deletedTopics = watchDeletedTopics(local, options);
   REPAIR_REPORT.serve(calls, ({ withSizes }) => {
     const report = {
-      roomBytes: roomBytes(options),
+      roomBytes: roomBytes(options, deletedTopics.heldBytes),
       ...ownReport(local, replicas, withSizes),
       steps: members.steps,
     };
@@ -110,15 +120,33 @@ export function startRepairs(local: LocalBroker, options: RepairOptions): Runnin
     stopChanges: () => {
       members.stop();
       repairer.stop();
+      deletedTopics.stop();
     },
     stopDeleting: () => oldFiles.stop(),
   };
 }
 
+function watchDeletedTopics(local: LocalBroker, options: RepairOptions): DeletedTopicWatch {
+  const { view, logs, controller, steadyTime } = local;
+  const storedBytes = (group: GroupNumber): number => logs.group(group)?.storedBytes ?? 0;
+  return new DeletedTopicWatch({
+    ...options,
+    ...steadyTime,
+    view,
+    isController: () => controller.group?.isLeaderReady === true,
+    storedBytes,
+    disk: () => ({
+      freeBytes: options.freeBytes(),
+      reserveBytes: options.reserveBytes,
+      logBytes: logs.groups().reduce((sum, { group }) => sum + storedBytes(group), 0),
+    }),
+  });
+}
+
 /**
  * Bytes that new replicas may take. Producers are refused once only the disk's reserve is free. To
- * stay clear of that point, copies leave twice the reserve free.
+ * stay clear of that point, copies leave twice the reserve free. Deleted topics give way to them.
  */
-function roomBytes({ freeBytes, reserveBytes }: RepairOptions): number {
-  return reportable(freeBytes() - 2 * reserveBytes);
+function roomBytes({ freeBytes, reserveBytes }: RepairOptions, deletedBytes = 0): number {
+  return reportable(freeBytes() + deletedBytes - 2 * reserveBytes);
 }

@@ -3,9 +3,14 @@ import {
   allGroups,
   brokerStateOf,
   type ControllerCommand,
+  isRetiredReplica,
   type MetadataImage,
+  type PlacedGroup,
+  purgeCommand,
   replicaOn,
+  restorableTopics,
   stayingBrokers,
+  withResults,
 } from "@stratalog/metadata";
 import type { BrokerReport } from "./broker-report.ts";
 import type { ClusterDisks } from "./cluster-disks.ts";
@@ -29,6 +34,29 @@ export function upkeepCommands(
     (id) => brokerCommand(image, id, reports.get(id), disks) ?? [],
   );
   return [...ofBrokers, ...factorCommands(image)];
+}
+
+/**
+ * Purges the deleted topics whose blocked repair waiting cannot end: they hold up a decommission,
+ * or have lost a majority for good. An operator could otherwise only wait for a day.
+ */
+export function purgesOfStranded(
+  image: MetadataImage,
+  blocked: readonly { readonly placed: PlacedGroup }[],
+): readonly ControllerCommand[] {
+  const isStranded = ({ topic, set: { replicas } }: PlacedGroup): boolean =>
+    topic?.deletion !== undefined &&
+    (replicas.some(({ brokerId }) => brokerStateOf(image, brokerId).status === "leaving") ||
+      2 * replicas.filter((replica) => !isRetiredReplica(image, replica)).length <=
+        replicas.length);
+  const ids = new Set(
+    blocked.flatMap(({ placed }) => (isStranded(placed) ? placed.topic?.topicId : [])),
+  );
+  if (ids.size === 0) return [];
+  const topics = restorableTopics(image).filter((topic) =>
+    withResults(image, topic).some(({ topicId }) => ids.has(topicId)),
+  );
+  return [purgeCommand(topics, "brokers")];
 }
 
 function brokerCommand(

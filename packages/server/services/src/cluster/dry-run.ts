@@ -19,10 +19,17 @@ export interface DryRunResult<C extends ControllerCommand> {
  * Throws the error with which the controller would refuse it.
  */
 export function dryRun<C extends ControllerCommand>(
-  { metadata, random }: { readonly metadata: ClusterMetadata; readonly random: Random },
+  {
+    metadata,
+    random,
+    nowMs,
+  }: { readonly metadata: ClusterMetadata; readonly random: Random; readonly nowMs?: number },
   command: C,
 ): DryRunResult<C> {
-  const verdict = handleControllerCommand(metadata.image, command, { random });
+  const verdict = handleControllerCommand(metadata.image, command, {
+    random,
+    ...(nowMs !== undefined && { nowMs }),
+  });
   if (!verdict.ok) throw refusalError(verdict);
   // The type of the response follows from that of the command.
   const response = verdict.response as ControllerResponseOf<C>;

@@ -6,7 +6,7 @@ import type { Principal } from "../access/principal.ts";
 import type { QuotaPause } from "../access/quota-pause.ts";
 import type { Quotas } from "../access/quotas.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
-import type { PartitionFinder } from "../topics/partition-finder.ts";
+import { deletedDuringRead, type PartitionFinder } from "../topics/partition-finder.ts";
 import { TransactionRights } from "../transactions/transaction-rights.ts";
 import { CONSUME_SESSION_LIMITS, type ConsumeSessionLimits } from "./consume-limits.ts";
 import {
@@ -50,6 +50,7 @@ export class ConsumeSession {
   readonly #quotas: Quotas;
   readonly #stopListening: () => void;
   readonly #stopWatchingGrowth: () => void;
+  readonly #stopWatchingDeletions: () => void;
   readonly #principal: Principal;
   readonly #stream: ConsumeTransport;
   readonly #timers: Timers;
@@ -91,6 +92,7 @@ export class ConsumeSession {
     this.#quotas = options.quotas;
     this.#stopListening = options.access.onChange(() => this.#endForbidden(options.access));
     this.#stopWatchingGrowth = options.finder.onGrowth((topic) => this.#announceAgain(topic));
+    this.#stopWatchingDeletions = options.finder.onDeletion((topic) => this.#endDeleted(topic));
     this.#principal = options.principal;
     this.#stream = options.stream;
     this.#timers = options.timers;
@@ -209,6 +211,7 @@ export class ConsumeSession {
     this.#isClosed = true;
     this.#stopListening();
     this.#stopWatchingGrowth();
+    this.#stopWatchingDeletions();
     this.#quotaPause.cancel();
     for (const id of this.#subscriptions.keys()) this.#remove(id);
     this.#queue = [];
@@ -220,6 +223,13 @@ export class ConsumeSession {
     for (const subscription of this.#subscriptions.values()) {
       const error = access.refusal(this.#principal, "fetch", subscription.topic);
       if (error !== undefined) this.#fail(subscription, subscription.generation, error);
+    }
+  }
+
+  #endDeleted(topic: string): void {
+    for (const subscription of this.#subscriptions.values()) {
+      if (subscription.topic !== topic) continue;
+      this.#fail(subscription, subscription.generation, deletedDuringRead(topic));
     }
   }
 

@@ -1,5 +1,5 @@
 import { type Clock, CodedError } from "@stratalog/base";
-import type { FetchResult, PartitionBounds } from "@stratalog/partition";
+import type { FetchResult, PartitionBounds, PartitionService } from "@stratalog/partition";
 import {
   endOffsetOf,
   FIRST_COMPRESSIONS,
@@ -10,7 +10,11 @@ import {
 import type { Principal } from "../access/principal.ts";
 import type { ServiceMetrics } from "../ports/service-metrics.ts";
 import { PollSession, type PollSessionOptions } from "./poll-session.ts";
-import type { PartitionFinder, PartitionName } from "../topics/partition-finder.ts";
+import {
+  deletedDuringRead,
+  type PartitionFinder,
+  type PartitionName,
+} from "../topics/partition-finder.ts";
 import { TransactionRights } from "../transactions/transaction-rights.ts";
 import { abortedBelow } from "./aborted-below.ts";
 import { RackReader } from "./rack-reader.ts";
@@ -81,7 +85,7 @@ export class FetchService {
   /** Waits for batches and returns them as they are stored. Rejects with a CodedError. */
   async fetchBatches(request: RecordsFetch, principal: Principal): Promise<FetchResult> {
     try {
-      const result = await this.#finder.find(request, "fetch", principal).fetch(request);
+      const result = await this.#fetch(this.#finder.find(request, "fetch", principal), request);
       return this.#handOver(request, result, principal);
     } catch (error) {
       this.#metrics.fetchFailed(CodedError.from(error).code);
@@ -94,7 +98,7 @@ export class FetchService {
     try {
       const replica = this.#finder.find(request, "fetch", principal);
       // Batches in codecs other than none, gzip and zstd are recoded before they are opened.
-      const result = await this.#recodedReads.recode(await replica.fetch(request), replica, {
+      const result = await this.#recodedReads.recode(await this.#fetch(replica, request), replica, {
         ...request,
         compressions: FIRST_COMPRESSIONS,
         plainBytesMax: DECOMPRESSED_BYTES_MAX,
@@ -107,6 +111,15 @@ export class FetchService {
       this.#metrics.fetchFailed(CodedError.from(error).code);
       throw error;
     }
+  }
+
+  /** Throws if the topic was deleted while the call waited for records. */
+  async #fetch(replica: PartitionService, request: RecordsFetch): Promise<FetchResult> {
+    const topicId = this.#finder.topicIdOf(request.topic);
+    const result = await replica.fetch(request);
+    if (this.#finder.topicIdOf(request.topic) === topicId) return result;
+    result.release?.();
+    throw deletedDuringRead(request.topic);
   }
 
   /**

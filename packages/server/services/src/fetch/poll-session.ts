@@ -72,6 +72,8 @@ interface Entry {
   partition: PolledPartition;
   /** It stays undefined while the topic is being restored, so that each poll looks again. */
   replica: PartitionService | undefined;
+  /** The name under which `replica` was found. A client may give only the topic's id. */
+  topic?: string;
   stopListening: () => void;
   /** The bounds that the client has last received. */
   reported: PartitionBounds | undefined;
@@ -91,6 +93,7 @@ export class PollSession {
   /** What was read since the last answer. */
   readonly #outcomes = new Map<Entry, Outcome>();
   readonly #stopListening: () => void;
+  readonly #stopWatchingDeletions: () => void;
   #readBytes = 0;
   #isUncommitted = false;
   #rackReader: RackReader | undefined;
@@ -98,7 +101,8 @@ export class PollSession {
 
   constructor(options: PollSessionOptions) {
     this.#options = options;
-    this.#stopListening = options.access.onChange(() => this.#findAllAgain());
+    this.#stopListening = options.access.onChange(() => this.#findAgain());
+    this.#stopWatchingDeletions = options.finder.onDeletion((topic) => this.#findAgain(topic));
   }
 
   get partitionCount(): number {
@@ -157,6 +161,7 @@ export class PollSession {
   /** Releases every partition. */
   close(): void {
     this.#stopListening();
+    this.#stopWatchingDeletions();
     for (const entry of this.#entries.values()) entry.stopListening();
     for (const entry of this.#outcomes.keys()) this.#dropOutcome(entry);
     this.#entries.clear();
@@ -246,6 +251,7 @@ export class PollSession {
     const replica = finder.find({ topic: name, topicId, partition }, "fetch", principal);
     if (isRestoring(finder.settingsOf(name))) return replica;
     entry.replica = replica;
+    entry.topic = name;
     entry.stopListening = replica.onAvailable(() => {
       this.#due.add(entry);
       this.#wake();
@@ -253,9 +259,13 @@ export class PollSession {
     return replica;
   }
 
-  /** Rights are checked when a replica is found, so after a change of access all are found again. */
-  #findAllAgain(): void {
+  /**
+   * Finds the replicas of one topic again, or all. Finding checks the rights and that the topic
+   * exists, so it is repeated when either changes.
+   */
+  #findAgain(topic?: string): void {
     for (const entry of this.#entries.values()) {
+      if (topic !== undefined && entry.topic !== topic) continue;
       forgetReplica(entry);
       this.#due.add(entry);
     }

@@ -8,4 +8,10 @@ export interface PartitionContents {
     groups: readonly GroupNumber[],
     options: { readonly timeoutMs: number },
   ): Promise<boolean>;
+  /** The plain size of the partitions on their leader's disk, added up. */
+  sizeBytes(
+    leader: BrokerId,
+    groups: readonly GroupNumber[],
+    options: { readonly timeoutMs: number },
+  ): Promise<number>;
 }

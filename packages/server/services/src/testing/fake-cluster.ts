@@ -247,6 +247,10 @@ export class FakeCluster
     return Promise.resolve(asked.some(({ replica }) => replica.highWatermark > 0));
   }
 
+  sizeBytes(): Promise<number> {
+    return Promise.resolve(0);
+  }
+
   backUp(): Promise<number> {
     return Promise.resolve(0);
   }

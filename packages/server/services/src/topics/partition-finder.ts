@@ -44,12 +44,13 @@ export class PartitionFinder {
   readonly #replicas: Pick<ReplicaLookup, "lookup">;
   readonly #metadata: ClusterMetadata;
   readonly #growthListeners = new Set<(topic: string) => void>();
+  readonly #deletionListeners = new Set<(topic: string) => void>();
 
   constructor(options: PartitionFinderOptions) {
     this.#access = options.access;
     this.#replicas = options.replicas;
     this.#metadata = options.metadata;
-    this.#watchGrowth();
+    this.#watchTopics();
   }
 
   get clusterId(): string | undefined {
@@ -127,15 +128,33 @@ export class PartitionFinder {
     return () => void this.#growthListeners.delete(callback);
   }
 
-  #watchGrowth(): void {
+  /**
+   * Calls back with each name that has lost its topic. The replicas of a deleted topic keep running,
+   * so whoever holds one must let it go. Returns a function that unsubscribes.
+   */
+  onDeletion(callback: (topic: string) => void): () => void {
+    this.#deletionListeners.add(callback);
+    return () => void this.#deletionListeners.delete(callback);
+  }
+
+  /** The id of the topic that has a name now. */
+  topicIdOf(topic: string): TopicId | undefined {
+    return this.#metadata.image.topicIds.get(topic);
+  }
+
+  #watchTopics(): void {
     let { topics } = this.#metadata.image;
     this.#metadata.onChange(() => {
       const before = topics;
       topics = this.#metadata.image.topics;
       for (const [id, topic] of topics.changesSince(before)) {
-        const count = before.get(id)?.partitions.length ?? Infinity;
-        if (topic === undefined || topic.partitions.length <= count) continue;
-        for (const listener of this.#growthListeners) listener(topic.name);
+        const old = before.get(id);
+        if (old === undefined) continue;
+        if (topic?.name !== old.name) {
+          for (const listener of this.#deletionListeners) listener(old.name);
+        } else if (topic.partitions.length > old.partitions.length) {
+          for (const listener of this.#growthListeners) listener(topic.name);
+        }
       }
     });
   }
@@ -149,6 +168,11 @@ export class PartitionFinder {
       { details: { topic, topicId: known.topicId } },
     );
   }
+}
+
+/** Ends a read that began before its topic was deleted. The client then refreshes its metadata. */
+export function deletedDuringRead(topic: string): CodedError {
+  return new CodedError("NOT_LEADER", `topic ${topic} was deleted during the read; ask again`);
 }
 
 /** The error for a partition without a replica on this broker. It names the leader, if one is known. */

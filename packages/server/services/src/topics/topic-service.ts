@@ -10,17 +10,21 @@ import {
 import {
   type ControllerCommand,
   type ControllerResponseOf,
+  type DeletedTopic,
   erasureMsOf,
   idWindowMsOf,
   isProtected,
   keyBoundFeature,
+  LEVEL,
   type MetadataImage,
   type PartitionImage,
   pinnedDefaults,
   REPARTITION_ADVICE,
   resolveTopicConfig,
+  restorableTopics,
   snapshotOwnerOf,
   snapshotTopicsOf,
+  storedTopic,
   topicByName,
   type TopicConfigOverrides,
   type TopicImage,
@@ -31,12 +35,17 @@ import {
 import type { Access } from "../access/access.ts";
 import { ANSWER_SHARE, type Call } from "../call.ts";
 import { dryRun } from "../cluster/dry-run.ts";
-import { checkFormed, followChange, waitForChange } from "../cluster/metadata-wait.ts";
+import {
+  checkCurrent,
+  checkFormed,
+  followChange,
+  waitForChange,
+} from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata, Controller, Leaders } from "../ports/cluster.ts";
 import type { DeletionBackups } from "../ports/deletion-backups.ts";
 import type { PartitionContents } from "../ports/partition-contents.ts";
 import { checkUnprotected } from "./check-unprotected.ts";
-import { existingTopic, type PartitionFinder } from "./partition-finder.ts";
+import { existingTopic, type PartitionFinder, unknownTopic } from "./partition-finder.ts";
 import {
   changeCommand,
   checkSettingSizes,
@@ -46,7 +55,11 @@ import {
 import { topicHasRecords } from "./topic-has-records.ts";
 import type { TopicRefusals } from "./topic-refusals.ts";
 import { topicSettings, type TopicSettingDetails } from "./topic-settings.ts";
+import { topicSizeBytes } from "./topic-size.ts";
 import { describeTopic, isInternal, type TopicDetails } from "./topic-view.ts";
+
+/** A deletion waits this long for its topic's size, and otherwise goes ahead without it. */
+const SIZE_WAIT_MS = 2_000;
 
 /** Defaults for a new topic. */
 export interface TopicCreationDefaults {
@@ -94,6 +107,30 @@ export interface TopicGrowth {
 export interface GrownTopic {
   readonly topic: TopicDetails;
   readonly previousPartitionCount: number;
+}
+
+/** A topic to delete, by name or by id. With both, only if the name still belongs to that topic. */
+export interface TopicDeletionRequest {
+  readonly name?: string;
+  readonly topicId?: string;
+  /** Leaves nothing to restore. It also applies to a topic that is deleted already. */
+  readonly isFinal?: boolean;
+  readonly isDryRun?: boolean;
+}
+
+/** A deleted topic to restore. */
+export interface TopicUndeletion {
+  readonly name: string;
+  /** Absent: the latest deletion of the name. */
+  readonly topicId?: string;
+  readonly newName?: string;
+  readonly isDryRun?: boolean;
+}
+
+/** A topic that is back, and its queues whose names other queues had taken meanwhile. */
+export interface UndeletedTopic {
+  readonly topic: TopicDetails;
+  readonly renamedQueues: readonly { readonly from: string; readonly to: string }[];
 }
 
 /** Filter of a list of topics, which is sorted by name. */
@@ -199,29 +236,85 @@ export class TopicService {
   }
 
   /**
-   * Deletes a topic and its records, by name or by id. With both, only if the name still belongs to
-   * that topic. For `spentMs`, see `PendingDeletion`.
+   * Deletes a topic. Resolves with the time until which it can be restored, unless the deletion is
+   * final. For `spentMs`, see `PendingDeletion`.
    */
   async delete(
-    deletion: { readonly name?: string; readonly topicId?: string; readonly isDryRun?: boolean },
+    deletion: TopicDeletionRequest,
     call: Call,
     spentMs = 0,
-  ): Promise<void> {
-    const { access, metadata, controller, backups } = this.#options;
-    const { isDryRun = false, ...topic } = deletion;
+  ): Promise<{ readonly restorableUntilMs?: number | undefined }> {
+    const { access, metadata, controller, backups, clock } = this.#options;
+    const { isDryRun = false, isFinal = false, ...named } = deletion;
     checkFormed(metadata);
-    const name = topic.name ?? this.#options.finder.nameOf(topic.topicId ?? "", call.principal);
+    const name = named.name ?? this.#options.finder.nameOf(named.topicId ?? "", call.principal);
     access.demand(call.principal, "deleteTopic", name);
     // The controller compares the ids, because this broker's copy may be outdated.
-    const command = { type: "delete-topic", ...topic, name } as const;
-    if (isDryRun) return void dryRun(this.#options, command);
+    const command = { type: "delete-topic", ...named, name, ...(isFinal && { isFinal }) } as const;
+    if (isDryRun) return dryRun({ ...this.#options, nowMs: clock.wallMs() }, command).response;
+    const existing = topicByName(metadata.image, name);
+    const topic = (named.topicId ?? existing?.topicId) === existing?.topicId ? existing : undefined;
     // A refusal needs no upload. The controller decides, because the protection may just have ended.
-    if (isProtected(topicByName(metadata.image, name)?.config ?? {}))
+    if (isProtected(topic?.config ?? {}))
       await checkUnprotected(this.#options, name, "it cannot be deleted", call);
-    const backupMs = await backups.backUp({ topic: name, spentMs }, call);
+    const isMeasured = !isFinal && metadata.image.featureLevel >= LEVEL.deletedTopics;
+    const sizeMs = Math.ceil(Math.min(SIZE_WAIT_MS, call.timeoutMs / 4));
+    const [backupMs = 0, sizeBytes] = await Promise.all([
+      topic && backups.backUp({ topic: name, spentMs }, call),
+      topic && isMeasured ? topicSizeBytes(this.#options, topic, sizeMs) : undefined,
+    ]);
     const timeoutMs = Math.max(1, call.timeoutMs - backupMs);
-    const deleted = await controller.submit(command, { timeoutMs });
-    await this.#follow({ ...call, timeoutMs }, () => !metadata.image.topics.has(deleted.topicId));
+    const measured = { ...command, ...(sizeBytes !== undefined && { sizeBytes }) };
+    const deleted = await controller.submit(measured, { timeoutMs });
+    await this.#follow({ ...call, timeoutMs }, () =>
+      isFinal
+        ? storedTopic(metadata.image, deleted.topicId) === undefined
+        : !metadata.image.topics.has(deleted.topicId),
+    );
+    return deleted;
+  }
+
+  /** Brings a deleted topic back, or only checks whether it could come back. */
+  async undelete(restore: TopicUndeletion, call: Call): Promise<UndeletedTopic> {
+    const { access, metadata, controller } = this.#options;
+    const { isDryRun = false, ...wanted } = restore;
+    const { name, newName = name } = wanted;
+    checkFormed(metadata);
+    access.demand(call.principal, "deleteTopic", name);
+    if (newName !== name) {
+      // Permissions go by name, so another name could open the records to the caller.
+      access.demand(call.principal, "fetch", name);
+      access.demand(call.principal, "createTopic", newName);
+    }
+    this.#refuseHiddenTwin(newName, call);
+    const command = { type: "undelete-topic", ...wanted } as const;
+    // Below the level no deleted topic exists, and the controller may not know the command.
+    if (isDryRun || metadata.image.featureLevel < LEVEL.deletedTopics) {
+      const { response, image } = dryRun(this.#options, command);
+      return { topic: this.#preview(newName, { image }), renamedQueues: response.renamedQueues };
+    }
+    const { topicId, renamedQueues } = await controller.submit(command, {
+      timeoutMs: call.timeoutMs,
+    });
+    await this.#follow(call, () => metadata.image.topics.has(topicId));
+    // This broker may be cut off from the controller, and still have the topic as deleted.
+    const topic = storedTopic(metadata.image, topicId);
+    if (topic === undefined) throw unknownTopic(metadata, newName);
+    return { topic: this.#detailsOf({ ...topic, name: newName }), renamedQueues };
+  }
+
+  /** The deleted topics that the caller may describe: by name, and then the latest deletion first. */
+  listDeleted(prefix: string, { principal }: Pick<Call, "principal">): readonly DeletedTopic[] {
+    const { access, metadata } = this.#options;
+    checkCurrent(metadata);
+    return restorableTopics(metadata.image)
+      .filter(
+        ({ name }) => name.startsWith(prefix) && access.allows(principal, "describeTopic", name),
+      )
+      .toSorted((a, b) => {
+        if (a.name !== b.name) return a.name < b.name ? -1 : 1;
+        return b.deletion.deletedMs - a.deletion.deletedMs;
+      });
   }
 
   describe(name: string, { principal }: Pick<Call, "principal">): TopicDetails {

@@ -46,7 +46,7 @@ export function handleDeleteOffsets(
     );
   };
   const free = partitions.filter(({ topic }) => !isRead(topic));
-  const keys = committedKeys(group, free);
+  const keys = committedKeys(group, free, context);
   const subscribed = partitions.flatMap(({ topic }) => (isRead(topic) ? [topic] : []));
   if (keys.length === 0 || command.validateOnly === true) return accept([], { subscribed });
   const deleted: GroupRecord = {
@@ -58,12 +58,22 @@ export function handleDeleteOffsets(
 }
 
 /**
- * Those of the partitions that have a committed offset. Topics match by name, so the offsets of a
- * deleted topic of the same name are included.
+ * Those of the partitions that have a committed offset. A deleted topic of the same name keeps its
+ * offsets, because it may be restored. A name that this coordinator does not know matches by name.
  */
-function committedKeys(group: Group, wanted: DeleteOffsets["partitions"]): readonly PartitionKey[] {
-  const names = new Map(wanted.map(({ topic, partitions }) => [topic, new Set(partitions)]));
+function committedKeys(
+  group: Group,
+  wanted: DeleteOffsets["partitions"],
+  { topics }: GroupContext,
+): readonly PartitionKey[] {
+  const numbers = new Map(
+    wanted.map(({ topic, partitions }) => [
+      topics.byName(topic)?.topicId ?? topic,
+      new Set(partitions),
+    ]),
+  );
   return [...group.offsets].flatMap(([key, { topic }]) => {
-    return names.get(topic)?.has(parsePartitionKey(key).partition) === true ? [key] : [];
+    const { topicId, partition } = parsePartitionKey(key);
+    return (numbers.get(topicId) ?? numbers.get(topic))?.has(partition) === true ? [key] : [];
   });
 }

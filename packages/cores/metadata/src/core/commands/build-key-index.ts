@@ -1,6 +1,6 @@
 import { accept, type Done, shape, type Shaped } from "@stratalog/base";
 import { counterShape, topicIdShape } from "../fields.ts";
-import type { MetadataImage, TopicImage } from "../image.ts";
+import { type MetadataImage, storedTopic, type TopicImage } from "../image.ts";
 import { keyIndexState, misplacedKeyShape } from "../key-index-build.ts";
 import type { MetadataRecord } from "../records.ts";
 import { type TopicConfigOverrides, wantsKeyIndex } from "../topic-config.ts";
@@ -32,7 +32,7 @@ export function handleReportKeyIndex(
   image: MetadataImage,
   { topicId, build: number, partitions, misplaced }: ReportKeyIndex,
 ): CommandResult<Done> {
-  const topic = image.topics.get(topicId);
+  const topic = storedTopic(image, topicId);
   if (topic?.keyIndexBuild?.number !== number || keyIndexState(topic) !== "building") {
     return accept([], {});
   }

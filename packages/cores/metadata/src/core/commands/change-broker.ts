@@ -14,6 +14,7 @@ import {
   isRetiredReplica,
   stayingBrokers,
 } from "../broker-state.ts";
+import { restorableTopics, withResults } from "../deleted-topics.ts";
 import { brokerIdShape } from "../fields.ts";
 import {
   type BrokerRegistration,
@@ -24,7 +25,9 @@ import {
 import { allGroups } from "../placed-group.ts";
 import type { MetadataRecord } from "../records.ts";
 import { brokersOf, replicaOn, targetReplicas } from "../replica-set.ts";
+import { checkReplicaMinimum } from "../topic-config.ts";
 import type { CommandResult } from "./command-result.ts";
+import { purgeRecords } from "./purge-topics.ts";
 
 /** Marks brokers as leaving, so that their replicas move away, or takes the mark back. */
 export const decommissionBrokersShape = shape.object({
@@ -72,7 +75,10 @@ export function handleDecommissionBrokers(
   return (
     tooFew ??
     accept(
-      ids.map((id) => stateRecord(image, id, { status })),
+      [
+        ...ids.map((id) => stateRecord(image, id, { status })),
+        ...(isLeaving ? shrinkDeletedTopics(image, leftCount(image, ids)) : []),
+      ],
       {},
     )
   );
@@ -149,8 +155,26 @@ function stateRecord(
   return { type: "broker-state-changed", ...brokerStateOf(image, id), ...change };
 }
 
+function leftCount(image: MetadataImage, leaving: readonly BrokerId[]): number {
+  return stayingBrokers(image).filter(({ brokerId }) => !leaving.includes(brokerId)).length;
+}
+
+/** Nobody can alter a deleted topic, so its replication factor follows the number of brokers. */
+function shrinkDeletedTopics(image: MetadataImage, brokerCount: number): readonly MetadataRecord[] {
+  return restorableTopics(image)
+    .filter(({ replicationFactor }) => replicationFactor > brokerCount)
+    .flatMap((topic): readonly MetadataRecord[] => {
+      if (checkReplicaMinimum(topic.config, brokerCount) !== undefined) {
+        return purgeRecords(image, topic, "brokers");
+      }
+      const topicIds = withResults(image, topic).map(({ topicId }) => topicId);
+      const change = { topicIds, replicationFactor: brokerCount, growsWithCluster: false };
+      return [{ type: "replication-factor-changed", ...change }];
+    });
+}
+
 function refuseTooFewLeft(image: MetadataImage, leaving: readonly BrokerId[]): Refusal | undefined {
-  const left = stayingBrokers(image).filter(({ brokerId }) => !leaving.includes(brokerId)).length;
+  const left = leftCount(image, leaving);
   if (left === 0) return refuse("INVALID_REQUEST", "no broker would be left; add one first");
   const topics = topicsByName(image).filter((topic) => topic.replicationFactor > left);
   if (topics.length === 0) return undefined;
@@ -173,8 +197,8 @@ function refuseLoss(image: MetadataImage, broker: BrokerId): Refusal | undefined
     );
     return 2 * left.length <= voters.length;
   };
-  const dependent = allGroups(image).filter(({ set }) => {
-    if (replicaOn(set, broker) === undefined) return false;
+  const dependent = allGroups(image).filter(({ set, topic }) => {
+    if (replicaOn(set, broker) === undefined || topic?.deletion !== undefined) return false;
     // A superseded replica is left over from an abandoned move. It is in neither list, yet may have
     // become a voter. A group of fewer than three cannot spare any voter.
     const mayVote = brokersOf(set.wanted?.superseded ?? []).includes(broker);

@@ -158,7 +158,7 @@ function refuseOverLimit(
   if (replaced === undefined && queueCount >= perQueue) {
     return refuse("INVALID_REQUEST", `a queue can have ${perQueue} schedules; remove one first`);
   }
-  const { count, jobBytes } = scheduleTotals(image);
+  const { count, jobBytes } = scheduleTotals(image.topics);
   if (replaced === undefined && count >= perCluster) {
     return refuse(
       "INVALID_REQUEST",

@@ -1,7 +1,8 @@
 import { accept, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
 import { expectedBrokerCount, stayingBrokers } from "../broker-state.ts";
+import { LEVEL } from "../feature-level.ts";
 import { textMapShape, topicIdShape } from "../fields.ts";
-import { type MetadataImage, topicByName } from "../image.ts";
+import { type MetadataImage, storedTopic, topicByName } from "../image.ts";
 import { placePartitions } from "../placement.ts";
 import {
   checkCompactionLags,
@@ -81,7 +82,7 @@ export function handleCreateTopic(
   }
   const wrong =
     refuseName(name, isOwn) ??
-    (image.topics.has(topicId)
+    (storedTopic(image, topicId) !== undefined
       ? refuse("INVALID_REQUEST", `topic id ${topicId} is in use by another topic`)
       : undefined) ??
     (existing === undefined
@@ -100,13 +101,15 @@ export function handleCreateTopic(
     refuseNewArchive(image, config);
   if (wrongConfig !== undefined) return wrongConfig;
 
-  const { random } = context;
+  const { random, nowMs } = context;
   const placed =
     named ?? placePartitions({ image, partitionCount, replicationFactor, existing: [], random });
   if (placed === undefined) return refuseNoLeader();
   const isPinned = named !== undefined;
   const partitions = partitionImages({ image, placed, firstPartition: 0, isPinned });
-  const topic = { topicId, name, kind, replicationFactor, config, partitions };
+  const isDated = nowMs !== undefined && image.featureLevel >= LEVEL.deletedTopics;
+  const created = isDated && { createdMs: Math.floor(nowMs) };
+  const topic = { topicId, name, kind, replicationFactor, config, partitions, ...created };
   // A factor of 1 that is only the default of a small cluster is raised to 3 with the third broker.
   const growsWithCluster = chosenFactor === undefined && replicationFactor === 1;
   return accept(
@@ -115,7 +118,8 @@ export function handleCreateTopic(
   );
 }
 
-function refuseName(name: string, isOwn: boolean): Refusal | undefined {
+/** Refuses an invalid name, and a reserved one unless the topic is the cluster's own. */
+export function refuseName(name: string, isOwn: boolean): Refusal | undefined {
   const wrong = checkTopicName(name) ?? (isOwn ? undefined : checkClientTopicName(name));
   return wrong === undefined ? undefined : refuse("INVALID_TOPIC", wrong);
 }
@@ -124,7 +128,7 @@ function refuseName(name: string, isOwn: boolean): Refusal | undefined {
  * Refuses a name that differs from an existing one only in "." and "_": the metrics of the two
  * topics would be merged. Kafka has the same rule, so names stay portable.
  */
-function refuseCollision(image: MetadataImage, name: string): Refusal | undefined {
+export function refuseCollision(image: MetadataImage, name: string): Refusal | undefined {
   if (!/[._]/.test(name)) return undefined;
   const existing = metricsTwinOf(image, name);
   if (existing === undefined) return undefined;
@@ -148,7 +152,7 @@ function refusePartitionCount(image: MetadataImage, partitionCount: number): Ref
 
 /** Refuses more partitions than a cluster may have. */
 export function refusePartitionTotal(image: MetadataImage, added: number): Refusal | undefined {
-  if (partitionTotal(image) + added <= PARTITIONS_MAX) return undefined;
+  if (partitionTotal(image.topics) + added <= PARTITIONS_MAX) return undefined;
   return refuse("INVALID_PARTITIONS", `a cluster has at most ${PARTITIONS_MAX} partitions`);
 }
 

@@ -1,11 +1,18 @@
-import { accept, refuse, shape, type Shaped, type TopicId } from "@stratalog/base";
-import type { MetadataImage } from "../image.ts";
-import { isOrphanedResultsTopic } from "../results-topic.ts";
+import { accept, refuse, shape, type Shaped } from "@stratalog/base";
+import { DELETED_TOPIC_LIMITS, deletedTopicsNamed } from "../deleted-topics.ts";
+import { LEVEL } from "../feature-level.ts";
+import { counterShape, topicIdShape } from "../fields.ts";
+import { type DeletedTopic, type MetadataImage, topicByName, type TopicImage } from "../image.ts";
+import type { MetadataRecord } from "../records.ts";
+import { isOrphanedResultsTopic, isResultsTopic, resultsTopicOf } from "../results-topic.ts";
+import { snapshotOwnerOf } from "../snapshot-owners.ts";
+import { erasureMsOf } from "../topic-config.ts";
 import { noteDeletedArchive } from "./change-archive.ts";
 import { changeableTopic, namedTopic } from "./change-topic.ts";
-import type { CommandResult } from "./command-result.ts";
+import type { CommandResult, ControllerContext } from "./command-result.ts";
+import { purgeRecords } from "./purge-topics.ts";
 
-/** Deletes a topic with all its records. */
+/** Deletes a topic. Unless the deletion is final, the topic can be restored until it is purged. */
 export const deleteTopicShape = shape.object({
   name: shape.text,
   /**
@@ -13,23 +20,70 @@ export const deleteTopicShape = shape.object({
    * Absent: any topic.
    */
   topicId: shape.optional(shape.text),
+  /** Without an existing topic of this name and id, it purges the deleted ones that have them. */
+  isFinal: shape.optional(shape.flag),
+  /** See `TopicDeletion`. */
+  sizeBytes: shape.optional(counterShape),
 });
 export type DeleteTopic = Shaped<typeof deleteTopicShape>;
+
+/** The topic that was deleted. A final deletion has no time. */
+export const topicDeletedShape = shape.object({
+  topicId: topicIdShape,
+  restorableUntilMs: shape.optional(shape.integer()),
+});
+export type TopicDeleted = Shaped<typeof topicDeletedShape>;
 
 /** Refuses an unknown topic, and an id that is not the one of the named topic. */
 export function handleDeleteTopic(
   image: MetadataImage,
   command: DeleteTopic,
-): CommandResult<{ readonly topicId: TopicId }> {
+  { nowMs = 0 }: ControllerContext,
+): CommandResult<TopicDeleted> {
+  const purged = deletedTopicsMeant(image, command);
+  if (purged[0] !== undefined) {
+    const records = purged.flatMap((topic) => purgeRecords(image, topic, "requested"));
+    return accept(records, { topicId: purged[0].topicId });
+  }
   const find = isOrphanedResultsTopic(image, command.name) ? namedTopic : changeableTopic;
   const topic = find(image, command.name);
   if ("code" in topic) return topic;
-  const { name, topicId } = topic;
+  const { name, topicId, queues = [] } = topic;
   if (command.topicId !== undefined && command.topicId !== topicId) {
     return refuse("UNKNOWN_TOPIC_OR_PARTITION", `topic ${name} has another id now: ${topicId}`, {
       topic: name,
       topicId,
     });
   }
-  return accept([{ type: "topic-deleted", topicId }, ...noteDeletedArchive(topic)], { topicId });
+  if (command.isFinal === true || !canBeKept(image, topic)) {
+    return accept([{ type: "topic-deleted", topicId }, ...noteDeletedArchive(topic)], { topicId });
+  }
+  const earlierMs = deletedTopicsNamed(image, name)[0]?.deletion.deletedMs ?? -Infinity;
+  const deletedMs = Math.max(Math.floor(nowMs), earlierMs + 1);
+  const { sizeBytes } = command;
+  const type = "topic-soft-deleted";
+  const records: MetadataRecord[] = [
+    { type, topicId, deletedMs, ...(sizeBytes !== undefined && { sizeBytes }) },
+  ];
+  for (const results of queues.flatMap((queue) => resultsTopicOf(image, queue) ?? [])) {
+    records.push({ type, topicId: results.topicId, deletedMs });
+  }
+  return accept(records, { topicId, restorableUntilMs: deletedMs + DELETED_TOPIC_LIMITS.keptMs });
+}
+
+function deletedTopicsMeant(
+  image: MetadataImage,
+  { name, topicId, isFinal = false }: DeleteTopic,
+): readonly DeletedTopic[] {
+  if (!isFinal || isResultsTopic(name)) return [];
+  const named = deletedTopicsNamed(image, name);
+  if (topicId !== undefined) return named.filter((topic) => topic.topicId === topicId);
+  return image.topicIds.has(name) ? [] : named;
+}
+
+function canBeKept(image: MetadataImage, topic: TopicImage): boolean {
+  if (image.featureLevel < LEVEL.deletedTopics || isResultsTopic(topic.name)) return false;
+  // Later erasures of events would not reach their snapshots, which a restore would bring back.
+  const owner = topicByName(image, snapshotOwnerOf(image, topic) ?? "");
+  return owner === undefined || erasureMsOf(owner.config) === undefined;
 }

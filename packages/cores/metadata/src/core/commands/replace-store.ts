@@ -1,6 +1,6 @@
 import { accept, type Done, refuse, shape, type Shaped } from "@stratalog/base";
 import { isArchived } from "../archive-topic-config.ts";
-import type { MetadataImage } from "../image.ts";
+import { type MetadataImage, storedTopics } from "../image.ts";
 import type { MetadataRecord } from "../records.ts";
 import type { CommandResult } from "./command-result.ts";
 
@@ -11,16 +11,17 @@ export const replaceStoreShape = shape.object({
 });
 
 export function handleReplaceStore(
-  { archive, clusterId, topics }: MetadataImage,
+  image: MetadataImage,
   { lostStoreId, storeId }: Shaped<typeof replaceStoreShape>,
 ): CommandResult<Done> {
+  const { archive, clusterId } = image;
   if (archive === undefined || clusterId === undefined) {
     return refuse("INVALID_REQUEST", "the cluster has no archive");
   }
   // A repeated or concurrent command must not give up the new store too.
   if (archive.storeId !== lostStoreId) return accept([], {});
   const records: MetadataRecord[] = [];
-  for (const { topicId, config, archiveGeneration = 0 } of topics.values()) {
+  for (const { topicId, config, archiveGeneration = 0 } of storedTopics(image)) {
     if (isArchived(config))
       records.push({ type: "topic-archive-lost", topicId, turn: archiveGeneration + 1 });
   }

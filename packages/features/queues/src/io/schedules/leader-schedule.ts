@@ -34,6 +34,8 @@ export interface ScheduleOptions {
   readonly produce?: PartOwner["produce"];
   /** Whether the partition refuses records for lack of disk space. Default: it does not. */
   readonly isDiskFull?: () => boolean;
+  /** While this is true, times pass as they do while the brokers are down. Default: false. */
+  readonly isResting?: () => boolean;
   /** Counts times for metrics. It is called before they commit, so some may never take effect. */
   readonly onTimes?: (queue: string, outcome: ScheduleOutcome, count: number) => void;
 }
@@ -85,8 +87,9 @@ export class LeaderSchedule {
 
   /** Does what is due. Returns the wall-clock time of the next step, or Infinity if it is unknown. */
   step(): number {
-    const { context, writer } = this.#tools;
-    if (context.clock.monotonicMs() < this.#retryAtMs) return Infinity;
+    const { context, options, writer } = this.#tools;
+    if (context.clock.monotonicMs() < this.#retryAtMs || options.isResting?.() === true)
+      return Infinity;
     try {
       // This broker's zone data may lack a zone that the broker which took the definition knew.
       this.#timetable ??= timetableOf(this.definition.timing);

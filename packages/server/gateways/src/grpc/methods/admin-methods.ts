@@ -1,4 +1,9 @@
-import type { TopicConfigOverrides, TopicImage } from "@stratalog/metadata";
+import {
+  DELETED_TOPIC_LIMITS,
+  type DeletedTopic,
+  type TopicConfigOverrides,
+  type TopicImage,
+} from "@stratalog/metadata";
 import {
   type AddPartitionsRequest,
   type AlterTopicConfigRequest,
@@ -54,6 +59,7 @@ export function adminMethods(
       topic: topicToWire(await topics.create(creationFromWire(request), call)),
     })),
     ...topicChanges(environment),
+    ...deletedTopicMethods(environment),
     describeTopic: unary(({ name }, call) => ({ topic: topicToWire(topics.describe(name, call)) })),
     listTopics: unary(({ includeInternal, prefix, pageSize, pageToken }, call) => {
       const limit = numberFromWire(pageSize, PAGE_TOPICS);
@@ -104,9 +110,11 @@ type TopicChange = "deleteTopic" | "addPartitions" | "alterTopicConfig" | "valid
 function topicChanges({
   services: { topics },
 }: MethodEnvironment): Pick<ServiceMethods<Contract["AdminService"]>, TopicChange> {
-  const remove = async ({ name, topicId }: DeleteTopicRequest, call: Call, isDryRun = false) => {
-    await topics.delete({ name, ...(topicId !== "" && { topicId }), isDryRun }, call);
-    return {};
+  const remove = async (request: DeleteTopicRequest, call: Call, isDryRun = false) => {
+    const { name, topicId, now: isFinal } = request;
+    const deletion = { name, ...(topicId !== "" && { topicId }), isFinal, isDryRun };
+    const { restorableUntilMs } = await topics.delete(deletion, call);
+    return { restorableUntilMs };
   };
   const grow = async (request: AddPartitionsRequest, call: Call, isDryRun = false) => {
     const { name, partitionCount } = request;
@@ -125,13 +133,48 @@ function topicChanges({
     deleteTopic: unary(remove),
     addPartitions: unary(grow),
     alterTopicConfig: unary(alter),
-    validateTopicChange: unary(({ deleteTopic, addPartitions, alterTopicConfig }, call) => {
-      if (deleteTopic) return remove(deleteTopic, call, true);
-      if (addPartitions) return grow(addPartitions, call, true);
-      if (alterTopicConfig) return alter(alterTopicConfig, call, true);
+    validateTopicChange: unary(async ({ deleteTopic, addPartitions, alterTopicConfig }, call) => {
+      if (deleteTopic) return await remove(deleteTopic, call, true);
+      if (addPartitions) return await grow(addPartitions, call, true);
+      if (alterTopicConfig) return await alter(alterTopicConfig, call, true);
       throw invalidRequest("name the change to validate");
     }),
   };
+}
+
+function deletedTopicMethods({
+  services: { topics },
+}: MethodEnvironment): Pick<
+  ServiceMethods<Contract["AdminService"]>,
+  "listDeletedTopics" | "undeleteTopic"
+> {
+  return {
+    listDeletedTopics: unary(({ prefix, pageToken }, call) => {
+      // The token is the name and the time of the last deletion on the previous page.
+      const [lastName = "", lastMs] = pageToken.split("/");
+      const rest = topics
+        .listDeleted(prefix, call)
+        .filter(({ name, deletion }) =>
+          name === lastName ? deletion.deletedMs < Number(lastMs) : name > lastName,
+        );
+      const page = rest.slice(0, PAGE_TOPICS.max);
+      const last = page.length < rest.length ? page.at(-1) : undefined;
+      const nextPageToken = last === undefined ? "" : `${last.name}/${last.deletion.deletedMs}`;
+      return { topics: page.map(deletedToWire), nextPageToken };
+    }),
+    undeleteTopic: unary(async ({ name, topicId, newName, validateOnly: isDryRun }, call) => {
+      const choice = { ...(topicId !== "" && { topicId }), ...(newName !== "" && { newName }) };
+      const { topic, renamedQueues } = await topics.undelete({ name, ...choice, isDryRun }, call);
+      return { topic: topicToWire(topic), renamedQueues };
+    }),
+  };
+}
+
+function deletedToWire({ name, topicId, partitions, deletion }: DeletedTopic) {
+  const { deletedMs: deletedAtMs, sizeBytes } = deletion;
+  const restorableUntilMs = deletedAtMs + DELETED_TOPIC_LIMITS.keptMs;
+  const partitionCount = partitions.length;
+  return { name, topicId, partitionCount, deletedAtMs, restorableUntilMs, sizeBytes };
 }
 
 function clusterDescription({

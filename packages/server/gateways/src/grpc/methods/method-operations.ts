@@ -21,6 +21,8 @@ export const METHOD_OPERATIONS: {
   AdminService: {
     createTopic: "createTopic",
     deleteTopic: "deleteTopic",
+    undeleteTopic: "deleteTopic",
+    listDeletedTopics: "describeTopic",
     describeTopic: "describeTopic",
     listTopics: "describeTopic",
     describeTopicSizes: "describeTopic",

@@ -1,0 +1,114 @@
+// Which deleted topics there are, and which of them go first when room is needed.
+import { groupBy, PersistentMap, shape, type Shaped } from "@stratalog/base";
+import type { DeletedTopic, MetadataImage } from "./image.ts";
+import { isResultsTopic, resultsTopicName } from "./results-topic.ts";
+
+export const DELETED_TOPIC_LIMITS = {
+  /** For how long a deleted topic can be restored. */
+  keptMs: 86_400_000,
+  /** A topic is minor if it existed for less than this time, and is smaller than the next. */
+  minorLifetimeMs: 3_600_000,
+  minorSizeBytes: 10 * 1024 * 1024,
+  /** The partitions of minor topics that are kept, besides those of the latest deletion. */
+  minorPartitions: 200,
+} as const;
+
+/** What counts for a topic whose lifetime or size is not known. */
+const ASSUMED = { lifetimeMs: 365 * 86_400_000, sizeBytes: 1024 ** 3 };
+
+/**
+ * Why a deleted topic is purged. requested: a client asked for it. minor: there are too many minor
+ * topics. limit: the cluster needs its partitions or schedules. disk: a broker needs the space.
+ * erasure: it cannot carry out an erasure in time. brokers: its replicas are lost, or cannot move.
+ */
+export const purgeReasonShape = shape.oneOf([
+  "expired",
+  "requested",
+  "minor",
+  "limit",
+  "disk",
+  "erasure",
+  "brokers",
+]);
+export type PurgeReason = Shaped<typeof purgeReasonShape>;
+
+const summariesOf = PersistentMap.summarizer((values: Iterable<DeletedTopic>) => {
+  const topics = [...values];
+  return {
+    byName: groupBy(topics, ({ name }) => name),
+    minor: topics.filter((topic) => !isResultsTopic(topic.name) && isMinor(topic)),
+  };
+});
+
+/** The deleted topics, without the results topics, which come and go with their queues' topics. */
+export function restorableTopics({ deletedTopics }: MetadataImage): readonly DeletedTopic[] {
+  return [...deletedTopics.values()].filter(({ name }) => !isResultsTopic(name));
+}
+
+/** The deleted topics that had a name, the latest deletion first. */
+export function deletedTopicsNamed(image: MetadataImage, name: string): readonly DeletedTopic[] {
+  return summariesOf(image.deletedTopics)
+    .flatMap(({ byName }) => byName.get(name) ?? [])
+    .toSorted((a, b) => b.deletion.deletedMs - a.deletion.deletedMs);
+}
+
+/** A deleted topic, followed by the results topics of its queues. */
+export function withResults(image: MetadataImage, topic: DeletedTopic): readonly DeletedTopic[] {
+  const keeping = topic.queues?.filter(({ keepResultsMs }) => keepResultsMs !== undefined) ?? [];
+  return [topic, ...keeping.flatMap((queue) => deletedTopicsNamed(image, resultsTopicName(queue)))];
+}
+
+/** The deleted topics that are small and were short-lived, as those of a test suite are. */
+export function minorTopics(image: MetadataImage): readonly DeletedTopic[] {
+  return summariesOf(image.deletedTopics).flatMap(({ minor }) => minor);
+}
+
+/** Sorts by the product of size and lifetime, the lowest first. Among equals the oldest deletion leads. */
+export function inPurgeOrder(topics: readonly DeletedTopic[]): readonly DeletedTopic[] {
+  const worthOf = (topic: DeletedTopic): number => sizeBytesOf(topic) * lifetimeMsOf(topic);
+  return topics.toSorted(
+    (a, b) =>
+      Number(isMinor(b)) - Number(isMinor(a)) ||
+      worthOf(a) - worthOf(b) ||
+      a.deletion.deletedMs - b.deletion.deletedMs,
+  );
+}
+
+/**
+ * Chooses topics in the order of `inPurgeOrder` until they free the needed amount. It then spares
+ * those that the later ones have made unnecessary. If all together are not enough, it chooses all.
+ */
+export function chooseToFree(
+  topics: readonly DeletedTopic[],
+  needed: number,
+  amountOf: (topic: DeletedTopic) => number,
+): readonly DeletedTopic[] {
+  const chosen: DeletedTopic[] = [];
+  let surplus = -needed;
+  for (const topic of inPurgeOrder(topics)) {
+    if (surplus >= 0) break;
+    chosen.push(topic);
+    surplus += amountOf(topic);
+  }
+  return chosen.toReversed().filter((topic) => {
+    const amount = amountOf(topic);
+    if (amount > Math.max(0, surplus)) return true;
+    surplus -= amount;
+    return false;
+  });
+}
+
+function isMinor(topic: DeletedTopic): boolean {
+  const { minorLifetimeMs, minorSizeBytes } = DELETED_TOPIC_LIMITS;
+  return lifetimeMsOf(topic) < minorLifetimeMs && sizeBytesOf(topic) < minorSizeBytes;
+}
+
+function sizeBytesOf({ deletion }: DeletedTopic): number {
+  return deletion.sizeBytes ?? ASSUMED.sizeBytes;
+}
+
+/** A negative lifetime comes from a wrong clock, and says nothing. */
+function lifetimeMsOf({ createdMs, deletion: { deletedMs } }: DeletedTopic): number {
+  const isKnown = createdMs !== undefined && createdMs <= deletedMs;
+  return isKnown ? deletedMs - createdMs : ASSUMED.lifetimeMs;
+}

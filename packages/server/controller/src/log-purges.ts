@@ -1,0 +1,26 @@
+import type { Logger } from "@stratalog/base";
+import { isResultsTopic, type MetadataRecord, type PurgeReason } from "@stratalog/metadata";
+
+const REASONS: Readonly<Record<PurgeReason, string>> = {
+  expired: "its day has passed",
+  requested: "a client asked for that",
+  minor: "it was small and short-lived, and many such topics have been deleted since",
+  limit: "the cluster has reached its limit of partitions or schedules",
+  disk: "a broker needs the disk space",
+  erasure: "it could not have carried out an erasure in time",
+  brokers: "its replicas are lost, or cannot leave a decommissioned broker",
+};
+
+/** Test suites cause many purges, which must not bury the warnings that matter. */
+const ROUTINE: ReadonlySet<PurgeReason> = new Set(["expired", "requested", "minor"]);
+
+/** Tells operators which deleted topics these committed records have removed for good, and why. */
+export function logPurges(logger: Logger, records: readonly MetadataRecord[]): void {
+  for (const record of records) {
+    if (record.type !== "topic-purged" || isResultsTopic(record.name)) continue;
+    const { name: topic, topicId, reason } = record;
+    const isEarly = reason !== "expired" && reason !== "requested";
+    const message = `purged deleted topic ${topic}${isEarly ? " early" : ""}: ${REASONS[reason]}`;
+    logger[ROUTINE.has(reason) ? "info" : "warn"]({ topic, topicId, reason }, message);
+  }
+}
