@@ -29,6 +29,8 @@ export const LEVEL = {
   defaultBackups: 11,
   /** Deleted topics that can be restored, and the times at which topics are created. */
   deletedTopics: 11,
+  /** An object in the folder of an archive's base that says how far the base is erased. */
+  erasureNotes: 11,
 } as const;
 
 /** The levels below the base that the migration and the readers of stored data compare with. */

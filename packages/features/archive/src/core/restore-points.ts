@@ -37,6 +37,17 @@ export function baseFolder(
   return `${basesPrefix(base.clusterId, place)}${baseId(base)}/`;
 }
 
+/** The name of an empty object which says how far the base in `folder` is erased. */
+export function erasureNoteName(folder: string, erasedOffset: number): string {
+  return `${folder}erased-${fixedHex(erasedOffset)}`;
+}
+
+/** Returns undefined for any other name. */
+export function erasedOffsetOfNote(name: string): number | undefined {
+  const [, offset] = /\/erased-([0-9a-f]{14})$/.exec(name) ?? [];
+  return offset === undefined ? undefined : Number.parseInt(offset, 16);
+}
+
 /** The offsets up to `endOffset` whose objects lie in one folder. */
 export interface FolderRange {
   readonly folder: string;

@@ -35,6 +35,8 @@ export interface BucketOptions {
   readonly storeId?: () => string | undefined;
   /** How far back in time a restore can go. Default: 0. */
   readonly backupRetentionMs?: number;
+  /** Whether the feature level allows erasure notes. Default: it does not. */
+  readonly notesErasures?: () => boolean;
   /** Default: the work is done in the calling thread. */
   readonly blockTasks?: BlockTasks | undefined;
   readonly limits?: Partial<ArchiveLimits> | undefined;
@@ -96,6 +98,11 @@ export class Bucket {
   get answerMs(): number {
     const { startMs, endMs } = this.#probe;
     return Math.round(Math.min(endMs, this.options.clock.monotonicMs()) - startMs);
+  }
+
+  /** Whether deleted objects may live on as old versions. */
+  get mayKeepVersions(): boolean {
+    return this.store.url.startsWith("s3:");
   }
 
   get backupRetentionMs(): number {

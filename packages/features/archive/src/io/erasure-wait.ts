@@ -7,7 +7,12 @@ import {
   parseObjectName,
   partitionFolder,
 } from "../core/object-name.ts";
-import { baseFolder, restorePointName, restorePointsPrefix } from "../core/restore-points.ts";
+import {
+  baseFolder,
+  erasedOffsetOfNote,
+  restorePointName,
+  restorePointsPrefix,
+} from "../core/restore-points.ts";
 import { startNotesPrefix } from "../core/start-notes.ts";
 import type { Bucket } from "./bucket.ts";
 
@@ -64,10 +69,35 @@ export async function erasureWaitIn(
   // A directory that is not mounted looks empty too.
   await bucket.verify();
   // An older restore point may lead to the objects of an earlier cluster id.
-  if (!isRunning || restorePoint >= restorePointName(bucket.clusterId, place, state))
-    return undefined;
-  archive.sweep();
-  return withTrouble(archive, "the archive's restore point has not been rewritten yet");
+  if (isRunning && restorePoint < restorePointName(bucket.clusterId, place, state)) {
+    archive.sweep();
+    return withTrouble(archive, "the archive's restore point has not been rewritten yet");
+  }
+  const old = bucket.mayKeepVersions ? await findOldVersion(archive, offset) : undefined;
+  return old === undefined
+    ? undefined
+    : `the bucket has versioning, and keeps an old version of ${old}: it goes when a lifecycle ` +
+        "rule (NoncurrentVersionExpiration) expires it, or when you delete it";
+}
+
+/** Finds a deleted object that may have records which the mark removes, and can still be read. */
+async function findOldVersion(archive: LedArchive, offset: number): Promise<string | undefined> {
+  const { bucket, place } = archive;
+  // The first such object of each folder, until the folder's note clears it.
+  const suspects = new Map<string, string>();
+  for (const prefix of generationPrefixes(bucket.clusterId, place)) {
+    for await (const listed of listAll(bucket.store, prefix, { oldVersions: true })) {
+      const { name } = listed;
+      const folder = name.slice(0, name.lastIndexOf("/") + 1);
+      if ((erasedOffsetOfNote(name) ?? 0) > offset) suspects.delete(folder);
+      const isEarlier = (parseObjectName(folder, listed)?.firstOffset ?? Infinity) < offset;
+      if (isEarlier && !suspects.has(folder) && !isErased(archive, offset, name)) {
+        suspects.set(folder, name);
+      }
+    }
+  }
+  const [first] = suspects.values();
+  return first;
 }
 
 /** Whether an object, or a base's folder, is known to have no record that the mark removes. */

@@ -1,5 +1,5 @@
 import { type ArchiveTip, clusterPrefixAt, owesBase } from "../core/archive-state.ts";
-import { baseFolder } from "../core/restore-points.ts";
+import { baseFolder, erasureNoteName } from "../core/restore-points.ts";
 import { objectName } from "../core/object-name.ts";
 import { RetriedTask } from "./retried-task.ts";
 import { type ArchiveContext, proposeOrThrow } from "./archive-context.ts";
@@ -107,6 +107,10 @@ export class Rebaser {
     const folder = baseFolder(stored.place, id);
     const erasedOffset = Math.min(log.erasedOffset ?? 0, endOffset);
     this.#open = { folder, erasedOffset, setbacks };
+    // Without the note, the old versions of this base would hold up the erasures that it contains.
+    if (erasedOffset > 0 && bucket.mayKeepVersions && bucket.options.notesErasures?.() === true) {
+      await bucket.put(erasureNoteName(folder, erasedOffset), [], signal);
+    }
     Object.assign(this.#context.made, { plainBytes: 0, storedBytes: 0 });
     const uploadFrom = async (before: ArchiveTip): Promise<ArchiveTip | undefined> => {
       const made = await makeObject(this.#context, before, endOffset);

@@ -98,6 +98,7 @@ export class DirectoryObjectStore implements ObjectStore {
     options?: ListingOptions,
     signal?: AbortSignal,
   ): Promise<readonly ListedObject[]> {
+    if (options?.oldVersions === true) return Promise.resolve([]);
     if (prefix === UNFINISHED_PREFIX) return this.#listUnfinished(signal);
     return this.#call(0, signal, async () => {
       const objects = walkObjects(this.#root, prefix, options?.after ?? "", (path, first) =>

@@ -9,14 +9,14 @@ import {
 export async function* listAll(
   store: ObjectStore,
   prefix: string,
-  options: { readonly after?: string; readonly signal?: AbortSignal } = {},
+  { signal, ...first }: Omit<ListingOptions, "limit"> & { readonly signal?: AbortSignal } = {},
 ): AsyncIterable<ListedObject> {
-  let from: ListingOptions = options.after === undefined ? {} : { after: options.after };
+  let from: ListingOptions = first;
   for (;;) {
-    const page = await store.list(prefix, from, options.signal);
+    const page = await store.list(prefix, from, signal);
     yield* page;
     const last = page.at(-1);
     if (last === undefined || page.length < LISTING_MAX) return;
-    from = { after: last.name };
+    from = { ...first, after: last.name };
   }
 }

@@ -46,6 +46,7 @@ export class MemoryObjectStore implements ObjectStore {
     signal?: AbortSignal,
   ): Promise<readonly ListedObject[]> {
     signal?.throwIfAborted();
+    if (options?.oldVersions === true) return [];
     const after = options?.after ?? "";
     return [...this.objects]
       .filter(([name]) => name.startsWith(prefix) && name > after)

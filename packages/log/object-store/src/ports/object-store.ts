@@ -36,6 +36,8 @@ export interface ListingOptions {
   readonly after?: string;
   /** By default and at most {@link LISTING_MAX}. */
   readonly limit?: number;
+  /** Lists the names of deleted or replaced objects of which a bucket with versioning has a copy. */
+  readonly oldVersions?: true;
 }
 
 /** A row of a listing. */

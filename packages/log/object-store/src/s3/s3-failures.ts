@@ -114,6 +114,13 @@ export function failureOfEncryption(address: S3Address): StoreFailure {
   );
 }
 
+/** The failure to list the old versions in a bucket that is known to keep them. */
+export function failureOfVersions(address: S3Address): StoreFailure {
+  const advice = "give the brokers the permission s3:ListBucketVersions";
+  const message = `${placeOf(address)} has versioning, and does not list old versions: ${advice}.`;
+  return new StoreFailure("refused", message);
+}
+
 /** The failure of a listing that the store has taken for the download of an object. */
 export function failureOfEndpoint(address: S3Address): StoreFailure {
   const { hostname, pathname } = new URL(address.endpoint);

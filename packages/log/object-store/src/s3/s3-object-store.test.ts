@@ -45,6 +45,33 @@ async function storeThat(
   return { store, requests, time, endpoint };
 }
 
+it.each([
+  { status: 403, headers: {}, outcome: "0" },
+  { status: 403, headers: { "x-amz-version-id": "v1" }, outcome: "s3:ListBucketVersions" },
+  { status: 501, headers: { "x-amz-version-id": "v1" }, outcome: "0" },
+])("a listing of versions that gets $status, beside $headers, gives $outcome", async (row) => {
+  const { store } = await storeThat((response, { method }) => {
+    response.writeHead(method === "GET" ? row.status : 200, { etag: "e", ...row.headers }).end();
+  });
+  const outcome = store.list("a/", { oldVersions: true }).then(({ length }) => `${length}`, String);
+  expect(await outcome).toMatch(row.outcome === "0" ? /^0$/ : row.outcome);
+});
+
+it("old versions are listed once each across pages, without the current ones", async () => {
+  const row = (key: string, isLatest = false) =>
+    `<Version><Key>p/${key}</Key><IsLatest>${isLatest}</IsLatest><Size>1</Size></Version>`;
+  const more = "<NextKeyMarker>p/b</NextKeyMarker><NextVersionIdMarker>7</NextVersionIdMarker>";
+  const pages = [
+    `${row("a", true)}${row("b")}<IsTruncated>true</IsTruncated>${more}`,
+    `${row("b")}${row("c")}`,
+  ];
+  const { store, requests } = await storeThat((response) =>
+    response.end(`<ListVersionsResult>${pages.shift()}</ListVersionsResult>`),
+  );
+  expect(await store.list("", { oldVersions: true })).toMatchObject([{ name: "b" }, { name: "c" }]);
+  expect(requests[1]?.url).toContain("key-marker=p%2Fb&version-id-marker=7");
+});
+
 function listing(keys: readonly string[], token?: string): string {
   const rows = keys.map((key) => `<Contents><Key>${key}</Key><Size>1</Size></Contents>`);
   const more = token && `<NextContinuationToken>${token}</NextContinuationToken>`;

@@ -17,13 +17,21 @@ import {
   failureOfEncryption,
   failureOfEndpoint,
   failureOfProtocol,
+  failureOfVersions,
 } from "./s3-failures.ts";
 import { keysFrom } from "./s3-keys.ts";
-import { errorWord, type ListingPage, parseListing, rootElement } from "./s3-xml.ts";
+import {
+  errorWord,
+  type ListingPage,
+  parseListing,
+  parseOldVersions,
+  rootElement,
+} from "./s3-xml.ts";
 
 const ENCRYPTION_HEADER = "x-amz-server-side-encryption";
 /** Ends a listing that a store continues for ever. */
 const PAGES_MAX = 10_000;
+const VERSIONING_PROBE = "versioning-probe";
 
 /** The ports of an {@link S3ObjectStore}. */
 export interface S3StoreOptions extends DeadlineOptions {
@@ -37,6 +45,8 @@ export class S3ObjectStore implements ObjectStore {
   #address: S3Address;
   readonly #client: S3Client;
   readonly #deadline: CallDeadline;
+  /** Whether an answer has shown a version. A bucket cannot turn versioning off again. */
+  #hasVersions = false;
 
   constructor(address: S3Address, options: S3StoreOptions) {
     this.url = address.url;
@@ -105,6 +115,7 @@ export class S3ObjectStore implements ObjectStore {
     options?: ListingOptions,
     signal?: AbortSignal,
   ): Promise<ListedObject[]> {
+    if (options?.oldVersions === true) return await this.#listOldVersions(prefix, options, signal);
     const root = this.#address.prefix;
     const limit = listingLimit(options);
     const listed: ListedObject[] = [];
@@ -143,6 +154,44 @@ export class S3ObjectStore implements ObjectStore {
     return listed;
   }
 
+  async #listOldVersions(prefix: string, options: ListingOptions, signal?: AbortSignal) {
+    const { prefix: root } = this.#address;
+    const { after = "" } = options;
+    const listed: ListedObject[] = [];
+    let markers: Readonly<Record<string, string>> = after ? { "key-marker": root + after } : {};
+    for (let pageCount = 0; pageCount < PAGES_MAX; pageCount++) {
+      const query = { versions: "", prefix: root + prefix, ...markers };
+      const answer = await this.#send({ method: "GET", key: "", query }, 0, signal);
+      const page = isSuccess(answer) ? parseOldVersions(answer.body) : undefined;
+      if (page === undefined) return await this.#withoutVersionListing(answer, signal);
+      for (const object of page.objects) {
+        const [name, last] = [object.name.slice(root.length), listed.at(-1)?.name ?? after];
+        if (!name.startsWith(prefix) || !isObjectName(name) || name === last) continue;
+        if (name < last) throw failureOfProtocol(this.#address, "lists versions out of order");
+        if (listed.push({ ...object, name }) === listingLimit(options)) return listed;
+      }
+      if (!page.isTruncated) return listed;
+      if (page.markers === undefined) break;
+      markers = page.markers;
+    }
+    throw failureOfProtocol(this.#address, "never ends a listing of versions");
+  }
+
+  /** A bucket without versioning needs no permission to list versions. A write shows which it is. */
+  async #withoutVersionListing(answer: WholeResponse, signal?: AbortSignal): Promise<never[]> {
+    if (answer.status === 501) return [];
+    if (isSuccess(answer) && rootElement(answer.body) !== "ListBucketResult") {
+      throw failureOfProtocol(this.#address, "sent an incomplete listing", "faulty");
+    }
+    if (!isSuccess(answer) && answer.status !== 403) throw failureOfAnswer(this.#address, answer);
+    if (!this.#hasVersions) {
+      await this.put(VERSIONING_PROBE, [], signal);
+      await this.delete(VERSIONING_PROBE, signal);
+    }
+    if (this.#hasVersions) throw failureOfVersions(this.#address);
+    return [];
+  }
+
   async #page(query: ListingQuery, signal: AbortSignal | undefined): Promise<ListingPage> {
     const request = { method: "GET", key: "", query: { "list-type": "2", ...query } } as const;
     const answer = await this.#send(request, 0, signal);
@@ -160,6 +209,8 @@ export class S3ObjectStore implements ObjectStore {
     const answer = await this.#deadline.run(sizeBytes, signal, (ended) =>
       this.#client.send(address, request, ended),
     );
+    const { "x-amz-version-id": version = "null", "x-amz-delete-marker": marker } = answer.headers;
+    this.#hasVersions ||= version !== "null" || marker === "true";
     if (address.fallback === undefined || answer.status < 300) return answer;
     if (failureOfAnswer(address, answer).trouble !== "wrong-region") return answer;
     this.#address = { ...address, ...address.fallback, fallback: undefined };

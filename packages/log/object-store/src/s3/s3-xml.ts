@@ -37,6 +37,31 @@ export function parseListing(body: Uint8Array): ListingPage | undefined {
   };
 }
 
+/** One answer of ListObjectVersions, without the current versions and the delete markers. */
+export interface VersionsPage {
+  readonly objects: readonly ListedObject[];
+  readonly isTruncated: boolean;
+  /** The query that continues a truncated listing. */
+  readonly markers: Readonly<Record<string, string>> | undefined;
+}
+
+/** Undefined when the body is no whole listing of versions. */
+export function parseOldVersions(body: Uint8Array): VersionsPage | undefined {
+  const xml = decodeUtf8(body);
+  if (!/<\/List(?:Object)?VersionsResult>\s*$/.test(xml)) return undefined;
+  const objects = Array.from(xml.matchAll(/<Version>(.*?)<\/Version>/gs), ([, row = ""]) => row)
+    .filter((row) => textOf(row, "IsLatest") !== "true")
+    .map((row) => ({ name: textOf(row, "Key") ?? "", sizeBytes: Number(textOf(row, "Size")) }));
+  if (objects.some(({ name }) => name === "")) return undefined;
+  const [key, id] = [textOf(xml, "NextKeyMarker"), textOf(xml, "NextVersionIdMarker")];
+  const ofVersion = id !== undefined && { "version-id-marker": id };
+  return {
+    objects,
+    isTruncated: textOf(xml, "IsTruncated") === "true",
+    markers: key === undefined ? undefined : { "key-marker": key, ...ofVersion },
+  };
+}
+
 /** The name of a document's outermost element, or undefined if the body does not begin with one. */
 export function rootElement(body: Uint8Array): string | undefined {
   const start = Buffer.from(body.subarray(0, 1024)).toString();

@@ -9,7 +9,7 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import type { FileSystem } from "@stratalog/log-store";
-import { type ControllerCommand, storedTopic } from "@stratalog/metadata";
+import { type ControllerCommand, LEVEL, storedTopic } from "@stratalog/metadata";
 import type { ObjectStore } from "@stratalog/object-store";
 import type { BlockTasks } from "@stratalog/record-batch";
 import type { Controller } from "@stratalog/services";
@@ -94,10 +94,12 @@ export class BrokerArchive implements ReplicaArchives {
         .filter((one) => one.isTakenOver)
         .map((one) => one.clusterId);
     const storeId = () => local.view.image.archive?.storeId;
+    const notesErasures = () => local.view.image.featureLevel >= LEVEL.erasureNotes;
     const { configured } = options;
     const blockTasks = configured?.store.blockTasks;
     this.bucket =
-      configured && new Bucket({ ...options, ...configured, takenOverIds, storeId, blockTasks });
+      configured &&
+      new Bucket({ ...options, ...configured, takenOverIds, storeId, notesErasures, blockTasks });
     this.default = new ArchiveDefault(local, configured);
     serveProgress(local.calls, options.progress);
     const collector = new ProgressCollector(local, options.progress.groupsTopic);
