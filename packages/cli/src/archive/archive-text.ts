@@ -1,5 +1,5 @@
 import { formatBytes } from "@stratalog/base";
-import type { ArchiveFault, PartitionArchive } from "@stratalog/client";
+import type { Admin, ArchiveFault, PartitionArchive } from "@stratalog/client";
 import type { CommandOutput } from "../shared/client-command.ts";
 import { formatSpan } from "../output/figures.ts";
 import { totalsOf } from "./archive-findings.ts";
@@ -47,6 +47,18 @@ export function turnsArchiveOff(change: {
     change.set?.[ENABLE]?.trim().toLowerCase() === "false" ||
     change.reset?.includes(ENABLE) === true
   );
+}
+
+/** As `turnsArchiveOff`, but a reset leaves a default backup on. */
+export async function endsArchive(
+  admin: Admin,
+  topic: string,
+  change: Parameters<typeof turnsArchiveOff>[0],
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (change.reset?.includes(ENABLE) !== true) return turnsArchiveOff(change);
+  const { config } = await admin.describeTopic(topic, { signal });
+  return config.some(({ name, source }) => name === ENABLE && source === "topic");
 }
 
 /** What is lost when a topic's archive is turned off. */

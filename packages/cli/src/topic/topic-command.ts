@@ -1,7 +1,7 @@
 import { machineClock, machineTimers } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import type { Command } from "commander";
-import { endingNotice, turnsArchiveOff } from "../archive/archive-text.ts";
+import { endingNotice, endsArchive, turnsArchiveOff } from "../archive/archive-text.ts";
 import { type ChangeOptions, WAITING_HELP, withChangeOptions } from "../shared/change-options.ts";
 import {
   acceptLossOption,
@@ -258,7 +258,7 @@ async function alterSettings(
   const change = { ...(set && { set }), reset: options.reset };
   const { dryRun } = options;
   const alter = () => client.admin().alterConfig(name, change, { signal, dryRun });
-  if (turnsArchiveOff(change)) {
+  if (await endsArchive(client.admin(), name, change, signal)) {
     const partitions = await client.admin().describeTopicArchive(name, { signal });
     if (partitions.length > 0) output.note(endingNotice(name, partitions));
     // The notice is the preview, also before `remote.log.delete.on.disable` allows the change.
