@@ -13,7 +13,7 @@ const PAUSE_MS = 1_500;
 
 /** Sends the same open loop to a plain and an archived topic, in turn. The first pair warms up. */
 export async function measureProducers(log: Stratalog, roundCount: number): Promise<void> {
-  await log.admin().createTopic({ name: "plain" });
+  await log.admin().createTopic({ name: "plain", tieredStorage: false });
   await log.admin().createTopic({ name: "archived", config: { "remote.storage.enable": "true" } });
   await using producer = log.producer();
   const value = randomBytes(VALUE_BYTES);

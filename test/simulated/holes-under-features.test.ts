@@ -136,7 +136,9 @@ test("readers get all of a committed transaction, and nothing of an aborted one"
 });
 
 test("the archive gets every record", async () => {
-  using cluster = await agedCluster({ settingsOf: () => ["remote.storage.url=file:///archive"] });
+  using cluster = await agedCluster({
+    settingsOf: () => ["remote.storage.url=file:///archive", "remote.storage.default=false"],
+  });
   await damageForAWhile(cluster);
   await cluster.alter({ "remote.storage.enable": "true", "remote.upload.interval.ms": "1000" });
   const archived = () => cluster.leaderNow(0)?.describe().archive?.endOffset;

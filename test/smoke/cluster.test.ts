@@ -22,6 +22,7 @@ beforeAll(async () => {
   archive = await mkdtemp(join(tmpdir(), "stratalog-archive-"));
   const settings = {
     "remote.storage.url": pathToFileURL(archive).href,
+    "remote.storage.default": "false",
     "log.cleaner.backoff.ms": 200,
     "group.initial.rebalance.delay.ms": 0,
     "groups.topic.num.partitions": 3,

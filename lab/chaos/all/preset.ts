@@ -55,6 +55,7 @@ export const all: Preset = (dice, { directory, "one-address": hasOneAddress }) =
   return {
     settings: {
       "remote.storage.url": pathToFileURL(archive).href,
+      "remote.storage.default": "false",
       "groups.topic.num.partitions": 2,
       "group.heartbeat.interval.ms": 500,
       "log.cleaner.backoff.ms": 1_000,

@@ -15,6 +15,7 @@ beforeAll(async () => {
   const settings = {
     "log.cleaner.backoff.ms": 100,
     "remote.storage.url": pathToFileURL(bucket).href,
+    "remote.storage.default": "false",
   };
   cluster = await ProcessCluster.start({ brokers: 1, settings });
   log = connect({ brokers: cluster.addresses });

@@ -75,7 +75,9 @@ describe("a topic of two objects", () => {
     expect([await offsetAt(-2, 9), await offsetAt(-5, 9), await offsetAt(-5, 8)]).toEqual([
       0, 3, -1,
     ]);
-    const { config } = await log.admin().createTopic({ name: "other", partitions: 1 });
+    const { config } = await log
+      .admin()
+      .createTopic({ name: "other", partitions: 1, tieredStorage: true });
     const size = { name: "segment.bytes", value: String(64 * 2 ** 20) };
     expect(config).toContainEqual({ ...size, source: "default" });
     const resources = [{ resourceType: 2, resourceName: "other", configurationKeys: [size.name] }];
@@ -105,7 +107,10 @@ describe("a topic of two objects", () => {
     const said: string[] = [];
     const warn = (_fields: object, message: string) => void said.push(message);
     await using reader = cluster.connect({ logger: { ...silentLogger, warn } });
-    const reading = reader.consumer({ assign: [{ topic: "orders", partition: 0, offset: 0 }] });
+    const reading = reader.consumer({
+      assign: [{ topic: "orders", partition: 0, offset: 0 }],
+      autoOffsetReset: "earliest",
+    });
     const first = reading[Symbol.asyncIterator]().next();
     await expect
       .poll(() => said.join(), SOON)

@@ -12,7 +12,11 @@ import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 const COUNT = 600;
 const FIRST_MS = Date.UTC(2020, 0, 1);
 const ALL = Array.from({ length: COUNT }, (_, at) => at);
-const SMALL = { "segment.bytes": "16384", "remote.upload.interval.ms": "1000" };
+const SMALL = {
+  "remote.storage.enable": "true",
+  "segment.bytes": "16384",
+  "remote.upload.interval.ms": "1000",
+};
 const TIERED = { ...SMALL, "local.retention.bytes": "0" };
 
 let cluster;
@@ -23,7 +27,7 @@ beforeAll(async () => {
   bucket = await mkdtemp(join(tmpdir(), "stratalog-bucket-"));
   const settings = {
     "remote.storage.url": pathToFileURL(bucket).href,
-    "remote.storage.default": "true",
+    "remote.backup.retention.ms": 0,
     "group.initial.rebalance.delay.ms": 0,
     "auto.replica.rebalance.enable": "false",
   };

@@ -97,7 +97,7 @@ beforeAll(async () => {
     await admin.createTopic({ name, partitions: 1, config: { ...ARCHIVED, ...config } });
   }
   await admin.createQueue({ name: "mail" });
-  await admin.createTopic({ name: "last", partitions: 1 });
+  await admin.createTopic({ name: "last", partitions: 1, tieredStorage: false });
   for (const value of "0123") await archiveRecord(original.log, value);
   await eventually("the metadata is backed up", async () =>
     (await restore("plan")).stderr.includes("restored empty: last"),

@@ -51,6 +51,8 @@ async function start(directory: string, url: string) {
     "node.id=1",
     `data.dir=${directory}`,
     `remote.storage.url=${url}`,
+    "remote.storage.default=false",
+    "remote.backup.retention.ms=0",
     ...ports,
     ...small,
   ];

@@ -46,7 +46,7 @@ test.skipIf(!canRun(needsS3Server("the restore of single topics from an S3 bucke
     await using producer = log.producer();
     const config = { "segment.bytes": "65536", "remote.upload.interval.ms": "1000" };
     await admin.createTopic({ name: "orders", partitions: 3, tieredStorage: true, config });
-    await admin.createTopic({ name: "other", partitions: 1 });
+    await admin.createTopic({ name: "other", partitions: 1, tieredStorage: false });
     await cluster.createTopic("bank");
     for (let round = 0; round < 10; round++) {
       const records = Array.from({ length: 30 }, (_, at) => ({

@@ -52,6 +52,15 @@ describe.skipIf(!canRunKubernetes("the Helm chart"))("the Helm chart", () => {
     }
   });
 
+  it("leaves the backup's default to the brokers, unless a value decides", async () => {
+    const textOf = async (archive: object) => {
+      const rendered = await render({ archive: { url: "s3://bucket", ...archive } });
+      return JSON.stringify(rendered.one("ConfigMap"));
+    };
+    expect(await textOf({})).not.toContain("remote.storage.default");
+    expect(await textOf({ default: false })).toContain("remote.storage.default: false");
+  });
+
   it("restarts pods for new settings, and not for growth", async () => {
     const podOf = async (values: object) => (await render(values)).one("StatefulSet").spec.template;
     const pod = await podOf({});

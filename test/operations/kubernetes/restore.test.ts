@@ -33,7 +33,7 @@ test.skipIf(!canRunKubernetes("a restore by the Helm chart"))(
     const original = await Rendered.of(programs, values);
     for (const id of PODS) await pods.start(original, id);
     await shows("cluster health", /^healthy/);
-    await pods.strata("topic create orders -p 1 --archive -c remote.upload.interval.ms=1000");
+    await pods.strata("topic create orders -p 1 -c remote.upload.interval.ms=1000");
     await pods.strata("produce orders", "a\nb\n");
     const { clusterId } = await status();
     await archived(clusterId, /0 to 1/);

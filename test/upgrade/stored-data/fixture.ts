@@ -81,7 +81,10 @@ export async function planCluster({ brokers, level }: Pick<Fixture, "brokers" | 
     ...(level >= 2 && { "group.reconnect.ms": 1_000, "log.cleaner.backoff.ms": 100 }),
   };
   const cluster = await ProcessCluster.create({ brokers, settings });
-  const archive = level >= 3 && { "remote.storage.url": pathToFileURL(bucketOf(cluster)).href };
+  const archive = level >= 3 && {
+    "remote.storage.url": pathToFileURL(bucketOf(cluster)).href,
+    "remote.storage.default": "false",
+  };
   for (const { plan } of cluster.brokers) Object.assign(plan.settings, archive);
   return cluster;
 }

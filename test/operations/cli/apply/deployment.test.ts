@@ -30,7 +30,6 @@ it.each([1, 3] as const)(
       brokers,
       settings: {
         "access.admin.password.file": password,
-        "remote.storage.default": "true",
         "remote.storage.url": pathToFileURL(join(folder, "archive")).href,
       },
     });
@@ -48,7 +47,8 @@ it.each([1, 3] as const)(
     expect(await strata(["apply", file, ...connection])).toMatchObject(unchanged);
     const { stdout: input } = await strata(["export", ...connection]);
     expect(input.match(new RegExp(`replicationFactor: ${brokers}\n`, "g"))).toHaveLength(3);
-    expect(input.match(/tieredStorage: true/g)).toHaveLength(3);
+    // The default backup is the brokers' choice, and not the topic's.
+    expect(input).not.toMatch(/tieredStorage|remote\./);
     expect(await strata(["apply", "-", ...connection], { input })).toMatchObject(unchanged);
   },
   120_000,
