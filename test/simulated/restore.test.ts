@@ -8,7 +8,7 @@ import { ANONYMOUS } from "@stratalog/services";
 import { describe, expect, it, onTestFailed } from "vitest";
 import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { OperatedCluster } from "./operated-cluster.ts";
-import { directoryOf } from "./stopped-directories.ts";
+import { directoryOf, skipWaitsOf } from "./stopped-directories.ts";
 
 const ARCHIVED = {
   "remote.storage.enable": "true",
@@ -39,16 +39,15 @@ async function found(founders: number, joiners = 0, config = {}, settings: strin
       await cluster.pass(4_000);
     },
     wipeAll: () => ids.forEach((id) => cluster.wipe(id)),
-    restore: (options = {}) =>
-      restoreCluster({ store, directory: directoryOf(cluster, 1), isDryRun: false, ...options }),
-    recover: (survivors: readonly number[], options = {}) =>
-      recoverCluster({
-        directories: survivors.map((id) => directoryOf(cluster, id)),
-        surveys: [],
-        isDryRun: false,
-        archive: { store },
-        ...options,
-      }),
+    restore({ directory = directoryOf(cluster, 1), ...options } = {}) {
+      const onProgress = skipWaitsOf(directory);
+      return restoreCluster({ store, directory, onProgress, isDryRun: false, ...options });
+    },
+    recover(survivors: readonly number[], options = {}) {
+      const directories = survivors.map((id) => directoryOf(cluster, id));
+      const archive = { store, onProgress: skipWaitsOf(directories[0]!) };
+      return recoverCluster({ directories, surveys: [], isDryRun: false, archive, ...options });
+    },
     objectsOf: (part: string) => store.names().filter((name) => name.includes(part)),
   };
 }

@@ -5,7 +5,7 @@ import { MemoryObjectStore } from "@stratalog/object-store";
 import { expect, it } from "vitest";
 import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { ClockCluster } from "../kit/simulation/clocks/clock-cluster.ts";
-import { directoryOf } from "./stopped-directories.ts";
+import { directoryOf, skipWaitsOf } from "./stopped-directories.ts";
 
 const WINDOW_MS = 120_000;
 const ARCHIVED = { "remote.storage.enable": "true", "remote.upload.interval.ms": "1000" };
@@ -46,12 +46,14 @@ class ArchivedCluster extends ClockCluster {
     await this.#startAlone(1);
   }
 
-  async recover(survivor: number, options = {}): Promise<void> {
+  async recover(survivor: number, options: { archive?: object } = {}): Promise<void> {
     for (const id of this.ids) if (id !== survivor) this.wipe(id);
     this.crash(survivor);
     this.setClocks(0);
     const directories = [this.#directory(survivor)];
-    await recoverCluster({ directories, surveys: [], isDryRun: false, ...options });
+    const onProgress = skipWaitsOf(directories[0]!);
+    const archive = options.archive && { ...options.archive, onProgress };
+    await recoverCluster({ directories, surveys: [], isDryRun: false, ...options, archive });
     await this.#startAlone(survivor);
   }
 

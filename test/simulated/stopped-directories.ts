@@ -1,5 +1,5 @@
 import { type KeyValueStore, silentLogger } from "@stratalog/base";
-import { ManualTime } from "@stratalog/base/testing";
+import { ManualTime, settle } from "@stratalog/base/testing";
 import { recoverCluster } from "@stratalog/broker";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import type { ChangingCluster } from "../kit/simulation/changing-cluster.ts";
@@ -31,6 +31,13 @@ export function directoryOf(
     featureLevels: BUILD_FEATURE_LEVELS,
   };
   return { environment, path: DATA_DIRECTORY };
+}
+
+/** An `onProgress` that lets a directory's time pass while a take-over waits for a sign of life. */
+export function skipWaitsOf({ environment }: ReturnType<typeof directoryOf>) {
+  return ({ unit }: { readonly unit: string }): void => {
+    if (unit === "milliseconds") void settle().then(() => environment.clock.advance(1_000));
+  };
 }
 
 /** Recovers a cluster from the directories of some stopped brokers. */

@@ -19,7 +19,12 @@ import {
 } from "@stratalog/controller";
 import { countStart } from "@stratalog/data-directory";
 import { HttpAuthenticator } from "@stratalog/gateways";
-import { LeaderTable, partitionContents, type ReplicaRegistry } from "@stratalog/replicas";
+import {
+  BackupSearch,
+  LeaderTable,
+  partitionContents,
+  type ReplicaRegistry,
+} from "@stratalog/replicas";
 import { BrokerAccess } from "./access/broker-access.ts";
 import { readAdministrator } from "./access/read-administrator.ts";
 import { WatchedClock } from "./clock/watched-clock.ts";
@@ -189,6 +194,10 @@ class RunningBroker implements Broker {
     );
     const formation = this.#createFormation(storage, peers, storedMetadata);
     this.#formation = formation;
+    this.#status.watchRefusals(() =>
+      formation.obstacle === undefined ? peers.refusals() : [formation.obstacle],
+    );
+    this.#gate.watchObstacle(() => formation.obstacle);
     const peer = await this.#startPeers(storage, peers, storedMetadata);
     // Until the cluster has formed, `#gate` answers the clients.
     const clientPorts = await this.#openClientPorts(peers, access, http);
@@ -374,7 +383,7 @@ class RunningBroker implements Broker {
 
   #createPeers(storage: Storage): Peers {
     const { logs, runs, directory } = storage;
-    const peers = new Peers({
+    return new Peers({
       environment: this.#environment,
       config: this.#config,
       incarnation: directory.incarnation,
@@ -387,8 +396,6 @@ class RunningBroker implements Broker {
         this.#handleGroupFailure(group, reason);
       },
     });
-    this.#status.watchRefusals(() => peers.refusals());
-    return peers;
   }
 
   async #startPeers(
@@ -410,6 +417,11 @@ class RunningBroker implements Broker {
 
   #createFormation(storage: Storage, peers: Peers, metadata: StoredMetadata): Formation {
     const { steadyTime, random, logger, featureLevels } = this.#environment;
+    const { ignoredClusters = "all" } = this.#config.archive ?? {};
+    const search =
+      storage.objects !== undefined && ignoredClusters !== "all"
+        ? new BackupSearch({ store: storage.objects, ignoredClusters, clock: steadyTime.clock })
+        : undefined;
     return new Formation({
       identity: storage.directory,
       seeds: this.#config.seeds,
@@ -418,6 +430,7 @@ class RunningBroker implements Broker {
       metadata,
       calls: peers.hub.calls,
       isRejected: (seed) => peers.hub.isRejected(seed),
+      obstacle: () => search?.obstacle(),
       store: storage.directory.keyValue,
       timers: steadyTime.timers,
       random,

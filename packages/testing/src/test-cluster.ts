@@ -6,6 +6,7 @@ import { pathToFileURL } from "node:url";
 import { CodedError, type Logger, machineTime, silentLogger, type Time } from "@stratalog/base";
 import {
   type Broker,
+  type BrokerConfig,
   loadBrokerConfig,
   nodeEnvironment,
   type ScheduleProbe,
@@ -247,7 +248,7 @@ export class TestCluster implements AsyncDisposable {
     const ports = LISTENERS.flatMap((name) =>
       usual?.[name] === undefined ? [] : [`listeners.${name}.port=${usual[name]}`],
     );
-    const config = loadBrokerConfig({ flags: [...flags, ...ports] });
+    const config = besideAnyBackup(loadBrokerConfig({ flags: [...flags, ...ports] }));
     const start: BrokerStart = { cluster: this, id, logger: silentLogger };
     brokerStarts.publish(start);
     const real = nodeEnvironment(config, {
@@ -333,6 +334,11 @@ function refuseClientTls([flags = []]: readonly (readonly string[])[]): void {
     "`http: true` needs a client listener without TLS: leave out listeners.client.tls.*, or run " +
       "`strata http --tls-ca FILE` against this cluster",
   );
+}
+
+/** A test cluster always begins empty, and tests often share a store or keep it between runs. */
+function besideAnyBackup(config: BrokerConfig): BrokerConfig {
+  return { ...config, archive: config.archive && { ...config.archive, ignoredClusters: "all" } };
 }
 
 async function archiveSettingsOf(directory: string | undefined): Promise<Record<string, string>> {

@@ -44,7 +44,7 @@ async function strata(...args: readonly string[]) {
   });
 }
 
-async function start(directory: string, url: string) {
+async function start(directory: string, url: string, ...settings: readonly string[]) {
   const ports = ["client", "peer", "kafka", "http"].map((name) => `listeners.${name}.port=0`);
   const small = ["wal.file.bytes=1048576", "disk.reserve.bytes=0", "groups.topic.num.partitions=2"];
   const flags = [
@@ -55,6 +55,7 @@ async function start(directory: string, url: string) {
     "remote.backup.retention.ms=0",
     ...ports,
     ...small,
+    ...settings,
   ];
   const config = loadBrokerConfig({ flags });
   const onFatal = (reason: string, cause: unknown) => {
@@ -291,82 +292,64 @@ async function atTerminal<T>(typed: string, action: () => Promise<T>): Promise<T
   return await action().finally(() => (process.stderr.isTTY = isTTY));
 }
 
-test("a take-over asks first, and the original can repair its backup after a mistaken one", async () => {
+test("a take-over is refused while the original runs, and asks first once it has stopped", async () => {
   const [store, home, second, third] = await Promise.all([1, 2, 3, 4].map(temporaryFolder));
   const url = pathToFileURL(store!).href;
   const run = (line: string) => runStrata(line, { XDG_CONFIG_HOME: home! });
-  await using original = await startTestCluster({
-    brokers: 3,
-    settings: { "remote.storage.url": url },
-  });
+  await using original = await startTestCluster({ settings: { "remote.storage.url": url } });
   await using log = original.connect();
   const { clusterId } = await log.admin().describeCluster();
-  const configs = {
-    carts: { ...ARCHIVED, "index.keys": "true", "erasure.ms": "60000" },
-    orders: TOPICS.orders,
-    prices: { ...TOPICS.prices, "deletion.protection": "true" },
-  };
-  for (const [name, config] of Object.entries(configs)) {
-    await log.admin().createTopic({ name, partitions: 1, config });
-    await log.producer().send({ topic: name, key: "k", value: "kept" });
-    await archived(log, name);
-  }
+  const config = { ...ARCHIVED, "index.keys": "true", "erasure.ms": "60000" };
+  await log.admin().createTopic({ name: "carts", partitions: 1, config });
+  await log.producer().send({ topic: "carts", key: "k", value: "kept" });
+  await archived(log, "carts");
   await run(`profile add production --brokers ${original.addresses[0]}`);
   expect((await run("topic alter carts --set retention.ms=30 --dry-run")).stderr).toContain(
     "the backup will not keep them, because the topic has erasure",
   );
   const restore = (rest: string) =>
     run(`cluster restore --from ${url} --cluster-id ${clusterId} ${rest}`);
-  const restorable = async () => (await restore(third!)).stdout;
-  const whole = /carts\/0 +0 to [^]*prices\/0 +0 to /;
-  await expect.poll(restorable, SELDOM).toMatch(whole);
+  await expect.poll(async () => (await restore(third!)).stdout, SELDOM).toMatch(/carts\/0 +0 to /);
+  const refused = { stderr: expect.stringContaining(`cluster ${clusterId} is running`) };
+  expect(await restore(`${third} --take-over --execute`)).toMatchObject(refused);
+  expect(await readdir(third!)).toEqual([]);
   await restore(`${second} --execute`);
-  {
-    await using practice = await start(second!, url);
-    // The original's records become obsolete once the test cluster has its own copies.
-    const copies = async () =>
-      (await readdir(store!, { recursive: true })).filter(
-        (name) => !name.startsWith(clusterId) && name.endsWith("whole"),
-      );
-    await expect.poll(copies).toHaveLength(2);
-    await run(`profile add practice --brokers ${practice.address}`);
-    const takeOver = () => run("cluster take-over --profile practice");
-    const stderr = expect.stringContaining(`deletes the backup of cluster ${clusterId}`);
-    expect(await atTerminal("n\n", takeOver)).toMatchObject({ code: 2, stderr });
-    expect(await takeOver()).toMatchObject({
-      code: 2,
-      stderr: expect.stringContaining("confirm with --yes"),
-    });
-    const confirmed = await run("cluster take-over --profile practice --yes");
-    expect(confirmed).toMatchObject({ code: 0, stderr });
-    await expect
-      .poll(async () => (await run("archive verify")).stdout, SELDOM)
-      .toMatch(/topic alter carts[^]*orders: .*1 fault[^]*topic alter prices/);
-  }
+  await using practice = await start(second!, url);
+  await run(`profile add practice --brokers ${practice.address}`);
+  expect(await run("cluster take-over --profile practice --yes")).toMatchObject(refused);
+  expect(await run("archive verify --deep --profile production")).toMatchObject({ code: 0 });
 
-  await run("topic alter prices --set deletion.protection=false");
-  const advice = (await run("archive verify")).stdout;
-  for (const [line] of advice.matchAll(/topic alter .*/g)) {
-    expect(await run(line)).toMatchObject({ code: 0 });
+  await original.stopBroker(1);
+  const takeOver = () => run("cluster take-over --profile practice");
+  const stderr = expect.stringContaining(`deletes the backup of cluster ${clusterId}`);
+  expect(await atTerminal("n\n", takeOver)).toMatchObject({ code: 2, stderr });
+  expect(await takeOver()).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("confirm with --yes"),
+  });
+  expect(await run("cluster take-over --profile practice --yes")).toMatchObject({
+    code: 0,
+    stderr,
+  });
+
+  // The original was only stopped, and repairs its backup as the manual says.
+  const ofOriginal = () => readdir(join(store!, clusterId), { recursive: true });
+  await expect.poll(async () => (await ofOriginal()).join()).not.toMatch(/\/0\/0/);
+  await practice[Symbol.asyncDispose]();
+  await original.startBroker(1);
+  const verify = () => run("archive verify --deep --profile production");
+  await expect.poll(async () => (await verify()).stdout, SELDOM).toContain("topic alter carts");
+  for (const [line] of (await verify()).stdout.matchAll(/topic alter .*/g)) {
+    expect(await run(`${line} --profile production --yes`)).toMatchObject({ code: 0 });
   }
-  for (const id of [1, 2, 3]) {
-    await original.stopBroker(id);
-    await original.startBroker(id);
-  }
-  expect((await run("cluster health --wait 60")).stdout).toBe("healthy\n");
-  await expect.poll(() => run("archive verify orders"), SELDOM).toMatchObject({ code: 0 });
-  await expect.poll(restorable, SELDOM).toMatch(whole);
-  for (const name of Object.keys(configs)) await archived(log, name);
-  expect(await run("archive verify --deep")).toMatchObject({ code: 0 });
-  expect(await restore(`${third} --execute`)).toMatchObject({ code: 0 });
-  await using again = await start(third!, url);
-  for (const name of Object.keys(configs)) {
-    for (const each of [log, again.log]) expect(await recordsOf(each, name)).toEqual(["0 k kept"]);
-  }
+  await expect.poll(async () => (await restore(third!)).stdout, SELDOM).toMatch(/carts\/0 +0 to /);
+  await expect.poll(verify, SELDOM).toMatchObject({ code: 0 });
 });
 
-test("a cluster that forms on the store of a lost one warns of it, and the list tells them apart", async () => {
-  const [store, first, second, third] = await Promise.all([1, 2, 3, 4].map(temporaryFolder));
+test("only a test cluster, or one that ignores it, forms beside the backup of a lost one", async () => {
+  const [store, first, second, third, dev] = await Promise.all(
+    [1, 2, 3, 4, 5].map(temporaryFolder),
+  );
   const url = pathToFileURL(store!).href;
   const restore = () =>
     strata("cluster", "restore", "--from", url, third!).then(({ stdout }) => stdout, String);
@@ -379,15 +362,14 @@ test("a cluster that forms on the store of a lost one warns of it, and the list 
     await archived(lost.log, "orders");
     await expect.poll(restore, SELDOM).toContain("orders/0");
   }
-  await using empty = await start(second!, url);
-  await expect
-    .poll(() => strata("cluster", "health", "--brokers", empty.address), SELDOM)
-    .toEqual({
-      stdout: "healthy\n",
-      stderr: expect.stringContaining(`another cluster, ${lostId}`),
-    });
+  await expect(
+    strata("dev", "--brokers", "1", "--data", dev!, "--archive", store!),
+  ).rejects.toThrow(`another cluster (${lostId}), and the data directory is empty`);
+  await using empty = await start(second!, url, `remote.storage.ignored.clusters=${lostId}`);
   await expect.poll(restore, SELDOM).toContain(", empty");
   await empty.log.admin().createTopic({ name: "orders", partitions: 1, config: ARCHIVED });
   await expect.poll(restore, SELDOM).toContain("1 topic (orders), no records");
   expect(await restore()).toMatch(new RegExp(`${lostId}.*\\(orders\\), \\d+ B of records`));
+  await using forTests = await startTestCluster({ archive: store! });
+  expect(forTests.brokerIds).toEqual([1]);
 });

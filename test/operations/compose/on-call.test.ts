@@ -154,7 +154,7 @@ describe.skipIf(!isPossible).each(["machine", "hosts"])(
       await expectWhole();
     });
 
-    it("restores the whole cluster, after a new deployment has formed an empty one", async () => {
+    it("restores the whole cluster, after a new deployment has refused to form an empty one", async () => {
       const [plan = "", restore = "", takeOver = ""] = steps("Restoring the whole cluster");
       expect((await reader.attempt(plan)).stderr).toContain("is running");
       const id = /of cluster (\S+)/.exec(await backedUp())?.[1];
@@ -162,8 +162,8 @@ describe.skipIf(!isPossible).each(["machine", "hosts"])(
       await reader.run(loseAll);
       await writeDeployment();
       expect(await reader.run(plan)).toContain("orders/0");
-      await reader.run(`./cluster.sh start\n${loseAll}`);
-      await reader.run(restore.replace("--execute", `$& --cluster-id ${id}`));
+      expect((await reader.attempt("./cluster.sh start")).stderr).toContain(`cluster (${id})`);
+      await reader.run(`./cluster.sh stop\n${restore}`);
       expect(await reader.run(takeOver)).toContain(`may delete the objects of ${id}`);
       await expectWhole();
     });

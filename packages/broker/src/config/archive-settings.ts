@@ -84,8 +84,9 @@ export const archiveSettings = {
     )
     .default([])
     .describe(
-      "The ids of other clusters that have a backup in the same store, separated by commas. The " +
-        "broker warns of any unrelated cluster that is not listed, because it may be a lost one.",
+      "The ids of other clusters that have a backup in the same store, separated by commas. A " +
+        "new cluster does not form beside a backup that is not listed, because its brokers may " +
+        "have lost their disks. A cluster that has formed does not need this setting.",
     ),
   "remote.backup.retention.ms": whole(0, Number.MAX_SAFE_INTEGER)
     .default(7 * DAY_MS)

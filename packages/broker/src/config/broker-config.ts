@@ -201,8 +201,8 @@ export interface ArchiveConfig {
   readonly deleteDelayMs: number;
   /** Time for which the objects of deleted records, and all backups, are kept. */
   readonly backupRetentionMs: number;
-  /** The ids of other clusters whose backups in the store cause no warning. */
-  readonly ignoredClusters: readonly string[];
+  /** The clusters beside whose backups a new one may form. Only test clusters have "all". */
+  readonly ignoredClusters: readonly string[] | "all";
 }
 
 /** The checked configuration of a broker. */

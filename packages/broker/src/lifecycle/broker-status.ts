@@ -39,8 +39,8 @@ export class BrokerStatus implements BrokerHealth {
   }
 
   /**
-   * Sets the source of the reasons why other brokers refuse this one. Until it has registered,
-   * these are reported instead of the phase, because they are why the broker is stuck in it.
+   * Sets the source of the reasons why this broker is kept out of a cluster. Until it has
+   * registered, these are reported instead of the phase, because they are why it is stuck there.
    */
   watchRefusals(refusals: () => readonly string[]): void {
     this.#refusals = refusals;

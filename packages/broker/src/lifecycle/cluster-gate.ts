@@ -1,6 +1,6 @@
 import type { AccessState } from "@stratalog/access";
 import { CodedError } from "@stratalog/base";
-import { type ControllerCommand, emptyImage, type ControllerResponseOf } from "@stratalog/metadata";
+import { emptyImage } from "@stratalog/metadata";
 import type {
   ClusterMetadata,
   ClusterUpgrade,
@@ -64,6 +64,7 @@ export class ClusterGate {
   #services: ClusterServices | undefined;
   #isCurrent = false;
   #restriction: StartRestriction | undefined;
+  #obstacle: () => string | undefined = () => undefined;
   readonly #callbacks = new Set<() => void>();
 
   readonly metadata: ClusterMetadata;
@@ -89,9 +90,10 @@ export class ClusterGate {
     const services = (): ClusterServices | undefined =>
       this.#restriction?.isClosed === true ? undefined : this.#services;
     const restriction = (): StartRestriction | undefined => this.#restriction;
+    const obstacle = (): string | undefined => this.#obstacle();
     const formed = (): ClusterServices => {
       const current = services();
-      if (current === undefined) throw notFormed();
+      if (current === undefined) throw notFormed(obstacle());
       return current;
     };
     const isCurrent = (): boolean => this.#isCurrent;
@@ -108,6 +110,9 @@ export class ClusterGate {
       get isCurrent() {
         return isCurrent();
       },
+      get obstacle() {
+        return obstacle();
+      },
       onChange: (callback) => {
         callbacks.add(callback);
         return () => {
@@ -116,14 +121,7 @@ export class ClusterGate {
       },
     };
     this.controller = {
-      submit: <C extends ControllerCommand>(
-        command: C,
-        options: { readonly timeoutMs: number },
-      ): Promise<ControllerResponseOf<C>> => {
-        const current = services();
-        if (current === undefined) return Promise.reject(notFormed());
-        return current.controller.submit(command, options);
-      },
+      submit: async (command, call) => formed().controller.submit(command, call),
     };
     this.replicas = replicasGate(() => services()?.replicas);
     this.upgrade = {
@@ -144,7 +142,7 @@ export class ClusterGate {
       hasRecords: async (...query) => formed().contents.hasRecords(...query),
       sizeBytes: async (...query) => formed().contents.sizeBytes(...query),
     };
-    this.stores = { replaceStore: async (change) => formed().stores.replaceStore(change) };
+    this.stores = storesGate(() => formed().stores);
     this.queueActivity = { read: (...query) => formed().queueActivity.read(...query) };
     this.queueLeaders = { queuesAt: (...place) => formed().queueLeaders.queuesAt(...place) };
     this.health = healthGate(() => services()?.health);
@@ -157,6 +155,11 @@ export class ClusterGate {
     this.#services = services;
     services.metadata.onChange(() => this.#notify());
     this.#notify();
+  }
+
+  /** Sets the source of the reason why no cluster forms, for the message of the refusals. */
+  watchObstacle(obstacle: () => string | undefined): void {
+    this.#obstacle = obstacle;
   }
 
   /** Sets what holds until `markCurrent`. */
@@ -209,9 +212,9 @@ function healthGate(current: () => Health | undefined): Health {
   };
 }
 
-function notFormed(): CodedError {
+function notFormed(obstacle: string | undefined): CodedError {
   const message = "the cluster has not formed yet: for that all brokers of `seeds` must run";
-  return new CodedError("CLUSTER_NOT_FORMED", message);
+  return new CodedError("CLUSTER_NOT_FORMED", obstacle ?? message);
 }
 
 function noCoordinator(of = "groups"): CodedError {
@@ -299,4 +302,11 @@ class CoordinatorGate implements GroupCoordinator {
 
 function scrubGate(scrub: () => Scrub): Scrub {
   return { describe: () => scrub().describe(), startPass: () => scrub().startPass() };
+}
+
+function storesGate(stores: () => StoreReplacements): StoreReplacements {
+  return {
+    replaceStore: async (change) => stores().replaceStore(change),
+    checkTakeOver: async (...check) => stores().checkTakeOver(...check),
+  };
 }

@@ -16,6 +16,8 @@ export function hostArchive(
   const archive = new BrokerArchive(localBrokerOf(deps), {
     clusterId: present(storage.directory.identity.clusterId, "the cluster's id"),
     configured: config.archive && storage.objects && { ...config.archive, store: storage.objects },
+    incarnation: deps.peers.incarnation,
+    electionMs: config.raft.electionMs,
     controller: controller.node.client,
     ledOffsets: () => groups.ledOffsets(),
     knownClocks: () => (clock instanceof WatchedClock ? clock.knownClocks() : undefined),

@@ -39,6 +39,7 @@ export async function openStorage(
 ): Promise<Storage> {
   const { fileSystem, random, clock, timers, logger } = environment;
   const objects = config.archive && environment.openObjectStore(config.archive);
+  stops.add("object store", () => objects?.close());
   let checkFreeSpace = (): Promise<void> => Promise.resolve();
   // The ballast is a file that is deleted to make room when the disk is completely full.
   const ballast = new DiskBallast({

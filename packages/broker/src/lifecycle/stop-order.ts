@@ -32,6 +32,7 @@ export const STOP_ORDER = [
   "copies",
   "replicas",
   "archive",
+  "object store",
   "queue recoder",
   "index threads",
   "controller",

@@ -19,6 +19,9 @@ import { namesStore, useStore } from "./use-store.ts";
 const SKIPPED_WORK =
   "work may be skipped: groups and queues keep their progress, even if its output is among the " +
   "lost records. Set such groups back with `strata group reset-offsets`, and add such jobs again";
+const NO_TAKE_OVER =
+  "without --from, nothing shows whether the former cluster still runs, so the new one deletes " +
+  "none of its archived objects until you run `strata cluster take-over`";
 const UNREQUESTED_COMMITS =
   "a transaction that its producer never committed may get committed, because some of this data " +
   "is from before feature level 5: check the last records of each transactional producer";
@@ -151,6 +154,7 @@ function notesOf(report: RecoveryReport, isDryRun: boolean): readonly string[] {
     ...(report.maySkipWork ? [SKIPPED_WORK] : []),
     ...(report.mayTearTransactions ? [TORN_TRANSACTIONS] : []),
     ...(report.mayConfuseTransactions ? [UNREQUESTED_COMMITS] : []),
+    ...(report.isArchiveUnseen ? [NO_TAKE_OVER] : []),
     isDryRun
       ? "nothing was changed: add --execute"
       : "done; when every directory is recovered, start the brokers and restart all clients",

@@ -46,8 +46,9 @@ Examples:
   strata cluster take-over --dry-run
   strata cluster take-over
 
-Never run this in a test restore. It deletes the original cluster's backup of topics with erasure or
-compaction at once, and the rest over time. You cannot undo it.`;
+It deletes the original cluster's backup of topics with erasure or compaction at once, and the rest
+over time. You cannot undo it. The command watches the store for up to 25 seconds, and refuses if
+the original is running. It cannot tell a stopped cluster from a lost one.`;
 
 /** Adds `strata cluster restore`, `restore-once` and `take-over`. */
 export function addRestore(cluster: Command, context: CliContext): void {

@@ -62,7 +62,7 @@ export async function useStore<T>(
   const store = nodeEnvironment(config, { logger: silentLogger }).openObjectStore(config.archive);
   const onProgress = (progress: ArchiveProgress): void => output.progress(progressText(progress));
   try {
-    return await action({ store: readOnlyStore(store, signal), onProgress }, config);
+    return await action({ store: readOnlyStore(store, signal), signal, onProgress }, config);
   } finally {
     await store.close();
   }
@@ -71,5 +71,6 @@ export async function useStore<T>(
 function progressText({ unit, done, total }: ArchiveProgress): string {
   if (unit === "partitions") return `listing partitions ${progressBar(done, total)}`;
   const bar = shareBar(Math.min(1, done / total), BAR_COLUMNS);
+  if (unit === "milliseconds") return `checking that the original cluster has stopped ${bar}`;
   return `downloading ${bar} ${formatBytes(done)} of ${formatBytes(total)}`;
 }

@@ -7,6 +7,12 @@ import { httpGet } from "./http-probe.ts";
 
 const READY_MS_MAX = 60_000;
 const READY_POLL_MS = 25;
+/** Brokers wait beside such a backup until an operator acts, so waiting for them is of no use. */
+const FOUND_BACKUP = /the store \S+ has the backup of another cluster \([^)]*\)/;
+const WAYS_OUT =
+  ", and the data directory is empty. To start afresh, delete that backup, name another store, or " +
+  "list those ids in --set remote.storage.ignored.clusters=ID,ID. To get the data back, use " +
+  "`strata cluster restore`";
 const STOP_MS_MAX = 15_000;
 const KILL_MS_MAX = 5_000;
 const LOG_BYTES_MAX = 16 * 1024 * 1024;
@@ -93,13 +99,16 @@ export class BrokerProcess {
 
   /**
    * Resolves when the broker reports readiness. Errors: DIRECTORY_IN_USE when another process runs
-   * this broker already; otherwise BROKER_NOT_AVAILABLE, with the last lines of the log.
+   * this broker already, and INVALID_CONFIG beside another cluster's backup; otherwise
+   * BROKER_NOT_AVAILABLE, with the last lines of the log.
    */
   async ready(signal: AbortSignal): Promise<void> {
     const deadlineMs = machineClock.monotonicMs() + READY_MS_MAX;
     while (this.isRunning && machineClock.monotonicMs() < deadlineMs) {
       const answer = await httpGet(this.plan.httpPort, "/readyz");
       if (answer?.status === 200) return;
+      const [obstacle] = FOUND_BACKUP.exec(answer?.body ?? "") ?? [];
+      if (obstacle !== undefined) throw new CodedError("INVALID_CONFIG", obstacle + WAYS_OUT);
       await sleep(machineTimers, READY_POLL_MS, signal);
     }
     const what = this.isRunning

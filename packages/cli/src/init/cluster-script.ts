@@ -91,6 +91,7 @@ await() {
     # A broker that was just replaced still reports the refusal until its next attempt.
     case $why in *"strata cluster replace"*) refusals=$((refusals + 1)) ;; esac
     [ "$refusals" -lt 4 ] || fail "$1 is not ready, and the cluster refuses a data directory: $why"
+    case $why in *"backup of another cluster"*) fail "$1 is not ready: $why" ;; esac
     # There is no answer at all if the broker has exited.
     if [ -z "$why" ] || [ "$(date +%s)" -ge "$end" ]; then give_up "$1"; fi
     sleep 3

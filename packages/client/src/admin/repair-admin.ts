@@ -16,6 +16,8 @@ import { warnUnlessAllowed } from "./own-permissions.ts";
 const UINT32_MAX = 2 ** 32 - 1;
 /** Before it describes repairs, the controller waits some seconds for each broker's answer. */
 const DESCRIBE_TIMEOUT_MS = 5_000;
+/** For this long, a broker watches the store for a sign that the original cluster runs. */
+const TAKE_OVER_WAIT_MS = 25_000;
 
 /**
  * Implements the calls of `Admin` that move replicas. Each resolves when the controller has accepted
@@ -96,7 +98,16 @@ export class RepairAdmin {
 
   async takeOverArchive(options: ReplicaChangeOptions): Promise<readonly string[]> {
     const { signal, isDryRun } = takeChange(ADMIN_OPTIONS.takeOverArchive, options);
-    return (await this.#call("takeOverArchive", { validateOnly: isDryRun }, signal)).clusterIds;
+    const { clusterIds } = await this.#cluster.callAny({
+      service: "AdminService",
+      method: "takeOverArchive",
+      request: { validateOnly: isDryRun },
+      effect: "change",
+      timeoutMs: this.#cluster.options.requestTimeoutMs + TAKE_OVER_WAIT_MS,
+      maxWaitMs: TAKE_OVER_WAIT_MS,
+      signal,
+    });
+    return clusterIds;
   }
 
   async replaceArchive(options: ReplicaChangeOptions): Promise<ArchiveReplacement> {

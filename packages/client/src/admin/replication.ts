@@ -47,7 +47,7 @@ export interface ReplicationDescription {
   /** The internal partitions, or "controller", that have a replica out of sync. */
   readonly underReplicatedInternal?: readonly string[];
   /**
-   * Signs of data that the cluster has lost, such as another cluster's backup in its object store,
+   * Signs of data that the cluster has lost,
    * addresses that several brokers advertise, topics whose compaction does not advance,
    * certificates that could not be renewed, and certificates and tokens that expire soon.
    */

@@ -769,7 +769,8 @@ export class Admin {
   /**
    * Allows a restored cluster to delete the archived objects of the clusters that it was restored
    * from. Those clusters must never run again. Resolves with their ids, or with an empty list if
-   * there was nothing to take over.
+   * there was nothing to take over. The call first watches the store for up to 25 seconds, and
+   * rejects with INVALID_REQUEST if one of them is running.
    */
   async takeOverArchive(options: ReplicaChangeOptions = {}): Promise<readonly string[]> {
     return await this.#repairs.takeOverArchive(options);

@@ -25,3 +25,6 @@ export { type ArchiveGap, currentGaps, skipGap, withGaps } from "./core/archive-
 export { findDamagedObjects, findMissingObjects, type LostObject } from "./io/lost-objects.ts";
 export { readTwice } from "./io/read-twice.ts";
 export * from "./core/clock-backup.ts";
+export { isSameSign, type LifeSign } from "./core/life-sign.ts";
+export { SecondWriter, type WriterStanding } from "./core/second-writer.ts";
+export { readLifeSign, writeLifeSign } from "./io/stored-life-sign.ts";

@@ -1,4 +1,6 @@
 export { type ArchiveStore, BrokerArchive } from "./archive/broker-archive.ts";
+export { BackupSearch } from "./archive/backup-search.ts";
+export { TakeOverCheck } from "./archive/take-over-check.ts";
 export { openLocalRanges } from "./archive/local-ranges.ts";
 export { ReuploadLeaders } from "./archive/reupload-leaders.ts";
 export { StoreReplacer } from "./archive/store-replacer.ts";

@@ -19,6 +19,8 @@ export const LEVEL = {
   keyedIds: 11,
   /** An erasure deadline that is too short to wait for the deduplication window. */
   erasureInWindow: 11,
+  /** The object `alive` in the store. */
+  lifeSigns: 11,
   /** The topic setting `snapshots.of`. */
   snapshotOwners: 11,
   /** `accepted.start.offsets`, without which an event store that has lost records is refused. */

@@ -33,6 +33,8 @@ export interface BucketOptions {
   readonly takenOverIds: () => readonly string[];
   /** The id of the store, if it has replaced a lost one. */
   readonly storeId?: () => string | undefined;
+  /** False while a second cluster with the same id may be using the store. Default: true. */
+  readonly isSoleWriter?: () => boolean;
   /** How far back in time a restore can go. Default: 0. */
   readonly backupRetentionMs?: number;
   /** Whether the feature level allows erasure notes. Default: it does not. */
@@ -82,11 +84,13 @@ export class Bucket {
     this.unsettled = new UnsettledUploads(options.clock, this.limits.lateUploadMs);
   }
 
-  /**
-   * Whether the last probe found the cluster's id. If not, nothing is uploaded or dropped from a
-   * disk.
-   */
+  /** Whether the store is this cluster's alone. If not, nothing is uploaded or dropped from a disk. */
   get isVerified(): boolean {
+    return this.isIdentified && this.options.isSoleWriter?.() !== false;
+  }
+
+  /** Whether the last probe found the cluster's id. */
+  get isIdentified(): boolean {
     return this.#verified !== undefined && this.#verified.storeId === this.#storeId;
   }
 
@@ -218,7 +222,7 @@ export class Bucket {
       logger.info({ url }, "the archive works again");
     }
     this.trouble = trouble;
-    this.#probeAtMs = clock.monotonicMs() + (this.isVerified ? PROBE_MS : FAILED_PROBE_MS);
+    this.#probeAtMs = clock.monotonicMs() + (this.isIdentified ? PROBE_MS : FAILED_PROBE_MS);
   }
 }
 

@@ -14,6 +14,8 @@ const formationStatusShape = shape.object({
   featureLevels: shape.object({ min: shape.integer(1), max: shape.integer(1) }),
   /** The level that the broker's cluster has reached; absent: the first one. */
   clusterLevel: shape.optional(shape.integer(1)),
+  /** Why this broker, the lowest seed, does not form the cluster although all seeds answer. */
+  obstacle: shape.optional(shape.text),
   /** Present once the broker belongs to a cluster. */
   formed: shape.optional(formationRecordShape),
 });

@@ -27,6 +27,8 @@ const POLL_MS = 200;
 const STATUS_TIMEOUT_MS = 1_000;
 /** Calls of `#step` after which a silent caller is forgotten. A live one dials every second. */
 const CALLER_STEPS = 15;
+/** An obstacle that ends within this many steps, such as a search of the store, is not logged. */
+const OBSTACLE_STEPS = 5;
 /** Interval at which the same reason for waiting is logged. */
 const WAITING_LOG_MS = 10_000;
 
@@ -44,6 +46,8 @@ export interface FormationOptions {
   readonly calls: Calls;
   /** Whether the handshake with a seed fails. */
   readonly isRejected: (seed: BrokerId) => boolean;
+  /** Why no new cluster may form. It is asked at each step that would otherwise form one. */
+  readonly obstacle?: (() => string | undefined) | undefined;
   readonly store: KeyValueStore;
   readonly timers: Timers;
   readonly random: Random;
@@ -76,6 +80,8 @@ export class Formation {
    */
   readonly #callers = new Map<BrokerId, number>();
   #record: FormationRecord | undefined;
+  #ownObstacle: string | undefined;
+  #obstacle: string | undefined;
   #isStopped = false;
   #isMismatchReported = false;
   #lastWaiting = { why: "", countdown: 0 };
@@ -112,6 +118,11 @@ export class Formation {
       await sleep(this.#options.timers, POLL_MS);
     }
     throw new CodedError("CLOSED", "the broker stops before its cluster has formed");
+  }
+
+  /** Why the lowest seed forms no cluster although all seeds answer. */
+  get obstacle(): string | undefined {
+    return this.#obstacle;
   }
 
   /** Ends a waiting `form`. */
@@ -197,6 +208,13 @@ export class Formation {
     const step = nextFormationStep(this.#status(), this.#seedIds, others, [
       ...this.#callers.keys(),
     ]);
+    this.#ownObstacle = step.type === "propose" ? this.#options.obstacle?.() : undefined;
+    const ofLowest = others.get(brokerId(Math.min(...this.#seedIds)))?.obstacle;
+    this.#obstacle = step.type === "wait" ? ofLowest : this.#ownObstacle;
+    if (this.#obstacle !== undefined) {
+      this.#logWaiting(this.#obstacle, "warn");
+      return undefined;
+    }
     switch (step.type) {
       case "adopt":
         return step.record;
@@ -266,21 +284,22 @@ export class Formation {
       ...(machine !== undefined && { machine }),
       featureLevels,
       ...(clusterLevel > STORED_LEVEL.first && { clusterLevel }),
+      ...(this.#ownObstacle !== undefined && { obstacle: this.#ownObstacle }),
       ...(formed === undefined ? {} : { formed }),
     };
   }
 
-  #logWaiting(why: string): void {
+  #logWaiting(why: string, level: "info" | "warn" = "info"): void {
     const last = this.#lastWaiting;
     if (why !== last.why) {
       // Only a reason that persists until the next step is logged: the first step runs before any
       // connection exists.
-      this.#lastWaiting = { why, countdown: 1 };
+      this.#lastWaiting = { why, countdown: level === "info" ? 1 : OBSTACLE_STEPS };
       return;
     }
     last.countdown -= 1;
     if (last.countdown > 0) return;
     last.countdown = WAITING_LOG_MS / POLL_MS;
-    this.#options.logger.info({ why }, "waiting for the cluster to form");
+    this.#options.logger[level]({ why }, "waiting for the cluster to form");
   }
 }

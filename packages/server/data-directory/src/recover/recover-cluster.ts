@@ -2,9 +2,10 @@ import { idName } from "@stratalog/archive";
 import { CodedError, decodeUtf8 } from "@stratalog/base";
 import { type ArchiveSource, surveyArchive } from "../restore/survey-archive.ts";
 import { applyRecovery, downloadFor } from "./apply-recovery.ts";
+import { checkTakeOver } from "./check-take-over.ts";
 import { type DirectorySurvey, encodeSurveys, stillDescribes } from "./directory-survey.ts";
 import { loadRecoveryNote, noteBegun, noteDone, type RecoveryNote } from "./recovery-note.ts";
-import { planRecovery } from "./recovery-plan.ts";
+import { planRecovery, type RecoveryPlan } from "./recovery-plan.ts";
 import { type RecoveryReport, reportOfPlan } from "./recovery-report.ts";
 import {
   type DiskEnvironment,
@@ -35,9 +36,12 @@ export function surveyDirectories(
   directories: readonly LocalDirectory[],
   archive?: ArchiveSource,
 ): Promise<readonly DirectorySurvey[]> {
-  return withSurveyed(directories, async (local) =>
-    onePerBroker(await ownSurveys(local, () => true, archive)),
-  );
+  return withSurveyed(directories, async (local) => {
+    const surveys = onePerBroker(await ownSurveys(local, () => true, archive));
+    // A survey of the store lets a recovery take it over, also on a machine that cannot read it.
+    await checkPlan(planRecovery(surveys), directories, archive);
+    return surveys;
+  });
 }
 
 /**
@@ -70,6 +74,7 @@ export function recoverCluster(options: {
     );
     if (options.isDryRun || !report.isNeeded) return report;
     const pending = local.filter(({ note }) => note?.isDone !== true);
+    if (pending.length > 0) await checkPlan(plan, options.directories, options.archive);
     const download = downloadFor(plan, pending, options.archive);
     // All directories store the surveys before any is changed, so a rerun makes the same plan.
     for (const { directory } of pending) await noteBegun(directory.keyValue, surveys);
@@ -79,6 +84,15 @@ export function recoverCluster(options: {
     }
     return report;
   });
+}
+
+async function checkPlan(
+  plan: RecoveryPlan,
+  [first]: readonly LocalDirectory[],
+  archive: ArchiveSource | undefined,
+): Promise<void> {
+  if (archive !== undefined && first !== undefined)
+    await checkTakeOver(plan, archive, first.environment);
 }
 
 /** The surveys of begun recoveries, and the wanted fresh ones. The first of these gets the store's. */

@@ -64,8 +64,9 @@ export class SurvivingArchive {
 }
 
 /**
- * Tells the new cluster of the objects under its former id. A recovery takes them over. A restore
- * decides for all earlier ids, because the cluster that had taken one over may still run.
+ * Tells the new cluster of the objects under its former id. A recovery takes them over if it has
+ * seen the store, which shows whether the former cluster runs. Otherwise the decision holds for all
+ * earlier ids, because the cluster that had taken one over may still run.
  */
 export function archiveRecords(
   { archive }: MetadataImage,
@@ -73,7 +74,9 @@ export function archiveRecords(
   surveys: readonly DirectorySurvey[],
 ): readonly MetadataRecord[] {
   if (archive === undefined) return [];
-  const takesOver = surveys[0]?.restore?.takesOver;
+  const isUnseen =
+    archive.claimedBy !== undefined && surveys.every((survey) => survey.archive === undefined);
+  const takesOver = surveys[0]?.restore?.takesOver ?? (isUnseen ? false : undefined);
   const earlier = [{ clusterId: formerClusterId, isTakenOver: true }, ...archive.earlier].map(
     ({ clusterId, isTakenOver }) => ({ clusterId, isTakenOver: takesOver ?? isTakenOver }),
   );

@@ -2,6 +2,7 @@ import { brokerId as toBrokerId, CodedError, present } from "@stratalog/base";
 import { recordsOf, withoutDeletedTopics } from "@stratalog/metadata";
 import { BrokerDirectory } from "../directory/broker-directory.ts";
 import { applyRecovery, downloadFor } from "../recover/apply-recovery.ts";
+import { checkTakeOver } from "../recover/check-take-over.ts";
 import type { DirectorySurvey } from "../recover/directory-survey.ts";
 import type { LocalDirectory } from "../recover/recover-cluster.ts";
 import { loadRecoveryNote, noteBegun, noteRestored } from "../recover/recovery-note.ts";
@@ -41,6 +42,7 @@ export async function restoreCluster(options: ClusterRestore): Promise<RestoreRe
     const begun = directory && (await begunRestore(directory, options));
     const found = begun?.survey ?? (await surveyOfBackup(options));
     if (isDryRun) return reportOfRestore(planRecovery([found]), false);
+    if (begun?.isDone !== true) await checkTakeOver(planRecovery([found]), options, environment);
     directory ??= await open();
     // The directory's random id makes that of the cluster differ from every other restore's.
     const survey = { ...found, directoryId: directory.identity.directoryId };

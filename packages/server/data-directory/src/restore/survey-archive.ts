@@ -41,7 +41,8 @@ const PARALLEL_PARTITIONS = 16;
 
 /** How far a survey or a download has come. */
 export interface ArchiveProgress {
-  readonly unit: "partitions" | "bytes";
+  /** Milliseconds are those of the wait before a take-over. */
+  readonly unit: "partitions" | "bytes" | "milliseconds";
   readonly done: number;
   readonly total: number;
 }
@@ -49,6 +50,8 @@ export interface ArchiveProgress {
 /** An object store, for a command that runs without a broker. */
 export interface ArchiveSource {
   readonly store: ObjectStore;
+  /** Interrupts the wait before a take-over. */
+  readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((progress: ArchiveProgress) => void) | undefined;
 }
 

@@ -18,9 +18,9 @@ import { ArchiveDefault } from "./archive-default.ts";
 import { ArchiveDeletions } from "./archive-deletions.ts";
 import { type BackedUpStates, ClusterBackups } from "./cluster-backups.ts";
 import { FinalBackups } from "./final-backups.ts";
+import { LifeSigns, type LifeSignsOptions } from "./life-signs.ts";
 import { type ProgressSources, serveProgress } from "./progress-calls.ts";
 import { ProgressCollector } from "./progress-collector.ts";
-import { OtherClusters } from "./other-clusters.ts";
 import type { ReplicaArchives } from "./replica-archives.ts";
 
 const TICK_MS = 1_000;
@@ -41,11 +41,10 @@ export interface ConfiguredStore {
   /** For how long the objects of a deleted topic stay. */
   readonly deleteDelayMs: number;
   readonly backupRetentionMs: number;
-  readonly ignoredClusters: readonly string[];
   readonly limits?: Partial<ArchiveLimits> | undefined;
 }
 
-export interface BrokerArchiveOptions extends BackedUpStates {
+export interface BrokerArchiveOptions extends BackedUpStates, LifeSignsOptions {
   readonly clusterId: string;
   readonly configured: ConfiguredStore | undefined;
   readonly controller: Pick<Controller, "submit">;
@@ -77,7 +76,7 @@ export class BrokerArchive implements ReplicaArchives {
   readonly #metadata: RetriedTask;
   readonly #space: RetriedTask;
   readonly #backups: ClusterBackups | undefined;
-  readonly #others: OtherClusters | undefined;
+  readonly #signs: LifeSigns | undefined;
   readonly #stopping = new AbortController();
   #deletions: ArchiveDeletions | undefined;
   #isDiskShort = false;
@@ -97,13 +96,13 @@ export class BrokerArchive implements ReplicaArchives {
     const notesErasures = () => local.view.image.featureLevel >= LEVEL.erasureNotes;
     const { configured } = options;
     const blockTasks = configured?.store.blockTasks;
-    this.bucket =
-      configured &&
-      new Bucket({ ...options, ...configured, takenOverIds, storeId, notesErasures, blockTasks });
+    const isSoleWriter = (): boolean => this.#signs?.isSoleWriter === true;
+    const ofCluster = { takenOverIds, storeId, notesErasures, isSoleWriter };
+    this.bucket = configured && new Bucket({ ...options, ...configured, ...ofCluster, blockTasks });
     this.default = new ArchiveDefault(local, configured);
     serveProgress(local.calls, options.progress);
     const collector = new ProgressCollector(local, options.progress.groupsTopic);
-    this.#others = configured && new OtherClusters({ ...options, ...configured });
+    this.#signs = this.bucket && new LifeSigns(local, this.bucket, options);
     this.#backups = this.bucket && new ClusterBackups(local, this.bucket, options, collector);
     this.finalBackups = new FinalBackups(local, options, this.#backups);
   }
@@ -122,11 +121,12 @@ export class BrokerArchive implements ReplicaArchives {
   get trouble(): string | undefined {
     const isClaimed = this.#local.view.image.archive?.claimedBy === this.clusterId;
     if (!isClaimed) return this.#metadata.trouble;
-    return this.bucket?.trouble ?? this.#backups?.trouble ?? this.#deletions?.trouble;
+    const ofStore = this.bucket?.trouble ?? this.#signs?.trouble;
+    return ofStore ?? this.#backups?.trouble ?? this.#deletions?.trouble;
   }
 
   get warnings(): readonly string[] {
-    return [...(this.#others?.warnings ?? []), ...this.default.warnings];
+    return this.default.warnings;
   }
 
   start(): void {
@@ -138,13 +138,12 @@ export class BrokerArchive implements ReplicaArchives {
     const { change } = this.default;
     if (this.#local.view.image.archive !== undefined || change === undefined) return;
     await this.#metadata.run(() => this.#submit(change));
-    this.#others?.step(this.#local.view.image);
   }
 
   async stop(): Promise<void> {
     this.#timer?.cancel();
     this.#stopping.abort();
-    await this.bucket?.store.close();
+    await this.#signs?.stop();
   }
 
   #schedule(): void {
@@ -162,8 +161,10 @@ export class BrokerArchive implements ReplicaArchives {
     if (change !== undefined) this.#metadata.start(() => this.#submit(change));
     if (bucket === undefined || archive === undefined) return;
     this.#space.start(() => this.#measureDisk());
-    if (archive.claimedBy === this.clusterId) bucket.maintain();
-    else if (leads) {
+    if (archive.claimedBy === this.clusterId) {
+      bucket.maintain();
+      this.#signs?.step(this.#backups?.intervalMs ?? Infinity);
+    } else if (leads) {
       this.#metadata.start(async () => {
         await bucket.claim(archive.claimedBy);
         await this.#submit({ claimedBy: this.clusterId });
@@ -176,7 +177,6 @@ export class BrokerArchive implements ReplicaArchives {
         if (backups !== undefined) await this.#submit(backups);
       });
     }
-    this.#others?.step(this.#local.view.image);
     this.#backups?.step();
     this.#deletions = leads ? (this.#deletions ?? this.#openDeletions(bucket)) : undefined;
     this.#deletions?.step(this.#local.view.image, this.#backups?.oldestMs ?? Infinity);

@@ -68,7 +68,7 @@ export class ClusterBackups {
   /** For every second, while the store is verified. */
   step(): void {
     this.#followStore();
-    this.#stepMetadata(Math.min(METADATA_PAUSE_MS_MAX, this.#intervalMs));
+    this.#stepMetadata(Math.min(METADATA_PAUSE_MS_MAX, this.intervalMs));
     this.#stepClocks();
     this.#stepProgress();
     const before = this.#groups;
@@ -79,7 +79,7 @@ export class ClusterBackups {
         writer = new BackupWriter(this.#bucket, `groups-${partition}`, source.term);
       }
       this.#groups.set(partition, writer);
-      writer.step(source, this.#intervalMs);
+      writer.step(source, this.intervalMs);
     }
   }
 
@@ -137,7 +137,7 @@ export class ClusterBackups {
     if (this.#progress?.term !== group.term) {
       this.#progress = new ProgressRecorder(group, this.#collector, this.#bucket);
     }
-    this.#progress.step(this.#intervalMs / PROGRESS_BACKUPS_PER_INTERVAL);
+    this.#progress.step(this.intervalMs / PROGRESS_BACKUPS_PER_INTERVAL);
   }
 
   #stepMetadata(pauseMs: number): void {
@@ -164,11 +164,13 @@ export class ClusterBackups {
     const isUrgent = (["nextGroup", "topicIds", "access"] as const).some(
       (of) => saved?.[of] !== view.image[of],
     );
-    this.#metadata.step(source, isUrgent ? 0 : pauseMs);
+    // Another restore learns from the backup that this cluster needs the objects of an earlier one.
+    const hasTakenOver = isTestRestore(saved) && !isTestRestore(view.image);
+    this.#metadata.step(source, isUrgent || hasTakenOver ? 0 : pauseMs);
   }
 
   /** The shortest upload interval of any topic, and at most the default. */
-  get #intervalMs(): number {
+  get intervalMs(): number {
     const { topics } = this.#local.view.image;
     if (this.#interval?.topics === topics) return this.#interval.ms;
     let ms = archiveNumbers({}).uploadIntervalMs;
@@ -178,4 +180,8 @@ export class ClusterBackups {
     this.#interval = { topics, ms };
     return ms;
   }
+}
+
+function isTestRestore(image: MetadataImage | undefined): boolean {
+  return image?.archive?.earlier.some(({ isTakenOver }) => !isTakenOver) === true;
 }

@@ -47,7 +47,7 @@ export interface StoreReplacerOptions {
  * lost only if it answers every broker, and lacks both the cluster's id and the records at stake.
  * The one change is a command of the controller, so an interrupted call leaves nothing half done.
  */
-export class StoreReplacer implements StoreReplacements {
+export class StoreReplacer implements Pick<StoreReplacements, "replaceStore"> {
   readonly #local: LocalBroker;
   readonly #options: StoreReplacerOptions;
 

@@ -1,5 +1,5 @@
 import { type Backup, listBackups, readNewestIntact, topFolders } from "@stratalog/archive";
-import { shape } from "@stratalog/base";
+import { CodedError, shape } from "@stratalog/base";
 import {
   emptyImage,
   type MetadataImage,
@@ -35,4 +35,17 @@ export async function readNewestMetadata(
   if (intact === undefined) return { damaged };
   const image = intact.content.records.reduce(replayMetadata, emptyImage());
   return { damaged, intact: { backup: intact.backup, image } };
+}
+
+/** The newest intact metadata. Undefined if the backups are damaged or of a later release. */
+export async function readableMetadata(
+  store: ObjectStore,
+  backups: readonly Backup[],
+): Promise<MetadataImage | undefined> {
+  try {
+    return (await readNewestMetadata(store, backups)).intact?.image;
+  } catch (error) {
+    if (CodedError.is(error) && error.code === "UNSUPPORTED_VERSION") return undefined;
+    throw error;
+  }
 }

@@ -48,12 +48,13 @@ export async function followChange(
 }
 
 /** Throws CLUSTER_NOT_FORMED before there is a cluster. */
-export function checkFormed(metadata: Pick<ClusterMetadata, "image">): void {
+export function checkFormed(metadata: Pick<ClusterMetadata, "image" | "obstacle">): void {
   if (metadata.image.clusterId !== undefined) return;
   throw new CodedError(
     "CLUSTER_NOT_FORMED",
-    "this broker is starting, or the cluster has not formed yet: for that all brokers of " +
-      "`seeds` must run",
+    metadata.obstacle ??
+      "this broker is starting, or the cluster has not formed yet: for that all brokers of " +
+        "`seeds` must run",
   );
 }
 

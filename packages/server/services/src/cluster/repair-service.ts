@@ -13,6 +13,7 @@ import type { Access } from "../access/access.ts";
 import { ANSWER_SHARE, type Call } from "../call.ts";
 import type { ClusterMetadata, Controller } from "../ports/cluster.ts";
 import type { RepairRequest, Repairs, RepairsView } from "../ports/repairs.ts";
+import type { StoreReplacements } from "../ports/store-replacements.ts";
 import type { TopicRefusals } from "../topics/topic-refusals.ts";
 import { existingPartition, type PartitionName } from "../topics/partition-finder.ts";
 import { checkCurrent, followChange } from "./metadata-wait.ts";
@@ -28,6 +29,7 @@ export interface RepairServiceOptions {
   readonly metadata: ClusterMetadata;
   readonly controller: Controller;
   readonly repairs: Repairs;
+  readonly stores: Pick<StoreReplacements, "checkTakeOver">;
   readonly random: Random;
   readonly timers: Timers;
 }
@@ -124,7 +126,7 @@ export class RepairService {
 
   /**
    * Lets a restored cluster delete the objects under its earlier ids. Resolves with those that it
-   * could not delete under before.
+   * could not delete under before. The check that none of them runs takes up to half a minute.
    */
   async takeOverArchive(change: Change, call: Call): Promise<readonly string[]> {
     this.#admit("take over", call);
@@ -132,6 +134,7 @@ export class RepairService {
       archive?.earlier.filter((one) => !one.isTakenOver).map((one) => one.clusterId) ?? [];
     const clusterIds = foreignIn(this.#options.metadata.image);
     if (clusterIds.length === 0) return [];
+    await this.#options.stores.checkTakeOver(clusterIds, call.signal);
     const command = { type: "change-archive", takesOver: true } as const;
     await this.#submit(command, change, call, (image) => foreignIn(image).length === 0);
     return clusterIds;

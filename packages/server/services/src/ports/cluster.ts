@@ -11,6 +11,8 @@ export interface ClusterMetadata {
    * the stored one, and a topic that it lacks may exist all the same.
    */
   readonly isCurrent: boolean;
+  /** Why no cluster forms although all seeds run. */
+  readonly obstacle?: string | undefined;
   /** Calls back after each change of the image. Returns a function that removes the callback. */
   onChange(callback: () => void): () => void;
 }

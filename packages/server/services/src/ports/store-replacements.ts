@@ -15,8 +15,10 @@ export interface StoreReplacement {
   readonly partitions: readonly PartitionRemains[];
 }
 
-/** Lets the cluster continue after its object store was lost. */
+/** Lets the cluster continue after its object store was lost, or in place of another cluster. */
 export interface StoreReplacements {
   /** Rejects with INVALID_REQUEST unless all brokers reach one store, which lacks the archive. */
   replaceStore(change: { readonly isDryRun: boolean }): Promise<StoreReplacement>;
+  /** Rejects with INVALID_REQUEST if a running cluster needs the objects under these ids. */
+  checkTakeOver(earlierIds: readonly string[], signal: AbortSignal): Promise<void>;
 }

@@ -259,6 +259,10 @@ export class FakeCluster
     return Promise.resolve({ url: "", isNeeded: false, partitions: [] });
   }
 
+  checkTakeOver(): Promise<void> {
+    return Promise.resolve();
+  }
+
   ownStore(): undefined {
     return undefined;
   }

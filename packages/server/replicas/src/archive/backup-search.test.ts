@@ -5,14 +5,13 @@ import { type MetadataImage, recordsOf } from "@stratalog/metadata";
 import { modelOf } from "@stratalog/metadata/testing";
 import { MemoryObjectStore } from "@stratalog/object-store";
 import { expect, test, vi } from "vitest";
-import { OtherClusters } from "./other-clusters.ts";
+import { BackupSearch } from "./backup-search.ts";
 
 /** The clusters of a store, each with those that it was restored from. */
 const ORIGINS: Record<string, readonly string[]> = {
   original: [],
   rehearsal: ["original"],
   restored: ["original"],
-  recovered: ["restored", "original"],
   empty: [],
 };
 
@@ -25,10 +24,9 @@ function imageOf(id: string): MetadataImage {
   return { ...model.image, archive: { isConfigured: true, isDefault: false, earlier } };
 }
 
-async function setUp(clusterId: string, ignoredClusters: readonly string[] = []) {
-  const [store, time, warn] = [new MemoryObjectStore(), new ManualTime(), vi.fn<() => void>()];
-  const logger = { ...silentLogger, warn };
-  const machine = { store, clock: time, timers: time, random: testRandom, logger };
+async function setUp(ignoredClusters: readonly string[]) {
+  const [store, time] = [new MemoryObjectStore(), new ManualTime()];
+  const machine = { store, clock: time, timers: time, random: testRandom, logger: silentLogger };
   for (const id of Object.keys(ORIGINS)) {
     const bucket = new Bucket({
       ...machine,
@@ -44,41 +42,33 @@ async function setUp(clusterId: string, ignoredClusters: readonly string[] = [])
     );
     await settle();
   }
-  const others = new OtherClusters({ ...machine, clusterId, ignoredClusters });
-  const reportedAfter = async (waitMs: number) => {
+  const search = new BackupSearch({ ...machine, ignoredClusters });
+  const obstacleAfter = async (waitMs: number) => {
     time.advance(waitMs);
-    others.step(imageOf(clusterId));
+    search.obstacle();
     await settle();
-    return others.warnings.map((text) => /another cluster, (\w+)/.exec(text)?.[1]);
+    return search.obstacle();
   };
-  return { store, warn, reportedAfter };
+  return { store, obstacleAfter };
 }
 
 function namesOf(store: MemoryObjectStore, id: string): readonly string[] {
   return [...store.objects.keys()].filter((name) => name.startsWith(`${id}/backup/`));
 }
 
-test.each(["original", "rehearsal", "recovered"])(
-  "the %s cluster reports neither its relatives nor a cluster without topics",
-  async (id) => {
-    const { reportedAfter } = await setUp(id);
-    expect(await reportedAfter(0)).toEqual([]);
-  },
-);
-
-test("a new cluster reports each other one, until that is ignored or removed", async () => {
-  const { store, warn, reportedAfter } = await setUp("empty", ["rehearsal", "recovered"]);
-  expect(await reportedAfter(0)).toEqual(["original", "restored"]);
+test("the search names each cluster with topics, until that is ignored or removed", async () => {
+  const { store, obstacleAfter } = await setUp(["rehearsal"]);
+  expect(await obstacleAfter(0)).toMatch(/ignored\.clusters=original,restored$/);
   for (const name of namesOf(store, "restored")) store.objects.delete(name);
-  expect(await reportedAfter(15_000)).toEqual(["original"]);
-  expect(await reportedAfter(3_600_000)).toEqual(["original"]);
-  expect(warn).toHaveBeenCalledTimes(2);
+  expect(await obstacleAfter(5_000)).toContain("another cluster (original)");
+  for (const name of namesOf(store, "original")) store.objects.delete(name);
+  expect(await obstacleAfter(5_000)).toBeUndefined();
 });
 
-test("a damaged backup is reported, even if the first search fails", async () => {
-  const { store, reportedAfter } = await setUp("original");
+test("a damaged backup counts, and so does a search that fails", async () => {
+  const { store, obstacleAfter } = await setUp(["original", "rehearsal", "restored"]);
   for (const name of namesOf(store, "empty")) await store.put(name, [new Uint8Array(20)]);
   vi.spyOn(store, "get").mockRejectedValueOnce(new Error("the store is down"));
-  expect(await reportedAfter(0)).toEqual([]);
-  expect(await reportedAfter(1_000)).toEqual(["empty"]);
+  expect(await obstacleAfter(0)).toContain("the store is down");
+  expect(await obstacleAfter(1_000)).toContain("another cluster (empty)");
 });
