@@ -185,7 +185,7 @@ describe("strata queue", () => {
     await queueOf("b", [], { topic: "of-b" });
     expect((await run("topic describe of-b")).out).toMatch(/^queues: b$/m);
     expect((await run("topic delete of-b --yes")).err).toMatch(
-      /^cluster: \S+\nits queue b is deleted too\n$/,
+      /^cluster: \S+\nits queue b is deleted too\nuntil .*\n$/,
     );
   });
 

@@ -78,7 +78,7 @@ test("the records before an open transaction are uploaded, and the command warns
   await using producer = log.producer({ transactionTimeoutMs: 120_000 });
   const aborted = producer.transaction(async (tx) => {
     await tx.send({ topic: "open", partition: 0, value: "1" });
-    const { stderr } = await strata("topic delete open --yes");
+    const { stderr } = await strata("topic delete open --now --yes");
     expect(stderr).toMatch(/may lack its newest records: .* open\/0 wait at offset 2/);
     throw new Error("given up");
   });
@@ -94,7 +94,7 @@ test("the commands and their dry runs warn of paused uploads before they delete"
   );
   const ofNothing = await strata("topic delete-records paused --before 0 --yes");
   expect(ofNothing).toMatchObject({ code: 0, stderr: expect.not.stringContaining("warning") });
-  for (const command of ["delete-records paused --before 1", "delete paused"]) {
+  for (const command of ["delete-records paused --before 1", "delete paused --now"]) {
     const method = command.startsWith("delete-records") ? "deleteRecords" : "deleteTopic";
     const original = Admin.prototype[method];
     const warning = /warning: the archive may lack .* records: remote.log.copy.disable/;

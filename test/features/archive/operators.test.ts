@@ -85,7 +85,7 @@ describe("a topic of two objects", () => {
     expect((await wire.call(describeConfigsApi, 1, request)).results[0]?.configs).toMatchObject([
       size,
     ]);
-    expect((await strata("topic delete other --yes")).stderr).toContain("for 7 days");
+    expect((await strata("topic delete other --now --yes")).stderr).toContain("for 7 days");
   });
 
   it("says what turning the archive off deletes", async () => {

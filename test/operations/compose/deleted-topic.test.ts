@@ -130,7 +130,7 @@ test.skipIf(!canRun(needsS3Server("the on-call procedure for a deleted topic")))
         await sleep(100);
       }
     })();
-    expect(await strata(`topic delete ${topic} --yes`)).toContain("--group '*'");
+    expect(await strata(`topic delete ${topic} --now --yes`)).toContain("--group '*'");
     await Promise.all([view.close(), projection.close()]);
 
     const exists = async () => (await admin.listTopics()).some(({ name }) => name === topic);

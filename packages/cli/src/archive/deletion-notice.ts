@@ -20,7 +20,7 @@ interface Uploads {
   readonly brokers: readonly BrokerStore[];
 }
 
-/** For a topic that is about to be deleted. */
+/** For a topic that is about to be deleted for good. */
 export async function topicDeletionNotice(
   admin: Admin,
   topic: string,

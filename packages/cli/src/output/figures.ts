@@ -42,3 +42,8 @@ export function shareBar(share: number, columns: number): string {
   const percent = `${Math.floor(share * 100)}`.padStart(3);
   return `[${bar}] ${percent}%`;
 }
+
+/** A time in UTC, to the second. */
+export function formatTime(time: Date): string {
+  return time.toISOString().replace(/\.\d+Z$/, "Z");
+}

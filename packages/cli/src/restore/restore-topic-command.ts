@@ -1,32 +1,39 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import type { CliContext } from "../shared/cli-context.ts";
 import { dryRunOption, withFormatOptions } from "../shared/client-command.ts";
 import { collect, replicaCount } from "../shared/option-parsers.ts";
 import { withStoreOptions } from "../shared/store-options.ts";
-import type { RestoreTopicOptions } from "./restore-topic-options.ts";
+import type { RestoreTopicOptions, UndoOptions } from "./restore-topic-options.ts";
 
 const EXAMPLES = `
 Examples:
+  strata topic restore orders
+  strata topic restore orders --as orders-old
   strata topic restore orders --at -2h --from s3://backups/prod --group '*'
   strata topic restore orders --at -2h --from s3://backups/prod --group '*' --execute
   strata topic restore orders --at -2h --as orders-restored --config broker.yaml --execute
 
-All archived records come back at their offsets, including those that were written after --at. The
+Without --at, the latest deletion of the name is undone at once. The topic has its id, records,
+groups, queues and schedules again. "strata topic list --deleted" shows what can be restored.
+
+With --at, all archived records come back at their offsets, also those that were written later. The
 command never writes into a topic that it did not create. If it is interrupted, run it again.`;
+
+const UNDO_FLAGS = new Set(["--as", "--id", "--dry-run", "--execute"]);
 
 /** Adds `strata topic restore`. */
 export function addRestoreTopic(topic: Command, context: CliContext): void {
   const restore = topic
     .command("restore <topic>")
     .description(
-      "Restores a topic from the archive into the running cluster. Without --execute it only " +
-        "shows what would be restored.",
+      "Undoes the deletion of a topic. With --at, it restores the topic from the backup instead, " +
+        "and only shows the plan unless you add --execute.",
     )
-    .requiredOption(
-      "--at <time>",
-      "a time before the topic or its records were deleted, such as -2h",
+    .option("--at <time>", "use the backup of a time before the mistake, such as -2h")
+    .addOption(
+      new Option("--id <id>", "the deleted topic, if several had the name").conflicts("at"),
     )
-    .option("--as <name>", "name of the new topic (default: the same name)")
+    .option("--as <name>", "name of the restored topic (default: the same name)")
     .option("--group <name>", "also restore this group's offsets; repeatable, '*' for all", collect)
     .option(
       "-r, --replication-factor <count>",
@@ -35,12 +42,25 @@ export function addRestoreTopic(topic: Command, context: CliContext): void {
     )
     .option("--cluster-id <id>", "the cluster that had the topic (default: the running one)")
     .option("--allow-gaps", "continue after missing or damaged objects, and give up their records")
-    .option("--execute", "perform the restore")
+    .option("--execute", "perform the restore from the backup")
     .addOption(dryRunOption().conflicts("execute"));
-  withFormatOptions(withStoreOptions(restore))
+  const ofBackup = withStoreOptions(restore).options.filter(
+    ({ long = "" }) => !UNDO_FLAGS.has(long),
+  );
+  withFormatOptions(restore)
     .addHelpText("after", EXAMPLES)
-    .action(async (name: string, options: RestoreTopicOptions) => {
-      const { runTopicRestore } = await import("./run-topic-restore.ts");
-      await runTopicRestore(name, options, context);
+    .action(async (name: string, options: UndoOptions | RestoreTopicOptions) => {
+      if ("at" in options) {
+        const { runTopicRestore } = await import("./run-topic-restore.ts");
+        return await runTopicRestore(name, options, context);
+      }
+      // Whoever names a backup expects a plan, and not a change.
+      const flag = ofBackup.find(
+        (each) => restore.getOptionValueSource(each.attributeName()) === "cli",
+      );
+      if (flag !== undefined)
+        restore.error(`error: ${flag.long} is for the backup, and needs --at`);
+      const { undoDeletion } = await import("./undo-deletion.ts");
+      await undoDeletion(name, options, context);
     });
 }

@@ -20,8 +20,9 @@ import {
   retentionAdvice,
   type TopicRestorePlan,
 } from "./topic-restore-plan.ts";
+import { undoAdvice } from "./undo-deletion.ts";
 
-/** Runs `strata topic restore`. */
+/** Runs `strata topic restore` with `--at`. */
 export async function runTopicRestore(
   name: string,
   options: RestoreTopicOptions,
@@ -40,6 +41,8 @@ export async function runTopicRestore(
     const nowMs = Math.floor(machineClock.wallMs());
     if (Math.floor(metadataAtMs) > nowMs)
       note(`warning: --at ${timeText(metadataAtMs)} is in the future: check its time zone`);
+    const undo = await undoAdvice(target.admin, { name, atMs: metadataAtMs }, signal);
+    if (undo !== undefined) note(undo);
     const choice = { name, clusterId, metadataAtMs, nowMs, allowsGaps };
     const archived = await findArchivedTopic(source, choice);
     const plan = planTopicRestore(archived, options);

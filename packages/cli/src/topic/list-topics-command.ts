@@ -1,5 +1,7 @@
+import { formatBytes } from "@stratalog/base";
 import type { Stratalog, TopicSize } from "@stratalog/client";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
+import { formatTime } from "../output/figures.ts";
 import { noteLimitedList } from "../access/list-note.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import {
@@ -14,6 +16,7 @@ import { sizeFields, sizeNotes, sizeText } from "../shared/size-text.ts";
 interface ListOptions extends FormatOptions {
   readonly prefix?: string;
   readonly internal?: boolean;
+  readonly deleted?: boolean;
   readonly sizes?: boolean;
 }
 
@@ -23,6 +26,9 @@ export function addListTopics(topic: Command, context: CliContext): void {
     .description("Lists topics and their sizes.")
     .option("--prefix <text>", "only topics whose names start with this prefix")
     .option("--internal", "include internal topics")
+    .addOption(
+      new Option("--deleted", "list the deleted topics that can be restored").conflicts("internal"),
+    )
     .option("--sizes", "show the sizes also when the table goes to a pipe or a file")
     .option("--no-sizes", "leave out the sizes, for which every broker is asked")
     .addHelpText(
@@ -32,6 +38,7 @@ Examples:
   strata topic list
   strata topic list --sizes | grep orders
   strata topic list --prefix orders -o json
+  strata topic list --deleted
 
 The sizes are those of the logs on the brokers, without indexes and without records that only the
 object store has. The first two are plain sizes, before the brokers' compression. "On all disks" is
@@ -42,8 +49,31 @@ In JSON, the four are sizeBytes, replicatedSizeBytes, storedBytes and compressio
 are lower bounds if isSizeComplete is false, and absent if they are unknown.`,
     )
     .action((options: ListOptions) =>
-      useClient(options, (client) => listTopics(client, options, context)),
+      useClient(options, (client) =>
+        (options.deleted === true ? listDeleted : listTopics)(client, options, context),
+      ),
     );
+}
+
+async function listDeleted(
+  client: Stratalog,
+  options: ListOptions,
+  context: CliContext,
+): Promise<void> {
+  const { prefix = "" } = options;
+  const topics = await client.admin().listDeletedTopics({ prefix, signal: context.signal });
+  if (topics.length === 0) await noteLimitedList(client, { things: "topics", prefix }, context);
+  await printOutput(context, options, {
+    json: topics,
+    headings: ["topic", "id", "deleted", "restorable until", "size of one copy"],
+    rows: topics.map(({ name, topicId, deletedAt, restorableUntil, sizeBytes }) => [
+      name,
+      topicId,
+      formatTime(deletedAt),
+      formatTime(restorableUntil),
+      sizeBytes === undefined ? "unknown" : formatBytes(sizeBytes),
+    ]),
+  });
 }
 
 async function listTopics(

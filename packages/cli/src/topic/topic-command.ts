@@ -5,7 +5,6 @@ import { endingNotice, endsArchive, turnsArchiveOff } from "../archive/archive-t
 import { type ChangeOptions, WAITING_HELP, withChangeOptions } from "../shared/change-options.ts";
 import {
   acceptLossOption,
-  addDeletion,
   type ConnectionOptions,
   DRY_RUN_NOTE,
   type DryRunFlag,
@@ -20,7 +19,8 @@ import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { addDeleteRecords } from "./delete-records-command.ts";
-import { addDescribeTopic, printConfig, queuesOf } from "./describe-topic-command.ts";
+import { addDeleteTopic } from "./delete-topic-command.ts";
+import { addDescribeTopic, printConfig } from "./describe-topic-command.ts";
 import { addListTopics } from "./list-topics-command.ts";
 import { collect, collectSetting, partitionCount, replicaCount } from "../shared/option-parsers.ts";
 import { addRestoreTopic } from "../restore/restore-topic-command.ts";
@@ -31,8 +31,8 @@ import { confirmLosses } from "../safety/confirm-losses.ts";
 export function addTopicCommand(program: Command, context: CliContext): void {
   const topic = program
     .command("topic")
-    .summary("create, inspect, change and delete topics")
-    .description("Creates, inspects, changes and deletes topics.")
+    .summary("create, inspect, change, delete and restore topics")
+    .description("Creates, inspects, changes, deletes and restores topics.")
     .addHelpText(
       "after",
       `
@@ -44,25 +44,7 @@ Examples:
   addCreate(topic, context);
   addListTopics(topic, context);
   addDescribeTopic(topic, context);
-  addDeletion(topic, context, {
-    what: "topic",
-    description:
-      "Deletes a topic with all its records and queues. That is permanent, unless the topic " +
-      "has tiered storage: see `strata topic restore`.",
-    loss: "all its records and queues",
-    example: "strata topic delete clicks",
-    run: async (client, name, { signal, dryRun }, { notice }) => {
-      const queues = await queuesOf(client, name, signal);
-      const { topicDeletionNotice } = await import("../archive/deletion-notice.ts");
-      const { warning, outcome } = await topicDeletionNotice(client.admin(), name, signal);
-      if (warning !== undefined) context.output.note(warning);
-      await client.admin().deleteTopic(name, { signal, dryRun });
-      notice?.show();
-      const verb = dryRun ? "would be" : "is";
-      for (const queue of queues) context.output.note(`its queue ${queue} ${verb} deleted too`);
-      if (outcome !== undefined) context.output.note(outcome);
-    },
-  });
+  addDeleteTopic(topic, context);
   addDeleteRecords(topic, context);
   addAddPartitions(topic, context);
   addAlter(topic, context);
