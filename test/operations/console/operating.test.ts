@@ -60,16 +60,28 @@ describe.skipIf(!canUseBrowser())("the console for an operator", () => {
     },
   );
 
-  it("says how to undo the deletion of an archived topic", async () => {
-    const archive = mkdtempSync(join(tmpdir(), "stratalog-console-archive-"));
-    onTestFinished(() => rmSync(archive, { recursive: true }));
-    await using archived = await startTestCluster({ archive });
-    await archived.connect().admin().createTopic({ name: "kept", tieredStorage: true });
-    await using tab = await ConsoleTab.open(browser, archived.consoleUrls[0]!);
-    await tab.go("topics/kept/settings");
+  it("lists a deleted topic, and restores it beside a new topic of its name", async () => {
+    const { topicId } = await log.admin().createTopic({ name: "mistaken", partitions: 1 });
+    await log.producer().send({ topic: "mistaken", value: "the only copy" });
+    await using tab = await open();
+    await tab.go("topics/mistaken/settings");
     await tab.press("Delete topic");
-    await tab.sees("strata topic restore --group '*'");
-    expect(await tab.front.innerText()).not.toContain("cannot be undone");
+    await tab.sees("you can restore it");
+    await tab.fill("Type its name to confirm", "mistaken");
+    await tab.press("Delete");
+    await tab.page.getByRole("link", { name: "1 deleted topic" }).click();
+    await tab.sees("Restorable until");
+    await expectAccessible(tab);
+
+    await log.admin().createTopic({ name: "mistaken" });
+    await tab.press("Restore");
+    await tab.sees("Restore mistaken");
+    await tab.press("Restore");
+    await tab.sees("Another topic has the name");
+    await tab.fill("Name", "mistaken-old");
+    await tab.press("Restore");
+    await tab.sees("the only copy");
+    expect(await log.admin().describeTopic("mistaken-old")).toMatchObject({ topicId });
   });
 
   it("names the profile of `strata console`, unless an address overrides it", async () => {

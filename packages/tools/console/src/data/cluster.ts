@@ -1,5 +1,6 @@
 import { CodedError, present } from "@stratalog/base";
 import type {
+  DeletedTopic,
   DescribeBrokerResponse,
   DescribeClusterResponse,
   ScrubDescription,
@@ -151,6 +152,17 @@ export async function listAllTopics(): Promise<readonly TopicSummary[]> {
   let pageToken = "";
   do {
     const page = await callApi("listTopics", { pageToken });
+    topics.push(...page.topics);
+    pageToken = page.nextPageToken;
+  } while (pageToken !== "");
+  return topics;
+}
+
+export async function listDeletedTopics(): Promise<readonly DeletedTopic[]> {
+  const topics: DeletedTopic[] = [];
+  let pageToken = "";
+  do {
+    const page = await callApi("listDeletedTopics", { pageToken });
     topics.push(...page.topics);
     pageToken = page.nextPageToken;
   } while (pageToken !== "");

@@ -1,11 +1,12 @@
+import { LEVEL } from "@stratalog/metadata";
 import type { TopicDescription } from "@stratalog/protocol";
 import { useState } from "preact/hooks";
+import { useLoaded } from "../../browser/loading.ts";
 import { linkTo, navigate } from "../../browser/route.ts";
 import { callApi } from "../../data/api.ts";
 import { TextField } from "../../components/controls.tsx";
 import { DeleteDialog, FormDialog } from "../../components/dialog.tsx";
 import { Callout } from "../../components/notes.tsx";
-import { hasArchive } from "./archive-tab.tsx";
 
 export function CreateTopicDialog() {
   const [name, setName] = useState("");
@@ -72,11 +73,13 @@ export function GrowTopicDialog({ topic: { name, partitions } }: { topic: TopicD
 
 export function DeleteTopicDialog({ topic }: { topic: TopicDescription }) {
   const { name, topicId } = topic;
-  const undo = hasArchive(topic) && (
+  const level = useLoaded(() => callApi("getMetadata", { identityOnly: true }), []).data
+    ?.featureLevel;
+  // A cluster that has not finished its upgrade deletes for good.
+  const undo = (level ?? 0) >= LEVEL.deletedTopics && (
     <p>
-      Until <code>remote.delete.delay.ms</code> has passed,{" "}
-      <code>strata topic restore --group '*'</code> brings back the records that were uploaded to
-      the archive, but no queues.
+      For a day, you can restore it from the list of deleted topics, unless the cluster needs the
+      room earlier.
     </p>
   );
   const submit = async (): Promise<void> => {

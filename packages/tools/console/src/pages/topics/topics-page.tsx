@@ -1,6 +1,6 @@
 import { formatBytes } from "@stratalog/base";
 import { type Loaded, useLoaded } from "../../browser/loading.ts";
-import { linkTo } from "../../browser/route.ts";
+import { linkTo, parameter } from "../../browser/route.ts";
 import { keptBy, recordRate, type TopicOverview } from "../../core/cluster-overview.ts";
 import { countText, plural, totalOf } from "../../core/count-text.ts";
 import { retentionText } from "../../core/topic-settings.ts";
@@ -15,6 +15,7 @@ import { openDialog } from "../../components/dialog.tsx";
 import { PageHead } from "../../components/layout.tsx";
 import { Badge, LoadNote } from "../../components/notes.tsx";
 import { NeedsAttention } from "../needs-attention.tsx";
+import { DeletedTopicsLink, DeletedTopicsPage } from "./deleted-topics-page.tsx";
 import { FirstTopic } from "./first-topic.tsx";
 import { ProtectedBadge } from "./protected-badge.tsx";
 import { CreateTopicDialog } from "./topic-dialogs.tsx";
@@ -35,6 +36,7 @@ type Named = Pick<TopicOverview, "name"> & Partial<TopicOverview>;
 
 /** Sizes and rates are in the brokers' reports, which need a right on the cluster. */
 export function TopicsPage() {
+  if (parameter("show") === "deleted") return <DeletedTopicsPage />;
   return may("describeCluster") ? <ReportedTopics /> : <ListedTopics />;
 }
 
@@ -97,6 +99,7 @@ function TopicList<Topic extends Named>({
   return (
     <>
       <PageHead title="Topics" status={topics && <Badge>{plural(topics.length, "topic")}</Badge>}>
+        <DeletedTopicsLink />
         <Button
           changesCluster
           variant="primary"
