@@ -78,6 +78,9 @@ it("an older store without a default is a danger only once every broker says so"
   const dangers = (...brokers) => backupDangers({ brokers, silentBrokers: [], topics: [] });
   const undecided = { needsDefault: true };
   expect(dangers(store(1, undecided), store(2))).toEqual([]);
+  expect(findings([store(1, undecided), store(2)]).warnings).toEqual([
+    expect.stringContaining("not set on broker 1"),
+  ]);
   expect(dangers(store(1, undecided), store(2, undecided))).toEqual([
     expect.stringContaining("set remote.storage.default"),
   ]);

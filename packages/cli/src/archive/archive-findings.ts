@@ -28,6 +28,7 @@ export function archiveFindings(
   const isUneven = !isNeeded && without.length < brokers.length;
   const failing = byTrouble(brokers);
   const slow = brokers.filter(({ trouble, answerMs }) => !trouble && answerMs >= SLOW_MS);
+  const undecided = brokers.filter(({ needsDefault }) => needsDefault);
   const paused = topics.filter((topic) => topic.partitions.some(({ isPaused }) => isPaused));
   // The partitions of a broker that cannot use the store only repeat that.
   const isExplained = without.length > 0 || brokers.some((one) => !one.isUsable && one.trouble);
@@ -42,6 +43,7 @@ export function archiveFindings(
     warnings: [
       ...(overdueAs === "warnings" ? overdue : []),
       ...(without.length > 0 && isUneven ? [noStore] : []),
+      ...(undecided.length > 0 && undecided.length < brokers.length ? [unsetLine(undecided)] : []),
       ...(slow.length > 0 ? [slowLine(slow)] : []),
       ...(paused.length > 0
         ? [`uploads of ${namesOf(paused)} are paused, until remote.log.copy.disable is reset`]
@@ -66,6 +68,10 @@ function lacksOnlyBackup({ brokers, topics }: Pick<ArchiveDescription, "brokers"
   const isUneven = new Set(brokers.map(({ url }) => url === undefined)).size > 1;
   const isWhole = topics.every(({ partitions }) => partitions.every((one) => one.isWhole));
   return isUneven && topics.length > 0 && isWhole;
+}
+
+function unsetLine(undecided: readonly BrokerStore[]): string {
+  return `remote.storage.default is not set on ${brokersText(undecided)}: set it to true or false on every broker`;
 }
 
 function noStoreLine(without: readonly BrokerStore[]): string {
