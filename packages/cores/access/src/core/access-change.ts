@@ -16,7 +16,7 @@ const userChangeShape = shape.object({
   expected: shape.oneOf(["new", "existing", "any"]),
   isEnabled: shape.optional(shape.flag),
   removedMechanisms: shape.optional(shape.list(shape.oneOf(SCRAM_MECHANISMS))),
-  /** Each replaces the verifier of its mechanism. */
+  /** They are added. If one replaces the verifier of its mechanism, all earlier ones go. */
   verifiers: shape.optional(verifiersShape),
   revokesAll: shape.optional(shape.flag),
   revoked: shape.optional(shape.list(grantShape)),

@@ -51,6 +51,16 @@ class Cluster {
   }
 }
 
+it("a password that is replaced for one mechanism stops working for the other", () => {
+  const cluster = new Cluster();
+  const stored = () => cluster.state.users.get("billing")?.verifiers;
+  cluster.ask("admin", user("billing", { verifiers: verifiers.slice(1) }));
+  expect(stored()).toEqual(verifiers.slice(1));
+  // Kafka's tools set the second mechanism in a request of its own.
+  cluster.ask("admin", user("billing", { verifiers: verifiers.slice(0, 1) }));
+  expect(stored()).toEqual(verifiers.toReversed());
+});
+
 describe("the mode", () => {
   it("becomes enforce only by an administrator who has logged in, also from open", () => {
     const cluster = new Cluster();

@@ -113,8 +113,13 @@ function changeUser(state: AccessState, change: UserChange): AccessRecord | Refu
   const revision = state.revision + 1;
   const user = stored ?? newUser(name, revision);
   const keptGrants = change.revokesAll ? [] : withoutRevoked(user.grants, change.revoked ?? []);
-  const replaced = new Set([...removedMechanisms, ...verifiers.map(({ mechanism }) => mechanism)]);
-  const keptVerifiers = user.verifiers.filter(({ mechanism }) => !replaced.has(mechanism));
+  // Kafka's tools replace one mechanism at a time, and the old password must not work in the other.
+  const isReplaced = user.verifiers.some((old) =>
+    verifiers.some(({ mechanism }) => mechanism === old.mechanism),
+  );
+  const keptVerifiers = user.verifiers.filter(
+    ({ mechanism }) => !isReplaced && !removedMechanisms.includes(mechanism),
+  );
   const endsLogIns = change.isEnabled === false || keptVerifiers.length < user.verifiers.length;
   return userSet({
     ...user,
