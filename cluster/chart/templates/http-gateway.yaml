@@ -41,6 +41,9 @@ spec:
             - --listen-cert=/etc/stratalog/tls/tls.crt
             - --listen-key=/etc/stratalog/tls/tls.key
             - --tls-ca=/etc/stratalog/ca/ca.crt
+            {{- if not $.Values.admin.enabled }}
+            - --insecure
+            {{- end }}
             {{- if eq $tls.clientAuth "required" }}
             - --tls-cert=/etc/stratalog/tls/tls.crt
             - --tls-key=/etc/stratalog/tls/tls.key

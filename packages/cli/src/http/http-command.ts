@@ -35,7 +35,7 @@ export function addHttpCommand(program: Command, context: CliContext): void {
     .option("--port <number>", "port to listen on (default: 9640)", wholeNumber(0, 65_535))
     .option("--listen-cert <file>", "serve HTTPS with this certificate, in PEM format")
     .option("--listen-key <file>", "private key of that certificate")
-    .option("--insecure", "allow listening without TLS on addresses other than loopback")
+    .option("--insecure", "let other machines connect without TLS or access control")
     .addOption(
       allowHostOption("serve a cluster without access control under this name too (repeatable)"),
     )

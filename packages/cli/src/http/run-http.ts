@@ -46,6 +46,7 @@ export async function runHttp(
     port,
     tls,
     hosts: allowHost.map((name) => (name.includes(":") ? `[${name}]` : name)),
+    guardsOpenCluster: options.insecure !== true && !isLoopback(host),
     memoryBytes: memory,
     logger,
   });

@@ -27,6 +27,8 @@ export interface HttpGatewayOptions {
   readonly port: number;
   /** The names, besides those of loopback, under which a cluster without access control is served. */
   readonly hosts?: readonly string[] | undefined;
+  /** Refuses callers without a token while the cluster is in mode `open`. Default: false. */
+  readonly guardsOpenCluster?: boolean | undefined;
   /** Default: no encryption. */
   readonly tls?: ListenerTls | undefined;
   /** The size of the memory budget. Default: 512 MiB. */
@@ -63,6 +65,7 @@ export async function startHttpGateway(options: HttpGatewayOptions): Promise<Htt
     hosts: options.hosts?.map((name) => name.toLowerCase()) ?? [],
     // Without a token, the brokers would take a caller for the certificate's user.
     needsToken: typeof cluster.tls === "object" && Boolean(cluster.tls.cert),
+    guardsOpenCluster: options.guardsOpenCluster === true,
     logger,
     clock: TIME.clock,
   });

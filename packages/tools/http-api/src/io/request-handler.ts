@@ -44,6 +44,7 @@ export interface RequestHandlerOptions {
   /** The names, besides those of loopback, under which a cluster without access control is served. */
   readonly hosts: readonly string[];
   readonly needsToken: boolean;
+  readonly guardsOpenCluster: boolean;
   readonly logger: Logger;
   readonly clock: Clock;
 }
@@ -93,7 +94,7 @@ export class RequestHandler {
   }
 
   async #callCluster(route: ClusterRoute, parameters: unknown, exchange: Exchange): Promise<void> {
-    const { clients, memory, hosts, needsToken } = this.#options;
+    const { clients, memory, hosts, needsToken, guardsOpenCluster } = this.#options;
     const { authorization, host } = exchange.request.headers;
     const token = bearerTokenOf(authorization);
     if (token === undefined && needsToken) {
@@ -111,6 +112,7 @@ export class RequestHandler {
     const lease = memory.lease(isWrite ? "write" : "read");
     const work = clients
       .use(token, async (client) => {
+        if (token === undefined && guardsOpenCluster) await refuseInOpenMode(client);
         const foreignHost = foreignHostIn(host, hosts);
         if (foreignHost !== undefined) await refuseWithoutAccessControl(client, foreignHost);
         // The route's own schema has checked the parameters.
@@ -156,6 +158,16 @@ function refuseWebPage({ origin, "sec-fetch-site": site = "none" }: IncomingHttp
   if (origin === undefined && (site === "none" || site === "same-origin")) return;
   const advice = "call it from your server, and do not pass on Origin or Sec-Fetch-Site";
   throw badRequest(`web pages may not use the gateway: ${advice}`, 403);
+}
+
+/** Brokers that only this machine reaches may be open, and the gateway must not pass that on. */
+async function refuseInOpenMode(client: TokenClient): Promise<void> {
+  if ((await client.access()).mode !== "open") return;
+  throw new CodedError(
+    "AUTHENTICATION_FAILED",
+    "other machines can reach this gateway, and its cluster has no access control: run " +
+      "`strata access init`, or start the gateway with --insecure to serve everyone",
+  );
 }
 
 /** After DNS rebinding, a foreign page reads without an `Origin`, but it has no token. */
