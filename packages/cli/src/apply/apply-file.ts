@@ -1,7 +1,6 @@
 import { resolve } from "node:path";
 import { CodedError, type ErrorCode, machineClock, machineTimers, sleep } from "@stratalog/base";
 import type { KeyIndexDescription, Stratalog } from "@stratalog/client";
-import { readSecret } from "../shared/secret-input.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { awaitKeyIndex } from "../stream/await-key-index.ts";
@@ -13,6 +12,7 @@ import { stepText, subjectOf } from "./core/step-text.ts";
 import { inGroups } from "./in-groups.ts";
 import { type LoadedFile, refusalOf } from "./load-file.ts";
 import { missingPermissions } from "./missing-permissions.ts";
+import { comparePasswords, type PasswordLogIn, readPassword } from "./password-files.ts";
 import { performStep } from "./perform-step.ts";
 import { readState } from "./read-state.ts";
 
@@ -39,6 +39,7 @@ export interface ApplyOptions {
   readonly yes: boolean;
   /** For how long a failure that may pass is tried again. */
   readonly patienceMs: number;
+  readonly logIn: PasswordLogIn;
   /** Receives each step once, before any step of its plan is run. */
   readonly onPlanned: (step: PlanStep) => void;
 }
@@ -104,7 +105,11 @@ class Application {
   /** "overtaken": another run has made some of the steps, and its file may differ from this one. */
   async #round(): Promise<ApplyOutcome | "overtaken"> {
     const { client, file, options, output, signal } = this.#deps;
-    const state = await readState(client, file.content, signal);
+    const found = await readState(client, file.content, signal);
+    const state = {
+      ...found,
+      passwords: await comparePasswords(file, found.access, options.logIn),
+    };
     const { steps, notes, problems } = planChanges(file.content, state, machineClock.wallMs());
     const refusals = problems.length > 0 ? problems : await this.#checkAll(steps);
     if (refusals.length > 0) {
@@ -135,11 +140,10 @@ class Application {
   /** Reads the step's password, and asks a broker whether it would accept the step. */
   async #check(step: PlanStep): Promise<Problem[]> {
     const { client, file, signal } = this.#deps;
-    const passwordFile = step.call.type === "createUser" ? step.call.passwordFile : undefined;
+    const passwordFile = "passwordFile" in step.call ? step.call.passwordFile : undefined;
     if (passwordFile !== undefined && !this.#passwords.has(step.name)) {
       try {
-        const path = resolve(file.folder, passwordFile.value);
-        this.#passwords.set(step.name, await readSecret(path, "passwordFile"));
+        this.#passwords.set(step.name, await readPassword(file, passwordFile));
       } catch (error) {
         const { code, message } = CodedError.from(error);
         const base = `paths are relative to ${resolve(file.folder)}`;
@@ -148,7 +152,11 @@ class Application {
     }
     if (step.isDependent === true) return [];
     try {
-      await performStep(client, step, { signal, dryRun: true });
+      await performStep(client, step, {
+        signal,
+        dryRun: true,
+        password: this.#passwords.get(step.name),
+      });
     } catch (thrown) {
       signal.throwIfAborted();
       const error = CodedError.from(thrown);

@@ -194,11 +194,17 @@ describe("a file with every option", () => {
     });
     vi.stubEnv("STRATALOG_USER", "");
     vi.stubEnv("STRATALOG_PASSWORD", "");
-    onTestFinished(() => {
-      vi.stubEnv("STRATALOG_USER", "ops");
-      vi.stubEnv("STRATALOG_PASSWORD", PASSWORD);
-    });
+    const logIn = () => vi.stubEnv("STRATALOG_USER", "ops").stubEnv("STRATALOG_PASSWORD", PASSWORD);
+    onTestFinished(() => void logIn());
     const there = ["--brokers", other.addresses.join(",")];
+    expect((await apply(yaml, ...there)).stderr).toMatch(
+      /nothing was changed\n.*strata access init/,
+    );
+    await using anonymous = other.connect();
+    const reader = { name: "u", grants: [{ right: "read", resource: "topic", pattern: "a" }] };
+    await expect(anonymous.access().createUser(reader)).rejects.toThrow("strata access init");
+    await anonymous.access().init({ name: "ops", password: PASSWORD });
+    logIn();
     expect(await apply(yaml, ...there)).toMatchObject({ code: 0 });
     await expect.poll(() => exported(...there)).toBe(yaml);
   });
@@ -430,6 +436,30 @@ describe("users", () => {
     await converge("users: [{ name: shop }]");
     await using shop = cluster.connect({ auth: { user: "shop", password: "a newer password" } });
     expect((await shop.access().describeUser()).grants).toEqual([]);
+  });
+
+  it("get the password of a changed file with --yes, also when they are enabled again", async () => {
+    const logIn = async (password: string) => {
+      await using user = cluster.connect({ auth: { user: "leaky", password } });
+      return (await user.access().describe()).user;
+    };
+    const file = (more = "") => `users: [{ name: leaky, passwordFile: rotated${more} }]`;
+    await converge("users: [{ name: leaky }]");
+    await writeFile(join(folder, "rotated"), "the leaked password");
+    expect(await apply(file())).toMatchObject({ code: 0 });
+    await writeFile(join(folder, "rotated"), "the second password");
+    const asked = await apply(file());
+    expect([asked.code, asked.stdout]).toEqual([
+      2,
+      expect.stringContaining("! its present password"),
+    ]);
+    expect(await logIn("the leaked password")).toBe("leaky");
+    await converge(file(), "--yes");
+    await expect(logIn("the leaked password")).rejects.toThrow("password is wrong");
+    await converge(file(", disabled: true"));
+    await writeFile(join(folder, "rotated"), "the third password");
+    await converge(file(", disabled: false"));
+    expect(await logIn("the third password")).toBe("leaky");
   });
 
   it("need permissions only on their own topics and queues", async () => {

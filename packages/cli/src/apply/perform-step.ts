@@ -1,3 +1,4 @@
+import { present } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import type { PlanStep } from "./core/plan-step.ts";
 
@@ -5,7 +6,7 @@ import type { PlanStep } from "./core/plan-step.ts";
 export interface StepOptions {
   readonly signal: AbortSignal;
   readonly dryRun: boolean;
-  /** The password of the user that the step creates. */
+  /** The password of the user that the step creates or gives a new one. */
   readonly password?: string | undefined;
 }
 
@@ -37,6 +38,8 @@ export function performStep(
       return client.queue(call.queue).unschedule(name, options);
     case "createUser":
       return access.createUser({ name, password, grants: call.grants }, options);
+    case "setPassword":
+      return access.setPassword(name, present(password, "the step's password"), options);
     case "grant":
     case "revoke":
       return access[call.type](name, call.grants, options);

@@ -1,3 +1,4 @@
+import { silentLogger } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
 import {
@@ -12,6 +13,7 @@ import { applyFile } from "./apply-file.ts";
 import type { PlanStep } from "./core/plan-step.ts";
 import { stepAsJson, stepText, subjectOf } from "./core/step-text.ts";
 import type { LoadedFile } from "./load-file.ts";
+import type { PasswordLogIn } from "./password-files.ts";
 
 /** A deployment runs the command together with the brokers, which take a while to form a cluster. */
 const PATIENCE_MS = 60_000;
@@ -35,8 +37,20 @@ export async function runApply(
     steps.push(step);
     if (options.output !== "json") output.line(stepText(step));
   };
+  const { notice: _notice, ...connection } = options;
+  // The password does not cross the network, and the connection is no less safe than the command's own.
+  const logIn: PasswordLogIn = (user, password) =>
+    useClient(
+      {
+        ...connection,
+        requestTimeout,
+        logger: silentLogger,
+        auth: { user, password, insecure: true },
+      },
+      (client) => client.access().describe({ signal: context.signal }),
+    );
   const apply = (client: Stratalog) =>
-    applyFile(client, file, { dryRun, yes, patienceMs: requestTimeout, onPlanned }, context);
+    applyFile(client, file, { dryRun, yes, patienceMs: requestTimeout, logIn, onPlanned }, context);
   const state = await useClient({ ...options, requestTimeout }, apply).catch((error: unknown) => {
     if (context.signal.aborted) output.note("interrupted; run the command again to finish");
     throw error;

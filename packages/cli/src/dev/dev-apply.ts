@@ -18,11 +18,25 @@ export async function prepareApply(
   if (path === undefined) return () => Promise.resolve(EXIT.ok);
   const { loadFile } = await import("../apply/load-file.ts");
   const { runApply } = await import("../apply/run-apply.ts");
-  const file = withoutAbsentPasswords(await loadFile(path, context), context.output);
+  const file = withoutGrants(
+    withoutAbsentPasswords(await loadFile(path, context), context.output),
+    context.output,
+  );
   return (plan) => {
     const brokers = plan.brokers.map(({ clientPort }) => `${LOOPBACK}:${clientPort}`).join(",");
     return runApply(file, { brokers, yes, output: "table" }, context);
   };
+}
+
+/** A development cluster is in mode `open`, which refuses grants. */
+function withoutGrants(file: LoadedFile, output: Output): LoadedFile {
+  const first = file.content.users.find(({ grants }) => grants.length > 0);
+  if (first === undefined) return file;
+  output.note(
+    `${file.name}:${first.line}: grants are skipped, because a development cluster is open to every client`,
+  );
+  const users = file.content.users.map((user) => ({ ...user, grants: [] }));
+  return { ...file, content: { ...file.content, users } };
 }
 
 /** Developers have the file of a deployment, but usually not its secrets. */

@@ -24,6 +24,8 @@ export interface ConnectionOptions extends TlsOptions, AuthOptions, RegistryOpti
   readonly notice?: ClusterNotice;
   /** Whether the command may change the cluster. The program sets it before every action. */
   readonly mayChange?: boolean;
+  /** Replaces the credentials of the flags, the variables and the profile. */
+  readonly auth?: ConnectOptions["auth"];
   /** Replaces `clientWarnings`. */
   readonly logger?: ConnectOptions["logger"];
 }
@@ -110,7 +112,7 @@ export async function useClient<T>(
   const { connect } = await import("@stratalog/client");
   const tls = await followTls(cluster);
   const { readAuth } = await import("./read-auth.ts");
-  const auth = await readAuth(options, process.env, profile);
+  const auth = options.auth ?? (await readAuth(options, process.env, profile));
   const { requestTimeout: requestTimeoutMs, logger = clientWarnings } = options;
   const client = connect({
     brokers,

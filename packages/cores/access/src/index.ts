@@ -1,6 +1,11 @@
 export * from "./core/access-change.ts";
 export * from "./core/access-state.ts";
-export { managesAccess, mayChange } from "./core/change-rules.ts";
+export {
+  GRANTS_IN_OPEN_MODE,
+  managesAccess,
+  mayChange,
+  needsAccessControl,
+} from "./core/change-rules.ts";
 export { decideAccessChange, noSuchUser } from "./core/decide-change.ts";
 export * from "./core/grant.ts";
 export { GrantIndex } from "./core/grant-index.ts";

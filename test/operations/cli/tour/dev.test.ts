@@ -219,11 +219,12 @@ describe("strata dev --apply", () => {
 
     await writeFile(
       file,
-      "topics: [{ name: orders }]\nusers: [{ name: shop, passwordFile: absent }]",
+      "topics: [{ name: orders }]\nusers: [{ name: shop, passwordFile: absent }, { name: app, grants: [{ read: orders }] }]",
     );
     running = startStrata(dev);
     await running.says("Ctrl-C stops the cluster");
     expect(running.stderr).toContain("user shop is skipped");
+    expect(running.stderr).toContain("grants are skipped");
 
     await writeFile(file, "topics: [{ name: orders, partitions: 2 }]");
     expect(await strata(dev)).toMatchObject({ code: 2 });

@@ -13,7 +13,12 @@ export interface ClusterState {
   readonly queues: readonly QueueInCluster[];
   /** Undefined unless it was asked for. */
   readonly access: AccessInCluster | undefined;
+  /** For the existing users to whom a file gives a `passwordFile`. */
+  readonly passwords?: ReadonlyMap<string, PasswordMatch>;
 }
+
+/** How a user's password compares with its file. That of a disabled user cannot be tried. */
+export type PasswordMatch = "same" | "different" | "none stored" | "disabled" | "no file";
 
 export interface TopicInCluster
   extends Pick<TopicDescription, "name" | "replicationFactor" | "growsWithCluster" | "config"> {

@@ -1,4 +1,11 @@
-import { ANONYMOUS_USER, type Grant, grantText, isAdministration } from "@stratalog/access";
+import {
+  ANONYMOUS_USER,
+  type Grant,
+  grantText,
+  isAdministration,
+  GRANTS_IN_OPEN_MODE,
+  needsAccessControl,
+} from "@stratalog/access";
 import { nearestName } from "@stratalog/base";
 import type { UserDescription } from "@stratalog/client";
 import type { ClusterFile, WantedQuota, WantedUser } from "./cluster-file.ts";
@@ -16,7 +23,12 @@ export function planAccess(file: ClusterFile, planning: Planning): readonly Plan
     const value = `the access mode is ${access.mode}, so permissions are not enforced`;
     planning.notes.push({ value, line: first.line });
   }
-  noteKeptPasswords(file, access, planning);
+  const granting = users.find(
+    ({ call }) => call.type !== "revoke" && "grants" in call && needsAccessControl(call.grants),
+  );
+  // A broker's dry run would miss the grants of a user who does not exist yet.
+  if (access.mode === "open" && granting !== undefined)
+    planning.problems.add(granting.line, GRANTS_IN_OPEN_MODE);
   // The brokers refuse to remove the last administrator, and do not know of one that is planned.
   const addsAdministrator = users.some(
     ({ call }) => call.type !== "revoke" && "grants" in call && call.grants.some(isAdministration),
@@ -30,28 +42,40 @@ export function planAccess(file: ClusterFile, planning: Planning): readonly Plan
   ];
 }
 
-/** Only a login could compare a password, and a wrong one would count as a failed attempt. */
-function noteKeptPasswords(file: ClusterFile, access: AccessInCluster, { notes }: Planning): void {
-  const [first] = file.users.flatMap(({ name, passwordFile }) =>
-    (access.users.get(name)?.mechanisms.length ?? 0) > 0 ? (passwordFile ?? []) : [],
-  );
-  if (first === undefined) return;
-  const value =
-    "the passwords of existing users are neither compared nor changed; " +
-    "to set one, run `strata user passwd NAME --new-password-file FILE`";
-  notes.push({ value, line: first.line });
+function planPassword(user: WantedUser, access: AccessInCluster, planning: Planning): PlanStep[] {
+  const { name, passwordFile, disabled } = user;
+  const match = planning.state.passwords?.get(name);
+  if (passwordFile === undefined || match === undefined || match === "same") return [];
+  const { line } = passwordFile;
+  if (match === "no file") {
+    const value = `${name} keeps its password, because its passwordFile does not exist`;
+    planning.notes.push({ value, line });
+    return [];
+  }
+  // A disabled user gets the file's password when it is enabled, so that no older one comes back.
+  if (match === "disabled" && disabled?.value !== false) return [];
+  const loss = "its present password stops working, and the sessions that used it end";
+  return [
+    {
+      phase: name === access.user ? "own password" : "passwords",
+      action: "change",
+      kind: "user",
+      name,
+      line,
+      differences: [{ option: "password", after: "from its file" }],
+      losses: match === "different" ? [{ value: loss, line }] : [],
+      call: { type: "setPassword", passwordFile },
+    },
+  ];
 }
 
 function planUser(user: WantedUser, access: AccessInCluster, planning: Planning): PlanStep[] {
   const { name, line, passwordFile, disabled, grants } = user;
   const found = access.users.get(name);
   if (found !== undefined && name === access.user) refuseLockout(user, found, planning);
-  if (found?.mechanisms.length === 0 && passwordFile !== undefined) {
-    const value = `${name} exists without a password, and gets one only from \`strata user passwd\``;
-    planning.notes.push({ value, line: passwordFile.line });
-  }
   // The cluster makes the anonymous user with its first permission.
-  if (found !== undefined || name === ANONYMOUS_USER) return userChanges(user, found);
+  if (found !== undefined || name === ANONYMOUS_USER)
+    return [...planPassword(user, access, planning), ...userChanges(user, found)];
   // A disabled user gets its permissions only once it cannot use them.
   const isDisabled = disabled?.value === true;
   const initial = isDisabled ? [] : grants;

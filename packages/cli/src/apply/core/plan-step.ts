@@ -31,6 +31,7 @@ export type StepCall =
       readonly passwordFile: Given<string> | undefined;
       readonly grants: readonly Grant[];
     }
+  | { readonly type: "setPassword"; readonly passwordFile: Given<string> }
   | { readonly type: "grant" | "revoke"; readonly grants: readonly Grant[] }
   | { readonly type: "enableUser" | "disableUser" }
   | { readonly type: "setQuota"; readonly limits: UserQuota };
@@ -49,7 +50,8 @@ export type Loss = Given<string>;
  * The phases of a plan. Within a topic, each lifts the restrictions that would refuse the next:
  * a rate limit and a key index refuse more partitions, compaction refuses a queue, and a unique
  * queue refuses more partitions again. What deletes records waits until new queues hold theirs,
- * and erasure waits for its key index.
+ * and erasure waits for its key index. A new password for the user who applies the file ends
+ * its session.
  */
 export const PHASES = [
   "new topics",
@@ -65,10 +67,12 @@ export const PHASES = [
   "schedules",
   "new users",
   "disabled users",
+  "passwords",
   "grants",
   "revocations",
   "enabled users",
   "quotas",
+  "own password",
 ] as const;
 
 /** One call that brings the cluster closer to the file. */

@@ -1,6 +1,7 @@
 import { type Refusal, refuse } from "@stratalog/base";
 import type { AccessChange } from "./access-change.ts";
 import type { AccessState } from "./access-state.ts";
+import { type Grant, isAdministration } from "./grant.ts";
 import { type Identity, userOf } from "./identity.ts";
 import { ACCESS_LIMITS, isAdministrator, type User } from "./user.ts";
 
@@ -10,6 +11,15 @@ import { ACCESS_LIMITS, isAdministrator, type User } from "./user.ts";
  */
 export function managesAccess(state: AccessState, actor: Identity): boolean {
   return state.mode === "open" || isAdministrator(userOf(state, actor));
+}
+
+/** Why a cluster in mode `open` takes no grants that {@link needsAccessControl}. */
+export const GRANTS_IN_OPEN_MODE =
+  "permissions would restrict nobody, because the access mode is open: run `strata access init` first";
+
+/** Whether grants promise a limit that mode `open` would not keep. An administrator has no limit. */
+export function needsAccessControl(grants: readonly Grant[]): boolean {
+  return !grants.every(isAdministration);
 }
 
 /** Whether a client may ask for a change. */
