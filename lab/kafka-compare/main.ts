@@ -6,6 +6,7 @@
  */
 import process from "node:process";
 import { setTimeout as delay } from "node:timers/promises";
+import { connect } from "@stratalog/client";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { ApacheKafka } from "../../test/kit/outside/kafka/apache-kafka.ts";
@@ -47,6 +48,15 @@ async function answerOf(side: Side, question: Question, version: number): Promis
   }
 }
 
+/** Mode `open` takes no ACLs. Resolves to a token of the administrator. */
+async function turnOnAccessControl({ addresses: brokers }: ProcessCluster): Promise<string> {
+  const auth = { user: "admin", password: "a long enough password" };
+  await using anonymous = connect({ brokers });
+  await anonymous.access().init({ name: auth.user, password: auth.password });
+  await using admin = connect({ brokers, auth });
+  return (await admin.access().createToken({ user: auth.user })).token;
+}
+
 async function main(): Promise<void> {
   const options = toolOptions({ api: String });
   // Unknown topics must stay unknown after the first question about them.
@@ -70,14 +80,16 @@ async function main(): Promise<void> {
     ...administrationQuestions,
     ...settingQuestions,
     ...emptyAndNullQuestions,
-    ...aclQuestions,
     ...transactionQuestions,
+    ...aclQuestions,
   ].filter(({ api }) => options.api === undefined || api.name === options.api);
+  const firstAboutAcls = questions.find((question) => aclQuestions.includes(question));
   // One line for a difference with all the versions that have it.
   const found = new Map<string, number[]>();
   let [answerCount, acceptedCount] = [0, 0];
   for (const [at, question] of questions.entries()) {
     const { api, name, versions = api.versions } = question;
+    if (question === firstAboutAcls) await stratalog.logIn(await turnOnAccessControl(cluster));
     if (questions[at - 1]?.api !== api && api.name.startsWith("Describe")) await delay(SETTLE_MS);
     for (let version = versions[0]; version <= versions[1]; version++) {
       const theirs = await answerOf(kafka, question, version);

@@ -12,6 +12,8 @@ import {
   NO_UUID,
   type RequestTo,
   type ResponseOf,
+  saslAuthenticateApi,
+  saslHandshakeApi,
 } from "@stratalog/kafka-protocol";
 import { WireClient } from "@stratalog/gateways/testing";
 
@@ -33,6 +35,7 @@ export class Side implements Disposable {
   readonly name: string;
   readonly #port: number;
   #client: WireClient;
+  #token: string | undefined;
   /** Ids of the topics by name. */
   readonly topicIds = new Map<string, string>();
   /** What the last InitProducerId or EndTxn for {@link TRANSACTIONAL_ID} has answered. */
@@ -86,6 +89,16 @@ export class Side implements Disposable {
   async reconnect(): Promise<void> {
     this.#client[Symbol.dispose]();
     this.#client = await WireClient.connect(this.#port);
+    if (this.#token === undefined) return;
+    await this.#client.call(saslHandshakeApi, 1, { mechanism: "OAUTHBEARER" });
+    const authBytes = Buffer.from(`n,,\u0001auth=Bearer ${this.#token}\u0001\u0001`);
+    await this.#client.call(saslAuthenticateApi, 2, { authBytes });
+  }
+
+  /** Asks all later questions as the token's user. */
+  logIn(token: string): Promise<void> {
+    this.#token = token;
+    return this.reconnect();
   }
 
   [Symbol.dispose](): void {

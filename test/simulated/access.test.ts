@@ -1,5 +1,10 @@
 // What clients may do while brokers start, crash and lose their controller.
-import { ADMINISTRATION, isAdministrator, type UserChange } from "@stratalog/access";
+import {
+  type AccessMode,
+  ADMINISTRATION,
+  isAdministrator,
+  type UserChange,
+} from "@stratalog/access";
 import { CodedError, decodeUtf8 } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
 import { decodeRequest, PEER_MESSAGE } from "@stratalog/raft-host/testing";
@@ -34,6 +39,11 @@ function changeUser(
 ): Promise<void> {
   const change = { type: "change-user", name, expected: "any", ...fields } as const;
   return cluster.settled(cluster.services.users.change(change, callOf("adm")));
+}
+
+function setMode(cluster: OperatedCluster, mode: AccessMode, id = 1): Promise<void> {
+  const { users } = cluster.machine(id).services!;
+  return cluster.settled(users.setMode({ mode, trustsPeerNetwork: false }, callOf("adm")));
 }
 
 /** Whether a broker would show the caller anything of its cluster now. */
@@ -94,16 +104,28 @@ describe("access.admin.file", () => {
     expect(cluster.image.access).toMatchObject({ mode: "enforce", revision: 1 });
   });
 
-  it("takes a cluster with topics only to report", async () => {
+  it.each([
+    ["topics", undefined],
+    ["a user", "bot"],
+    ["a user of that name", ADM.name],
+  ])("closes an open cluster that has %s", async (_what, name) => {
     using cluster = unstarted(1);
     await cluster.start(1);
     await cluster.createTopic();
+    if (name !== undefined) {
+      const change = { type: "change-user", name, expected: "new" } as const;
+      await cluster.settled(cluster.services.users.change(change, CALL));
+    }
     giveFile(cluster, 1);
+    cluster.crash(1);
+    expect(await everServes(cluster, [1])).toBe(false);
+    const { mode, users } = cluster.image.access;
+    expect([mode, isAdministrator(users.get(ADM.name))]).toEqual(["enforce", true]);
+    expect(users.get(ADM.name)?.verifiers).toEqual(ADM.verifiers);
+    await expect(setMode(cluster, "open")).rejects.toThrow("access.admin.file would end that mode");
+    await setMode(cluster, "report");
     await restart(cluster, 1);
-    await cluster.pass(1_000);
     expect(cluster.image.access.mode).toBe("report");
-    expect(countLines(cluster, "so that its clients keep working")).toBe(1);
-    await cluster.produce(0, ["still served"]);
   });
 
   it("restores its administrator only with recover, and only on a voter", async () => {
@@ -190,6 +212,23 @@ describe("a starting broker", () => {
   });
 });
 
+it("an exposed broker stays closed when another one opens the cluster", async () => {
+  using cluster = await OperatedCluster.found(3, 1, [NO_BALANCE]);
+  await enforce(cluster);
+  const exposed = cluster.machine(4);
+  exposed.settings = [...exposed.settings, "listeners.client.advertised.host=log-4"];
+  // It needs no administrator's file, because its cluster has access control.
+  expect(await everServes(cluster, [4])).toBe(false);
+  expect(serves(cluster, 4, callOf("adm"))).toBe(true);
+  await expect(setMode(cluster, "open", 4)).rejects.toThrow("listeners.client (log-4)");
+  await setMode(cluster, "open");
+  expect([serves(cluster, 1), serves(cluster, 4)]).toEqual([true, false]);
+  expect(countLines(cluster, "this broker enforces permissions")).toBe(1);
+  await setMode(cluster, "report", 4);
+  expect(serves(cluster, 4)).toBe(true);
+  expect(countLines(cluster, "INSECURE: the mode is report")).toBe(1);
+});
+
 it("a change whose answer is lost with the controller has an unknown outcome", async () => {
   using cluster = await OperatedCluster.found(3, 0);
   cluster.network.tap = (from, to, kind, payload) => {
@@ -208,7 +247,10 @@ it("a change whose answer is lost with the controller has an unknown outcome", a
 });
 
 it("a broker warns of a weak peer port while the mode is enforce, and counts by no user", async () => {
-  using cluster = await OperatedCluster.found(1, 0, ["listeners.peer.advertised.host=log-1"]);
+  using cluster = await OperatedCluster.found(1, 0, [
+    "listeners.peer.advertised.host=log-1",
+    "insecure=true",
+  ]);
   expect(countLines(cluster, "pose as a broker")).toBe(0);
   await enforce(cluster);
   expect(serves(cluster, 1)).toBe(false);

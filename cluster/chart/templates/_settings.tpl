@@ -66,7 +66,7 @@
 {{- $outside := include "stratalog.outside" . | fromJson -}}
 data.dir: /var/lib/stratalog
 seeds: {{ include "stratalog.firstBrokers" (dict "root" . "pattern" (printf "{id}@%s:9093" $host)) | quote }}
-insecure: {{ not .Values.tls.enabled }}
+insecure: {{ not (and .Values.tls.enabled .Values.admin.enabled) }}
 {{- range $name, $port := include "stratalog.listeners" . | fromJson }}
 listeners.{{ $name }}.host: 0.0.0.0
 listeners.{{ $name }}.port: {{ $port }}

@@ -23,7 +23,8 @@ const EVERY = {
   resourceTypeFilter: ANY,
   resourceNameFilter: null,
   patternTypeFilter: ANY,
-  principalFilter: null,
+  // Stratalog would also list the permission of the administrator who asks.
+  principalFilter: ACL.principal,
   hostFilter: null,
   operation: ANY,
   permissionType: ANY,

@@ -27,6 +27,7 @@ import {
 } from "@stratalog/replicas";
 import { BrokerAccess } from "./access/broker-access.ts";
 import { readAdministrator } from "./access/read-administrator.ts";
+import { StartCheck } from "./access/start-check.ts";
 import { WatchedClock } from "./clock/watched-clock.ts";
 import type { BrokerConfig } from "./config/broker-config.ts";
 import { DirectoryGivenUp, giveUpForRejoin, rememberRejoinKey } from "./directory/rejoin.ts";
@@ -78,8 +79,8 @@ export interface Broker {
  * the cluster, registration and opening replicas go on in the background until `ready`.
  * Rejects with DIRECTORY_IN_USE, DIRECTORY_UNUSABLE, STORAGE_DAMAGED, UNSUPPORTED_VERSION when a
  * later release wrote to the directory, ADDRESS_IN_USE, or INVALID_CONFIG when the disk is too
- * small for its reserve. Everything is released before it rejects. Later fatal errors go to the
- * environment's `onFatal`.
+ * small for its reserve or the broker would be open to other machines. Everything
+ * is released before it rejects. Later fatal errors go to the environment's `onFatal`.
  */
 export async function startBroker(environment: Environment, config: BrokerConfig): Promise<Broker> {
   const broker = new RunningBroker(environment, config);
@@ -171,9 +172,12 @@ class RunningBroker implements Broker {
   async start(): Promise<void> {
     const { logger, steadyTime } = this.#environment;
     const { listeners, dataDir } = this.#config;
-    const storage = await openStorage(this.#environment, this.#config, this.#stops, (...failure) =>
-      this.#handleGroupFailure(...failure),
-    );
+    const adminFile = await readAdministrator(this.#environment, this.#config);
+    const startCheck = new StartCheck(this.#environment, this.#config, adminFile);
+    const storage = await openStorage(this.#environment, this.#config, this.#stops, {
+      startCheck,
+      onDamaged: (...failure) => this.#handleGroupFailure(...failure),
+    });
     const storedMetadata = await this.#openStoredMetadata(storage);
     const early = {
       environment: this.#environment,
@@ -187,9 +191,8 @@ class RunningBroker implements Broker {
     const peers = this.#createPeers(storage);
     const own = { environment: this.#environment, config: this.#config, stops: this.#stops };
     await keepClock({ ...own, storage, peers });
-    const adminFile = await readAdministrator(this.#environment, this.#config);
     const access = new BrokerAccess(
-      { ...own, adminFile, storage, storedMetadata, peers },
+      { ...own, startCheck, storage, storedMetadata, peers },
       this.#gate,
     );
     const formation = this.#createFormation(storage, peers, storedMetadata);

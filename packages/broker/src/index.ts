@@ -12,7 +12,7 @@ export { exportDataDirectory, inspectDataDirectory } from "./node/inspect-data-d
 export { readConsoleFile } from "./node/console-files.ts";
 export { download } from "./node/download.ts";
 export { checkCertificates } from "./node/check-certificates.ts";
-export { checkMigration } from "./node/check-migration.ts";
+export { checkDirectory, checkUpgrade } from "./node/check-directory.ts";
 export { LogOutput } from "./node/log-output.ts";
 export { createPinoLogger } from "./node/pino-logger.ts";
 export { TlsFiles } from "./node/tls-files.ts";
@@ -36,6 +36,5 @@ export {
   successorsOf,
   surveyDirectories,
 } from "@stratalog/data-directory";
-export { readAdministrator } from "./access/read-administrator.ts";
 export { isDecommissioned } from "./lifecycle/own-directory.ts";
 export type { ScheduleProbe } from "./lifecycle/probe-schedules.ts";

@@ -42,6 +42,7 @@ describe("a broker with two ports for clients", () => {
       "listeners.client.advertised.host=broker-1.test",
       "listeners.client.advertised.port=9095",
       "listeners.external.port=0",
+      "insecure=true",
       "listeners.external.advertised.host=outside.test",
     );
     await broker.ready;

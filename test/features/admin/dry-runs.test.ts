@@ -10,7 +10,8 @@ let access: AccessAdmin;
 let tokenId: string;
 
 const place = { topic: "orders", partition: 0 };
-const grants = [{ right: "read", resource: "topic", pattern: "orders" }] as const;
+/** The only grant that mode open takes. */
+const grants = [{ right: "manage", resource: "cluster" }] as const;
 const mail = () => log.queue({ name: "mail" });
 
 beforeAll(async () => {
@@ -28,6 +29,7 @@ beforeAll(async () => {
   await admin.pauseQueue("paused");
   await mail().addBatch(records);
   await access.createUser({ name: "ann", grants });
+  await access.createUser({ name: "second administrator", password: "a long secret", grants });
   await access.createUser({ name: "off" });
   await access.disableUser("off");
   tokenId = (await access.createToken({ user: "ann" })).id;

@@ -274,7 +274,8 @@ async function install(options: ConnectOptions): Promise<string> {
     { right: "write", resource: "topic", pattern: "*" },
     { right: "read", resource: "group", pattern: "*" },
   ];
-  await log.access().createUser({ name: USER, grants });
+  const { mode } = await log.access().describe();
+  await log.access().createUser({ name: USER, grants: mode === "open" ? [] : grants });
   return (await log.access().createToken({ user: USER })).token;
 }
 

@@ -10,7 +10,7 @@ let url: string;
 const create = (name: string) => ({ method: "createTopic", request: { name } });
 
 beforeAll(async () => {
-  cluster = await startTestCluster({ settings: { "console.hosts": "Logs.test" } });
+  cluster = await startTestCluster({ settings: { "console.hosts": "Logs.test", insecure: true } });
   url = cluster.consoleUrls[0]!;
 });
 afterAll(() => cluster.stop());

@@ -1,29 +1,24 @@
 import {
   type AccessChange,
+  type AccessState,
   ADMINISTRATION,
   isAdministrator,
   SCRAM_MECHANISMS,
 } from "@stratalog/access";
-import type { MetadataImage } from "@stratalog/metadata";
 import type { AdminFile } from "./admin-file.ts";
 
-/**
- * The change that makes the file's user the first administrator of a formed cluster. Undefined when
- * the cluster has had a change of access.
- */
-export function firstAdministrator(
-  image: MetadataImage,
-  { name, verifiers, mode }: AdminFile,
-): Extract<AccessChange, { readonly type: "init" }> | undefined {
-  if (image.access.revision > 0) return undefined;
-  // A cluster with topics has clients, none of which has a user: `enforce` would stop them all.
-  const isInUse = [...image.topics.values()].some(({ kind }) => kind === "clients");
-  return { type: "init", name, verifiers, mode: isInUse ? "report" : mode };
+/** The changes that give an open cluster the file's administrator and mode. None in another mode. */
+export function changesToLeaveOpen(access: AccessState, file: AdminFile): readonly AccessChange[] {
+  const { name, verifiers, mode } = file;
+  if (access.mode !== "open") return [];
+  if (!access.users.has(name)) return [{ type: "init", name, verifiers, mode }];
+  const restoring = restoredAdministrator(access, file);
+  return [...(restoring === undefined ? [] : [restoring]), { type: "set-mode", mode }];
 }
 
 /** The change that gives the file's user its password and right back; undefined if it has them. */
 export function restoredAdministrator(
-  { access }: MetadataImage,
+  access: AccessState,
   { name, verifiers }: AdminFile,
 ): AccessChange | undefined {
   const user = access.users.get(name);

@@ -16,7 +16,7 @@ export interface AdminFile {
   readonly setting: string;
   readonly name: string;
   readonly verifiers: readonly Verifier[];
-  /** The mode in which a new cluster begins. */
+  /** The mode that a new or open cluster gets. */
   readonly mode: "report" | "enforce";
   /** Whether to restore this administrator in a cluster that has users. */
   readonly recover: boolean;

@@ -1,7 +1,7 @@
 import type { AccessChange } from "@stratalog/access";
 import { type BrokerId, CodedError, type Logger, sleep, type Timers } from "@stratalog/base";
 import type { ControllerNode } from "@stratalog/controller";
-import { firstAdministrator, restoredAdministrator } from "./admin-changes.ts";
+import { changesToLeaveOpen, restoredAdministrator } from "./admin-changes.ts";
 import type { AdminFile } from "./admin-file.ts";
 
 const SUBMIT_MS = 2_000;
@@ -30,27 +30,17 @@ export class AdminSetup {
   /** Resolves when the file has had its effect, or can have none. Never rejects. */
   async run(): Promise<void> {
     const { node, file } = this.#options;
-    const { access } = node.view.image;
-    if (access.revision === 0) return this.#create();
+    if (node.view.image.access.mode === "open") return this.#leaveOpen();
     if (file.recover) return this.#recover();
-    if (access.mode === "open") {
-      this.#warn("has no effect, because access was changed before: the cluster is in mode open");
-    }
   }
 
-  async #create(): Promise<void> {
-    const { node, file } = this.#options;
+  async #leaveOpen(): Promise<void> {
+    const { node, file, isStopped } = this.#options;
     // A refusal means that another broker was first; the loop then waits for its change.
-    while (!this.#options.isStopped()) {
-      const change = firstAdministrator(node.view.image, file);
-      if (change === undefined) break;
-      await this.#submit(change);
-    }
-    if (file.mode === "enforce" && node.view.image.access.mode === "report") {
-      this.#warn(
-        "asks for mode enforce, but the cluster is in mode report so that its clients keep " +
-          "working: give them permissions, then run `strata access mode enforce`",
-      );
+    while (node.view.image.access.mode === "open" && !isStopped()) {
+      for (const change of changesToLeaveOpen(node.view.image.access, file)) {
+        if ((await this.#submit(change)) !== undefined) break;
+      }
     }
   }
 
@@ -63,7 +53,7 @@ export class AdminSetup {
       'restores its administrator at every start: remove "recover" once you can authenticate',
     );
     while (!this.#options.isStopped()) {
-      const change = restoredAdministrator(node.view.image, file);
+      const change = restoredAdministrator(node.view.image.access, file);
       const failure = change && (await this.#submit(change));
       if (failure === undefined) return;
       if (!failure.retriable && !failure.outcomeUnknown) {

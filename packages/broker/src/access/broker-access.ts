@@ -1,4 +1,4 @@
-import { type AccessState, OPEN_ACCESS } from "@stratalog/access";
+import { type AccessMode, type AccessState, OPEN_ACCESS } from "@stratalog/access";
 import { type BrokerId, brokerId, type Timer } from "@stratalog/base";
 import type { ControllerNode, StoredMetadata } from "@stratalog/controller";
 import type { AccessHost } from "@stratalog/services";
@@ -9,11 +9,11 @@ import type { Storage } from "../lifecycle/open-storage.ts";
 import type { Peers } from "../lifecycle/peers.ts";
 import type { StopStep } from "../lifecycle/stop-order.ts";
 import type { StopSequence } from "../lifecycle/stop-sequence.ts";
-import { firstAdministrator } from "./admin-changes.ts";
 import type { AdminFile } from "./admin-file.ts";
 import { AdminSetup } from "./admin-setup.ts";
 import { peerPortWeakness } from "./peer-port-weakness.ts";
 import { serveStoredAccess, spreadAccess } from "./spread-access.ts";
+import { isRecent, type StartCheck } from "./start-check.ts";
 
 /** Time for a starting broker to learn the changes that it missed, before it serves without them. */
 const CATCH_UP_MS = 3_000;
@@ -24,7 +24,7 @@ const LOCKED: AccessState = { ...OPEN_ACCESS, mode: "enforce" };
 interface Dependencies {
   readonly environment: Environment;
   readonly config: BrokerConfig;
-  readonly adminFile: AdminFile | undefined;
+  readonly startCheck: StartCheck;
   readonly storage: Storage;
   readonly storedMetadata: StoredMetadata;
   readonly peers: Peers;
@@ -46,8 +46,9 @@ export class BrokerAccess {
   #node: ControllerNode | undefined;
   #catchUpTimer: Timer | undefined;
   #hasWaited = false;
-  /** Set while the peer port is being checked, which is in mode `enforce`. */
   #warningTimer: Timer | undefined;
+  /** The mode in which the warnings were last checked. */
+  #checkedMode: AccessMode | undefined;
   #isPeerPortWeak = false;
   #isStopped = false;
 
@@ -65,12 +66,21 @@ export class BrokerAccess {
     this.#deps = deps;
     this.#gate = gate;
     this.#startMs = time.clock.monotonicMs();
-    this.adminFile = deps.adminFile;
+    const { adminFile, openListeners } = deps.startCheck;
+    this.adminFile = adminFile;
+    if (openListeners.length > 0) gate.neverOpen();
     this.host = {
       logger: environment.logger.child({ part: "access" }),
       time,
       issuer: config.access.oauth && environment.openTokenIssuer(config.access.oauth),
       peerPortWeakness: () => peerPortWeakness(environment, config),
+      obstacleToOpen: () => {
+        if (adminFile !== undefined) {
+          return `${adminFile.setting} would end that mode at the next start: remove it from the brokers' settings first`;
+        }
+        if (openListeners.length === 0) return undefined;
+        return `anyone could reach ${openListeners.join(" or ")}: restart the brokers with insecure: true first`;
+      },
       spreadMetadata: () => {
         const brokers = [this.#self, ...hub.peersUp().keys()];
         return spreadAccess(hub.calls, brokers, storedMetadata.image.access.revision);
@@ -105,7 +115,10 @@ export class BrokerAccess {
     });
   }
 
-  /** Applies `access.admin.file`, then lifts the restrictions. Called after the registration. */
+  /**
+   * Applies `access.admin.file`, then lifts the restrictions. Called after the registration.
+   * Rejects with INVALID_CONFIG if the cluster turns out to be open, and this broker must not be.
+   */
   async admitClients(node: ControllerNode): Promise<void> {
     const {
       adminFile: file,
@@ -124,12 +137,15 @@ export class BrokerAccess {
     }
     this.#catchUpTimer?.cancel();
     // A stop may have ended the setup before the cluster had its administrator.
-    if (!this.#isStopped) this.#gate.markCurrent();
+    if (this.#isStopped) return;
+    this.#deps.startCheck.checkMode(node.view.image.access);
+    this.#gate.markCurrent();
+    if (this.#warningTimer === undefined) this.#checkExposure();
   }
 
   #follow(): void {
     this.#restrictGate();
-    if (this.#warningTimer === undefined) this.#checkPeerPort();
+    if (this.#checkedMode !== this.#deps.storedMetadata.image.access.mode) this.#checkExposure();
   }
 
   #restrictGate(): void {
@@ -138,26 +154,37 @@ export class BrokerAccess {
       storedMetadata: { image },
       storage,
     } = this.#deps;
-    const file = this.adminFile;
-    // Metadata from before this data directory's first registration may be of any age.
-    const isRecent =
-      image.brokers.get(this.#self)?.directoryId === storage.directory.identity.directoryId;
-    const awaitsEnforce = file !== undefined && firstAdministrator(image, file)?.mode === "enforce";
-    const isClosed = !this.#hasWaited || !isRecent || awaitsEnforce;
+    const awaitsFile = this.adminFile !== undefined && image.access.mode === "open";
+    const isClosed = !this.#hasWaited || !isRecent(image, storage.directory.identity) || awaitsFile;
     // A closed gate hides the cluster, but not this broker's own settings and metrics.
-    const isLocked = isClosed && file?.mode === "enforce" && image.access.revision === 0;
-    this.#gate.restrict({ isClosed, access: isLocked ? LOCKED : image.access });
+    const access = awaitsFile && this.adminFile?.mode === "enforce" ? LOCKED : image.access;
+    this.#gate.restrict({ isClosed, access });
   }
 
-  #checkPeerPort(): void {
+  /** Warns now and every minute while strangers can get around the permissions, or are refused. */
+  #checkExposure(): void {
     const { logger, time } = this.host;
+    const { storedMetadata, startCheck } = this.#deps;
+    const { mode } = storedMetadata.image.access;
+    this.#warningTimer?.cancel();
     this.#warningTimer = undefined;
-    this.#isPeerPortWeak = false;
-    if (this.#isStopped || this.#deps.storedMetadata.image.access.mode !== "enforce") return;
-    this.#warningTimer = time.timers.after(WARNING_REPEAT_MS, () => this.#checkPeerPort());
-    const weakness = this.host.peerPortWeakness();
-    if (weakness === undefined) return;
-    this.#isPeerPortWeak = true;
-    logger.warn({}, `INSECURE: the mode is enforce, but ${weakness}`);
+    if (this.#isStopped) return;
+    const weakness = mode === "enforce" ? this.host.peerPortWeakness() : undefined;
+    this.#checkedMode = mode;
+    this.#isPeerPortWeak = weakness !== undefined;
+    const listeners = this.#gate.metadata.isCurrent ? startCheck.openListeners.join(" or ") : "";
+    if (mode !== "enforce" && listeners === "") return;
+    this.#warningTimer = time.timers.after(WARNING_REPEAT_MS, () => this.#checkExposure());
+    if (mode === "open") {
+      logger.warn({}, startCheck.openText("this broker enforces permissions: the mode is open"));
+    } else if (mode === "report") {
+      logger.warn(
+        {},
+        `INSECURE: the mode is report, so anyone who reaches ${listeners} is served: run ` +
+          "`strata access mode enforce` once `strata access status` lists no missing permission",
+      );
+    } else if (weakness !== undefined) {
+      logger.warn({}, `INSECURE: the mode is enforce, but ${weakness}`);
+    }
   }
 }

@@ -6,7 +6,7 @@ const optionalText = (meaning: string) => nonEmptyText().optional().describe(mea
 export const accessSettings = {
   "access.admin.file": optionalText(
     "A file that defines the first administrator, as printed by `strata user hash`. It " +
-      "applies only to a cluster that has never had users.",
+      "turns access control on in a cluster that is new or in mode open.",
   ),
   "access.admin.password.file": optionalText(
     "A file with the first administrator's password, as an alternative to access.admin.file.",

@@ -86,8 +86,9 @@ export const brokerSettings = z.object({
     .preprocess(parseScalar, z.boolean())
     .default(false)
     .describe(
-      "Allows listeners without TLS on addresses other than loopback. The broker then logs " +
-        "a warning every minute.",
+      "Lets other machines reach listeners that have no TLS, a cluster without access control, " +
+        "and a peer port on which a client could pose as a broker. The broker warns of " +
+        "listeners without TLS every minute.",
     ),
   "log.level": z
     .enum(["debug", "info", "warn", "error", "silent"])

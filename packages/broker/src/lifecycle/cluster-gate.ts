@@ -1,6 +1,6 @@
 import type { AccessState } from "@stratalog/access";
 import { CodedError } from "@stratalog/base";
-import { emptyImage } from "@stratalog/metadata";
+import { emptyImage, type MetadataImage } from "@stratalog/metadata";
 import type {
   ClusterMetadata,
   ClusterUpgrade,
@@ -65,6 +65,8 @@ export class ClusterGate {
   #isCurrent = false;
   #restriction: StartRestriction | undefined;
   #obstacle: () => string | undefined = () => undefined;
+  /** Set once mode `open` counts as `enforce`. Users of a state cache by its identity. */
+  #enforced: WeakMap<AccessState, AccessState> | undefined;
   readonly #callbacks = new Set<() => void>();
 
   readonly metadata: ClusterMetadata;
@@ -89,8 +91,9 @@ export class ClusterGate {
     const empty = emptyImage();
     const services = (): ClusterServices | undefined =>
       this.#restriction?.isClosed === true ? undefined : this.#services;
-    const restriction = (): StartRestriction | undefined => this.#restriction;
     const obstacle = (): string | undefined => this.#obstacle();
+    const accessIn = (image: MetadataImage): AccessState =>
+      this.#applied(this.#restriction?.access ?? image.access);
     const formed = (): ClusterServices => {
       const current = services();
       if (current === undefined) throw notFormed(obstacle());
@@ -101,7 +104,7 @@ export class ClusterGate {
     this.metadata = {
       get image() {
         const image = services()?.metadata.image ?? empty;
-        const access = restriction()?.access ?? image.access;
+        const access = accessIn(image);
         return access === image.access ? image : { ...image, access };
       },
       get appliedIndex() {
@@ -168,11 +171,23 @@ export class ClusterGate {
     this.#notify();
   }
 
+  /** Shows mode `open` as `enforce` from now on, to every port and to the console. */
+  neverOpen(): void {
+    this.#enforced = new WeakMap();
+  }
+
   /** Marks the metadata as current: it has everything committed before this broker started. */
   markCurrent(): void {
     this.#isCurrent = true;
     this.#restriction = undefined;
     this.#notify();
+  }
+
+  #applied(access: AccessState): AccessState {
+    if (this.#enforced === undefined || access.mode !== "open") return access;
+    const enforced: AccessState = this.#enforced.get(access) ?? { ...access, mode: "enforce" };
+    this.#enforced.set(access, enforced);
+    return enforced;
   }
 
   #notify(): void {

@@ -1,8 +1,10 @@
 import type { GroupNumber } from "@stratalog/base";
-import { EarlierRuns } from "@stratalog/controller";
+import { EarlierRuns, loadImage, STORED_METADATA_PREFIX } from "@stratalog/controller";
 import { BrokerDirectory, endRecovery } from "@stratalog/data-directory";
 import { type CompactionFilter, LogStore } from "@stratalog/log-store";
 import type { ArchiveStore } from "@stratalog/replicas";
+import { StateSnapshotStore } from "@stratalog/state-machine";
+import type { StartCheck, StoredState } from "../access/start-check.ts";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import { DiskBallast } from "../directory/disk-ballast.ts";
 import { FreeSpace } from "../directory/free-space.ts";
@@ -26,20 +28,27 @@ export interface Storage {
   readonly objects: ArchiveStore | undefined;
 }
 
+interface StorageHooks {
+  readonly startCheck: StartCheck;
+  readonly onDamaged: (group: GroupNumber, reason: string) => void;
+}
+
 /**
  * Locks the data directory and recovers the logs. Rejects with DIRECTORY_IN_USE,
  * DIRECTORY_UNUSABLE, STORAGE_DAMAGED or UNSUPPORTED_VERSION, and with INVALID_CONFIG when the disk
- * is too small for its reserve, or the keys of the archive are missing.
+ * is too small for its reserve, the keys of the archive are missing, or `startCheck` refuses.
  */
 export async function openStorage(
   environment: Environment,
   config: BrokerConfig,
   stops: StopSequence<StopStep>,
-  onDamaged: (group: GroupNumber, reason: string) => void,
+  { startCheck, onDamaged }: StorageHooks,
 ): Promise<Storage> {
   const { fileSystem, random, clock, timers, logger } = environment;
   const objects = config.archive && environment.openObjectStore(config.archive);
   stops.add("object store", () => objects?.close());
+  if (startCheck.dependsOnMode && !(await BrokerDirectory.exists(fileSystem, config.dataDir)))
+    startCheck.checkStored(undefined);
   let checkFreeSpace = (): Promise<void> => Promise.resolve();
   // The ballast is a file that is deleted to make room when the disk is completely full.
   const ballast = new DiskBallast({
@@ -61,6 +70,7 @@ export async function openStorage(
     openKeyValueStore: (path) => openKeyValueStore(environment, config, ballast, path),
   });
   stops.add("data directory", () => directory.close());
+  if (startCheck.dependsOnMode) startCheck.checkStored(await storedStateOf(directory));
   // Refuses a directory in which `strata cluster recover` was interrupted.
   await endRecovery(directory.keyValue, config.dataDir);
   await directory.markForLogStore();
@@ -98,6 +108,12 @@ export async function openStorage(
   });
   stops.add("free space", () => freeSpace.stop());
   return { directory, logs, filter, runs, freeSpace, keptFiles, objects };
+}
+
+async function storedStateOf(directory: BrokerDirectory): Promise<StoredState> {
+  const { identity, featureLevel, keyValue } = directory;
+  const { image } = await loadImage(new StateSnapshotStore(keyValue, STORED_METADATA_PREFIX));
+  return { identity, featureLevel, image };
 }
 
 function watchKeptFiles(environment: Environment, config: BrokerConfig): KeptFiles {

@@ -23,11 +23,11 @@ export function addBrokerCommand(program: Command, context: CliContext): void {
     .option("--set <key=value>", "override a setting (repeatable)", collect, [])
     .option(
       "--insecure",
-      "allow listeners without TLS on addresses other than loopback (insecure=true)",
+      "let other machines connect without TLS or access control (insecure=true)",
     )
     .option(
       "--check",
-      "validate the settings without starting; exits with code 0 if they are valid",
+      "check the settings against the data directory without starting; exits with code 0 if they are valid",
     )
     .option("--settings", "print a table of all settings and exit")
     .addHelpText("after", EXAMPLES)

@@ -4,13 +4,13 @@ import {
   type Broker,
   type BrokerConfig,
   checkCertificates,
-  checkMigration,
+  checkDirectory,
+  checkUpgrade,
   configReference,
   EXIT_FATAL,
   isDecommissioned,
   loadBrokerConfig,
   nodeEnvironment,
-  readAdministrator,
   readConfigFile,
   readMemoryLimit,
   startBroker,
@@ -58,14 +58,16 @@ export async function runBroker(
   if (options.check === true) {
     for (const warning of config.warnings) clientWarnings.warn({}, warning);
     checkCertificates(config, { ...clientWarnings, warn: warnWithProblems });
-    await checkAccessFiles(config);
-    for (const warning of await checkMigration(config)) clientWarnings.warn({}, warning);
+    const files = nodeEnvironment(config, { logger: clientWarnings });
+    if (config.access.oauth !== undefined) files.openTokenIssuer(config.access.oauth);
+    for (const warning of await checkDirectory(files, config)) clientWarnings.warn({}, warning);
     context.output.line(`the settings of broker ${config.nodeId} are valid`);
     return EXIT.ok;
   }
   const stopAsked = whenStopAsked(context);
   const environment = nodeEnvironment(config);
   for (const warning of config.warnings) environment.logger.warn({}, warning);
+  await checkUpgrade(environment, config);
   const starting = startBroker(environment, config);
   let broker: Broker | undefined;
   try {
@@ -89,13 +91,6 @@ export async function runBroker(
   await Promise.race([stopAsked, broker.decommissioned]);
   collector.stop();
   return stopWithin(broker, config, context);
-}
-
-/** Reads the files of the settings `access.*`. Errors: INVALID_CONFIG when one is unusable. */
-async function checkAccessFiles(config: BrokerConfig): Promise<void> {
-  const environment = nodeEnvironment(config, { logger: clientWarnings });
-  await readAdministrator(environment, config);
-  if (config.access.oauth !== undefined) environment.openTokenIssuer(config.access.oauth);
 }
 
 /** Stops the broker and resolves to the exit code. Gives up at a timeout or a second Ctrl-C. */

@@ -40,7 +40,9 @@ export async function runAdd(id: number, options: AddOptions, context: CliContex
   if (options.output === "json") output.line(JSON.stringify(settings, undefined, 2));
   else output.line(`# Broker ${id} of cluster ${cluster.clusterId}\n${settingsYaml(settings)}`);
   if (!isLocalOnly(options.host)) {
-    output.note("Add the settings that the other brokers share, including those for TLS.");
+    output.note(
+      "Add the settings that the other brokers share, including those for TLS and access.",
+    );
   }
   for (const note of archive.notes) output.note(note);
   for (const name of ["external", "kafka.external"]) {

@@ -21,6 +21,8 @@ export const LEVEL = {
   erasureInWindow: 11,
   /** The object `alive` in the store. */
   lifeSigns: 11,
+  /** An administrator's file also closes an open cluster whose users or quotas have changed. */
+  adminFiles: 11,
   /** The topic setting `snapshots.of`. */
   snapshotOwners: 11,
   /** `accepted.start.offsets`, without which an event store that has lost records is refused. */
@@ -41,6 +43,8 @@ export const STORED_LEVEL = {
   first: 1,
   /** From here on the metadata records its level, and which topics gain replicas. */
   replicaChanges: 2,
+  /** Below this level, every cluster is open. */
+  access: 2,
   /** From here on a recovery advances the numbers of queues. */
   queues: 3,
   /** From here on a recovery advances the revisions of schedules. */

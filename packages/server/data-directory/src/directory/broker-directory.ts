@@ -126,10 +126,10 @@ export class BrokerDirectory implements IdentityStore {
     });
   }
 
-  /** The feature level of the directory at this path, read without its lock; undefined if there is none. */
-  static async featureLevelAt(fileSystem: FileSystem, path: string): Promise<number | undefined> {
+  /** The identity and level of the directory at this path, read without its lock; undefined if there is none. */
+  static async metaAt(fileSystem: FileSystem, path: string): Promise<Meta | undefined> {
     const bytes = await readMeta(fileSystem, path);
-    return bytes && decodeMeta(bytes, { path, featureLevelMax: Infinity }).featureLevel;
+    return bytes && decodeMeta(bytes, { path, featureLevelMax: Infinity });
   }
 
   get identity(): BrokerIdentity {

@@ -2,7 +2,9 @@ import {
   type AccessChange,
   type AccessMode,
   type AccessState,
+  GRANTS_IN_OPEN_MODE,
   managesAccess,
+  needsAccessControl,
   mayChange,
   mintToken,
   noSuchUser,
@@ -102,13 +104,24 @@ export class UserService {
     await this.#commit({ type: "init", name, verifiers, mode: "report" }, call);
   }
 
-  /** Refuses `enforce` while the peer port is a way around it, unless the caller accepts that. */
+  /**
+   * Refuses `enforce` while the peer port is a way around it, unless the caller accepts that.
+   * Refuses `open` unless the broker's settings allow it.
+   */
   async setMode(
     { mode, trustsPeerNetwork }: { readonly mode: AccessMode; readonly trustsPeerNetwork: boolean },
     call: TimedCaller,
   ): Promise<void> {
     const change = { type: "set-mode", mode } as const;
     this.#authorize(change, call);
+    const obstacle = mode === "open" ? this.#options.host.obstacleToOpen() : undefined;
+    if (obstacle !== undefined) {
+      const instead = "`strata access mode report` serves all clients without that";
+      throw new CodedError(
+        "INVALID_CONFIG",
+        `mode open is refused, because ${obstacle}. ${instead}`,
+      );
+    }
     const weakness = this.#options.host.peerPortWeakness();
     if (mode === "enforce" && weakness !== undefined && !trustsPeerNetwork) {
       const remedy = "fix that, or give --trust-peer-network if only brokers can reach that port";
@@ -118,6 +131,11 @@ export class UserService {
   }
 
   async change(change: UserServiceChange, call: TimedCaller): Promise<void> {
+    this.#authorize(change, call);
+    const granted = change.type === "change-user" ? (change.granted ?? []) : [];
+    if (this.#options.metadata.image.access.mode === "open" && needsAccessControl(granted)) {
+      throw new CodedError("INVALID_REQUEST", GRANTS_IN_OPEN_MODE);
+    }
     await this.#commit(change, call);
   }
 

@@ -18,6 +18,8 @@ export interface AccessHost {
   readonly issuer?: TokenIssuer | undefined;
   /** Why a client could pose as a broker on the peer port; undefined when it cannot. */
   peerPortWeakness(): string | undefined;
+  /** Why this broker must not put the cluster into mode `open`; undefined when it may. */
+  obstacleToOpen(): string | undefined;
   /** Resolves when the brokers in reach have stored this broker's access state, or after a second. */
   spreadMetadata(): Promise<void>;
 }

@@ -9,6 +9,7 @@ export const fakeAccessHost: AccessHost = {
   logger: silentLogger,
   time: machineTime,
   peerPortWeakness: () => undefined,
+  obstacleToOpen: () => undefined,
   spreadMetadata: async () => {},
 };
 

@@ -10,10 +10,16 @@ import { emptyImage, metadataFormat, replayMetadata } from "@stratalog/metadata"
 import { StateSnapshotStore } from "@stratalog/state-machine";
 import { expect, it, onTestFinished } from "vitest";
 import { loadBrokerConfig } from "../config/load-broker-config.ts";
-import { checkMigration } from "./check-migration.ts";
+import { checkDirectory } from "./check-directory.ts";
 
 const uuid = (number: number) => `00000000-0000-4000-8000-00000000000${number}`;
-const CONFIGS = { kept: { "retention.ms": "-1" }, own: { "retention.bytes": "9" }, usual: {} };
+const CONFIGS = {
+  kept: { "retention.ms": "-1" },
+  own: { "retention.bytes": "9" },
+  usual: {},
+  store: { "index.keys": "true" },
+  brief: { "index.keys": "true", "retention.ms": "5" },
+};
 const IMAGE = [
   { type: "cluster-formed", clusterId: uuid(9), voters: [1] },
   ...Object.entries(CONFIGS).map(([name, config], at) => {
@@ -26,7 +32,10 @@ it("names the topics with a retention in an old directory, while its broker runs
   const path = await mkdtemp(join(tmpdir(), "strata-check-"));
   onTestFinished(() => rm(path, { recursive: true }));
   const check = (...flags: readonly string[]) =>
-    checkMigration(loadBrokerConfig({ flags: ["node.id=1", `data.dir=${path}`, ...flags] }));
+    checkDirectory(
+      { readTextFile: () => "" },
+      loadBrokerConfig({ flags: ["node.id=1", `data.dir=${path}`, ...flags] }),
+    );
   expect(await check()).toEqual([]);
   const directory = await BrokerDirectory.open({
     path,
@@ -41,8 +50,14 @@ it("names the topics with a retention in an old directory, while its broker runs
   const data = metadataFormat.encodeSnapshot(IMAGE);
   const snapshots = new StateSnapshotStore(directory.keyValue, STORED_METADATA_PREFIX);
   await snapshots.save({ index: 4, term: 0, data });
-  expect((await check()).at(-1)).toBe("these topics have a retention: own");
-  expect((await check("retention.ms=60000")).at(-1)).toMatch(/: own, usual$/);
+  expect((await check()).at(-1)).toBe("these topics have a retention: brief, own");
+  expect((await check("retention.ms=60000")).at(-2)).toMatch(/: brief, own, usual$/);
   await directory.raiseFeatureLevel(BASE_LEVEL);
   expect(await check()).toEqual([]);
+  expect(await check("retention.ms=60000", "retention.bytes=9")).toEqual([
+    expect.stringContaining("retention.ms, and will grow: store. "),
+    expect.stringContaining("retention.bytes, and will grow: brief, store. "),
+  ]);
+  await directory.raiseFeatureLevel(BASE_LEVEL + 1);
+  expect(await check("retention.ms=60000")).toEqual([]);
 });

@@ -1,0 +1,109 @@
+import { BASE_LEVEL, type KeyValueStore, messageOf } from "@stratalog/base";
+import { CONTROLLER_PREFIX, loadImage, STORED_METADATA_PREFIX } from "@stratalog/controller";
+import { BrokerDirectory } from "@stratalog/data-directory";
+import { NodeFileSystem } from "@stratalog/log-store";
+import { BUILD_FEATURE_LEVELS, type MetadataImage, wantsKeyIndex } from "@stratalog/metadata";
+import { StateSnapshotStore } from "@stratalog/state-machine";
+import { readAdministrator } from "../access/read-administrator.ts";
+import { StartCheck } from "../access/start-check.ts";
+import type { BrokerConfig } from "../config/broker-config.ts";
+import type { Environment } from "../environment.ts";
+import { GRACE_NOTICE, topicsWithRetention } from "../lifecycle/retention-grace.ts";
+import { withStoreCopy } from "./inspect-data-directory.ts";
+
+type Files = Pick<Environment, "readTextFile">;
+
+/**
+ * Rejects with INVALID_CONFIG if the broker would refuse to start with its data directory, and
+ * otherwise returns warnings about what the start changes. The directory stays unchanged, and its
+ * broker may be running.
+ */
+export async function checkDirectory(
+  files: Files,
+  config: BrokerConfig,
+): Promise<readonly string[]> {
+  const start = new StartCheck(files, config, await readAdministrator(files, config));
+  const undecided = start.openText(
+    `${config.dataDir} does not tell the cluster's access mode. If the cluster is new or open, ` +
+      "the broker will exit: there is no access control",
+  );
+  const meta = await metaOf(config);
+  if (meta === undefined) return start.checkStored(undefined) ? [] : [undecided];
+  const warnings =
+    meta !== "unreadable" && meta.featureLevel < BASE_LEVEL ? migrationTexts(config) : [];
+  const image = await withStoreCopy(config.dataDir, "unlocked", newestImage).catch(
+    (error: unknown) => messageOf(error),
+  );
+  // A directory that cannot be read says nothing about the settings. The start reports it.
+  if (meta === "unreadable" || typeof image === "string") {
+    const why = typeof image === "string" ? `: ${image}` : "";
+    return [
+      ...warnings,
+      `the metadata in ${config.dataDir} cannot be read, and was not checked${why}`,
+    ];
+  }
+  if (!start.checkStored({ ...meta, image })) warnings.push(undecided);
+  if (meta.featureLevel < BASE_LEVEL) warnings.push(retentionText(image, config));
+  if (meta.featureLevel < BUILD_FEATURE_LEVELS.max)
+    warnings.push(...eventStoreTexts(image, config));
+  return warnings;
+}
+
+/**
+ * Rejects as `checkDirectory` does, if the directory is from an earlier release. The broker checks
+ * again, but only after opening its key-value store, which rewrites files.
+ */
+export async function checkUpgrade(files: Files, config: BrokerConfig): Promise<void> {
+  const meta = await metaOf(config);
+  if (typeof meta !== "object" || meta.featureLevel >= BUILD_FEATURE_LEVELS.max) return;
+  const start = new StartCheck(files, config, await readAdministrator(files, config));
+  if (start.dependsOnMode) await checkDirectory(files, config);
+}
+
+function metaOf({ dataDir }: BrokerConfig) {
+  return BrokerDirectory.metaAt(new NodeFileSystem(), dataDir).catch(() => "unreadable" as const);
+}
+
+function migrationTexts({ dataDir }: BrokerConfig): string[] {
+  return [
+    `${dataDir} is below feature level ${BASE_LEVEL}. If the brokers run 0.10.0, run ` +
+      "`strata cluster upgrade finish` first. Otherwise stop all brokers and start this release " +
+      "on each: the cluster then migrates, and cannot go back",
+    GRACE_NOTICE,
+  ];
+}
+
+function retentionText(image: MetadataImage, { topicDefaults }: BrokerConfig): string {
+  if (image.clusterId === undefined) {
+    return "the topics that have a retention cannot be listed: the directory has no copy of the metadata";
+  }
+  const names = topicsWithRetention(image, topicDefaults);
+  if (names.length === 0) return "no topic in this directory's metadata has a retention";
+  return `these topics have a retention: ${names.join(", ")}`;
+}
+
+/** Names the topics with a key index to which earlier releases applied the broker's retention. */
+function eventStoreTexts(image: MetadataImage, { topicDefaults }: BrokerConfig): readonly string[] {
+  const defaults = [
+    ["retention.ms", topicDefaults.retentionMs],
+    ["retention.bytes", topicDefaults.retentionBytes],
+  ] as const;
+  return defaults.flatMap(([setting, value]) => {
+    const names = [...image.topics.values()]
+      .filter(({ config }) => wantsKeyIndex(config) && config[setting] === undefined)
+      .map(({ name }) => name);
+    if (value < 0 || names.length === 0) return [];
+    return (
+      `these event stores no longer inherit the broker's ${setting}, and will grow: ` +
+      `${names.toSorted().join(", ")}. If their events should expire, run ` +
+      `\`strata topic alter TOPIC --set ${setting}=${value} --yes\``
+    );
+  });
+}
+
+/** At the first level only voters have the metadata, in the controller's snapshot. */
+async function newestImage(store: KeyValueStore): Promise<MetadataImage> {
+  const stored = await loadImage(new StateSnapshotStore(store, STORED_METADATA_PREFIX));
+  const ofVoter = await loadImage(new StateSnapshotStore(store, CONTROLLER_PREFIX));
+  return (ofVoter.index > stored.index ? ofVoter : stored).image;
+}
