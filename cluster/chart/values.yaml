@@ -114,7 +114,7 @@ archive:
 restore:
   # The id of the lost cluster, which is the name of its folder in the store. It may stay set.
   clusterId: ""
-  # Further options of `strata cluster restore`, such as --allow-gaps.
+  # Further options of `strata cluster restore`, such as --allow-gaps or --rewind=NAME.
   args: []
 
 serviceMonitor:

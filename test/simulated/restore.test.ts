@@ -99,7 +99,7 @@ function deleteOrders(cluster: OperatedCluster): Promise<unknown> {
 }
 
 describe("a restore", () => {
-  it("ends at a missing object, sets the group back, and grows by repair", async () => {
+  it("needs a decision on a missing object and its groups, and grows by repair", async () => {
     using rig = await found(3);
     const { cluster, store } = rig;
     for (const value of ["a", "b", "c"]) await rig.archive(value);
@@ -107,19 +107,22 @@ describe("a restore", () => {
     await cluster.pass(3_000);
     rig.wipeAll();
     store.objects.delete(rig.objectsOf("/0/0")[1]!);
-    const { partitions } = await rig.restore();
-    expect(partitions[0]).toMatchObject({ endOffset: 1, missingFromOffset: 1, missingToOffset: 3 });
+    await expect(rig.restore()).rejects.toThrow(/orders\/0 are missing.*--allow-gaps/);
+    const allowsGaps = true;
+    await expect(rig.restore({ allowsGaps })).rejects.toThrow(/lost output in orders .* group/);
+    expect(await directoryContent(directoryOf(cluster, 1))).toMatchObject({ type: "empty" });
+    await rig.restore({ allowsGaps, resume: ["*"] });
     const founder = cluster.machine(1);
     founder.settings = [...founder.settings, "seeds="];
     for (const id of [2, 3]) cluster.setSeeds(id, [1]);
     await cluster.start(1);
-    expect(await committed(cluster)).toBe(1);
+    expect(await committed(cluster)).toBe(3);
     await cluster.start(2, 3);
     await cluster.healed();
     expect(cluster.brokersOf("orders/0")).toHaveLength(3);
     cluster.crash(1);
     await rig.archive("d");
-    expect(await cluster.read(0)).toEqual(["a", "d"]);
+    expect(await cluster.read(0)).toEqual(["a", "c", "d"]);
   });
 
   it("is completed by repeating it, and no broker starts in between", async () => {
@@ -226,13 +229,11 @@ describe("a restore", () => {
     const { partitions } = await rig.restore({ isDryRun: true });
     expect(partitions[0]).toMatchObject({ endOffset: 2, isInconsistent: true });
     store.objects.delete(shorter);
-    expect((await rig.restore()).partitions[0]).toMatchObject({
-      endOffset: 0,
-      missingFromOffset: 0,
-    });
+    await expect(rig.restore()).rejects.toThrow("--allow-gaps");
+    await rig.restore({ allowsGaps: true });
     await cluster.start(1);
     await put("f1");
-    expect(await cluster.read(0)).toEqual(["f1"]);
+    expect(await cluster.read(0)).toEqual(["d1", "f1"]);
   });
 
   it.each([

@@ -22,6 +22,7 @@ export {
   type ArchivedTopic,
   type ArchiveProgress,
   type ArchiveSource,
+  consumerName,
   decodeSurveys,
   directoryContent,
   encodeSurveys,

@@ -1,6 +1,6 @@
 // A restore from a bucket that has lost objects and fails requests.
 import { execFile } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -36,6 +36,7 @@ const NAMES = Object.keys(TOPICS);
 let s3: FakeS3;
 let scratch: string;
 const objectsOf: Record<string, string[]> = {};
+const removed = new Map();
 
 function restore(folder: string, ...options: readonly string[]) {
   const args = [STRATA, "cluster", "restore", ...s3.flags(""), join(scratch, folder), ...options];
@@ -106,7 +107,10 @@ beforeAll(async () => {
     const { topicId } = await admin.describeTopic(name);
     const keys = [...s3.objects.keys()].filter((key) => key.includes(`${topicId}/0/0`)).toSorted();
     objectsOf[name] = keys;
-    for (const offset of missing) s3.objects.delete(keys[offset]!);
+    for (const key of missing.map((offset) => keys[offset]!)) {
+      removed.set(key, s3.objects.get(key));
+      s3.objects.delete(key);
+    }
     for (const offset of damaged) s3.objects.get(keys[offset]!)!.subarray(-4).fill(0xff);
   }
 });
@@ -124,18 +128,29 @@ it("the plan names a missing object and offers to go on", async () => {
   expect(stderr).toContain("add --allow-gaps");
 });
 
+it("a restore is refused before it writes anything, until the gaps and the queue are decided", async () => {
+  await expect(restore("refused", "--execute")).rejects.toThrow(/orders\/0.* add --allow-gaps/);
+  await expect(restore("refused", "--execute", "--allow-gaps")).rejects.toThrow("by queue mail");
+  expect(await readdir(scratch)).not.toContain("refused");
+});
+
 it("a download names a damaged object and offers to go on", async () => {
-  const either = `(${objectsOf.clicks![3]}|${objectsOf.prices![1]})`;
-  const offer = new RegExp(`${either} cannot be read.*add --allow-gaps`);
-  await expect(restore("failed", "--execute")).rejects.toThrow(offer);
-  await expect(restore("failed", "--execute", "--allow-gaps")).rejects.toThrow("other options");
+  for (const [key, bytes] of removed) s3.objects.set(key, bytes);
+  onTestFinished(() => removed.forEach((_, key) => s3.objects.delete(key)));
+  const execute = (...flags: string[]) => restore("failed", "--execute", "--resume", "*", ...flags);
+  const damaged = Object.entries(TOPICS).flatMap(([name, topic]) =>
+    topic.damaged.map((offset) => objectsOf[name]![offset]),
+  );
+  const offer = new RegExp(`(${damaged.join("|")}) cannot be read.*add --allow-gaps`);
+  await expect(execute()).rejects.toThrow(offer);
+  await expect(execute("--allow-gaps")).rejects.toThrow("other options");
 });
 
 describe("with --allow-gaps", () => {
   let report: { stdout: string; stderr: string };
   let restored: Awaited<ReturnType<typeof start>>;
   beforeAll(async () => {
-    report = await restore("restored", "--allow-gaps", "--execute", "--json");
+    report = await restore("restored", "--allow-gaps", "--resume", "*", "--execute", "--json");
     restored = await start("restored");
   });
   afterAll(() => restored[Symbol.asyncDispose]());
@@ -193,7 +208,9 @@ describe("with --allow-gaps", () => {
   it("the new cluster's own backup restores without the option", async () => {
     await archiveRecord(restored.log, "4");
     const choice = ["--cluster-id", JSON.parse(report.stdout).clusterId];
-    await expect.poll(() => restore("again", ...choice, "--execute")).toBeDefined();
+    await expect
+      .poll(() => restore("again", ...choice, "--execute", "--resume", "*"))
+      .toBeDefined();
     await using again = await start("again");
     for (const topic of ["orders", "prices", "carts"] as const) {
       expect(await offsetsOf(again.log, topic)).toEqual([...TOPICS[topic].left, 4]);

@@ -230,7 +230,11 @@ test("a cluster comes back from its archive: beside itself, for good, and once m
   await expect(strata("cluster", "restore", "--from", "./history", second!)).rejects.toThrow(
     "file:///path for a directory",
   );
-  const { stdout, stderr } = await restore(second!, "--json", "--execute");
+  await expect(restore(second!, "--execute", "--resume", "billing")).rejects.toThrow(
+    /lost output in last, scratch is not written again by queue mail\./,
+  );
+  expect(await readdir(second!)).toEqual([]);
+  const { stdout, stderr } = await restore(second!, "--json", "--execute", "--resume", "*");
   const { formerClusterId, clusterId, partitions } = JSON.parse(stdout);
   expect(stderr).toContain("are restored empty: last, scratch");
   expect(stderr).toContain("may be incomplete");
@@ -279,9 +283,36 @@ test("a cluster comes back from its archive: beside itself, for good, and once m
   }
 
   await expect(restore(third!)).rejects.toThrow(new RegExp(`several clusters[^]*${clusterId}`));
-  await restore(third!, "--cluster-id", clusterId, "--take-over", "--execute");
+  await restore(third!, "--cluster-id", clusterId, "--take-over", "--execute", "--resume", "*");
   await using again = await start(third!, url);
   expect(await contentOf(again.log)).toEqual(content);
+});
+
+test("an earlier state of the metadata does not bring a removed user back", async () => {
+  const [store, first, second] = await Promise.all([1, 2, 3].map(temporaryFolder));
+  const url = pathToFileURL(store!).href;
+  const restore = (rest = "") =>
+    runStrata(`cluster restore --from ${url} ${second} ${rest}`.trim(), {});
+  let at: string;
+  {
+    await using original = await start(first!, url);
+    const [admin, access] = [original.log.admin(), original.log.access()];
+    const backUp = async (name: string) => {
+      await admin.createTopic({ name, partitions: 1, config: ARCHIVED });
+      await expect.poll(async () => (await restore()).stdout, SELDOM).toContain(name);
+    };
+    await access.createUser({ name: "left", password: "a long enough password" });
+    await backUp("earlier");
+    at = new Date().toISOString();
+    await access.deleteUser("left");
+    await access.createUser({ name: "joined", password: "a long enough password" });
+    await backUp("later");
+  }
+  expect(await restore(`--metadata-at ${at} --execute`)).toMatchObject({ code: 0 });
+  await using restored = await start(second!, url);
+  expect((await restored.log.admin().listTopics()).map(({ name }) => name)).toEqual(["earlier"]);
+  const names = (await restored.log.access().listUsers()).map(({ name }) => name);
+  expect(names.filter((name) => ["left", "joined"].includes(name))).toEqual(["joined"]);
 });
 
 async function atTerminal<T>(typed: string, action: () => Promise<T>): Promise<T> {

@@ -50,7 +50,7 @@ describe.for(FIXTURES)("release $version", (fixture) => {
       await using cluster = await unpack(fixture, "killed", [1]);
       const from = pathToFileURL(bucketOf(cluster)).href;
       const line = `cluster restore --from ${from} ${dataOf(cluster, 1)} --execute --take-over`;
-      const { code, stderr } = await runStrata(line, {});
+      const { code, stderr } = await runStrata(`${line} --keep-newest *`, {});
       expect(code, stderr).toBe(0);
       await cluster.startAll();
       await expectRestored(fixture, cluster.addresses);

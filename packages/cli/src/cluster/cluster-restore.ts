@@ -8,7 +8,7 @@ import {
 import type { CliContext } from "../shared/cli-context.ts";
 import { formatTable } from "../output/table.ts";
 import { isLikelyTime, parseTime } from "../records/time-text.ts";
-import { gapAdvice, gapNotes } from "./gap-notes.ts";
+import { gapNotes } from "./gap-notes.ts";
 import type { RestoreOptions } from "./restore-options.ts";
 import { resumptionNotes } from "./resumption-notes.ts";
 import { useStore } from "./use-store.ts";
@@ -38,6 +38,7 @@ export async function runRestore(
       allowsGaps: options.allowGaps,
       rewind: options.rewind,
       keepNewest: options.keepNewest,
+      resume: options.resume,
       isDryRun: options.execute !== true,
     }),
   );
@@ -98,13 +99,14 @@ export function timeOfFlag(flag: string, text: string): number {
 }
 
 function notesOf(report: RestoreReport): readonly string[] {
-  const { formerClusterId, clusterId, brokerId, emptyTopics, groups, partitions } = report;
+  const { formerClusterId, clusterId, brokerId, emptyTopics, groups, partitions, obstacles } =
+    report;
   const earlier = report.earlierClusterIds.join(", ");
   const backupsMs = groups.flatMap(({ backupAtMs }) => backupAtMs ?? []);
   const withoutBackup = groups.filter(({ backupAtMs }) => backupAtMs === undefined);
   const notes = [
-    `topics, queues, users and permissions of cluster ${formerClusterId} as of ` +
-      `${timeText(report.metadataAtMs)}`,
+    `topics and queues of cluster ${formerClusterId} as of ${timeText(report.metadataAtMs)}, ` +
+      "with the users and permissions of its newest backup",
     report.damagedBackups.length > 0 &&
       `newer backups that are damaged and were skipped: ${report.damagedBackups.join(", ")}`,
     backupsMs.length > 0 &&
@@ -113,16 +115,18 @@ function notesOf(report: RestoreReport): readonly string[] {
       `no backup, so their groups lose their offsets: ${withoutBackup.map(({ name }) => name).join(", ")}`,
     emptyTopics.length > 0 && `not archived, so they are restored empty: ${emptyTopics.join(", ")}`,
     ...partitions.flatMap((one) => faultsOf(`${one.topic}/${one.partition}`, one)),
-    gapAdvice(partitions),
+    partitions.some(({ gaps }) => gaps !== undefined) &&
+      "the records in these gaps are lost for good: consumers and queues skip them",
     ...resumptionNotes(report),
     report.mayTearTransactions && TORN_TRANSACTIONS,
     report.isTakenOver
       ? `a take-over: the new cluster deletes objects of ${earlier}, which must never run again`
       : `a test restore: the new cluster deletes no object of ${earlier} until you run ` +
         "`strata cluster take-over`",
+    ...obstacles.map(({ message }) => message),
     report.isExecuted
       ? `done: start broker ${brokerId} of the new cluster ${clusterId} with this archive; the others join it with empty directories`
-      : "nothing was changed: add --execute",
+      : `nothing was changed: ${obstacles.length > 0 ? "decide the above, and " : ""}add --execute`,
   ];
   return notes.filter((note) => note !== false);
 }

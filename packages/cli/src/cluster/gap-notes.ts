@@ -19,17 +19,6 @@ export function gapNotes(
   ];
 }
 
-/** Offers `--allow-gaps`, or says what gaps mean. */
-export function gapAdvice(partitions: readonly ArchivedRange[]): string | false {
-  if (partitions.some(({ missingFromOffset }) => missingFromOffset !== undefined)) {
-    return "put the missing objects back, or add --allow-gaps to restore the records after them";
-  }
-  return (
-    partitions.some(({ gaps }) => gaps !== undefined) &&
-    "the records in these gaps are lost for good: consumers and queues skip them"
-  );
-}
-
 function offsetsText(range: { readonly fromOffset: number; readonly endOffset: number }): string {
   return `${range.fromOffset} to ${range.endOffset - 1}`;
 }

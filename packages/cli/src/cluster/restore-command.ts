@@ -26,6 +26,8 @@ Examples:
 The directory must be empty. After the restore, start one broker on it without seeds. Other brokers
 then join with empty directories. If the command is interrupted, run it again.
 
+A restore that would give up records or skip work is refused, and names the options that decide it.
+
 Without --take-over this is a test restore: the new cluster never deletes objects of the original
 cluster, which can keep running.`;
 
@@ -60,7 +62,7 @@ export function addRestore(cluster: Command, context: CliContext): void {
     .option("--cluster-id <id>", "the cluster to restore, if the archive has several")
     .option(
       "--metadata-at <time>",
-      "restore topics, deleted records, users and groups as of this time, such as -2h",
+      "restore topics, deleted records and groups as of this time, such as -2h, but not users",
     )
     .option(
       "--broker-id <id>",
@@ -82,6 +84,12 @@ export function addRestore(cluster: Command, context: CliContext): void {
       "--keep-newest <name>",
       "resume this group or queue from its newest backup, even if its output is lost; " +
         "repeatable, '*' for all",
+      collect,
+    )
+    .option(
+      "--resume <name>",
+      "resume this group or queue as planned, because it writes to no topic whose records are " +
+        "lost; repeatable, '*' for all",
       collect,
     )
     .option("--execute", "perform the restore")

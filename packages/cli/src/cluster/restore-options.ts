@@ -11,6 +11,7 @@ export interface RestoreOptions extends StoreOptions {
   readonly allowGaps?: boolean;
   readonly rewind?: readonly string[];
   readonly keepNewest?: readonly string[];
+  readonly resume?: readonly string[];
   readonly execute?: boolean;
 }
 

@@ -11,7 +11,7 @@ const BILLING = {
 };
 
 function notes(consumer: object, report = {}): string {
-  const whole = { laggingTopics: [], emptyTopics: [], partitions: [], ...report };
+  const whole = { laggingTopics: [], ...report };
   return resumptionNotes({ ...whole, consumers: [{ ...BILLING, ...consumer }] }).join("\n");
 }
 
@@ -23,8 +23,6 @@ test("a plan is silent about a group with nothing to do, but counts the jobs of 
 });
 
 test.each([
-  [{}, { emptyTopics: ["scratch"] }, /lost output in scratch .* --rewind .* group billing/],
-  [{}, { partitions: [{ topic: "invoices", missingFromOffset: 0 }] }, /lost output in invoices/],
   [{ from: "newest" }, {}, /skipped, as you chose, by group billing/],
   [{ deletedCount: 1 }, {}, /group billing skips 1 record that/],
   [{ isTransactional: true, pendingCount: 3 }, {}, /group billing uses transactions.* twice/],

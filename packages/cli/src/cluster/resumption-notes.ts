@@ -1,16 +1,12 @@
-import type { RestoreReport } from "@stratalog/broker";
+import { consumerName, type RestoreReport } from "@stratalog/broker";
 
 type Consumer = RestoreReport["consumers"][number];
 
 /** What the plan of a restore says of the groups and queues. */
 export function resumptionNotes(report: RestoreReport): readonly string[] {
-  const { consumers, laggingTopics, emptyTopics, partitions } = report;
-  const incomplete = partitions.filter((one) => (one.missingFromOffset ?? one.gaps) !== undefined);
-  const lostTopics = [...emptyTopics, ...new Set(incomplete.map(({ topic }) => topic))];
-  const from = (...kinds: Consumer["from"][]) =>
-    consumers.filter((one) => kinds.includes(one.from));
-  const [unverified, kept] = [from("unverified"), from("newest")];
-  const notRewound = from("verified", "unverified", "newest");
+  const { consumers, laggingTopics } = report;
+  const from = (kind: Consumer["from"]) => consumers.filter((one) => one.from === kind);
+  const kept = from("newest");
   const isRepeating = from("verified").some(({ repeatedCount }) => repeatedCount > 0);
   const downstream = consumers.filter(({ repeats }) => repeats === "possible");
   const notes = [
@@ -21,21 +17,14 @@ export function resumptionNotes(report: RestoreReport): readonly string[] {
       laggingTopics.length > 0 &&
       `work is repeated because the last records of ${laggingTopics.join(", ")} were not ` +
         "archived. If a group or queue writes to no topic, --keep-newest NAME avoids that",
-    unverified.length > 0 &&
-      `work may be skipped: no backup shows that the output of ${namesOf(unverified)} is ` +
-        "restored. To be safe, add --rewind NAME or --rewind '*', which processes all records again",
     kept.length > 0 && `work whose output is lost is skipped, as you chose, by ${namesOf(kept)}`,
-    lostTopics.length > 0 &&
-      notRewound.length > 0 &&
-      `lost output in ${lostTopics.join(", ")} is not written again. Add --rewind NAME for each ` +
-        `of these that writes there: ${namesOf(notRewound)}`,
   ];
   return notes.filter((note) => note !== false);
 }
 
 function notesOf(consumer: Consumer): readonly (string | false)[] {
   const { kind, pendingCount, repeatedCount, deletedCount, isTransactional = false } = consumer;
-  const name = nameOf(consumer);
+  const name = consumerName(consumer);
   const verb = kind === "queue" ? "run" : "be read";
   const counted = (count: number) => countText(consumer, count);
   const otherCount = pendingCount - repeatedCount;
@@ -65,7 +54,7 @@ function pipelineNotesOf(consumer: Consumer): readonly (string | false)[] {
     repeatsAfter = [],
     unverifiedTopics = [],
   } = consumer;
-  const name = nameOf(consumer);
+  const name = consumerName(consumer);
   return [
     repeatsAfter.length > 0 &&
       `${name} may repeat results, because it reads what is written again by ` +
@@ -87,9 +76,5 @@ function countText({ kind }: Consumer, count: number): string {
 }
 
 function namesOf(consumers: readonly Consumer[]): string {
-  return consumers.map(nameOf).join(", ");
-}
-
-function nameOf({ kind, name, topic = name }: Consumer): string {
-  return `${kind} ${name}${topic === name ? "" : ` on ${topic}`}`;
+  return consumers.map(consumerName).join(", ");
 }

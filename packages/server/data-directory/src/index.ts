@@ -15,4 +15,5 @@ export { readOnlyStore } from "./restore/read-only-store.ts";
 export { directoryContent, successorsOf } from "./restore/earlier-restores.ts";
 export { restoreCluster } from "./restore/restore-cluster.ts";
 export type { ArchivedRange, RestoreReport } from "./restore/restore-report.ts";
+export { consumerName } from "./restore/resume/resumption.ts";
 export type { ArchiveProgress, ArchiveSource } from "./restore/survey-archive.ts";

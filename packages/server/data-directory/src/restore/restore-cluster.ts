@@ -29,7 +29,8 @@ export interface ClusterRestore extends ArchiveSource, BackupChoice, ResumeChoic
 /**
  * Makes the data directory of a cluster of one broker from an archive, which it only reads. That is
  * a recovery whose survey has the metadata of a backup and no log. An interrupted call is completed
- * by the next one. Rejects with a `StoreFailure`, and like `recoverCluster`.
+ * by the next one. Rejects with the plan's first obstacle, with a `StoreFailure`, and like
+ * `recoverCluster`.
  */
 export async function restoreCluster(options: ClusterRestore): Promise<RestoreReport> {
   const { environment, path } = options.directory;
@@ -41,7 +42,13 @@ export async function restoreCluster(options: ClusterRestore): Promise<RestoreRe
   try {
     const begun = directory && (await begunRestore(directory, options));
     const found = begun?.survey ?? (await surveyOfBackup(options));
-    if (isDryRun) return reportOfRestore(planRecovery([found]), false);
+    const preview = reportOfRestore(planRecovery([found]), false);
+    if (isDryRun) return preview;
+    const [obstacle] = preview.obstacles;
+    // A restore that has begun cannot take other options, so a refusal would leave no way on.
+    if (obstacle !== undefined && begun === undefined) {
+      throw new CodedError(obstacle.code, `nothing was restored, because ${obstacle.message}`);
+    }
     if (begun?.isDone !== true) await checkTakeOver(planRecovery([found]), options, environment);
     directory ??= await open();
     // The directory's random id makes that of the cluster differ from every other restore's.
@@ -77,20 +84,30 @@ async function surveyOfBackup(options: ClusterRestore): Promise<DirectorySurvey>
   const { backup, image: backedUp, damaged } = await backedUpMetadata(store, options);
   // Deleted topics must not delay or fail the restore. `strata topic restore` finds their objects.
   const image = withoutDeletedTopics(backedUp);
+  // An earlier state of the users would bring back revoked passwords, tokens and permissions.
+  const newest =
+    backupsAtMs === undefined
+      ? { image, damaged: [] }
+      : await backedUpMetadata(store, { clusterId: image.clusterId });
   const nowMs = Math.floor(options.directory.environment.clock.wallMs());
   const surveyed = await surveyArchive(options, image, { nowMs, backupsAtMs, allowsGaps });
   const { archive, resumption } = await planResumption(image, surveyed, options);
   // Without the former brokers' addresses, neither this broker nor its clients can reach them.
   const alone = { ...image, brokers: new Map(), brokerStates: new Map() };
+  const records = recordsOf({ ...alone, access: newest.image.access });
+  const damagedBackups = [
+    ...new Set([...newest.damaged, ...damaged]),
+    ...(archive.damagedBackups ?? []),
+  ];
   return {
     version: 1,
     clusterId: present(image.clusterId, "the id of a cluster with a backup"),
     brokerId: toBrokerId(brokerId),
     directoryId: "",
     startNumber: 1,
-    committed: { index: 0, records: recordsOf(alone) },
+    committed: { index: 0, records },
     logs: [],
-    archive: { ...archive, damagedBackups: [...damaged, ...(archive.damagedBackups ?? [])] },
+    archive: { ...archive, damagedBackups },
     restore: {
       metadata: { name: backup.name, takenMs: backup.takenMs },
       takesOver,

@@ -5,6 +5,7 @@ import { GROUPS_TOPIC } from "@stratalog/groups";
 import { isArchived, topicsByName } from "@stratalog/metadata";
 import type { RecoveryPlan } from "../recover/recovery-plan.ts";
 import type { ArchivedPartition } from "./archive-survey.ts";
+import { type RestoreObstacle, restoreObstacles } from "./restore-obstacles.ts";
 import type { Resumption } from "./resume/resumption.ts";
 
 /** What the archive gives back of a partition: the records in [startOffset, endOffset). */
@@ -52,17 +53,24 @@ export interface RestoreReport extends Pick<Resumption, "consumers" | "laggingTo
     readonly topic: string;
     readonly partition: number;
   })[];
+  /** A restore begins only if there are none. */
+  readonly obstacles: readonly RestoreObstacle[];
 }
 
 /** Describes the plan of a restore. */
 export function reportOfRestore(plan: RecoveryPlan, isExecuted: boolean): RestoreReport {
   const { formerClusterId, clusterId, image, surveys } = plan;
   const { brokerId, restore, archive } = present(surveys[0], "the survey of a restore");
-  const { metadata, takesOver, resumption } = present(restore, "the backup of a restore");
+  const {
+    metadata,
+    takesOver,
+    resumption,
+    allowsGaps = false,
+  } = present(restore, "the backup of a restore");
   const groups = plan.groups.toSorted((a, b) =>
     (a.topic?.name ?? "").localeCompare(b.topic?.name ?? "", "en"),
   );
-  return {
+  const report = {
     formerClusterId,
     ...(isExecuted && { clusterId }),
     brokerId,
@@ -85,6 +93,7 @@ export function reportOfRestore(plan: RecoveryPlan, isExecuted: boolean): Restor
       return { topic: topic.name, partition: archived.partition, ...rangeOf(archived) };
     }),
   };
+  return { ...report, obstacles: restoreObstacles({ ...report, resumption, allowsGaps }) };
 }
 
 export function rangeOf(archived: ArchivedPartition): ArchivedRange {

@@ -171,6 +171,9 @@ describe("a group", () => {
     expect(await plan(SERIES, { rewind: ["*"], keepNewest: ["billing"] })).toMatchObject({
       offset: 30,
     });
+    expect(await plan(SERIES, { keepNewest: ["*"], resume: ["billing"] })).toMatchObject({
+      from: "verified",
+    });
     await expect(plan(SERIES, { rewind: ["biling"] })).rejects.toThrow("it has billing, mail");
     await expect(plan(SERIES, { rewind: ["mail"], keepNewest: ["mail"] })).rejects.toThrow(
       "choose one",

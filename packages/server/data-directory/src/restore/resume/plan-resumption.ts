@@ -51,8 +51,10 @@ export async function planResumption(
   const series = all.filter(({ takenMs }) => takenMs <= metadataAtMs);
   const history = await readProgressHistory(store, series, restored);
   const choices = sortedChoices(options);
-  const fromOf = (name: string) =>
-    choiceFor(choices, name) ?? (history.isVerified ? "verified" : "unverified");
+  const fromOf = (name: string) => {
+    const from = choiceFor(choices, name) ?? "verified";
+    return from === "verified" && !history.isVerified ? "unverified" : from;
+  };
   const firstInputOf = firstInputsOf(history, restored);
   const evidence: Evidence = { image, archive, restored, history, firstInputOf, fromOf };
   const newest = await newestGroups(store, archive, history.backups.at(-1));

@@ -43,6 +43,7 @@ export const resumptionShape = shape.exact({
   /** The operator's choices, sorted. */
   rewind: shape.list(shape.text),
   keepNewest: shape.list(shape.text),
+  resume: shape.optional(shape.list(shape.text)),
 });
 
 export type Resumed = Shaped<typeof resumedShape>;
@@ -50,6 +51,11 @@ export type Resumption = Shaped<typeof resumptionShape>;
 export type WorkCounts = Readonly<
   Record<"pendingCount" | "repeatedCount" | "deletedCount" | "lostCount", number>
 >;
+
+/** A group or queue in messages. */
+export function consumerName({ kind, name, topic = name }: Resumed): string {
+  return `${kind} ${name}${topic === name ? "" : ` on ${topic}`}`;
+}
 
 export function totalWork(counts: readonly WorkCounts[]): WorkCounts {
   const sum = (field: keyof WorkCounts) => counts.reduce((total, one) => total + one[field], 0);
