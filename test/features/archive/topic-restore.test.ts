@@ -256,35 +256,93 @@ test("a pending erasure is carried out in the restored topic", async () => {
   await expect.poll(() => recordsOf("pending"), { timeout: 30_000 }).toEqual(["1 bob", "2 ann"]);
 });
 
-test("groups get their offsets only on request, and never beyond the restored records", async () => {
+test("all groups get their offsets, but never beyond the restored records", async () => {
   const topic = "clicks";
   await objectsOf(await create(topic), ["a", "b"]);
   await admin.alterConfig(topic, { set: { "remote.log.copy.disable": "true" } });
   await planned(topic, "not restored: remote.log.copy.disable");
   await send(topic, "never uploaded");
-  const groups = { ahead: 3, behind: 1, other: 1 };
+  const groups = { ahead: 3, behind: 1 };
   for (const [group, offset] of Object.entries(groups))
     await admin.commitOffsets(group, [{ topic, partition: 0, offset }]);
-  const atMs = await planned("clicks --as plan", "records: ahead, behind, other. Add --group '*'");
+  const atMs = await planned("clicks --as plan", "only with --group: ahead, behind");
   await admin.deleteTopic(topic, { now: true });
-  const notes = await expectDone(`clicks --at ${atMs} --group ahead --group behind`);
-  expect(notes).toMatch(/warning: .* records: other\. .*reset-offsets.*\ndone/);
+  await expectDone(`clicks --at ${atMs}`);
   const offsetsOf = async (group) =>
     (await admin.describeGroup(group)).offsets.map(({ offset }) => offset);
-  expect(await Promise.all(Object.keys(groups).map(offsetsOf))).toEqual([[2n], [1n], []]);
+  expect(await Promise.all(Object.keys(groups).map(offsetsOf))).toEqual([[2n], [1n]]);
+});
+
+test("a queue comes back with its settings, its schedules and exactly its open jobs", async () => {
+  const [name, topic] = ["mailer", "mails"];
+  await create(topic);
+  const wanted = { name, topic, orderBy: "key", attempts: 1, keepDeadMs: 86_400_000 };
+  await admin.createQueue(wanted);
+  const queue = log.queue({ name });
+  await queue.schedule({ name: "digest", cron: "0 0 29 2 *", value: "leap", priority: 3 });
+  await queue.add({ key: "later", value: "1", delayMs: 3_600_000 });
+  const jobs = [];
+  for (const key of ["done", "dead", "also done"]) jobs.push(await queue.add({ key, value: "1" }));
+  const failing = await queue.work({
+    handler: (job) => {
+      if (job.keyText() === "dead") throw Object.assign(new Error("no"), { code: "BOUNCED" });
+    },
+  });
+  for (const job of jobs) await queue.wait(job);
+  await failing.close();
+  await queue.add({ key: "open", value: "1" });
+  const atMs = await planned(topic, "mailer is restored: 2 jobs to run, 1 dead job, 1 schedule");
+  expect(await expectDone("mails --as mails-copy")).toContain("a copy gets no queues");
+  expect(await admin.listQueues({ topic: "mails-copy" })).toEqual([]);
+  await admin.deleteTopic(topic, { now: true });
+
+  await admin.createQueue({ name, topic: "elsewhere" });
+  await expectRefusal(`mails --at ${atMs}`, "queue mailer is now on topic elsewhere");
+  await admin.deleteQueue(name);
+  await expectDone(`mails --at ${atMs}`);
+  expect(await admin.createQueue({ ...wanted, ifNotExists: true })).toMatchObject({ isNew: false });
+  const restored = log.queue({ name });
+  await expect.poll(() => restored.counts()).toMatchObject({ waiting: 1, delayed: 1, dead: 1 });
+  const [schedule] = await restored.schedules();
+  expect([schedule.name, schedule.cron]).toEqual(["digest", "0 0 29 2 *"]);
+  expect(await restored.revive({ code: "BOUNCED" })).toEqual({ count: 1 });
+  const ran = [];
+  await using _worker = await restored.work({ handler: (job) => void ran.push(job.keyText()) });
+  await expect.poll(() => restored.counts()).toMatchObject({ waiting: 0, locked: 0, delayed: 1 });
+  expect(ran.toSorted()).toEqual(["dead", "open"]);
+});
+
+test("a broker refuses imported jobs that its partition cannot have", async () => {
+  const topic = "imported-jobs";
+  await admin.createTopic({ name: topic, partitions: 1, config: { "import.source": "a test" } });
+  await admin.createQueue({ name: topic, from: "earliest" });
+  await admin.importBatches({ topic, partition: 0, expectedOffset: 0, batches: [], nextOffset: 9 });
+  const connection = await log.connection();
+  const importJobs = (scannedTo, ...jobs) => {
+    const queues = [{ queue: topic, scannedTo, jobs }];
+    const request = { topic, expectedOffset: 9, nextOffset: 9, queues };
+    return connection.call("ProduceService", "importBatches", request, { timeoutMs: 10_000 });
+  };
+  const job = { offset: 2, count: 2 };
+  await expect(importJobs(10)).rejects.toMatchObject({ code: "OFFSET_OUT_OF_RANGE" });
+  await expect(importJobs(3, job)).rejects.toThrow("count must be");
+  await expect(importJobs(9, job, { ...job, death: {} })).rejects.toThrow("offset must be");
+  await expect(importJobs(9, { ...job, death: { priority: 16 } })).rejects.toThrow("priority");
+  await admin.alterConfig(topic, { reset: ["import.source"] });
+  await expect(importJobs(9)).rejects.toThrow("does not accept an import");
 });
 
 test("partitions that were added later come back, and groups skip nothing in them", async () => {
   const topic = "grown";
   await objectsOf(await create(topic), ["a"]);
   await admin.commitOffsets("billing", [{ topic, partition: 0, offset: 1 }]);
-  const atMs = await planned("grown --as plan", "records: billing");
+  const atMs = await planned("grown --as plan", "only with --group: billing");
   await admin.addPartitions(topic, 2);
   await using producer = log.producer();
   for (const key of ["b", "c"]) await producer.send({ topic, partition: 1, key, value: "1" });
   await planned(topic, "0 to 1");
   await admin.deleteTopic(topic, { now: true });
-  const notes = await expectDone(`grown --at ${atMs} --group *`);
+  const notes = await expectDone(`grown --at ${atMs}`);
   expect(notes).toContain("billing had no offset in partition 1, and starts at the first record");
   expect(notes).not.toContain("warning");
   expect((await recordsOf(topic)).toSorted()).toEqual(["0 a", "0 b", "1 c"]);
@@ -297,7 +355,7 @@ test("a plan names every permission that its groups need, before anything is cre
   await objectsOf(await create(topic), ["a"]);
   for (const group of ["ours", "theirs"])
     await admin.commitOffsets(group, [{ topic, partition: 0, offset: 1 }]);
-  await planned("shared --as plan", "records: ours, theirs");
+  await planned("shared --as plan", "only with --group: ours, theirs");
   await enforced.user("owner", "describe cluster", "manage topic mine", "read group our*");
   const lack = "user owner lacks read on topic mine, read on group theirs";
   const { code, stderr } = await restore("shared --as mine --group *", "owner");

@@ -87,6 +87,7 @@ test.skipIf(!canRun(needsS3Server("the on-call procedure for a deleted topic")))
       const running = consumer.run({ handler: (record) => void billed.add(record.json()) });
       return { consumer, running };
     };
+    await admin.createQueue({ name: "receipts", topic, from: "earliest" });
     const store = new MemorySnapshotStore();
     const totals = {
       topic,
@@ -130,7 +131,7 @@ test.skipIf(!canRun(needsS3Server("the on-call procedure for a deleted topic")))
         await sleep(100);
       }
     })();
-    expect(await strata(`topic delete ${topic} --now --yes`)).toContain("--group '*'");
+    expect(await strata(`topic delete ${topic} --now --yes`)).toContain("strata topic restore");
     await Promise.all([view.close(), projection.close()]);
 
     const exists = async () => (await admin.listTopics()).some(({ name }) => name === topic);
@@ -166,6 +167,9 @@ test.skipIf(!canRun(needsS3Server("the on-call procedure for a deleted topic")))
     await operator.run(steps);
 
     expect(await reopened).toEqual(balances);
+    expect(await log.queue({ name: "receipts" }).counts()).toMatchObject({
+      waiting: amounts.length,
+    });
     const isRight = () => answers.slice(-KEYS.length).every((answer) => answer === true);
     await eventually("right balances", isRight, WAIT);
     await reading.close();

@@ -43,7 +43,7 @@ export async function topicDeletionNotice(
     uploadObstacle(uploads, behind) ?? (hold && `uploads stop at an open transaction, and ${hold}`);
   return {
     warning: obstacle && `warning: the archive may lack its newest records: ${obstacle}`,
-    outcome: `its objects stay in the archive for ${time}. Until then, \`strata topic restore --group '*'\` brings back the uploaded records`,
+    outcome: `its objects stay in the archive for ${time}. Until then, \`strata topic restore\` brings back the uploaded records`,
   };
 }
 

@@ -9,15 +9,16 @@ const EXAMPLES = `
 Examples:
   strata topic restore orders
   strata topic restore orders --as orders-old
-  strata topic restore orders --at -2h --from s3://backups/prod --group '*'
-  strata topic restore orders --at -2h --from s3://backups/prod --group '*' --execute
+  strata topic restore orders --at -2h --from s3://backups/prod
+  strata topic restore orders --at -2h --from s3://backups/prod --execute
   strata topic restore orders --at -2h --as orders-restored --config broker.yaml --execute
 
 Without --at, the latest deletion of the name is undone at once. The topic has its id, records,
 groups, queues and schedules again. "strata topic list --deleted" shows what can be restored.
 
-With --at, all archived records come back at their offsets, also those that were written later. The
-command never writes into a topic that it did not create. If it is interrupted, run it again.`;
+With --at, all archived records come back at their offsets, also those that were written later.
+Groups, queues and schedules go on where they were at that time, but a copy made with --as gets none.
+The command never writes into a topic that it did not create. If it is interrupted, run it again.`;
 
 const UNDO_FLAGS = new Set(["--as", "--id", "--dry-run", "--execute"]);
 
@@ -34,7 +35,11 @@ export function addRestoreTopic(topic: Command, context: CliContext): void {
       new Option("--id <id>", "the deleted topic, if several had the name").conflicts("at"),
     )
     .option("--as <name>", "name of the restored topic (default: the same name)")
-    .option("--group <name>", "also restore this group's offsets; repeatable, '*' for all", collect)
+    .option(
+      "--group <name>",
+      "with --at and --as, give the copy this group's offsets; repeatable, '*' for all",
+      collect,
+    )
     .option(
       "-r, --replication-factor <count>",
       "number of replicas of each partition (default: as before)",

@@ -13,7 +13,6 @@ import { loggedProgress } from "../output/logged-progress.ts";
 import type { RestoreTopicOptions } from "./restore-topic-options.ts";
 import { TopicRestore } from "./topic-restore.ts";
 import {
-  groupWarnings,
   plannedOperations,
   planNotes,
   planTopicRestore,
@@ -63,9 +62,13 @@ export async function runTopicRestore(
         show(`restoring ${bar} ${formatCount(done)} of ${formatCount(total)} offsets`);
       });
     }
-    if (options.output === "json") output.line(JSON.stringify({ ...plan, isExecuted }, null, 2));
+    if (options.output === "json") {
+      const queues = plan.queues.map(({ queue, pendingCount, schedules }) => {
+        return { name: queue.name, pendingCount, schedules: schedules.map((one) => one.name) };
+      });
+      output.line(JSON.stringify({ ...plan, queues, isExecuted }, null, 2));
+    }
     if (isExecuted) for (const text of retentionAdvice(archived, plan)) note(text);
-    for (const text of groupWarnings(archived, plan, isExecuted)) note(text);
     // By the second run, a relative time may lie after the deletion.
     const next = `add --execute, with --at ${timeText(metadataAtMs)}`;
     note(isExecuted ? `done: ${plan.name} accepts producers` : `nothing was changed: ${next}`);

@@ -8,12 +8,15 @@ import {
   hasLostEvents,
   isProtected,
   keyIndexState,
+  type ScheduleImage,
+  schedulesOf,
   type TopicConfigOverrides,
   type TopicImage,
   wantsKeyIndex,
   withoutDefaultBackup,
 } from "@stratalog/metadata";
 import { faultsOf, timeText } from "../cluster/cluster-restore.ts";
+import { formatCounted } from "../output/figures.ts";
 import type { RestoreTopicOptions } from "./restore-topic-options.ts";
 
 /** What the restore of one topic creates. */
@@ -24,13 +27,18 @@ export interface TopicRestorePlan {
   readonly config: TopicConfigOverrides;
   readonly partitions: RestoreReport["partitions"];
   readonly groups: readonly Parameters<ImportTarget["commitGroup"]>[0][];
+  readonly queues: readonly RestoredQueue[];
 }
+
+/** A queue with its jobs and schedules. */
+export type RestoredQueue = ArchivedTopic["queues"][number] & {
+  readonly schedules: readonly ScheduleImage[];
+};
 
 /** Both are set, because the brokers' defaults could delete the records again. */
 const NO_RETENTION = { "retention.ms": "-1", "retention.bytes": "-1" };
 /** These would delete records, pause the new backup, or describe work on the former topic. */
 const LEFT_OUT = new Set([
-  "remove.done",
   "remote.log.copy.disable",
   "leader.replication.throttled.replicas",
   "follower.replication.throttled.replicas",
@@ -39,9 +47,12 @@ const LEFT_OUT = new Set([
   SOURCE_SETTING,
 ]);
 
-/** Throws INVALID_REQUEST for a group that had no offsets in the topic. */
+/**
+ * A topic under its own name gets all its groups and queues. A copy gets only the chosen groups,
+ * because the original may still have them. Throws INVALID_REQUEST for an unknown group.
+ */
 export function planTopicRestore(
-  { topic, ranges, groups }: ArchivedTopic,
+  { topic, ranges, groups, queues }: ArchivedTopic,
   options: Pick<RestoreTopicOptions, "as" | "group" | "replicationFactor">,
 ): TopicRestorePlan {
   const { as: name = topic.name, group: wanted = [] } = options;
@@ -54,7 +65,10 @@ export function planTopicRestore(
   }
   const formerFactor = topic.growsWithCluster === true ? undefined : topic.replicationFactor;
   const replicationFactor = options.replicationFactor ?? formerFactor;
-  const chosen = groups.filter(({ groupId }) => wanted.includes("*") || wanted.includes(groupId));
+  const isCopy = name !== topic.name;
+  const takesAll = !isCopy || wanted.includes("*");
+  const chosen = groups.filter(({ groupId }) => takesAll || wanted.includes(groupId));
+  const schedules = [...schedulesOf(topic).byKey.values()];
   return {
     name,
     replicationFactor,
@@ -71,6 +85,9 @@ export function planTopicRestore(
         return { topic: name, partition, offset: within, metadata };
       }),
     })),
+    queues: (isCopy ? [] : queues).map((one) => {
+      return { ...one, schedules: schedules.filter(({ queue }) => queue === one.queue.number) };
+    }),
   };
 }
 
@@ -84,6 +101,8 @@ function restoredSettings(
     if (name === "index.keys") return keyIndexState(topic) !== "building";
     // A copy under another name may be meant for a copy of the event topic.
     if (name === "snapshots.of") return newName === topic.name;
+    // A queue that is created on a copy would delete its records.
+    if (name === "remove.done") return newName === topic.name;
     const problem = checkReplicaMinimum({ [name]: value }, replicationFactor);
     return problem === undefined && !LEFT_OUT.has(name);
   });
@@ -91,11 +110,16 @@ function restoredSettings(
 }
 
 /** What the restore needs permissions for. */
-export function plannedOperations({ name, groups }: TopicRestorePlan): readonly PlannedOperation[] {
+export function plannedOperations(plan: TopicRestorePlan): readonly PlannedOperation[] {
+  const { name, groups, queues } = plan;
   const operations: PlannedOperation[] = [{ operation: "importRecords", name }];
-  // Committing an offset needs the permission to read its topic.
-  if (groups.length > 0) operations.push({ operation: "fetch", name });
+  // Committing an offset and managing a queue need the permission to read their topic.
+  if (groups.length + queues.length > 0) operations.push({ operation: "fetch", name });
   for (const { groupId } of groups) operations.push({ operation: "commitOffsets", name: groupId });
+  for (const { queue, schedules } of queues) {
+    operations.push({ operation: "manageQueue", name: queue.name });
+    if (schedules.length > 0) operations.push({ operation: "produce", name });
+  }
   return operations;
 }
 
@@ -128,10 +152,11 @@ export function planNotes(archived: ArchivedTopic, plan: TopicRestorePlan): read
     `${name} gets a new origin: earlier cursors are refused, and views are rebuilt, or ask for acceptSnapshot`,
     erasureMsOf(config) !== undefined &&
       "an erasure in the restored topic does not reach the original or its archive, nor the reverse",
-    "queues and schedules are not restored",
+    ...plan.queues.map(queueNote),
+    plan.queues.length < archived.queues.length && "a copy gets no queues or schedules",
     list("groups whose offsets are restored", restored),
     ...firstRecordNotes(archived, plan),
-    list("groups whose offsets are restored only with --group", groupsLeftOut(archived, plan)),
+    list("groups whose offsets a copy gets only with --group", groupsLeftOut(archived, plan)),
     archived.groups.length === 0 && "the backup has no offsets of groups in this topic",
     archived.isPartial &&
       `warning: at that time, ${topic.name} was an unfinished restore, which may lack records: use the topic and --at of that restore`,
@@ -139,6 +164,18 @@ export function planNotes(archived: ArchivedTopic, plan: TopicRestorePlan): read
       `warning: several topics have had this name, and --at chooses one: ${lifetimes.join(", or ")}`,
   ];
   return notes.filter((note) => note !== false);
+}
+
+function queueNote({ queue, jobs, pendingCount, schedules }: RestoredQueue): string {
+  const deadCount = jobs.flatMap(({ dead }) => dead).reduce((sum, { count }) => sum + count, 0);
+  const parts = [
+    `${formatCounted(pendingCount, "job")} to run`,
+    deadCount > 0 && formatCounted(deadCount, "dead job"),
+    schedules.length > 0 && formatCounted(schedules.length, "schedule"),
+    queue.isPaused && "paused",
+    queue.keepResultsMs !== undefined && "without its earlier results",
+  ];
+  return `queue ${queue.name} is restored: ${parts.filter((part) => part !== false).join(", ")}`;
 }
 
 /** A group that began at the end, and never committed in a partition, now gets its older records. */
@@ -161,22 +198,6 @@ function firstRecordNotes({ groups }: ArchivedTopic, plan: TopicRestorePlan): re
 function groupsLeftOut({ groups }: ArchivedTopic, plan: TopicRestorePlan): readonly string[] {
   const restored = new Set(plan.groups.map(({ groupId }) => groupId));
   return groups.map(({ groupId }) => groupId).filter((id) => !restored.has(id));
-}
-
-/** Warns of the groups that the plan leaves without offsets. */
-export function groupWarnings(
-  archived: ArchivedTopic,
-  plan: TopicRestorePlan,
-  isExecuted: boolean,
-): readonly string[] {
-  const others = groupsLeftOut(archived, plan);
-  if (others.length === 0) return [];
-  const advice = isExecuted
-    ? `Before each starts, run \`strata group reset-offsets GROUP --topic ${plan.name} --to start --execute\`, or give --to a time`
-    : "Add --group '*'";
-  return [
-    `warning: these groups get no offsets, so by default they skip all restored records: ${others.join(", ")}. ${advice}`,
-  ];
 }
 
 /** The commands that give the restored topic the retention of the original. */

@@ -18,6 +18,7 @@ import {
   type TopicConfigOverrides,
 } from "@stratalog/metadata";
 import { timeText } from "../cluster/cluster-restore.ts";
+import { QueueRestore } from "./queue-restore.ts";
 import type { TopicRestorePlan } from "./topic-restore-plan.ts";
 
 /** Each partition has up to four objects in memory. */
@@ -36,6 +37,8 @@ type Stage = "creation" | "ids" | "opening";
 const STAGE_OF_SETTING: Readonly<Record<string, Stage>> = {
   // A deduplication window keeps every record that is on the disk there, however old it is.
   "message.id.window.ms": "ids",
+  // The queues have their jobs only by then.
+  "remove.done": "opening",
   // The operator must be able to delete an unfinished restore.
   "deletion.protection": "opening",
 };
@@ -48,6 +51,7 @@ export class TopicRestore {
   readonly #target: ImportTarget;
   readonly #archived: ArchivedTopic;
   readonly #plan: TopicRestorePlan;
+  readonly #queues: QueueRestore;
   readonly #atMs: number;
   /**
    * Restores with the same identity write the same records. After an erasure or a compaction in the
@@ -59,6 +63,7 @@ export class TopicRestore {
     this.#target = target;
     this.#archived = archived;
     this.#plan = plan;
+    this.#queues = new QueueRestore(target, plan);
     this.#atMs = atMs;
     const { clusterId, topic, version } = archived;
     const identity = [clusterId, topic.topicId, version, plan.config, plan.replicationFactor];
@@ -71,6 +76,7 @@ export class TopicRestore {
     const found = await this.#target.describeTarget(this.#plan.name);
     if (found === undefined) await this.#create({ dryRun: true });
     else this.#checkTopic(found);
+    await this.#queues.check();
     return found === undefined ? "new" : "begun";
   }
 
@@ -82,6 +88,7 @@ export class TopicRestore {
     // Kafka's classic groups read their offsets as soon as they see the topic.
     await this.#commitGroups();
     const writers = await this.#startPartitions();
+    await this.#queues.create();
     const deleted = partitions.reduce((sum, { startOffset }) => sum + startOffset, 0);
     const total = partitions.reduce((sum, { endOffset }) => sum + endOffset, -deleted);
     const report = (): void =>
@@ -104,6 +111,7 @@ export class TopicRestore {
     await copy("all");
     await this.#checkAgain();
     await this.#commitGroups();
+    await this.#queues.start();
     await this.#target.open(name, { ...this.#settingsOf("opening"), ...this.#formerIds });
   }
 

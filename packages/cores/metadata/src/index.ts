@@ -91,6 +91,8 @@ export type { QueueChangeFields } from "./core/commands/change-queue.ts";
 export * from "./core/placed-queue.ts";
 export {
   checkQueueNumbers,
+  type QueueImage,
+  QUEUES_PER_TOPIC_MAX,
   type QueueSettings,
 } from "./core/queue-image.ts";
 export { keyBoundFeature, REPARTITION_ADVICE } from "./core/moved-keys.ts";

@@ -1,3 +1,4 @@
+export type { EarlierJobs } from "./core/earlier-jobs.ts";
 export { combinedOutcome } from "./core/cancellation.ts";
 export { redactQueueCommand } from "./core/redact-command.ts";
 export * from "./core/job.ts";

@@ -23,6 +23,8 @@ export type * from "./gen/metadata.ts";
 export type {
   AppendResult,
   BatchAppend,
+  ImportedJobs,
+  ImportedQueue,
   ProduceRequest,
   ProduceStreamRequest,
   ProduceStreamResponse,

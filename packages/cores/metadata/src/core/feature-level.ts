@@ -35,6 +35,8 @@ export const LEVEL = {
   deletedTopics: 11,
   /** An object in the folder of an archive's base that says how far the base is erased. */
   erasureNotes: 11,
+  /** The command that opens a queue with given jobs, for a restore or an import. */
+  importedJobs: 11,
 } as const;
 
 /** The levels below the base that the migration and the readers of stored data compare with. */

@@ -1,4 +1,5 @@
 import { laterRelease } from "@stratalog/base";
+import type { EarlierJobs } from "./earlier-jobs.ts";
 import { type JobRange, STORED_STARTS } from "./job.ts";
 import { decodeRetry, encodeRetry } from "./job-retry.ts";
 import { endOf, type JobRun, RUN_STATES } from "./job-run.ts";
@@ -30,6 +31,8 @@ const TYPES = [
   "outcomes",
   // A "take" with its `start` and `workerId`.
   "take-by",
+  // An "open" with its `jobs`.
+  "open-with-jobs",
 ] as const;
 const BACK_STATES = ["waiting", "retrying", "dead", "yielded", "resting"] as const;
 /** Set in the kind of a scanned run if its retry settings follow. */
@@ -51,6 +54,7 @@ export function writeChange(writer: VarintWriter, change: QueueChange): void {
   switch (change.type) {
     case "open":
       writer.number(change.offset).flag(change.isOrderedByKey);
+      if (change.jobs !== undefined) writeEarlierJobs(writer, change.jobs);
       return;
     case "scan":
       writeRanges(writer, change.runs);
@@ -100,6 +104,7 @@ export function writeChange(writer: VarintWriter, change: QueueChange): void {
 }
 
 function storedTypeOf(change: QueueChange): (typeof TYPES)[number] {
+  if (change.type === "open" && change.jobs !== undefined) return "open-with-jobs";
   if (change.type === "take" && change.workerId !== undefined) return "take-by";
   if (change.type === "take" && change.start !== undefined) {
     return change.start === "ahead" ? "take-ahead" : "take-at-once";
@@ -121,6 +126,10 @@ function readChange(reader: VarintReader): QueueChange {
   switch (type) {
     case "open":
       return { type, queue, offset: reader.number(), isOrderedByKey: reader.flag() };
+    case "open-with-jobs": {
+      const [offset, isOrderedByKey] = [reader.number(), reader.flag()];
+      return { type: "open", queue, offset, isOrderedByKey, jobs: readEarlierJobs(reader) };
+    }
     case "drop":
       return { type, queue };
     case "outcomes":
@@ -184,6 +193,28 @@ function readRanges(reader: VarintReader): readonly JobRange[] {
     end = endOf(range);
     return range;
   });
+}
+
+function writeEarlierJobs(writer: VarintWriter, { unfinished, dead }: EarlierJobs): void {
+  writeRanges(writer, unfinished);
+  writeRanges(writer, dead);
+  for (const { priority, keyHash, failedCount, sinceMs, code, isSuperseded, retry } of dead) {
+    writer.number(priority).number(keyHash).number(failedCount).number(sinceMs);
+    writer.text(code).flag(isSuperseded === true);
+    for (const number of encodeRetry(retry)) writer.number(number);
+  }
+}
+
+function readEarlierJobs(reader: VarintReader): EarlierJobs {
+  const unfinished = readRanges(reader);
+  const dead = readRanges(reader).map((range) => {
+    const [priority, keyHash, failedCount] = [reader.number(), reader.number(), reader.number()];
+    const [sinceMs, code, isSuperseded] = [reader.number(), reader.text(), reader.flag()];
+    const retry = decodeRetry(reader.number(), reader.number());
+    const optional = { ...(isSuperseded && { isSuperseded }), ...(retry && { retry }) };
+    return { ...range, priority, keyHash, failedCount, sinceMs, code, ...optional };
+  });
+  return { unfinished, dead };
 }
 
 function readRun(reader: VarintReader, { offset, count }: JobRange): JobRun {

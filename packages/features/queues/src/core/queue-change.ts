@@ -1,5 +1,6 @@
 import type { JobFailure, JobRange, JobStart } from "./job.ts";
 import type { JobRun } from "./job-run.ts";
+import type { EarlierJobs } from "./earlier-jobs.ts";
 import type { ThrottleChange } from "./throttle/throttle-states.ts";
 
 /** Ascending, and without overlap. */
@@ -68,7 +69,13 @@ export interface ClockChange {
 
 /** One change of a partition's queues. "open" also resets a queue that exists. */
 export type QueueChange = { readonly queue: number } & (
-  | { readonly type: "open"; readonly offset: number; readonly isOrderedByKey: boolean }
+  | {
+      readonly type: "open";
+      readonly offset: number;
+      readonly isOrderedByKey: boolean;
+      /** The jobs below `offset` that the queue begins with. Feature level 11. */
+      readonly jobs?: EarlierJobs | undefined;
+    }
   | { readonly type: "drop" }
   /** From here on all queues keep the outcomes of their jobs. */
   | { readonly type: "outcomes"; readonly queue: 0 }

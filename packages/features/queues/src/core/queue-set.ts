@@ -3,6 +3,7 @@ import { OutcomeTable } from "./outcomes/outcome-table.ts";
 import { needsExtendedFormat, type QueueChange } from "./queue-change.ts";
 import { FAILURES_MAX, OUTCOME_RANGES_MAX } from "./queue-limits.ts";
 import { QueueState } from "./queue-state.ts";
+import { addSavedJobs } from "./saved-jobs.ts";
 import { ThrottleStates } from "./throttle/throttle-states.ts";
 
 /** The replicated state of all queues of a partition. */
@@ -59,7 +60,9 @@ export class QueueSet {
 
   apply(change: QueueChange): void {
     if (change.type === "open") {
-      this.queues.set(change.queue, new QueueState(change.offset, change.isOrderedByKey));
+      const state = new QueueState(change.offset, change.isOrderedByKey);
+      if (change.jobs !== undefined) addSavedJobs(state, change.jobs);
+      this.queues.set(change.queue, state);
       this.lastNumber = Math.max(this.lastNumber, change.queue);
       if (this.keepsOutcomes) this.#beginOutcomes();
     } else if (change.type === "outcomes") {

@@ -1,4 +1,5 @@
-import type { JobRange, JobRetry, OutcomeRange } from "./job.ts";
+import { type DeadJobs, type EarlierJobs, RESTORED_RUN_JOBS } from "./earlier-jobs.ts";
+import type { JobRange, OutcomeRange } from "./job.ts";
 import { ascending, endOf, type JobRun, sinceMsOf } from "./job-run.ts";
 import { restoreOutcomes, saveOutcomes } from "./outcomes/saved-outcomes.ts";
 import type { QueueState } from "./queue-state.ts";
@@ -6,22 +7,11 @@ import type { RunBlock } from "./run-block.ts";
 
 /** Limits the size of a backup. The jobs after this many ranges count as not scanned yet. */
 const RANGES_MAX = 20_000;
-/** Limits how many records one scan reads for restored jobs. */
-const RESTORED_RUN_JOBS = 1_024;
 const FRESH = { priority: 0, failedCount: 0, suspicion: 0, stamp: 0, keyHash: 0, codeNumber: 0 };
 
-interface DeadJobs extends JobRange, Pick<JobRun, "priority" | "keyHash" | "failedCount"> {
-  readonly sinceMs: number;
-  readonly code: string;
-  readonly isSuperseded?: boolean;
-  readonly retry?: JobRetry;
-}
-
 /** What a backup keeps of a queue. A job below `scannedTo` that is in neither list has left. */
-export interface SavedJobs {
+export interface SavedJobs extends EarlierJobs {
   readonly scannedTo: number;
-  readonly unfinished: readonly JobRange[];
-  readonly dead: readonly DeadJobs[];
   /** How the jobs that have left ended. Older backups lack it. */
   readonly outcomes?: readonly OutcomeRange[];
 }
@@ -72,7 +62,10 @@ export function saveJobs(state: QueueState, rangesMax = RANGES_MAX): SavedJobs {
  * Adds saved jobs to a queue that was opened at their `scannedTo`. The unfinished ones are folded
  * and due, so the leader reads their times, priorities and keys from the log, in its order.
  */
-export function addSavedJobs(state: QueueState, { unfinished, dead, outcomes }: SavedJobs): void {
+export function addSavedJobs(
+  state: QueueState,
+  { unfinished, dead, outcomes }: Omit<SavedJobs, "scannedTo">,
+): void {
   if (outcomes !== undefined) state.outcomes = restoreOutcomes(outcomes, state.scannedTo);
   const runs: JobRun[] = [];
   for (const { sinceMs: stamp, code, ...jobs } of dead) {

@@ -1,5 +1,6 @@
 import { present, type Random, type Timers } from "@stratalog/base";
 import type { Deadline, PartContext } from "@stratalog/partition";
+import { checkEarlierJobs, type EarlierJobs } from "../core/earlier-jobs.ts";
 import type { JobEvent } from "../core/job.ts";
 import { BACKOFF_STATES } from "../core/job-run.ts";
 import type { QueueChange } from "../core/queue-change.ts";
@@ -123,11 +124,17 @@ export class QueueLeaderState implements LeaderTools {
     this.wake();
   }
 
-  /** Opens or resets a queue, so that it has no jobs and starts reading at `offset`. */
-  open(queue: number, offset: number): void {
+  /** Opens or resets a queue, so that it has only `jobs` and starts reading at `offset`. */
+  open(queue: number, offset: number, jobs?: EarlierJobs): void {
+    if (jobs !== undefined) {
+      const ownCount = this.draft.queues.get(queue)?.jobs.weight ?? 0;
+      const entriesMax = Math.max(0, this.#limits.entriesMax - this.draft.entryCount + ownCount);
+      const { startOffset } = this.context.state;
+      checkEarlierJobs(jobs, { startOffset, scannedTo: offset, entriesMax });
+    }
     this.#close(queue);
     const { isOrderedByKey } = this.#definitionOf(queue);
-    this.#decide({ type: "open", queue, offset, isOrderedByKey });
+    this.#decide({ type: "open", queue, offset, isOrderedByKey, ...(jobs && { jobs }) });
     this.#lead(queue);
   }
 

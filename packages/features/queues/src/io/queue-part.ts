@@ -13,6 +13,7 @@ import type { Frame } from "@stratalog/raft-host";
 import { abortedJobs } from "../core/aborted-jobs.ts";
 import { QUEUES_PART } from "../core/initial-queues.ts";
 import { isQueueCommand, readChanges } from "../core/command-codec.ts";
+import type { EarlierJobs } from "../core/earlier-jobs.ts";
 import { finishingJobs } from "../core/finishing-jobs.ts";
 import { hasKnownHolder, holdOf, holdReason } from "../core/hold.ts";
 import type {
@@ -171,7 +172,9 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     let hasAborts = false;
     for (const change of readChanges(payload)) {
       hasAborts ||= change.type === "abort";
-      if (change.type === "open") this.backup.onOpening(change.queue, change.offset);
+      if (change.type === "open") {
+        this.backup.onOpening(change.queue, change.jobs === undefined ? change.offset : 0);
+      }
       waits?.beforeChange(set, change);
       set.apply(change);
       if (change.type === "clock") this.#noteReading();
@@ -319,13 +322,13 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     await leader.commands.confirmed();
   }
 
-  async reset(queue: number, offset: number): Promise<void> {
+  async reset(queue: number, offset: number, jobs?: EarlierJobs): Promise<void> {
     const { leader } = this.#serve(queue);
     const { state } = this.#context;
     const isInside = offset >= state.startOffset && offset <= state.highWatermark;
     if (!isInside) throw offsetOutOfRange(state, offset);
     checkStorable({ offset });
-    leader.open(queue, offset);
+    leader.open(queue, offset, jobs);
     await leader.commands.confirmed();
   }
 

@@ -1,3 +1,4 @@
+import type { EarlierJobs } from "../core/earlier-jobs.ts";
 import type {
   AbortedJob,
   CancelOptions,
@@ -86,8 +87,11 @@ export interface PartitionQueues {
   onAbort(callback: () => void): () => void;
   /** Ends the hold that a worker has put on the queue, if there is one. */
   endHold(queue: number): Promise<void>;
-  /** Drops all jobs and locks, and restarts the queue at an offset within the partition. */
-  reset(queue: number, offset: number): Promise<void>;
+  /**
+   * Drops all jobs and locks, and restarts the queue at an offset within the partition. `jobs` are
+   * those that it has below that offset, and need feature level 11.
+   */
+  reset(queue: number, offset: number, jobs?: EarlierJobs): Promise<void>;
 }
 
 export interface TakeRequest {

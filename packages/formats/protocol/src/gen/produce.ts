@@ -276,6 +276,51 @@ export interface ImportBatchesRequest {
   readonly batches: readonly Uint8Array[];
   /** Where the partition ends afterwards. */
   readonly nextOffset: number;
+  /**
+   * Queues of the topic that begin again with these jobs, once the range is stored. Needs feature
+   * level 11, and the permission to manage the queues.
+   */
+  readonly queues: readonly ImportedQueue[];
+}
+
+/** The jobs of a queue in one partition. They replace all that it has. */
+export interface ImportedQueue {
+  /** Name of the queue. */
+  readonly queue: string;
+  /** Every record from here on is a job. One below it is finished, unless `jobs` has it. */
+  readonly scannedTo: number;
+  /** By ascending offsets, without overlap. At most 30,000. */
+  readonly jobs: readonly ImportedJobs[];
+}
+
+/** Jobs at consecutive offsets. They run with fresh attempts, unless they are dead. */
+export interface ImportedJobs {
+  /** Offset of the first job. */
+  readonly offset: number;
+  /** Number of jobs. */
+  readonly count: number;
+  /** Present if they are dead. */
+  readonly death: ImportedDeath | null;
+}
+
+/** What a queue keeps of dead jobs. */
+export interface ImportedDeath {
+  /** When they died, in milliseconds since 1970. */
+  readonly sinceMs: number;
+  /** Code of the last failure. */
+  readonly code: string;
+  /** Number of failed attempts. */
+  readonly failedCount: number;
+  /** Their priority, as the queue stores it. */
+  readonly priority: number;
+  /** Hash of their key, as the queue stores it. */
+  readonly keyHash: number;
+  /** True if a newer job has taken their key. */
+  readonly isSuperseded: boolean;
+  /** Their own number of attempts. */
+  readonly attempts?: number;
+  /** Their own back-off, in milliseconds. */
+  readonly backoffMs?: number;
 }
 
 /** The range is stored. */

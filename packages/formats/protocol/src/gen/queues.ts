@@ -590,6 +590,11 @@ export interface CreateQueueRequest {
    * on. A topic that exists keeps its setting.
    */
   readonly messageIdWindowMs: number;
+  /**
+   * Creates the queue as the join of one of Kafka's share groups does: its name may be any group
+   * id, and be used on several topics. One that exists on this topic is returned as it is.
+   */
+  readonly shareGroup: boolean;
 }
 
 /** The queue as created. */

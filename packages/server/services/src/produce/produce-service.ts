@@ -19,6 +19,7 @@ import type {
   ProduceResult,
   RecordImport,
 } from "@stratalog/partition";
+import type { EarlierJobs } from "@stratalog/queues";
 import {
   BATCH_HEADER_BYTES,
   BatchBuilder,
@@ -55,6 +56,14 @@ export interface ProduceOptions
   readonly expectedOffset?: number | undefined;
   readonly leaderEpoch?: number | undefined;
   readonly timeoutMs: number;
+}
+
+/** The jobs that a queue of an imported topic has in one partition. */
+export interface ImportedQueue {
+  readonly name: string;
+  /** Every record from here on is a job. */
+  readonly scannedTo: number;
+  readonly jobs: EarlierJobs;
 }
 
 /** One batch to append. The broker owns its bytes from the call on. */
@@ -174,22 +183,43 @@ export class ProduceService {
     return partitionOfKey(key, partitions.length);
   }
 
-  /** Appends batches of another log at their own offsets. Rejects with a CodedError. */
+  /**
+   * Appends batches of another log at their own offsets, and then gives `queues` their jobs. Rejects
+   * with a CodedError.
+   */
   async import(
-    range: PartitionName & Omit<RecordImport, "timeoutMs">,
+    range: PartitionName &
+      Omit<RecordImport, "timeoutMs"> & { readonly queues?: readonly ImportedQueue[] },
     { principal, timeoutMs }: Pick<Call, "principal" | "timeoutMs">,
   ): Promise<void> {
-    const { topic, batches } = range;
-    const replica = this.#finder.find(range, "importRecords", principal);
+    const { topic, batches, queues = [] } = range;
+    const parts = this.#finder.findParts(range, "importRecords", principal);
     if (!this.#configOf(topic).isImporting) {
       const message = `topic ${topic} does not accept an import: it lacks the setting import.source`;
       throw new CodedError("INVALID_REQUEST", message, { details: { topic } });
     }
+    const numbers = queues.map(({ name }) => this.#queueToImport(topic, name, principal));
     const bytes = batches.reduce((sum, { length }) => sum + length, 0);
     const startMs = this.#clock.monotonicMs();
     this.quotas.charge(principal, "produce", bytes);
-    await replica.importRecords({ ...range, timeoutMs });
+    await parts.replica.importRecords({ ...range, timeoutMs });
     if (bytes > 0) this.#metrics.appended(bytes, this.#clock.monotonicMs() - startMs);
+    for (const [index, { name, scannedTo, jobs }] of queues.entries()) {
+      const number = numbers[index];
+      // This broker may not have the new queue in its metadata yet.
+      if (number === undefined || parts.queues === undefined) {
+        throw new CodedError("LEADER_NOT_AVAILABLE", `queue ${name} is not open on ${topic} yet`);
+      }
+      await parts.queues.reset(number, scannedTo, jobs);
+    }
+  }
+
+  #queueToImport(topic: string, name: string, principal: Principal): number | undefined {
+    if (this.#finder.featureLevel < LEVEL.importedJobs) {
+      const message = `jobs can be imported from feature level ${LEVEL.importedJobs}: finish the cluster's upgrade`;
+      throw new CodedError("INVALID_REQUEST", message);
+    }
+    return this.#finder.queueNumber({ topic, name }, principal);
   }
 
   /** A batch names no transactional id, so the right is checked once its partition knows it. */

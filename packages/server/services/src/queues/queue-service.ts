@@ -52,6 +52,8 @@ export interface QueueCreation extends QueueName, QueueChanges, SomeQueueSetting
   readonly replicationFactor?: number | undefined;
   /** The deduplication window of a topic that is missing. */
   readonly messageIdWindowMs?: number | undefined;
+  /** Default: created. A restore or an import also brings back the queues that joins have made. */
+  readonly origin?: QueueInfo["origin"] | undefined;
 }
 
 /** A share group's subscription to a topic. */
@@ -95,18 +97,19 @@ export class QueueService {
   /** Creates a queue, and its topic when that is missing. The topic's default name is the queue's. */
   async create(creation: QueueCreation, call: DryRunCall): Promise<QueueInfo> {
     const { finder, metadata, topics } = this.#options;
-    const { name, from = "earliest" } = creation;
+    const { name, from = "earliest", origin = "created" } = creation;
     const topic = creation.topic === undefined || creation.topic === "" ? name : creation.topic;
     checkFormed(metadata);
     finder.demand({ name, topic }, "manageQueue", call.principal);
-    const invalid = checkQueueName(name);
+    if (origin === "joined") checkGroupId(name);
+    const invalid = origin === "joined" ? undefined : checkQueueName(name);
     if (invalid !== undefined) throw new CodedError("INVALID_GROUP_ID", invalid);
     const changes = this.#checkedChanges(topic, creation, call);
     const keys = {
       isOrderedByKey: false,
       ...pickQueueSettings(FIXED_QUEUE_SETTINGS, "field", ({ field }) => creation[field]),
     };
-    const queue = { name, topic, origin: "created", from, ...keys, changes } as const;
+    const queue = { name, topic, origin, from, ...keys, changes } as const;
     const existing = topicByName(metadata.image, topic);
     if (existing !== undefined) {
       checkLayout(existing, creation);

@@ -69,6 +69,15 @@ export class PartitionFinder {
     return this.findParts(name, operation, principal).replica;
   }
 
+  /** The number of a topic's queue, for a caller that may manage that queue. */
+  queueNumber(
+    { topic, name }: { readonly topic: string; readonly name: string },
+    principal: Principal,
+  ): number | undefined {
+    this.#access.demand(principal, "manageQueue", name);
+    return this.topic(topic, "fetch", principal).queues?.find((one) => one.name === name)?.number;
+  }
+
   /** As `find`, with the replica's parts. */
   findParts(name: PartitionName, operation: Operation, principal: Principal): LocalReplica {
     const { topic, partition, topicId } = name;

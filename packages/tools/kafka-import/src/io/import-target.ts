@@ -1,6 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { CodedError, machineTime, type Time } from "@stratalog/base";
 import type { Admin, Stratalog, TopicDescription } from "@stratalog/client";
+import { LEVEL } from "@stratalog/metadata";
 import { importError } from "../core/import-error.ts";
 import { SOURCE_SETTING } from "../core/kept-settings.ts";
 import type { SourceGroup } from "../core/source-info.ts";
@@ -20,6 +21,13 @@ export interface TargetOptions {
 
 /** A commit can carry 256 KiB of metadata, and each offset may have 4 KiB. */
 const OFFSETS_PER_COMMIT = 64;
+const CALL_TIMEOUT_MS = 30_000;
+
+type Connection = Awaited<ReturnType<Stratalog["connection"]>>;
+declare const call: Connection["call"];
+type NewQueue = Parameters<typeof call<"QueueService", "createQueue">>[2];
+type ImportedQueues = Parameters<typeof call<"ProduceService", "importBatches">>[2]["queues"];
+type CallLimits = Parameters<Connection["call"]>[3];
 
 /** The cluster that an import fills, whatever its source. Requests retry temporary failures. */
 export class ImportTarget {
@@ -28,10 +36,14 @@ export class ImportTarget {
   readonly time: Time = machineTime;
   /** The options for every call to the target cluster. */
   readonly call: { readonly signal: AbortSignal };
+  readonly note: TargetOptions["note"];
+  readonly #client: Stratalog;
 
   constructor({ client, signal, note, retryTimeoutMs = 120_000 }: TargetOptions) {
     // Every waiting partition adds an abort listener.
     setMaxListeners(0, signal);
+    this.#client = client;
+    this.note = note;
     this.admin = client.admin();
     this.retrier = new Retrier({ time: this.time, signal, note, retryTimeoutMs });
     this.call = { signal };
@@ -79,6 +91,62 @@ export class ImportTarget {
         cause: thrown,
       });
     }
+  }
+
+  /** Makes gRPC calls that the SDK does not offer, at a partition's leader or else at any broker. */
+  request<T>(
+    send: (connection: Connection, limits: CallLimits) => Promise<T>,
+    place?: { readonly topic: string; readonly partition: number },
+  ): Promise<T> {
+    const limits = { ...this.call, timeoutMs: CALL_TIMEOUT_MS };
+    return this.retrier.retry(async () => {
+      const brokerId = place && (await this.#leaderOf(place.topic, place.partition));
+      return await send(await this.#client.connection({ ...this.call, brokerId }), limits);
+    });
+  }
+
+  async #leaderOf(topic: string, partition: number): Promise<number | undefined> {
+    const { partitions } = await this.admin.describeTopic(topic, this.call);
+    return partitions[partition]?.leader;
+  }
+
+  /** Throws unless every broker knows `importJobs`. One of 0.10.0 would ignore the jobs. */
+  async checkJobImport(alternative: string): Promise<void> {
+    const { featureLevel } = await this.request((connection, limits) =>
+      connection.call("MetadataService", "getMetadata", {}, limits),
+    );
+    if (featureLevel >= LEVEL.importedJobs) return;
+    const problem = `queues are copied only from feature level ${LEVEL.importedJobs} on`;
+    throw importError(
+      "INVALID_REQUEST",
+      `${problem}: finish the cluster's upgrade, or ${alternative}`,
+    );
+  }
+
+  /** Creates a queue unless its topic has it, and resolves to whether it is new. */
+  async createQueue(
+    wanted: NewQueue & { readonly queue: string; readonly topic: string },
+  ): Promise<boolean> {
+    const { queue, topic } = wanted;
+    return await this.request(async (connection, limits) => {
+      const { queues } = await connection.call("QueueService", "listQueues", { topic }, limits);
+      if (queues.some(({ name }) => name === queue)) return false;
+      await connection.call("QueueService", "createQueue", wanted, limits);
+      return true;
+    });
+  }
+
+  /** Replaces the jobs of a queue in a partition whose records are all imported. */
+  async importJobs(
+    place: { readonly topic: string; readonly partition: number; readonly endOffset: number },
+    queue: NonNullable<ImportedQueues>[number],
+  ): Promise<void> {
+    const { topic, partition, endOffset: nextOffset } = place;
+    const request = { topic, partition, expectedOffset: nextOffset, nextOffset, queues: [queue] };
+    await this.request(
+      (connection, limits) => connection.call("ProduceService", "importBatches", request, limits),
+      place,
+    );
   }
 
   /** Opens a topic to producers, and applies the settings in `set` with the same change. */

@@ -1,5 +1,6 @@
 import { present } from "@stratalog/base";
 import { FailedConditions, KnownMessageIds } from "@stratalog/key-index";
+import { QUEUES_PER_TOPIC_MAX } from "@stratalog/metadata";
 import {
   type AppendResult,
   acksFromWire,
@@ -19,6 +20,7 @@ import {
   toWireError,
 } from "@stratalog/protocol";
 import { type ProduceOptions, type AppendOutcome, ProduceSession } from "@stratalog/services";
+import { importedQueueOf } from "./imported-queues.ts";
 import {
   localized,
   type MethodEnvironment,
@@ -34,6 +36,7 @@ export const APPEND_TIMEOUT_MS = { name: "timeout_ms", absent: 30_000, min: 1, m
 const SMALL_MESSAGE_BYTES = 16 * 1024;
 const APPENDS = { name: "appends", min: 1, max: 1_024 };
 const IMPORTED_BATCHES = { name: "batches", min: 0, max: 100_000 };
+const IMPORTED_QUEUES = { name: "queues", min: 0, max: QUEUES_PER_TOPIC_MAX };
 const RECORDS = { name: "records", min: 1, max: 10_000 };
 const KEYED_RECORDS = { ...RECORDS, name: "keyed_records" };
 const SCOPED_RECORDS = { name: "record_indexes of id_scopes", min: 1, max: 10_000 };
@@ -75,11 +78,13 @@ export function produceMethods(
         onClose: () => session.close(),
       };
     }),
-    importBatches: unary(async ({ topic, partition, batches, ...offsets }, call) => {
+    importBatches: unary(async ({ topic, partition, batches, queues, ...offsets }, call) => {
       checkCount(batches, IMPORTED_BATCHES);
+      checkCount(queues, IMPORTED_QUEUES);
       const expectedOffset = offsetFromWire(offsets.expectedOffset, "expected_offset");
       const nextOffset = offsetFromWire(offsets.nextOffset, "next_offset");
-      await produce.import({ topic, partition, expectedOffset, batches, nextOffset }, call);
+      const range = { topic, partition, expectedOffset, batches, nextOffset };
+      await produce.import({ ...range, queues: queues.map(importedQueueOf) }, call);
       return {};
     }),
     produce: unary(async (request, call) => {

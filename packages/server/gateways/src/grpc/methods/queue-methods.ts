@@ -190,6 +190,7 @@ function creationOf(request: CreateQueueRequest): QueueCreation {
     partitionCount: request.partitionCount || undefined,
     replicationFactor: request.replicationFactor || undefined,
     from: request.fromLatest ? "latest" : "earliest",
+    origin: request.shareGroup ? "joined" : "created",
     messageIdWindowMs: request.messageIdWindowMs,
     ...pickQueueSettings(FIXED_QUEUE_SETTINGS, "field", ({ wire }) => request[wire]),
     ...changesOf(request.settings),
