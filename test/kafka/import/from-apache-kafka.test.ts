@@ -175,9 +175,9 @@ it.skipIf(!isPossible)(
     }
     await old.tell("narrow");
     await eventually("the right is gone", async () => {
-      return (await strata(`plan live ${bySasl}`).ended).text.includes("are also hidden");
+      return (await strata(`plan live ${bySasl}`).ended).text.includes("hides its ACLs");
     });
-    await expectEnd(`finish live ${bySasl}`, 0, /hides its ACLs, and therefore also any groups/);
+    await expectEnd(`finish live ${bySasl}`, 0, /already open/);
     const { config } = await admin.describeTopic("codecs");
     expect(config.find(({ name }) => name === "retention.ms")?.value).toBe(String(48 * 3_600_000));
     expect(await old.tell("groups")).toBe(PROTOCOLS.join(" "));

@@ -44,30 +44,42 @@ async function finish(topic: string): Promise<string> {
   return stderr;
 }
 
-it("plan and finish warn of each queue on the imported topics", async () => {
+it("finish waits for the jobs of each queue, and creates it at the end of its topic", async () => {
   for (const name of ["mail", "unrelated"]) await old.admin().createQueue({ name, partitions: 2 });
-  await old.admin().createQueue({ name: "audit", topic: "mail" });
-  const queue = old.queue({ name: "mail" });
-  const worker = await queue.work({ handler: () => {} });
-  await queue.wait(await queue.add({ value: "done" }));
-  await worker.close();
-  await queue.add({ value: "waiting" });
+  for (const name of ["audit", "ordered"]) await old.admin().createQueue({ name, topic: "mail" });
+  for (const value of ["one", "two"]) await old.queue({ name: "mail" }).add({ value });
+  await strata("import kafka run mail");
+  await log
+    .admin()
+    .createQueue({ name: "ordered", topic: "mail", from: "earliest", orderBy: "key" });
 
   const plan = await strata("import kafka plan mail --exclude-groups audit");
   expect(plan.stdout).toContain("needs a new password or token");
   expect(plan.stdout).not.toContain("has no ACLs");
-  // The second finish finds the topic open, as after a first one that was killed at its end.
-  for (const text of [plan.stdout, await finish("mail"), await finish("mail")]) {
-    expect(text).toContain("finished jobs run again");
-    expect(text.match(/^ +queue .*/gm)).toEqual([
-      "  queue audit on topic mail: 2 unfinished jobs",
-      "  queue mail on topic mail: 1 unfinished job",
-    ]);
-    expect(text).not.toContain("start the clients");
+  expect(plan.stdout).toMatch(
+    /queue mail on topic mail: 2 unfinished[^]*left behind[^]*queue audit/,
+  );
+  const refused = await strata("import kafka finish mail --still 0s");
+  expect(refused.stderr).toContain("unfinished jobs: audit (2), mail (2), ordered (2)");
+  await expect(log.producer().send({ topic: "mail", value: "early" })).rejects.toThrow("import");
+
+  for (const name of ["mail", "ordered"]) {
+    await using _worker = await old.queue({ name }).work({ handler: () => {} });
+    await expect.poll(() => old.queue({ name }).counts()).toMatchObject({ waiting: 0, locked: 0 });
   }
+  const said = await finish("mail --exclude-groups audit");
+  expect(said).toMatch(/left behind[^]*queue audit[^]*default settings[^]*\n  mail\n/);
+  await log.queue({ name: "mail" }).add({ value: "new" });
+  const queues = await log.admin().listQueues();
+  expect(queues.map(({ name, orderBy }) => `${name} ${orderBy}`)).toEqual([
+    "mail none",
+    "ordered key",
+  ]);
+  for (const { name } of queues)
+    expect(await log.queue({ name }).counts()).toMatchObject({ waiting: 1 });
 });
 
-it("finish outlasts an erasure, and ends with the commands that erase here too", async () => {
+it("finish outlasts an erasure, and turns on the settings that erase here too", async () => {
   const topic = "people";
   await old.admin().createTopic({
     name: topic,
@@ -85,17 +97,22 @@ it("finish outlasts an erasure, and ends with the commands that erase here too",
     .poll(() => old.admin().describeErasure(receipt), PATIENT)
     .toMatchObject({ isErased: true });
 
-  const said = await finish(topic);
-  expect(said).not.toContain("start the clients");
-  const commands = said.match(/(?<=^ +strata ).*/gm) ?? [];
-  expect(commands.map((command) => command.split(" ").at(-1))).toEqual([
-    "index.keys=true",
-    "message.id.window.ms=500",
-    "erasure.ms=1000",
-    "deletion.protection=true",
-  ]);
-  for (const command of commands) expect(await strata(command)).toMatchObject({ code: 0 });
-  expect(await finish(topic)).not.toContain("strata topic alter");
+  expect(await finish(topic)).toContain("start the clients");
+  const settingsHere = async () => {
+    const { config } = await log.admin().describeTopic(topic);
+    return Object.fromEntries(config.map(({ name, value }) => [name, value]));
+  };
+  const wanted = {
+    "index.keys": "true",
+    "message.id.window.ms": "500",
+    "erasure.ms": "1000",
+    "deletion.protection": "true",
+  };
+  expect(await settingsHere()).toMatchObject(wanted);
+  // The same state is left by a finish that is killed before its last setting.
+  await log.admin().alterConfig(topic, { reset: ["deletion.protection"] });
+  await finish(topic);
+  expect(await settingsHere()).toMatchObject(wanted);
   const keysOfEvents = async () => {
     const keys: unknown[] = [];
     for await (const record of log.replay({ topic })) if (record.value) keys.push(record.keyText());
@@ -229,6 +246,7 @@ it("the plan names each permission that the import would lack, on both sides", a
   const refused = await strata("import kafka plan guarded --json", login);
   expect(refused.code, refused.stderr).toBe(6);
   expect(JSON.parse(refused.stdout).obstacles).toEqual([
+    expect.stringContaining("the source hides its ACLs"),
     "the source's user needs Read on topic guarded",
     "this cluster's user needs read on topic guarded",
     "this cluster's user needs read on group billing",
@@ -236,8 +254,10 @@ it("the plan names each permission that the import would lack, on both sides", a
 
   await there.access().grant("mover", [on("read", "topic")]);
   await here.access().grant("mover", [on("read", "topic"), on("read", "group")]);
+  expect((await strata("import kafka finish guarded", login)).stderr).toContain("hides its ACLs");
   for (const step of ["plan", "run", "finish"]) {
-    const { code, stderr } = await strata(`import kafka ${step} guarded`, login);
+    const line = `import kafka ${step} guarded --allow-hidden-groups`;
+    const { code, stderr } = await strata(line, login);
     expect(code, stderr).toBe(0);
   }
 });

@@ -51,7 +51,7 @@ export function addImportCommand(program: Command, context: CliContext): void {
     .addOption(emptyEndOption());
   step(
     "finish",
-    "Copies the remaining records, verifies the copy, copies the groups' offsets, and opens " +
+    "Copies the remaining records, verifies the copy, copies the groups and queues, and opens " +
       "the topics to producers.",
   )
     .option(
@@ -82,7 +82,8 @@ function withImportOptions(command: Command): Command {
       collect,
     )
     .option("--exclude <pattern>", "skip these topics (repeatable)", collect)
-    .option("--exclude-groups <pattern>", "skip these groups (repeatable)", collect)
+    .option("--exclude-groups <pattern>", "skip these groups and queues (repeatable)", collect)
+    .option("--allow-hidden-groups", "go on although the source may hide groups from its user")
     .option(
       "--replication-factor <count>",
       "replication factor of new topics (default: the cluster's default)",

@@ -11,6 +11,7 @@ export interface ImportFlags extends FormatOptions {
   readonly topics?: readonly string[];
   readonly exclude?: readonly string[];
   readonly excludeGroups?: readonly string[];
+  readonly allowHiddenGroups?: boolean;
   readonly replicationFactor?: number;
   readonly emptyEnd?: readonly string[];
   readonly follow?: boolean;

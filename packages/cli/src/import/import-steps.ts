@@ -49,7 +49,7 @@ async function finish(context: CliContext, flags: ImportFlags): Promise<void> {
   const finished = await withClusters(context, flags, (options) =>
     finishKafkaImport({ ...options, stillMs: flags.still, untilStopped }),
   ).finally(() => done.abort());
-  const { topics, groups, openBefore } = finished;
+  const { topics, groups, queues, openBefore } = finished;
   if (flags.output === "json" || topics.length > 0) {
     await printOutput(context, flags, {
       json: finished,
@@ -67,7 +67,8 @@ async function finish(context: CliContext, flags: ImportFlags): Promise<void> {
   const remaining = remainingSteps(finished);
   if (topics.length > 0) {
     const opened = `${formatCounted(topics.length, "topic")} opened`;
-    const copied = `${formatCounted(groups.length, "group")} copied`;
+    const andQueues = queues.length > 0 ? ` and ${formatCounted(queues.length, "queue")}` : "";
+    const copied = `${formatCounted(groups.length, "group")}${andQueues} copied`;
     output.note(`${opened}, ${copied}${remaining.length > 0 ? "." : ": start the clients here."}`);
   }
   for (const step of remaining) output.note(`\n${step}`);
@@ -85,6 +86,7 @@ async function withClusters<T>(
     topics,
     excludedTopics: exclude.flatMap((each) => each.split(",")),
     excludedGroups: excludeGroups,
+    allowsHiddenGroups: flags.allowHiddenGroups,
     replicationFactor,
     signal,
     note: (text: string) => output.note(`strata: ${text}`),

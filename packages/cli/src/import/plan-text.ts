@@ -2,7 +2,7 @@ import { formatBytes } from "@stratalog/base";
 import type { ImportPlan, TopicPlan } from "@stratalog/kafka-import";
 import { formatCount, formatCounted } from "../output/figures.ts";
 import { formatTable } from "../output/table.ts";
-import { queueWarning, section } from "./left-behind-text.ts";
+import { queueSections, section } from "./left-behind-text.ts";
 
 const STATES = { absent: "new", importing: "begun", foreign: "in the way", open: "in the way" };
 const STRATALOG_NOTE =
@@ -37,7 +37,7 @@ export function planText(plan: ImportPlan): string {
       "Groups whose offsets the finish step copies (they must have no members by then):",
       groups.map(({ groupId, hasMembers }) => `${groupId}${hasMembers ? " (has members)" : ""}`),
     ),
-    queueWarning(queues),
+    queueSections(queues),
     aclSection(plan),
     plan.isFromStratalog ? [STRATALOG_NOTE] : [],
     section("The import would fail:", obstacles),
@@ -90,8 +90,7 @@ function differenceLines(topics: readonly TopicPlan[]): readonly string[] {
 function aclSection({ acls, isFromStratalog }: ImportPlan): readonly string[] {
   const left = "Users, passwords, tokens, quotas and ACLs are not copied.";
   if (acls === undefined) {
-    const hidden = "Groups that this user may not describe are also hidden, and are not copied.";
-    return [`${left} The source's user may not list the ACLs.\n${hidden}`];
+    return [`${left} The source's user may not list the ACLs.`];
   }
   if (isFromStratalog) return [left];
   if (acls.count === 0) return [`${left} The source has no ACLs.`];

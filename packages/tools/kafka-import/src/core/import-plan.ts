@@ -33,6 +33,7 @@ export interface PlanInputs {
   readonly shareGroupIds: readonly string[];
   readonly queues: readonly SourceQueue[];
   readonly isFromStratalog: boolean;
+  readonly allowsHiddenGroups: boolean;
   /** What the import needs and its user in the target lacks, such as "read on group billing". */
   readonly missingPermissions: readonly string[];
   /** Undefined when the source's user may not read the ACLs. */
@@ -55,7 +56,8 @@ export interface TopicPlan
 }
 
 /** What an import would do, and what it cannot keep. */
-export interface ImportPlan extends Omit<PlanInputs, "topics" | "groups" | "missingPermissions"> {
+export interface ImportPlan
+  extends Omit<PlanInputs, "topics" | "groups" | "missingPermissions" | "allowsHiddenGroups"> {
   readonly topics: readonly TopicPlan[];
   readonly groups: readonly Pick<SourceGroup, "groupId" | "hasMembers">[];
   /** What would make the import fail. */
@@ -71,6 +73,11 @@ const TIERING_SETTINGS: ReadonlySet<string> = new Set([
 ]);
 const GROUP_ID = /^\P{Cc}{1,249}$/u;
 
+/** Kafka requires the same permission for listing ACLs as for listing all groups. */
+export const HIDDEN_GROUPS =
+  "the source hides its ACLs, and therefore also any groups that its user may not describe: give " +
+  "that user Describe on the cluster, or add --allow-hidden-groups to leave them behind";
+
 /** Why a group cannot be copied; undefined when it can. */
 export function groupObstacle({ groupId }: SourceGroup): string | undefined {
   if (GROUP_ID.test(groupId)) return undefined;
@@ -79,7 +86,8 @@ export function groupObstacle({ groupId }: SourceGroup): string | undefined {
 }
 
 /** Makes the plan. */
-export function importPlanOf({ missingPermissions, ...inputs }: PlanInputs): ImportPlan {
+export function importPlanOf(all: PlanInputs): ImportPlan {
+  const { missingPermissions, allowsHiddenGroups, ...inputs } = all;
   const ofTopics = inputs.topics.flatMap(({ name, state, refusal }) => {
     const obstacle = obstacleOf(state) ?? (refusal && `cannot be created: ${refusal}`);
     return obstacle === undefined ? [] : [`topic ${name} ${obstacle}`];
@@ -92,6 +100,7 @@ export function importPlanOf({ missingPermissions, ...inputs }: PlanInputs): Imp
     obstacles: [
       ...ofTopics,
       ...inputs.groups.flatMap((group) => groupObstacle(group) ?? []),
+      ...(inputs.acls === undefined && !allowsHiddenGroups ? [HIDDEN_GROUPS] : []),
       ...unreadable.map(({ name }) => `the source's user needs Read on topic ${name}`),
       ...missingPermissions.map((permission) => `this cluster's user needs ${permission}`),
     ],

@@ -94,7 +94,7 @@ function decideSetting(
   if (rule === undefined) return leftOut("there is no such setting here");
   if (name in ARCHIVE_TOPIC_CONFIG)
     return leftOut("tiered storage is configured separately in this cluster");
-  if (SET_AFTERWARDS.includes(name)) return leftOut("set it once the import has finished");
+  if (SET_AFTERWARDS.includes(name)) return { isKept: false, reason: "off until `finish` sets it" };
   if (name.endsWith(".throttled.replicas")) return leftOut("it names brokers of the source");
   const problem =
     checkTopicSetting(name, value) ?? checkReplicaMinimum({ [name]: value }, replicationFactor);

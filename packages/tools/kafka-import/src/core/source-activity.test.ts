@@ -7,7 +7,7 @@ function moment({ ends = [5], stableOffset = 5, offset = 2, groupId = "g" }) {
     { startOffset: 0, stableOffset, endOffset },
   ]);
   const offsets = [{ topic: "t", partition: 0, offset, metadata: "" }];
-  return { ranges: new Map(ranges), groups: [{ groupId, hasMembers: false, offsets }] };
+  return { ranges: new Map(ranges), queues: [], groups: [{ groupId, hasMembers: false, offsets }] };
 }
 
 it("a source moves by a record, a partition, a commit or a group", () => {

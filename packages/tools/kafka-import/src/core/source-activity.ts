@@ -1,6 +1,6 @@
 import { importError } from "./import-error.ts";
 import { groupObstacle } from "./import-plan.ts";
-import type { SourceGroup, SourceRange } from "./source-info.ts";
+import type { SourceGroup, SourceQueue, SourceRange } from "./source-info.ts";
 
 /**
  * The end offsets and group offsets of the source at one time, to detect whether clients are
@@ -10,12 +10,13 @@ export interface SourceSnapshot {
   /** By the partitions' labels. */
   readonly ranges: ReadonlyMap<string, SourceRange>;
   readonly groups: readonly SourceGroup[];
+  readonly queues: readonly SourceQueue[];
 }
 
 const NAMES_SHOWN = 5;
 
-/** Throws when a group has members or cannot be copied, or a transaction is open. */
-export function checkIdle({ ranges, groups }: SourceSnapshot): void {
+/** Throws when a group has members or cannot be copied, a transaction is open, or jobs are left. */
+export function checkIdle({ ranges, groups, queues }: SourceSnapshot): void {
   const [obstacle] = groups.flatMap((group) => groupObstacle(group) ?? []);
   if (obstacle !== undefined) throw importError("INVALID_GROUP_ID", obstacle);
   const busy = groups.filter(({ hasMembers }) => hasMembers).map(({ groupId }) => groupId);
@@ -28,6 +29,17 @@ export function checkIdle({ ranges, groups }: SourceSnapshot): void {
     const places = some(held.map(([label]) => label));
     const message = `the source has open transactions in ${places}; wait until they have ended`;
     throw importError("WRONG_EXPECTED_OFFSET", message);
+  }
+  const unfinished = queues
+    .filter(({ isExcluded, unfinishedCount }) => !isExcluded && unfinishedCount !== 0)
+    .map(({ name, unfinishedCount }) => `${name} (${unfinishedCount ?? "number not reported"})`);
+  if (unfinished.length > 0) {
+    const advice =
+      "let the source's workers finish them, or leave the queues behind with --exclude-groups";
+    throw importError(
+      "GROUP_NOT_EMPTY",
+      `queues have unfinished jobs: ${some(unfinished)}; ${advice}`,
+    );
   }
 }
 

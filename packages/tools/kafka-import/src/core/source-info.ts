@@ -57,8 +57,13 @@ export interface SourceQueue {
   readonly name: string;
   /** Undefined if the source does not report it. */
   readonly topic: string | undefined;
-  /** The number of jobs that are not finished. Undefined if the source does not report it. */
+  /**
+   * The number of jobs that are not finished, or at most that for a source which reports only where
+   * they begin. Undefined if the source reports neither.
+   */
   readonly unfinishedCount: number | undefined;
+  /** Whether the operator leaves it behind. */
+  readonly isExcluded: boolean;
 }
 
 /** Whether the source is a Stratalog cluster. The ids of Kafka's clusters have another form. */

@@ -1,7 +1,8 @@
 import { CodedError, sleep } from "@stratalog/base";
 import { copySettings } from "../core/copy-settings.ts";
 import { importError } from "../core/import-error.ts";
-import { keptSettings, missingSettings } from "../core/kept-settings.ts";
+import { HIDDEN_GROUPS } from "../core/import-plan.ts";
+import { keptSettings } from "../core/kept-settings.ts";
 import { isChosen } from "../core/selection.ts";
 import { isStratalog, labelOf, type SourceQueue, type SourceTopic } from "../core/source-info.ts";
 import { checkIdle, activityBetween, type SourceSnapshot } from "../core/source-activity.ts";
@@ -12,6 +13,7 @@ import {
   sourceIdentity,
   targetState,
 } from "../core/topic-state.ts";
+import { applyLastSettings, type CopiedQueue, copyQueues } from "./complete-copy.ts";
 import { type ImportOptions, ImportSession } from "./import-session.ts";
 import { inParallel } from "./in-parallel.ts";
 import { TopicCopies } from "./topic-copies.ts";
@@ -30,18 +32,11 @@ export interface FinishImportOptions extends ImportOptions {
 
 /** What `finishKafkaImport` has done, and what it leaves to the operator. */
 export interface FinishedImport extends OpenedTopics {
-  /** The source's queues on the topics. None of them is copied. */
-  readonly queues: readonly SourceQueue[];
-  /** The source's settings that the topics still lack. They must be set in this order. */
-  readonly missingSettings: readonly MissingSetting[];
+  /** The source's queues on the topics that the operator has left behind. */
+  readonly excludedQueues: readonly SourceQueue[];
+  readonly isFromStratalog: boolean;
   /** Copies of Stratalog topics on which projections do not accept their stored positions. */
   readonly unrecognizedCopies: readonly string[];
-}
-
-interface MissingSetting {
-  readonly topic: string;
-  readonly name: string;
-  readonly value: string;
 }
 
 interface OpenedTopics {
@@ -52,27 +47,35 @@ interface OpenedTopics {
    */
   readonly openBefore: readonly string[];
   readonly groups: readonly { readonly groupId: string; readonly offsetCount: number }[];
+  readonly queues: readonly CopiedQueue[];
 }
 
 const PASS_INTERVAL_MS = 1_000;
 
 /**
- * Copies the remaining records of an idle source, verifies the copy, copies the groups' offsets,
- * and opens the topics to producers. The topics are opened last, so an interrupted call can simply
- * be repeated.
+ * Copies the remaining records of an idle source, verifies the copy, copies the groups' offsets
+ * and the queues, opens the topics to producers, and gives them their last settings. An interrupted
+ * call can be repeated.
  */
 export function finishKafkaImport(options: FinishImportOptions): Promise<FinishedImport> {
   return ImportSession.run(options, async (session) => {
     const opened = await verifyAndOpen(session, options);
-    // A repeated call reports this too, because the first may have been killed before its report.
-    const lacks = await inParallel(session.chosen, (topic) => lacksOf(session, topic));
+    const queues = await session.queuesOf(session.chosen);
+    const isFromStratalog = isStratalog(session.view);
+    const unrecognized = await inParallel(session.chosen, async (topic) => {
+      const target = (await session.describeTarget(topic.name)) ?? { config: [] };
+      const isRecognized = settingIn(target, "imported.from") !== "";
+      // An earlier call may have been killed before this step. Any other open topic is not a copy.
+      if (isRecognized || !opened.openBefore.includes(topic.name)) {
+        await applyLastSettings(session, topic, queues);
+      }
+      return isFromStratalog && !isRecognized ? [topic.name] : [];
+    });
     return {
       ...opened,
-      queues: await session.queuesOf(session.chosen),
-      missingSettings: lacks.flatMap(({ settings }) => settings),
-      unrecognizedCopies: lacks.flatMap(({ topic, isUnrecognized }) =>
-        isUnrecognized ? [topic] : [],
-      ),
+      excludedQueues: queues.filter(({ isExcluded }) => isExcluded),
+      isFromStratalog,
+      unrecognizedCopies: unrecognized.flat(),
     };
   });
 }
@@ -83,9 +86,15 @@ async function verifyAndOpen(
 ): Promise<OpenedTopics> {
   const { stillMs = 2_000, untilStopped, signal } = options;
   const openBefore = await openTopics(session);
-  await noteHiddenResources(session);
+  await noteHiddenTopics(session);
   const closed = () => session.chosen.filter(({ name }) => !openBefore.includes(name));
-  if (closed().length === 0) return { topics: [], openBefore, groups: [] };
+  if (closed().length === 0) return { topics: [], openBefore, groups: [], queues: [] };
+  if (options.allowsHiddenGroups !== true && (await session.acls()) === undefined) {
+    throw importError("ACCESS_DENIED", HIDDEN_GROUPS);
+  }
+  if ((await session.queuesOf(closed())).some(({ isExcluded }) => !isExcluded)) {
+    await session.checkJobImport("leave the queues behind with --exclude-groups");
+  }
   const copies = new TopicCopies(session);
   const verifiers = new TopicVerifiers(session);
   const pass = async (ranges?: SourceSnapshot["ranges"]): Promise<void> => {
@@ -96,7 +105,8 @@ async function verifyAndOpen(
   const takeSnapshot = async (): Promise<SourceSnapshot> => {
     await session.retrier.retry(() => session.refresh());
     const topics = [...new Map([...closed(), ...copies.topics].map((t) => [t.name, t])).values()];
-    return { ranges: await session.rangesOf(topics), ...(await session.groupsOf(topics)) };
+    const ranges = await session.rangesOf(topics);
+    return { ranges, ...(await session.groupsOf(topics)), queues: await session.queuesOf(topics) };
   };
   if (untilStopped !== undefined) await keepUp(session, pass, untilStopped);
 
@@ -115,6 +125,7 @@ async function verifyAndOpen(
   const topics = verifiers.conclude();
   await inParallel(copies.topics, (topic) => noteChangedSettings(session, topic));
   await inParallel(snapshot.groups, (group) => session.commitGroup(group, "finish again"));
+  const queues = await copyQueues(session, snapshot.queues, (name) => verifiers.endOffsetsOf(name));
   await inParallel(copies.topics, (topic) =>
     openCopy(session, topic, verifiers.endOffsetsOf(topic.name)),
   );
@@ -122,7 +133,7 @@ async function verifyAndOpen(
   const groups = snapshot.groups.map(({ groupId, offsets }) => {
     return { groupId, offsetCount: offsets.length };
   });
-  return { topics, openBefore, groups };
+  return { topics, openBefore, groups, queues };
 }
 
 /** Opens a topic. With the same change, a copy of a Stratalog topic notes how far it is verified. */
@@ -143,17 +154,6 @@ async function openCopy(
     if (CodedError.from(error).code !== "INVALID_CONFIG") throw error;
     await session.open(name);
   }
-}
-
-async function lacksOf(session: ImportSession, source: SourceTopic) {
-  const { name: topic } = source;
-  const target = (await session.describeTarget(topic)) ?? { config: [] };
-  const missing = missingSettings(await session.settingsOf(source), target.config);
-  return {
-    topic,
-    settings: missing.map((setting) => ({ topic, ...setting })),
-    isUnrecognized: isStratalog(session.view) && settingIn(target, "imported.from") === "",
-  };
 }
 
 async function keepUp(
@@ -193,10 +193,8 @@ async function openTopics(session: ImportSession): Promise<readonly string[]> {
   return found.flat();
 }
 
-/**
- * Warns of topics and groups that the source may be hiding, before anyone relies on their import.
- */
-async function noteHiddenResources(session: ImportSession): Promise<void> {
+/** Warns of topics that the source may be hiding, before anyone relies on their import. */
+async function noteHiddenTopics(session: ImportSession): Promise<void> {
   const { admin, retrier, call, options, view } = session;
   const here = await retrier.retry(() => admin.listTopics(call));
   const absent = here.filter(({ name }) => isChosen(options, name) && !view.topics.has(name));
@@ -204,10 +202,6 @@ async function noteHiddenResources(session: ImportSession): Promise<void> {
     const target = await session.describeTarget(name);
     if (target && isImportingFrom(target, view.clusterId)) options.note(missingTopicNote(name));
   });
-  // Kafka requires the same permission for listing ACLs as for listing all groups.
-  if ((await session.acls()) !== undefined) return;
-  const hidden = "groups that its user may not describe";
-  options.note(`the source hides its ACLs, and therefore also any ${hidden}: those are not copied`);
 }
 
 /** Reports settings that differ now. Either side may have been changed on purpose, so both stay. */

@@ -37,6 +37,8 @@ export interface ImportOptions extends ImportSelection, TargetOptions {
   readonly replicationFactor?: number | undefined;
   /** Ends of compacted partitions that become offset gaps if the source sends nothing for them. */
   readonly emptyEnds?: readonly PartitionTail[];
+  /** Goes on although the source may hide groups from its user. */
+  readonly allowsHiddenGroups?: boolean | undefined;
   readonly onProgress?: (progress: ImportProgress) => void;
   /** How often topics, partitions and leaders of the source are looked up. Default 5,000. */
   readonly roundMs?: number;
@@ -152,10 +154,12 @@ export class ImportSession extends ImportTarget {
     return this.askSource((view) => sourceGroups(this.source, view, wanted));
   }
 
-  /** Excluded groups count too, because their topics are copied all the same. */
-  queuesOf(topics: readonly SourceTopic[]): Promise<readonly SourceQueue[]> {
+  /** Excluded queues are listed too, because their topics are copied all the same. */
+  async queuesOf(topics: readonly SourceTopic[]): Promise<readonly SourceQueue[]> {
     const names = new Set(topics.map(({ name }) => name));
-    return this.askSource((view) => sourceQueues(this.source, view, names));
+    const ranges = await this.rangesOf(topics);
+    const wanted = { topics: names, ranges, excluded: this.options.excludedGroups };
+    return await this.askSource((view) => sourceQueues(this.source, view, wanted));
   }
 
   /** Lists the source's ACLs. Resolves to undefined if the source's user may not do that. */

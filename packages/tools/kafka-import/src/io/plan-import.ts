@@ -1,7 +1,13 @@
 import { GrantIndex, grantText } from "@stratalog/access";
 import { CodedError, present } from "@stratalog/base";
 import { type ImportPlan, importPlanOf, type TopicInputs } from "../core/import-plan.ts";
-import { isStratalog, labelOf, type SourceGroup, type SourceTopic } from "../core/source-info.ts";
+import {
+  isStratalog,
+  labelOf,
+  type SourceGroup,
+  type SourceQueue,
+  type SourceTopic,
+} from "../core/source-info.ts";
 import { sourceIdentity, targetState } from "../core/topic-state.ts";
 import { sourceSizes, transactionalTopics } from "../kafka/source-topics.ts";
 import { type ImportOptions, ImportSession } from "./import-session.ts";
@@ -26,14 +32,16 @@ export function planKafkaImport(options: ImportOptions): Promise<ImportPlan> {
       ...(await previewTopic(session, topic)),
     }));
     const { groups, shareGroupIds } = await session.groupsOf(chosen);
+    const queues = await session.queuesOf(chosen);
     return importPlanOf({
       topics,
       acls: await session.acls(),
       groups,
       shareGroupIds,
-      queues: await session.queuesOf(chosen),
+      queues,
+      allowsHiddenGroups: options.allowsHiddenGroups === true,
       isFromStratalog: isStratalog(session.view),
-      missingPermissions: await missingPermissions(session, groups),
+      missingPermissions: await missingPermissions(session, groups, queues),
     });
   });
 }
@@ -42,6 +50,7 @@ export function planKafkaImport(options: ImportOptions): Promise<ImportPlan> {
 async function missingPermissions(
   { options, retrier, call, chosen }: ImportSession,
   groups: readonly SourceGroup[],
+  queues: readonly SourceQueue[],
 ): Promise<readonly string[]> {
   const access = options.client.access();
   const { mode, user } = await retrier.retry(() => access.describe(call));
@@ -59,6 +68,9 @@ async function missingPermissions(
     ...groups.map(
       ({ groupId }) => ({ right: "read", resource: "group", pattern: groupId }) as const,
     ),
+    ...queues
+      .filter(({ isExcluded }) => !isExcluded)
+      .map(({ name }) => ({ right: "manage", resource: "group", pattern: name }) as const),
   ];
   return needed
     .filter(({ right, resource, pattern }) => !granted.allows(right, resource, pattern))
