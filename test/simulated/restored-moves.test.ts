@@ -7,6 +7,7 @@ import { directoryOf, recover } from "./stopped-directories.ts";
 // A cluster that is restored from copies of its directories, between which a partition moved.
 
 const SETTINGS = ["auto.replica.rebalance.enable=false", "repair.keep.files.ms=20000"];
+const ALL = [1, 2, 3, 4, 5];
 const VALUES = ["a", "b", "c", "d"];
 
 async function moveTo(cluster: OperatedCluster, brokers: readonly number[]): Promise<void> {
@@ -36,12 +37,16 @@ async function restored(move: {
   await cluster.pass(1_000);
   const copies = new Map(move.early.map((id) => [id, cluster.copyDisk(id)]));
   await moveTo(cluster, move.to);
+  // Without a copy of each disk, the early ones would be rolled back by themselves, and refused.
+  for (const id of ALL.filter((each) => !copies.has(each))) {
+    cluster.crash(id);
+    copies.set(id, cluster.copyDisk(id));
+    await cluster.start(id);
+  }
   for (const { id } of cluster.machines) cluster.crash(id);
   for (const [id, copy] of copies) cluster.putDisk(id, copy);
   return cluster;
 }
-
-const ALL = [1, 2, 3, 4, 5];
 
 describe("a partition that moved between the copies of a backup", () => {
   it.each([

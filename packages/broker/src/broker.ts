@@ -303,7 +303,7 @@ class RunningBroker implements Broker {
     // Peers recognise an outdated copy of a data directory by its low count of starts. A refused
     // start must not raise the count, so wait until a peer admits this broker or it is the
     // controller itself.
-    while (!node.isController && deps.peers.hub.peersUp().size === 0) {
+    while (!node.isController && !deps.peers.isAdmitted) {
       this.#refuseAfterStop();
       await sleep(this.#environment.steadyTime.timers, ADMISSION_POLL_MS);
     }
@@ -385,13 +385,15 @@ class RunningBroker implements Broker {
   }
 
   #createPeers(storage: Storage): Peers {
-    const { logs, runs, directory } = storage;
+    const { logs, runs, witnessRecord, directory } = storage;
     return new Peers({
       environment: this.#environment,
       config: this.#config,
       incarnation: directory.incarnation,
       logs,
       runs,
+      witnessRecord,
+      store: directory.keyValue,
       checkHello: (hello) => this.#formation?.checkHello(hello),
       onGroupFailed: (group, { reason, isDamaged }) => {
         // The mark makes the replica count as damaged after a restart as well.
@@ -407,6 +409,12 @@ class RunningBroker implements Broker {
     metadata: StoredMetadata,
   ): Promise<number> {
     this.#stops.add("peers", () => peers.stop());
+    this.#stops.add("witnesses", () => peers.witnessKeeper.beginStop());
+    this.#stops.add("witness record", async () => {
+      const stopped = peers.witnessKeeper.stop();
+      // A write may never end after a storage failure.
+      if (this.#status.fatalReason() === undefined) await stopped;
+    });
     const port = await peers.start(directory.identity, metadata.image);
     metadata.onChange((image) => peers.follow(image));
     peers.raftHost.start();

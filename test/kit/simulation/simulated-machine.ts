@@ -142,6 +142,13 @@ export class SimulatedMachine {
     );
   }
 
+  /** What `/readyz` would show. */
+  async readiness(): Promise<string> {
+    const reader = { mayDescribeTopic: () => true };
+    const page = await this.pages["/readyz"]?.(new URLSearchParams(), reader);
+    return String(page?.body);
+  }
+
   /** Stops cleanly. */
   async stop(): Promise<void> {
     await this.#broker?.stop();

@@ -170,6 +170,7 @@ function watchHealth(
       ...expiredCertificates(deps),
     ],
     warnings: () => [
+      ...deps.peers.waits,
       ...replicas.warnings,
       ...damage.ofScrub(),
       ...archive.warnings,

@@ -1,5 +1,11 @@
 import type { GroupNumber } from "@stratalog/base";
-import { EarlierRuns, loadImage, STORED_METADATA_PREFIX } from "@stratalog/controller";
+import {
+  EarlierRuns,
+  loadImage,
+  loadWitnessRecord,
+  STORED_METADATA_PREFIX,
+  type WitnessRecord,
+} from "@stratalog/controller";
 import { BrokerDirectory, endRecovery } from "@stratalog/data-directory";
 import { type CompactionFilter, LogStore } from "@stratalog/log-store";
 import type { ArchiveStore } from "@stratalog/replicas";
@@ -22,6 +28,8 @@ export interface Storage {
   readonly logs: LogStore;
   readonly filter: CompactionFilter;
   readonly runs: EarlierRuns;
+  /** As the last run left it. */
+  readonly witnessRecord: WitnessRecord;
   readonly freeSpace: FreeSpace;
   readonly keptFiles: KeptFiles;
   /** The archive's store. Nothing runs in it before its first call. */
@@ -101,13 +109,14 @@ export async function openStorage(
   const durationMs = Math.round(clock.monotonicMs() - startMs);
   logger.info({ groups: logs.groups().length, durationMs }, "logs recovered");
   const runs = await EarlierRuns.open(directory.keyValue, recoveredBatch(logs));
+  const witnessRecord = await loadWitnessRecord(directory.keyValue, directory.identity.clusterId);
   const freeSpace = new FreeSpace({
     fileSystem,
     directory: config.dataDir,
     timers: environment.steadyTime.timers,
   });
   stops.add("free space", () => freeSpace.stop());
-  return { directory, logs, filter, runs, freeSpace, keptFiles, objects };
+  return { directory, logs, filter, runs, witnessRecord, freeSpace, keptFiles, objects };
 }
 
 async function storedStateOf(directory: BrokerDirectory): Promise<StoredState> {

@@ -5,7 +5,7 @@ import {
   SeededRandom,
   silentLogger,
 } from "@stratalog/base";
-import { ManualTime } from "@stratalog/base/testing";
+import { ManualTime, MemoryKeyValueStore } from "@stratalog/base/testing";
 import { createIncarnation, type EarlierRuns } from "@stratalog/controller";
 import type { LogStore } from "@stratalog/log-store";
 import { emptyImage, type MetadataImage } from "@stratalog/metadata";
@@ -55,6 +55,8 @@ function createPeers(flags: readonly string[] = [], featureLevels = { min: 1, ma
     incarnation: createIncarnation(3, new SeededRandom(1)),
     logs: { groups: () => [] } as unknown as LogStore,
     runs: { list: [] } as unknown as EarlierRuns,
+    witnessRecord: { witnesses: [], marks: [] },
+    store: new MemoryKeyValueStore(),
     checkHello: ({ clusterId }) => (clusterId === "foreign" ? "another cluster" : undefined),
     onGroupFailed: () => {},
   });

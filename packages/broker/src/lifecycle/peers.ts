@@ -5,6 +5,7 @@ import {
   type FeatureLevels,
   FIRST_FEATURE_LEVELS,
   type GroupNumber,
+  type KeyValueStore,
   present,
   type Timer,
   type Timers,
@@ -17,8 +18,12 @@ import {
   type EarlierRuns,
   firstEpochOf,
   OlderCopies,
+  olderCopyRefusal,
   ADDRESS_TICK_MS,
+  StartCheck,
   Witness,
+  WitnessKeeper,
+  type WitnessRecord,
 } from "@stratalog/controller";
 import type { RelayTunnels } from "@stratalog/gateways";
 import { frameCodec, type LogStore } from "@stratalog/log-store";
@@ -57,6 +62,8 @@ interface PeersOptions {
   readonly incarnation: string;
   readonly logs: LogStore;
   readonly runs: EarlierRuns;
+  readonly witnessRecord: WitnessRecord;
+  readonly store: KeyValueStore;
   readonly checkHello: (hello: PeerHello) => string | undefined;
   readonly onGroupFailed: (group: GroupNumber, failure: GroupFailure) => void;
 }
@@ -71,11 +78,14 @@ export class Peers {
   readonly relayTunnels: RelayTunnels | undefined;
   /** Differs at each start. */
   readonly incarnation: string;
+  readonly witnessKeeper: WitnessKeeper;
   readonly #config: BrokerConfig;
   /** Detects brokers that run on an outdated copy of their directory, such as a backup. */
   readonly #olderCopies: OlderCopies;
   /** Detects a copy from within a run, which has the same count of starts. */
   readonly #witness: Witness;
+  /** Holds this broker back until a peer has checked that it runs on no such copy. */
+  readonly #startCheck: StartCheck;
   readonly #confirmations: ConfirmationGossip;
   readonly #runs: EarlierRuns;
   readonly #audits: ReplicaAudits;
@@ -105,6 +115,7 @@ export class Peers {
       self,
       incarnation,
       voters: seeds.length === 0 ? [self] : seeds,
+      marks: options.witnessRecord.marks,
       clock: steadyTime.clock,
       logger: logger.child({ part: "formation" }),
     });
@@ -128,6 +139,28 @@ export class Peers {
       isMember: (broker) => this.#addressBook.isMember(broker),
     });
     this.raftHost = this.#createRaftHost(options);
+    const shared = {
+      ...steadyTime,
+      stored: options.witnessRecord,
+      hub: this.hub,
+      image: () => this.#image,
+      marks: () => this.#olderCopies.storedMarks.mergedWith(this.#witness.marks),
+    };
+    this.#startCheck = new StartCheck({
+      ...shared,
+      self,
+      logger: logger.child({ part: "formation" }),
+      accepts: (hello) => this.#checkDirectory(hello) === undefined,
+      // Deferred, because the check may end in the middle of a handshake.
+      onChecked: () => this.#timers.endOfTurn(() => this.#takePart()),
+    });
+    this.witnessKeeper = new WitnessKeeper({
+      ...shared,
+      store: options.store,
+      isChecked: () => this.#startCheck.isChecked,
+      // A peer that cannot reach a third broker learns its marks this way.
+      onChange: () => this.#confirmations.spread(),
+    });
     this.#confirmations = this.#createConfirmations(logs);
     this.#audits = new ReplicaAudits({
       hub: this.hub,
@@ -162,6 +195,7 @@ export class Peers {
   stop(): Promise<void> {
     this.#addressTimer?.cancel();
     this.#confirmations.stop();
+    this.#startCheck.stop();
     this.#audits.stop();
     return this.hub.stop();
   }
@@ -191,6 +225,8 @@ export class Peers {
     this.#image = image;
     this.#olderCopies.follow(image);
     this.#addressBook.follow(image);
+    this.#startCheck.follow(image);
+    this.witnessKeeper.saveSoon();
     if (this.#identity !== undefined) this.introduce(this.#identity);
     this.#dial();
   }
@@ -200,13 +236,23 @@ export class Peers {
     return this.#claims;
   }
 
-  /** Why handshakes with other brokers fail, and with which seeds. */
+  /** Whether a peer has accepted this start, and it needs no further check. */
+  get isAdmitted(): boolean {
+    return this.#startCheck.isChecked && this.hub.peersUp().size > 0;
+  }
+
+  /** Which restarted brokers wait for which others, and the way out. */
+  get waits(): readonly string[] {
+    return this.#startCheck.waits;
+  }
+
+  /** Why handshakes with other brokers fail, with which seeds, and who waits for whom. */
   refusals(): readonly string[] {
     const refusing = this.#config.seeds.filter((seed) =>
       this.hub.isRejected(brokerId(seed.brokerId)),
     );
     const seeds = refusing.map((seed) => `seed ${seed.brokerId} and this broker refuse each other`);
-    return [...this.hub.rejections().map(explainRefusal), ...seeds];
+    return [...this.hub.rejections().map(explainRefusal), ...seeds, ...this.waits];
   }
 
   isUp(broker: BrokerId): boolean {
@@ -228,6 +274,7 @@ export class Peers {
         if (failure.isContradiction === true) this.#audits.contradict(group, failure.reason);
         onGroupFailed(group, failure);
       },
+      takesPart: () => this.#startCheck.isChecked,
       onDurable: () => this.#confirmations.confirm(),
       // A full disk stops only clients' records. Those of the controller and of consumer groups are
       // small, and some of them free space.
@@ -245,7 +292,14 @@ export class Peers {
       self: brokerId(this.#config.nodeId),
       hub,
       witness: this.#witness,
+      storedMarks: this.#olderCopies.storedMarks,
       timers: this.#timers,
+      isAdmitted: () => this.isAdmitted,
+      onMarks: (from, { isFinding }) => {
+        this.witnessKeeper.saveSoon();
+        if (isFinding) this.#handleFinding();
+        this.#startCheck.hearFrom(from);
+      },
       beginRun: () => this.#runs.begin(incarnation),
       own: () => ({
         brokerId: this.#config.nodeId,
@@ -255,6 +309,12 @@ export class Peers {
         earlierRuns: this.#runs.list,
       }),
     });
+  }
+
+  #takePart(): void {
+    for (const peer of this.hub.peersUp().keys()) this.raftHost.onPeerUp(peer);
+    this.witnessKeeper.save();
+    this.#confirmations.confirm();
   }
 
   /** The hello changes at once, since the refusal carries it. The rest waits for the handshake's end. */
@@ -281,6 +341,7 @@ export class Peers {
   /** Returns why a broker is refused. Otherwise notes the address in its hello. */
   #admit(hello: PeerHello): string | undefined {
     const refusal = this.#checkDirectory(hello) ?? this.#checkBuild(hello);
+    this.#startCheck.meet(hello, { isOlderCopy: refusal === olderCopyRefusal(hello.brokerId) });
     // Dialling is deferred, because the link calls this in the middle of a handshake.
     if (refusal === undefined && this.#addressBook.hear(hello)) {
       this.#timers.endOfTurn(() => this.#dial());

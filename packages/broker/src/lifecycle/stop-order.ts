@@ -4,6 +4,7 @@
  * acknowledged records are sealed.
  */
 export const STOP_ORDER = [
+  "witnesses",
   "announcement",
   "access",
   "upgrade",
@@ -25,6 +26,7 @@ export const STOP_ORDER = [
   // state when they close: they would wait for space on a full disk.
   "ballast",
   "clock",
+  "witness record",
   "scrub",
   "cleaner",
   "mender",

@@ -10,8 +10,11 @@ export { EarlierRuns } from "./formation/earlier-runs.ts";
 export { saveFormationRecord } from "./formation/formation-record.ts";
 export { Formation, type FormedCluster } from "./formation/formation.ts";
 export { createIncarnation, startNumberOf } from "./formation/incarnation.ts";
-export { OlderCopies } from "./formation/older-copies.ts";
+export { OlderCopies, olderCopyRefusal } from "./formation/older-copies.ts";
 export type { Seed } from "./formation/seed.ts";
+export { StartCheck } from "./formation/start-check.ts";
+export { WitnessKeeper } from "./formation/witness-keeper.ts";
+export { loadWitnessRecord, type WitnessRecord } from "./formation/witness-record.ts";
 export { Witness } from "./formation/witness.ts";
 export { metadataMachine } from "./metadata-machine.ts";
 export {

@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok } from "node:assert";
-import { present } from "@stratalog/base";
+import { BASE_LEVEL, present } from "@stratalog/base";
 import { topicByName } from "@stratalog/metadata";
 import { CALL, ChangingCluster, type Disk } from "../changing-cluster.ts";
 import { leftovers } from "../leftovers.ts";
@@ -67,6 +67,11 @@ class RollbackRun {
 
   async tell(story: Story): Promise<string> {
     const cluster = this.#cluster;
+    // Stored marks would expose this copy. The base level has none, so the log must show it.
+    if (story === "no witness runs, and tombstones are gone") {
+      for (const machine of cluster.machines)
+        machine.featureLevels = { min: BASE_LEVEL, max: BASE_LEVEL };
+    }
     await cluster.start(1, 2, 3);
     const isCompacted = story !== "no witness runs, and the logs fork" || this.#chance(2);
     await cluster.createTopic(isCompacted ? COMPACTED : {});
@@ -155,7 +160,8 @@ class RollbackRun {
     const cluster = this.#cluster;
     const { keeper, victim, away } = this.#ids;
     const older = cluster.copyDisk(victim);
-    await this.#end(away);
+    // A copy from the very moment at which the third broker fails looks like a power cut of all.
+    cluster.crash(away);
     await this.#load.put(4);
     const lost = this.#chance(2) ? await this.#storeMore("lost") : [];
     await cluster.pass(COMMIT_STORED_MS);

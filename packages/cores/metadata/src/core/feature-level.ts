@@ -37,6 +37,8 @@ export const LEVEL = {
   erasureNotes: 11,
   /** The command that opens a queue with given jobs, for a restore or an import. */
   importedJobs: 11,
+  /** A broker stores its witnesses and marks, passes those marks on, and has its start checked. */
+  witnessRecords: 11,
 } as const;
 
 /** The levels below the base that the migration and the readers of stored data compare with. */

@@ -92,6 +92,11 @@ export interface RaftHostOptions {
    */
   readonly mayTruncate?: (group: GroupNumber, fromIndex: number) => boolean;
   /**
+   * Whether this host may exchange messages with others. While it may not, all peers count as
+   * unreachable; call `onPeerUp` for the connected ones afterwards. Default: always.
+   */
+  readonly takesPart?: () => boolean;
+  /**
    * Called when a replica stopped for good, because going on would be wrong. The reason is also
    * logged.
    */

@@ -233,7 +233,7 @@ export class RaftHost {
    * acts on them.
    */
   handlePeerMessage(from: BrokerId, _lane: Lane, payload: Uint8Array): void {
-    if (this.#state === "stopped") return;
+    if (this.#state === "stopped" || this.#options.takesPart?.() === false) return;
     this.#inbox.receive(from, payload);
   }
 
@@ -334,7 +334,8 @@ export class RaftHost {
 
   /** False for this broker itself: a message to it is for a replica that was replaced here. */
   #reaches(broker: BrokerId): boolean {
-    return broker !== this.#options.brokerId && this.#options.peers.isUp(broker);
+    const { brokerId, peers, takesPart } = this.#options;
+    return broker !== brokerId && peers.isUp(broker) && takesPart?.() !== false;
   }
 
   #send(to: number, message: WireMessage): void {

@@ -4,6 +4,7 @@ import { testHello } from "@stratalog/raft-host/testing";
 import { expect, it } from "vitest";
 import { ConfirmationGossip, type ConfirmationGossipOptions } from "./confirmation-gossip.ts";
 import type { Confirmation } from "./confirmation.ts";
+import { StoredMarks } from "./stored-marks.ts";
 import { Witness } from "./witness.ts";
 
 /** A broker that has the marks of all others, and is connected to them. */
@@ -23,7 +24,8 @@ function gossipOf(self: BrokerId, brokerCount: number) {
     told.push(marks.map((mark) => mark.brokerId));
   };
   const hub = { gossip: { on: () => {}, tell }, listen: () => () => {}, peersUp: () => up };
-  const options = { self, hub, witness, timers: time, beginRun: () => new Promise(() => {}) };
+  const storedMarks = new StoredMarks([], () => undefined);
+  const options = { self, hub, witness, storedMarks, timers: time, isAdmitted: () => false };
   const gossip = new ConfirmationGossip(options as unknown as ConfirmationGossipOptions);
   return { gossip, time, up, told };
 }

@@ -8,11 +8,13 @@ import {
 } from "@stratalog/base";
 import type { PeerHub } from "@stratalog/raft-host";
 import { type Confirmation, confirmationShape } from "./confirmation.ts";
+import type { StoredMarks } from "./stored-marks.ts";
 import type { Witness } from "./witness.ts";
 
 const TOPIC = "confirmed";
 const messageShape = shape.object({
   marks: shape.list(confirmationShape),
+  storedMarks: shape.optional(shape.list(confirmationShape)),
   rolledBack: shape.optional(shape.list(shape.text)),
 });
 /** Pause between two confirmations of a busy broker. What it syncs in one has no witness yet. */
@@ -24,7 +26,12 @@ export interface ConfirmationGossipOptions {
   readonly self: BrokerId;
   readonly hub: Pick<PeerHub, "gossip" | "listen" | "peersUp">;
   readonly witness: Witness;
+  readonly storedMarks: StoredMarks;
   readonly timers: Timers;
+  /** Whether this run may count yet. A run that counts displaces an earlier one in the hello. */
+  isAdmitted(): boolean;
+  /** Called after each message. With `isFinding`, connected peers may have to be refused now. */
+  onMarks(from: BrokerId, heard: { readonly isFinding: boolean }): void;
   /** Resolves once the next start will show this run. */
   beginRun(): Promise<void>;
   own(): Confirmation;
@@ -44,12 +51,20 @@ export class ConfirmationGossip {
 
   constructor(options: ConfirmationGossipOptions) {
     this.#options = options;
-    const { hub, witness } = options;
+    const { hub, witness, storedMarks, self } = options;
     hub.gossip.on(TOPIC, (from, body) => {
       const decoded = decodeJson(body, messageShape);
       if (!decoded.ok) return;
       witness.forget(decoded.value.rolledBack ?? []);
       for (const mark of decoded.value.marks) witness.hear(from, mark);
+      let isFinding = false;
+      for (const mark of decoded.value.storedMarks ?? []) {
+        if (mark.brokerId !== self && storedMarks.hear(mark)) isFinding = true;
+      }
+      // The marks of an older copy would keep its broker's newest directory out.
+      const exposed = witness.marks.filter((mark) => storedMarks.exposes(mark));
+      witness.forget(exposed.map(({ incarnation }) => incarnation));
+      options.onMarks(from, { isFinding });
     });
     hub.listen({ onPeerUp: (peer) => this.#greet([peer]) });
   }
@@ -98,8 +113,9 @@ export class ConfirmationGossip {
       ...(this.#state === "confirming" ? [this.#options.own()] : []),
     ];
     const { rolledBack } = witness;
-    if (marks.length === 0) return;
-    const body = encodeJson({ marks, rolledBack });
+    const stored = this.#passedStoredMarks();
+    const storedMarks = stored.length === 0 ? undefined : stored;
+    const body = encodeJson({ marks, storedMarks, rolledBack });
     for (const peer of peers) hub.gossip.tell(peer, TOPIC, body);
   }
 
@@ -120,8 +136,15 @@ export class ConfirmationGossip {
     ];
   }
 
+  /** The stored marks that no mark of this run has outdated. */
+  #passedStoredMarks(): readonly Confirmation[] {
+    const { storedMarks, witness } = this.#options;
+    const best = new Set(storedMarks.mergedWith(witness.marks));
+    return storedMarks.valid.filter((mark) => best.has(mark));
+  }
+
   #maybeBegin(): void {
-    if (this.#options.hub.peersUp().size === 0) return;
+    if (!this.#options.isAdmitted()) return;
     this.#state = "beginning";
     this.#options.beginRun().then(
       () => {

@@ -34,7 +34,7 @@ class Running {
     this.id = brokerId(id);
     this.incarnation = incarnation;
     const options = { self: this.id, incarnation, voters: VOTERS, clock: time };
-    this.copies = new OlderCopies({ ...options, logger: silentLogger });
+    this.copies = new OlderCopies({ ...options, marks: [], logger: silentLogger });
     this.copies.follow(image);
   }
 

@@ -1,7 +1,9 @@
 import type { BrokerId, Clock, Logger } from "@stratalog/base";
 import { brokersOf, emptyImage, type MetadataImage } from "@stratalog/metadata";
 import type { PeerHello } from "@stratalog/raft-host";
+import type { Confirmation } from "./confirmation.ts";
 import { isOlderCopy } from "./incarnation.ts";
+import { StoredMarks } from "./stored-marks.ts";
 
 /** A refused voter connects again every second; one without a hello for this long is away. */
 const PRESENT_MS = 5_000;
@@ -24,7 +26,7 @@ export function olderCopyRefusal(id: BrokerId): string {
  * Refuses a broker that runs on an older copy of its data directory, such as a backup: it would
  * vote without records that it has acknowledged. Each start of a broker has an id (incarnation)
  * that includes a count of starts. An older copy shows by a count that is behind the one registered
- * in the metadata. Any other broker is called current.
+ * in the metadata, or by a stored mark that it falls short of. Any other broker is called current.
  *
  * The exception is a whole cluster that was restored from backups. Those are taken one after the
  * other, so the earlier ones look like older copies. If all voters of the controller are present
@@ -33,6 +35,7 @@ export function olderCopyRefusal(id: BrokerId): string {
  * its records.
  */
 export class OlderCopies {
+  readonly storedMarks: StoredMarks;
   readonly #self: BrokerId;
   readonly #incarnation: string;
   #voters: readonly BrokerId[];
@@ -50,9 +53,14 @@ export class OlderCopies {
     readonly incarnation: string;
     /** Voters of the controller until the metadata names them. */
     readonly voters: readonly BrokerId[];
+    readonly marks: readonly Confirmation[];
     readonly clock: Clock;
     readonly logger: Logger;
   }) {
+    this.storedMarks = new StoredMarks(options.marks, (broker) => {
+      const registered = this.#brokers.get(broker)?.incarnation;
+      return registered === undefined || this.#voidStarts.has(registered) ? undefined : registered;
+    });
     this.#self = options.self;
     this.#incarnation = options.incarnation;
     this.#voters = options.voters;
@@ -80,7 +88,8 @@ export class OlderCopies {
     const { brokerId: id, incarnation } = hello;
     this.#remember(hello);
     const registered = this.#brokers.get(id)?.incarnation;
-    if (registered === undefined || !isOlderCopy(incarnation, registered)) return undefined;
+    if (registered === undefined) return undefined;
+    if (!isOlderCopy(incarnation, registered) && !this.storedMarks.exposes(hello)) return undefined;
     if (!this.#voidStarts.has(registered) && this.#isClusterRestored()) {
       this.#voidStarts = new Set(Array.from(this.#brokers.values(), (each) => each.incarnation));
       const message =
@@ -109,6 +118,8 @@ export class OlderCopies {
       .filter(({ incarnation }) => !this.#voidStarts.has(incarnation));
     const isCurrent = (voter: BrokerId): boolean => {
       const start = startOf(voter);
+      const hello = this.#lastHellos.get(voter)?.hello;
+      if (hello !== undefined && this.storedMarks.exposes(hello)) return false;
       return registered.every(
         ({ brokerId, incarnation }) =>
           brokerId !== voter || start === undefined || !isOlderCopy(start, incarnation),

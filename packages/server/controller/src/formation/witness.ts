@@ -13,7 +13,7 @@ export interface WitnessOptions {
 
 /**
  * Remembers what each other broker has confirmed (its mark), and refuses one that returns with
- * less. Marks live in memory only: after a restore of the whole cluster no broker has any.
+ * less. These marks are from this run, so no restore of the whole cluster can explain a refusal.
  *
  * A refusal alone would leave the older copy free to form a majority with a broker that was away.
  * So the hello names it, and a broker that finds itself named refuses all peers.
@@ -25,6 +25,8 @@ export class Witness {
   readonly #refused = new Map<BrokerId, string>();
   /** The incarnation of each broker that refuses this one. */
   readonly #refusing = new Map<BrokerId, string>();
+  /** The hello with which each broker was last accepted. */
+  readonly #accepted = new Map<number, PeerHello>();
 
   constructor(options: WitnessOptions) {
     this.#options = options;
@@ -51,7 +53,11 @@ export class Witness {
       (held.directoryId === next.directoryId ? supersedes(next, held) : isOwnWord);
     if (!isTaken) return;
     this.#marks.set(next.brokerId, next);
-    if (!isOwnWord && next.incarnation !== held?.incarnation) this.#options.onFinding();
+    if (isOwnWord) return;
+    const accepted = this.#accepted.get(next.brokerId);
+    const isExposed = accepted !== undefined && showsLess(accepted, next);
+    if (isExposed) this.#accepted.delete(next.brokerId);
+    if (isExposed || next.incarnation !== held?.incarnation) this.#options.onFinding();
   }
 
   /** Drops what older copies confirmed here before a peer exposed them. */
@@ -67,7 +73,10 @@ export class Witness {
     if (this.#refusing.size > 0) return olderCopyRefusal(this.#options.self);
     const { brokerId: peer, incarnation } = hello;
     const mark = this.#marks.get(peer);
-    if (mark === undefined || !showsLess(hello, mark)) return undefined;
+    if (mark === undefined || !showsLess(hello, mark)) {
+      this.#accepted.set(peer, hello);
+      return undefined;
+    }
     const refusal = olderCopyRefusal(peer);
     if (this.#refused.get(peer) !== incarnation) {
       this.#refused.delete(peer);
