@@ -33,6 +33,18 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
     replace: "false",
   },
   {
+    id: "a restarted broker waits for no witness",
+    path: "packages/server/controller/src/formation/start-check.ts",
+    find: "stored.witnesses.map(",
+    replace: "stored.witnesses.slice(0, 0).map(",
+  },
+  {
+    id: "stored marks expose no older copy",
+    path: "packages/server/controller/src/formation/stored-marks.ts",
+    find: "this.#counts(mark) && showsLess(hello, mark)",
+    replace: "false",
+  },
+  {
     id: "a scrub saves no snapshot",
     path: "packages/server/replicas/src/scrub/scrub-run.ts",
     find: "await replica.saveSnapshot();",

@@ -10,6 +10,8 @@ import { DiskRot, ROT_KINDS, type RotKind } from "./disk-rot.ts";
 import { operate, startScrub } from "./operator.ts";
 
 const CHECK_MS = 100;
+/** Time after which a broker starts with its empty disk although it is not replaced yet. */
+const EMPTY_START_MS = 10_000;
 /** Brokers make a checkpoint within this time, if they have `AGING_LIMITS`. */
 const CHECKPOINT_MS = 1_200;
 
@@ -87,25 +89,40 @@ export class DataLoss {
 
   /** Gives a broker an empty disk as the manual says, unless an earlier loss is unrepaired. */
   replaceDisk(broker: number): boolean {
+    if (!this.mayLoseDisk()) return false;
+    this.loseDisk(broker, { isStartedByCaller: false });
+    return true;
+  }
+
+  /** Whether all earlier losses are repaired. */
+  mayLoseDisk(): boolean {
+    return this.#isWhole() && [...this.#damaged].every((name) => this.#troubles(name).length === 0);
+  }
+
+  /** Empties a broker's disk, and repeats `strata cluster replace` until it passes. */
+  loseDisk(broker: number, options: { readonly isStartedByCaller: boolean }): void {
     const world = this.#world;
     const { cluster } = world;
-    if (!this.#isWhole() || [...this.#damaged].some((name) => this.#troubles(name).length > 0))
-      return false;
     world.coverage.add("replaced disk");
     cluster.wipe(broker);
-    let isReplaced = false;
+    let [isReplaced, isStarted] = [false, options.isStartedByCaller];
+    const startByMs = world.nowMs + EMPTY_START_MS;
     const replace = async ({ metadata, repairs }: Services): Promise<void> => {
       if (metadata.image.brokers.get(brokerId(broker))?.isFenced === false) return;
       await repairs.replace({ broker, acceptsLoss: false, isDryRun: false }, CALL);
       isReplaced = true;
     };
     const repeat = (): void => {
-      if (isReplaced) return cluster.launch(broker);
+      // A restarted broker may wait for this one, and the command then finds no controller.
+      if (!isStarted && (isReplaced || world.nowMs > startByMs)) {
+        isStarted = true;
+        cluster.launch(broker);
+      }
+      if (isReplaced) return;
       operate(world, replace);
       world.kernel.schedule(5 * CHECK_MS, repeat);
     };
     repeat();
-    return true;
   }
 
   /** Starts one scrub for each damaged replica, and says what is not repaired yet. */

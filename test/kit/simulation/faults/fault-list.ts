@@ -7,6 +7,7 @@ import type { DataLoss } from "./data-loss.ts";
 import type { Disks } from "./disks.ts";
 import { deleteRecords, deleteTopic, movePartition, operate, startScrub } from "./operator.ts";
 import { OUTAGE_MS_MAX, type Outages } from "./outages.ts";
+import type { RolledBackDisk } from "./rolled-back-disk.ts";
 
 /** What faults act with. */
 export interface FaultTools {
@@ -15,6 +16,7 @@ export interface FaultTools {
   readonly outages: Outages;
   readonly disks: Disks;
   readonly loss: DataLoss;
+  readonly rollback: RolledBackDisk;
   /** How wrong a wall clock may be. */
   readonly skewsMs: readonly number[];
 }
@@ -75,6 +77,7 @@ export const FAULTS = {
   "full disk": ({ outages }, id) => outages.fill(id),
   "slow disk": ({ disks }, id) => disks.slowDown(id),
   "replaced disk": ({ loss, network }, id) => loss.replaceDisk(id) && network.loseBroker(id),
+  "rolled-back disk": ({ rollback, world }, id) => world.spawn(rollback.strike(id)),
   damage: ({ loss, world }) => {
     for (const place of world.places()) loss.damage(place);
   },

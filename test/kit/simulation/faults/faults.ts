@@ -7,6 +7,7 @@ import type { RotKind } from "./disk-rot.ts";
 import { Disks } from "./disks.ts";
 import { type Fault, type FaultName, FAULTS, type FaultTools } from "./fault-list.ts";
 import { Outages } from "./outages.ts";
+import { RolledBackDisk } from "./rolled-back-disk.ts";
 
 /** The faults of one run. */
 export interface FaultPlan {
@@ -32,6 +33,7 @@ export class Faults implements FaultTools {
   readonly outages: Outages;
   readonly disks: Disks;
   readonly loss: DataLoss;
+  readonly rollback: RolledBackDisk;
   readonly skewsMs: readonly number[];
   readonly #clients: readonly ClientSlot[];
   readonly #names: readonly FaultName[];
@@ -50,6 +52,7 @@ export class Faults implements FaultTools {
     this.outages = new Outages(world, network);
     this.disks = new Disks(world, this.outages);
     this.loss = new DataLoss(world, plan.damage);
+    this.rollback = new RolledBackDisk(world, this.outages, this.loss);
     this.skewsMs = plan.skewsMs ?? [];
     this.#clients = clients;
     this.#names = plan.faults;
@@ -73,6 +76,7 @@ export class Faults implements FaultTools {
 
   /** Strikes now. A workload does so itself at moments that the drawn faults rarely hit. */
   strike(name: FaultName, broker = this.#anyBroker(), client?: ClientSlot): void {
+    if (this.rollback.isPreparing) return;
     const fault: Fault = FAULTS[name];
     this.world.cluster.note(`fault: ${name} (broker ${broker}, ${client?.name ?? "no client"})`);
     this.world.coverage.add(`fault ${name}`);

@@ -69,13 +69,13 @@ export class Outages {
   }
 
   /** Cuts the links between a broker and some others. Its clients still reach it. */
-  cut(id: number, others: readonly number[], outageMsMax?: number): void {
+  cut(id: number, others: readonly number[], outageMsMax?: number): () => void {
     const { network } = this.#world.cluster;
     for (const other of others) {
       network.cut(id, other);
       network.cut(other, id);
     }
-    this.last(() => network.heal(), outageMsMax);
+    return this.last(() => network.heal(), outageMsMax);
   }
 
   others(id: number): readonly number[] {

@@ -96,7 +96,8 @@ async function passFaults(
     faults.strike("damage");
   }
   faults.drawNext();
-  for (const untilMs = world.nowMs + stormMs; world.nowMs < untilMs; ) {
+  const untilMs = world.nowMs + stormMs;
+  while (world.nowMs < untilMs || faults.rollback.isUnderWay) {
     await world.cluster.pass(TICK_MS);
     faults.outages.checkBrokers();
     for (const run of runs) await run.tick?.();

@@ -1,6 +1,7 @@
 import type { Dice } from "@stratalog/simulator";
 import { ERASABLE_ROT, ROT_KINDS } from "../faults/disk-rot.ts";
-import type { FaultName } from "../faults/fault-list.ts";
+import { type FaultName, weighted } from "../faults/fault-list.ts";
+import { ROLLBACKS_COVERED } from "../faults/rolled-back-disk.ts";
 import type { Plan } from "../runner/simulation.ts";
 import { ARCHIVE_SETTING, WAYS_TO_CONNECT } from "../runner/world.ts";
 import { COMPRESSION_COVERED, compressedSegments } from "./inside/compressed-segments.ts";
@@ -58,6 +59,12 @@ const FAMILIES_OF_REPLICAS: typeof FAULT_FAMILIES = [
   ["replaced disk", "replaced disk", "replaced disk"],
   ["damage", "scrub of all", "crash in a repair", "power cut of all"],
 ];
+const ROLLBACK_FAULTS = weighted({
+  "rolled-back disk": 4,
+  "power cut": 1,
+  "power cut of all": 1,
+  "cut link": 1,
+});
 const STEPS = [
   "batch",
   "batch answered",
@@ -94,7 +101,9 @@ function busyPlan(dice: Dice): Plan<SharedTopic> {
     .pick([["a"], ["a"], ["a", "b"]])
     .map((name) => new SharedTopic(name, dice, dice.fork(`compression in ${name}`).oneIn(3)));
   const families = [...FAULT_FAMILIES, ...(founders > 1 ? FAMILIES_OF_REPLICAS : [])];
-  const faults = dice.oneIn(10) ? [] : families.filter(() => dice.oneIn(3)).flat();
+  const drawn = dice.oneIn(10) ? [] : families.filter(() => dice.oneIn(3)).flat();
+  const hasRollback = founders > 1 && drawn.length > 0 && dice.fork("rollback").oneIn(4);
+  const faults = hasRollback ? [...drawn, ...ROLLBACK_FAULTS] : drawn;
   const compressionMs = topics.some((topic) => topic.has("compression")) ? COMPRESSION_MS : 0;
   const hasTrueClocks = !faults.includes("clock jump");
   const plan: Plan<SharedTopic> = {
@@ -150,6 +159,7 @@ function busyPlan(dice: Dice): Plan<SharedTopic> {
       "copy adopted",
       "slow reader",
       "kept object expired",
+      ...ROLLBACKS_COVERED,
       ...COMPRESSION_COVERED,
       ...SMALL_DISKS_COVERED,
     ],

@@ -6,6 +6,8 @@ import { nameOf } from "../../runner/world.ts";
 import { describe, Ledger, type Written } from "../ledger.ts";
 import type { SharedTopic } from "../shared-topic.ts";
 
+const LOSSES = ["replaced disk", "rolled-back disk", "damaged frame"];
+
 /**
  * From the moment at which a client learns of an event, a power cut would leave it on a majority of
  * its replicas. This searches the synced bytes of the disks, and so needs no lucky crash.
@@ -25,7 +27,7 @@ export const syncedRecords: Workload<SharedTopic> = {
       return Number(record.offset) < localStart || ledger.mayLack(record);
     };
     const check = (records: Iterable<Written>): void => {
-      const hasLostCopies = coverage.has("replaced disk") || coverage.has("damaged frame");
+      const hasLostCopies = LOSSES.some((loss) => coverage.has(loss));
       const neededCount = hasLostCopies || cluster.founderCount === 1 ? 1 : 2;
       const disks = cluster.machines.map(({ id }) =>
         cluster
