@@ -65,17 +65,21 @@ test("no file has the errors of an erased entity's jobs, and a later job keeps i
   await cluster.waitFor(written, "Ann's job", onAll("has the waiting job 0/0"));
 
   // The errors come after the mark, and a restart puts them into a stored snapshot.
-  const handler = (job) => job.value && Promise.reject(new Error(errors[job.keyText()]));
+  const codes = { ann: "Hm3Ty-Gd8Lc", bob: "MOVED" };
+  const errorOf = (key) => Object.assign(new Error(errors[key]), { code: codes[key] });
+  const handler = (job) => job.value && Promise.reject(errorOf(job.keyText()));
   await using worker = await queue.work({ handler, onError: () => {} });
   await Promise.all([queue.wait(ann), queue.wait(bob)]);
   await worker.close();
   await cluster.spread(errors.ann, 3);
+  expect(await cluster.placesOf(codes.ann)).toHaveLength(3);
   await restart(1, {});
   expect(await findInFiles(`${cluster.dataDirectory(1)}/kv`, [errors.ann])).not.toEqual([]);
 
   await queue.cancel(ann);
-  await cluster.expectErased(written, [errors.ann]);
-  expect(await queue.wait(bob)).toMatchObject({ outcome: "dead", error: { message: errors.bob } });
+  await cluster.expectErased(written, [errors.ann, codes.ann]);
+  const error = { code: codes.bob, message: errors.bob };
+  expect(await queue.wait(bob)).toMatchObject({ outcome: "dead", error });
   expect(await findInFiles(`${cluster.dataDirectory(1)}/groups`, [errors.bob])).not.toEqual([]);
 });
 

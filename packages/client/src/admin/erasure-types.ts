@@ -13,7 +13,8 @@ export type WrittenErasure =
 export interface ErasureDescription {
   /**
    * True if no broker's disk, no snapshot of the stream and no current object of the archive has
-   * the erased events. It is false while a broker is down, even if it was true before.
+   * the erased events, or the results of their jobs. It is false while a broker is down, even if it
+   * was true before.
    */
   readonly isErased: boolean;
   /** What is missing. The list is empty exactly when `isErased` is true. */
@@ -24,10 +25,10 @@ export interface ErasureDescription {
 export interface ErasureObstacle {
   /**
    * "broker" is one that does not answer, "replica" one that has not erased yet, "files" are other
-   * files of the partition on a broker, "archive" is the object store, and "snapshots" is a snapshot
-   * topic that the erasure has missed.
+   * files of the partition on a broker, "archive" is the object store, "results" are those of a
+   * queue on the topic, and "snapshots" is a snapshot topic that the erasure has missed.
    */
-  readonly kind: "broker" | "replica" | "files" | "archive" | "snapshots";
+  readonly kind: "broker" | "replica" | "files" | "archive" | "results" | "snapshots";
   /** The stream's topic, or that of its snapshots. */
   readonly topic: string;
   /** The partition of that topic. */

@@ -82,7 +82,8 @@ export class QueueResults {
       if (answer?.isDone === true) {
         const result = answer.job?.result;
         if (result?.problem === "") return returnedBy(result, this.#serde);
-        const why = result?.problem ?? "it has expired, or keepResultsMs was not set yet";
+        const why =
+          result?.problem ?? "it has expired, it was erased, or keepResultsMs was not set yet";
         throw jobError("RESULT_NOT_AVAILABLE", queue, ended, `is done, but has no result: ${why}`);
       }
       await scope.sleep(OUTAGE_PAUSE_MS, signal);

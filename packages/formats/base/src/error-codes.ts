@@ -135,7 +135,7 @@ export const ERROR_CODES = {
   LOCK_LOST: no("The job's lock has expired or ended, and another worker may have the job."),
   JOB_FAILED: no("The job has ended without success. `details.outcome` says how."),
   RESULT_NOT_AVAILABLE: no(
-    "The job's result has expired or could not be kept, or its outcome is no longer known.",
+    "The job's result has expired, was erased or could not be kept, or its outcome is unknown.",
   ),
   // Access
   AUTHENTICATION_FAILED: no(

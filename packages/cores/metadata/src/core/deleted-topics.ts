@@ -1,7 +1,8 @@
 // Which deleted topics there are, and which of them go first when room is needed.
 import { groupBy, PersistentMap, shape, type Shaped } from "@stratalog/base";
-import type { DeletedTopic, MetadataImage } from "./image.ts";
-import { isResultsTopic, resultsTopicName } from "./results-topic.ts";
+import type { DeletedTopic, MetadataImage, TopicImage } from "./image.ts";
+import type { QueueImage } from "./queue-image.ts";
+import { isResultsTopic, resultsTopicName, resultsTopicOf } from "./results-topic.ts";
 
 export const DELETED_TOPIC_LIMITS = {
   /** For how long a deleted topic can be restored. */
@@ -50,6 +51,12 @@ export function deletedTopicsNamed(image: MetadataImage, name: string): readonly
   return summariesOf(image.deletedTopics)
     .flatMap(({ byName }) => byName.get(name) ?? [])
     .toSorted((a, b) => b.deletion.deletedMs - a.deletion.deletedMs);
+}
+
+/** The topic with a queue's results, which is deleted if the queue's topic is. */
+export function storedResultsOf(image: MetadataImage, queue: QueueImage): TopicImage | undefined {
+  if (queue.keepResultsMs === undefined) return undefined;
+  return resultsTopicOf(image, queue) ?? deletedTopicsNamed(image, resultsTopicName(queue))[0];
 }
 
 /** A deleted topic, followed by the results topics of its queues. */

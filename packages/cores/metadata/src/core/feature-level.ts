@@ -23,6 +23,8 @@ export const LEVEL = {
   lifeSigns: 11,
   /** An administrator's file also closes an open cluster whose users or quotas have changed. */
   adminFiles: 11,
+  /** Erasure marks among the results of a queue. */
+  erasedResults: 11,
   /** The topic setting `snapshots.of`. */
   snapshotOwners: 11,
   /** `accepted.start.offsets`, without which an event store that has lost records is refused. */

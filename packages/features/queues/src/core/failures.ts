@@ -7,7 +7,10 @@ import { VarintReader, VarintWriter } from "./varints.ts";
 export const LOCK_EXPIRED = "LOCK_EXPIRED";
 export const INVALID_HEADER = "INVALID_HEADER";
 export const UNREADABLE = "UNREADABLE";
-const OWN_CODES = [LOCK_EXPIRED, INVALID_HEADER, UNREADABLE];
+/** The codes that come from the queue itself, and so quote no record. */
+export const OWN_CODES: readonly string[] = [LOCK_EXPIRED, INVALID_HEADER, UNREADABLE];
+/** Stands in the list of codes for one that was removed, so that the others keep their numbers. */
+const FREE = "";
 
 /**
  * Whether the queue itself could not read a job. A worker may report the same code, but then the
@@ -90,8 +93,12 @@ export class Failures {
     for (let offset = range.offset; offset < endOf(range); offset++) {
       this.#byOffset.set(offset, failure);
     }
-    const isNew = failure.code !== "" && !this.#codes.includes(failure.code);
-    if (isNew && this.#codes.length < CODES_MAX) this.#codes.push(failure.code);
+    if (failure.code === "") return 0;
+    if (!this.#codes.includes(failure.code)) {
+      const free = this.#codes.indexOf(FREE);
+      if (free >= 0) this.#codes[free] = failure.code;
+      else if (this.#codes.length < CODES_MAX) this.#codes.push(failure.code);
+    }
     return this.#codes.indexOf(failure.code) + 1;
   }
 
@@ -108,6 +115,18 @@ export class Failures {
       if (this.size <= size) return;
       this.#byOffset.delete(offset);
     }
+  }
+
+  /** Removes the workers' codes that none of a queue's runs refers to. */
+  forgetUnusedCodes(runs: Iterable<JobRun>): void {
+    const unused = new Set(this.#codes.filter((code) => code !== FREE).slice(OWN_CODES.length));
+    for (const { codeNumber } of runs) {
+      if (unused.size === 0) return;
+      unused.delete(this.#codes[codeNumber - 1] ?? FREE);
+    }
+    if (unused.size === 0) return;
+    this.#codes = this.#codes.map((code) => (unused.has(code) ? FREE : code));
+    this.#chunk = undefined;
   }
 
   /** Frees the list of codes. Call this only when the queue has no jobs that could refer to one. */

@@ -23,4 +23,6 @@ export interface TopicQueues {
   readonly removesDone: boolean;
   /** Producers are refused when a queue keeps more bytes than this from deletion. −1: no limit. */
   readonly holdMaxBytes: number;
+  /** Whether records can be erased, so that the codes of their jobs' errors must not linger. */
+  readonly hasErasure?: boolean;
 }

@@ -1,4 +1,5 @@
 import { type DeadJobs, type EarlierJobs, RESTORED_RUN_JOBS } from "./earlier-jobs.ts";
+import { OWN_CODES } from "./failures.ts";
 import type { JobRange, OutcomeRange } from "./job.ts";
 import { ascending, endOf, type JobRun, sinceMsOf } from "./job-run.ts";
 import { restoreOutcomes, saveOutcomes } from "./outcomes/saved-outcomes.ts";
@@ -56,6 +57,13 @@ export function saveJobs(state: QueueState, rangesMax = RANGES_MAX): SavedJobs {
       : { scannedTo, unfinished, dead };
   const outcomes = saveOutcomes(state, saved.scannedTo);
   return outcomes === undefined ? saved : { ...saved, outcomes };
+}
+
+export function withoutWorkersCodes(saved: SavedJobs): SavedJobs {
+  const dead = saved.dead.map((jobs) =>
+    OWN_CODES.includes(jobs.code) ? jobs : { ...jobs, code: "" },
+  );
+  return { ...saved, dead };
 }
 
 /**

@@ -28,6 +28,14 @@ test.for([false, true])(
   },
 );
 
+test("the backup of a topic with erasure has no code that a worker has chosen", async () => {
+  const rig = await QueueHarness.open();
+  await rig.define({ hasErasure: true });
+  await rig.add([{}]);
+  await rig.settle(await rig.take(1), { action: "fail", failure: { code: "ANN", message: "" } });
+  expect(rig.queues.backup.save()[0].jobs.dead).toMatchObject([{ offset: 0, code: "" }]);
+});
+
 test("an aborted job that was still running does not come back", async () => {
   const rig = await QueueHarness.open();
   await rig.add([{}, {}, {}, {}, {}]);

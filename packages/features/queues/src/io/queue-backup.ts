@@ -1,7 +1,7 @@
 import type { Clock } from "@stratalog/base";
 import type { TopicQueues } from "../core/queue-definition.ts";
 import type { QueueSet } from "../core/queue-set.ts";
-import { saveJobs } from "../core/saved-jobs.ts";
+import { saveJobs, withoutWorkersCodes } from "../core/saved-jobs.ts";
 
 /** Done jobs wait at most this long for a backup, so that an outage does not fill the disks. */
 const WAIT_MS_MAX = 3_600_000;
@@ -13,12 +13,14 @@ const WAIT_MS_MAX = 3_600_000;
 export class QueueBackup {
   readonly #clock: Clock;
   readonly #committed: () => QueueSet | undefined;
+  readonly #topic: () => TopicQueues;
   /** Known only for the queues that were created since this replica started. */
   readonly #firstOffsets = new Map<number, number>();
   #released = new Map<number, number>();
   #waitingSinceMs: number | undefined;
 
-  constructor(clock: Clock, committed: () => QueueSet | undefined) {
+  constructor(clock: Clock, committed: () => QueueSet | undefined, topic: () => TopicQueues) {
+    this.#topic = topic;
     this.#clock = clock;
     this.#committed = committed;
   }
@@ -26,7 +28,10 @@ export class QueueBackup {
   /** The committed jobs of each queue. */
   save() {
     return [...(this.#committed()?.queues ?? [])].map(([queue, state]) => {
-      return { queue, firstOffset: this.#firstOffsets.get(queue) ?? 0, jobs: saveJobs(state) };
+      const saved = saveJobs(state);
+      // No erasure reaches a backup, so it must not have the codes that workers have chosen.
+      const jobs = this.#topic().hasErasure === true ? withoutWorkersCodes(saved) : saved;
+      return { queue, firstOffset: this.#firstOffsets.get(queue) ?? 0, jobs };
     });
   }
 

@@ -16,6 +16,7 @@ import { isQueueCommand, readChanges } from "../core/command-codec.ts";
 import type { EarlierJobs } from "../core/earlier-jobs.ts";
 import { finishingJobs } from "../core/finishing-jobs.ts";
 import { hasKnownHolder, holdOf, holdReason } from "../core/hold.ts";
+import { RUN_STATES } from "../core/job-run.ts";
 import type {
   AbortedJob,
   CancelOptions,
@@ -32,6 +33,7 @@ import { restoreQueues, saveQueues } from "../core/queue-snapshot.ts";
 import type { QueueState } from "../core/queue-state.ts";
 import { checkStorable } from "../core/request-check.ts";
 import type {
+  ErasedJobs,
   JobSelection,
   LookedUpJob,
   PartitionQueues,
@@ -43,6 +45,7 @@ import type {
   WaitRequest,
 } from "../ports/partition-queues.ts";
 import { BackoffClock, type ClockReading } from "./backoff-clock.ts";
+import { findErased, lockedOffsets } from "./erased-jobs.ts";
 import type { LeaderQueue } from "./leader-queue.ts";
 import { Operations } from "./operations.ts";
 import { QueueBackup } from "./queue-backup.ts";
@@ -88,7 +91,11 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     this.#context = context;
     this.#options = options;
     this.#steadyReadAtMs = context.clock.monotonicMs();
-    this.backup = new QueueBackup(context.clock, () => this.#committed);
+    this.backup = new QueueBackup(
+      context.clock,
+      () => this.#committed,
+      () => this.#topic,
+    );
   }
 
   /**
@@ -186,6 +193,12 @@ export class QueuePart implements KeyedPart, PartitionQueues {
   }
 
   save(): Chunks | undefined {
+    // The code of an erased job's error would otherwise stay until its queue is empty.
+    if (this.#topic.hasErasure === true) {
+      for (const { failures, jobs } of this.#committed?.queues.values() ?? []) {
+        failures.forgetUnusedCodes(jobs.runs(RUN_STATES));
+      }
+    }
     return this.#committed && saveQueues(this.#committed);
   }
 
@@ -304,6 +317,15 @@ export class QueuePart implements KeyedPart, PartitionQueues {
     // A deposed leader would not know of a new job, or that a dead one was revived.
     await this.#serve(queue).leader.commands.confirmed();
     return await this.#serve(queue).leader.waits.wait(this.#committed, queue, request);
+  }
+
+  async findErased(queue: number, offsets: readonly number[] | "locked"): Promise<ErasedJobs> {
+    // A deposed leader would not know of a new lock.
+    await this.#serve(queue).leader.commands.confirmed();
+    const { jobs } = this.#serve(queue).leaderQueue.draft.state;
+    const { log } = this.#context.state;
+    const asked = offsets === "locked" ? lockedOffsets(jobs, log.erasedOffset ?? 0) : offsets;
+    return await findErased(log, this.#options.inflate, asked);
   }
 
   abortedJobs(queue: number): readonly AbortedJob[] {

@@ -85,6 +85,8 @@ export interface PartitionQueues {
   abortedJobs(queue: number): readonly AbortedJob[];
   /** Calls back when an abort has committed. Returns a function that unsubscribes. */
   onAbort(callback: () => void): () => void;
+  /** Which of some ascending jobs, or of the locked ones, have lost their records. */
+  findErased(queue: number, offsets: readonly number[] | "locked"): Promise<ErasedJobs>;
   /** Ends the hold that a worker has put on the queue, if there is one. */
   endHold(queue: number): Promise<void>;
   /**
@@ -92,6 +94,13 @@ export interface PartitionQueues {
    * those that it has below that offset, and need feature level 11.
    */
   reset(queue: number, offset: number, jobs?: EarlierJobs): Promise<void>;
+}
+
+export interface ErasedJobs {
+  /** The leader has carried out the erasure marks below this offset, and looks at no later job. */
+  readonly erasedOffset: number;
+  /** A record that retention has deleted counts too, because its key can no longer be known. */
+  readonly offsets: readonly number[];
 }
 
 export interface TakeRequest {

@@ -35,7 +35,8 @@ export interface DescribeErasureResponse {
 export interface ErasureWaitReason {
   /**
    * "broker": it does not answer. "replica": it has not erased them yet. "files": a broker has
-   * other files of the partition. "archive": the object store still has them.
+   * other files of the partition. "archive": the object store still has them. "results": a queue may
+   * still have results of their jobs.
    */
   readonly kind: string;
   /** The broker concerned, if there is one. */

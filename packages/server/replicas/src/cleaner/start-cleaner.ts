@@ -5,6 +5,7 @@ import { declareCall, jsonBody } from "@stratalog/raft-host";
 import { LoadWatch } from "../copy/load-watch.ts";
 import type { ErasedArchives } from "../erasure/archive-erasure-check.ts";
 import { ErasureCheck, erasingPartitions } from "../erasure/erasure-check.ts";
+import { ResultEraser } from "../erasure/result-eraser.ts";
 import { SNAPSHOT_KEYS } from "../hosting/open-partition.ts";
 import type { LocalBroker } from "../local-broker.ts";
 import { CleanerPace, type CleanerPaceOptions } from "./cleaner-pace.ts";
@@ -78,6 +79,12 @@ export function startCleaner(
       ),
   });
   eraser.start();
+  const results = new ResultEraser(local, {
+    ...options.erasing,
+    runningReplica: (group) => archives().replicas.runningReplica(group),
+    logger: options.logger,
+  });
+  results.start();
   const cleaner = new Cleaner({
     ...shared,
     ask: (broker, groups) => REPORTS.ask(calls, broker, groups, { timeoutMs: ASK_TIMEOUT_MS }),
@@ -92,13 +99,14 @@ export function startCleaner(
   return {
     cleaner,
     eraser,
-    erasures: new ErasureCheck(local, eraser, archives),
+    erasures: new ErasureCheck(local, eraser, results, archives),
     stalls,
     throttledMs: () => pace.throttledMs,
     stop: async () => {
       const stopped = Promise.all([cleaner.stop(), eraser.stop(), compressing, splitting]);
       stopping.abort();
       timer.cancel();
+      results.stop();
       await stopped;
       watch.stop();
     },

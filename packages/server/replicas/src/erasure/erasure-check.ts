@@ -23,6 +23,7 @@ import {
   type ErasureWait,
   erasureWaits,
 } from "./erasure-waits.ts";
+import type { ResultEraser } from "./result-eraser.ts";
 
 const ASK_TIMEOUT_MS = 5_000;
 
@@ -48,22 +49,35 @@ export class ErasureCheck {
   readonly #local: LocalBroker;
   readonly #eraser: Eraser;
   readonly #archive: ArchiveErasureCheck;
+  readonly #results: ResultEraser;
 
-  constructor(local: LocalBroker, eraser: Eraser, archives: () => ErasedArchives) {
+  constructor(
+    local: LocalBroker,
+    eraser: Eraser,
+    results: ResultEraser,
+    archives: () => ErasedArchives,
+  ) {
+    this.#results = results;
     this.#local = local;
     this.#eraser = eraser;
     this.#archive = new ArchiveErasureCheck(local, archives);
     REPORT.serve(local.calls, ({ group }) => this.#report(group));
   }
 
+  /** What the mark at an offset waits for; nothing once its records and their jobs' results are gone. */
+  async waitsFor(group: GroupNumber, offset: number): Promise<readonly ErasureWait[]> {
+    const ofRecords = await this.#waitsOfMark(group, offset);
+    if (ofRecords.length > 0) return ofRecords;
+    return await this.#results.waitsFor({ group, offset }, (...mark) => this.#waitsOfMark(...mark));
+  }
+
   /**
-   * What the mark at an offset waits for; nothing once it is carried out everywhere.
    * Brokers answer at different moments, between which a copy or a repair may carry records from
    * one that has not answered yet to one that has. After a clean round no replica has any to give,
    * so a second round finds all that were under way. The archive comes last, because the
    * replicas are what it is written from.
    */
-  async waitsFor(group: GroupNumber, offset: number): Promise<readonly ErasureWait[]> {
+  async #waitsOfMark(group: GroupNumber, offset: number): Promise<readonly ErasureWait[]> {
     const askAll = () => askAllBrokers(this.#local, (broker) => this.#ask(broker, group));
     const first = erasureWaits(offset, await askAll());
     const second = first.length > 0 ? first : erasureWaits(offset, await askAll());

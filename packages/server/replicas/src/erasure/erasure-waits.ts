@@ -21,7 +21,7 @@ export type ErasureReport = Shaped<typeof erasureReportShape>;
 
 /** One place that may still have erased records. */
 export interface ErasureWait {
-  readonly kind: "broker" | "replica" | "files" | "archive";
+  readonly kind: "broker" | "replica" | "files" | "archive" | "results";
   readonly brokerId: number | undefined;
   readonly message: string;
 }

@@ -1,4 +1,10 @@
-import { archiveFlag, isArchived, queueRetention, type TopicImage } from "@stratalog/metadata";
+import {
+  archiveFlag,
+  erasureMsOf,
+  isArchived,
+  queueRetention,
+  type TopicImage,
+} from "@stratalog/metadata";
 import type { PartDefinition, RetentionPolicy } from "@stratalog/partition";
 import { type QueueOptions, QueuePart, type TopicQueues } from "@stratalog/queues";
 
@@ -39,5 +45,6 @@ function topicQueuesOf(topic: TopicImage, partition: number): TopicQueues {
     })),
     nextNumber,
     ...queueRetention(config),
+    hasErasure: erasureMsOf(config) !== undefined,
   };
 }

@@ -2,7 +2,7 @@ import type { GroupNumber } from "@stratalog/base";
 
 /** One place that may still have erased records. */
 export interface ErasureWaitView {
-  readonly kind: "broker" | "replica" | "files" | "archive";
+  readonly kind: "broker" | "replica" | "files" | "archive" | "results";
   readonly brokerId: number | undefined;
   readonly message: string;
 }

@@ -24,7 +24,7 @@ export interface ResultLog {
   append(entries: readonly ResultEntry[]): Promise<void>;
   /** The entry of each job's last attempt, in the order of the jobs. Some jobs may have none. */
   find(jobs: readonly ResultQuery[]): Promise<readonly ResultEntry[]>;
-  /** Lists entries backwards, no more than fit into one response. Empty at the start of the log. */
+  /** Lists entries and marks backwards, no more than fit into one response. Empty at the start of the log. */
   list(page: ResultPage): Promise<readonly ResultPlace[]>;
 }
 

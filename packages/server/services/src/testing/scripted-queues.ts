@@ -107,6 +107,7 @@ export class ScriptedPartition implements PartitionQueues {
   readonly wait = async () => ({ ended: [] });
   readonly abortedJobs = () => [];
   readonly onAbort = () => () => {};
+  readonly findErased = async () => ({ erasedOffset: 0, offsets: [] });
   readonly endHold = async () => {};
   readonly reset = async () => {};
 }

@@ -1,12 +1,13 @@
 import { randomUuid, type Refusal, type TopicId } from "@stratalog/base";
 import { isArchived, withoutDefaultBackup } from "../archive-topic-config.ts";
 import { stayingBrokers } from "../broker-state.ts";
+import { LEVEL } from "../feature-level.ts";
 import type { MetadataImage, TopicImage } from "../image.ts";
 import type { QueueImage } from "../queue-image.ts";
 import type { MetadataRecord } from "../records.ts";
 import { replayMetadata } from "../replay.ts";
 import { resultsTopicName, resultsTopicOf } from "../results-topic.ts";
-import type { TopicConfigOverrides } from "../topic-config.ts";
+import { erasureMsOf, TOPIC_CONFIG, type TopicConfigOverrides } from "../topic-config.ts";
 import { changeTopicArchive, noteDeletedArchive } from "./change-archive.ts";
 import type { CommandResult, ControllerContext } from "./command-result.ts";
 import { handleCreateTopic } from "./create-topic.ts";
@@ -26,7 +27,7 @@ export function withResultsTopics<Response>(
   context: ControllerContext,
 ): CommandResult<Response> {
   if (!result.ok) return result;
-  const topicIds = new Set(result.records.flatMap(changedTopicsOf));
+  const topicIds = new Set(result.records.flatMap((record) => changedTopicsOf(before, record)));
   if (topicIds.size === 0) return result;
   const records = [...result.records];
   let image = records.reduce(replayMetadata, before);
@@ -49,15 +50,19 @@ export function withResultsTopics<Response>(
   return { ...result, records };
 }
 
-function changedTopicsOf(record: MetadataRecord): readonly TopicId[] {
+function changedTopicsOf({ topics }: MetadataImage, record: MetadataRecord): readonly TopicId[] {
   const { type } = record;
+  if (type === "feature-level-raised" && record.level >= LEVEL.erasedResults) {
+    const erasing = [...topics.values()].filter(({ config }) => erasureMsOf(config) !== undefined);
+    return erasing.map(({ topicId }) => topicId);
+  }
   if (type === "replication-factor-changed") return record.topicIds;
   const isChange =
     type === "queues-changed" || type === "topic-config-changed" || type === "topic-deleted";
   return isChange ? [record.topicId] : [];
 }
 
-/** Creates or changes a results topic, which is replicated and backed up like the jobs' topic. */
+/** Creates or changes a results topic, which is replicated, backed up and erased like the jobs' topic. */
 function follow(
   image: MetadataImage,
   jobs: TopicImage,
@@ -65,7 +70,8 @@ function follow(
   context: ControllerContext,
 ): readonly MetadataRecord[] | Refusal {
   const { replicationFactor, growsWithCluster = false } = jobs;
-  const [results, config] = [resultsTopicOf(image, queue), configOf(jobs, queue)];
+  const results = resultsTopicOf(image, queue);
+  const config = { ...configOf(jobs, queue), ...erasureOf(image, jobs) };
   if (results === undefined) {
     const topicId = randomUuid(context.random) as TopicId;
     const possible = Math.min(replicationFactor, stayingBrokers(image).length);
@@ -103,4 +109,12 @@ function configOf(jobs: TopicImage, { keepResultsMs = 0 }: QueueImage): TopicCon
     "remote.storage.enable": String(isArchived(jobs.config)),
     ...Object.fromEntries(ofArchive),
   };
+}
+
+/** The results get their marks after the pass of the jobs' topic, which uses half of the deadline. */
+function erasureOf({ featureLevel }: MetadataImage, jobs: TopicImage): TopicConfigOverrides {
+  const withinMs = erasureMsOf(jobs.config);
+  if (withinMs === undefined || featureLevel < LEVEL.erasedResults) return {};
+  const halfMs = Math.max(TOPIC_CONFIG["erasure.ms"].min, Math.floor(withinMs / 2));
+  return { "erasure.ms": String(halfMs) };
 }

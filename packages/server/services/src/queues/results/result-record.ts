@@ -1,6 +1,6 @@
 // An entry is a record with the job's address as its key, and the other fields as JSON in a header.
 import { decodeUtf8, present, shape } from "@stratalog/base";
-import type { RecordInput, RecordView } from "@stratalog/record-batch";
+import { ERASE_HEADER, type RecordInput, type RecordView } from "@stratalog/record-batch";
 import type { ResultEntry, ResultPlace } from "../../ports/result-log.ts";
 import type { JobAddress } from "../job-query.ts";
 
@@ -69,6 +69,30 @@ export function resultRecord(entry: ResultEntry): RecordInput {
     value: entry.value ?? null,
     headers,
     timestampMs: entry.finishedMs,
+  };
+}
+
+/** The record that erases all earlier entries of a job. */
+export function resultMark(job: JobAddress, timestampMs: number): RecordInput {
+  const headers = [{ key: ERASE_HEADER, value: null }];
+  return { key: resultKey(job), value: null, headers, timestampMs };
+}
+
+/** An entry without a value is a tombstone too, so only the header tells a mark from it. */
+export function isResultMark({ headers }: RecordView): boolean {
+  return headers[0]?.key === ERASE_HEADER;
+}
+
+/** The place of an entry or a mark. */
+export function resultPlaceOf({ key, offset: position, timestampMs }: RecordView): ResultPlace {
+  const [partition, offset] = decodeUtf8(present(key ?? undefined, "the key of a result")).split(
+    "/",
+  );
+  return {
+    partition: Number(partition),
+    offset: Number(offset),
+    position,
+    finishedMs: timestampMs,
   };
 }
 

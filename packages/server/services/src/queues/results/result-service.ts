@@ -36,7 +36,7 @@ export class ResultService {
     this.#options = options;
   }
 
-  /** Does not wait for the job. A job that is done has no entry once that has expired. */
+  /** Does not wait for the job. A job that is done has no entry once that has expired or is erased. */
   async get(
     name: QueueName,
     job: JobAddress,
