@@ -1,4 +1,4 @@
-import { PARTITIONS_PER_TOPIC_MAX } from "@stratalog/metadata";
+import { DELETED_TOPIC_LIMITS, PARTITIONS_PER_TOPIC_MAX } from "@stratalog/metadata";
 import { BROKERS_MAX, PARTITIONS_MAX } from "@stratalog/metadata/testing";
 import { SMALL_REQUEST_BYTES } from "@stratalog/protocol";
 import { REQUEST_ELEMENTS_MAX } from "@stratalog/protocol/testing";
@@ -38,6 +38,15 @@ export const OTHER_LIMITS: readonly OtherLimit[] = [
     proof: {
       file: COUNTS,
       claim: "has topics of up to PARTITIONS_PER_TOPIC_MAX partitions, PARTITIONS_MAX together",
+    },
+  },
+  {
+    what: `partitions of [deleted topics](#deleted-topics) that existed for less than an hour and have less than ${DELETED_TOPIC_LIMITS.minorSizeBytes / 1024 ** 2} MiB`,
+    bound: `${DELETED_TOPIC_LIMITS.minorPartitions}, besides those of the latest deletion`,
+    beyond: "the smallest and shortest-lived ones are purged",
+    proof: {
+      file: "packages/cores/metadata/src/core/deleted-topics.test.ts",
+      claim: "keeps a bounded number of minor topics",
     },
   },
   {

@@ -262,6 +262,42 @@ describe("an unfinished job", { timeout: 90_000 }, () => {
   });
 });
 
+describe("a deleted topic", { timeout: 90_000 }, () => {
+  const HOUR_MS = 3_600_000;
+  const erasure = { withinMs: 8 * HOUR_MS };
+  const deletedNames = async (prefix: string) =>
+    (await log.admin().listDeletedTopics({ prefix })).map(({ name }) => name);
+
+  it("is erased in time, and comes back without the erased events", async () => {
+    await using stream = await newStream("binned", { erasure });
+    for (const key of ["ann", "bob"]) await stream.append(key, [1]);
+    const written = await stream.delete("ann", { erase: true });
+    await log.admin().deleteTopic("binned");
+    const passes = async () => {
+      const metrics = await (await fetch(new URL("/metrics", cluster.consoleUrls[0]))).text();
+      return Number(/erasure_passes\w* (\d+)/.exec(metrics)?.[1]);
+    };
+    const before = await passes();
+    await cluster.advance(7 * HOUR_MS);
+    await expect.poll(passes, WITHIN).toBeGreaterThan(before);
+    await log.admin().undeleteTopic({ name: "binned" });
+    expect(await stored("binned")).toEqual(["1 bob 1", "2 ann null"]);
+    await untilErased(written);
+  });
+
+  it("is purged before the deadline if a resting job holds its erasure up", async () => {
+    await using stream = await newStream("resting", { erasure });
+    await log.admin().createQueue({ name: "resting", topic: "resting" });
+    await log.queue({ name: "resting" }).add({ key: "ann", value: "secret" });
+    await stream.delete("ann", { erase: true });
+    await log.admin().deleteTopic("resting");
+    await cluster.advance(4.5 * HOUR_MS);
+    expect(await deletedNames("resting")).toEqual(["resting"]);
+    await cluster.advance(3 * HOUR_MS);
+    await expect.poll(() => deletedNames("resting"), WITHIN).toEqual([]);
+  });
+});
+
 describe("describeErasure", { timeout: 90_000 }, () => {
   it("refuses what is no erasure, and an erasure of an earlier topic", async () => {
     await using stream = await newStream("checked");

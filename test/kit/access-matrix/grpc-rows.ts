@@ -78,7 +78,7 @@ function adminRows({ name, topicId }: Subject): GrpcRows["AdminService"] {
     undeleteTopic: [
       ["manageTopic", { name, topicId: "none" }, { meets: "UNKNOWN_TOPIC_OR_PARTITION" }],
     ],
-    listDeletedTopics: [["anyUser", {}]],
+    listDeletedTopics: [["anyUser", { prefix: "none" }]],
     describeTopic: [["seeTopic", { name }]],
     listTopics: [["seeTopic", {}, { lists: true }]],
     describeTopicSizes: [["seeTopic", {}, { lists: true }]],

@@ -6,8 +6,8 @@ import type { Question } from "../../../kit/access-matrix/row.ts";
 import { type Answer, Visitor } from "../../../kit/access-matrix/visitor.ts";
 
 const NAME = "payroll";
-/** The count of all changes in the cluster, as JSON and as the last field but three of protobuf. */
-const METADATA_VERSION = /"version":\d+|0.(?=8.@.H.$)/s;
+/** The count of all changes in the cluster and the broker's time, as JSON and at the end of protobuf. */
+const VERSION_AND_TIME = /"(?:version|timeMs)":\d+|0.(?=8.@.H.X.{6}$)|X.{6}$/gs;
 const SERVING_CODE = /(?:services|gateways)\/(?:src|dist)|group-coordinators/;
 
 /**
@@ -41,7 +41,7 @@ async function observeAll(questions: readonly Question[], visitor: Visitor) {
     const { wire, lookUps } = await observe(() => question.ask(visitor));
     seen.push({
       title,
-      wire: title.endsWith("getMetadata") ? wire.replace(METADATA_VERSION, "") : wire,
+      wire: title.endsWith("getMetadata") ? wire.replace(VERSION_AND_TIME, "") : wire,
       // A list walks over all that exists, and its request names nothing.
       lookUps: lists ? [] : lookUps,
     });

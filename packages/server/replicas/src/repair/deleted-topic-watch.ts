@@ -29,7 +29,7 @@ const HELPFUL_SHARE = 0.01;
 const FREEING_MS = 3_000;
 
 /** This broker's disk. */
-export interface DiskSpace {
+interface DiskSpace {
   readonly freeBytes: number;
   /** Producers are refused below this free space. */
   readonly reserveBytes: number;
@@ -43,7 +43,7 @@ interface DeletedTopicWatchOptions {
   readonly isController: () => boolean;
   /** What this broker's replica of a group takes on the disk; 0 without one. */
   readonly storedBytes: (group: GroupNumber) => number;
-  readonly disk: () => DiskSpace;
+  readonly measureDisk: () => Promise<DiskSpace>;
   /** Whether this broker's replica of a group is about to miss the deadline of an erasure. */
   readonly isErasureStuck: (group: GroupNumber) => boolean;
   /** The clock that dates deletions. */
@@ -95,12 +95,13 @@ export class DeletedTopicWatch {
   async #round(): Promise<void> {
     const { view, clock, isController, isErasureStuck } = this.#options;
     const topics = restorableTopics(view.image);
+    // Every broker checks, so that a new controller knows for how long it has seen each deletion.
     const expired = topics.filter((topic) => this.#isExpired(topic));
     if (isController()) await this.#purge(expired, "expired");
     const stuck = topics.filter((topic) => this.#groupsOf(topic).some(isErasureStuck));
     await this.#purge(stuck, "erasure");
     if (clock.monotonicMs() - this.#freedAtMs < FREEING_MS) return;
-    const crowding = this.#crowding(topics);
+    const crowding = this.#crowding(topics, await this.#options.measureDisk());
     await this.#purge(crowding, "disk");
     if (crowding.length > 0) this.#freedAtMs = clock.monotonicMs();
   }
@@ -127,8 +128,8 @@ export class DeletedTopicWatch {
   }
 
   /** The topics that must go so that the disk has twice its reserve free, and a margin. */
-  #crowding(topics: readonly DeletedTopic[]): readonly DeletedTopic[] {
-    const { freeBytes, reserveBytes, logBytes } = this.#options.disk();
+  #crowding(topics: readonly DeletedTopic[], disk: DiskSpace): readonly DeletedTopic[] {
+    const { freeBytes, reserveBytes, logBytes } = disk;
     const missingBytes = 2 * reserveBytes + FREE_SHARE * (freeBytes + logBytes) - freeBytes;
     if (missingBytes <= 0) return [];
     const bytesOf = (topic: DeletedTopic): number => this.#bytesOf(topic);

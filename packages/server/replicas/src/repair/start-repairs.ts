@@ -135,11 +135,15 @@ function watchDeletedTopics(local: LocalBroker, options: RepairOptions): Deleted
     view,
     isController: () => controller.group?.isLeaderReady === true,
     storedBytes,
-    disk: () => ({
-      freeBytes: options.freeBytes(),
-      reserveBytes: options.reserveBytes,
-      logBytes: logs.groups().reduce((sum, { group }) => sum + storedBytes(group), 0),
-    }),
+    // `freeBytes` is too old for this, because producers can use up a reserve within seconds.
+    measureDisk: async () => {
+      const { totalBytes, freeBytes } = await options.fileSystem.space(options.directory);
+      return {
+        freeBytes: reportable(freeBytes),
+        reserveBytes: Math.min(options.reserveBytes, totalBytes / 2),
+        logBytes: logs.groups().reduce((sum, { group }) => sum + storedBytes(group), 0),
+      };
+    },
   });
 }
 

@@ -190,7 +190,33 @@ describe("access", () => {
   });
 });
 
+describe("a restore of a deleted topic", () => {
+  const asNew = { name: "orders", newName: "mine" };
+
+  it.each([
+    [{ name: "orders" }, ["read topic orders"], "manage"],
+    [asNew, ["manage topic orders", "manage topic mine"], "read"],
+    [asNew, ["manage topic orders", "read topic orders"], "manage"],
+    [asNew, ["read topic orders", "manage topic mine"], "manage"],
+  ])("%j is denied with only %j", async (restore, rights, right) => {
+    const { services } = await enforcing(...rights);
+    await expect(services.topics.undelete(restore, call)).rejects.toMatchObject({
+      code: "ACCESS_DENIED",
+      details: { right },
+    });
+  });
+});
+
 describe("a hidden topic", () => {
+  it("is not among the deleted topics", async () => {
+    const { services, cluster } = await enforcing("describe topic mine");
+    await cluster.addTopic("mine", 1);
+    for (const topicId of cluster.image.topics.keys()) {
+      cluster.apply({ type: "topic-soft-deleted", topicId, deletedMs: 0 });
+    }
+    expect(services.topics.listDeleted("", call)).toMatchObject([{ name: "mine" }]);
+  });
+
   it("is not named when a similar name is refused", async () => {
     const { services, cluster } = await enforcing("manage topic pay_*");
     await cluster.addTopic("pay.roll", 1);

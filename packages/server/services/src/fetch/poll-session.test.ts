@@ -55,6 +55,17 @@ describe("a poll of several partitions", () => {
     expect(shown(await session.poll(limits, "changed"))).toEqual([[1, 1]]);
   });
 
+  it("lets go of a deleted topic, whose replica keeps running", async () => {
+    const { cluster, session, want } = await setUp();
+    want(0);
+    await session.poll(limits, "all");
+    const waiting = session.poll({ ...limits, maxWaitMs: LONG_MS }, "changed");
+    const topicId = cluster.image.topicIds.get("orders");
+    cluster.harnesses.delete("orders/0");
+    cluster.apply({ type: "topic-soft-deleted", topicId, deletedMs: 0 });
+    expect(shown(await waiting)).toEqual([[0, "UNKNOWN_TOPIC_OR_PARTITION"]]);
+  });
+
   it("waits for the next record in any of them, and for as many bytes as are asked for", async () => {
     const { session, append, want } = await setUp();
     for (const partition of [0, 1, 2]) want(partition);

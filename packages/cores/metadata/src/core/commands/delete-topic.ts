@@ -5,8 +5,7 @@ import { counterShape, topicIdShape } from "../fields.ts";
 import { type DeletedTopic, type MetadataImage, topicByName, type TopicImage } from "../image.ts";
 import type { MetadataRecord } from "../records.ts";
 import { isOrphanedResultsTopic, isResultsTopic, resultsTopicOf } from "../results-topic.ts";
-import { snapshotOwnerOf } from "../snapshot-owners.ts";
-import { erasureMsOf } from "../topic-config.ts";
+import { erasureMsOf, topicSetting } from "../topic-config.ts";
 import { noteDeletedArchive } from "./change-archive.ts";
 import { changeableTopic, namedTopic } from "./change-topic.ts";
 import type { CommandResult, ControllerContext } from "./command-result.ts";
@@ -84,6 +83,7 @@ function deletedTopicsMeant(
 function canBeKept(image: MetadataImage, topic: TopicImage): boolean {
   if (image.featureLevel < LEVEL.deletedTopics || isResultsTopic(topic.name)) return false;
   // Later erasures of events would not reach their snapshots, which a restore would bring back.
-  const owner = topicByName(image, snapshotOwnerOf(image, topic) ?? "");
-  return owner === undefined || erasureMsOf(owner.config) === undefined;
+  const name = topicSetting(topic.config, "snapshots.of");
+  const owners = [topicByName(image, name) ?? [], deletedTopicsNamed(image, name)].flat();
+  return owners.every((owner) => owner === topic || erasureMsOf(owner.config) === undefined);
 }

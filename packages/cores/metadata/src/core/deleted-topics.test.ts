@@ -1,0 +1,130 @@
+import { brokerId, randomUuid } from "@stratalog/base";
+import { expect, it } from "vitest";
+import { ModelCluster } from "../testing/model-cluster.ts";
+import { PARTITIONS_MAX, PARTITIONS_PER_TOPIC_MAX } from "./commands/create-topic.ts";
+import { purgeCommand } from "./commands/purge-topics.ts";
+import { DELETED_TOPIC_LIMITS, deletedTopicsNamed, restorableTopics } from "./deleted-topics.ts";
+import { BASE_LEVEL, LEVEL } from "./feature-level.ts";
+import { topicByName } from "./image.ts";
+import { metadataFormat, recordsOf } from "./snapshot.ts";
+
+const DAY_MS = 86_400_000;
+
+class Cluster extends ModelCluster {
+  nowMs = 1_700_000_000_000;
+
+  constructor(featureLevel: number = LEVEL.deletedTopics, brokerCount = 1) {
+    super(Array(brokerCount).fill(undefined), { featureLevel });
+  }
+
+  get deleted(): string[] {
+    return restorableTopics(this.image)
+      .map(({ name }) => name)
+      .toSorted();
+  }
+
+  create(name: string, config = {}): void {
+    this.run({ type: "create-topic", topicId: randomUuid(this.random), name, config });
+  }
+
+  /** Creates a topic, and deletes it after its lifetime. */
+  churn(name: string, { partitions = 1, lifetimeMs = 100, sizeBytes = 1_000 } = {}): void {
+    this.createTopic(name, partitions);
+    this.nowMs += lifetimeMs;
+    this.run({ type: "delete-topic", name, sizeBytes });
+  }
+}
+
+it("deletes for good below the feature level, and stores nothing new there", () => {
+  const cluster = new Cluster(BASE_LEVEL);
+  cluster.createTopic("kept", 1);
+  cluster.churn("orders");
+  expect(cluster.deleted).toEqual([]);
+  expect(topicByName(cluster.image, "kept")).not.toHaveProperty("createdMs");
+});
+
+it("keeps deleted topics of one name, and their successor, in a snapshot", () => {
+  const cluster = new Cluster();
+  for (let count = 0; count < 2; count++) cluster.churn("orders");
+  cluster.createTopic("orders", 1);
+  const { value: loaded } = metadataFormat.decodeSnapshot(
+    metadataFormat.encodeSnapshot(cluster.image),
+  );
+  expect(recordsOf(loaded)).toEqual(recordsOf(cluster.image));
+  expect([loaded.topics.size, loaded.deletedTopics.size]).toEqual([1, 2]);
+});
+
+it("knows the latest deletion of a name although the clock was set back", () => {
+  const cluster = new Cluster();
+  cluster.churn("orders", { partitions: 1 });
+  cluster.nowMs -= DAY_MS;
+  cluster.churn("orders", { partitions: 2 });
+  cluster.run({ type: "undelete-topic", name: "orders" });
+  expect(topicByName(cluster.image, "orders")?.partitions).toHaveLength(2);
+});
+
+it("keeps a bounded number of minor topics, which push out no other topic", () => {
+  const cluster = new Cluster();
+  cluster.churn("old", { lifetimeMs: DAY_MS, sizeBytes: 0 });
+  cluster.churn("large", { lifetimeMs: 1, sizeBytes: DELETED_TOPIC_LIMITS.minorSizeBytes });
+  cluster.churn("young-store", { lifetimeMs: 60_000 });
+  for (let count = 0; count < 500; count++) cluster.churn(`test-${count}`);
+  expect(cluster.deleted).toHaveLength(DELETED_TOPIC_LIMITS.minorPartitions + 3);
+  expect(cluster.deleted).toEqual(
+    expect.arrayContaining(["old", "large", "young-store", "test-499"]),
+  );
+});
+
+it("makes room at the partition limit, with small and short-lived topics first", () => {
+  const cluster = new Cluster();
+  const partitions = PARTITIONS_PER_TOPIC_MAX;
+  cluster.churn("store", { partitions, lifetimeMs: 30 * DAY_MS });
+  cluster.churn("trial", { partitions, lifetimeMs: DAY_MS });
+  const count = PARTITIONS_MAX / partitions;
+  for (let at = 2; at < count; at++) cluster.createTopic(`topic-${at}`, partitions);
+  expect(cluster.deleted).toEqual(["store", "trial"]);
+  cluster.createTopic("one-more", 1);
+  expect(cluster.deleted).toEqual(["store"]);
+  cluster.run({ type: "add-partitions", name: "one-more", partitionCount: partitions });
+  cluster.createTopic("last", partitions);
+  expect(cluster.deleted).toEqual([]);
+});
+
+it("spares a topic that was restored and deleted again since a purge was decided", () => {
+  const cluster = new Cluster();
+  cluster.churn("orders");
+  const purge = purgeCommand(deletedTopicsNamed(cluster.image, "orders"), "expired");
+  cluster.run({ type: "undelete-topic", name: "orders" });
+  cluster.nowMs += DAY_MS;
+  cluster.run({ type: "delete-topic", name: "orders" });
+  cluster.run(purge);
+  expect(cluster.deleted).toEqual(["orders"]);
+});
+
+it("refuses every deletion of a protected topic", () => {
+  const cluster = new Cluster();
+  cluster.create("bank", { "deletion.protection": "true" });
+  for (const isFinal of [false, true]) {
+    const deletion = { type: "delete-topic", name: "bank", isFinal } as const;
+    expect(() => cluster.run(deletion)).toThrow("it cannot be deleted");
+  }
+});
+
+it("keeps no snapshots that a later erasure of their events would miss", () => {
+  const cluster = new Cluster();
+  cluster.create("people", { "index.keys": "true", "erasure.ms": String(7 * DAY_MS) });
+  cluster.create("orders", { "index.keys": "true" });
+  for (const owner of ["people", "orders"]) {
+    cluster.create(`${owner}-snapshots`, { "snapshots.of": owner });
+    cluster.run({ type: "delete-topic", name: owner });
+    cluster.run({ type: "delete-topic", name: `${owner}-snapshots` });
+  }
+  expect(cluster.deleted).toEqual(["orders", "orders-snapshots", "people"]);
+});
+
+it("lets a cluster shrink below the replication factor of a deleted topic", () => {
+  const cluster = new Cluster(LEVEL.deletedTopics, 3);
+  cluster.churn("orders");
+  cluster.run({ type: "decommission-brokers", brokerIds: [brokerId(3)], isLeaving: true });
+  expect(restorableTopics(cluster.image)).toMatchObject([{ replicationFactor: 2 }]);
+});
