@@ -309,7 +309,7 @@ test("a queue comes back with its settings, its schedules and exactly its open j
   const ran = [];
   await using _worker = await restored.work({ handler: (job) => void ran.push(job.keyText()) });
   await expect.poll(() => restored.counts()).toMatchObject({ waiting: 0, locked: 0, delayed: 1 });
-  expect(ran.toSorted()).toEqual(["dead", "open"]);
+  expect(ran.toSorted((a, b) => a.localeCompare(b))).toEqual(["dead", "open"]);
 });
 
 test("a broker refuses imported jobs that its partition cannot have", async () => {
