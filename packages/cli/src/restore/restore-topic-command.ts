@@ -17,8 +17,8 @@ Without --at, the latest deletion of the name is undone at once. The topic has i
 groups, queues and schedules again. "strata topic list --deleted" shows what can be restored.
 
 With --at, all archived records come back at their offsets, also those that were written later.
-Groups, queues and schedules go on where they were at that time, but a copy made with --as gets none.
-The command never writes into a topic that it did not create. If it is interrupted, run it again.`;
+Groups, queues and schedules go on where they were then, but a copy made with --as gets none.
+The command never writes into a topic that it did not create. If interrupted, run it again.`;
 
 const UNDO_FLAGS = new Set(["--as", "--id", "--dry-run", "--execute"]);
 
