@@ -3,18 +3,13 @@ import type { Admin, Stratalog } from "@stratalog/client";
 import type { Command } from "commander";
 import { formatTime } from "../output/figures.ts";
 import type { CliContext } from "../shared/cli-context.ts";
-import { addDeletion, type ConnectionOptions } from "../shared/client-command.ts";
+import { addDeletion, type ConnectionOptions, type DryRunFlag } from "../shared/client-command.ts";
 import { optionalAnswer } from "../shared/optional-answer.ts";
 import { queuesOf } from "./describe-topic-command.ts";
 
-interface DeleteOptions extends ConnectionOptions {
+interface DeleteOptions extends ConnectionOptions, DryRunFlag {
   readonly now?: boolean;
   readonly id?: string;
-}
-
-interface DeleteCall {
-  readonly signal: AbortSignal;
-  readonly dryRun: boolean;
 }
 
 /** Adds `strata topic delete`. */
@@ -28,9 +23,10 @@ export function addDeleteTopic(topic: Command, context: CliContext): void {
     example: "strata topic delete clicks",
     run: async (client, name, call, options) => {
       const admin = client.admin();
-      const ids = options.now === true ? await deletedIds(admin, name, options.id, call) : [];
+      const ids =
+        options.now === true ? await deletedIds(admin, name, options.id, call.signal) : [];
       for (const topicId of ids) await admin.deleteTopic(name, { ...call, now: true, topicId });
-      if (ids.length === 0) await deleteExisting(client, name, call, options, context);
+      if (ids.length === 0) await deleteExisting(client, name, options, context);
     },
   })
     .option("--now", "delete at once and for good; also for a topic that is already deleted")
@@ -49,7 +45,7 @@ async function deletedIds(
   admin: Admin,
   name: string,
   id: string | undefined,
-  { signal }: DeleteCall,
+  signal: AbortSignal,
 ): Promise<readonly string[]> {
   const ids = (await admin.listDeletedTopics({ prefix: name, signal }))
     .filter((each) => each.name === name && each.topicId === (id ?? each.topicId))
@@ -68,9 +64,8 @@ async function deletedIds(
 async function deleteExisting(
   client: Stratalog,
   name: string,
-  { signal, dryRun }: DeleteCall,
-  { now, id, notice }: DeleteOptions,
-  { output }: CliContext,
+  { now, id, notice, dryRun = false }: DeleteOptions,
+  { output, signal }: CliContext,
 ): Promise<void> {
   const admin = client.admin();
   const choice = { now, ...(id !== undefined && { topicId: id }) };
