@@ -45,6 +45,12 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
     replace: "false",
   },
   {
+    id: "groups lose their offsets of a topic that can still be restored",
+    path: "packages/server/coordinators/src/groups/groups-partition.ts",
+    find: "if (!topic) this.#deletedTopics.add(topicId);",
+    replace: "if (!topic || topic.deletion) this.#deletedTopics.add(topicId);",
+  },
+  {
     id: "a scrub saves no snapshot",
     path: "packages/server/replicas/src/scrub/scrub-run.ts",
     find: "await replica.saveSnapshot();",

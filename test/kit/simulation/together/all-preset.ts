@@ -27,6 +27,7 @@ import { orderedProjections, projections } from "./workloads/projections.ts";
 import { promptService } from "./workloads/prompt-service.ts";
 import { expiresSoon, QUIET_SPELL_MS, quietSpell } from "./workloads/quiet-spell.ts";
 import { replays } from "./workloads/replays.ts";
+import { REUSED_NAME_COVERED, reusedName } from "./workloads/reused-name.ts";
 import { sends } from "./workloads/sends.ts";
 import {
   SMALL_DISK_BYTES,
@@ -35,6 +36,7 @@ import {
   smallDisks,
 } from "./workloads/small-disks.ts";
 import { transactions } from "./workloads/transactions.ts";
+import { UNDONE_DELETIONS_COVERED, undoneDeletions } from "./workloads/undone-deletions.ts";
 import { views } from "./workloads/views.ts";
 
 /** Each runs if it can use one of the topics. */
@@ -80,7 +82,9 @@ const SETTINGS = ["broker.heartbeat.interval.ms=500", "broker.session.timeout.ms
 /** Any workloads share topics with any features, on any cluster, and everything must finish. */
 export function allPreset(dice: Dice): Plan<SharedTopic> {
   const roomy = busyPlan(dice);
-  const plan = dice.fork("disk bytes").oneIn(5) ? withSmallDisks(roomy) : roomy;
+  const plan = dice.fork("disk bytes").oneIn(5)
+    ? withSmallDisks(roomy)
+    : withDeletions(roomy, dice.fork("deletions"));
   if (!plan.topics.some(expiresSoon) || dice.oneIn(3)) return plan;
   const stormMs = plan.stormMs + QUIET_SPELL_MS;
   return { ...plan, stormMs, workloads: [quietSpell, ...plan.workloads] };
@@ -93,6 +97,13 @@ function withSmallDisks(plan: Plan<SharedTopic>): Plan<SharedTopic> {
     settings: [...(plan.settings ?? []), `disk.reserve.bytes=${SMALL_DISK_RESERVE_BYTES}`],
     workloads: [smallDisks, ...plan.workloads],
   };
+}
+
+/** A disk that fills up rightly takes the room of deleted topics, so those runs delete none. */
+function withDeletions(plan: Plan<SharedTopic>, dice: Dice): Plan<SharedTopic> {
+  if (plan.faults.includes("full disk")) return plan;
+  const drawn = [undoneDeletions, reusedName].filter(() => dice.oneIn(2));
+  return { ...plan, workloads: [...drawn, ...plan.workloads] };
 }
 
 function busyPlan(dice: Dice): Plan<SharedTopic> {
@@ -162,6 +173,8 @@ function busyPlan(dice: Dice): Plan<SharedTopic> {
       ...ROLLBACKS_COVERED,
       ...COMPRESSION_COVERED,
       ...SMALL_DISKS_COVERED,
+      ...UNDONE_DELETIONS_COVERED,
+      ...REUSED_NAME_COVERED,
     ],
   };
   // The slow readers come last, because they leave slow reads behind.
