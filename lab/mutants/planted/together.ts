@@ -34,7 +34,7 @@ export const PLANTED_TOGETHER: readonly Mutant[] = [
   },
   {
     id: "a restarted broker waits for no witness",
-    path: "packages/server/controller/src/formation/start-check.ts",
+    path: "packages/server/controller/src/formation/witness-wait.ts",
     find: "stored.witnesses.map(",
     replace: "stored.witnesses.slice(0, 0).map(",
   },

@@ -20,7 +20,7 @@ import {
   OlderCopies,
   olderCopyRefusal,
   ADDRESS_TICK_MS,
-  StartCheck,
+  WitnessWait,
   Witness,
   WitnessKeeper,
   type WitnessRecord,
@@ -85,7 +85,7 @@ export class Peers {
   /** Detects a copy from within a run, which has the same count of starts. */
   readonly #witness: Witness;
   /** Holds this broker back until a peer has checked that it runs on no such copy. */
-  readonly #startCheck: StartCheck;
+  readonly #witnessWait: WitnessWait;
   readonly #confirmations: ConfirmationGossip;
   readonly #runs: EarlierRuns;
   readonly #audits: ReplicaAudits;
@@ -146,7 +146,7 @@ export class Peers {
       image: () => this.#image,
       marks: () => this.#olderCopies.storedMarks.mergedWith(this.#witness.marks),
     };
-    this.#startCheck = new StartCheck({
+    this.#witnessWait = new WitnessWait({
       ...shared,
       self,
       logger: logger.child({ part: "formation" }),
@@ -157,7 +157,7 @@ export class Peers {
     this.witnessKeeper = new WitnessKeeper({
       ...shared,
       store: options.store,
-      isChecked: () => this.#startCheck.isChecked,
+      isChecked: () => this.#witnessWait.isChecked,
       // A peer that cannot reach a third broker learns its marks this way.
       onChange: () => this.#confirmations.spread(),
     });
@@ -195,7 +195,7 @@ export class Peers {
   stop(): Promise<void> {
     this.#addressTimer?.cancel();
     this.#confirmations.stop();
-    this.#startCheck.stop();
+    this.#witnessWait.stop();
     this.#audits.stop();
     return this.hub.stop();
   }
@@ -225,7 +225,7 @@ export class Peers {
     this.#image = image;
     this.#olderCopies.follow(image);
     this.#addressBook.follow(image);
-    this.#startCheck.follow(image);
+    this.#witnessWait.follow(image);
     this.witnessKeeper.saveSoon();
     if (this.#identity !== undefined) this.introduce(this.#identity);
     this.#dial();
@@ -238,12 +238,12 @@ export class Peers {
 
   /** Whether a peer has accepted this start, and it needs no further check. */
   get isAdmitted(): boolean {
-    return this.#startCheck.isChecked && this.hub.peersUp().size > 0;
+    return this.#witnessWait.isChecked && this.hub.peersUp().size > 0;
   }
 
   /** Which restarted brokers wait for which others, and the way out. */
   get waits(): readonly string[] {
-    return this.#startCheck.waits;
+    return this.#witnessWait.waits;
   }
 
   /** Why handshakes with other brokers fail, with which seeds, and who waits for whom. */
@@ -274,7 +274,7 @@ export class Peers {
         if (failure.isContradiction === true) this.#audits.contradict(group, failure.reason);
         onGroupFailed(group, failure);
       },
-      takesPart: () => this.#startCheck.isChecked,
+      takesPart: () => this.#witnessWait.isChecked,
       onDurable: () => this.#confirmations.confirm(),
       // A full disk stops only clients' records. Those of the controller and of consumer groups are
       // small, and some of them free space.
@@ -298,7 +298,7 @@ export class Peers {
       onMarks: (from, { isFinding }) => {
         this.witnessKeeper.saveSoon();
         if (isFinding) this.#handleFinding();
-        this.#startCheck.hearFrom(from);
+        this.#witnessWait.hearFrom(from);
       },
       beginRun: () => this.#runs.begin(incarnation),
       own: () => ({
@@ -341,7 +341,7 @@ export class Peers {
   /** Returns why a broker is refused. Otherwise notes the address in its hello. */
   #admit(hello: PeerHello): string | undefined {
     const refusal = this.#checkDirectory(hello) ?? this.#checkBuild(hello);
-    this.#startCheck.meet(hello, { isOlderCopy: refusal === olderCopyRefusal(hello.brokerId) });
+    this.#witnessWait.meet(hello, { isOlderCopy: refusal === olderCopyRefusal(hello.brokerId) });
     // Dialling is deferred, because the link calls this in the middle of a handshake.
     if (refusal === undefined && this.#addressBook.hear(hello)) {
       this.#timers.endOfTurn(() => this.#dial());

@@ -12,7 +12,7 @@ export { Formation, type FormedCluster } from "./formation/formation.ts";
 export { createIncarnation, startNumberOf } from "./formation/incarnation.ts";
 export { OlderCopies, olderCopyRefusal } from "./formation/older-copies.ts";
 export type { Seed } from "./formation/seed.ts";
-export { StartCheck } from "./formation/start-check.ts";
+export { WitnessWait } from "./formation/witness-wait.ts";
 export { WitnessKeeper } from "./formation/witness-keeper.ts";
 export { loadWitnessRecord, type WitnessRecord } from "./formation/witness-record.ts";
 export { Witness } from "./formation/witness.ts";

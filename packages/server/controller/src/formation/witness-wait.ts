@@ -34,7 +34,7 @@ const CHECK_START = declareCall({
   answer: jsonBody(shape.object({ isChecked: shape.flag })),
 });
 
-export interface StartCheckOptions {
+export interface WitnessWaitOptions {
   readonly self: BrokerId;
   readonly stored: WitnessRecord;
   readonly hub: Pick<PeerHub, "calls" | "listen" | "peersUp">;
@@ -56,8 +56,8 @@ export interface StartCheckOptions {
  * so has its marks. A witness that has lost its data or leaves the cluster is not awaited.
  * Connections do not depend on the check, so brokers that wait for each other cannot deadlock.
  */
-export class StartCheck {
-  readonly #options: StartCheckOptions;
+export class WitnessWait {
+  readonly #options: WitnessWaitOptions;
   /** Empty once the start is checked. */
   #awaited: readonly AwaitedWitness[];
   /** Set when a peer could not stand in: from then on the wait is what keeps this broker out. */
@@ -66,7 +66,7 @@ export class StartCheck {
   #timer: Timer | undefined;
   #isStopped = false;
 
-  constructor(options: StartCheckOptions) {
+  constructor(options: WitnessWaitOptions) {
     this.#options = options;
     const { hub, stored } = options;
     this.#awaited = stored.witnesses.map((witness) => lastHeardOf(witness, stored.marks));
