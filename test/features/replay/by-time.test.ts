@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { silentLogger } from "@stratalog/base";
+import { deferred, silentLogger } from "@stratalog/base";
 import { testRandom } from "@stratalog/base/testing";
 import { connect } from "@stratalog/client/fetch";
 import { startTestCluster } from "@stratalog/testing";
@@ -229,4 +229,27 @@ describe("a few days in the wrong order", () => {
     await expect(daysOf({ from: dayAt(9) })).rejects.toMatchObject(refused);
     expect(await daysOf({ from: dayAt(10) })).toEqual([]);
   });
+});
+
+it("waits for an open transaction only if a record of its range is held up", async () => {
+  const topic = "held-up";
+  await log.admin().createTopic({ name: topic, partitions: 1 });
+  const eventOf = (day: number) => ({ topic, value: "x".repeat(1_000), ...dayAt(day) });
+  const [stored, decided] = [deferred<void>(), deferred<void>()];
+  await log.producer().send(eventOf(1));
+  const open = log.producer({ transactionTimeoutMs: 600_000 }).transaction(async (tx) => {
+    await tx.send(eventOf(2));
+    stored.resolve();
+    await decided.promise;
+  });
+  await stored.promise;
+  for (let day = 3; day < 300; day++) await log.producer().send(eventOf(day));
+
+  const offsetsBefore = async (day: number) =>
+    (await readAll(log.replay({ topic, to: dayAt(day) }))).map(({ offset }) => offset);
+  const waiting = offsetsBefore(4);
+  expect(await offsetsBefore(2)).toEqual([0n]);
+  decided.resolve();
+  await open;
+  expect(await waiting).toEqual([0n, 1n, 2n]);
 });

@@ -1,6 +1,14 @@
 import type { BatchRange, BatchRead, CompressedBatches } from "@stratalog/log-store";
-import { type Clock, CodedError, type DeletedRecords, type TimeRange } from "@stratalog/base";
+import {
+  type Clock,
+  CodedError,
+  type DeletedRecords,
+  overlapsTimes,
+  type TimeRange,
+} from "@stratalog/base";
+import { baseOffsetOf } from "@stratalog/record-batch";
 import { fetchPosition } from "../core/fetch-position.ts";
+import { ZONE_BYTES_MIN } from "../core/time-map.ts";
 import { withoutAborted } from "../core/without-aborted.ts";
 import type { PartitionLimits } from "../partition-config.ts";
 import type {
@@ -14,7 +22,7 @@ import type {
   PartitionReadRequest,
 } from "../ports/partition-service.ts";
 import type { RackRoutes } from "../ports/rack-routes.ts";
-import { DECODED_BYTES, loadBatchCodecs, zonesOfRead } from "./batch-times.ts";
+import { DECODED_BYTES, loadBatchCodecs, timesOfBatches, zonesOfRead } from "./batch-times.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { FetchWaiters } from "./fetch-waiters.ts";
 import { findByTime } from "./find-by-time.ts";
@@ -24,6 +32,13 @@ import type { ReadLease } from "./read-lease.ts";
 import type { ReplicaProgress } from "./replica-progress.ts";
 
 const NO_BATCHES: readonly Uint8Array[] = [];
+/** The form of a read whose batches the broker decodes itself. */
+const ALL_BATCHES = {
+  isUncommitted: true,
+  readerChecks: false,
+  mayJoin: false,
+  readsBlocks: false,
+};
 
 /** Whether a read waits for the archive. One of a session does not: it has other partitions. */
 type ArchiveRead = "read" | "peek";
@@ -128,21 +143,37 @@ export class Reader {
     if (offset < state.startOffset || offset >= state.highWatermark)
       return this.#readRouted(request);
     const step = state.timeMap.stepAt(offset, times, request.maxBytes);
-    if (step.kind === "read") return this.#readRouted({ ...request, maxBytes: step.maxBytes });
+    if (step.kind === "read") {
+      if (offset >= readEnd(request, state)) return this.#passUnstable(request, times);
+      return this.#readRouted({ ...request, maxBytes: step.maxBytes });
+    }
     if (step.kind === "unknown") return this.#mapAndRead(request, times);
     const isFollower =
       !state.isLeader && rack !== undefined && this.#racks?.isOwnRack(rack) === true;
     if (isFollower) this.#lease.check(offset, leaderEpoch);
     else checkLeader(state, leaderEpoch);
-    const nextOffset = Math.min(step.endOffset, state.highWatermark);
+    return this.#skipTo(request, Math.min(step.endOffset, state.highWatermark));
+  }
+
+  /** Without a look at each batch, a reader would wait for a transaction that has none of its times. */
+  async #passUnstable(request: PartitionReadRequest, times: TimeRange): Promise<FetchResult> {
+    const read = await this.#readRouted({ ...request, ...ALL_BATCHES, maxBytes: ZONE_BYTES_MIN });
+    await loadBatchCodecs(read.batches);
+    const wanted = read.batches.find((batch) => overlapsTimes(timesOfBatches([batch]), times));
+    const endOffset = wanted === undefined ? read.nextOffset : baseOffsetOf(wanted, 0);
+    read.release?.();
+    if (endOffset > request.offset) return this.#skipTo(request, endOffset);
+    return await this.#readRouted(request);
+  }
+
+  #skipTo(request: PartitionReadRequest, nextOffset: number): FetchResult {
     return this.#result(request, { batches: NO_BATCHES, bytes: 0, nextOffset });
   }
 
   /** The map serves all readers, so it gets the records of open and aborted transactions too. */
   async #mapAndRead(request: PartitionReadRequest, times: TimeRange): Promise<FetchResult> {
     const { offset } = request;
-    const plain = { isUncommitted: true, readerChecks: false, mayJoin: false, readsBlocks: false };
-    const read = await this.#readRouted({ ...request, ...plain, maxBytes: DECODED_BYTES });
+    const read = await this.#readRouted({ ...request, ...ALL_BATCHES, maxBytes: DECODED_BYTES });
     if (read.nextOffset === offset) return read;
     await loadBatchCodecs(read.batches);
     for (const zone of zonesOfRead(offset, read)) this.#state.timeMap.add(zone);
@@ -389,12 +420,14 @@ export class Reader {
   ): FetchResult {
     const { bounds } = this;
     const nextOffset = Math.max(request.offset, read.nextOffset);
+    // A search by time goes on beyond the stable offset.
+    const endOffset = request.times === undefined ? readEnd(request, bounds) : bounds.highWatermark;
     return {
       batches: read.batches,
       bytes: read.bytes,
       nextOffset,
       abortedCount: 0,
-      hasMore: nextOffset < readEnd(request, bounds),
+      hasMore: nextOffset < endOffset,
       bounds,
       ...(read.compressed !== undefined && { compressed: read.compressed }),
       ...(read.release !== undefined && { release: read.release }),
