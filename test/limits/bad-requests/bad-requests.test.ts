@@ -89,7 +89,7 @@ describe("names and numbers", () => {
     expect((await errorOf(drain(replay))).code).toBe("OFFSET_OUT_OF_RANGE");
     expect(error.code).toBe("OFFSET_OUT_OF_RANGE");
     expect(error.details).toMatchObject({ logStartOffset: 0 });
-    expect(error.message).toMatch(/\[0, [01]\)/);
+    expect(error.message).toMatch(/ends at offset [01], before the position 99/);
   });
 });
 

@@ -60,7 +60,9 @@ test("a group fails at deleted records, and its error names the way on", async (
 test("a group fails at an offset beyond the end, and does not skip the records before it", async () => {
   orders.group.offsets.set("orders/0", 900);
   const consumer = orders.member();
-  await expect(take(consumer, 1)).rejects.toThrow("orders/0 ends before offset 900");
+  await expect(take(consumer, 1)).rejects.toThrow(
+    /orders\/0 ends at offset \d+, before the position 900/,
+  );
   await consumer.close();
   expect(await take(orders.member({ autoOffsetReset: "earliest" }), 1)).toEqual([0]);
 });

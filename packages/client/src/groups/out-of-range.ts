@@ -89,7 +89,8 @@ function outOfRangeError(
   const problem = isDeleted
     ? `now begins at offset ${String(cause.details["logStartOffset"])}, so its records from offset ` +
       `${position} were deleted before they were read. To go on without them`
-    : `ends before offset ${position}, so it is unclear which records were read. To go on at its end`;
+    : `ends at offset ${String(cause.details["endOffset"])}, before the position ${position}, so it is ` +
+      "unclear which records were read. To go on at its end";
   const message = `${topic}/${partition} ${problem}, ${once}. To always do that, set autoOffsetReset: "${reset}"`;
   return new CodedError("OFFSET_OUT_OF_RANGE", message, { details: cause.details, cause });
 }

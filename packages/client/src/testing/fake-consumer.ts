@@ -110,7 +110,7 @@ export class FakeConsumer {
     if (log.leader !== this.#broker.id) return this.#broker.notLeader(log);
     if (subscription.offset < log.start || subscription.offset > log.end) {
       return new CodedError("OFFSET_OUT_OF_RANGE", "outside", {
-        details: { logStartOffset: log.start, logEndOffset: log.end },
+        details: { logStartOffset: log.start, endOffset: log.end },
       });
     }
     return undefined;
