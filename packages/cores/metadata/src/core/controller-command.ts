@@ -236,10 +236,8 @@ function decide(
   switch (command.type) {
     case "form-cluster":
       return handleFormCluster(image, command, context);
-    case "register-broker": {
-      const { type: _, ...registration } = command;
-      return handleRegisterBroker(image, registration);
-    }
+    case "register-broker":
+      return handleRegisterBroker(image, withoutType(command));
     case "fence-broker":
       return handleFenceBroker(image, command);
     case "unfence-broker":
@@ -294,11 +292,15 @@ function decide(
       return handleReportKeyIndex(image, command);
     case "replace-store":
       return handleReplaceStore(image, command);
-    case "change-archive": {
-      const { type: _, ...change } = command;
-      return handleChangeArchive(image, change);
-    }
+    case "change-archive":
+      return handleChangeArchive(image, withoutType(command));
     default:
       return unreachable(command, "controller command");
   }
+}
+
+/** For handlers that copy all of a command's fields into a record. */
+function withoutType<Command extends ControllerCommand>(command: Command): Omit<Command, "type"> {
+  const { type: _, ...fields } = command;
+  return fields;
 }

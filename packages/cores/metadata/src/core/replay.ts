@@ -51,13 +51,9 @@ export function replayMetadata(image: MetadataImage, record: MetadataRecord): Me
     case "topic-deleted":
       return withoutTopic(image, record.topicId);
     case "topic-soft-deleted":
-      return withSoftDeletion(image, record);
-    case "topic-undeleted": {
-      const { deletion: _, ...topic } = deletedTopicOf(image, record.topicId);
-      return withNamedTopic(withoutDeleted(image, record.topicId), { ...topic, name: record.name });
-    }
+    case "topic-undeleted":
     case "topic-purged":
-      return withoutDeleted(image, record.topicId);
+      return withDeletedTopics(image, record);
     case "producer-ids-allocated":
       assert(record.nextProducerId >= image.nextProducerId, "producer ids only grow");
       return { ...image, nextProducerId: record.nextProducerId };
@@ -125,17 +121,21 @@ function withNamedTopic(image: MetadataImage, topic: TopicImage): MetadataImage 
   };
 }
 
-function withSoftDeletion(
+function withDeletedTopics(
   image: MetadataImage,
-  { type: _, topicId, ...deletion }: RecordOf<"topic-soft-deleted">,
+  record: RecordOf<"topic-soft-deleted" | "topic-undeleted" | "topic-purged">,
 ): MetadataImage {
-  const deletedTopics = image.deletedTopics.with(topicId, { ...topicOf(image, topicId), deletion });
-  return { ...withoutTopic(image, topicId), deletedTopics };
-}
-
-function withoutDeleted(image: MetadataImage, topicId: TopicId): MetadataImage {
-  assert(image.deletedTopics.has(topicId), () => `topic ${topicId} is deleted`);
-  return { ...image, deletedTopics: image.deletedTopics.without(topicId) };
+  const { topicId: id } = record;
+  if (record.type === "topic-soft-deleted") {
+    const { deletedMs, sizeBytes } = record;
+    const deletion = { deletedMs, ...(sizeBytes !== undefined && { sizeBytes }) };
+    const deletedTopics = image.deletedTopics.with(id, { ...topicOf(image, id), deletion });
+    return { ...withoutTopic(image, id), deletedTopics };
+  }
+  const { deletion: _, ...topic } = present(image.deletedTopics.get(id), `deleted topic ${id}`);
+  const without = { ...image, deletedTopics: image.deletedTopics.without(id) };
+  if (record.type === "topic-purged") return without;
+  return withNamedTopic(without, { ...topic, name: record.name });
 }
 
 function withoutTopic(image: MetadataImage, topicId: TopicId): MetadataImage {
@@ -242,10 +242,6 @@ function withPartitionCounters(
 
 function topicOf(image: MetadataImage, topicId: TopicId): TopicImage {
   return present(storedTopic(image, topicId), `topic ${topicId}`);
-}
-
-function deletedTopicOf(image: MetadataImage, topicId: TopicId): TopicImage {
-  return present(image.deletedTopics.get(topicId), `deleted topic ${topicId}`);
 }
 
 function withLostArchive(
