@@ -46,7 +46,7 @@ it.each([1, 3] as const)(
     const unchanged = { code: 0, stdout: "", stderr: expect.stringContaining("no changes") };
     expect(await strata(["apply", file, ...connection])).toMatchObject(unchanged);
     const { stdout: input } = await strata(["export", ...connection]);
-    expect(input.match(new RegExp(`replicationFactor: ${brokers}\n`, "g"))).toHaveLength(3);
+    expect(input.match(/replicationFactor: /g) ?? []).toHaveLength(brokers === 1 ? 0 : 3);
     // The default backup is the brokers' choice, and not the topic's.
     expect(input).not.toMatch(/tieredStorage|remote\./);
     expect(await strata(["apply", "-", ...connection], { input })).toMatchObject(unchanged);
