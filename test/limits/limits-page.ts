@@ -42,18 +42,23 @@ such writes over a few seconds, or raise \`raft.election.ms\`.
 
 ## Deleted topics
 
-A deleted topic [can be restored](../guides/administration.md#restoring-a-deleted-topic) for 24 hours. Time in which the brokers
-are down does not count. The controller logs \`purged deleted topic\` with the reason, and purges a topic early in these cases:
+A deleted topic [can be restored](../guides/administration.md#restoring-a-deleted-topic) for 24
+hours. Time in which the brokers are down does not count. The controller logs \`purged deleted
+topic\` with the reason, and purges a topic early in these cases:
 
-| Case | Which topics are purged |
-| --- | --- |
-| Small, short-lived topics exceed their limit in the table above. | Only such topics. A test suite therefore leaves at most 200 partitions and its last topic, however many it deletes. |
-| The cluster reaches its limit of partitions or schedules. | As many as are needed, so that they never cause a refusal. |
-| A broker's free space falls below twice \`disk.reserve.bytes\` plus a tenth of its logs and free space. | As many as are needed. If all together are too small, those that free less than 1% of the missing space stay. |
-| An erasure is still held up after three quarters of its deadline, for example by an unfinished job. | That topic. |
-| A partition has lost its majority for good, or cannot leave a decommissioned broker. | That topic. |
+- Small, short-lived topics exceed their limit in the table above. Only such topics are purged,
+  so a test suite leaves at most 200 partitions and its last topic, however many it deletes.
+- The cluster reaches its limit of partitions or schedules. A deleted topic never causes a
+  refusal.
+- A broker's free space falls below twice \`disk.reserve.bytes\` plus a tenth of its logs and free
+  space. If all deleted topics together cannot make up for that, those that would free less than
+  1% of the missing space stay.
+- An erasure in the topic is still held up after three quarters of its deadline, for example by
+  an unfinished job.
+- A partition of the topic has lost its majority for good, or cannot leave a decommissioned
+  broker.
 
-Where there is a choice, topics go in the order of their size times their lifetime, the lowest first.
+Where there is a choice, topics go in the order of their size times their lifetime, lowest first.
 
 ## Racks
 

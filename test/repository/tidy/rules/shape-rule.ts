@@ -6,7 +6,9 @@ import {
 
 const LINES_MAX = 800;
 /** Longer files whose one job needs the length, and why it does. */
-export const LONG_FILES: Readonly<Record<string, string>> = {};
+export const LONG_FILES: Readonly<Record<string, string>> = {
+  "packages/client/src/api/admin.ts": "one public class, whose methods only document and delegate",
+};
 const COLUMNS_MAX = 100;
 const VAGUE_NAMES = /^(?:.*-)?(?:utils?|helpers?|manager|common|misc|stuff)\.tsx?$/;
 

@@ -1,6 +1,6 @@
 // Which deleted topics there are, and which of them go first when room is needed.
 import { groupBy, PersistentMap, shape, type Shaped } from "@stratalog/base";
-import type { DeletedTopic, MetadataImage, TopicImage } from "./image.ts";
+import type { DeletedTopicImage, MetadataImage, TopicImage } from "./image.ts";
 import type { QueueImage } from "./queue-image.ts";
 import { isResultsTopic, resultsTopicName, resultsTopicOf } from "./results-topic.ts";
 
@@ -33,7 +33,7 @@ export const purgeReasonShape = shape.oneOf([
 ]);
 export type PurgeReason = Shaped<typeof purgeReasonShape>;
 
-const summariesOf = PersistentMap.summarizer((values: Iterable<DeletedTopic>) => {
+const summariesOf = PersistentMap.summarizer((values: Iterable<DeletedTopicImage>) => {
   const topics = [...values];
   return {
     byName: groupBy(topics, ({ name }) => name),
@@ -42,12 +42,15 @@ const summariesOf = PersistentMap.summarizer((values: Iterable<DeletedTopic>) =>
 });
 
 /** The deleted topics, without the results topics, which come and go with their queues' topics. */
-export function restorableTopics({ deletedTopics }: MetadataImage): readonly DeletedTopic[] {
+export function restorableTopics({ deletedTopics }: MetadataImage): readonly DeletedTopicImage[] {
   return [...deletedTopics.values()].filter(({ name }) => !isResultsTopic(name));
 }
 
 /** The deleted topics that had a name, the latest deletion first. */
-export function deletedTopicsNamed(image: MetadataImage, name: string): readonly DeletedTopic[] {
+export function deletedTopicsNamed(
+  image: MetadataImage,
+  name: string,
+): readonly DeletedTopicImage[] {
   return summariesOf(image.deletedTopics)
     .flatMap(({ byName }) => byName.get(name) ?? [])
     .toSorted((a, b) => b.deletion.deletedMs - a.deletion.deletedMs);
@@ -60,19 +63,22 @@ export function storedResultsOf(image: MetadataImage, queue: QueueImage): TopicI
 }
 
 /** A deleted topic, followed by the results topics of its queues. */
-export function withResults(image: MetadataImage, topic: DeletedTopic): readonly DeletedTopic[] {
+export function withResults(
+  image: MetadataImage,
+  topic: DeletedTopicImage,
+): readonly DeletedTopicImage[] {
   const keeping = topic.queues?.filter(({ keepResultsMs }) => keepResultsMs !== undefined) ?? [];
   return [topic, ...keeping.flatMap((queue) => deletedTopicsNamed(image, resultsTopicName(queue)))];
 }
 
 /** The deleted topics that are small and were short-lived, as those of a test suite are. */
-export function minorTopics(image: MetadataImage): readonly DeletedTopic[] {
+export function minorTopics(image: MetadataImage): readonly DeletedTopicImage[] {
   return summariesOf(image.deletedTopics).flatMap(({ minor }) => minor);
 }
 
 /** Sorts by the product of size and lifetime, the lowest first. Among equals the oldest deletion leads. */
-export function inPurgeOrder(topics: readonly DeletedTopic[]): readonly DeletedTopic[] {
-  const worthOf = (topic: DeletedTopic): number => sizeBytesOf(topic) * lifetimeMsOf(topic);
+export function inPurgeOrder(topics: readonly DeletedTopicImage[]): readonly DeletedTopicImage[] {
+  const worthOf = (topic: DeletedTopicImage): number => sizeBytesOf(topic) * lifetimeMsOf(topic);
   return topics.toSorted(
     (a, b) =>
       Number(isMinor(b)) - Number(isMinor(a)) ||
@@ -86,11 +92,11 @@ export function inPurgeOrder(topics: readonly DeletedTopic[]): readonly DeletedT
  * those that the later ones have made unnecessary. If all together are not enough, it chooses all.
  */
 export function chooseToFree(
-  topics: readonly DeletedTopic[],
+  topics: readonly DeletedTopicImage[],
   needed: number,
-  amountOf: (topic: DeletedTopic) => number,
-): readonly DeletedTopic[] {
-  const chosen: DeletedTopic[] = [];
+  amountOf: (topic: DeletedTopicImage) => number,
+): readonly DeletedTopicImage[] {
+  const chosen: DeletedTopicImage[] = [];
   let surplus = -needed;
   for (const topic of inPurgeOrder(topics)) {
     if (surplus >= 0) break;
@@ -105,17 +111,17 @@ export function chooseToFree(
   });
 }
 
-function isMinor(topic: DeletedTopic): boolean {
+function isMinor(topic: DeletedTopicImage): boolean {
   const { minorLifetimeMs, minorSizeBytes } = DELETED_TOPIC_LIMITS;
   return lifetimeMsOf(topic) < minorLifetimeMs && sizeBytesOf(topic) < minorSizeBytes;
 }
 
-function sizeBytesOf({ deletion }: DeletedTopic): number {
+function sizeBytesOf({ deletion }: DeletedTopicImage): number {
   return deletion.sizeBytes ?? ASSUMED.sizeBytes;
 }
 
 /** A negative lifetime comes from a wrong clock, and says nothing. */
-function lifetimeMsOf({ createdMs, deletion: { deletedMs } }: DeletedTopic): number {
+function lifetimeMsOf({ createdMs, deletion: { deletedMs } }: DeletedTopicImage): number {
   const isKnown = createdMs !== undefined && createdMs <= deletedMs;
   return isKnown ? deletedMs - createdMs : ASSUMED.lifetimeMs;
 }

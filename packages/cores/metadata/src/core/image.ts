@@ -110,11 +110,11 @@ export interface TopicImage {
   /** By the controller's clock. Absent for a topic that is older than feature level 11. */
   readonly createdMs?: number;
   /** Present exactly for the topics in `deletedTopics`. */
-  readonly deletion?: TopicDeletion;
+  readonly deletion?: DeletionImage;
 }
 
 /** How a topic was deleted. */
-export interface TopicDeletion {
+export interface DeletionImage {
   /** By the controller's clock. Of two deletions of one name, the later has the higher time. */
   readonly deletedMs: number;
   /** The plain size of one copy at that time. Absent if a partition's leader did not answer. */
@@ -122,8 +122,8 @@ export interface TopicDeletion {
 }
 
 /** A topic that was deleted and is not purged yet, so that it can be restored. */
-export interface DeletedTopic extends TopicImage {
-  readonly deletion: TopicDeletion;
+export interface DeletedTopicImage extends TopicImage {
+  readonly deletion: DeletionImage;
 }
 
 /**
@@ -145,7 +145,7 @@ export interface MetadataImage {
   readonly topics: PersistentMap<TopicId, TopicImage>;
   readonly topicIds: PersistentMap<string, TopicId>;
   /** Their names are free, so several may have the same one. */
-  readonly deletedTopics: PersistentMap<TopicId, DeletedTopic>;
+  readonly deletedTopics: PersistentMap<TopicId, DeletedTopicImage>;
   /** Only groups and brokers on which something is set, by name. */
   readonly settings: Readonly<Record<SettingOwner, PersistentMap<string, StoredSettings>>>;
   readonly nextGroup: number;

@@ -116,9 +116,9 @@ export function placedGroups(image: MetadataImage): ReadonlySet<GroupNumber> {
 }
 
 /**
- * Whether the topic of a group was deleted for good, so that its files can go. Groups are numbered in order
- * of creation, so a missing group below `nextGroup` was deleted. Any other missing group is newer
- * than this metadata and must stay.
+ * Whether the topic of a group is gone for good, so that its files can go. Groups are numbered in
+ * order of creation, so a missing group below `nextGroup` was deleted. Any other missing group is
+ * newer than this metadata and must stay.
  */
 export function isDeletedGroup(
   image: MetadataImage,

@@ -11,7 +11,7 @@ import {
   chooseToFree,
   type ClusterView,
   DELETED_TOPIC_LIMITS,
-  type DeletedTopic,
+  type DeletedTopicImage,
   purgeCommand,
   type PurgeReason,
   restorableTopics,
@@ -60,7 +60,7 @@ interface DeletedTopicWatchOptions {
 export class DeletedTopicWatch {
   readonly #options: DeletedTopicWatchOptions;
   /** When this process first saw each deletion, on the monotonic side of `wallClock`. */
-  readonly #seenMs = new WeakMap<DeletedTopic["deletion"], number>();
+  readonly #seenMs = new WeakMap<DeletedTopicImage["deletion"], number>();
   #timer: Timer | undefined;
   #isPurging = false;
   #freedAtMs = -Infinity;
@@ -106,13 +106,13 @@ export class DeletedTopicWatch {
     if (crowding.length > 0) this.#freedAtMs = clock.monotonicMs();
   }
 
-  async #purge(topics: readonly DeletedTopic[], reason: PurgeReason): Promise<void> {
+  async #purge(topics: readonly DeletedTopicImage[], reason: PurgeReason): Promise<void> {
     if (topics.length === 0) return;
     const { client } = this.#options;
     await client.submit(purgeCommand(topics, reason), { timeoutMs: SUBMIT_TIMEOUT_MS });
   }
 
-  #isExpired({ deletion }: DeletedTopic): boolean {
+  #isExpired({ deletion }: DeletedTopicImage): boolean {
     const { wallClock } = this.#options;
     const { keptMs } = DELETED_TOPIC_LIMITS;
     const nowMs = wallClock.monotonicMs();
@@ -128,11 +128,11 @@ export class DeletedTopicWatch {
   }
 
   /** The topics that must go so that the disk has twice its reserve free, and a margin. */
-  #crowding(topics: readonly DeletedTopic[], disk: DiskSpace): readonly DeletedTopic[] {
+  #crowding(topics: readonly DeletedTopicImage[], disk: DiskSpace): readonly DeletedTopicImage[] {
     const { freeBytes, reserveBytes, logBytes } = disk;
     const missingBytes = 2 * reserveBytes + FREE_SHARE * (freeBytes + logBytes) - freeBytes;
     if (missingBytes <= 0) return [];
-    const bytesOf = (topic: DeletedTopic): number => this.#bytesOf(topic);
+    const bytesOf = (topic: DeletedTopicImage): number => this.#bytesOf(topic);
     const chosen = chooseToFree(topics, missingBytes, bytesOf);
     const freedBytes = chosen.reduce((sum, topic) => sum + bytesOf(topic), 0);
     // Even the smallest topics go if that ends the shortage, or the refusal of producers.
@@ -141,11 +141,11 @@ export class DeletedTopicWatch {
     return chosen.filter((topic) => bytesOf(topic) >= HELPFUL_SHARE * missingBytes);
   }
 
-  #bytesOf(topic: DeletedTopic): number {
+  #bytesOf(topic: DeletedTopicImage): number {
     return this.#groupsOf(topic).reduce((sum, group) => sum + this.#options.storedBytes(group), 0);
   }
 
-  #groupsOf(topic: DeletedTopic): readonly GroupNumber[] {
+  #groupsOf(topic: DeletedTopicImage): readonly GroupNumber[] {
     const topics = withResults(this.#options.view.image, topic);
     return topics.flatMap(({ partitions }) => partitions.map(({ group }) => group));
   }

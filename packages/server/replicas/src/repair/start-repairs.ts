@@ -61,7 +61,8 @@ export interface RunningRepairs {
 /**
  * Starts this broker's share in repairing and moving replicas. The broker reports its health to the
  * controller, changes the members of the Raft groups that it leads, and deletes the files of
- * replicas that have moved away and purges deleted topics. While it is the controller, it also plans the repairs.
+ * replicas that have moved away and purges deleted topics. While it is the controller, it also
+ * plans the repairs.
  */
 export function startRepairs(local: LocalBroker, options: RepairOptions): RunningRepairs {
   const { view, calls, leaders, controller } = local;

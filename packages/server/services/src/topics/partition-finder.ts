@@ -138,8 +138,8 @@ export class PartitionFinder {
   }
 
   /**
-   * Calls back with each name that has lost its topic. The replicas of a deleted topic keep running,
-   * so whoever holds one must let it go. Returns a function that unsubscribes.
+   * Calls back with each name that has lost its topic. The replicas of a deleted topic keep
+   * running, so a session that holds one must let it go. Returns a function that unsubscribes.
    */
   onDeletion(callback: (topic: string) => void): () => void {
     this.#deletionListeners.add(callback);

@@ -10,7 +10,7 @@ import {
 import {
   type ControllerCommand,
   type ControllerResponseOf,
-  type DeletedTopic,
+  type DeletedTopicImage,
   erasureMsOf,
   idWindowMsOf,
   isProtected,
@@ -128,7 +128,7 @@ export interface TopicUndeletion {
 }
 
 /** A topic that is back, and its queues whose names other queues had taken meanwhile. */
-export interface UndeletedTopic {
+export interface UndeletedTopicDetails {
   readonly topic: TopicDetails;
   readonly renamedQueues: readonly { readonly from: string; readonly to: string }[];
 }
@@ -275,7 +275,7 @@ export class TopicService {
   }
 
   /** Brings a deleted topic back, or only checks whether it could come back. */
-  async undelete(restore: TopicUndeletion, call: Call): Promise<UndeletedTopic> {
+  async undelete(restore: TopicUndeletion, call: Call): Promise<UndeletedTopicDetails> {
     const { access, metadata, controller } = this.#options;
     const { isDryRun = false, ...wanted } = restore;
     const { name, newName = name } = wanted;
@@ -304,7 +304,10 @@ export class TopicService {
   }
 
   /** The deleted topics that the caller may describe: by name, and then the latest deletion first. */
-  listDeleted(prefix: string, { principal }: Pick<Call, "principal">): readonly DeletedTopic[] {
+  listDeleted(
+    prefix: string,
+    { principal }: Pick<Call, "principal">,
+  ): readonly DeletedTopicImage[] {
     const { access, metadata } = this.#options;
     checkCurrent(metadata);
     return restorableTopics(metadata.image)

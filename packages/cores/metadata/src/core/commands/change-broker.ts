@@ -159,7 +159,7 @@ function leftCount(image: MetadataImage, leaving: readonly BrokerId[]): number {
   return stayingBrokers(image).filter(({ brokerId }) => !leaving.includes(brokerId)).length;
 }
 
-/** Nobody can alter a deleted topic, so its replication factor follows the number of brokers. */
+/** Operators cannot alter a deleted topic, so its factor follows the number of brokers. */
 function shrinkDeletedTopics(image: MetadataImage, brokerCount: number): readonly MetadataRecord[] {
   return restorableTopics(image)
     .filter(({ replicationFactor }) => replicationFactor > brokerCount)

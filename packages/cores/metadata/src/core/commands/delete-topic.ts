@@ -2,7 +2,12 @@ import { accept, refuse, shape, type Shaped } from "@stratalog/base";
 import { DELETED_TOPIC_LIMITS, deletedTopicsNamed } from "../deleted-topics.ts";
 import { LEVEL } from "../feature-level.ts";
 import { counterShape, topicIdShape } from "../fields.ts";
-import { type DeletedTopic, type MetadataImage, topicByName, type TopicImage } from "../image.ts";
+import {
+  type DeletedTopicImage,
+  type MetadataImage,
+  topicByName,
+  type TopicImage,
+} from "../image.ts";
 import type { MetadataRecord } from "../records.ts";
 import { isOrphanedResultsTopic, isResultsTopic, resultsTopicOf } from "../results-topic.ts";
 import { erasureMsOf, topicSetting } from "../topic-config.ts";
@@ -21,7 +26,7 @@ export const deleteTopicShape = shape.object({
   topicId: shape.optional(shape.text),
   /** Without an existing topic of this name and id, it purges the deleted ones that have them. */
   isFinal: shape.optional(shape.flag),
-  /** See `TopicDeletion`. */
+  /** See `DeletionImage`. */
   sizeBytes: shape.optional(counterShape),
 });
 export type DeleteTopic = Shaped<typeof deleteTopicShape>;
@@ -73,7 +78,7 @@ export function handleDeleteTopic(
 function deletedTopicsMeant(
   image: MetadataImage,
   { name, topicId, isFinal = false }: DeleteTopic,
-): readonly DeletedTopic[] {
+): readonly DeletedTopicImage[] {
   if (!isFinal || isResultsTopic(name)) return [];
   const named = deletedTopicsNamed(image, name);
   if (topicId !== undefined) return named.filter((topic) => topic.topicId === topicId);

@@ -9,7 +9,7 @@ import {
   withResults,
 } from "../deleted-topics.ts";
 import { topicIdShape } from "../fields.ts";
-import type { DeletedTopic, MetadataImage } from "../image.ts";
+import type { DeletedTopicImage, MetadataImage } from "../image.ts";
 import type { MetadataRecord } from "../records.ts";
 import { replayMetadata } from "../replay.ts";
 import { SCHEDULE_LIMITS } from "../schedules/schedule-image.ts";
@@ -33,7 +33,7 @@ const TOPICS_MAX = 500;
 interface SharedLimit {
   readonly max: number;
   totalOf(topics: MetadataImage["topics"]): number;
-  amountOf(topic: DeletedTopic, image: MetadataImage): number;
+  amountOf(topic: DeletedTopicImage, image: MetadataImage): number;
 }
 
 const SHARED_LIMITS: readonly SharedLimit[] = [
@@ -58,7 +58,7 @@ const GROWING: ReadonlySet<MetadataRecord["type"]> = new Set([
 
 /** The command that purges these topics, or the first of very many. */
 export function purgeCommand(
-  topics: readonly DeletedTopic[],
+  topics: readonly DeletedTopicImage[],
   reason: PurgeReason,
 ): PurgeTopics & { readonly type: "purge-topics" } {
   const deletions = topics
@@ -83,7 +83,7 @@ export function handlePurgeTopics(
 /** The records that remove a deleted topic, with its queues' results. */
 export function purgeRecords(
   image: MetadataImage,
-  topic: DeletedTopic,
+  topic: DeletedTopicImage,
   reason: PurgeReason,
 ): readonly MetadataRecord[] {
   return withResults(image, topic).flatMap((each): readonly MetadataRecord[] => [
@@ -112,7 +112,7 @@ export function withRoom<Response>(
   if (deleted === undefined && !result.records.some(({ type }) => GROWING.has(type))) return result;
   const records = [...result.records];
   let image = records.reduce(replayMetadata, before);
-  const purge = (topics: readonly DeletedTopic[], reason: PurgeReason): void => {
+  const purge = (topics: readonly DeletedTopicImage[], reason: PurgeReason): void => {
     const added = topics.flatMap((topic) => purgeRecords(image, topic, reason));
     records.push(...added);
     image = added.reduce(replayMetadata, image);
@@ -121,20 +121,20 @@ export function withRoom<Response>(
   for (const limit of SHARED_LIMITS) {
     const excess = limit.totalOf(image.topics) + limit.totalOf(image.deletedTopics) - limit.max;
     if (excess <= 0) continue;
-    const amountOf = (topic: DeletedTopic): number => limit.amountOf(topic, image);
+    const amountOf = (topic: DeletedTopicImage): number => limit.amountOf(topic, image);
     purge(chooseToFree(restorableTopics(image), excess, amountOf), "limit");
   }
   return { ...result, records };
 }
 
 /** The latest deletion is spared, because it is the one that is most likely to be undone. */
-function surplusMinorTopics(image: MetadataImage, latest: TopicId): readonly DeletedTopic[] {
+function surplusMinorTopics(image: MetadataImage, latest: TopicId): readonly DeletedTopicImage[] {
   const topics = minorTopics(image).filter(({ topicId }) => topicId !== latest);
-  const amountOf = (topic: DeletedTopic): number => partitionCountOf(topic, image);
+  const amountOf = (topic: DeletedTopicImage): number => partitionCountOf(topic, image);
   const total = topics.reduce((sum, topic) => sum + amountOf(topic), 0);
   return chooseToFree(topics, total - DELETED_TOPIC_LIMITS.minorPartitions, amountOf);
 }
 
-function partitionCountOf(topic: DeletedTopic, image: MetadataImage): number {
+function partitionCountOf(topic: DeletedTopicImage, image: MetadataImage): number {
   return withResults(image, topic).reduce((sum, { partitions }) => sum + partitions.length, 0);
 }

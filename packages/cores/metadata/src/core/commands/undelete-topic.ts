@@ -1,7 +1,7 @@
 import { accept, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
 import { deletedTopicsNamed } from "../deleted-topics.ts";
 import { topicIdShape } from "../fields.ts";
-import type { DeletedTopic, MetadataImage } from "../image.ts";
+import type { DeletedTopicImage, MetadataImage } from "../image.ts";
 import { queuesNamed } from "../placed-queue.ts";
 import type { QueueImage } from "../queue-image.ts";
 import type { MetadataRecord } from "../records.ts";
@@ -61,7 +61,7 @@ export function handleUndeleteTopic(
 function deletedTopicOf(
   image: MetadataImage,
   { name, topicId }: UndeleteTopic,
-): DeletedTopic | Refusal {
+): DeletedTopicImage | Refusal {
   const named = isResultsTopic(name) ? [] : deletedTopicsNamed(image, name);
   const found = named.find((topic) => topicId === undefined || topic.topicId === topicId);
   if (found !== undefined) return found;
@@ -74,7 +74,7 @@ function deletedTopicOf(
 
 function refuseTakenName(
   image: MetadataImage,
-  topic: DeletedTopic,
+  topic: DeletedTopicImage,
   name: string,
 ): Refusal | undefined {
   if (!image.topicIds.has(name)) return undefined;
@@ -85,7 +85,7 @@ function refuseTakenName(
 /** The queue with a name that is free. Queues that share groups have made need no unique name. */
 function namedQueue(
   image: MetadataImage,
-  topic: DeletedTopic,
+  topic: DeletedTopicImage,
   queue: QueueImage,
   topicName: string,
 ): QueueImage | Refusal {
@@ -102,6 +102,6 @@ function namedQueue(
   return refuse("QUEUE_ALREADY_EXISTS", message, { queue: queue.name });
 }
 
-function adviceFor({ name }: DeletedTopic): string {
+function adviceFor({ name }: DeletedTopicImage): string {
   return `choose a free name with \`strata topic restore ${name} --as NAME\``;
 }

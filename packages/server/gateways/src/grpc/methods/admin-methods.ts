@@ -1,6 +1,6 @@
 import {
   DELETED_TOPIC_LIMITS,
-  type DeletedTopic,
+  type DeletedTopicImage,
   type TopicConfigOverrides,
   type TopicImage,
 } from "@stratalog/metadata";
@@ -170,7 +170,7 @@ function deletedTopicMethods({
   };
 }
 
-function deletedToWire({ name, topicId, partitions, deletion }: DeletedTopic) {
+function deletedToWire({ name, topicId, partitions, deletion }: DeletedTopicImage) {
   const { deletedMs: deletedAtMs, sizeBytes } = deletion;
   const restorableUntilMs = deletedAtMs + DELETED_TOPIC_LIMITS.keptMs;
   const partitionCount = partitions.length;
