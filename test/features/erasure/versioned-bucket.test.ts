@@ -7,7 +7,7 @@ import { S3Client } from "../../../packages/log/object-store/src/s3/s3-client.ts
 import { needsS3Server, S3Server } from "../../kit/outside/s3-server.ts";
 import { canRun } from "../../kit/skips.ts";
 import { strata } from "../../kit/strata/strata-process.ts";
-import { NEEDS_MINIO, startMinio } from "../archive/object-store/minio-server.ts";
+import { NEEDS_MINIO, startMinio } from "../../kit/outside/minio-server.ts";
 import { ErasingCluster, QUICK } from "./erasing-cluster.ts";
 
 const VERSIONING = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";

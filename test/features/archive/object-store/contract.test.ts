@@ -9,7 +9,7 @@ import { FlakyObjectStore } from "@stratalog/object-store/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { canRun } from "../../../kit/skips.ts";
 import { configuredStore, putForeignObjects } from "../../../kit/outside/configured-store.ts";
-import { KMS_KEY, NEEDS_MINIO, startMinio } from "./minio-server.ts";
+import { KMS_KEY, NEEDS_MINIO, startMinio } from "../../../kit/outside/minio-server.ts";
 import { TcpBalancer } from "../../../kit/faults/tcp-balancer.ts";
 import { needsS3Server, S3Server } from "../../../kit/outside/s3-server.ts";
 

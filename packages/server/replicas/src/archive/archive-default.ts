@@ -23,7 +23,7 @@ type Topics = MetadataImage["topics"];
 
 /**
  * Turns a broker's `remote.storage.default` into changes of the metadata. Older topics get their
- * backup when the default comes into force. Where it was in force before the upgrade, it covered only
+ * backup when the default comes into force. If it was on before the upgrade, it covered only
  * new topics, and the upgrade must not upload the others unasked.
  */
 export class ArchiveDefault {
@@ -77,7 +77,7 @@ export class ArchiveDefault {
   }
 
   /**
-   * The change that backs up the next topics. It waits while the store is still reaching the brokers
+   * The change that backs up the next topics. It waits while the store reaches the brokers
    * one restart at a time, because a broker without it would fail the health check between them.
    */
   async nextBackups() {

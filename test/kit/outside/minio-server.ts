@@ -3,10 +3,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { freePorts } from "../../../kit/clusters/free-ports.ts";
-import { condaProgram } from "../../../kit/outside/conda-program.ts";
-import { isRequired, type Requirement } from "../../../kit/skips.ts";
-import { eventually } from "../../../kit/waits/eventually.ts";
+import { freePorts } from "../clusters/free-ports.ts";
+import { condaProgram } from "./conda-program.ts";
+import { isRequired, type Requirement } from "../skips.ts";
+import { eventually } from "../waits/eventually.ts";
 
 const MINIO = condaProgram("minio", "minio");
 const [KEY_ID, SECRET] = ["test-key-id", "test-secret-key"];
