@@ -65,9 +65,6 @@ describe.each(["dryRun", "validateOnly"])("%s", (word) => {
     ["createTopic", (o) => admin.createTopic({ name: "new" }, o), { isNew: true }],
     ["createTopic, in the topic", (o) => admin.createTopic({ name: "new", ...o })],
     ["deleteTopic", (o) => admin.deleteTopic("orders", o)],
-    ["deleteRecords, after", (o) => admin.deleteRecords("orders", { before: "latest" }, o)],
-    ["resetOffsets, after", (o) => admin.resetOffsets("billing", { to: "latest" }, o)],
-    ["purge, after", (o) => mail().purge({ state: "waiting" }, o), { count: 3 }],
     [
       "addPartitions",
       (o) => admin.addPartitions("orders", 2, o),
@@ -130,6 +127,16 @@ describe.each(["dryRun", "validateOnly"])("%s", (word) => {
     const before = await state();
     const result = await change({ [word]: true });
     if (outcome[0] !== undefined) expect({ result }).toMatchObject({ result: outcome[0] });
+    expect(await state()).toEqual(before);
+  });
+
+  it.each<[string, Change]>([
+    ["deleteRecords", (o) => admin.deleteRecords("orders", { before: "latest" }, o)],
+    ["resetOffsets", (o) => admin.resetOffsets("billing", { to: "latest" }, o)],
+    ["purge", (o) => mail().purge({ state: "waiting" }, o)],
+  ])("after the last argument of %s is refused and changes nothing", async (_call, change) => {
+    const before = await state();
+    await expect(change({ [word]: true })).rejects.toThrow("move it into the argument before");
     expect(await state()).toEqual(before);
   });
 });

@@ -111,7 +111,8 @@ describe("a topic of two objects", () => {
       assign: [{ topic: "orders", partition: 0, offset: 0 }],
       autoOffsetReset: "earliest",
     });
-    const first = reading[Symbol.asyncIterator]().next();
+    const records = reading[Symbol.asyncIterator]();
+    const first = records.next();
     await expect
       .poll(() => said.join(), SOON)
       .toContain("waiting: offset 0 of orders/0 cannot be read");
@@ -123,6 +124,7 @@ describe("a topic of two objects", () => {
     expect([code, stdout]).toEqual([UNHEALTHY, expect.stringContaining("missing: offsets 0 to")]);
     expect((await strata(/strata (topic delete-records .*)/.exec(stdout)![1]!)).code).toBe(0);
     expect((await first).value.offset).toBeGreaterThan(0n);
+    await records.return();
     expect((await strata("archive verify --deep")).code).toBe(0);
     expect((await strata("cluster health --wait 20")).stdout).toBe("healthy\n");
   });

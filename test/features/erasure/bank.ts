@@ -52,7 +52,7 @@ export class Bank {
 
   async erase(log: Stratalog) {
     await using accounts = log.stream({ topic: this.topic });
-    return await accounts.delete("ann", { erase: true });
+    return await accounts.delete("ann", { erase: true, expected: "any" });
   }
 
   /** The neighbours have their events, offsets and revisions, and ann has only her mark. */

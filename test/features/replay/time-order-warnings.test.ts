@@ -35,7 +35,7 @@ beforeEach(() => {
   nowMs = Date.now() - DAY_MS;
   warnings = [];
   const warn = (_fields: unknown, text: string): void => {
-    if (text.includes("time order") && !text.startsWith("waiting: ")) warnings.push(text);
+    if (/time order|out of order/.test(text) && !text.startsWith("waiting: ")) warnings.push(text);
   };
   log = cluster.connect({ logger: { ...silentLogger, warn }, now: () => ++nowMs });
   return () => log.close();
@@ -233,8 +233,8 @@ describe("one record from a clock that is a day ahead", () => {
     nowMs += 2 * DAY_MS;
     await valuesOf(topic);
     expect(warnings).toEqual([
-      expect.stringMatching(/\/0 at offset 0 .* is ahead of .*\/0 at offset 1 .*LogAppendTime/),
-      expect.stringContaining("is ahead of"),
+      expect.stringMatching(/\/0 at offset 0 .* is in the future.*\/0 at offset 1 .*LogAppendTime/),
+      expect.stringContaining("is in the future"),
       expect.stringMatching(/\/0 at offset 1 .* comes after .*\/0 at offset 0 .*LogAppendTime/),
     ]);
   });

@@ -30,7 +30,9 @@ async function send(
   records: readonly Omit<ProducerRecord, "topic">[],
   compression: "none" | "gzip" | "zstd" = "none",
 ): Promise<void> {
-  await log.admin().createTopic({ name: topic, partitions: 3, ifNotExists: true });
+  if (!(await log.admin().listTopics()).some(({ name }) => name === topic)) {
+    await log.admin().createTopic({ name: topic, partitions: 3 });
+  }
   await using producer = log.producer({ compression });
   await Promise.all(records.map((record) => producer.send({ topic, ...record })));
 }

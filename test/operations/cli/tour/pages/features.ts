@@ -17,7 +17,7 @@ const COMMAND_OUTPUT: Readonly<Record<string, RegExp>> = {
   "docs/guides/queues/other-languages.md": /attempt 1: intro\.mp4/,
   "docs/guides/deduplication.md": /^[^{]*\{"scan":"s-1","parcel":"p-9"\}\n$/,
   "docs/guides/event-sourcing/key-index.md":
-    /p-9\t\{"type":"Delivered"\}\np-9\t\{"type":"Scanned".*\n$/,
+    /p-9\t\{"type":"Delivered"\}\np-9\t\{"type":"Scanned".*\nPARTITION +START\n$/,
   "docs/guides/event-sourcing/personal-data.md": /patients.*erasure\.ms/s,
   "docs/guides/compaction.md": /compacted to/i,
 };
