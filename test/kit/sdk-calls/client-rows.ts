@@ -57,8 +57,9 @@ export const CLIENT_ROWS: Readonly<Record<string, CallRow>> = {
   "Stratalog.stream": changes((o, { log }) => log.stream({ topic: "accounts", ...o }), []),
   "Stratalog.updateStreams": changes((o, { log }) => log.updateStreams(handler, o)),
   "Stratalog.replay": reads((o, { log }) => log.replay({ topic, ...o }), ["signal", "from"]),
-  "Stratalog.materialize": reads((o, { log }) =>
-    log.materialize({ topic: "accounts", fold: handler, ...o }),
+  "Stratalog.materialize": reads(
+    (o, { log }) => log.materialize({ topic: "accounts", fold: handler, ...o }),
+    ["signal", "from"],
   ),
   "Stratalog.project": changes(
     async (o, { log }) => {
