@@ -38,6 +38,7 @@ export function briefRuns(seed: number, minutes: number): readonly BriefRun[] {
     `rolling-restart --missed-mb 10 --limit-ms ${PATIENCE_MS}`,
     "soak --minutes 0.3 --interval 5 --stalled 10",
     "call-soak --calls 10000 --rounds 2",
+    "topic-churn --topics 400 --rounds 2",
     `group-histories --histories 200 --from ${seed}`,
     "group-restart --members 3 --partitions 6 --restarts 2 --rate 200",
     "queues in-hand --jobs 100",

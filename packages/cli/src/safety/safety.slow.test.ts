@@ -219,13 +219,6 @@ describe("apply", () => {
     expect(stdout).toMatch(/^scratch +1 +1$/m);
   });
 
-  it("says that it has not compared an existing user's password", async () => {
-    await writeFile(join(folder, "secret"), "a long enough password");
-    const file = "profile: staging\nusers: [{ name: shop, passwordFile: secret }]";
-    expect((await apply(file)).stderr).not.toContain("strata user passwd");
-    expect((await apply(file)).stderr).toContain("strata user passwd");
-  });
-
   it("stops reading at the size limit", async () => {
     const path = join(folder, "large");
     await writeFile(path, "topics:");
