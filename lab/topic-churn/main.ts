@@ -2,8 +2,8 @@
  * A test suite's worth of short-lived topics on one broker process:
  * `npm run lab -- topic-churn [--topics 10000] [--rounds 10]`, after `npm run build`.
  *
- * Eight clients create a topic each, write three records to it and delete it, again and again. After
- * each round it prints the broker's CPU time for a thousand topics, its memory after garbage
+ * Eight clients create a topic each, write three records to it and delete it, again and again.
+ * After each round it prints the broker's CPU time for a thousand topics, its memory after garbage
  * collections, and its files. CPU time and resident memory are measured only on Linux.
  */
 import { readFile } from "node:fs/promises";

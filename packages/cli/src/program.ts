@@ -5,7 +5,7 @@ import { addArchiveCommand } from "./archive/archive-command.ts";
 import { addBenchCommand } from "./bench/bench-command.ts";
 import { addBrokerCommand } from "./broker/broker-command.ts";
 import type { CliContext } from "./shared/cli-context.ts";
-import { mayChange } from "./shared/cluster-choice.ts";
+import { mayChangeCluster } from "./shared/cluster-choice.ts";
 import { addClusterCommand } from "./cluster/cluster-command.ts";
 import { addCompletionCommand } from "./completion/completion-command.ts";
 import { addConsoleCommand } from "./console/console-command.ts";
@@ -101,7 +101,7 @@ function createTree(context: CliContext): Command {
     .configureOutput({ outputError: (text, write) => write(withoutValue(text)) })
     .hook("preAction", (_root, command) => {
       if (command.options.some(({ long }) => long === "--profile"))
-        command.setOptionValue("mayChange", mayChange(command));
+        command.setOptionValue("mayChange", mayChangeCluster(command));
     })
     .exitOverride();
   for (const [heading, commands] of Object.entries(COMMAND_GROUPS)) {

@@ -59,7 +59,7 @@ export function addRestoreTopic(topic: Command, context: CliContext): void {
         const { runTopicRestore } = await import("./run-topic-restore.ts");
         return await runTopicRestore(name, options, context);
       }
-      // Whoever names a backup expects a plan, and not a change.
+      // An operator who names a backup expects a plan, and not a change.
       const flag = ofBackup.find(
         (each) => restore.getOptionValueSource(each.attributeName()) === "cli",
       );

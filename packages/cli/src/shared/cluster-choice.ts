@@ -31,7 +31,7 @@ const READING_COMMANDS = new Set([
 ]);
 
 /** Whether a command, with the options that it was given, may change its cluster. */
-export function mayChange(command: Command): boolean {
+export function mayChangeCluster(command: Command): boolean {
   const { dryRun, readOnly, group } = command.opts();
   if (dryRun === true || readOnly === true) return false;
   if (command.parent?.name() === "bench") return true;

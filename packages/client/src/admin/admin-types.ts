@@ -51,7 +51,7 @@ export interface TopicDescription {
   readonly isInternal: boolean;
   /** How many brokers hold each partition. */
   readonly replicationFactor: number;
-  /** Present if nobody chose its single replica, so that it gets three when a third broker joins. */
+  /** Present if its single replica is a default, so that it gets three when a third broker joins. */
   readonly growsWithCluster?: true;
   /** The partitions, sorted by number. */
   readonly partitions: readonly PartitionDescription[];

@@ -333,7 +333,7 @@ export interface TopicDescription {
   readonly misplacedKey: MisplacedKey | null;
   /** Why brokers do not compress its closed segments. Absent if they do. */
   readonly uncompressedReason?: string;
-  /** True if nobody chose its single replica, so that it gets three when a third broker joins. */
+  /** True if its single replica is a default, so that it gets three when a third broker joins. */
   readonly growsWithCluster: boolean;
 }
 

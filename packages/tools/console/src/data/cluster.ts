@@ -158,7 +158,7 @@ export async function listAllTopics(): Promise<readonly TopicSummary[]> {
   return topics;
 }
 
-export async function listDeletedTopics(): Promise<readonly DeletedTopic[]> {
+export async function listAllDeletedTopics(): Promise<readonly DeletedTopic[]> {
   const topics: DeletedTopic[] = [];
   let pageToken = "";
   do {

@@ -15,9 +15,9 @@ const SCHEDULED = "scheduled";
 const RETRY_MS = 200;
 
 /**
- * Deletes a topic with a group, a queue and a schedule, creates another of its name, and restores the
- * first. The second inherits nothing, and the first comes back as it was. The shared topics cannot
- * show this, because their clients would write to the second topic.
+ * Deletes a topic with a group, a queue and a schedule, creates another of its name, and restores
+ * the first. The second inherits nothing, and the first comes back as it was. The shared topics
+ * cannot show this, because their clients would write to the second topic.
  */
 export const reusedName: Workload = {
   open: (simulation) => {

@@ -10,8 +10,8 @@ const ABSENCES_MS = [0, 50, 400, 1_500];
 const RETRY_MS = 100;
 
 /**
- * An operator deletes topics that are in use, and restores them. It has no rule of its own: those of
- * the other workloads must hold as if the topic had only been unavailable.
+ * An operator deletes topics that are in use, and restores them. It has no rule of its own: those
+ * of the other workloads must hold as if the topic had only been unavailable.
  */
 export const undoneDeletions: Workload<SharedTopic> = {
   // The simulated deadlines of erasures are so short that a deleted topic would be purged to keep them.

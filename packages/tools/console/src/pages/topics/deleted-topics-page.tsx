@@ -5,7 +5,7 @@ import { useLoaded } from "../../browser/loading.ts";
 import { linkTo, navigate } from "../../browser/route.ts";
 import { plural } from "../../core/count-text.ts";
 import { callApi } from "../../data/api.ts";
-import { listDeletedTopics } from "../../data/cluster.ts";
+import { listAllDeletedTopics } from "../../data/cluster.ts";
 import { Button, isSearched, NameSearch, TextField } from "../../components/controls.tsx";
 import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
 import { FormDialog, openDialog } from "../../components/dialog.tsx";
@@ -44,13 +44,13 @@ const COLUMNS: readonly TableColumn<DeletedTopic>[] = [
 
 /** Leads to the deleted topics, if there are any. */
 export function DeletedTopicsLink() {
-  const count = useLoaded(listDeletedTopics, [], LIST_MS).data?.length ?? 0;
+  const count = useLoaded(listAllDeletedTopics, [], LIST_MS).data?.length ?? 0;
   if (count === 0) return null;
   return <a href={linkTo(["topics"], { show: "deleted" })}>{plural(count, "deleted topic")}</a>;
 }
 
 export function DeletedTopicsPage() {
-  const loaded = useLoaded(listDeletedTopics, [], LIST_MS);
+  const loaded = useLoaded(listAllDeletedTopics, [], LIST_MS);
   const topics = loaded.data;
   const found = (topics ?? []).filter(({ name }) => isSearched(name));
   // The latest deletion is the one that is most likely to be undone.
