@@ -11,7 +11,7 @@ import {
   readSetAside,
   type SetAsideLog,
 } from "@stratalog/log-store";
-import { allGroups, type PlacedGroup } from "@stratalog/metadata";
+import { allGroups, type PlacedGroup, shownTopicName } from "@stratalog/metadata";
 import { StateSnapshotStore } from "@stratalog/state-machine";
 
 /** The files of a partition's replica that was set aside. */
@@ -74,5 +74,5 @@ function describedPlace({ kind, topic, partition }: GroupDescriptor): Place | un
 function currentPlace(placed: PlacedGroup | undefined): Place | undefined {
   const { topic, address } = placed ?? {};
   if (topic?.kind !== "clients" || address?.type !== "partition") return undefined;
-  return { topic: topic.name, partition: address.partition };
+  return { topic: shownTopicName(topic), partition: address.partition };
 }

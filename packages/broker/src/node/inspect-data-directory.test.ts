@@ -3,11 +3,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { groupNumber, silentLogger, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
 import { ManualTime, runsOn } from "@stratalog/base/testing";
+import { STORED_METADATA_PREFIX } from "@stratalog/controller";
 import { LevelKeyValueStore } from "@stratalog/level-store";
 import { type Frame, LogStore, NodeFileSystem } from "@stratalog/log-store";
 import { createFrame } from "@stratalog/log-store/testing";
+import { LEVEL, metadataFormat, topicByName } from "@stratalog/metadata";
+import { ModelCluster } from "@stratalog/metadata/testing";
 import { encodeTransactionEnd, testBatch } from "@stratalog/partition/testing";
 import { patchBaseOffset, patchLeaderEpoch } from "@stratalog/record-batch";
+import { StateSnapshotStore } from "@stratalog/state-machine";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { exportDataDirectory, inspectDataDirectory } from "./inspect-data-directory.ts";
 
@@ -30,7 +34,10 @@ function threeRecords(): Entry {
 }
 
 /** Appends to the log of orders/2. */
-async function writeLog(entries: readonly Entry[], { keep = false } = {}): Promise<void> {
+async function writeLog(
+  entries: readonly Entry[],
+  { keep = false, number = 5, topicId = undefined as string | undefined } = {},
+): Promise<void> {
   const keyValue = await LevelKeyValueStore.open(join(directory, "kv"));
   const time = new ManualTime();
   const store = await LogStore.open({
@@ -45,8 +52,8 @@ async function writeLog(entries: readonly Entry[], { keep = false } = {}): Promi
       throw error;
     },
   });
-  const group = groupNumber(5);
-  const topic = { topic: "orders", partition: 2 };
+  const group = groupNumber(number);
+  const topic = { topic: "orders", partition: 2, ...(topicId && { topicId }) };
   if (store.group(group) === undefined) {
     await store.createGroup({ group, kind: "partition", replicaEpoch: 1, ...topic });
   }
@@ -188,6 +195,29 @@ it("exports the kept files of a topic that the cluster has lost, also while the 
   expect(await exported({ isKeptOnly: true })).toEqual(all);
   expect(await exported({ isKeptOnly: true, topics: ["other"] })).toEqual([]);
   await open.close();
+});
+
+it("keeps deleted and renamed topics apart from the topic that has their name now", async () => {
+  const cluster = new ModelCluster([undefined], { featureLevel: LEVEL.deletedTopics });
+  for (const [at, value] of ["x", "y"].entries()) {
+    cluster.createTopic("orders", 3);
+    const { topicId } = topicByName(cluster.image, "orders")!;
+    const entry: Entry = { kind: "data", span: 1, payload: testBatch({ values: [value] }) };
+    await writeLog([entry], { number: 6 + at, topicId });
+    cluster.run({ type: "delete-topic", name: "orders" });
+  }
+  cluster.run({ type: "undelete-topic", name: "orders", newName: "orders-old" });
+  const keyValue = await LevelKeyValueStore.open(join(directory, "kv"));
+  const data = metadataFormat.encodeSnapshot(cluster.image);
+  await new StateSnapshotStore(keyValue, STORED_METADATA_PREFIX).save({ index: 1, term: 0, data });
+  await keyValue.close();
+
+  const valuesOf = async (topic: string) => (await exportedValues({ topics: [topic] })).values;
+  expect(await valuesOf("orders")).toBe("abc");
+  expect(await valuesOf("orders(deleted)")).toBe("x");
+  expect(await valuesOf("orders-old")).toBe("y");
+  const { groups } = await exportDataDirectory(directory, () => {});
+  expect(groups.map(({ descriptor }) => descriptor.topic)).toContain("orders-old");
 });
 
 it("names kept files whose topic it cannot tell, instead of skipping them", async () => {

@@ -1,7 +1,8 @@
 import { access, constants, cp, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { CodedError, type KeyValueStore } from "@stratalog/base";
+import { CodedError, type KeyValueStore, type TopicId } from "@stratalog/base";
+import { loadImage, STORED_METADATA_PREFIX } from "@stratalog/controller";
 import { hasListedLock, LevelKeyValueStore } from "@stratalog/level-store";
 import {
   type Frame,
@@ -12,8 +13,10 @@ import {
   type LogReport,
   NodeFileSystem,
 } from "@stratalog/log-store";
+import { shownTopicName, storedTopic } from "@stratalog/metadata";
 import { TransactionScan } from "@stratalog/partition";
 import { decodeBatch, loadCodec } from "@stratalog/record-batch";
+import { StateSnapshotStore } from "@stratalog/state-machine";
 import { exportSetAside, type OldFilesReport } from "./export-set-aside.ts";
 
 /** A record as stored in a data directory. */
@@ -225,16 +228,39 @@ async function readPartitions(
     if (frame.kind === "data") exported.add(group);
     take(frame, { group, replicaEpoch, topic, partition });
   };
+  const withPresentName = await presentNames(deps.keyValue);
   const report = await inspectLogs({
     ...deps,
-    onFrame: (frame, log) => {
+    onFrame: (frame, descriptor) => {
+      const log = withPresentName(descriptor);
       if (!isSetAsideOnly && isWanted(log.topic ?? "")) onFrame(frame, log);
     },
   });
   const shouldRead = (group: number): boolean => isSetAsideOnly || !exported.has(group);
   const oldFiles = await exportSetAside({ ...deps, isWanted, shouldRead, onFrame });
   const problems = [...report.problems, ...oldFiles.flatMap((files) => files.problems)];
-  return { ...report, problems, oldFiles };
+  const groups = report.groups.map((each) => ({
+    ...each,
+    descriptor: withPresentName(each.descriptor),
+  }));
+  return { ...report, groups, problems, oldFiles };
+}
+
+/**
+ * A log knows only the name that its topic had when the log was created. By that name, an export
+ * would mix a deleted or renamed topic with the one that has its name now.
+ */
+async function presentNames(
+  keyValue: KeyValueStore,
+): Promise<(log: GroupDescriptor) => GroupDescriptor> {
+  const snapshots = new StateSnapshotStore(keyValue, STORED_METADATA_PREFIX);
+  // Damaged metadata must not keep anyone from saving the records.
+  const stored = await loadImage(snapshots).catch(() => undefined);
+  return (log) => {
+    // The cast is safe: a malformed id finds no topic.
+    const topic = stored && storedTopic(stored.image, (log.topicId ?? "") as TopicId);
+    return topic === undefined ? log : { ...log, topic: shownTopicName(topic) };
+  };
 }
 
 /**
