@@ -8,6 +8,8 @@ export interface TopicsView {
   namesWithPrefix(prefix: string): readonly string[];
   /** Whether a whole name matches a member's regular expression. */
   matches(pattern: string, name: string): boolean;
+  /** Whether a topic is deleted, and can still be restored. Absent: none is. */
+  isRestorable?(topicId: TopicId): boolean;
 }
 
 /** The fields of a topic that a group needs. */

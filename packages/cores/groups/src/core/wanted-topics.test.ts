@@ -182,6 +182,23 @@ describe("offsets of a topic without subscribers", () => {
     expect([...group().offsets.values()].map(({ topic }) => topic)).toEqual(["orders"]);
     expect([...group().begun.keys()]).toEqual([id("orders")]);
   });
+
+  it("stay while their topic is deleted and can be restored", () => {
+    join(A, { topics: ["orders"] });
+    const member = { memberId: A, memberEpoch: 1 };
+    const offsets = [{ topic: "orders", partition: 1, offset: 5, metadata: "" }];
+    attempt({ type: "commit-offsets", groupId: GROUP, member, offsets });
+    nowMs += 8 * DAY_MS;
+    topics.delete("orders");
+    attempt({ type: "topics-changed", deleted: [] });
+    const expiry = (isRestorable: boolean) =>
+      handleGroupCommand(state, expire, {
+        nowMs,
+        topics: { ...view, isRestorable: () => isRestorable },
+      });
+    expect(expiry(true)).toMatchObject({ records: [] });
+    expect(expiry(false)).toMatchObject({ response: { withOffsets: [GROUP] } });
+  });
 });
 
 describe("many groups that want many topics", () => {

@@ -76,6 +76,7 @@ export function topicsView(metadata: { readonly image: MetadataImage }): TopicsV
   };
   return {
     matches: matchesPattern,
+    isRestorable: (topicId) => metadata.image.deletedTopics.has(topicId),
     namesWithPrefix: (prefix) => names().filter((name) => name.startsWith(prefix)),
     byName(name) {
       const topic = topicByName(metadata.image, name);

@@ -49,7 +49,7 @@ export function handleExpireGroups(
   for (const group of state.groups.values()) {
     if (records.length >= EXPIRED_PER_RUN_MAX) break;
     if (kept !== undefined && group.offsets.size > 0) continue;
-    expireUnsubscribed(records, group, beforeMs);
+    expireUnsubscribed(records, group, beforeMs, context);
     if (lastUsedMs(group, beforeMs) > beforeMs) continue;
     records.push({ type: "group-deleted", groupId: group.groupId });
   }
@@ -83,15 +83,21 @@ function excessGroups(state: GroupsState, beforeMs: number, kept: KeptGroups): r
 
 /**
  * For a group with members, adds the records that delete the offsets of each topic with no
- * subscriber and no commit after `beforeMs`.
+ * subscriber and no commit after `beforeMs`. A deleted topic has lost its subscribers only until
+ * it is restored, so its offsets stay.
  */
-function expireUnsubscribed(records: GroupRecord[], group: Group, beforeMs: number): void {
+function expireUnsubscribed(
+  records: GroupRecord[],
+  group: Group,
+  beforeMs: number,
+  context: GroupContext,
+): void {
   const { groupId, members, topics, offsets } = group;
   if (members.size === 0) return;
   const lastCommits = new Map<TopicId, number>();
   for (const [key, { committedMs }] of offsets) {
     const { topicId } = parsePartitionKey(key);
-    if (topics.has(topicId)) continue;
+    if (topics.has(topicId) || context.topics.isRestorable?.(topicId) === true) continue;
     lastCommits.set(topicId, Math.max(committedMs, lastCommits.get(topicId) ?? 0));
   }
   for (const key of pendingKeys(group)) lastCommits.delete(parsePartitionKey(key).topicId);
