@@ -72,12 +72,12 @@ describe("a topic", () => {
     await admin.addPartitions(name, 3);
   });
 
-  it("takes its files with it when it is deleted, and begins at 0 when it is made again", async () => {
+  it("takes its files with it when it is deleted for good, and begins at 0 when it is made again", async () => {
     const before = await groupDirectories();
     await client.admin().createTopic({ name: "short-lived", partitions: 3 });
     await fill("short-lived", 30);
     expect((await groupDirectories()).length).toBe(before.length + 3);
-    await client.admin().deleteTopic("short-lived");
+    await client.admin().deleteTopic("short-lived", { now: true });
     await until(
       "the directories are removed",
       async () => (await groupDirectories()).length === before.length,
