@@ -17,6 +17,7 @@ const PROPERTIES_OF_OTHER_FILES: Readonly<Record<string, readonly string[]>> = {
   Message: [".type"],
   PartitionSnapshot: [".version"],
   Progress: [".id"],
+  TopicImage: [".deletion"],
   ProgressList: [".items"],
   QueueState: [".locks"],
   ReplicaProgress: [".highWatermark", ".replication"],

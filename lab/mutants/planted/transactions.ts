@@ -166,7 +166,7 @@ export const PLANTED_IN_TRANSACTIONS: readonly TransactionMutant[] = [
   {
     id: "a missing topic is taken for deleted",
     path: "packages/server/coordinators/src/transactions/partition-of-group.ts",
-    find: "group < image.nextGroup && ",
+    find: "group >= image.nextGroup || ",
     replace: "",
     test: COORDINATOR_TEST,
   },

@@ -69,7 +69,7 @@ export async function startGuardedBroker(relayed?: {
       await root
         .admin()
         .createTopic({ name, partitions: 1, replicationFactor: 1, ifNotExists: true });
-      await root.admin().createQueue({ name, ifNotExists: true });
+      await root.admin().createQueue({ name, from: "earliest", ifNotExists: true });
       await untilServed(owner, "ProduceService", "produce", { topic: name, records: [{}] });
       await untilServed(owner, "GroupService", "findCoordinator", { groupId: name });
       await untilServed(owner, "GroupService", "commitOffsets", {

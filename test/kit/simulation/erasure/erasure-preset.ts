@@ -191,7 +191,7 @@ class Erasures implements WorkloadRun {
     const query = { topic: "orders", partition: 0, offsets: [mark], topicId: "", clusterId: "" };
     const { erasures } = present(cluster.machine(id).services, "services");
     const waitsFor = await erasures.waitsFor(query, CALL);
-    for (const { kind } of waitsFor) coverage.add(WAITS[kind]);
+    for (const { kind } of waitsFor) if (kind !== "results") coverage.add(WAITS[kind]);
     if (waitsFor.length > 0) return waitsFor.map(({ message }) => message);
     cluster.note(`broker ${id} confirms the mark at offset ${mark}`);
     coverage.add("confirmation");

@@ -8,7 +8,7 @@ test("a copy that begins after its broker has answered is found by the second ro
   const erased = { log: { erasedOffset: 10, isDamaged: false } };
   const local = {
     brokerId: brokerId(1),
-    view: { image: { brokers: new Map([[1, {}]]), topics: new Map() } },
+    view: { image: { brokers: new Map([[1, {}]]), topics: new Map(), deletedTopics: new Map() } },
     calls: { handle: () => {} },
     logs: {
       group: () => ({ descriptor: { replicaEpoch: 1 } }),
