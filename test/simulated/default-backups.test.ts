@@ -52,6 +52,7 @@ async function found(settings: string[], { level = BUILD_FEATURE_LEVELS.max } = 
       await cluster.reach(() => (cluster.image.featureLevel > BASE_LEVEL ? [] : ["the old level"]));
       await cluster.pass(WHILE_MS);
     },
+    hasBase: () => [...store.objects.keys()].some((name) => name.includes("/whole/")),
     isArchived: () => isArchived(topicByName(cluster.image, "orders").config),
     isUploaded: () => [...store.objects.values()].some((bytes) => hasText(bytes, "order-29")),
     needsDefault: () =>
@@ -102,6 +103,25 @@ it.each([{ "index.keys": "true" }, { "cleanup.policy": "compact" }])(
     expect(rig.cluster.leaderNow(0).describe().archive).toMatchObject({ isWhole: true });
   },
 );
+
+it("retention reaches the base of a topic that was compacted before it became tiered", async () => {
+  const rig = await found([STORE, "remote.backup.retention.ms=0"]);
+  const { cluster } = rig;
+  await rig.fill();
+  await rig.alter({ "cleanup.policy": "compact" });
+  for (const machine of cluster.machines) machine.aheadMs += 8 * 86_400_000;
+  await cluster.pass(WHILE_MS);
+  expect(rig.hasBase()).toBe(true);
+  await rig.alter({ "cleanup.policy": "delete" });
+  await rig.alter({ "local.retention.bytes": "0" });
+  await cluster.produce(0, ["later"]);
+  await cluster.pass(WHILE_MS);
+  expect(await cluster.read(0)).toEqual([...VALUES, "later"]);
+  await rig.alter({ "retention.ms": "1000" });
+  await cluster.pass(3 * WHILE_MS);
+  expect(await cluster.read(0)).not.toContain(VALUES[0]);
+  expect([rig.hasBase(), rig.isUploaded()]).toEqual([false, false]);
+});
 
 it("an older store gets no further topic until the default is set and the upgrade is finished", async () => {
   const rig = await found([STORE, "remote.storage.default=false"], { level: BASE_LEVEL });

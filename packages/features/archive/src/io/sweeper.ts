@@ -135,7 +135,8 @@ export class Sweeper {
         if (object.endOffset <= floor) return true;
         return hasErased ? object.firstOffset < erasedEnd : "stop";
       });
-      if (!state.isWhole) continue;
+      // A tiered partition has a base only if it was compacted while it had a default backup.
+      if (!state.isWhole && base === undefined) continue;
       await remove(basesPrefix(clusterId, place), (listed) => {
         if (base === undefined || !listed.name.startsWith(base)) {
           return !isOwn || listed.name < baseFolder(place, open);
@@ -146,7 +147,9 @@ export class Sweeper {
   }
 
   #needsNewListing(state: ArchiveState): boolean {
-    if (obsoleteEndOf(state) > state.startOffset || this.oldest === undefined) return false;
+    if (this.oldest === undefined) return false;
+    // A whole partition's retention follows its log. A tiered one's needs the objects after the base.
+    if (state.isWhole && obsoleteEndOf(state) > state.startOffset) return false;
     return this.oldest.needsNewListing(state);
   }
 
