@@ -30,7 +30,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version-file: .node-version
       - run: npm run setup
       - name: Run the simulator
         # Shorter than the job's limit, so that the log of a run that hangs is uploaded too.

@@ -45,7 +45,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version-file: .node-version
       - if: matrix.stage == 'grpc' || startsWith(matrix.stage, 'kafka-')
         uses: actions/setup-go@v6
         with:
@@ -80,7 +80,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version-file: .node-version
       - run: npm run setup
       - run: npm run lab -- chaos --minutes 60
       - name: Upload the logs of the failed seeds

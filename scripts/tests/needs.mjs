@@ -17,7 +17,7 @@ export const NEEDS = /** @type {const} */ ([
   "kubernetes",
   "minio",
   // Only .ci/run reads this one.
-  "node-26",
+  "node-20",
   "openssl",
   "postgres",
   "promtool",

@@ -21,7 +21,7 @@ const SCRIPT = join(repositoryRoot, ".ci/run");
 const NODE_DEPENDENT_TESTS = readFileSync(SCRIPT, "utf8").match(/(?<=^ {2})\S+\.test\.ts$/gm);
 const ALL_SUITES = [
   "npm test",
-  `npm test -- ${NODE_DEPENDENT_TESTS.join(" ")} on Node 26`,
+  `npm test -- ${NODE_DEPENDENT_TESTS.join(" ")} on Node 20`,
   "npm run test:system",
 ];
 
@@ -40,8 +40,8 @@ function standIns({ isEquipped, failing }: Machine, folder: string): Record<stri
     `echo "npm $*${suffix}" >>"$CALLS"; [ "npm $*${suffix}" != "${failing}" ]`;
   return {
     "bin/npm": npm(""),
-    "newest/npm": npm(" on Node 26"),
-    "bin/node": isEquipped ? `echo "${folder}/newest"` : "exit 1",
+    "oldest/npm": npm(" on Node 20"),
+    "bin/node": isEquipped ? `echo "${folder}/oldest"` : "exit 1",
     "bin/git": 'mkdir "${@: -1}"',
     "bin/sudo": 'shift; "$@"',
     "bin/timeout": 'shift; "$@"',
@@ -61,7 +61,7 @@ function makeClone({ missing }: Machine, folder: string): string {
 function runCi(machine: Machine, args: string[] = []) {
   const folder = mkdtempSync(join(tmpdir(), "stratalog-ci-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  for (const name of ["bin", "newest"]) mkdirSync(join(folder, name));
+  for (const name of ["bin", "oldest"]) mkdirSync(join(folder, name));
   for (const name of REAL) {
     const path = execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim();
     symlinkSync(path, join(folder, "bin", name));
@@ -76,7 +76,7 @@ function runCi(machine: Machine, args: string[] = []) {
   return { status: result.status, output: result.stdout + result.stderr, calls };
 }
 
-it.for([undefined, "", "browser,s3,node-26"])(
+it.for([undefined, "", "browser,s3,node-20"])(
   "runs every suite where all programs are there, with STRATALOG_REQUIRE=%s",
   (required) => {
     const { status, output, calls } = runCi({ isEquipped: true, required });
@@ -90,18 +90,18 @@ it.for([undefined, "", "release"])(
   (required) => {
     expect(runCi({ isEquipped: false, required })).toEqual({
       status: 0,
-      output: "Skipped: npm test on Node 26.\nChromium could not be installed.\n",
+      output: "Skipped: npm test on Node 20.\nChromium could not be installed.\n",
       calls: ["npm test", "apt-get", "npm run test:system"],
     });
   },
 );
 
-it.for(["node-26", "s3, node-26 ,browser"])(
-  "fails without Node 26 if %s is required",
+it.for(["node-20", "s3, node-20 ,browser"])(
+  "fails without Node 20 if %s is required",
   (required) => {
     expect(runCi({ isEquipped: false, required })).toEqual({
       status: 1,
-      output: expect.stringContaining("Node 26 cannot be skipped"),
+      output: expect.stringContaining("Node 20 cannot be skipped"),
       calls: ["npm test"],
     });
   },
@@ -109,7 +109,7 @@ it.for(["node-26", "s3, node-26 ,browser"])(
 
 it.for([
   ["quick", "npm test"],
-  ["node-26", "npm test on Node 26"],
+  ["node-20", "npm test on Node 20"],
   ["system --shard=1/3", "npm run test:system -- --shard=1/3"],
 ])("runs the part %s alone, and fails with it", ([part, call]) => {
   const args = part.split(" ");
@@ -117,7 +117,7 @@ it.for([
   expect(runCi({ isEquipped: true, failing: call }, args).status).toBe(1);
 });
 
-it("fails before any test if a test that it names for Node 26 has moved", () => {
+it("fails before any test if a test that it names for Node 20 has moved", () => {
   const missing = NODE_DEPENDENT_TESTS.at(-1);
   expect(runCi({ isEquipped: true, missing })).toEqual({
     status: 1,
