@@ -13,10 +13,11 @@ vi.mock("node:net", async (original) => {
 });
 
 it.each([
-  ["no option", false],
-  ["handle", true],
-  ["onread", true],
-])("reads every byte on a Node that ignores %s", async (option, isCopying) => {
+  ["no option", ArrayBuffer, false],
+  ["no option", SharedArrayBuffer, false],
+  ["handle", ArrayBuffer, true],
+  ["onread", ArrayBuffer, true],
+])("reads every byte on a Node that ignores %s, into %o", async (option, Memory, isCopying) => {
   node.ignoredOption = option;
   const body = Buffer.from(Uint32Array.from({ length: 50_000 }, (_, at) => at).buffer);
   const server = createServer().listen(0, "127.0.0.1");
@@ -25,7 +26,7 @@ it.each([
   connect(server.address().port, "127.0.0.1").end(body);
   const [accepted] = await once(server, "connection");
   accepted.constructor = Socket;
-  const memory = Buffer.alloc(body.length + 1);
+  const memory = Buffer.from(new Memory(body.length + 1));
   let position = 0;
   const socket = readSocket(accepted, {
     target: () => memory.subarray(position),

@@ -1,4 +1,4 @@
-import { Socket } from "node:net";
+import { type OnReadOpts, Socket, type SocketConstructorOpts } from "node:net";
 
 /** Provides the memory that a socket is read into. */
 export interface SocketReading {
@@ -7,6 +7,8 @@ export interface SocketReading {
   /** `count` bytes were written to the start of the target. */
   filled(count: number): void;
 }
+
+const SPARE_BYTES = 256 * 1024;
 
 /** The part of Node's connection handle that is used here. */
 interface Handle {
@@ -32,16 +34,7 @@ function moveHandle(accepted: Socket, reading: SocketReading): Socket | undefine
   const handle = handleOf(accepted);
   if (handle === undefined) return undefined;
   // Node's types lack this option; Node's own cluster module uses it the same way.
-  const options = {
-    handle,
-    onread: {
-      buffer: (): Uint8Array => reading.target(),
-      callback: (count: number): boolean => {
-        reading.filled(count);
-        return true;
-      },
-    },
-  } as unknown as ConstructorParameters<typeof Socket>[0];
+  const options = { handle, onread: readsInto(reading) } as unknown as SocketConstructorOpts;
   Reflect.set(accepted, "_handle", null);
   // The public `pending` says that a socket has no connection.
   const moved = accepted.pending ? trySocket(options) : undefined;
@@ -54,7 +47,24 @@ function moveHandle(accepted: Socket, reading: SocketReading): Socket | undefine
   return moved;
 }
 
-function trySocket(options: ConstructorParameters<typeof Socket>[0]): Socket | undefined {
+/** Node 26.15 crashes if `onread` gives it shared memory, so bytes for such a target are copied. */
+function readsInto(reading: SocketReading): OnReadOpts {
+  let spare: Uint8Array | undefined;
+  return {
+    buffer: (): Uint8Array => {
+      const target = reading.target();
+      const isShared = target.buffer instanceof SharedArrayBuffer;
+      return isShared ? (spare ??= new Uint8Array(SPARE_BYTES)) : target;
+    },
+    callback: (count, memory): boolean => {
+      if (memory === spare) copyInto(reading, memory.subarray(0, count));
+      else reading.filled(count);
+      return true;
+    },
+  };
+}
+
+function trySocket(options: SocketConstructorOpts): Socket | undefined {
   try {
     return new Socket(options);
   } catch {
