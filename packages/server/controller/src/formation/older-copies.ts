@@ -57,10 +57,7 @@ export class OlderCopies {
     readonly clock: Clock;
     readonly logger: Logger;
   }) {
-    this.storedMarks = new StoredMarks(options.marks, (broker) => {
-      const registered = this.#brokers.get(broker)?.incarnation;
-      return registered === undefined || this.#voidStarts.has(registered) ? undefined : registered;
-    });
+    this.storedMarks = new StoredMarks(options.marks, (id) => this.#brokers.get(id)?.incarnation);
     this.#self = options.self;
     this.#incarnation = options.incarnation;
     this.#voters = options.voters;
@@ -92,6 +89,7 @@ export class OlderCopies {
     if (!isOlderCopy(incarnation, registered) && !this.storedMarks.exposes(hello)) return undefined;
     if (!this.#voidStarts.has(registered) && this.#isClusterRestored()) {
       this.#voidStarts = new Set(Array.from(this.#brokers.values(), (each) => each.incarnation));
+      this.storedMarks.discard();
       const message =
         "the data directories of most controller voters are older copies: the cluster was restored, " +
         "and what was stored after the copies is gone";

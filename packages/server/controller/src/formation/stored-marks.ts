@@ -10,8 +10,9 @@ import { type Confirmation, showsLess, supersedes } from "./confirmation.ts";
 export class StoredMarks {
   readonly #marks: Map<number, Confirmation>;
   readonly #registered: (broker: BrokerId) => string | undefined;
+  #isDiscarded = false;
 
-  /** `registered` returns the start of a broker that the cluster relies on, if there is one. */
+  /** `registered` returns the start that the metadata has of a broker. */
   constructor(
     marks: readonly Confirmation[],
     registered: (broker: BrokerId) => string | undefined,
@@ -25,8 +26,18 @@ export class StoredMarks {
     return [...this.#marks.values()].filter((mark) => this.#counts(mark));
   }
 
+  /**
+   * Forgets the marks, and takes no others, once the cluster is known to be restored. Its metadata
+   * may go back to a start from which they stem, and they would then keep a current broker out.
+   */
+  discard(): void {
+    this.#isDiscarded = true;
+    this.#marks.clear();
+  }
+
   /** Takes a stored mark that a peer passes on, and returns whether it was kept. */
   hear(next: Confirmation): boolean {
+    if (this.#isDiscarded) return false;
     const held = this.#marks.get(next.brokerId);
     const isKnown = held?.incarnation === next.incarnation && held.syncedBatch >= next.syncedBatch;
     if (isKnown || !this.#counts(next) || !this.#yields(held, next)) return false;
