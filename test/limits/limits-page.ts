@@ -60,6 +60,11 @@ topic\` with the reason, and purges a topic early in these cases:
 
 Where there is a choice, topics go in the order of their size times their lifetime, lowest first.
 
+The backup of a topic that is purged, or deleted with \`--now\`, stays for \`remote.delete.delay.ms\`.
+If it has records of an unfinished erasure, the whole backup goes an hour before that erasure's
+deadline at the latest, or after three quarters of a deadline below four hours. If no replica of a
+partition answered at the deletion, it stays for at most a quarter of \`erasure.ms\` from then on.
+
 ## Racks
 
 The brokers assign a group's partitions without regard to its members' racks (KIP-881). With more

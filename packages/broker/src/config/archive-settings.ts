@@ -98,8 +98,8 @@ export const archiveSettings = {
   "remote.delete.delay.ms": whole(0, Number.MAX_SAFE_INTEGER)
     .default(7 * DAY_MS)
     .describe(
-      "How long the archive of a deleted topic is kept. The default rises to " +
-        "`remote.backup.retention.ms` if that is longer.",
+      "How long the archive of a deleted topic is kept, unless an erasure is due sooner. " +
+        "The default rises to `remote.backup.retention.ms` if that is longer.",
     ),
 };
 

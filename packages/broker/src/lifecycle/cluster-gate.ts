@@ -39,8 +39,9 @@ export interface ClusterServices {
   readonly repairs: Repairs;
   readonly scrub: Scrub;
   readonly erasures: Erasures;
+  readonly unfinished: Pick<DeletionBackups, "debtOf">;
   readonly stores: StoreReplacements;
-  readonly archive: { readonly finalBackups: DeletionBackups };
+  readonly archive: { readonly finalBackups: Pick<DeletionBackups, "backUp"> };
   readonly contents: PartitionContents;
   readonly queueLeaders: QueueLeaders;
   readonly queueActivity: QueueActivity;
@@ -140,7 +141,10 @@ export class ClusterGate {
     this.repairs = { request: async (...request) => formed().repairs.request(...request) };
     this.scrub = scrubGate(() => formed().scrub);
     this.erasures = { waitsFor: async (...mark) => formed().erasures.waitsFor(...mark) };
-    this.backups = { backUp: async (...call) => formed().archive.finalBackups.backUp(...call) };
+    this.backups = {
+      backUp: async (...call) => formed().archive.finalBackups.backUp(...call),
+      debtOf: async (...call) => formed().unfinished.debtOf(...call),
+    };
     this.contents = {
       hasRecords: async (...query) => formed().contents.hasRecords(...query),
       sizeBytes: async (...query) => formed().contents.sizeBytes(...query),

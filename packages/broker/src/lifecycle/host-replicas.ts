@@ -28,6 +28,7 @@ import {
   ReplicaHealth,
   ReplicaRegistry,
   serveCutEventStores,
+  type UnfinishedErasures,
 } from "@stratalog/replicas";
 import {
   type Drains,
@@ -70,6 +71,7 @@ export interface HostedReplicas {
   readonly repairs: Repairs;
   readonly scrub: Scrub;
   readonly erasures: ErasureCheck;
+  readonly unfinished: UnfinishedErasures;
   readonly stores: StoreReplacements;
   readonly queueLeaders: QueueLeaders;
   readonly queueActivity: QueueActivity;
@@ -91,7 +93,7 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
   // A broker with a full disk is sent the partitions' log starts, so that it can delete records.
   const fullDisks = watchFullDisks(deps, (broker) => logStarts.sendTo(broker));
   const cleaning = openCleaner(deps, () => ({ archive, replicas }));
-  const { cleaner, eraser, erasures } = cleaning;
+  const { cleaner, eraser, erasures, unfinished } = cleaning;
   const queues = hostQueues(deps, census);
   const archive = hostArchive(deps, groups, (): ReplicaRegistry => replicas);
   const grace = new RetentionGrace(view, clock);
@@ -135,7 +137,7 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
   addArchiveMetrics(deps.metrics, archive, () => census().archives);
   stops.add("replicas", () => replicas.stop());
   const { drains, elections, moves } = moveLeaderships(deps, { replicas, fullDisks });
-  const repairs = openRepairs(deps, replicas, (broker) => drains.maintenanceLeftMs(broker), eraser);
+  const repairs = openRepairs(deps, replicas, (id) => drains.maintenanceLeftMs(id), cleaning);
   const stores = openStoreReplacements(deps, archive, replicas, moves);
   const damage = await healDamage(deps, replicas, moves);
   const { scrub } = damage;
@@ -143,7 +145,7 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
   const health = watchHealth(deps, replicas, { ...cleaning, archive, grace, damage });
   const queuePorts = { queueLeaders: queues.serve(replicas), queueActivity: queues.activity };
   const upkeep = { drains, elections, repairs, stores, health, archive, scrub, erasures };
-  return { replicas, coordinator: groups, transactions, ...queuePorts, ...upkeep };
+  return { replicas, coordinator: groups, transactions, unfinished, ...queuePorts, ...upkeep };
 }
 
 interface HealthSources extends ReturnType<typeof openCleaner> {

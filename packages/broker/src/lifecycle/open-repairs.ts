@@ -5,6 +5,7 @@ import {
   type ReplicaRegistry,
   type RunningRepairs,
   startRepairs,
+  type UnfinishedErasures,
 } from "@stratalog/replicas";
 import type { Repairs } from "@stratalog/services";
 import { oncePerScrape } from "../telemetry/broker-metrics.ts";
@@ -15,7 +16,7 @@ export function openRepairs(
   deps: JoinedDependencies,
   replicas: ReplicaRegistry,
   maintenanceLeftMs: (broker: BrokerId) => number,
-  eraser: Eraser,
+  { eraser, unfinished }: { readonly eraser: Eraser; readonly unfinished: UnfinishedErasures },
 ): Repairs {
   const { environment, config, storage, storedMetadata, stops, controller } = deps;
   const repairs = startRepairs(localBrokerOf(deps), {
@@ -30,6 +31,7 @@ export function openRepairs(
     freeBytes: () => storage.freeSpace.bytes,
     reserveBytes: config.storage.diskReserveBytes,
     isErasureStuck: (group) => isErasureStuck(eraser, group),
+    unfinished,
     wallClock: environment.clock,
     logger: environment.logger.child({ part: "repair" }),
   });

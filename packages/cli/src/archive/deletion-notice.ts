@@ -15,6 +15,7 @@ export interface DeletionNotice {
 /** What is known of a topic's uploads. A call that fails or is denied leaves its fields empty. */
 interface Uploads {
   readonly partitionCount: number;
+  readonly hasErasure: boolean;
   /** A partition is missing until its archive has begun. */
   readonly partitions: ReadonlyMap<number, PartitionArchive>;
   readonly brokers: readonly BrokerStore[];
@@ -35,6 +36,7 @@ export async function topicDeletionNotice(
     delayMs === undefined
       ? "the brokers' remote.delete.delay.ms"
       : `${formatSpan(delayMs)} (remote.delete.delay.ms)`;
+  const limit = uploads.hasErasure ? ", or less if an erasure is unfinished" : "";
   const ends = await optionalAnswer((call) => admin.describeEnds(topic, call), signal);
   const [hold] = holdLines(ends.value ?? []);
   const all = Array.from({ length: uploads.partitionCount }, (_, partition) => partition);
@@ -43,7 +45,7 @@ export async function topicDeletionNotice(
     uploadObstacle(uploads, behind) ?? (hold && `uploads stop at an open transaction, and ${hold}`);
   return {
     warning: obstacle && `warning: the archive may lack its newest records: ${obstacle}`,
-    outcome: `its objects stay in the archive for ${time}. Until then, \`strata topic restore\` brings back the uploaded records`,
+    outcome: `its objects stay in the archive for ${time}${limit}. Until then, \`strata topic restore\` brings back the uploaded records`,
   };
 }
 
@@ -88,6 +90,9 @@ async function describeUploads(
   const partitions = ofTopic.value ?? ofCluster.value?.topics[0]?.partitions ?? [];
   return {
     partitionCount: described.partitions.length,
+    hasErasure: described.config.some(
+      ({ name, value }) => name === "erasure.ms" && Number(value) >= 0,
+    ),
     partitions: new Map(partitions.map((each) => [each.partition, each])),
     brokers: ofCluster.value?.brokers ?? [],
   };

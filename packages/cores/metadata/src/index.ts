@@ -14,6 +14,7 @@ export {
 } from "./core/archive-topic-config.ts";
 export { lacksDefaultBackup, staysWhole } from "./core/commands/change-archive.ts";
 export { purgeCommand, withoutDeletedTopics } from "./core/commands/purge-topics.ts";
+export type { DeletedArchive } from "./core/cluster-archive.ts";
 export * from "./core/deleted-topics.ts";
 export { markGrowingTopics } from "./core/commands/migrate.ts";
 export { explainRefusal, migratedMsOf, refusePeer } from "./core/migration.ts";

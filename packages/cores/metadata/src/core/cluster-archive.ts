@@ -22,5 +22,7 @@ export const deletedArchiveShape = shape.exact({
   name: shape.text,
   /** When the controller's leader first saw the deletion. */
   sinceMs: shape.optional(shape.integer(0)),
+  /** The objects have records of an unfinished erasure, and go at this time at the latest. */
+  erasureDueMs: shape.optional(shape.integer()),
 });
 export type DeletedArchive = Shaped<typeof deletedArchiveShape>;

@@ -59,6 +59,8 @@ import { createTopicShape, handleCreateTopic, type TopicCreated } from "./comman
 import {
   deleteTopicShape,
   handleDeleteTopic,
+  handleReviseDeletion,
+  reviseDeletionShape,
   type TopicDeleted,
   topicDeletedShape,
 } from "./commands/delete-topic.ts";
@@ -97,6 +99,7 @@ export const controllerCommandShape = shape.tagged({
   "create-topic": createTopicShape,
   "delete-topic": deleteTopicShape,
   "undelete-topic": undeleteTopicShape,
+  "revise-deletion": reviseDeletionShape,
   "purge-topics": purgeTopicsShape,
   "add-partitions": addPartitionsShape,
   "alter-topic-config": alterTopicConfigShape,
@@ -134,6 +137,7 @@ export interface ControllerResponses {
   readonly "create-topic": TopicCreated;
   readonly "delete-topic": TopicDeleted;
   readonly "undelete-topic": TopicUndeleted;
+  readonly "revise-deletion": Done;
   readonly "purge-topics": Done;
   readonly "add-partitions": PartitionsAdded;
   readonly "alter-topic-config": { readonly config: TopicConfigOverrides };
@@ -183,6 +187,7 @@ export const CONTROLLER_RESPONSE_SHAPES: {
   }),
   "delete-topic": topicDeletedShape,
   "undelete-topic": topicUndeletedShape,
+  "revise-deletion": doneShape,
   "purge-topics": doneShape,
   "add-partitions": shape.object({
     previousPartitionCount: shape.integer(1),
@@ -245,11 +250,10 @@ function decide(
     case "create-topic":
       return handleCreateTopic(image, command, context);
     case "delete-topic":
-      return handleDeleteTopic(image, command, context);
     case "undelete-topic":
-      return handleUndeleteTopic(image, command);
+    case "revise-deletion":
     case "purge-topics":
-      return handlePurgeTopics(image, command);
+      return decideDeletion(image, command, context);
     case "add-partitions":
       return handleAddPartitions(image, command, context);
     case "alter-topic-config":
@@ -294,6 +298,28 @@ function decide(
       return handleReplaceStore(image, command);
     case "change-archive":
       return handleChangeArchive(image, withoutType(command));
+    default:
+      return unreachable(command, "controller command");
+  }
+}
+
+function decideDeletion(
+  image: MetadataImage,
+  command: Extract<
+    ControllerCommand,
+    { type: "delete-topic" | "undelete-topic" | "revise-deletion" | "purge-topics" }
+  >,
+  context: ControllerContext,
+): CommandResult<ControllerResponse> {
+  switch (command.type) {
+    case "delete-topic":
+      return handleDeleteTopic(image, command, context);
+    case "undelete-topic":
+      return handleUndeleteTopic(image, command);
+    case "revise-deletion":
+      return handleReviseDeletion(image, command);
+    case "purge-topics":
+      return handlePurgeTopics(image, command);
     default:
       return unreachable(command, "controller command");
   }

@@ -119,6 +119,8 @@ export interface DeletionImage {
   readonly deletedMs: number;
   /** The plain size of one copy at that time. Absent if a partition's leader did not answer. */
   readonly sizeBytes?: number;
+  /** Present while an erasure is unfinished: after a purge, the archive must go at this time. */
+  readonly erasureDueMs?: number;
 }
 
 /** A topic that was deleted and is not purged yet, so that it can be restored. */

@@ -68,11 +68,15 @@ export const metadataRecordShape = shape.tagged({
   "topic-config-changed": shape.exact({ topicId: topicIdShape, config: textMapShape }),
   /** A final deletion. */
   "topic-deleted": shape.exact({ topicId: topicIdShape }),
-  /** A deletion that frees the name and keeps the replicas. One of the next two follows it. */
+  /**
+   * A deletion that frees the name and keeps the replicas. It is repeated when `erasureDueMs`
+   * changes, and one of the next two ends it.
+   */
   "topic-soft-deleted": shape.exact({
     topicId: topicIdShape,
     deletedMs: shape.integer(),
     sizeBytes: shape.optional(counterShape),
+    erasureDueMs: shape.optional(shape.integer()),
   }),
   "topic-undeleted": shape.exact({ topicId: topicIdShape, name: shape.text }),
   /** The name and the reason are for the brokers' log. */

@@ -127,10 +127,9 @@ function withDeletedTopics(
 ): MetadataImage {
   const { topicId: id } = record;
   if (record.type === "topic-soft-deleted") {
-    const { deletedMs, sizeBytes } = record;
-    const deletion = { deletedMs, ...(sizeBytes !== undefined && { sizeBytes }) };
+    const { type: _type, topicId: _id, ...deletion } = record;
     const deletedTopics = image.deletedTopics.with(id, { ...topicOf(image, id), deletion });
-    return { ...withoutTopic(image, id), deletedTopics };
+    return { ...(image.topics.has(id) ? withoutTopic(image, id) : image), deletedTopics };
   }
   const { deletion: _, ...topic } = present(image.deletedTopics.get(id), `deleted topic ${id}`);
   const without = { ...image, deletedTopics: image.deletedTopics.without(id) };

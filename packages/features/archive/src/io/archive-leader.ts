@@ -59,6 +59,11 @@ export class ArchiveLeader {
     return this.#owed && this.#context.bucket.options.clock.monotonicMs() - this.#owed.sinceMs;
   }
 
+  /** Undefined until this leader has deleted the objects that a base replaces. */
+  get sweptErasedOffset(): number | undefined {
+    return this.#sweeper.erasedOffset;
+  }
+
   /** The summary of the oldest objects, or undefined if the archive's start has moved since. */
   get oldest() {
     const { oldest } = this.#sweeper;
@@ -102,7 +107,8 @@ export class ArchiveLeader {
     const { erasedOffset = 0 } = replica.log;
     // After a repair has lowered the log's offset, the replica's next pass is what is awaited.
     const owedOffset = Math.min(erasedOffset, this.#owed?.erasedOffset ?? 0);
-    if (state.startOffset < state.endOffset && this.#sweeper.erasedOffset < owedOffset) return;
+    const sweptOffset = this.#sweeper.erasedOffset ?? 0;
+    if (state.startOffset < state.endOffset && sweptOffset < owedOffset) return;
     const sinceMs = bucket.options.clock.monotonicMs();
     this.#owed = owesBase(state, erasedOffset) ? { erasedOffset, sinceMs } : undefined;
   }

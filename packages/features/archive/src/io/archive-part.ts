@@ -128,6 +128,11 @@ export class ArchivePart implements KeyedPart, ArchiveChecks, ArchivedErasures {
     return this.#state !== undefined;
   }
 
+  get erasedOffset(): number | undefined {
+    if (this.#state?.isOn !== true) return undefined;
+    return this.#running?.leader?.sweptErasedOffset ?? this.#state.base?.erasedOffset ?? 0;
+  }
+
   get erasureOwedMs(): number | undefined {
     return this.#running?.leader?.erasureOwedMs;
   }

@@ -38,7 +38,7 @@ export class Sweeper {
   hasRestorePoint = false;
   oldest: OldestObjects | undefined;
   /** The erased offset of the base whose predecessors the last sweep has deleted. */
-  erasedOffset = 0;
+  erasedOffset: number | undefined;
   readonly #context: ArchiveContext;
   readonly #term: number;
   readonly #kept: KeptObjects;

@@ -28,6 +28,8 @@ export interface BackupLag {
 export interface ArchivedErasures {
   /** Whether the partition has an archive, or had one. */
   readonly wasArchived: boolean;
+  /** The archive has carried out the marks below this offset. Undefined without an archive. */
+  readonly erasedOffset: number | undefined;
   /** On the leader: for how long the archive has had records that the log has erased. */
   readonly erasureOwedMs: number | undefined;
   /**

@@ -47,8 +47,8 @@ export class ArchiveDeletions {
       if (deletions.some(({ sinceMs }) => sinceMs === undefined)) {
         await this.#options.submit({ deletedMs: Math.floor(clock.wallMs()) });
       }
-      for (const { topicId, sinceMs = Infinity } of deletions) {
-        if (nowMs < sinceMs + delayMs) continue;
+      for (const { topicId, sinceMs, erasureDueMs = Infinity } of deletions) {
+        if (sinceMs === undefined || nowMs < Math.min(sinceMs + delayMs, erasureDueMs)) continue;
         // The uploads of the topic's last leaders may arrive until then.
         const quietMs = sinceMs + bucket.limits.resweepMs;
         const folders = owned.map((clusterId) => topicFolder(clusterId, topicId));

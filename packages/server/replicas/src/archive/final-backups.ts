@@ -65,7 +65,7 @@ interface Options {
 }
 
 /** Brings the backup up to date before a deletion: the records, the metadata and the progress. */
-export class FinalBackups implements DeletionBackups {
+export class FinalBackups implements Pick<DeletionBackups, "backUp"> {
   readonly #local: LocalBroker;
   readonly #options: Options;
 

@@ -1,4 +1,10 @@
-import { type KeyValueStore, type Logger, Semaphore, shape } from "@stratalog/base";
+import {
+  type GroupNumber,
+  type KeyValueStore,
+  type Logger,
+  Semaphore,
+  shape,
+} from "@stratalog/base";
 import type { CompactionFilter } from "@stratalog/log-store";
 import { Cleaner, Eraser, type EraserOptions } from "@stratalog/partition";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
@@ -6,6 +12,7 @@ import { LoadWatch } from "../copy/load-watch.ts";
 import type { ErasedArchives } from "../erasure/archive-erasure-check.ts";
 import { ErasureCheck, erasingPartitions } from "../erasure/erasure-check.ts";
 import { ResultEraser } from "../erasure/result-eraser.ts";
+import { UnfinishedErasures } from "../erasure/unfinished-erasures.ts";
 import { SNAPSHOT_KEYS } from "../hosting/open-partition.ts";
 import type { LocalBroker } from "../local-broker.ts";
 import { CleanerPace, type CleanerPaceOptions } from "./cleaner-pace.ts";
@@ -47,6 +54,7 @@ export interface RunningCleaner {
   readonly cleaner: Cleaner;
   readonly eraser: Eraser;
   readonly erasures: ErasureCheck;
+  readonly unfinished: UnfinishedErasures;
   readonly stalls: CompactionWatch;
   /** Time that compaction has waited for its budget. */
   throttledMs(): number;
@@ -79,11 +87,9 @@ export function startCleaner(
       ),
   });
   eraser.start();
-  const results = new ResultEraser(local, {
-    ...options.erasing,
-    runningReplica: (group) => archives().replicas.runningReplica(group),
-    logger: options.logger,
-  });
+  const runningReplica = (group: GroupNumber) => archives().replicas.runningReplica(group);
+  const { logger, erasing } = options;
+  const results = new ResultEraser(local, { ...erasing, runningReplica, logger });
   results.start();
   const cleaner = new Cleaner({
     ...shared,
@@ -100,6 +106,7 @@ export function startCleaner(
     cleaner,
     eraser,
     erasures: new ErasureCheck(local, eraser, results, archives),
+    unfinished: new UnfinishedErasures(local, { eraser, results, runningReplica, ...erasing.time }),
     stalls,
     throttledMs: () => pace.throttledMs,
     stop: async () => {

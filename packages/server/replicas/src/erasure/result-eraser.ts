@@ -137,6 +137,13 @@ export class ResultEraser {
     return waits;
   }
 
+  /** Gives marks to the results of all jobs that are erased by now, if this broker leads them. */
+  async searchNow(results: GroupNumber): Promise<void> {
+    const erased = erasedQueues(this.#local.view.image).find((one) => one.group === results);
+    const led = erased && this.#ledResults(erased);
+    if (led !== undefined) await this.#search(led);
+  }
+
   async #askLeader(
     group: GroupNumber,
     partition: number,

@@ -18,9 +18,12 @@ import {
   withResults,
 } from "@stratalog/metadata";
 import type { Controller } from "@stratalog/services";
+import type { UnfinishedErasures } from "../erasure/unfinished-erasures.ts";
 
 const INTERVAL_MS = 1_000;
 const SUBMIT_TIMEOUT_MS = 3_000;
+/** How often the controller asks which erasures of deleted topics are unfinished. */
+const REVISION_MS = 10_000;
 /** Deleted topics leave this share of a broker's space free, so that fast writers find room. */
 const FREE_SHARE = 0.1;
 /** A topic that would free less than this share of the missing space is not worth losing for it. */
@@ -46,6 +49,7 @@ interface DeletedTopicWatchOptions {
   readonly measureDisk: () => Promise<DiskSpace>;
   /** Whether this broker's replica of a group is about to miss the deadline of an erasure. */
   readonly isErasureStuck: (group: GroupNumber) => boolean;
+  readonly unfinished: Pick<UnfinishedErasures, "debtOf">;
   /** The clock that dates deletions. */
   readonly wallClock: Clock;
   readonly clock: Clock;
@@ -55,7 +59,8 @@ interface DeletedTopicWatchOptions {
 
 /**
  * Purges the deleted topics that are in this broker's way, because its disk needs the room or an
- * erasure cannot wait. On the controller it also purges those whose day has passed.
+ * erasure cannot wait. On the controller it also purges those whose day has passed, and notes
+ * which erasures a purge would leave in the archive.
  */
 export class DeletedTopicWatch {
   readonly #options: DeletedTopicWatchOptions;
@@ -64,6 +69,7 @@ export class DeletedTopicWatch {
   #timer: Timer | undefined;
   #isPurging = false;
   #freedAtMs = -Infinity;
+  #revisedAtMs = -Infinity;
 
   constructor(options: DeletedTopicWatchOptions) {
     this.#options = options;
@@ -84,7 +90,9 @@ export class DeletedTopicWatch {
     const { view, timers, logger } = this.#options;
     this.#timer = afterPeriod(timers, INTERVAL_MS, () => {
       this.#schedule();
-      if (this.#isPurging || view.image.deletedTopics.size === 0) return;
+      if (view.image.deletedTopics.size === 0) return;
+      void this.#revise();
+      if (this.#isPurging) return;
       this.#isPurging = true;
       void this.#round()
         .catch((error: unknown) => logger.debug({ error }, "deleted topics could not be purged"))
@@ -104,6 +112,27 @@ export class DeletedTopicWatch {
     const crowding = this.#crowding(topics, await this.#options.measureDisk());
     await this.#purge(crowding, "disk");
     if (crowding.length > 0) this.#freedAtMs = clock.monotonicMs();
+  }
+
+  /** Runs beside the purges, which must not wait for a broker that does not answer. */
+  async #revise(): Promise<void> {
+    const { view, client, clock, isController, unfinished, logger } = this.#options;
+    if (!isController() || clock.monotonicMs() - this.#revisedAtMs < REVISION_MS) return;
+    this.#revisedAtMs = Infinity;
+    const limit = { timeoutMs: SUBMIT_TIMEOUT_MS };
+    try {
+      for (const topic of restorableTopics(view.image)) {
+        const { topicId, deletion } = topic;
+        const { dueMs, isSure } = await unfinished.debtOf(topic, limit.timeoutMs);
+        if (!isSure || dueMs === deletion.erasureDueMs) continue;
+        const { deletedMs } = deletion;
+        const due = dueMs !== undefined && { erasureDueMs: dueMs };
+        await client.submit({ type: "revise-deletion", topicId, deletedMs, ...due }, limit);
+      }
+    } catch (error) {
+      logger.debug({ error }, "the erasures of deleted topics could not be noted");
+    }
+    this.#revisedAtMs = clock.monotonicMs();
   }
 
   async #purge(topics: readonly DeletedTopicImage[], reason: PurgeReason): Promise<void> {

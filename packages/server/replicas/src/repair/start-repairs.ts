@@ -7,6 +7,7 @@ import {
 } from "@stratalog/base";
 import type { FileSystem } from "@stratalog/log-store";
 import type { Controller, Repairs, RepairsView } from "@stratalog/services";
+import type { UnfinishedErasures } from "../erasure/unfinished-erasures.ts";
 import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
 import type { LocalBroker } from "../local-broker.ts";
 import { REPAIR_REPORT } from "./broker-report.ts";
@@ -39,6 +40,7 @@ export interface RepairOptions {
   readonly reserveBytes: number;
   /** Whether this broker's replica of a group is about to miss the deadline of an erasure. */
   readonly isErasureStuck: (group: GroupNumber) => boolean;
+  readonly unfinished: UnfinishedErasures;
   /** Measures the age of files that were set aside, and of deletions. */
   readonly wallClock: Clock;
   readonly logger: Logger;

@@ -1,3 +1,4 @@
+import type { TopicImage } from "@stratalog/metadata";
 import type { Call } from "../call.ts";
 
 /** A topic that is about to be deleted, or only the first records of one of its partitions. */
@@ -14,4 +15,6 @@ export interface DeletionBackups {
    * still lacks. Resolves with the time that it took. Rejects only if the call was cancelled.
    */
   backUp(deletion: PendingDeletion, call: Omit<Call, "principal">): Promise<number>;
+  /** `dueMs` is when the topic's backup must go, because it has records of an unfinished erasure. */
+  debtOf(topic: TopicImage, timeoutMs: number): Promise<{ readonly dueMs: number | undefined }>;
 }

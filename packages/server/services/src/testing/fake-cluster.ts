@@ -255,6 +255,10 @@ export class FakeCluster
     return Promise.resolve(0);
   }
 
+  debtOf(): Promise<{ readonly dueMs: undefined }> {
+    return Promise.resolve({ dueMs: undefined });
+  }
+
   replaceStore(): Promise<StoreReplacement> {
     return Promise.resolve({ url: "", isNeeded: false, partitions: [] });
   }

@@ -58,8 +58,8 @@ import { topicSettings, type TopicSettingDetails } from "./topic-settings.ts";
 import { topicSizeBytes } from "./topic-size.ts";
 import { describeTopic, isInternal, type TopicDetails } from "./topic-view.ts";
 
-/** A deletion waits this long for its topic's size, and otherwise goes ahead without it. */
-const SIZE_WAIT_MS = 2_000;
+/** A deletion waits this long for its topic's size and for its erasures, and then goes ahead. */
+const ANSWER_WAIT_MS = 2_000;
 
 /** Defaults for a new topic. */
 export interface TopicCreationDefaults {
@@ -258,13 +258,19 @@ export class TopicService {
     if (isProtected(topic?.config ?? {}))
       await checkUnprotected(this.#options, name, "it cannot be deleted", call);
     const isMeasured = !isFinal && metadata.image.featureLevel >= LEVEL.deletedTopics;
-    const sizeMs = Math.ceil(Math.min(SIZE_WAIT_MS, call.timeoutMs / 4));
+    const waitMs = Math.ceil(Math.min(ANSWER_WAIT_MS, call.timeoutMs / 4));
     const [backupMs = 0, sizeBytes] = await Promise.all([
       topic && backups.backUp({ topic: name, spentMs }, call),
-      topic && isMeasured ? topicSizeBytes(this.#options, topic, sizeMs) : undefined,
+      topic && isMeasured ? topicSizeBytes(this.#options, topic, waitMs) : undefined,
     ]);
+    // This comes last, so that it also finds the erasures that were made during the upload.
+    const { dueMs: erasureDueMs } = (topic && (await backups.debtOf(topic, waitMs))) ?? {};
     const timeoutMs = Math.max(1, call.timeoutMs - backupMs);
-    const measured = { ...command, ...(sizeBytes !== undefined && { sizeBytes }) };
+    const measured = {
+      ...command,
+      ...(sizeBytes !== undefined && { sizeBytes }),
+      ...(erasureDueMs !== undefined && { erasureDueMs }),
+    };
     const deleted = await controller.submit(measured, { timeoutMs });
     await this.#follow({ ...call, timeoutMs }, () =>
       isFinal

@@ -65,10 +65,14 @@ export function lacksDefaultBackup({ kind, config }: TopicImage): boolean {
 }
 
 /** What the deletion of a topic leaves behind, if it was ever archived. */
-export function noteDeletedArchive(topic: TopicImage): readonly MetadataRecord[] {
+export function noteDeletedArchive(
+  topic: TopicImage,
+  erasureDueMs?: number,
+): readonly MetadataRecord[] {
   const { topicId, name, config, archiveGeneration } = topic;
   const hasObjects = isArchived(config) || archiveGeneration !== undefined;
-  return hasObjects ? [{ type: "deleted-archive-noted", deleted: { topicId, name } }] : [];
+  const deleted = { topicId, name, ...(erasureDueMs !== undefined && { erasureDueMs }) };
+  return hasObjects ? [{ type: "deleted-archive-noted", deleted }] : [];
 }
 
 /**

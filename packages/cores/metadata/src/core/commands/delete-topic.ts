@@ -1,4 +1,4 @@
-import { accept, refuse, shape, type Shaped } from "@stratalog/base";
+import { accept, type Done, refuse, shape, type Shaped } from "@stratalog/base";
 import { DELETED_TOPIC_LIMITS, deletedTopicsNamed } from "../deleted-topics.ts";
 import { LEVEL } from "../feature-level.ts";
 import { counterShape, topicIdShape } from "../fields.ts";
@@ -26,10 +26,18 @@ export const deleteTopicShape = shape.object({
   topicId: shape.optional(shape.text),
   /** Without an existing topic of this name and id, it purges the deleted ones that have them. */
   isFinal: shape.optional(shape.flag),
-  /** See `DeletionImage`. */
+  /** For these two, see `DeletionImage`. */
   sizeBytes: shape.optional(counterShape),
+  erasureDueMs: shape.optional(shape.integer()),
 });
 export type DeleteTopic = Shaped<typeof deleteTopicShape>;
+
+/** Changes `erasureDueMs` of a deleted topic, unless it was restored or purged meanwhile. */
+export const reviseDeletionShape = shape.object({
+  topicId: topicIdShape,
+  deletedMs: shape.integer(),
+  erasureDueMs: shape.optional(shape.integer()),
+});
 
 /** The topic that was deleted. A final deletion has no time. */
 export const topicDeletedShape = shape.object({
@@ -59,20 +67,33 @@ export function handleDeleteTopic(
       topicId,
     });
   }
+  const { sizeBytes, erasureDueMs } = command;
   if (command.isFinal === true || !canBeKept(image, topic)) {
-    return accept([{ type: "topic-deleted", topicId }, ...noteDeletedArchive(topic)], { topicId });
+    const archive = noteDeletedArchive(topic, erasureDueMs);
+    return accept([{ type: "topic-deleted", topicId }, ...archive], { topicId });
   }
   const earlierMs = deletedTopicsNamed(image, name)[0]?.deletion.deletedMs ?? -Infinity;
   const deletedMs = Math.max(Math.floor(nowMs), earlierMs + 1);
-  const { sizeBytes } = command;
+  const due = erasureDueMs !== undefined && { erasureDueMs };
   const type = "topic-soft-deleted";
   const records: MetadataRecord[] = [
-    { type, topicId, deletedMs, ...(sizeBytes !== undefined && { sizeBytes }) },
+    { type, topicId, deletedMs, ...(sizeBytes !== undefined && { sizeBytes }), ...due },
   ];
   for (const results of queues.flatMap((queue) => resultsTopicOf(image, queue) ?? [])) {
     records.push({ type, topicId: results.topicId, deletedMs });
   }
   return accept(records, { topicId, restorableUntilMs: deletedMs + DELETED_TOPIC_LIMITS.keptMs });
+}
+
+export function handleReviseDeletion(
+  image: MetadataImage,
+  { topicId, deletedMs, erasureDueMs }: Shaped<typeof reviseDeletionShape>,
+): CommandResult<Done> {
+  const deletion = image.deletedTopics.get(topicId)?.deletion;
+  if (deletion?.deletedMs !== deletedMs) return accept([], {});
+  const { erasureDueMs: _, ...kept } = deletion;
+  const due = erasureDueMs !== undefined && { erasureDueMs };
+  return accept([{ type: "topic-soft-deleted", topicId, ...kept, ...due }], {});
 }
 
 function deletedTopicsMeant(

@@ -88,7 +88,7 @@ export function purgeRecords(
 ): readonly MetadataRecord[] {
   return withResults(image, topic).flatMap((each): readonly MetadataRecord[] => [
     { type: "topic-purged", topicId: each.topicId, name: each.name, reason },
-    ...noteDeletedArchive(each),
+    ...noteDeletedArchive(each, topic.deletion.erasureDueMs),
   ]);
 }
 

@@ -34,10 +34,14 @@ export function withResultsTopics<Response>(
   for (const id of topicIds) {
     const topic = image.topics.get(id);
     const keeping = topic?.queues?.filter(({ keepResultsMs }) => keepResultsMs !== undefined) ?? [];
+    const dueMs = image.deletedArchives.get(id)?.erasureDueMs;
     for (const queue of before.topics.get(id)?.queues ?? []) {
       const old = resultsTopicOf(before, queue);
       if (old === undefined || keeping.some(({ number }) => number === queue.number)) continue;
-      records.push({ type: "topic-deleted", topicId: old.topicId }, ...noteDeletedArchive(old));
+      records.push(
+        { type: "topic-deleted", topicId: old.topicId },
+        ...noteDeletedArchive(old, dueMs),
+      );
     }
     if (topic === undefined) continue;
     for (const queue of keeping) {
