@@ -53,8 +53,9 @@ topic\` with the reason, and purges a topic early in these cases:
 - A broker's free space falls below twice \`disk.reserve.bytes\` plus a tenth of its logs and free
   space. If all deleted topics together cannot make up for that, those that would free less than
   1% of the missing space stay.
-- An erasure in the topic is still held up after three quarters of its deadline, for example by
-  an unfinished job.
+- An erasure in the topic cannot finish, because of an unfinished job, paused uploads, damage or a
+  pass that keeps failing. The topic goes an hour before the erasure's deadline, but no sooner than an
+  hour after its deletion. For an \`erasure.ms\` below four hours, both times are a quarter of it.
 - A partition of the topic has lost its majority for good, or cannot leave a decommissioned
   broker.
 

@@ -2,7 +2,7 @@
 import { encodeUtf8 } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
 import { topicByName } from "@stratalog/metadata";
-import { MemoryObjectStore } from "@stratalog/object-store";
+import { MemoryObjectStore, StoreFailure } from "@stratalog/object-store";
 import { BatchBuilder, ERASE_HEADER } from "@stratalog/record-batch";
 import { describe, expect, it, onTestFailed, onTestFinished } from "vitest";
 import { CALL } from "../kit/simulation/changing-cluster.ts";
@@ -132,5 +132,63 @@ describe("the backup of a topic that is gone for good", () => {
     expect(rig.hasBackup()).toBe(true);
     await cluster.pass(WITHIN_MS / 6);
     expect(rig.hasBackup()).toBe(false);
+  });
+});
+
+describe("a deleted topic with an unfinished erasure", () => {
+  it.each(["an unfinished job", "paused uploads"])(
+    "is purged from the disks and the archive in time, if the erasure waits for %s",
+    async (obstacle) => {
+      const isJob = obstacle === "an unfinished job";
+      const { cluster, ...rig } = await found(isJob ? { queue: {} } : {});
+      await rig.write("ann", null);
+      await cluster.pass(3_000);
+      if (!isJob) await rig.alter({ "remote.log.copy.disable": "true" });
+      await rig.remove();
+      await cluster.pass(0.6 * WITHIN_MS);
+      expect(rig.isRestorable()).toBe(true);
+      await cluster.pass(0.3 * WITHIN_MS);
+      expect([rig.isRestorable(), rig.hasBackup()]).toEqual([false, false]);
+    },
+  );
+
+  it("is not purged at once for an erasure that was late before the deletion", async () => {
+    const { cluster, ...rig } = await found({ queue: {} });
+    await rig.write("ann", null);
+    await cluster.pass(2 * WITHIN_MS);
+    await rig.remove();
+    await cluster.pass(WITHIN_MS / 6);
+    expect(rig.isRestorable()).toBe(true);
+    await cluster.pass(WITHIN_MS / 6);
+    expect(rig.isRestorable()).toBe(false);
+  });
+
+  it("is not purged while more than an hour of the deadline is left", async () => {
+    const { cluster, ...rig } = await found({ withinMs: 40 * HOUR_MS, queue: {} });
+    const passHours = async (hours: number) => {
+      for (const machine of cluster.machines) machine.aheadMs += hours * HOUR_MS;
+      await cluster.pass(5_000);
+    };
+    await rig.write("ann", null);
+    await passHours(1);
+    await passHours(30);
+    await rig.remove();
+    await passHours(1);
+    await passHours(6.5);
+    expect(rig.isRestorable()).toBe(true);
+    await passHours(1);
+    expect(rig.isRestorable()).toBe(false);
+  });
+
+  it("waits for an unreachable store, which a purge could not empty either", async () => {
+    const { cluster, store, ...rig } = await found({ withinMs: 4_000 });
+    store.put = () => Promise.reject(new StoreFailure("unreachable", "the store is away"));
+    await rig.write("ann", null);
+    await rig.remove();
+    await cluster.pass(20_000);
+    expect(rig.isRestorable()).toBe(true);
+    delete store.put;
+    await cluster.reach(rig.filesWithSecret);
+    expect(rig.isRestorable()).toBe(true);
   });
 });

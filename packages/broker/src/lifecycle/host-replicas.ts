@@ -137,7 +137,7 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
   addArchiveMetrics(deps.metrics, archive, () => census().archives);
   stops.add("replicas", () => replicas.stop());
   const { drains, elections, moves } = moveLeaderships(deps, { replicas, fullDisks });
-  const repairs = openRepairs(deps, replicas, (id) => drains.maintenanceLeftMs(id), cleaning);
+  const repairs = openRepairs(deps, replicas, (id) => drains.maintenanceLeftMs(id), unfinished);
   const stores = openStoreReplacements(deps, archive, replicas, moves);
   const damage = await healDamage(deps, replicas, moves);
   const { scrub } = damage;

@@ -1,7 +1,5 @@
 import type { BrokerId } from "@stratalog/base";
-import type { Eraser } from "@stratalog/partition";
 import {
-  isErasureStuck,
   type ReplicaRegistry,
   type RunningRepairs,
   startRepairs,
@@ -16,7 +14,7 @@ export function openRepairs(
   deps: JoinedDependencies,
   replicas: ReplicaRegistry,
   maintenanceLeftMs: (broker: BrokerId) => number,
-  { eraser, unfinished }: { readonly eraser: Eraser; readonly unfinished: UnfinishedErasures },
+  unfinished: UnfinishedErasures,
 ): Repairs {
   const { environment, config, storage, storedMetadata, stops, controller } = deps;
   const repairs = startRepairs(localBrokerOf(deps), {
@@ -30,7 +28,6 @@ export function openRepairs(
     directory: config.dataDir,
     freeBytes: () => storage.freeSpace.bytes,
     reserveBytes: config.storage.diskReserveBytes,
-    isErasureStuck: (group) => isErasureStuck(eraser, group),
     unfinished,
     wallClock: environment.clock,
     logger: environment.logger.child({ part: "repair" }),

@@ -7,7 +7,7 @@ export { StoreReplacer } from "./archive/store-replacer.ts";
 export { ReplicaAudits } from "./audit/replica-audits.ts";
 export type { ErasedArchives } from "./erasure/archive-erasure-check.ts";
 export type { ErasureCheck } from "./erasure/erasure-check.ts";
-export { isErasureStuck, OverdueErasures } from "./erasure/overdue-erasures.ts";
+export { OverdueErasures } from "./erasure/overdue-erasures.ts";
 export type { UnfinishedErasures } from "./erasure/unfinished-erasures.ts";
 export { replicaCleaning } from "./cleaner/replica-cleaning.ts";
 export { type RunningCleaner, startCleaner } from "./cleaner/start-cleaner.ts";

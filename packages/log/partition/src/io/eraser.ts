@@ -34,6 +34,8 @@ export interface PendingErasure {
   readonly waitedMs: number;
   /** What keeps the pass from running now that it is due. */
   readonly obstacle: string | undefined;
+  /** Whether the last pass for this mark ended with an error. */
+  readonly hasFailed: boolean;
 }
 
 export interface EraserOptions extends RoundTools {
@@ -103,7 +105,13 @@ export class Eraser {
     const ageMs = Math.max(waitedMs, clock.wallMs() - mark.timestampMs);
     const isDue = ageMs >= withinMs / 2;
     const obstacle = isDue ? obstacleOf(erased, mark) : undefined;
-    return { offset: mark.offset, ageMs, waitedMs, obstacle };
+    return {
+      offset: mark.offset,
+      ageMs,
+      waitedMs,
+      obstacle,
+      hasFailed: mark.failure !== undefined,
+    };
   }
 
   start(): void {

@@ -7,19 +7,6 @@ const FIRST_PASS_MS = 3_600_000;
 const REASONS_MAX = 10;
 const NAMES_MAX = 20;
 
-/** Whether a replica's erasure has an obstacle, and only a quarter of its deadline is left. */
-export function isErasureStuck(
-  eraser: Pick<Eraser, "replicas" | "pendingOf">,
-  group: number,
-): boolean {
-  const erased = eraser.replicas.get(group);
-  const pending = erased && eraser.pendingOf(erased);
-  if (erased === undefined || pending?.obstacle === undefined) return false;
-  // A replica that has just opened finds old marks, and has obstacles that soon pass.
-  const hasHadTime = pending.waitedMs > Math.min(erased.withinMs / 4, FIRST_PASS_MS);
-  return hasHadTime && pending.ageMs > 0.75 * erased.withinMs;
-}
-
 /** Finds the replicas of this broker whose erasure has missed its topic's deadline. */
 export class OverdueErasures {
   readonly #eraser: Pick<Eraser, "replicas" | "pendingOf">;

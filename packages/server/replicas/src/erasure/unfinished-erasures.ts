@@ -6,6 +6,7 @@ import {
   shape,
   type Shaped,
   sleep,
+  slowestWallMs,
   withTimeout,
 } from "@stratalog/base";
 import {
@@ -16,7 +17,7 @@ import {
   storedResultsOf,
   type TopicImage,
 } from "@stratalog/metadata";
-import type { Eraser } from "@stratalog/partition";
+import type { ErasedReplica, Eraser } from "@stratalog/partition";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
 import type { RunningReplica } from "../hosting/hosting.ts";
 import type { LocalBroker } from "../local-broker.ts";
@@ -24,6 +25,8 @@ import { askAllBrokers } from "./ask-all-brokers.ts";
 import type { ResultEraser } from "./result-eraser.ts";
 
 const MARGIN_MS_MAX = 3_600_000;
+/** An obstacle must last this long, because a new leader or a repair has some that soon pass. */
+const BLOCKED_MS = 60_000;
 /** A replica waits this long for a search of results, and again for its key index. */
 const WAIT_MS = 500;
 const POLL_MS = 20;
@@ -81,6 +84,8 @@ function dueMsOf(markMs: number, withinMs: number): number {
 export class UnfinishedErasures {
   readonly #local: LocalBroker;
   readonly #options: UnfinishedErasuresOptions;
+  /** By log: since when, on the monotonic clock, it is blocked during one deletion. */
+  readonly #blocked = new WeakMap<object, { deletedMs: number; sinceMs: number }>();
 
   constructor(local: LocalBroker, options: UnfinishedErasuresOptions) {
     this.#local = local;
@@ -109,6 +114,55 @@ export class UnfinishedErasures {
       dueMs: times.length === 0 ? undefined : Math.min(dueMsOf(endMs, withinMs), ...times),
       isSure: answers.every((one) => one?.leads === true && one.isSure),
     };
+  }
+
+  /**
+   * Whether only a purge can keep the deadline of an erasure in this broker's replica of a deleted
+   * topic. Call it every second. The deletion can be undone for the margin's time in any case, so
+   * that an erasure which was late before does not make a wrong deletion final.
+   */
+  async needsPurge(group: GroupNumber, deletedMs: number): Promise<boolean> {
+    const { eraser, runningReplica, clock } = this.#options;
+    const [running, erased] = [runningReplica(group), eraser.replicas.get(group)];
+    if (running === undefined || erased === undefined) return false;
+    const { log, withinMs } = erased;
+    const markMs = await this.#blockedMarkMs(running, erased);
+    if (markMs === undefined) {
+      this.#blocked.delete(log);
+      return false;
+    }
+    const [nowMs, known] = [clock.monotonicMs(), this.#blocked.get(log)];
+    const sinceMs = known?.deletedMs === deletedMs ? known.sinceMs : nowMs;
+    this.#blocked.set(log, { deletedMs, sinceMs });
+    const marginMs = marginMsOf(withinMs);
+    const dueMs = Math.max(dueMsOf(Math.min(markMs, deletedMs), withinMs), deletedMs + marginMs);
+    const hasLasted = nowMs - sinceMs >= Math.min(marginMs, BLOCKED_MS);
+    return hasLasted && slowestWallMs(clock, withinMs) >= dueMs;
+  }
+
+  /**
+   * The time of the oldest mark that waiting will not carry out. The queues and the settings of a
+   * deleted topic stay as they are, whereas transactions, the key index and uploads go on.
+   */
+  async #blockedMarkMs(
+    { group, replica: { archive } }: RunningReplica,
+    erased: ErasedReplica,
+  ): Promise<number | undefined> {
+    const { log, replica } = erased;
+    const hasFailed = this.#options.eraser.pendingOf(erased)?.hasFailed === true;
+    const isBroken = hasFailed || log.damagedEndOffset !== undefined;
+    // A follower may not have heard yet that a job has finished, or that a base was uploaded.
+    const leads = group.isLeaderReady;
+    const heldOffset = isBroken ? 0 : leads ? replica.erasureHold?.offset : undefined;
+    const isHeld = heldOffset !== undefined && heldOffset < replica.highWatermark;
+    const ofLog = isHeld
+      ? await erased.findMark(Math.max(log.erasedOffset, heldOffset))
+      : undefined;
+    const pausedOffset =
+      leads && archive?.status?.isPaused === true ? archive.erasedOffset : undefined;
+    const ofArchive = pausedOffset === undefined ? undefined : await erased.findMark(pausedOffset);
+    const times = [ofLog, ofArchive].flatMap((mark) => mark?.timestampMs ?? []);
+    return times.length === 0 ? undefined : Math.min(...times);
   }
 
   /** The best answer for each partition. */

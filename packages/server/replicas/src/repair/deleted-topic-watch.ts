@@ -12,6 +12,7 @@ import {
   type ClusterView,
   DELETED_TOPIC_LIMITS,
   type DeletedTopicImage,
+  erasureMsOf,
   purgeCommand,
   type PurgeReason,
   restorableTopics,
@@ -47,9 +48,7 @@ interface DeletedTopicWatchOptions {
   /** What this broker's replica of a group takes on the disk; 0 without one. */
   readonly storedBytes: (group: GroupNumber) => number;
   readonly measureDisk: () => Promise<DiskSpace>;
-  /** Whether this broker's replica of a group is about to miss the deadline of an erasure. */
-  readonly isErasureStuck: (group: GroupNumber) => boolean;
-  readonly unfinished: Pick<UnfinishedErasures, "debtOf">;
+  readonly unfinished: Pick<UnfinishedErasures, "debtOf" | "needsPurge">;
   /** The clock that dates deletions. */
   readonly wallClock: Clock;
   readonly clock: Clock;
@@ -101,17 +100,28 @@ export class DeletedTopicWatch {
   }
 
   async #round(): Promise<void> {
-    const { view, clock, isController, isErasureStuck } = this.#options;
+    const { view, clock, isController } = this.#options;
     const topics = restorableTopics(view.image);
     // Every broker checks, so that a new controller knows for how long it has seen each deletion.
     const expired = topics.filter((topic) => this.#isExpired(topic));
     if (isController()) await this.#purge(expired, "expired");
-    const stuck = topics.filter((topic) => this.#groupsOf(topic).some(isErasureStuck));
-    await this.#purge(stuck, "erasure");
+    await this.#purge(await this.#stuck(topics), "erasure");
     if (clock.monotonicMs() - this.#freedAtMs < FREEING_MS) return;
     const crowding = this.#crowding(topics, await this.#options.measureDisk());
     await this.#purge(crowding, "disk");
     if (crowding.length > 0) this.#freedAtMs = clock.monotonicMs();
+  }
+
+  async #stuck(topics: readonly DeletedTopicImage[]): Promise<readonly DeletedTopicImage[]> {
+    const stuck = new Set<DeletedTopicImage>();
+    for (const topic of topics.filter(({ config }) => erasureMsOf(config) !== undefined)) {
+      for (const group of this.#groupsOf(topic)) {
+        // A replica whose marks cannot be read must not hold up the purges of other topics.
+        const check = this.#options.unfinished.needsPurge(group, topic.deletion.deletedMs);
+        if (await check.catch(() => false)) stuck.add(topic);
+      }
+    }
+    return [...stuck];
   }
 
   /** Runs beside the purges, which must not wait for a broker that does not answer. */

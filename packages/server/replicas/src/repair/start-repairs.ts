@@ -38,8 +38,6 @@ export interface RepairOptions {
   readonly freeBytes: () => number;
   /** Free bytes below which producers are refused. */
   readonly reserveBytes: number;
-  /** Whether this broker's replica of a group is about to miss the deadline of an erasure. */
-  readonly isErasureStuck: (group: GroupNumber) => boolean;
   readonly unfinished: UnfinishedErasures;
   /** Measures the age of files that were set aside, and of deletions. */
   readonly wallClock: Clock;
