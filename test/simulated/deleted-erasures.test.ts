@@ -149,6 +149,7 @@ describe("a deleted topic with an unfinished erasure", () => {
       expect(rig.isRestorable()).toBe(true);
       await cluster.pass(0.3 * WITHIN_MS);
       expect([rig.isRestorable(), rig.hasBackup()]).toEqual([false, false]);
+      expect(rig.filesWithSecret()).toEqual([]);
     },
   );
 

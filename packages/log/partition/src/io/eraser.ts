@@ -46,6 +46,8 @@ export interface EraserOptions extends RoundTools {
   checkpoint(): Promise<void>;
   /** Whether the write-ahead log may have records of a topic with erasure that has left this broker. */
   isWalStale(): boolean;
+  /** Tells of a replica that has closed. */
+  onClosed?(group: number): void;
   readonly time: Time;
   readonly logger: Logger;
   /** The pause between two sweeps. */
@@ -93,7 +95,7 @@ export class Eraser {
 
   /** A pass under way ends at its next read or write. */
   delete(group: number): void {
-    this.#replicas.delete(group);
+    if (this.#replicas.delete(group)) this.#options.onClosed?.(group);
   }
 
   pendingOf(erased: ErasedReplica): PendingErasure | undefined {

@@ -1,5 +1,6 @@
 import {
   type GroupNumber,
+  groupNumber,
   type KeyValueStore,
   type Logger,
   Semaphore,
@@ -10,8 +11,9 @@ import { Cleaner, Eraser, type EraserOptions } from "@stratalog/partition";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
 import { LoadWatch } from "../copy/load-watch.ts";
 import type { ErasedArchives } from "../erasure/archive-erasure-check.ts";
-import { ErasureCheck, erasingPartitions } from "../erasure/erasure-check.ts";
+import { ErasureCheck } from "../erasure/erasure-check.ts";
 import { ResultEraser } from "../erasure/result-eraser.ts";
+import { StaleWal } from "../erasure/stale-wal.ts";
 import { UnfinishedErasures } from "../erasure/unfinished-erasures.ts";
 import { SNAPSHOT_KEYS } from "../hosting/open-partition.ts";
 import type { LocalBroker } from "../local-broker.ts";
@@ -75,16 +77,15 @@ export function startCleaner(
   const compressing = runCompression(local, { ...options, pacing });
   const splitting = runSplitting(logs, { ...options, pace, timers: time.timers, signal });
   const shared = { ...options, pace, time, semaphore: new Semaphore(1) };
+  const staleWal = new StaleWal(local);
   const eraser = new Eraser({
     ...shared,
     ...options.erasing,
     leftovers: logs.leftovers,
     purgeSnapshots: () => keyValue.purge(SNAPSHOT_KEYS),
     checkpoint: () => logs.checkpoint(),
-    isWalStale: () =>
-      erasingPartitions(local).some(
-        ({ group }) => logs.group(group) === undefined && logs.leftovers.mayBeInWal(group),
-      ),
+    isWalStale: () => staleWal.check(),
+    onClosed: (group) => staleWal.add(groupNumber(group)),
   });
   eraser.start();
   const runningReplica = (group: GroupNumber) => archives().replicas.runningReplica(group);
