@@ -56,6 +56,7 @@ topic\` with the reason, and purges a topic early in these cases:
 - An erasure in the topic cannot finish, because of an unfinished job, paused uploads, damage or a
   pass that keeps failing. The topic goes an hour before the erasure's deadline, but no sooner than an
   hour after its deletion. For an \`erasure.ms\` below four hours, both times are a quarter of it.
+- It holds the snapshots of an event topic that gets erasure, because no erasure would reach them.
 - A partition of the topic has lost its majority for good, or cannot leave a decommissioned
   broker.
 

@@ -13,6 +13,7 @@ const REASONS: Readonly<Record<PurgeReason, string>> = {
   limit: "the cluster has reached its limit of partitions or schedules",
   disk: "a broker needs the disk space",
   erasure: "it could not have carried out an erasure in time",
+  snapshots: "it has snapshots of a topic with erasure, and erasures would not reach them",
   brokers: "its replicas are lost, or cannot leave a decommissioned broker",
 };
 

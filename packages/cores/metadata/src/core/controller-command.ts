@@ -19,7 +19,12 @@ import { alterTopicConfigShape, handleAlterTopicConfig } from "./commands/alter-
 import { handleReportKeyIndex, reportKeyIndexShape } from "./commands/build-key-index.ts";
 import { handleChangeAccess } from "./commands/change-access.ts";
 import { changeArchiveShape, handleChangeArchive } from "./commands/change-archive.ts";
-import { handlePurgeTopics, purgeTopicsShape, withRoom } from "./commands/purge-topics.ts";
+import {
+  handlePurgeTopics,
+  purgeTopicsShape,
+  withoutErasableSnapshots,
+  withRoom,
+} from "./commands/purge-topics.ts";
 import { handleReplaceStore, replaceStoreShape } from "./commands/replace-store.ts";
 import {
   decommissionBrokersShape,
@@ -230,7 +235,7 @@ export function handleControllerCommand(
   if (!result.ok || command.type === "report-key-index") return result;
   const { records } = result;
   const refusal = refuseRemovedEvents(image, records) ?? refuseProtectedLoss(image, records);
-  return refusal ?? withRoom(image, result);
+  return refusal ?? withRoom(image, withoutErasableSnapshots(image, result));
 }
 
 function decide(

@@ -122,6 +122,32 @@ it("keeps no snapshots that a later erasure of their events would miss", () => {
   expect(cluster.deleted).toEqual(["orders", "orders-snapshots", "people"]);
 });
 
+it.each(["orders", "renamed"])(
+  "purges deleted snapshots when their event topic gets erasure under the name %s",
+  (name) => {
+    const cluster = new Cluster();
+    for (const owner of ["orders", "other"]) {
+      cluster.create(owner, { "index.keys": "true" });
+      cluster.create(`${owner}-snapshots`, { "snapshots.of": owner });
+      cluster.run({ type: "delete-topic", name: `${owner}-snapshots` });
+    }
+    cluster.run({ type: "delete-topic", name: "orders" });
+    cluster.run({ type: "undelete-topic", name: "orders", newName: name });
+    expect(cluster.deleted).toEqual(["orders-snapshots", "other-snapshots"]);
+    const set = { "erasure.ms": String(7 * DAY_MS) };
+    cluster.run({ type: "alter-topic-config", name, set, reset: [] });
+    expect(cluster.deleted).toEqual(["other-snapshots"]);
+  },
+);
+
+it("purges deleted snapshots when a topic with erasure takes the name of their event topic", () => {
+  const cluster = new Cluster();
+  cluster.create("states", { "snapshots.of": "people" });
+  cluster.run({ type: "delete-topic", name: "states" });
+  cluster.create("people", { "index.keys": "true", "erasure.ms": String(7 * DAY_MS) });
+  expect(cluster.deleted).toEqual([]);
+});
+
 it("lets a cluster shrink below the replication factor of a deleted topic", () => {
   const cluster = new Cluster(LEVEL.deletedTopics, 3);
   cluster.churn("orders");

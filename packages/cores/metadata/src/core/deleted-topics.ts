@@ -3,6 +3,7 @@ import { groupBy, PersistentMap, shape, type Shaped } from "@stratalog/base";
 import type { DeletedTopicImage, MetadataImage, TopicImage } from "./image.ts";
 import type { QueueImage } from "./queue-image.ts";
 import { isResultsTopic, resultsTopicName, resultsTopicOf } from "./results-topic.ts";
+import { topicSetting } from "./topic-config.ts";
 
 export const DELETED_TOPIC_LIMITS = {
   /** For how long a deleted topic can be restored. */
@@ -20,7 +21,8 @@ const ASSUMED = { lifetimeMs: 365 * 86_400_000, sizeBytes: 1024 ** 3 };
 /**
  * Why a deleted topic is purged. requested: a client asked for it. minor: there are too many minor
  * topics. limit: the cluster needs its partitions or schedules. disk: a broker needs the space.
- * erasure: it cannot carry out an erasure in time. brokers: its replicas are lost, or cannot move.
+ * erasure: it cannot carry out an erasure in time. snapshots: erasures of its events would miss it.
+ * brokers: its replicas are lost, or cannot move.
  */
 export const purgeReasonShape = shape.oneOf([
   "expired",
@@ -29,6 +31,7 @@ export const purgeReasonShape = shape.oneOf([
   "limit",
   "disk",
   "erasure",
+  "snapshots",
   "brokers",
 ]);
 export type PurgeReason = Shaped<typeof purgeReasonShape>;
@@ -37,6 +40,7 @@ const summariesOf = PersistentMap.summarizer((values: Iterable<DeletedTopicImage
   const topics = [...values];
   return {
     byName: groupBy(topics, ({ name }) => name),
+    byOwner: groupBy(topics, ({ config }) => topicSetting(config, "snapshots.of")),
     minor: topics.filter((topic) => !isResultsTopic(topic.name) && isMinor(topic)),
   };
 });
@@ -54,6 +58,14 @@ export function deletedTopicsNamed(
   return summariesOf(image.deletedTopics)
     .flatMap(({ byName }) => byName.get(name) ?? [])
     .toSorted((a, b) => b.deletion.deletedMs - a.deletion.deletedMs);
+}
+
+/** The deleted topics that hold snapshots of the event topic with this name. */
+export function deletedSnapshotsOf(
+  image: MetadataImage,
+  owner: string,
+): readonly DeletedTopicImage[] {
+  return summariesOf(image.deletedTopics).flatMap(({ byOwner }) => byOwner.get(owner) ?? []);
 }
 
 /** The topic with a queue's results, which is deleted if the queue's topic is. */

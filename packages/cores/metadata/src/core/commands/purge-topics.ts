@@ -2,6 +2,7 @@ import { accept, type Done, shape, type Shaped, type TopicId } from "@stratalog/
 import {
   chooseToFree,
   DELETED_TOPIC_LIMITS,
+  deletedSnapshotsOf,
   minorTopics,
   type PurgeReason,
   purgeReasonShape,
@@ -14,6 +15,7 @@ import type { MetadataRecord } from "../records.ts";
 import { replayMetadata } from "../replay.ts";
 import { SCHEDULE_LIMITS } from "../schedules/schedule-image.ts";
 import { schedulesOf } from "../schedules/topic-schedules.ts";
+import { erasureMsOf } from "../topic-config.ts";
 import { partitionTotal, scheduleTotals } from "../topic-totals.ts";
 import { noteDeletedArchive } from "./change-archive.ts";
 import type { CommandResult } from "./command-result.ts";
@@ -97,6 +99,32 @@ export function withoutDeletedTopics(image: MetadataImage): MetadataImage {
   return restorableTopics(image)
     .flatMap((topic) => purgeRecords(image, topic, "requested"))
     .reduce(replayMetadata, image);
+}
+
+/**
+ * Adds the purges of deleted snapshot topics whose event topic has erasure after a command.
+ * Erasures do not reach a deleted topic, so a restore would bring back erased entities' states.
+ */
+export function withoutErasableSnapshots<Response>(
+  before: MetadataImage,
+  result: CommandResult<Response>,
+): CommandResult<Response> {
+  if (!result.ok || before.deletedTopics.size === 0) return result;
+  const ids = result.records.flatMap((record) =>
+    record.type === "topic-created" ||
+    record.type === "topic-config-changed" ||
+    record.type === "topic-undeleted"
+      ? record.topicId
+      : [],
+  );
+  if (ids.length === 0) return result;
+  const image = result.records.reduce(replayMetadata, before);
+  const purges = [...new Set(ids)]
+    .flatMap((id) => image.topics.get(id) ?? [])
+    .filter(({ config }) => erasureMsOf(config) !== undefined)
+    .flatMap(({ name }) => deletedSnapshotsOf(image, name))
+    .flatMap((topic) => purgeRecords(image, topic, "snapshots"));
+  return { ...result, records: [...result.records, ...purges] };
 }
 
 /**

@@ -1,7 +1,7 @@
 import { accept, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
-import { deletedTopicsNamed } from "../deleted-topics.ts";
+import { deletedSnapshotsOf, deletedTopicsNamed } from "../deleted-topics.ts";
 import { topicIdShape } from "../fields.ts";
-import type { DeletedTopicImage, MetadataImage } from "../image.ts";
+import { type DeletedTopicImage, type MetadataImage, topicByName } from "../image.ts";
 import { queuesNamed } from "../placed-queue.ts";
 import type { QueueImage } from "../queue-image.ts";
 import type { MetadataRecord } from "../records.ts";
@@ -55,7 +55,25 @@ export function handleUndeleteTopic(
   if (renamedQueues.length > 0) {
     records.push({ type: "queues-changed", topicId, queues: restored, nextNumber });
   }
+  if (name !== topic.name) records.push(...renamedOwnerRecords(image, topic, name));
   return accept(records, { topicId, renamedQueues });
+}
+
+/**
+ * Lets deleted snapshot topics follow their event topic to a new name, so that they are purged if
+ * it gets erasure. Those that were deleted under a later topic of the old name may be that one's.
+ */
+function renamedOwnerRecords(
+  image: MetadataImage,
+  owner: DeletedTopicImage,
+  name: string,
+): readonly MetadataRecord[] {
+  const laterMs = topicByName(image, owner.name)?.createdMs ?? Infinity;
+  return deletedSnapshotsOf(image, owner.name)
+    .filter(({ topicId, deletion }) => topicId !== owner.topicId && deletion.deletedMs <= laterMs)
+    .map(({ topicId, config }) => {
+      return { type: "topic-config-changed", topicId, config: { ...config, "snapshots.of": name } };
+    });
 }
 
 function deletedTopicOf(
