@@ -151,6 +151,35 @@ it("can be restored after a recovery from a minority", async () => {
   expect(await restoredValues(cluster)).toEqual(["a", "b"]);
 });
 
+it("is kept by a recovery whose metadata is older than the deletion", async () => {
+  const cluster = await found({ joiners: 1, settings: ["auto.replica.rebalance.enable=false"] });
+  await cluster.start(4);
+  await cluster.pass(2_000);
+  const create = () => {
+    const creation = { name: "orders", placement: [[4]], config: {}, isDryRun: false };
+    return cluster.settled(cluster.services.topics.create(creation, CALL));
+  };
+  await remove(cluster, "orders", { isFinal: true });
+  await create();
+  await cluster.produce(0, ["old"]);
+  for (const machine of cluster.machines) machine.aheadMs += 48 * HOUR_MS;
+  await cluster.pass(120_000);
+  await remove(cluster);
+  await create();
+  await cluster.produce(0, ["new"]);
+  await cluster.pass(50);
+  cluster.crash(4);
+  for (const id of [1, 2, 3]) cluster.wipe(id);
+  const directories = [directoryOf(cluster, 4)];
+  const report = await recoverCluster({ directories, surveys: [], isDryRun: false });
+  expect(report.rebuiltTopics).toEqual(["orders"]);
+  await cluster.start(4);
+  await cluster.pass(10_000);
+  expect(await cluster.read(0)).toEqual(["new"]);
+  await remove(cluster, "orders", { isFinal: true });
+  expect(await restoredValues(cluster)).toEqual(["old"]);
+});
+
 it("is left in the archive by the restore of a cluster", async () => {
   const { cluster, store } = await foundWithStore();
   await remove(cluster);

@@ -13,6 +13,7 @@ export {
   withoutDefaultBackup,
 } from "./core/archive-topic-config.ts";
 export { lacksDefaultBackup, staysWhole } from "./core/commands/change-archive.ts";
+export { handleDeleteTopic } from "./core/commands/delete-topic.ts";
 export { purgeCommand, withoutDeletedTopics } from "./core/commands/purge-topics.ts";
 export type { DeletedArchive } from "./core/cluster-archive.ts";
 export * from "./core/deleted-topics.ts";

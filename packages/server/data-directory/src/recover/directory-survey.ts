@@ -76,6 +76,8 @@ const surveyShape = shape.exact({
   directoryId: shape.text,
   /** The directory counts the broker's starts. This is the number that the next one would get. */
   startNumber: count,
+  /** The broker's wall clock when it last ran. Absent below `LEVEL.deletedTopics`. */
+  lastWallMs: shape.optional(shape.integer()),
   /** The newest metadata that the directory knows to be committed. */
   committed: imageShape,
   /** Only on a voter of the controller: the metadata with its uncommitted entries applied too. */

@@ -85,7 +85,7 @@ export function planRecovery(given: readonly DirectorySurvey[]): RecoveryPlan {
     logs.filter(({ group }) => group >= former.nextGroup),
   );
   const jumped = jumpRecords(former).reduce(replayMetadata, { ...former, clusterId });
-  const base = withNewerPartitions(jumped, newer);
+  const base = withNewerPartitions(jumped, newer, surveys);
   const revision = base.nextEpoch;
   const logs = new SurvivingLogs(surveys, former);
   const archive = new SurvivingArchive(surveys);

@@ -9,6 +9,7 @@ import {
 import type { IndexedImage } from "@stratalog/controller";
 import {
   emptyImage,
+  handleDeleteTopic,
   type MetadataImage,
   type PartitionImage,
   replayMetadata,
@@ -58,6 +59,7 @@ function imageOf({ index, records }: DirectorySurvey["committed"]): IndexedImage
 export function withNewerPartitions(
   image: MetadataImage,
   newer: readonly LogSurvey[],
+  surveys: readonly DirectorySurvey[],
 ): MetadataImage {
   // Coordinator logs are skipped. Consumer groups are mapped to them by their topic's partition
   // count, which the surviving logs do not reveal.
@@ -65,10 +67,14 @@ export function withNewerPartitions(
     .filter(({ kind }) => kind === "partition")
     .toSorted((a, b) => a.group - b.group);
   const byTopic = groupBy(logs, ({ topicId }) => topicId);
-  return [...byTopic.values()].reduce(withTopicOf, image);
+  return [...byTopic.values()].reduce((before, own) => withTopicOf(before, own, surveys), image);
 }
 
-function withTopicOf(image: MetadataImage, logs: readonly LogSurvey[]): MetadataImage {
+function withTopicOf(
+  image: MetadataImage,
+  logs: readonly LogSurvey[],
+  surveys: readonly DirectorySurvey[],
+): MetadataImage {
   const topicId = present(logs[0]?.topicId, "a log's topic") as TopicId;
   const name = present(logs[0]?.topic, "a log's topic");
   const groups = new Map(logs.map(({ partition = 0, group }) => [partition, group]));
@@ -82,13 +88,7 @@ function withTopicOf(image: MetadataImage, logs: readonly LogSurvey[]): Metadata
   }
   if (knownCount > 0)
     return replayMetadata(image, { type: "partitions-added", topicId, partitions });
-  // An older topic of this name must have been deleted before this one was created.
-  const deleted = image.topicIds.get(name);
-  const before =
-    deleted === undefined
-      ? image
-      : replayMetadata(image, { type: "topic-deleted", topicId: deleted });
-  return replayMetadata(before, {
+  return replayMetadata(withoutOlderTopic(image, name, surveys), {
     type: "topic-created",
     topicId,
     name,
@@ -98,4 +98,24 @@ function withTopicOf(image: MetadataImage, logs: readonly LogSurvey[]): Metadata
     config: { "retention.ms": "-1", "retention.bytes": "-1" },
     partitions,
   });
+}
+
+/**
+ * An older topic must have been deleted before another got its name. It can be restored if a log of
+ * it is left. All machines must come to the same plan, so its day begins when the last survivor
+ * stopped, and not at the present time. Downtime does not count towards that day.
+ */
+function withoutOlderTopic(
+  image: MetadataImage,
+  name: string,
+  surveys: readonly DirectorySurvey[],
+): MetadataImage {
+  const topicId = image.topicIds.get(name);
+  if (topicId === undefined) return image;
+  const isLeft = surveys.some(({ logs }) => logs.some((log) => log.topicId === topicId));
+  const nowMs = Math.max(0, ...surveys.map(({ lastWallMs = 0 }) => lastWallMs));
+  const deletion = handleDeleteTopic(image, { name, isFinal: !isLeft }, { nowMs });
+  // A client cannot delete the results of a queue.
+  const records = deletion.ok ? deletion.records : [{ type: "topic-deleted", topicId } as const];
+  return records.reduce(replayMetadata, image);
 }

@@ -1,4 +1,4 @@
-import { brokerId, CodedError, CONTROLLER_GROUP, present } from "@stratalog/base";
+import { brokerId, CodedError, CONTROLLER_GROUP, decodeJson, present } from "@stratalog/base";
 import {
   CONTROLLER_PREFIX,
   loadImage,
@@ -6,8 +6,9 @@ import {
   STORED_METADATA_PREFIX,
 } from "@stratalog/controller";
 import type { RecoveredGroup } from "@stratalog/log-store";
-import { recordsOf } from "@stratalog/metadata";
+import { LEVEL, recordsOf } from "@stratalog/metadata";
 import { replayWholeLog, StateSnapshotStore } from "@stratalog/state-machine";
+import { SAVED_CLOCK_KEY, savedClockShape } from "../directory/saved-clock.ts";
 import { nextStartNumber } from "../directory/start-count.ts";
 import { highestCommitted } from "./coordinator-state.ts";
 import type { DirectorySurvey, LogContent, LogSurvey } from "./directory-survey.ts";
@@ -44,12 +45,16 @@ export async function takeSurvey(stopped: StoppedDirectory): Promise<DirectorySu
     logs.push({ ...found.descriptor, ...(content && { content }) });
   }
   const setAside = await surveySetAside(stopped, image);
+  const saved =
+    image.featureLevel >= LEVEL.deletedTopics ? await keyValue.get(SAVED_CLOCK_KEY) : undefined;
+  const clock = saved && decodeJson(saved, savedClockShape);
   return {
     version: 1,
     clusterId: present(identity.clusterId, "the directory's cluster"),
     brokerId: brokerId(identity.brokerId),
     directoryId: identity.directoryId,
     startNumber: await nextStartNumber(keyValue),
+    ...(clock?.ok === true && { lastWallMs: Math.floor(clock.value.wallMs) }),
     committed: { index, records: recordsOf(image) },
     ...(logged && { logged }),
     logs,

@@ -50,7 +50,7 @@ export type TopicDeleted = Shaped<typeof topicDeletedShape>;
 export function handleDeleteTopic(
   image: MetadataImage,
   command: DeleteTopic,
-  { nowMs = 0 }: ControllerContext,
+  { nowMs = 0 }: Pick<ControllerContext, "nowMs">,
 ): CommandResult<TopicDeleted> {
   const purged = deletedTopicsMeant(image, command);
   if (purged[0] !== undefined) {
