@@ -180,6 +180,22 @@ it("is kept by a recovery whose metadata is older than the deletion", async () =
   expect(await restoredValues(cluster)).toEqual(["old"]);
 });
 
+it("does not keep a restarted broker from having caught up while it has no leader", async () => {
+  const cluster = await found();
+  const pair = { name: "pair", placement: [[2, 3]], config: {}, isDryRun: false };
+  await cluster.settled(cluster.services.topics.create(pair, CALL));
+  await remove(cluster, "pair");
+  await cluster.pass(5_000);
+  for (const id of [2, 3]) cluster.crash(id);
+  await cluster.start(2);
+  await cluster.pass(8_000);
+  expect(deletedNames(cluster)).toEqual(["pair"]);
+  const answer = await cluster
+    .machine(2)
+    .pages["/readyz"](new URLSearchParams("replicas=caught-up"));
+  expect(answer.status).toBe(200);
+});
+
 it("is left in the archive by the restore of a cluster", async () => {
   const { cluster, store } = await foundWithStore();
   await remove(cluster);

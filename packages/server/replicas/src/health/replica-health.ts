@@ -3,6 +3,7 @@ import type { Cleaner } from "@stratalog/partition";
 import type { RaftGroup } from "@stratalog/raft-host";
 import type { Health, OwnStore, OwnTroubles } from "@stratalog/services";
 import { laggingFollowers } from "../hosting/follower-progress.ts";
+import type { RunningReplica } from "../hosting/hosting.ts";
 import { isSettledReplica, nameOf } from "../hosting/replica-plan.ts";
 import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
 import type { LocalBroker } from "../local-broker.ts";
@@ -105,28 +106,30 @@ export class ReplicaHealth implements Health {
    */
   unreadyReasons(): readonly string[] {
     if (!this.#replicas.isComplete) return ["replicas are being opened"];
-    const count = this.#settledGroups().filter(({ isReplaying }) => isReplaying).length;
+    const count = this.#settledReplicas().filter(({ group }) => group.isReplaying).length;
     return count === 0 ? [] : [`replicas that are replaying their logs: ${count}`];
   }
 
   /**
    * Why this broker, once it is ready, cannot stand in for another one yet; empty when every
    * replica has caught up. It stays empty then: a lag under load must not take a running broker out
-   * of service. Replicas that are joining do not vote, so nothing depends on them.
+   * of service. Replicas that are joining do not vote, so nothing depends on them. No client
+   * depends on a deleted topic either, which may have no leader until its purge.
    */
   catchUpReasons(): readonly string[] {
     if (this.#hasCaughtUp) return [];
-    const count = [this.#local.controller.group, ...this.#settledGroups()].filter(
+    const used = this.#settledReplicas().filter(
+      ({ wanted }) => wanted.topic.deletion === undefined,
+    );
+    const count = [this.#local.controller.group, ...used.map(({ group }) => group)].filter(
       (group) => group?.hasCaughtUp === false,
     ).length;
     this.#hasCaughtUp = count === 0;
     return count === 0 ? [] : [`replicas that have not caught up with a leader yet: ${count}`];
   }
 
-  #settledGroups(): readonly RaftGroup[] {
-    return [...this.#replicas.running()]
-      .filter(({ wanted }) => isSettledReplica(wanted))
-      .map(({ group }) => group);
+  #settledReplicas(): readonly RunningReplica[] {
+    return [...this.#replicas.running()].filter(({ wanted }) => isSettledReplica(wanted));
   }
 
   /** Empty unless the group is led here. */
