@@ -69,6 +69,7 @@ import {
   type TopicDeleted,
   topicDeletedShape,
 } from "./commands/delete-topic.ts";
+import { refuseShortenedResults } from "./commands/erasure-rules.ts";
 import {
   fenceBrokerShape,
   handleFenceBroker,
@@ -234,7 +235,10 @@ export function handleControllerCommand(
   // A failed build must turn the key index off again, also on a protected topic.
   if (!result.ok || command.type === "report-key-index") return result;
   const { records } = result;
-  const refusal = refuseRemovedEvents(image, records) ?? refuseProtectedLoss(image, records);
+  const refusal =
+    refuseRemovedEvents(image, records) ??
+    refuseProtectedLoss(image, records) ??
+    refuseShortenedResults(image, records);
   return refusal ?? withRoom(image, withoutErasableSnapshots(image, result));
 }
 

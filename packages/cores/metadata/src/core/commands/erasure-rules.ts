@@ -1,12 +1,15 @@
-import { refuse } from "@stratalog/base";
+import { type Refusal, refuse } from "@stratalog/base";
 import { LEVEL } from "../feature-level.ts";
-import type { TopicImage } from "../image.ts";
+import { type MetadataImage, storedTopic, type TopicImage } from "../image.ts";
 import { keyIndexState } from "../key-index-build.ts";
+import type { MetadataRecord } from "../records.ts";
+import { replayMetadata } from "../replay.ts";
 import {
   erasesInWindow,
   erasureMsOf,
   idWindowMsOf,
   type TopicConfigOverrides,
+  topicSetting,
   wantsKeyIndex,
 } from "../topic-config.ts";
 
@@ -45,6 +48,54 @@ export function refuseErasureChange(topic: TopicImage, config: TopicConfigOverri
     `erasure needs a key index that is ready, and topic ${topic.name} has none yet: set ` +
       "index.keys=true first, wait until the index is built, and then set erasure.ms",
   );
+}
+
+/**
+ * Refuses metadata records after which retention would take results before their `keepResultsMs`.
+ * A topic that has such settings already can be changed in any way that does not widen the gap, so
+ * a service that sets them at each start goes on working.
+ */
+export function refuseShortenedResults(
+  image: MetadataImage,
+  records: readonly MetadataRecord[],
+): Refusal | undefined {
+  const ids = records.flatMap((record) =>
+    record.type === "queues-changed" || record.type === "topic-config-changed"
+      ? record.topicId
+      : [],
+  );
+  if (ids.length === 0) return undefined;
+  const next = records.reduce(replayMetadata, image);
+  for (const id of new Set(ids)) {
+    const [before, after] = [storedTopic(image, id), next.topics.get(id)];
+    if (after === undefined) continue;
+    const queue = after.queues?.find(
+      ({ number }) => gapMsOf(after, number) > gapMsOf(before, number),
+    );
+    if (queue === undefined) continue;
+    const { name } = after;
+    return refused(
+      `topic ${name} would have erasure and a retention.ms (${retentionMsOf(after)}) below the ` +
+        `keepResultsMs (${queue.keepResultsMs}) of a queue. With erasure, a result goes when its ` +
+        "job's record is deleted. Lower keepResultsMs first, or run " +
+        `\`strata topic alter ${name} --set retention.ms=${queue.keepResultsMs}\``,
+      "retention.ms",
+    );
+  }
+  return undefined;
+}
+
+/** By how much a queue's results may go too early. */
+function gapMsOf(topic: TopicImage | undefined, queue: number): number {
+  if (topic === undefined || erasureMsOf(topic.config) === undefined) return 0;
+  const { keepResultsMs = 0 } = topic.queues?.find(({ number }) => number === queue) ?? {};
+  return Math.max(0, keepResultsMs - retentionMsOf(topic));
+}
+
+/** A topic with erasure has a key index, and so inherits no retention from the brokers. */
+function retentionMsOf({ config }: TopicImage): number {
+  const retentionMs = Number(topicSetting(config, "retention.ms"));
+  return retentionMs < 0 ? Infinity : retentionMs;
 }
 
 function refused(message: string, name = NAME) {
