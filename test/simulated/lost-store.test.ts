@@ -86,6 +86,19 @@ describe("a lost store", () => {
     expect(committed).toMatchObject([{ offset: 3 }]);
   });
 
+  it("lists what a deleted topic loses, beside a new topic of its name", async () => {
+    using rig = await found(TRIMMED);
+    const { cluster, store } = rig;
+    await cluster.settled(cluster.services.topics.delete({ name: "orders" }, CALL));
+    await cluster.createTopic(ARCHIVED);
+    await cluster.pass(3_000);
+    store.objects.clear();
+    const plan = await rig.replace();
+    const losing = plan.partitions.filter((one) => one.startOffset < one.firstKeptOffset);
+    expect(losing).toMatchObject([{ topic: "orders(deleted)", partition: 0, endOffset: 3 }]);
+    expect(plan.partitions[0]).toMatchObject({ topic: "orders", endOffset: 0 });
+  });
+
   it.each([
     [{}, 0],
     [{ ...TRIMMED, "index.keys": "true" }, 1_100],

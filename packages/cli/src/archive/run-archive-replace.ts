@@ -52,7 +52,7 @@ function notesOf(
     lossCount === 0
       ? "no record is gone: the brokers' disks have them all"
       : `records of ${formatCounted(lossCount, "partition")} are on no disk: groups and queues skip them`,
-    "the new store has no earlier backups and no deleted topics",
+    "the new store has no earlier backups and no topics that were deleted for good",
     isExecuted
       ? `done: the kept records are being uploaded to ${url}; \`strata archive status\` shows the progress`
       : `nothing was changed: if the old store is gone for good, add --execute to continue with ${url}`,

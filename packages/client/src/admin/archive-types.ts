@@ -158,6 +158,9 @@ export interface ArchiveReplacement {
   readonly url: string;
   /** False if that store already is the cluster's own. Nothing is changed then. */
   readonly isNeeded: boolean;
-  /** The partitions of all topics with tiered storage, or none if no replacement is needed. */
+  /**
+   * The partitions of all topics with a backup, or none if no replacement is needed. A deleted
+   * topic that can still be restored is named as in `orders(deleted)`.
+   */
   readonly partitions: readonly ReplacedPartition[];
 }

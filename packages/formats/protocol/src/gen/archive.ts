@@ -160,7 +160,7 @@ export interface ReplaceArchiveResponse {
 
 /** What is left of a partition without the lost store. */
 export interface ReplacedPartition {
-  /** Name of the topic. */
+  /** Name of the topic, followed by "(deleted)" if it is deleted and can still be restored. */
   readonly topic: string;
   /** Number of the partition, from 0. */
   readonly partition: number;

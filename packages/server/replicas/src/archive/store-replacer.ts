@@ -1,13 +1,12 @@
 import { type Bucket, idName, partitionFolder, StoredPartition } from "@stratalog/archive";
+import { type BrokerId, CodedError, randomUuid, shape, type Shaped } from "@stratalog/base";
 import {
-  type BrokerId,
-  CodedError,
-  present,
-  randomUuid,
-  shape,
-  type Shaped,
-} from "@stratalog/base";
-import { isArchived, type MetadataImage, topicByName, topicsByName } from "@stratalog/metadata";
+  isArchived,
+  type MetadataImage,
+  shownTopicName,
+  type TopicImage,
+  topicsByName,
+} from "@stratalog/metadata";
 import { StoreFailure } from "@stratalog/object-store";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
 import {
@@ -35,6 +34,12 @@ const HAS_ID = declareCall({
   request: jsonBody(idShape),
   answer: jsonBody(shape.object({ hasId: shape.flag })),
 });
+
+/** A name does not identify a deleted topic. */
+interface PlannedPartition {
+  readonly of: TopicImage;
+  readonly remains: PartitionRemains;
+}
 
 export interface StoreReplacerOptions {
   readonly bucket: Bucket | undefined;
@@ -72,14 +77,15 @@ export class StoreReplacer implements Pick<StoreReplacements, "replaceStore"> {
           `${lacking.join(", ")} the same store`,
       );
     }
-    const partitions = await this.#plan(image);
-    await this.#checkGone(image, lost, partitions).catch(refuseStoreFailure);
+    const planned = await this.#plan(image);
+    const losing = planned.filter(({ remains }) => remains.startOffset < remains.firstKeptOffset);
+    await this.#checkGone(image, lost, losing).catch(refuseStoreFailure);
     if (!isDryRun) {
       // The plan is not refused, because an operator needs it to decide about the protection.
-      await this.#checkProtection(partitions);
+      await this.#checkProtection(losing);
       await this.#commit(image, lost).catch(refuseStoreFailure);
     }
-    return { url, isNeeded: true, partitions };
+    return { url, isNeeded: true, partitions: planned.map(({ remains }) => remains) };
   }
 
   get #bucket(): Bucket {
@@ -123,16 +129,23 @@ export class StoreReplacer implements Pick<StoreReplacements, "replaceStore"> {
     return { having, lacking: all.filter((broker) => !having.includes(broker)) };
   }
 
-  async #plan(image: MetadataImage): Promise<readonly PartitionRemains[]> {
-    const archived = topicsByName(image).filter(({ config }) => isArchived(config));
+  async #plan(image: MetadataImage): Promise<readonly PlannedPartition[]> {
+    const deleted = [...image.deletedTopics.values()].toSorted(
+      (a, b) => a.deletion.deletedMs - b.deletion.deletedMs,
+    );
+    const archived = [...topicsByName(image), ...deleted].filter(({ config }) =>
+      isArchived(config),
+    );
     const groups = archived.flatMap(({ partitions }) => partitions.map(({ group }) => group));
     const ask = async (broker: BrokerId) =>
       [broker, await this.#options.askRanges(broker, groups)] as const;
     const answers = new Map(await Promise.all([...image.brokers.keys()].map(ask)));
-    return archived.flatMap(({ name: topic, partitions }) =>
-      partitions.map(({ partition, group, replicas }) => {
+    return archived.flatMap((of) =>
+      of.partitions.map(({ partition, group, replicas }) => {
+        const topic = shownTopicName(of);
         const ranges = replicas.flatMap(({ brokerId }) => answers.get(brokerId)?.get(group) ?? []);
-        if (ranges.length > 0) return { topic, partition, ...survivingOffsets(ranges) };
+        if (ranges.length > 0)
+          return { of, remains: { topic, partition, ...survivingOffsets(ranges) } };
         throw new CodedError(
           "LEADER_NOT_AVAILABLE",
           `no replica of ${topic}/${partition} is running`,
@@ -145,18 +158,16 @@ export class StoreReplacer implements Pick<StoreReplacements, "replaceStore"> {
   async #checkGone(
     image: MetadataImage,
     lost: StoreIdentity,
-    partitions: readonly PartitionRemains[],
+    losing: readonly PlannedPartition[],
   ): Promise<void> {
     const { store, upkeep } = this.#bucket;
     if (await this.#bucket.hasId(lost.clusterId, undefined)) {
       throw refusal(`${store.url} was replaced before. Configure its successor, or an empty store`);
     }
     const owners = [lost, ...(image.archive?.earlier ?? [])];
-    const check = async ({ topic, partition, startOffset, firstKeptOffset }: PartitionRemains) => {
-      const { topicId, archiveGeneration: generation = 0 } = present(
-        topicByName(image, topic),
-        topic,
-      );
+    const check = async ({ of, remains }: PlannedPartition) => {
+      const { topic, partition, startOffset, firstKeptOffset } = remains;
+      const { topicId, archiveGeneration: generation = 0 } = of;
       const stored = new StoredPartition(store, { topicId, partition, generation });
       for (const { clusterId } of owners) {
         const [object] = await stored.page(
@@ -172,18 +183,16 @@ export class StoreReplacer implements Pick<StoreReplacements, "replaceStore"> {
         );
       }
     };
-    const sample = partitions
-      .filter((one) => one.startOffset < one.firstKeptOffset)
-      .slice(0, SAMPLED_PARTITIONS);
+    const sample = losing.slice(0, SAMPLED_PARTITIONS);
     await Promise.all(sample.map((one) => upkeep.run(() => check(one))));
   }
 
   /** A store that seems lost may only be unmounted, and the replacement cannot be undone. */
-  async #checkProtection(partitions: readonly PartitionRemains[]): Promise<void> {
+  async #checkProtection(losing: readonly PlannedPartition[]): Promise<void> {
     const sources = { metadata: this.#local.view, controller: this.#options.controller };
-    const losing = partitions.filter((one) => one.startOffset < one.firstKeptOffset);
+    const existing = losing.filter(({ of }) => of.deletion === undefined);
     const refused = "its records in the old store cannot be given up";
-    for (const topic of new Set(losing.map((one) => one.topic))) {
+    for (const topic of new Set(existing.map(({ of }) => of.name))) {
       await checkUnprotected(sources, topic, refused, { timeoutMs: SUBMIT_TIMEOUT_MS });
     }
   }
