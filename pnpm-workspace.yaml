@@ -51,32 +51,32 @@ catalog:
   "@node-rs/crc32": 1.10.8
   "@opentelemetry/api": 1.10.0
   "@opentelemetry/sdk-trace-node": 2.12.2
-  "@peculiar/x509": 3.1.0
-  "@platformatic/kafka": 1.34.0
+  "@peculiar/x509": 3.2.0
+  "@platformatic/kafka": 1.35.0
   "@types/express": 5.0.6
   "@types/node": 20.19.43
   "@types/pg": 8.23.1
   "@types/pg-copy-streams": 1.2.5
   "@vitest/coverage-v8": 4.1.12
   "@bokuweb/zstd-wasm": 0.0.27
-  "@bomb.sh/tab": 0.0.22
+  "@bomb.sh/tab": 0.0.24
   "@bufbuild/buf": 1.76.0
   "@bufbuild/protobuf": 2.17.0
   "@cfworker/json-schema": 4.1.8
   "@electric-sql/pglite": 0.6.4
-  arktype: 3.0.7
+  arktype: 3.0.11
   avsc: 5.7.9
   aws4fetch: 1.0.20
-  axe-core: 4.14.1
-  bullmq: 6.9.0
+  axe-core: 4.14.2
+  bullmq: 6.9.14
   cli-table3: 0.6.5
   commander: 14.0.3
-  croner: 11.2.0
+  croner: 11.2.3
   csv-parse: 7.0.3
   drizzle-orm: 0.45.4
   eventsource-parser: 3.1.2
   express: 5.3.0
-  fast-check: 4.10.2
+  fast-check: 4.11.1
   fzstd: 0.1.1
   grpc-health-check: 2.1.0
   ioredis: 6.2.0
@@ -98,7 +98,7 @@ catalog:
   prom-client: 15.1.3
   protobufjs: 7.6.6
   publint: 0.3.25
-  re2js: 2.10.0
+  re2js: 2.14.0
   reflect-metadata: 0.2.2
   rolldown: 1.2.19
   rolldown-plugin-dts: 0.20.0
@@ -111,7 +111,7 @@ catalog:
   valibot: 1.6.0
   vitest: 4.1.12
   yaml: 2.9.1
-  zod: 4.6.7
+  zod: 4.7.4
 
 # typedoc reads declarations through the compiler's JavaScript API, which TypeScript 7 does not have.
 catalogs:
