@@ -39,8 +39,8 @@ overrides:
 
 # One exact version of each dependency for the whole workspace. decisions/dependencies.md gives the reason for each.
 catalog:
-  "@arethetypeswrong/cli": 0.18.5
-  "@biomejs/biome": 2.6.8
+  "@arethetypeswrong/cli": 0.18.6
+  "@biomejs/biome": 2.6.13
   "@grpc/grpc-js": 1.14.7
   "@grpc/proto-loader": 0.8.1
   "@grpc/reflection": 1.0.4
@@ -86,10 +86,10 @@ catalog:
   kysely: 0.28.21
   level: 10.0.0
   lz4-napi: 2.10.0
-  knip: 6.49.0
+  knip: 6.63.0
   node-sqlite3-wasm: 0.8.62
-  oxlint: 1.94.0
-  oxlint-tsgolint: 7.0.2007
+  oxlint: 1.101.0
+  oxlint-tsgolint: 7.1.2003
   pg: 8.23.1
   pg-copy-streams: 7.0.0
   pino: 10.4.0
@@ -100,14 +100,14 @@ catalog:
   publint: 0.3.25
   re2js: 2.14.0
   reflect-metadata: 0.2.2
-  rolldown: 1.2.19
-  rolldown-plugin-dts: 0.20.0
+  rolldown: 1.6.0
+  rolldown-plugin-dts: 0.21.0
   rxjs: 7.8.2
   standardwebhooks: 1.4.2
-  tsx: 4.23.15
+  tsx: 4.23.18
   typedoc: 0.28.20
-  typedoc-plugin-markdown: 4.14.1
-  typescript: 7.0.2
+  typedoc-plugin-markdown: 4.14.2
+  typescript: 7.1.2
   valibot: 1.6.0
   vitest: 4.1.12
   yaml: 2.9.1

@@ -6,8 +6,6 @@ import { quickStrataBuild } from "./packages/cli/build.mjs";
 import { consoleBuilds } from "./packages/tools/console/build.mjs";
 import { testBundleBuild } from "./scripts/tests/test-bundle.mjs";
 
-/** Packages that users never see by name. */
-const OURS = [/^@stratalog\//, "raft-ts"];
 /** Input is taken from `dist`, also where the SDK is inside of another package. */
 const sdk = `${import.meta.dirname}/packages/client/dist`;
 
@@ -86,11 +84,7 @@ function bundle({ name, entries, format, below = "", plugins = [] }) {
     {
       ...from("d.ts"),
       output: to(types),
-      plugins: [
-        dts({ dtsInput: true, tsconfig: false, resolve: OURS }),
-        structuralClasses,
-        withoutInternals,
-      ],
+      plugins: [dts({ dtsInput: true, tsconfig: false }), structuralClasses, withoutInternals],
     },
   ];
 }

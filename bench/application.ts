@@ -62,7 +62,11 @@ const producers = clients.slice(0, SERVICES).map((client) => client.producer());
 let unread = 0;
 const readers = clients.slice(SERVICES).map((client, at) => {
   const consumer = client.consumer({ group: `group-${at}`, topics: [topic], fromBeginning: true });
-  return consumer.run({ handler: () => void unread-- });
+  return consumer.run({
+    handler: () => {
+      unread--;
+    },
+  });
 });
 
 async function send(at: number): Promise<void> {

@@ -81,7 +81,7 @@ async function pollUntil(
   cluster: ProcessCluster,
   isOver: (rounds: number) => boolean,
 ): Promise<void> {
-  for (const endMs = performance.now() + COMPACTION_MS_MAX; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + COMPACTION_MS_MAX; performance.now() < endMs;) {
     await delay(POLL_MS);
     let rounds = 0;
     for (const id of [1, 2, 3]) {

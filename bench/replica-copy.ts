@@ -69,7 +69,7 @@ async function residentBytes(broker: BrokerProcess): Promise<number> {
 /** Moves the partition, and calls `meanwhile` until the controller has settled that. */
 async function move(client: Stratalog, to: number, meanwhile = async () => {}): Promise<void> {
   await client.admin().movePartition({ ...COPIED, brokers: [to] });
-  for (const endMs = performance.now() + MOVE_MS_MAX; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + MOVE_MS_MAX; performance.now() < endMs;) {
     await Promise.all([delay(POLL_MS), meanwhile()]);
     const { partitions } = await client.admin().describeTopic(COPIED.topic);
     if (partitions[0]?.replicas.join() === String(to)) return;

@@ -12,7 +12,9 @@ export async function measureClients(trial: Trial, size: number): Promise<void> 
   await log.admin().createQueue({ name: "mail" });
   const [producer, mail] = [log.producer(), log.queue({ name: "mail" })];
   let handledCount = 0;
-  const handler = (): void => void handledCount++;
+  const handler = (): void => {
+    handledCount++;
+  };
   const feedAll = async (): Promise<void> => {
     const expectedCount = handledCount + 2 * size;
     await producer.send({ topic: "news", value: "v" });

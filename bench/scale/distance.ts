@@ -55,7 +55,13 @@ async function jobRate(trial: Trial, addresses: readonly string[], name: string)
   const queue = log.queue({ name });
   await queue.addBatch(times(5_000, (value) => ({ value })));
   let doneCount = 0;
-  await queue.work({ concurrency: 10, handler: () => delay(20).then(() => void doneCount++) });
+  await queue.work({
+    concurrency: 10,
+    handler: () =>
+      delay(20).then(() => {
+        doneCount++;
+      }),
+  });
   await delay(2_000);
   doneCount = 0;
   await delay(1000 * WORK_SECONDS);

@@ -113,7 +113,7 @@ export class StratalogStore implements EventStore {
 
   /** Brokers write the piece tables of large batches in the background, after a checkpoint. */
   async #untilPiecesAreBuilt(): Promise<void> {
-    for (let [before, sizeBytes] = [-1, 0]; sizeBytes !== before; ) {
+    for (let [before, sizeBytes] = [-1, 0]; sizeBytes !== before;) {
       await delay(PIECES_CHECK_MS);
       [before, sizeBytes] = [sizeBytes, 0];
       for (const name of await readdir(this.directory, { recursive: true })) {

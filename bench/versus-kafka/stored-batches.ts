@@ -28,7 +28,7 @@ async function countVisible(target: Target, topic: string) {
     const { id: topicId, partitions } = present(topics.get(topic), topic);
     const countPartition = async (node: number, partition: number): Promise<void> => {
       const asked = { partition, currentLeaderEpoch: -1, lastFetchedEpoch: -1 };
-      for (let fetchOffset = 0n; ; ) {
+      for (let fetchOffset = 0n; ;) {
         const wanted = [{ ...asked, fetchOffset, partitionMaxBytes: FETCH_BYTES }];
         const request = { node, maxWaitTime: 0, topics: [{ topicId, partitions: wanted }] };
         const { responses } = await consumer.fetch(request);

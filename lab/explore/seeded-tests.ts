@@ -16,7 +16,7 @@ export function seededTests(tree: SourceTree): string[] {
   const seededNames = new Set<string>();
   const isSeeded = ({ text }: TextFile): boolean =>
     USES_SEED.test(text) || importedNames(text).some((name) => seededNames.has(name));
-  for (let knownCount = -1; knownCount < seededNames.size; ) {
+  for (let knownCount = -1; knownCount < seededNames.size;) {
     knownCount = seededNames.size;
     for (const { text } of support.filter(isSeeded)) {
       for (const name of exportedNames(text)) seededNames.add(name);

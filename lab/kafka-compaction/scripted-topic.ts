@@ -45,7 +45,7 @@ export class ScriptedTopic {
   async lines(): Promise<readonly string[]> {
     const lines: string[] = [];
     const end = await this.offsetAt(LATEST);
-    for (let offset = await this.offsetAt(EARLIEST); offset < end; ) {
+    for (let offset = await this.offsetAt(EARLIEST); offset < end;) {
       const batch = await this.#batchAt(offset);
       for (const record of decodeBatch(batch))
         if (record.offset >= offset) lines.push(lineOf(record));

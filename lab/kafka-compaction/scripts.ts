@@ -5,9 +5,7 @@ type Config = Readonly<Record<string, string>>;
 
 /** One operation on a topic of one partition. */
 export type Step =
-  | { readonly produce: Uint8Array }
-  | { readonly set: Config }
-  | { readonly deleteBefore: number };
+  { readonly produce: Uint8Array } | { readonly set: Config } | { readonly deleteBefore: number };
 
 /** Operations for both systems. */
 export interface Script {

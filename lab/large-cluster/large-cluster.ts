@@ -126,7 +126,7 @@ export class LargeCluster extends ChangingCluster {
 /** The values of a partition, each once: a repeated write has no producer id, and may double one. */
 async function valuesOf(leader: Partition): Promise<readonly string[]> {
   const values = new Set<string>();
-  for (let offset = leader.logStartOffset; offset < leader.highWatermark; ) {
+  for (let offset = leader.logStartOffset; offset < leader.highWatermark;) {
     const got = await leader.fetch({ offset, maxBytes: 65_536, minBytes: 1, maxWaitMs: 0 });
     for (const { value } of got.batches.flatMap((batch) => [...decodeBatch(batch)])) {
       if (value !== null) values.add(decodeUtf8(value));

@@ -23,7 +23,7 @@ function compare(stage: Stage, when: string, full: Map<number, number>, bare: Ma
 
 /** Every job is listed as delayed, with its own time. */
 async function checkTimes(queue: Queue, jobCount: number, dueMsOf: (id: number) => number) {
-  for (let id = 0; id < jobCount; ) {
+  for (let id = 0; id < jobCount;) {
     const from = { partition: 0, fromOffset: id };
     const page = await queue.peek({ ...from, state: "delayed", max: PAGE_JOBS, records: false });
     assert(page.length > 0, `the jobs from ${id} on are missing`);

@@ -139,7 +139,7 @@ async function sampled(
   const startMs = performance.now();
   let settledChanges: number | undefined;
   try {
-    for (let minutes = 0; minutes < options.minutes; ) {
+    for (let minutes = 0; minutes < options.minutes;) {
       await delay(options.intervalSeconds * 1_000);
       minutes = (performance.now() - startMs) / 60_000;
       const found = await Promise.all(living.map((broker) => figuresOf(broker)));

@@ -143,7 +143,12 @@ describe("the memory of a client", () => {
     const consumer = client.consumer({ group: topic, topics: [topic], fromBeginning: true });
     await producer.send({ topic, value: VALUE });
     let handled = 0;
-    const running = consumer.run({ handler: () => void handled++, concurrency: 4 });
+    const running = consumer.run({
+      handler: () => {
+        handled++;
+      },
+      concurrency: 4,
+    });
     while (handled === 0) await delay(20);
     await cluster.broker(1).kill();
     const stop = new AbortController();

@@ -26,7 +26,7 @@ async function failures(
     await harness.run(harness.queues.settle(1, failed));
   }
   const listed = [];
-  for (let fromOffset: number | undefined = 0; fromOffset !== undefined; ) {
+  for (let fromOffset: number | undefined = 0; fromOffset !== undefined;) {
     const page = await harness.run(
       harness.queues.peek(1, { states: ["dead"], maxJobs: 1_000, fromOffset }),
     );

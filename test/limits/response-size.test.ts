@@ -46,7 +46,7 @@ async function takeAll(queue, count, limitBytes?) {
 async function peekAll(queue, limitBytes?) {
   const peek = plainCall("QueueService", "peekJobs", limitBytes);
   const listed = [];
-  for (let start; start !== null; ) {
+  for (let start; start !== null;) {
     const { jobs, next } = await peek({ queue, maxJobs: 1_000, start });
     expect(jobs.length).toBeGreaterThan(0);
     listed.push(...jobs);
@@ -72,7 +72,7 @@ describe.each([
   it("fit in Fetch", async () => {
     const fetch = plainCall("FetchService", "fetch", limitBytes);
     const offsets = [];
-    for (let offset = 0; offset < count; ) {
+    for (let offset = 0; offset < count;) {
       const { records, nextOffset } = await fetch({ topic, offset, maxRecords: 10_000 });
       expect(nextOffset).toBeGreaterThan(offset);
       offsets.push(...offsetsOf(records));

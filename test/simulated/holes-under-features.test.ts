@@ -123,7 +123,7 @@ test("readers get all of a committed transaction, and nothing of an aborted one"
   }
   await cluster.pass(500);
   const values: string[] = [];
-  for (let offset = 0; offset < 2 * VALUES.length; ) {
+  for (let offset = 0; offset < 2 * VALUES.length;) {
     const read = await cluster.retried(0, async (leader) =>
       leader.read({ offset, maxBytes: 2_000 }),
     );

@@ -75,7 +75,7 @@ test.each(SEEDS)(
     const found = await cluster.retried(0, async (leader) => {
       const places = [];
       const { offset: end } = await leader.listOffset("latest");
-      for (let offset = 0; offset < end; ) {
+      for (let offset = 0; offset < end;) {
         const { batches, nextOffset } = await leader.read({ offset, maxBytes: 2_000 });
         for (const record of batches.flatMap((batch) => [...decodeBatch(batch)])) {
           places.push([record.offset, Number(Buffer.from(record.value).toString())]);

@@ -40,7 +40,7 @@ async function tickingCluster(joiners = 0) {
     /** The scheduled times of a partition's records. */
     async times(partition = 0) {
       const batches: Uint8Array[] = [];
-      for (let offset = 0, hasMore = true; hasMore; ) {
+      for (let offset = 0, hasMore = true; hasMore;) {
         const request = { offset, maxBytes: 1 << 20, minBytes: 0, maxWaitMs: 0 };
         const read = await cluster.retried(partition, (leader) => leader.fetch(request));
         batches.push(...read.batches);

@@ -212,7 +212,9 @@ describe("a second cluster with the same id", () => {
     await moved.start(...ids);
     await site.pass(5_000);
     let writeCount = 0;
-    const noteWrite = () => Promise.resolve(void writeCount++);
+    const noteWrite = async () => {
+      writeCount++;
+    };
     const counted = Object.assign(Object.create(site.store), { put: noteWrite, delete: noteWrite });
     for (const machine of old.machines) machine.store = counted;
     await old.start(...ids);

@@ -91,7 +91,7 @@ async function open(run: Run, name: string, program: PipelineProgram): Promise<L
 
 async function feed(observer: Observer, events: HistoryEvent[], end: AbortSignal): Promise<void> {
   await using producer = observer.client.producer();
-  for (let count = 0; !end.aborted; ) {
+  for (let count = 0; !end.aborted;) {
     const records = Array.from({ length: BURST_RECORDS }, () => {
       const value = `order-${count++}`;
       events.push({ type: "send", instance: "feeder", topic: INPUT, value });

@@ -74,7 +74,7 @@ async function open(run: Run, roundCount: number): Promise<Load> {
   const keyCount = Math.ceil(jobCount / topics.length / JOBS_PER_KEY);
   let addedCount = 0;
   const addUpTo = async (round: number): Promise<void> => {
-    for (const endCount = Math.round((jobCount * round) / roundCount); addedCount < endCount; ) {
+    for (const endCount = Math.round((jobCount * round) / roundCount); addedCount < endCount;) {
       const adds = scripted.map((queue) => {
         const length = Math.min(BURST_JOBS, endCount - addedCount);
         addedCount += length;

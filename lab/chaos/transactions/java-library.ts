@@ -65,7 +65,9 @@ function settingsOf(brokers: readonly string[], more: Record<string, string | nu
 
 async function start(agent: JavaAgent, brokers: readonly string[], id: string): Promise<Instance> {
   const client = agent.newClient();
-  const call = async (...command: Words): Promise<void> => void (await agent.call(client, command));
+  const call = async (...command: Words): Promise<void> => {
+    await agent.call(client, command);
+  };
   const settings = settingsOf(brokers, {
     "transactional.id": id,
     "transaction.timeout.ms": TRANSACTION_TIMEOUT_MS,

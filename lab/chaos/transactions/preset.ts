@@ -63,7 +63,9 @@ async function open(run: Run, held: HeldRequests, libraries: ClientLibrary[]): P
   await allCommit();
   return {
     topics: [TOPIC],
-    round: async (strike) => void (await delay(CALM_MS).then(strike).then(allCommit)),
+    round: async (strike) => {
+      await delay(CALM_MS).then(strike).then(allCommit);
+    },
     async check() {
       for (const { name, requestKinds } of libraries) {
         for (const [what, least] of Object.entries(LEAST)) await counted(`${name} ${what}`, least);

@@ -71,7 +71,9 @@ async function start(brokers: readonly string[], transactionalId: string): Promi
     commitOffset: (offset) =>
       current().tx.commitOffsets(consumer, [{ topic: TOPIC, partition: 0, offset }]),
     commit: () => end(),
-    abort: async () => void (await end(ABORT)),
+    abort: async () => {
+      await end(ABORT);
+    },
     close,
   };
 }

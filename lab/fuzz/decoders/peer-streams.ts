@@ -94,7 +94,7 @@ function refusedOrNot(decode: () => unknown): boolean {
 }
 
 function feed(assembler: MessageAssembler, stream: Uint8Array, random: Random): boolean {
-  for (let position = 0; position < stream.length; ) {
+  for (let position = 0; position < stream.length;) {
     const { target } = assembler;
     const chunk = stream.subarray(
       position,

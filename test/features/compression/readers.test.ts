@@ -118,7 +118,7 @@ const fetched = (options: object, linesIn: (response) => string[]) => async (top
   for (const { partition, offset: start } of await log
     .admin()
     .listOffsets({ topic, at: "earliest" })) {
-    for (let offset = Number(start), last = -1; offset > last; ) {
+    for (let offset = Number(start), last = -1; offset > last;) {
       const request = { topic, partition, offset, maxRecords: 150, maxBytes: 50_000, ...options };
       const { response } = await plainCall(cluster.addresses[0], "FetchService/fetch", request);
       lines.push(...linesIn(response));
@@ -131,7 +131,7 @@ const fetchedRecords = ({ records }) => records.map((record) => hashOf(JSON.stri
 
 async function overHttp(path: string): Promise<string[]> {
   const lines: string[] = [];
-  for (let page = { hasMore: true, cursor: undefined }; page.hasMore; ) {
+  for (let page = { hasMore: true, cursor: undefined }; page.hasMore;) {
     const cursor = page.cursor === undefined ? "" : `&cursor=${encodeURIComponent(page.cursor)}`;
     page = await gateway.call(`${path}?max=700&format=base64${cursor}`);
     expect(page.status).toBe(200);
@@ -164,7 +164,7 @@ const withKafkajs = (gets: NonNullable<Reader["gets"]>) => async (topic: Topic) 
 async function eventsOf(options: object): Promise<string[]> {
   await using stream = log.stream({ topic: "accounts", value: bytes });
   const lines: string[] = [];
-  for (let page; page === undefined || page.next !== undefined; ) {
+  for (let page; page === undefined || page.next !== undefined;) {
     page = await stream.read("account-0", { ...options, ...(page && { from: page.next }) });
     lines.push(`revision ${page.revision}`, ...page.records.map(lineOf));
   }
@@ -219,7 +219,9 @@ const READERS: readonly Reader[] = [
       await log.admin().createQueue({ name, topic, from: "earliest" });
       await using _worker = await log.queue({ name, topic }).work({
         concurrency: 200,
-        handler: (job) => void (lines.push(lineOf(job)) === TOPICS[topic].count && done.resolve()),
+        handler: (job) => {
+          if (lines.push(lineOf(job)) === TOPICS[topic].count) done.resolve();
+        },
       });
       await done.promise;
       return lines.toSorted();

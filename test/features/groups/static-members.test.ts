@@ -23,7 +23,9 @@ it("of two consumers with one static name the later one stays, and they do not f
 
   const later = log.consumer(options);
   let assignedCount = 0;
-  later.on("assigned", () => void assignedCount++);
+  later.on("assigned", () => {
+    assignedCount++;
+  });
   const laterEnd = endOf(later);
   await expect(earlierEnd).resolves.toBe("FENCED_INSTANCE_ID");
   await expect.poll(() => later.assignment.length).toBe(4);

@@ -88,7 +88,7 @@ describe("readers", () => {
     const idleBytes = await gateway.gauge("resident_memory_bytes");
     const follow = requestHead("GET /v1/topics/later/records", "accept: text/event-stream");
     // They come in small groups, so that the budget fills with those that have caught up.
-    for (let statuses = []; !statuses.includes("HTTP/1.1 503") && sockets.length < READER_COUNT; ) {
+    for (let statuses = []; !statuses.includes("HTTP/1.1 503") && sockets.length < READER_COUNT;) {
       const group = Array.from({ length: 10 }, () => open(follow));
       statuses = await Promise.all(
         group.map((socket) => once(socket, "readable").then(() => `${socket.read(12)}`)),

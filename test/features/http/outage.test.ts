@@ -35,7 +35,7 @@ it.skipIf(!runs).each([
     const answer = await gateway.call("/v1/topics/used/events?key=a", { body: `${value}` });
     expect(answer).toMatchObject({ status: 200 });
     for (const stream of streams) {
-      for (let data; data?.value !== value; ) {
+      for (let data; data?.value !== value;) {
         const event = (await eventsUntil(stream, "message")).at(-1);
         expect(event).toMatchObject({ name: "message" });
         ({ data } = event);

@@ -98,7 +98,7 @@ class Load {
   async read(topic: "records" | "events", path: string): Promise<void> {
     for (let lastId = ""; this.isReading; await delay(RETRY_MS)) {
       const events = this.#caller.follow(path, { headers: { "last-event-id": lastId } });
-      for (let next; (next = await events.next().catch(() => undefined))?.done === false; ) {
+      for (let next; (next = await events.next().catch(() => undefined))?.done === false;) {
         const { name, id = lastId, data } = next.value;
         lastId = id;
         if (name === "message") {

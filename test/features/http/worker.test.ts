@@ -108,7 +108,9 @@ async function startNginx(cwd: string, target: string): Promise<string> {
     }`;
   writeFileSync(join(cwd, "nginx.conf"), config);
   const proxy = new RunningProgram(nginx!, ["-p", cwd, "-c", "nginx.conf", "-e", "stderr"]);
-  onTestFinished(async () => void (proxy.child.kill("SIGKILL") && (await proxy.finished)));
+  onTestFinished(async () => {
+    if (proxy.child.kill("SIGKILL")) await proxy.finished;
+  });
   const url = `http://127.0.0.1:${port}`;
   const answers = () => fetch(url).then(Boolean, () => false);
   await eventually(() => `nginx listens: ${proxy.stderr}`, answers);

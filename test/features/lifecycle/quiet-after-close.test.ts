@@ -13,8 +13,12 @@ const NOTICE_MS = 700;
 /** The client logs a wait once it has lasted for two seconds. */
 const WATCH_MS = 3_500;
 const STORE = {
-  advance: async (_key, work) => void (await work(undefined)),
-  advanceAll: async (keys, work) => void (await work(undefined, Array(keys.length))),
+  advance: async (_key, work) => {
+    await work(undefined);
+  },
+  advanceAll: async (keys, work) => {
+    await work(undefined, Array(keys.length));
+  },
 };
 
 /** Starts a reader that calls `onRecord` for each record. Returns the function that ends it. */

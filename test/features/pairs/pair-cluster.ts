@@ -136,7 +136,9 @@ class PairTopic {
   /** Starts a worker, and returns the growing list of the jobs that it has run. */
   async work() {
     const values = [];
-    const handler = (job) => void (job.text() === FILLER || values.push(job.text()));
+    const handler = (job) => {
+      if (job.text() !== FILLER) values.push(job.text());
+    };
     await this.#log.queue({ name: this.name }).work({ handler });
     return values;
   }

@@ -38,7 +38,9 @@ beforeEach(async () => {
   lines = [];
   topic = `bank-${testCount}`;
   // The client also logs any wait of two seconds, which depends on the machine's load.
-  const note = (_fields, text) => void (text.startsWith("waiting: ") || lines.push(text));
+  const note = (_fields, text) => {
+    if (!text.startsWith("waiting: ")) lines.push(text);
+  };
   log = cluster.connect({ logger: { ...silentLogger, warn: note, error: note } });
   await log.admin().createTopic({ name: topic, partitions: 2 });
 });
@@ -313,7 +315,9 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     for (let value = 0; value < 10; value++) await send(value);
     const fetches = channel("stratalog:client:fetched");
     let fetchedCount = 0;
-    const count = (event) => void (event.topic === topic && (fetchedCount += event.recordCount));
+    const count = (event) => {
+      if (event.topic === topic) fetchedCount += event.recordCount;
+    };
     fetches.subscribe(count);
     onTestFinished(() => fetches.unsubscribe(count));
     await project({
@@ -386,7 +390,8 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     const interrupted = await project({ max: 1, apply: stalling });
     await expect.poll(() => store.rows, PATIENT).toEqual([0]);
     await interrupted.close();
-    await Promise.race([(await project()).finished, caughtUp()]);
+    const resumed = await project();
+    await Promise.race([resumed.finished, caughtUp()]);
     expect(store.rows).toEqual([0, 2, 3]);
   }, 90_000);
 

@@ -26,7 +26,7 @@ function outcomesOfSteps(log: Stratalog) {
 
 async function outcomesIn(queue: Queue): Promise<string> {
   const outcomes: string[] = [];
-  for (let job; (job = await queue.get(`0/${outcomes.length}`)); ) {
+  for (let job; (job = await queue.get(`0/${outcomes.length}`));) {
     outcomes.push(job.outcome ?? job.state);
   }
   return outcomes.join(" ");

@@ -42,7 +42,9 @@ test("1,000 callers each get their own result while each broker and a worker are
   await using cluster = await ProcessCluster.start({ brokers: 3 });
   const brokers = cluster.addresses;
   const clients = Array.from({ length: 10 }, () => connect({ brokers, logger: silentLogger }));
-  onTestFinished(async () => void (await Promise.all(clients.map((log) => log.close()))));
+  onTestFinished(async () => {
+    await Promise.all(clients.map((log) => log.close()));
+  });
   const settings = { partitions: 3, lockMs: 5_000, attempts: 100, backoffMs: 0 };
   await clients[0]!.admin().createQueue({ name: "squares", keepResultsMs: 3_600_000, ...settings });
   const queues = clients.map((log) => log.queue({ name: "squares" }));

@@ -16,7 +16,9 @@ const noting = {
 
 beforeAll(async () => {
   cluster = await startTestCluster();
-  const warn = (_fields, text) => void (text.startsWith("waiting: ") || warnings.push(text));
+  const warn = (_fields, text) => {
+    if (!text.startsWith("waiting: ")) warnings.push(text);
+  };
   log = cluster.connect({ logger: { ...silentLogger, warn } });
 });
 afterAll(async () => {

@@ -29,7 +29,9 @@ beforeEach(() => {
   warnings = [];
   group = `reader-${++groupCount}`;
   // The client also logs any wait of two seconds, which depends on the machine's load.
-  const warn = (_fields, text) => void (text.startsWith("waiting: ") || warnings.push(text));
+  const warn = (_fields, text) => {
+    if (!text.startsWith("waiting: ")) warnings.push(text);
+  };
   log = connect({ brokers: cluster.addresses, logger: { ...silentLogger, warn, error: warn } });
 });
 afterEach(() => log.close({ timeoutMs: 1_000 }).catch(() => {}));
@@ -151,7 +153,7 @@ const READERS = [
     isByKey: true,
     read: async (topic, handle) => {
       const stream = log.stream({ topic, value: bytes });
-      for (let from = 0n; from !== undefined; ) {
+      for (let from = 0n; from !== undefined;) {
         const page = await stream.read(KEY, { from, max: 50 });
         await each(page.records, handle);
         from = page.next;
@@ -391,8 +393,10 @@ describe("a backlog that is well compressed", () => {
     const beforeBytes = await usedBytes();
     const measured = new AbortController();
     let count = 0;
-    const handler = ({ position }) =>
-      position === 0 ? delay(60_000, undefined, measured).catch(() => {}) : void count++;
+    const handler = ({ position }) => {
+      if (position === 0) return delay(60_000, undefined, measured).catch(() => {});
+      count++;
+    };
     const options = { concurrency: 2, orderBy: "none", readAhead: 100_000 };
     const total = 3 * PARTITION_COUNT * BATCH.length;
     await readUntil(run("backlog-by-key", handler, options), () => count === total - 1);
@@ -409,8 +413,10 @@ describe("a backlog that is well compressed", () => {
       await producer.sendBatch({ topic: "stuck-key", records });
     const done = new AbortController();
     let count = 0;
-    const handler = (record) =>
-      record.keyText() === KEY ? delay(60_000, undefined, done).catch(() => {}) : void count++;
+    const handler = (record) => {
+      if (record.keyText() === KEY) return delay(60_000, undefined, done).catch(() => {});
+      count++;
+    };
     await readUntil(
       run("stuck-key", handler, { concurrency: 4, orderBy: "key" }),
       () => count >= 810,

@@ -47,7 +47,7 @@ describe.each([
     await send(undefined, 1, 2, 3, 4, 5, 6);
     const keys = ["k1", "k2", "k4", "k5", "k7"];
     const seen = [];
-    for (let from = "earliest"; seen.length < keys.length; ) {
+    for (let from = "earliest"; seen.length < keys.length;) {
       const reader = follow({ from, keys });
       await reader.start();
       if (seen.length === 4) await send(undefined, 8, 7);

@@ -34,7 +34,9 @@ it.skipIf(!canUseBrowser())(
     await using browser = await launchChromium();
     const page = await browser.newPage();
     const seen: string[] = [];
-    page.on("console", (line) => void (line.type() === "log" && seen.push(line.text())));
+    page.on("console", (line) => {
+      if (line.type() === "log") seen.push(line.text());
+    });
     const opening = page.waitForResponse(/\/news/, PATIENT);
     await page.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`, PATIENT);
     expect((await opening).headers()["x-accel-buffering"]).toBe("no");

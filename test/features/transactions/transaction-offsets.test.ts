@@ -50,7 +50,9 @@ async function newLine(count: number, partitions = 1) {
 
 async function firstBatch(consumer: Consumer) {
   const batches = consumer.batches();
-  onTestFinished(async () => void (await batches.return()));
+  onTestFinished(async () => {
+    await batches.return();
+  });
   const { value } = await batches.next();
   return value ?? expect.unreachable();
 }

@@ -297,7 +297,9 @@ describe("transform", { timeout: 90_000 }, () => {
     await using client = await watchedClient(cluster);
     const consumer = client.log.consumer(line.reading);
     let assignedCount = 0;
-    consumer.on("assigned", () => void assignedCount++);
+    consumer.on("assigned", () => {
+      assignedCount++;
+    });
     const producer = { transactionTimeoutMs: 600_000 };
     void consumer.transform({ handler: line.copy, producer });
     await line.feed(1);

@@ -188,7 +188,7 @@ function codedOutcome(wire: WireError): Outcome {
 
 function decodedFrames(bytes: Buffer, decode: (message: Buffer) => unknown): readonly unknown[] {
   const messages: unknown[] = [];
-  for (let position = 0; position + FRAME_HEADER_BYTES <= bytes.length; ) {
+  for (let position = 0; position + FRAME_HEADER_BYTES <= bytes.length;) {
     const end = position + FRAME_HEADER_BYTES + bytes.readUInt32BE(position + 1);
     if (end > bytes.length) break;
     messages.push(decode(bytes.subarray(position + FRAME_HEADER_BYTES, end)));

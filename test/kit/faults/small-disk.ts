@@ -39,7 +39,7 @@ export class SmallDisk implements Disposable {
   fill(name: string, isDone = (): boolean => false): void {
     const file = openSync(join(this.path, name), "w");
     try {
-      for (let bytes = BLOCK_BYTES; bytes >= SMALLEST_BYTES && !isDone(); ) {
+      for (let bytes = BLOCK_BYTES; bytes >= SMALLEST_BYTES && !isDone();) {
         try {
           writeSync(file, new Uint8Array(bytes));
         } catch {

@@ -103,7 +103,7 @@ export async function eventsUntil(
   name?: string,
 ): Promise<StreamEvent[]> {
   const taken: StreamEvent[] = [];
-  for (let next; !(next = await events.next()).done; ) {
+  for (let next; !(next = await events.next()).done;) {
     taken.push(next.value);
     if (next.value.name === name) break;
   }

@@ -62,7 +62,7 @@ export async function seedShop(log: Stratalog): Promise<number> {
       await producer.send({ topic: "payments", key: record.key, value: payment });
     },
   });
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     await new Promise((resolve) => setTimeout(resolve, 100));
     // The group does not exist before its member has joined.
     const lags = await admin.groupLag("billing").catch(() => []);

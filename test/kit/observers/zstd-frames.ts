@@ -23,7 +23,7 @@ export interface ZstdFrame {
 /** The frames that can be opened, in order. */
 export function zstdFramesIn(all: Uint8Array): readonly ZstdFrame[] {
   const [bytes, frames] = [bufferOf(all), [] as ZstdFrame[]];
-  for (let position = bytes.indexOf(MAGIC); position >= 0; ) {
+  for (let position = bytes.indexOf(MAGIC); position >= 0;) {
     const endPosition = endOfFrame(bytes, position);
     const opened = zstd.decompress(bytes.subarray(position, endPosition), CONTENT_BYTES_MAX);
     if (opened.ok) frames.push({ position, endPosition, content: bufferOf(opened.bytes) });

@@ -22,7 +22,10 @@ const reader = ({ log, fresh }: Scene) =>
 async function withJob({ log }: Scene, use: (job: Job) => unknown): Promise<void> {
   const mail = log.queue({ name: "mail" });
   await mail.add({ value: 1 });
-  for await (const job of mail.jobs()) return void (await use(job));
+  for await (const job of mail.jobs()) {
+    await use(job);
+    return;
+  }
 }
 
 /** Runs `use` in a transaction. */

@@ -129,7 +129,7 @@ export class InspectedCluster extends ChangingCluster {
       const path = this.pathOf(replica, segment);
       const bytes = openedSegment(group, segment, present(files.get(path), path));
       const stored: StoredFrame[] = [];
-      for (let [position, lastIndex] = [SEGMENT_HEADER_BYTES, segment.baseIndex - 1]; ; ) {
+      for (let [position, lastIndex] = [SEGMENT_HEADER_BYTES, segment.baseIndex - 1]; ;) {
         const decoded = decodeFrame(group, bytes, position);
         if (!decoded.ok || decoded.frame.index !== lastIndex + 1) return stored;
         const { frame, endPosition } = decoded;

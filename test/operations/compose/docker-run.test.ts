@@ -18,7 +18,9 @@ const MINUTES_MS = 60_000;
 const docker = async (...args: string[]) => (await execute(["docker", ...args])).trim();
 
 async function healthy(id: string): Promise<string> {
-  onTestFinished(async () => void (await docker("rm", "--force", "--volumes", id)), MINUTES_MS);
+  onTestFinished(async () => {
+    await docker("rm", "--force", "--volumes", id);
+  }, MINUTES_MS);
   const health = () => docker("inspect", "--format={{.State.Health.Status}}", id);
   const isHealthy = async () => (await health()) === "healthy";
   await eventually(() => docker("logs", id), isHealthy, { pollMs: 500 });
@@ -70,7 +72,9 @@ describe.skipIf(engine === undefined)("docker run", { timeout: 5 * MINUTES_MS },
       .replace(":9644:", `:${httpPort}:`)
       .replaceAll(/(?<=--name |-v )stratalog/g, name)
       .replace("stratalog:dev", image);
-    onTestFinished(async () => void (await docker("volume", "rm", name)));
+    onTestFinished(async () => {
+      await docker("volume", "rm", name);
+    });
     for (const values of [["first"], ["first", "second"]]) {
       await docker("rm", "--force", name).catch(() => "");
       await execute(["sh", "-ec", command]);

@@ -38,7 +38,9 @@ it.skipIf(engine === undefined)(
     };
     const run = (script: string) =>
       execute(["sh", "-ec", `cd examples/orders\n${script}`], environment);
-    onTestFinished(async () => void (await run("docker compose down -v --rmi local")));
+    onTestFinished(async () => {
+      await run("docker compose down -v --rmi local");
+    });
     await run(up);
     const script = [place, UNTIL_RESERVED, ...rest].join("\n");
     const promised = [...script.matchAll(/ # (.*)/g)].map(([, text]) =>

@@ -22,7 +22,9 @@ function descendantsMs(): number {
 
 async function startWork(source: string) {
   const child = spawn(process.execPath, ["-e", source]);
-  onTestFinished(() => void (child.signalCode ?? killWithDescendants(child.pid)));
+  onTestFinished(() => {
+    if (child.signalCode === null) killWithDescendants(child.pid);
+  });
   await once(child.stdout, "data");
   return child;
 }

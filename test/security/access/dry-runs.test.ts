@@ -110,7 +110,12 @@ it.each<[string, string[], Change]>([
   const runsOnBroker = /^(?:deleteOffsets|createQueue)/.test(name);
   const codesOf = async (given: readonly string[]) => {
     const warned: string[] = [];
-    const logger = { ...silentLogger, warn: ({ code }) => void (code && warned.push(code)) };
+    const logger = {
+      ...silentLogger,
+      warn: ({ code }) => {
+        if (code) warned.push(code);
+      },
+    };
     const log = rig.connect({ user: await newUser(given), password: PASSWORD }, { logger });
     return [
       [await codeOf(change(log, { dryRun: true })), ...warned].join(", but warns of "),

@@ -30,7 +30,9 @@ async function problemsAtStart(directory: string): Promise<readonly unknown[]> {
   const found: unknown[] = [];
   const logger = {
     ...silentLogger,
-    warn: (fields: object) => void ("problems" in fields && found.push(fields.problems)),
+    warn: (fields: object) => {
+      if ("problems" in fields) found.push(fields.problems);
+    },
     child: () => logger,
   };
   const broker = await startBroker(nodeEnvironment(config, { logger }), config);

@@ -150,7 +150,13 @@ describe.skipIf(!canMakeCertificates("the SDK's certificates"))("a client", () =
       );
     let count = 0;
     const consumer = log.consumer({ group: "billing", topics: ["orders"], fromBeginning: true });
-    void consumer.run({ handler: () => void count++ }).catch(() => {});
+    void consumer
+      .run({
+        handler: () => {
+          count++;
+        },
+      })
+      .catch(() => {});
     await send();
     await expect.poll(() => count).toBe(2);
 

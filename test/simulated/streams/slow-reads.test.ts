@@ -96,7 +96,7 @@ async function readLikeReleased({ log }, key) {
   const connection = await log.connection({ brokerId: 1 });
   const request = { topic, key: Buffer.from(key), maxRecords: 5_000, wholeBatches: true };
   const events = [];
-  for (let fromOffset = 0; fromOffset !== undefined; ) {
+  for (let fromOffset = 0; fromOffset !== undefined;) {
     const page = { ...request, fromOffset };
     const read = await connection.call("StreamService", "read", page, { timeoutMs: 2_000 });
     const records = read.batches.flatMap((batch) => [...decodeBatch(batch)]);

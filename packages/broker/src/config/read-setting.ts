@@ -6,8 +6,7 @@ import { brokerSettings, type SettingName } from "./settings.ts";
 
 /** A value that the setting's schema takes, or the reason why there is none. */
 export type SettingReading =
-  | { readonly value: unknown; readonly warning?: string }
-  | { readonly problem: string };
+  { readonly value: unknown; readonly warning?: string } | { readonly problem: string };
 
 /** What a shell, Docker, Kubernetes, Windows or a template would have replaced. */
 const UNEXPANDED = /\$[{(A-Za-z_]|%[A-Za-z_]\w{2,}%|\{\{|^~/;

@@ -2,12 +2,7 @@ import type { BrokerHealth } from "../http/broker-pages.ts";
 
 /** Phase of a broker between start and stop. */
 export type BrokerPhase =
-  | "starting"
-  | "forming"
-  | "migrating"
-  | "registering"
-  | "running"
-  | "stopping";
+  "starting" | "forming" | "migrating" | "registering" | "running" | "stopping";
 
 const UNREADY_REASONS: Readonly<Record<Exclude<BrokerPhase, "running">, string>> = {
   starting: "the logs are being recovered",

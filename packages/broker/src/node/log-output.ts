@@ -111,6 +111,7 @@ export class LogOutput {
 function standardOutput(): WriteSome {
   const descriptor = reopenTerminal() ?? STANDARD_OUTPUT;
   // The first access to `process.stdout` makes the descriptor of a pipe or socket non-blocking.
+  // oxlint-disable-next-line typescript/no-meaningless-void-operator -- The getter has that effect.
   void process.stdout;
   return (bytes) => writeSync(descriptor, bytes);
 }

@@ -157,7 +157,7 @@ async function copyInTurns(parts: readonly Uint8Array[]): Promise<Uint8Array<Arr
   let position = 0;
   let pauseAt = COPY_BYTES_PER_TURN;
   for (const part of parts) {
-    for (let at = 0; at < part.length; ) {
+    for (let at = 0; at < part.length;) {
       if (position === pauseAt) {
         await new Promise<void>((resolve) => machineTimers.endOfTurn(resolve));
         pauseAt += COPY_BYTES_PER_TURN;

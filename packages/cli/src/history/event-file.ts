@@ -49,7 +49,7 @@ async function readBytes(path: string): Promise<Uint8Array> {
 function parseEvents(bytes: Uint8Array, path: string): FileEvent[] {
   const events: FileEvent[] = [];
   let line = 0;
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     const newline = bytes.indexOf(NEWLINE, start);
     const end = newline === -1 ? bytes.length : newline;
     line += 1;

@@ -79,8 +79,7 @@ export function projectNameOf(text: string): string | undefined {
 
 /** Where a gateway runs: on each host, or on one machine as the user `uid`. */
 export type GatewayPlace =
-  | { readonly hosts: readonly string[] }
-  | { readonly address: string; readonly uid: number };
+  { readonly hosts: readonly string[] } | { readonly address: string; readonly uid: number };
 
 /** The gateway's entry below `services`. It refers to the brokers' image by the anchor `image`. */
 export function gatewayService(place: GatewayPlace): string {

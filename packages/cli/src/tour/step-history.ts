@@ -66,7 +66,7 @@ async function importHistory(context: TourContext): Promise<void> {
     const total = formatCount(events.length);
     report.progress(`${formatCount(window.ackedCount)} of ${total} acknowledged`);
   };
-  for (let next = 0; next < events.length; ) {
+  for (let next = 0; next < events.length;) {
     const end = Math.min(events.length, next + window.room);
     for (const event of events.slice(next, end)) {
       window.send({

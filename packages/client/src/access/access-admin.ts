@@ -228,7 +228,10 @@ export class AccessAdmin {
     request: MethodRequest<"AccessService", M>,
     { signal, isDryRun }: TakenChange<unknown>,
   ): Promise<void> {
-    if (!isDryRun) return void (await this.#call(method, request, signal));
+    if (!isDryRun) {
+      await this.#call(method, request, signal);
+      return;
+    }
     const call = {
       service: "AccessService",
       method: "validateAccessChange",

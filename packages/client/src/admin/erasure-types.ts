@@ -5,9 +5,7 @@ import type { Written } from "../core/written.ts";
  * them. Their JSON works too, parsed or as a string, and so does the place of an erasure mark.
  */
 export type WrittenErasure =
-  | Written
-  | { readonly marks: readonly Written[] }
-  | readonly WrittenErasure[];
+  Written | { readonly marks: readonly Written[] } | readonly WrittenErasure[];
 
 /** The result of `describeErasure`. */
 export interface ErasureDescription {

@@ -26,7 +26,7 @@ export async function verifyArchive(
   const unchecked: { partition: number; reason: string }[] = [];
   const check = async (partition: number): Promise<void> => {
     let first: VerifyArchiveResponse | undefined;
-    for (let fromOffset = 0; fromOffset < (first?.endOffset ?? 1); ) {
+    for (let fromOffset = 0; fromOffset < (first?.endOffset ?? 1);) {
       const step = await askStep(cluster, { topic, partition, fromOffset, deep }, signal);
       if (typeof step === "string") return void unchecked.push({ partition, reason: step });
       const { startOffset, endOffset } = (first ??= step);

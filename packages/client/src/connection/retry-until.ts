@@ -4,8 +4,7 @@ import type { Scope } from "../runtime/scope.ts";
 
 /** The outcome of one attempt. `error` is a failure to retry; attempts throw all others. */
 export type Outcome<T> =
-  | { readonly ok: true; readonly value: T }
-  | { readonly ok: false; readonly error: CodedError };
+  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: CodedError };
 
 /** How to retry. */
 export interface RetryLimits {

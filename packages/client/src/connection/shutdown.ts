@@ -63,7 +63,7 @@ export async function closeInOrder(
   // The process may be killed before its handlers have finished.
   for (const each of listOpen()) each.sendNow?.();
   const drained = new Set<Closable>();
-  for (let open = listOpen(); open.length > 0; ) {
+  for (let open = listOpen(); open.length > 0;) {
     for (const each of open) drained.add(each);
     const callerLeftMs = timeoutMs === undefined ? undefined : leftMs();
     await Promise.allSettled(open.map(async (each) => await each.drain?.(callerLeftMs)));

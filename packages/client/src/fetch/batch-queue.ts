@@ -142,7 +142,7 @@ export class BatchQueue<Key, Value> {
     this.#wasCrowded = undefined;
     try {
       if (this.#timeOrder !== undefined) return this.#takeEarliest(this.#timeOrder, size);
-      for (let round; (round = this.#roundFor(size)) !== undefined; ) {
+      for (let round; (round = this.#roundFor(size)) !== undefined;) {
         const { feed, origin } = round;
         const runs = feed.inbox.take(sizeOf?.(feed) ?? size, {
           to: this.#options.endOf(feed),

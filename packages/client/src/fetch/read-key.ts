@@ -138,6 +138,6 @@ function recordsIn<Key, Value>(batch: Uint8Array, origin: RecordOrigin<Key, Valu
   }
   const reader = new BatchReader(origin, { ...WHOLE_BATCH, cursor: opened.cursor });
   const records: ConsumedRecord<Key, Value>[] = [];
-  for (let record; (record = reader.next()) !== undefined; ) records.push(record);
+  for (let record; (record = reader.next()) !== undefined;) records.push(record);
   return records;
 }

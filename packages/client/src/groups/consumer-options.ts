@@ -167,8 +167,7 @@ export interface AssignedConsumerOptions<Key = Uint8Array, Value = Uint8Array>
 
 /** The options of {@link Stratalog.consumer}. */
 export type ConsumerOptions<Key = Uint8Array, Value = Uint8Array> =
-  | GroupConsumerOptions<Key, Value>
-  | AssignedConsumerOptions<Key, Value>;
+  GroupConsumerOptions<Key, Value> | AssignedConsumerOptions<Key, Value>;
 
 /** The rules of the options. */
 export const CONSUMER_OPTIONS: OptionSetOf<GroupConsumerOptions> = {

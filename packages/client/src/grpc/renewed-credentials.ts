@@ -29,7 +29,9 @@ export class RenewedCredentials extends ChannelCredentials {
 
   override _createSecureConnector(...options: ConnectorArguments): Connector {
     return {
-      waitForReady: async () => void (await this.#tls.awaited()),
+      waitForReady: async () => {
+        await this.#tls.awaited();
+      },
       connect: (socket) =>
         this.#credentialsOf(this.#tls.renewed())
           ._createSecureConnector(...options)

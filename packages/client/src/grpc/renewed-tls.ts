@@ -3,9 +3,7 @@ import { dateProblem, type TlsContents, type TlsContext, tlsContext } from "./tl
 
 /** The contents of a PEM file, or a function that returns the current ones. */
 export type PemSource =
-  | string
-  | Uint8Array
-  | (() => string | Uint8Array | Promise<string | Uint8Array>);
+  string | Uint8Array | (() => string | Uint8Array | Promise<string | Uint8Array>);
 
 type Sources = Readonly<Record<keyof TlsContents, PemSource | undefined>>;
 

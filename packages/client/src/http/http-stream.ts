@@ -132,7 +132,7 @@ async function readPages(
   const { direction, max = Infinity, signal } = options;
   const records: RecordAnswer[] = [];
   let revision: string | undefined;
-  for (let { from } = options; ; ) {
+  for (let { from } = options; ;) {
     const count = Math.min(max - records.length, PAGE_RECORDS);
     const query = { key, from, direction, max: count, format: "text" };
     const page = await gateway

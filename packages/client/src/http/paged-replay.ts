@@ -43,7 +43,7 @@ export class PagedReplay {
     const { cursor: end } = await this.#lookUp({ from: "latest" });
     const start = this.cursor ?? (from === "latest" ? end : undefined);
     const endOf = endOffsetsOf(end, start);
-    for (let place = startQueryOf(start === undefined ? from : { cursor: start }); ; ) {
+    for (let place = startQueryOf(start === undefined ? from : { cursor: start }); ;) {
       const page = await this.#nextPage(place, end);
       const position = new PagePosition(page, endOf);
       this.#position = position;

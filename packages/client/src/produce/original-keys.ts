@@ -47,7 +47,7 @@ export class OriginalKeys {
     const broker = this.#cluster.broker(brokerId);
     if (broker === undefined) throw new CodedError("NOT_LEADER", `broker ${brokerId} has left`);
     let left = [...wanted].sort((a, b) => a - b);
-    for (let offset; (offset = left[0]) !== undefined; ) {
+    for (let offset; (offset = left[0]) !== undefined;) {
       const limit = offset + READ_RECORDS_MAX;
       const maxRecords = (left.findLast((one) => one < limit) ?? offset) - offset + 1;
       const request = { topic, partition, offset, maxRecords, uncommitted: true };

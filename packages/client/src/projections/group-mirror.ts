@@ -38,7 +38,7 @@ export class GroupMirror {
   }
 
   async #sendNewest(): Promise<void> {
-    for (let offsets; (offsets = this.#newest) !== undefined; ) {
+    for (let offsets; (offsets = this.#newest) !== undefined;) {
       this.#newest = undefined;
       const isNew = (each: Offsets[number]): boolean =>
         this.#sent.get(partitionName(each)) !== each.offset;

@@ -27,7 +27,7 @@ export class HeldBatch<Key, Value> {
   readInto(records: ConsumedRecord<Key, Value>[]): void {
     const batch = this.#batch;
     const reader = this.#wasRead ? batch.readerFrom(batch.from) : batch.reader;
-    for (let record; (record = reader.next()) !== undefined; ) records.push(record);
+    for (let record; (record = reader.next()) !== undefined;) records.push(record);
     if (!this.#wasRead) batch.release();
     this.#wasRead = true;
   }

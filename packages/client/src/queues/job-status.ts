@@ -35,13 +35,7 @@ export interface JobLocation {
  * - "not-found": there is no such record, or its transaction was aborted.
  */
 export type JobOutcome =
-  | "done"
-  | "dead"
-  | "cancelled"
-  | "replaced"
-  | "lost"
-  | "unknown"
-  | "not-found";
+  "done" | "dead" | "cancelled" | "replaced" | "lost" | "unknown" | "not-found";
 
 /** The result of `queue.wait`. */
 export interface EndedJob extends JobLocation {

@@ -62,7 +62,7 @@ async function* mergeKeys<Key, Value>(
     for (const record of page.records) if (record.position < range.end) waiting.push(record);
     cursor.offset = page.nextOffset ?? range.end;
   };
-  for (let end = range.start; end < range.end; ) {
+  for (let end = range.start; end < range.end;) {
     const due = cursors.filter(({ offset }) => offset === end);
     while (due.length > 0) await Promise.all(due.splice(0, PARALLEL_READS).map(readOn));
     end = Math.min(range.end, ...cursors.map(({ offset }) => offset));

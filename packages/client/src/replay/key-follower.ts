@@ -115,7 +115,7 @@ export class KeyFollower<Key, Value> {
     const { scope } = this.#own;
     const gap = new TopicReader(this.#cluster, { ...this.#options, ...range }, { scope });
     try {
-      for (let batch; (batch = gap.take() ?? (await gap.nextStored())) !== undefined; ) yield batch;
+      for (let batch; (batch = gap.take() ?? (await gap.nextStored())) !== undefined;) yield batch;
       this.#pass(gap.positions);
     } finally {
       gap.scope.close();

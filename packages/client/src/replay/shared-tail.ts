@@ -69,7 +69,7 @@ export class SharedTail {
   async #read(): Promise<never> {
     for (;;) {
       const { feed, reader, end } = this.reader.take() ?? (await this.reader.nextLive());
-      for (let record; (record = reader.next()) !== undefined; ) {
+      for (let record; (record = reader.next()) !== undefined;) {
         const key = record.keyText();
         const listeners = key === null ? undefined : this.#listeners.get(key);
         // Each gets a copy of its own, because an application may change the bytes.

@@ -44,7 +44,7 @@ export function extentWithin<Key, Value>(
       return batch.end;
     },
     get count() {
-      for (let offset; (offset = nextOffset()) !== undefined; ) offsets.push(offset);
+      for (let offset; (offset = nextOffset()) !== undefined;) offsets.push(offset);
       // A transfer may have ended the batch early.
       return offsets.findLastIndex((offset) => offset < batch.end) + 1;
     },

@@ -294,7 +294,7 @@ export class TopicReader<Key, Value> {
    * transaction explains it.
    */
   async #awaitStored(queue: BatchQueue<Key, Value>, size: BatchSize) {
-    for (let leftMs = this.#cluster.timeLeft(); ; ) {
+    for (let leftMs = this.#cluster.timeLeft(); ;) {
       const batch = this.#take(queue, size);
       if (batch !== undefined) return batch;
       const unfinished = [...this.feeds.values()].filter(({ state }) => state !== "removed");
@@ -314,7 +314,7 @@ export class TopicReader<Key, Value> {
   #take(queue: BatchQueue<Key, Value>, size: BatchSize): TopicBatch<Key, Value> | undefined {
     this.checkRecreated();
     const wantsHoles = this.#owner.wantsHoles === true && queue === this.#live;
-    for (let batch; (batch = queue.take(this.meter.limit(size))) !== undefined; ) {
+    for (let batch; (batch = queue.take(this.meter.limit(size))) !== undefined;) {
       if (batch.count > 0 || wantsHoles) return batch;
       this.#passBatch(batch.feed.partition, batch.end);
     }

@@ -54,7 +54,7 @@ async function* itemsOf<Event>(
 ): AsyncGenerator<FollowItem<Event>, void, void> {
   const { scope } = reader;
   try {
-    for (let isLive = false; ; ) {
+    for (let isLive = false; ;) {
       // A follower of one key gets its new records from a shared fetch, and not from its reader.
       const fetched = isLive && live !== reader ? undefined : reader.take();
       const batch = fetched ?? (await (isLive ? live.nextLive() : reader.nextStored()));
@@ -63,7 +63,7 @@ async function* itemsOf<Event>(
         yield caughtUpAt(reader.positions);
         continue;
       }
-      for (let record; (record = batch.reader.next()) !== undefined; ) {
+      for (let record; (record = batch.reader.next()) !== undefined;) {
         if (scope.isClosed) return;
         if (!accepts(record)) continue;
         const decoded = itemOf(record);

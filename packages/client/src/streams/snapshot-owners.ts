@@ -85,7 +85,7 @@ export async function firstSnapshots(
     while (count < SAMPLE.count && bytes < SAMPLE.bytes) {
       const batch = await reader.nextStored({ ...ANY_SIZE, max: SAMPLE.count });
       if (batch === undefined) break;
-      for (let record; (record = batch.reader.next()) !== undefined; ) {
+      for (let record; (record = batch.reader.next()) !== undefined;) {
         const { keyBytes: key, valueBytes: value } = record;
         if (key === null || !value?.length) continue;
         [count, bytes] = [count + 1, bytes + value.length];

@@ -63,7 +63,7 @@ export class StreamTransactions implements Closable {
   ): Promise<UpdateStreamsResult<Result>> {
     const { scope, environment } = this.#cluster;
     let previous: CodedError | undefined;
-    for (let attempt = 0; ; ) {
+    for (let attempt = 0; ;) {
       const draft = new TransactionDraft(this.#cluster, {
         mayUseCache: !previous,
         precedence,

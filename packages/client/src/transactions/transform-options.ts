@@ -11,11 +11,7 @@ import { TRANSACTION_TIMEOUT_MS } from "./transaction-runner.ts";
 
 /** What a `transform` handler returns: a list of records, one record, or nothing. */
 export type TransformResult<Key = unknown, Value = unknown> =
-  | readonly ProducerRecord<Key, Value>[]
-  | ProducerRecord<Key, Value>
-  | null
-  | undefined
-  | void;
+  readonly ProducerRecord<Key, Value>[] | ProducerRecord<Key, Value> | null | undefined | void;
 
 /** Options of `consumer.transform`. */
 export interface TransformOptions<

@@ -173,7 +173,7 @@ export class Transform implements ResultSink {
   async #commitAll(handlers: Handlers): Promise<void> {
     const { table } = this.#deps;
     try {
-      for (let failureCount = 0; ; ) {
+      for (let failureCount = 0; ;) {
         if (this.#buffer.sizeBytes === 0 && table.uncommitted().length === 0) {
           this.#releaseFlushes();
           if (this.#isEnding) return;
@@ -205,7 +205,7 @@ export class Transform implements ResultSink {
     const leftMs = this.#cluster.timeLeft(commitIntervalMs);
     const outputs = new OutputWriter(open, this.#deps.blame);
     this.#outputs = outputs;
-    for (let sizeBytes = 0, isLast = false; !isLast; ) {
+    for (let sizeBytes = 0, isLast = false; !isLast;) {
       await new Promise<void>((resolve) => timers.endOfTurn(resolve));
       if (open.failure !== undefined) throw open.failure;
       sizeBytes += this.#buffer.sizeBytes;

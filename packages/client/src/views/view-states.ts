@@ -109,7 +109,7 @@ export class ViewStates<State, Key, Value> {
   #foldOn(folding: Folding<State, Key, Value>): Promise<void> | undefined {
     const { reader, end } = folding.batch;
     try {
-      for (let record; (record = reader.next()) !== undefined; ) {
+      for (let record; (record = reader.next()) !== undefined;) {
         const waiting = this.#foldRecord(folding, record);
         if (waiting !== undefined) return waiting;
       }

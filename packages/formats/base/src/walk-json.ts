@@ -30,7 +30,7 @@ export function walkJson(text: string, onMember?: (member: JsonMember) => void):
 /** The JSON values that follow each other in a text; undefined if it has anything else. */
 export function splitJson(text: string): readonly string[] | undefined {
   const values: string[] = [];
-  for (let start = 0; start < text.length; ) {
+  for (let start = 0; start < text.length;) {
     const end = afterValue(text, start);
     if (end === INVALID) return undefined;
     values.push(text.slice(start, end));

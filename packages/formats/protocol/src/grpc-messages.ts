@@ -41,7 +41,7 @@ export class GrpcMessages {
 
   /** Adds the next bytes. Must not be called again after it has thrown. */
   push(chunk: Buffer): void {
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const copiedBytes = chunk.copy(this.#target, this.#filledBytes, at);
       at += copiedBytes;
       this.#filledBytes += copiedBytes;

@@ -161,10 +161,7 @@ export interface StorageApplyResponse extends Envelope {
 
 /** Messages between a replica and its own storage workers. */
 export type StorageMessage =
-  | StorageAppendMessage
-  | StorageAppendResponse
-  | StorageApplyMessage
-  | StorageApplyResponse;
+  StorageAppendMessage | StorageAppendResponse | StorageApplyMessage | StorageApplyResponse;
 
 /** Messages that cross the network. */
 export type PeerMessage =

@@ -7,18 +7,11 @@ import { type ConfChange, type Entry, type EntryData, NO_REPLICA } from "./types
 
 /** Why a configuration change may not start now. */
 export type ConfChangeRefusal =
-  | "unapplied-change"
-  | "must-leave-joint"
-  | "not-joint"
-  | "no-voters-left";
+  "unapplied-change" | "must-leave-joint" | "not-joint" | "no-voters-left";
 
 /** Why a proposal was refused. */
 export type ProposeRefusal =
-  | "no-leader"
-  | "not-leader"
-  | "transferring"
-  | "too-many-bytes"
-  | "removed";
+  "no-leader" | "not-leader" | "transferring" | "too-many-bytes" | "removed";
 
 /**
  * The result of a proposal. `accepted` means that it is in this leader's log, or was sent to the

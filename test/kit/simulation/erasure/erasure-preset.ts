@@ -207,7 +207,7 @@ class Erasures implements WorkloadRun {
     const leader = this.#world.cluster.leaderNow(0);
     if (leader === undefined) return;
     const maxBytes = this.#world.dice.pick([1_500, 50_000]);
-    for (let from = leader.logStartOffset; from < leader.highWatermark; ) {
+    for (let from = leader.logStartOffset; from < leader.highWatermark;) {
       const check = this.#readCheck("a reader");
       const read = await leader.fetch({ offset: from, maxBytes, minBytes: 1, maxWaitMs: 0 });
       must(read.nextOffset > from, `a reader gets nothing at offset ${from}`);
@@ -224,10 +224,7 @@ class Erasures implements WorkloadRun {
     const check = this.#readCheck(`a reader of ${key.trimEnd()}`);
     const direction = this.#world.dice.pick(["forwards", "backwards"]);
     const limits = { maxRecords: this.#world.dice.pick([2, 1_000]), maxBytes: 1_000_000 };
-    for (
-      let fromOffset: number | undefined, isFirst = true;
-      isFirst || fromOffset !== undefined;
-    ) {
+    for (let fromOffset: number | undefined, isFirst = true; isFirst || fromOffset !== undefined;) {
       const read = await keys.read({ key: encodeUtf8(key), direction, fromOffset, ...limits });
       const { batches, endOffset, nextOffset } = read;
       this.#events.checkRevision(key, read.revision, endOffset);

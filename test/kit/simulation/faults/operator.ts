@@ -15,7 +15,8 @@ export function operate(world: World, call: (services: Services) => unknown, onl
     for (const { services, node, isReady } of serving) {
       if (services === undefined || !isReady || node.state !== "running") continue;
       try {
-        return void (await call(services));
+        await call(services);
+        return;
       } catch (error) {
         if (!CodedError.is(error) || error.code === "INTERNAL") throw error;
         if (error.code !== "NOT_LEADER") return;

@@ -19,7 +19,9 @@ export class Outages {
 
   /** Calls `end` after a random time, or earlier if the returned function is called. */
   last(end: () => void, outageMsMax = OUTAGE_MS_MAX): () => void {
-    const cure = (): void => void (this.#cures.delete(cure) && end());
+    const cure = (): void => {
+      if (this.#cures.delete(cure)) end();
+    };
     this.#cures.add(cure);
     const { kernel, dice } = this.#world;
     if (outageMsMax !== Infinity) kernel.schedule(dice.below(outageMsMax), cure);

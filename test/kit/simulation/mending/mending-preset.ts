@@ -122,7 +122,7 @@ class OldRecords implements WorkloadRun {
     const leader = this.#world.cluster.leaderNow(0);
     const maxBytes = this.#world.dice.pick([1, 1_500, 50_000]);
     try {
-      for (let offset = 0; leader !== undefined && offset < leader.highWatermark; ) {
+      for (let offset = 0; leader !== undefined && offset < leader.highWatermark;) {
         const read = await leader.fetch({ offset, maxBytes, minBytes: 1, maxWaitMs: 0 });
         must(read.nextOffset > offset, `a reader gets nothing at offset ${offset}`);
         const offsets = this.#records.offsetsOf(read.batches, "a reader");

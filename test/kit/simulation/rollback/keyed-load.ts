@@ -50,7 +50,7 @@ export class KeyedLoad {
     const records: (readonly [string, string | null])[] = [];
     for (const partition of PARTITIONS) {
       const request = { maxBytes: 100_000, minBytes: 1, maxWaitMs: 0 };
-      for (let offset = 0; offset < (await this.#cluster.leader(partition)).highWatermark; ) {
+      for (let offset = 0; offset < (await this.#cluster.leader(partition)).highWatermark;) {
         const read = await this.#cluster.retried(partition, (leader) =>
           leader.fetch({ ...request, offset }),
         );

@@ -201,7 +201,9 @@ export class ClientRoutes {
       if (ends.delete(end) && error) node.schedule(0, () => onError(error));
     };
     const pass = (task: (target: Connection) => unknown): void => {
-      const run = (): void => void (ends.has(end) && task(connection));
+      const run = (): void => {
+        if (ends.has(end)) task(connection);
+      };
       if (held.length > 0 || this.#isStalled(socket)) held.push(run);
       else run();
     };

@@ -81,7 +81,7 @@ export class TransactionsEnding {
     for (const place of this.#world.places(topic)) {
       const leader = this.#ending.replicas(place).find(({ isLeader }) => isLeader);
       if (leader === undefined) throw new CodedError("LEADER_NOT_AVAILABLE", nameOf(place));
-      for (let offset = leader.logStartOffset; offset < leader.stableOffset; ) {
+      for (let offset = leader.logStartOffset; offset < leader.stableOffset;) {
         const read = await leader.fetch({ offset, maxBytes: 4_000, minBytes: 1, maxWaitMs: 0 });
         must(read.nextOffset > offset, `a reader is stuck at ${nameOf(place)}@${offset}`);
         for (const record of read.batches.flatMap((batch) => [...decodeBatch(batch)])) {

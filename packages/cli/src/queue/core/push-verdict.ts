@@ -26,13 +26,7 @@ export interface PushReply {
 
 /** The kinds of replies. Only "interrupted" says nothing about the endpoint. */
 export type ReplyKind =
-  | "success"
-  | "rejected"
-  | "throttled"
-  | "error"
-  | "unavailable"
-  | "unsent"
-  | "interrupted";
+  "success" | "rejected" | "throttled" | "error" | "unavailable" | "unsent" | "interrupted";
 
 /** A job that is pushed. */
 export interface PushedJob {

@@ -43,8 +43,7 @@ export interface Deserializer<T> {
 
 /** A serializer, a deserializer, or both. */
 export type AnySerde =
-  | Pick<Serializer<never>, "serialize">
-  | Pick<Deserializer<unknown>, "deserialize">;
+  Pick<Serializer<never>, "serialize"> | Pick<Deserializer<unknown>, "deserialize">;
 
 /** A serde whose writers pass a schema's input type, and whose readers get its output type. */
 export interface SchemaSerde<Output, Input> extends Serde<Output> {

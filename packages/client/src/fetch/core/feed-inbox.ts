@@ -190,7 +190,7 @@ export class FeedInbox {
     let hole: RecordRun | undefined;
     let room = size.max - head.count;
     let { sizeBytes } = head;
-    for (let last = head; room > 0; ) {
+    for (let last = head; room > 0;) {
       const run = limits.isNext?.() === false ? undefined : this.#tryNextRun(room, limits);
       if (run === undefined) break;
       hole = run.count === 0 ? run : undefined;
@@ -225,7 +225,7 @@ export class FeedInbox {
     if (this.detachedFrom !== undefined) return undefined;
     let run = this.#rest;
     this.#rest = undefined;
-    for (let arrival; run === undefined && (arrival = this.#first) !== undefined; ) {
+    for (let arrival; run === undefined && (arrival = this.#first) !== undefined;) {
       if (mayUnpack !== undefined && this.mustUnpack && !mayUnpack()) break;
       const { sizeBytes } = arrival.batches;
       this.#restArrivedMs = arrival.arrivedMs;

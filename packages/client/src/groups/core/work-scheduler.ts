@@ -112,7 +112,7 @@ export class WorkScheduler<Item> {
 
   /** The next ready work. Skips dropped works, and a paused window leaves the line until `unpause`. */
   #takeReady(): Work<Item> | undefined {
-    for (let window; (window = this.#firstInLine) !== undefined; ) {
+    for (let window; (window = this.#firstInLine) !== undefined;) {
       this.#firstInLine = window.nextInLine;
       if (window === this.#lastInLine) this.#lastInLine = undefined;
       window.nextInLine = undefined;

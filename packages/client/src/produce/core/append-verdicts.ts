@@ -15,9 +15,7 @@ export interface Objections {
 
 /** An append has failed, is a duplicate of the records at some offsets, or is to be sent again. */
 export type AppendVerdict =
-  | { readonly error: CodedError }
-  | { readonly offsets: readonly number[] }
-  | undefined;
+  { readonly error: CodedError } | { readonly offsets: readonly number[] } | undefined;
 
 const SHOWN_KEY_BYTES_MAX = 100;
 

@@ -19,7 +19,7 @@ function sizesOf(count: number, apply: (call: Call) => number | "fails", options
   const retries = new RetryState({ ...OPTIONS, ...options });
   const sizes: number[] = [];
   let nowMs = 0;
-  for (let from = 0; from < count && retries.failuresInARow < 50; ) {
+  for (let from = 0; from < count && retries.failuresInARow < 50;) {
     const size = retries.max;
     const result = apply({ from, size, number: sizes.length, nowMs });
     const spentMs = result === "fails" ? 1 : Math.min(result, TIMEOUT_MS);

@@ -10,7 +10,10 @@ async function work(roundTripMs: number, handlerMs: number) {
   script.roundTripMs = roundTripMs;
   script.add(10_000);
   let count = 0;
-  const handler = () => sleep(script.time, handlerMs).then(() => void count++);
+  const handler = () =>
+    sleep(script.time, handlerMs).then(() => {
+      count++;
+    });
   void script.log.queue({ name: "mail" }).work({ concurrency, handler });
   await script.time.advanceAsync(20 * roundTripMs);
   count = 0;

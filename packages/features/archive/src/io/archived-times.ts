@@ -53,7 +53,7 @@ async function firstCandidate(
   let low = state.startOffset;
   for (const { clusterId, endOffset } of clusterPrefixesOf(state, state.endOffset)) {
     const folder = partitionFolder(clusterId, stored.place);
-    for (let high = endOffset; low < high; ) {
+    for (let high = endOffset; low < high;) {
       const middle = Math.floor((low + high) / 2);
       const [object] = await stored.page(folder, middle, 1);
       // If the listing misses an object, go lower. A result that is too low only lengthens the

@@ -176,7 +176,7 @@ export class ArchiveHarness {
   async replay(from: number): Promise<readonly number[]> {
     const { replica } = this.partition;
     const offsets: number[] = [];
-    for (let offset = from; offset < replica.stableOffset; ) {
+    for (let offset = from; offset < replica.stableOffset;) {
       const request = { offset, maxBytes: 200, minBytes: 0, maxWaitMs: 0 };
       const { batches, nextOffset } = await this.awaited(replica.fetch(request));
       for (const record of batches.flatMap((batch) => [...decodeBatch(batch)])) {

@@ -127,7 +127,7 @@ class BatchScan {
   takeAll(cursor: RecordCursor): boolean {
     const { baseOffset, span } = this.#batch;
     const { settings } = this.#rules;
-    for (let last = -1; cursor.next(); ) {
+    for (let last = -1; cursor.next();) {
       const { keyStart, keyLength } = cursor;
       const offset = cursor.offset - baseOffset;
       if (offset <= last || offset >= span) return false;

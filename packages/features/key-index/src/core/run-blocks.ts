@@ -47,7 +47,7 @@ export class BlockPacker {
       this.#hashCount++;
       for (let word = 0; word < HASH_WORDS; word++) this.#hash[word] = hash[word] as number;
     }
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       if (this.#used > LAST_ENTRY_POSITION) this.seal();
       const needsHash = this.#used === HEADER_BYTES || (isNew && at === start);
       if (needsHash) this.#writeHash(postings[at++] as number);

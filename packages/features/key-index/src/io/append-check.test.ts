@@ -64,7 +64,9 @@ it("a cached block saves the read, but does not hide a newer run", async () => {
   const index = await IndexHarness.open();
   await index.append([a, ...others]);
   let readCount = 0;
-  index.fileSystem.observer = async ({ operation }) => void (operation === "read" && readCount++);
+  index.fileSystem.observer = async ({ operation }) => {
+    if (operation === "read") readCount++;
+  };
   const revision = async () =>
     (await index.append([a], { expected: "none" })).details.actualRevision;
   expect([await revision(), await revision(), readCount]).toEqual([0, 0, 1]);

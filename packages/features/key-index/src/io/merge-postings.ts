@@ -50,7 +50,7 @@ export async function mergePostings(
         : { cursor: new SortedRows(source) };
     if (input.cursor.next() || (await refill(input))) inputs.push(input);
   }
-  for (let input; (input = firstOf(inputs)) !== undefined; ) {
+  for (let input; (input = firstOf(inputs)) !== undefined;) {
     const taking = take(input.cursor);
     if (taking !== undefined) await taking;
     const hasMore = input.cursor.next() || (await refill(input));

@@ -197,7 +197,7 @@ export class ReplicaIndex implements FollowerHost {
 
   #startCleanUp(): void {
     this.#start("clean-up", async () => {
-      for (let hasMore = true; hasMore && !this.#closing.signal.aborted; ) {
+      for (let hasMore = true; hasMore && !this.#closing.signal.aborted;) {
         const content = runContentOf(this.rules.settings);
         hasMore = await this.store.removeOrMergeRuns(
           this.#firstKeptOffset,

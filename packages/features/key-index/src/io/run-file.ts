@@ -170,7 +170,7 @@ export class RunFile {
     }
     // A key may fill many blocks, of which a search for its newest postings needs only the first.
     const { first: start } = await this.#seek(only.search.hash, { first, end }, span.endOffset);
-    for (let block = start; block < end; ) {
+    for (let block = start; block < end;) {
       const count = Math.min(end - block, block === start ? FIRST_READ_BLOCKS : READ_BLOCKS);
       if (collect(await this.#read(block, count, cache), only.search, block, span)) return;
       block += count;

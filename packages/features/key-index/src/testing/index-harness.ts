@@ -97,7 +97,7 @@ export class IndexHarness {
 
   /** Lets the background work end. */
   async settle(): Promise<void> {
-    for (let last = -1; last !== this.#progress; ) {
+    for (let last = -1; last !== this.#progress;) {
       last = this.#progress;
       await new Promise(setImmediate);
       await this.partition.time.advanceAsync(0);

@@ -274,7 +274,7 @@ export class Dispatcher {
     const { jobs, scannedTo } = this.#draft.state;
     const held: JobRun[] = [];
     const end = endOf(range);
-    for (let offset = range.offset; offset < end; ) {
+    for (let offset = range.offset; offset < end;) {
       const next = jobs.runAfter(offset);
       if (next === undefined || next.offset > offset) {
         const gapEnd = Math.min(end, offset < scannedTo ? (next?.offset ?? scannedTo) : end);

@@ -50,7 +50,7 @@ export class JobPicker {
   pick(ready: ReadyJobs, maxJobs: number, queueAttempts: number): readonly JobRun[] {
     const heads = Array.from({ length: PRIORITY_MAX + 1 }, (_, priority) => ready.first(priority));
     const picked: JobRun[] = [];
-    for (let left = maxJobs; left > 0; ) {
+    for (let left = maxJobs; left > 0;) {
       const next = this.#next(heads);
       if (next === undefined) break;
       const { run, isOldest } = next;

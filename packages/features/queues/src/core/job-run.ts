@@ -137,7 +137,7 @@ export function sharesOf(ranges: readonly JobRange[], shareCount: number): reado
   const shares: JobRange[][] = [];
   let freeCount = 0;
   for (const range of ranges) {
-    for (let { offset } = range; offset < endOf(range); ) {
+    for (let { offset } = range; offset < endOf(range);) {
       if (freeCount === 0) {
         shares.push([]);
         freeCount = size;

@@ -182,7 +182,7 @@ export class JobTable {
   /** Replaces each run within a range by the result of `change`; undefined removes it. */
   update(range: JobRange, change: (run: JobRun) => JobRun | undefined): void {
     const end = endOf(range);
-    for (let from = range.offset; from < end; ) {
+    for (let from = range.offset; from < end;) {
       const at = this.#blockAfter(from);
       const block = this.#blocks[at];
       if (block === undefined) return;

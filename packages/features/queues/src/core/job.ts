@@ -208,15 +208,7 @@ export interface QueueStatus {
 
 /** What happened to jobs, for counters. Locks are "expired", and old dead jobs are "evicted". */
 export type JobEvent =
-  | "taken"
-  | "done"
-  | "retried"
-  | "released"
-  | "replaced"
-  | "expired"
-  | "dead"
-  | "evicted"
-  | "lost";
+  "taken" | "done" | "retried" | "released" | "replaced" | "expired" | "dead" | "evicted" | "lost";
 
 /** The index of an outcome in this list is its stored number, so the order must not change. */
 export const JOB_OUTCOMES = [

@@ -22,7 +22,7 @@ export async function findErased(
   const offsetBefore = log.erasedOffset ?? 0;
   const wanted = asked.filter((offset) => offset < offsetBefore);
   const found = new Set<number>();
-  for (let at = 0; at < wanted.length; ) {
+  for (let at = 0; at < wanted.length;) {
     const offsets = wanted.slice(at, at + READ_OFFSETS);
     const { records, count } = await log.readRecords({ offsets, maxBytes: READ_BYTES, inflate });
     for (const { offset } of records) found.add(offset);

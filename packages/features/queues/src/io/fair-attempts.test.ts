@@ -19,7 +19,7 @@ async function peek(queue: QueueHarness) {
 /** Takes until nothing is left; each last attempt comes under a lock of its own. */
 async function takeAll(queue: QueueHarness, request: object): Promise<TakenJobs[]> {
   const all = [];
-  for (let taken; (taken = await queue.take(100, request)) !== undefined; ) all.push(taken);
+  for (let taken; (taken = await queue.take(100, request)) !== undefined;) all.push(taken);
   return all;
 }
 

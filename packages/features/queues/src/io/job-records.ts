@@ -57,7 +57,10 @@ export class JobRecords {
    * Reads batches below the stable offset, including aborted ones, starting with the one that
    * contains `offset`. Synchronous when they are in memory.
    */
-  batchesFrom(offset: number, maxBytes = READ_BYTES_MAX) {
+  batchesFrom(
+    offset: number,
+    maxBytes = READ_BYTES_MAX,
+  ): ReturnType<PartContext["state"]["readBatches"]> {
     const { stableOffset: endOffset } = this.#state;
     return this.#state.readBatches({ fromOffset: offset, endOffset, maxBytes });
   }
@@ -90,7 +93,7 @@ export class JobRecords {
     let stopOffset: number | undefined;
     const wanted = new WantedJobs(ranges);
     const atHand: Uint8Array[] = [];
-    for (let next; stopOffset === undefined && (next = wanted.first) !== undefined; ) {
+    for (let next; stopOffset === undefined && (next = wanted.first) !== undefined;) {
       if (bytes > 0 && bytes >= maxBytes) return this.#result(batches, next.offset);
       const excerpt = isScattered ? this.#excerptFor(next.offset, wanted) : undefined;
       const stored = excerpt?.batch ?? atHand.shift() ?? this.#keptWith(next.offset);
@@ -206,7 +209,7 @@ class WantedJobs {
 
   takeBelow(end: number): readonly JobRange[] {
     const taken: JobRange[] = [];
-    for (let next; (next = this.first) !== undefined && next.offset < end; ) {
+    for (let next; (next = this.first) !== undefined && next.offset < end;) {
       this.#reversed.pop();
       taken.push({ offset: next.offset, count: Math.min(next.count, end - next.offset) });
       if (endOf(next) > end) this.#reversed.push({ offset: end, count: endOf(next) - end });

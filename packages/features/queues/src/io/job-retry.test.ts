@@ -23,7 +23,7 @@ async function restart(queue: QueueHarness, chunks = saved(queue)): Promise<void
 
 /** Fails jobs until none is left, and returns how often each has failed. */
 async function exhaust(queue: QueueHarness): Promise<number[]> {
-  for (let taken; (taken = await queue.take()) !== undefined; ) await queue.settle(taken, RETRY);
+  for (let taken; (taken = await queue.take()) !== undefined;) await queue.settle(taken, RETRY);
   return (await peek(queue)).map(({ failedCount }) => failedCount);
 }
 

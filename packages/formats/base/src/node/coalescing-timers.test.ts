@@ -35,7 +35,9 @@ it("periodic work that began at different times shares its timers", () => {
 it("a cancelled task does not run, and the last one takes the timer with it", () => {
   const { time, timers } = start();
   let count = 0;
-  const task = (): void => void count++;
+  const task = (): void => {
+    count++;
+  };
   afterPeriod(timers, 100, () => later.cancel());
   const later = afterPeriod(timers, 100, task);
   afterPeriod(timers, 100, task);

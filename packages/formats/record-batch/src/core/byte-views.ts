@@ -47,7 +47,7 @@ export class ByteViews {
   headers(valueEnd: number): RecordHeader[] {
     const names = (this.#headerNames ??= []);
     const headers: RecordHeader[] = [];
-    for (const header = new HeaderCursor(this.bytes, valueEnd); header.next(); ) {
+    for (const header = new HeaderCursor(this.bytes, valueEnd); header.next();) {
       let key = names[headers.length];
       if (key === undefined || !this.#isNamed(header, key)) {
         key = names[headers.length] = this.text(header.nameStart, header.nameLength);
@@ -60,7 +60,7 @@ export class ByteViews {
   /** The value of the last of those headers with a name; undefined if it is missing or null. */
   headerText(valueEnd: number, name: string): string | undefined {
     let text: string | undefined;
-    for (const header = new HeaderCursor(this.bytes, valueEnd); header.next(); ) {
+    for (const header = new HeaderCursor(this.bytes, valueEnd); header.next();) {
       if (!this.#isNamed(header, name)) continue;
       text = header.valueLength < 0 ? undefined : this.text(header.valueStart, header.valueLength);
     }

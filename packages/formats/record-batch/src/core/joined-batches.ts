@@ -96,7 +96,7 @@ function intactPart(
   checksums: "together" | "each",
 ): Boundary & { readonly recordCount: number } {
   let [position, last, recordCount, expected] = [0, -1, 0, 0];
-  for (const { length } = bytes; position + BATCH_HEADER_BYTES <= length; ) {
+  for (const { length } = bytes; position + BATCH_HEADER_BYTES <= length;) {
     const end = endOf(data, position);
     const span = data.getInt32(position + LAST_OFFSET_DELTA_POSITION) + 1;
     const count = data.getInt32(position + RECORD_COUNT_POSITION);

@@ -63,7 +63,7 @@ function encodeBlock(views: Views, start: number): number {
   let position = start;
   let literalStart = 0;
   let missCount = 0;
-  for (let at = 1; at < searchEnd; ) {
+  for (let at = 1; at < searchEnd;) {
     const word = block.getInt32(at, true);
     const slot = slotOf(word, block.getInt32(at + 4, true));
     const earlier = seen[slot] as number;

@@ -224,7 +224,7 @@ export class RecordCursor {
   header(name: Uint8Array): Uint8Array | null | undefined {
     if (this.headerCount === 0) return undefined;
     let value: Uint8Array | null | undefined;
-    for (const header = new HeaderCursor(this.#bytes, this.#valueEnd); header.next(); ) {
+    for (const header = new HeaderCursor(this.#bytes, this.#valueEnd); header.next();) {
       if (header.isNamed(name)) value = this.#view(header.valueStart, header.valueLength);
     }
     return value;
@@ -234,7 +234,7 @@ export class RecordCursor {
   headersNamed(names: readonly Uint8Array[]): (Uint8Array | null | undefined)[] | undefined {
     if (this.headerCount === 0) return undefined;
     let values: (Uint8Array | null | undefined)[] | undefined;
-    for (const header = new HeaderCursor(this.#bytes, this.#valueEnd); header.next(); ) {
+    for (const header = new HeaderCursor(this.#bytes, this.#valueEnd); header.next();) {
       const wanted = names.findIndex((name) => header.isNamed(name));
       if (wanted < 0) continue;
       values ??= names.map(() => undefined);

@@ -31,7 +31,7 @@ it("dense batches have the records of a sparse one, whatever the limit", async (
     fc.asyncProperty(masks, fc.nat(10), fc.nat(2_000), async (keeps, start, plainBytesMax) => {
       const sparse = sparseBatch(keeps);
       const records: RecordView[] = [];
-      for (let fromOffset = start; fromOffset < endOffsetOf(sparse, 0); ) {
+      for (let fromOffset = start; fromOffset < endOffsetOf(sparse, 0);) {
         const { batches, nextOffset } = await denseBatches(sparse, { fromOffset, plainBytesMax });
         for (const batch of batches) {
           expect(validateBatch(batch, { maxBytes: batch.length }).ok).toBe(true);

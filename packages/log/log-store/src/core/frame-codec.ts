@@ -78,8 +78,7 @@ export interface FrameRefusal {
 
 /** The result of decoding a frame. */
 type FrameDecoding =
-  | { readonly ok: true; readonly frame: LogFrame; readonly endPosition: number }
-  | FrameRefusal;
+  { readonly ok: true; readonly frame: LogFrame; readonly endPosition: number } | FrameRefusal;
 
 /** A frame's header without its payload: what a scan of a segment needs. */
 export interface FrameHeader {
@@ -114,8 +113,7 @@ interface FrameSource {
 
 /** The result of decoding a frame header. */
 export type FrameHeaderDecoding =
-  | { readonly ok: true; readonly header: FrameHeader }
-  | FrameRefusal;
+  { readonly ok: true; readonly header: FrameHeader } | FrameRefusal;
 
 const TRUNCATED = { ok: false, reason: "truncated" } as const;
 const BAD_MAGIC = { ok: false, reason: "bad-magic" } as const;

@@ -72,7 +72,7 @@ export class IndexDirectoryBuilder {
 
   add(rows: Uint8Array, position: number, rowsLeft: number): void {
     const places = this.#places;
-    for (let at = 0; at < rows.length; ) {
+    for (let at = 0; at < rows.length;) {
       const rowsInPage = this.#rowCount % PAGE_ROWS;
       if (rowsInPage === 0) {
         this.#firstRows.addStored(rows.subarray(at, at + ROW_BYTES));

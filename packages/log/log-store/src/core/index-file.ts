@@ -141,7 +141,7 @@ export class IndexFileParser {
 export function addRowsOfPart(index: SparseIndex, part: Uint8Array, rowsLeft: number): void {
   let rows = wholeRows(part, 0, rowsLeft);
   index.addStored(rows);
-  for (let at = rows.length; at + BLOCK_HEADER_BYTES <= part.length; ) {
+  for (let at = rows.length; at + BLOCK_HEADER_BYTES <= part.length;) {
     rows = wholeRows(part, at + BLOCK_HEADER_BYTES, readUint32(part, at + 4));
     index.addStored(rows);
     at += BLOCK_HEADER_BYTES + rows.length;

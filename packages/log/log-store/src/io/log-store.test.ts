@@ -24,7 +24,7 @@ const G = groupNumber(7);
 async function offsetsOf(log: GroupLog, fromOffset: number): Promise<number[]> {
   const offsets: number[] = [];
   const endOffset = log.nextOffset;
-  for (let offset = fromOffset; offset < endOffset; ) {
+  for (let offset = fromOffset; offset < endOffset;) {
     const result = await log.readBatches({ fromOffset: offset, endOffset, maxBytes: 900 });
     if (result.kind !== "batches" || result.nextOffset <= offset) throw new Error("no progress");
     for (const batch of result.batches) {

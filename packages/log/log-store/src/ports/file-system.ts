@@ -86,15 +86,7 @@ export interface FileHandle {
 
 /** ENOENT and EEXIST are expected outcomes; the others are faults. */
 export type FileSystemErrorCode =
-  | "ENOENT"
-  | "EEXIST"
-  | "EACCES"
-  | "ENOSPC"
-  | "EIO"
-  | "EMFILE"
-  | "EINVAL"
-  | "POISONED"
-  | "OTHER";
+  "ENOENT" | "EEXIST" | "EACCES" | "ENOSPC" | "EIO" | "EMFILE" | "EINVAL" | "POISONED" | "OTHER";
 
 /** A file operation that failed. */
 export class FileSystemError extends Error {

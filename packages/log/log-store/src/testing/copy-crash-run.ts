@@ -62,7 +62,7 @@ async function sourceOf(run: CrashRun, segmentBytes: number): Promise<GroupLog> 
   const fixture = await StoreFixture.open({ segmentBytes, indexIntervalBytes: 256 });
   const log = fixture.store.view(await fixture.group(group));
   const random = new SeededRandom(seed);
-  for (let term = 1; log.lastIndex < steps; ) {
+  for (let term = 1; log.lastIndex < steps;) {
     const isElection = random.below(6) === 0;
     const place = nextPlace(log, isElection ? ++term : term);
     const value = new Uint8Array(random.below(900)).fill(place.index);

@@ -90,7 +90,7 @@ async function addCompressedGroup(store: LogStore): Promise<void> {
 async function describeBatches(log: GroupLog): Promise<string> {
   const codec = await loadBlockCodec();
   let text = "";
-  for (let fromOffset = 0; fromOffset < log.nextOffset; ) {
+  for (let fromOffset = 0; fromOffset < log.nextOffset;) {
     const range = { fromOffset, endOffset: log.nextOffset, maxBytes: 1, readerChecks: true };
     const read = await log.readBatches({ ...range, compressedBelow: Infinity });
     if (read.kind !== "batches" || read.bytes === 0) throw new Error(`nothing at ${fromOffset}`);
@@ -116,7 +116,7 @@ export async function flipContents(store: LogStore): Promise<string> {
     if (log === undefined) throw new Error(`group ${group} is gone`);
     const { lastIndex, nextOffset, hardState } = log;
     lines.push(JSON.stringify({ lastIndex, nextOffset, hardState }));
-    for (let index = log.firstIndex; index <= lastIndex; ) {
+    for (let index = log.firstIndex; index <= lastIndex;) {
       const frames = await log.fetchFrames(index, lastIndex + 1, 2000);
       if (frames === "compacted" || frames.length === 0) throw new Error(`nothing at ${index}`);
       lines.push(

@@ -97,7 +97,7 @@ export async function readKeyed(
 ): Promise<readonly KeyedRecord[]> {
   const { logStartOffset, nextOffset: endOffset } = log;
   const records: KeyedRecord[] = [];
-  for (let fromOffset = logStartOffset; fromOffset < endOffset; ) {
+  for (let fromOffset = logStartOffset; fromOffset < endOffset;) {
     const read = await log.readBatches({ fromOffset, endOffset, maxBytes: 4_000 });
     assert(read.kind === "batches" && read.nextOffset > fromOffset, `no end from ${fromOffset} on`);
     // Only aborted batches leave a hole at the end.
@@ -141,7 +141,7 @@ export class FullLog {
 
   async #originalRecords(log: GroupLog, cleanOffset: number): Promise<readonly KeyedRecord[]> {
     const records: KeyedRecord[] = [];
-    for (let next = log.firstIndex; next <= log.lastIndex; ) {
+    for (let next = log.firstIndex; next <= log.lastIndex;) {
       const frames = await log.fetchFrames(next, log.lastIndex + 1, 900);
       assert(frames !== "compacted" && frames.length > 0, `no entry ${next}`);
       for (const { kind, term, index, baseOffset, span, payload } of frames) {

@@ -167,7 +167,7 @@ interface RecoveredLog {
 async function readLog(log: GroupLog): Promise<RecoveredLog | string> {
   const frames: string[] = [];
   const { firstIndex, lastIndex, nextOffset, hardState } = log;
-  for (let index = firstIndex; index <= lastIndex; ) {
+  for (let index = firstIndex; index <= lastIndex;) {
     const read = await log.fetchFrames(index, lastIndex + 1, 700);
     if (read === "compacted") return `index ${index} is compacted`;
     if (read.length === 0) return `nothing at index ${index}`;

@@ -142,7 +142,7 @@ function applySectors(
   survival: Survival,
 ): void {
   const end = change.position + change.bytes.length;
-  for (let at = change.position; at < end; ) {
+  for (let at = change.position; at < end;) {
     const next = Math.min(end, (Math.floor(at / SECTOR_BYTES) + 1) * SECTOR_BYTES);
     if (isKept(survival)) {
       const bytes = change.bytes.subarray(at - change.position, next - change.position);

@@ -52,7 +52,7 @@ export async function readRange(path: string, range?: ByteRange): Promise<Uint8A
     if (!stats.isFile()) return undefined;
     const { start, length } = range ?? { start: 0, length: stats.size };
     const bytes = new Uint8Array(Math.max(0, Math.min(length, stats.size - start)));
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const { bytesRead } = await file.read(bytes, at, bytes.length - at, start + at);
       if (bytesRead === 0) return bytes.slice(0, at);
       at += bytesRead;

@@ -15,7 +15,7 @@ function zoneAt(offset: number) {
 /** The offsets that a reader of the range cannot skip. */
 function offsetsRead(map: TimeMap, fromMs: number, toMs: number): number[] {
   const read: number[] = [];
-  for (let offset = 0; offset < COUNT; ) {
+  for (let offset = 0; offset < COUNT;) {
     const step = map.stepAt(offset, { fromMs, toMs }, 1);
     if (step.kind === "skip") offset = step.endOffset;
     else read.push(offset++);

@@ -48,7 +48,7 @@ async function remainingTimes(
     if (objects !== undefined) pass(objects.endOffset, upTo(objects.maxTimestampMs));
   }
   const segments = log.segments();
-  for (let at = 0; offset < endOffset; ) {
+  for (let at = 0; offset < endOffset;) {
     while ((segments[at]?.nextOffset ?? Infinity) <= offset) at++;
     const segment = segments[at];
     const isWhole = segment && segment.baseOffset <= offset && segment.nextOffset <= endOffset;

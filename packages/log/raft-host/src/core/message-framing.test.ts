@@ -10,7 +10,7 @@ interface Received {
 }
 
 function push(assembler: MessageAssembler, chunk: Uint8Array): void {
-  for (let position = 0; position < chunk.length; ) {
+  for (let position = 0; position < chunk.length;) {
     const part = chunk.subarray(position, position + assembler.target.length);
     assembler.target.set(part);
     assembler.filled(part.length);
@@ -113,7 +113,7 @@ describe("MessageAssembler and MessageBatch", () => {
         if (kind === 2) received = payload.slice();
       };
       const assembler = new MessageAssembler(16_384 * KIB, sink, allocate);
-      for (let position = 0; position < stream.length; ) {
+      for (let position = 0; position < stream.length;) {
         const { target } = assembler;
         const count = Math.min(target.length, stream.length - position, 200 * KIB);
         target.set(stream.subarray(position, position + count));

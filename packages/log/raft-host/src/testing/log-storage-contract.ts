@@ -108,7 +108,7 @@ function sameFrames(found: readonly Frame[] | string, wanted: readonly Frame[]):
 
 async function fetchAll(view: LogView, from: number): Promise<readonly Frame[]> {
   const all: Frame[] = [];
-  for (let index = from; index <= view.lastIndex; ) {
+  for (let index = from; index <= view.lastIndex;) {
     const frames = await view.fetchFrames(index, view.lastIndex + 1, ALL);
     assert(frames !== "compacted" && frames.length > 0, `nothing fetched at ${index}`);
     all.push(...frames);

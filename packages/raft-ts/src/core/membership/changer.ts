@@ -4,11 +4,7 @@ import { changeMode, checkConfState, isJoint, sortedIds } from "./configuration.
 
 /** Why a change is not valid for a configuration. */
 export type ChangeRefusal =
-  | "already-joint"
-  | "not-joint"
-  | "joint-needs-voters"
-  | "no-voters-left"
-  | "more-than-one-voter";
+  "already-joint" | "not-joint" | "joint-needs-voters" | "no-voters-left" | "more-than-one-voter";
 
 /** The configuration after a change, or a refusal. `added` lists the new members. */
 export type ChangeOutcome =

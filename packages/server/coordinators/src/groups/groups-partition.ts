@@ -302,7 +302,7 @@ export class GroupsPartition implements CoordinatorReplica {
 
   /** Updates all groups to the current topics. Each command handles one page of groups. */
   async #followTopics(deleted: readonly TopicId[]): Promise<void> {
-    for (let from: GroupId | undefined; ; ) {
+    for (let from: GroupId | undefined; ;) {
       const rest = from === undefined ? {} : { from };
       const answer = await this.machine.submit({ type: "topics-changed", deleted, ...rest });
       // The answer's type follows from the command's.

@@ -32,7 +32,12 @@ const MARKS: StateMachineDefinition<Marks, Marks, Marks, undefined> = {
 };
 
 async function openMarks(opening: ReplicaOpening<unknown>) {
-  return { machine: await opening.openMachine(MARKS), stop: () => void stopCount++ };
+  return {
+    machine: await opening.openMachine(MARKS),
+    stop: () => {
+      stopCount++;
+    },
+  };
 }
 
 const BOOKMARKS: CoordinatorKind<unknown, Awaited<ReturnType<typeof openMarks>>> = {

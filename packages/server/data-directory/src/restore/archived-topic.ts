@@ -109,7 +109,7 @@ async function* readBatches(
 ): AsyncGenerator<Uint8Array> {
   const endsAtIds = extent === "all" ? () => false : await idWindowIn(stored, state, topic, time);
   for await (const { object, block, fromOffset } of downloadObjects(stored, state, topic.name)) {
-    for (let offset = fromOffset; offset < block.endOffset; ) {
+    for (let offset = fromOffset; offset < block.endOffset;) {
       const { batches, nextOffset } = block.read(offset, PIECE);
       if (endsAtIds(object) && (await hasMessageIds(batches))) return;
       yield* batches;

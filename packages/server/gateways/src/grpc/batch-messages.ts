@@ -47,7 +47,7 @@ function hasLargeBatches({ pushes = [] }: Input<ConsumeResponse>): boolean {
  */
 export function joinSmallBatches(batches: readonly Uint8Array[]): readonly Uint8Array[] {
   const elements: Uint8Array[] = [];
-  for (let start = 0; start < batches.length; ) {
+  for (let start = 0; start < batches.length;) {
     let end = start;
     while ((batches[end]?.length ?? Infinity) < UNCOPIED_BYTES_MIN) end++;
     const isRun = end > start + 1;

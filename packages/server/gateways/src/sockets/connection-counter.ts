@@ -65,7 +65,9 @@ export class ConnectionCounter {
     const refusal = this.#lackOfDescriptors();
     if (refusal !== undefined) throw new Error(refusal);
     this.#descriptors.usedCount++;
-    return () => void this.#descriptors.usedCount--;
+    return () => {
+      this.#descriptors.usedCount--;
+    };
   }
 
   /** Counts and logs a connection that is closed before its first request. */

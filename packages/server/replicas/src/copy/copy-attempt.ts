@@ -151,7 +151,7 @@ export class CopyAttempt {
     try {
       for (const extent of extents) {
         const sink = copy.receive(extent);
-        for (let { position } = extent; position < extent.endPosition; ) {
+        for (let { position } = extent; position < extent.endPosition;) {
           while (window.length >= pacer.windowPieces) await window.shift();
           const maxBytes = Math.min(extent.endPosition - position, this.#client.pieceLimit.bytes);
           const throttle = this.#options.throttleOf?.(source) ?? Number.POSITIVE_INFINITY;

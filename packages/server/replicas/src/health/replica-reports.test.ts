@@ -13,8 +13,12 @@ function createFixture() {
   const start = (id: number): ReplicaReports => {
     const reports = new ReplicaReports({
       channel: {
-        broadcast: (_topic, body) => void (id === 3 || receive(brokerId(id), body)),
-        on: (_topic, handler) => void (id === 3 && (receive = handler)),
+        broadcast: (_topic, body) => {
+          if (id !== 3) receive(brokerId(id), body);
+        },
+        on: (_topic, handler) => {
+          if (id === 3) receive = handler;
+        },
       },
       timers: time,
       troubled: () =>

@@ -141,7 +141,9 @@ export class Quotas {
       throw new CodedError("THROTTLED", message, { details: { retryAfterMs: 1_000 } });
     }
     account.connections++;
-    return () => void account.connections--;
+    return () => {
+      account.connections--;
+    };
   }
 
   usage(): readonly QuotaUsage[] {

@@ -41,8 +41,7 @@ export type OffsetAnswer =
 
 /** The result of a call for one partition, or why it failed. */
 export type PartitionAnswer<Result> =
-  | { readonly ok: true; readonly result: Result }
-  | { readonly ok: false; readonly error: unknown };
+  { readonly ok: true; readonly result: Result } | { readonly ok: false; readonly error: unknown };
 
 /**
  * Finds offsets of partitions, and deletes their oldest records. Answers in the order of the

@@ -19,7 +19,9 @@ test.each([
         bounds,
         abortedCount: 0,
         hasMore: offset + 1 < sizes.length,
-        release: () => void releasedCount++,
+        release: () => {
+          releasedCount++;
+        },
       });
     },
   };

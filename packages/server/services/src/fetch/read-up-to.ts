@@ -19,7 +19,7 @@ export function readUpTo(replica: Reader, request: Read): FetchResult | Promise<
 
 async function topUp(replica: Reader, request: Read, first: FetchResult): Promise<FetchResult> {
   let result = first;
-  for (let abortedBlocks = 0; abortedBlocks < ABORTED_BLOCKS_MAX; ) {
+  for (let abortedBlocks = 0; abortedBlocks < ABORTED_BLOCKS_MAX;) {
     const leftBytes = request.maxBytes - result.bytes;
     // Stops when the first read found nothing, when another block of the first one's size would not
     // fit, or when nothing is left to read.

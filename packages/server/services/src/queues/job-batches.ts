@@ -44,7 +44,7 @@ export class JobBatches {
   }
 
   #batchWith(offset: number): Uint8Array | undefined {
-    for (let low = 0, high = this.#batches.length; low < high; ) {
+    for (let low = 0, high = this.#batches.length; low < high;) {
       const middle = (low + high) >> 1;
       const batch = this.#batches[middle] as Uint8Array;
       if (offset < baseOffsetOf(batch, 0)) high = middle;

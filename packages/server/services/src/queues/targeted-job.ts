@@ -17,8 +17,7 @@ import { checkWhole } from "./work-request.ts";
 
 /** Names a job by its address, or in a queue with unique keys by its key. */
 export type JobTarget =
-  | JobAddress
-  | { readonly key: Uint8Array; readonly partition?: number | undefined };
+  JobAddress | { readonly key: Uint8Array; readonly partition?: number | undefined };
 
 /** What has become of a job. `attempts` is its own limit, or else the queue's. */
 export type FoundJob =

@@ -52,9 +52,7 @@ export interface QueueDetails
 
 /** Where a queue begins again: in all partitions, or in those that are listed. */
 export type QueueReset =
-  | "earliest"
-  | "latest"
-  | readonly { readonly partition: number; readonly offset: ResetTarget }[];
+  "earliest" | "latest" | readonly { readonly partition: number; readonly offset: ResetTarget }[];
 
 /** The jobs of a queue over all its partitions, for one call whose rights have been checked. */
 export class WholeQueue {

@@ -31,7 +31,7 @@ export function jsonIn(text: string): string | undefined {
  * in the middle of its JSON, where `walkJson` would stop.
  */
 export function* jsonTokens(json: string): Generator<JsonToken> {
-  for (let start = 0; start < json.length; ) {
+  for (let start = 0; start < json.length;) {
     const end = json[start] === '"' ? stringEnd(json, start) : wordEnd(json, start);
     const text = json.slice(start, end);
     yield { kind: kindOf(text.charAt(0), json[end]), text, start };

@@ -35,9 +35,7 @@ export async function placesOf(names: readonly string[]): Promise<readonly Place
 }
 
 type OffsetAt =
-  | "earliest"
-  | "latest"
-  | { readonly timestampMs: number; readonly missesNone?: boolean };
+  "earliest" | "latest" | { readonly timestampMs: number; readonly missesNone?: boolean };
 
 /** Asks each leader for one offset of its partitions. Leaves out those without an answer. */
 export async function offsetAnswers(

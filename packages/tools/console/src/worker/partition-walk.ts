@@ -65,7 +65,7 @@ export class PartitionWalk {
     const guess = Math.min(this.#countMax, fitting);
     let lowest = Math.max(span.start, span.end - Math.max(1, Math.floor(guess)));
     const blocks: RecordBlock[] = [];
-    for (let start = lowest, readBytes = 0; start < span.end; ) {
+    for (let start = lowest, readBytes = 0; start < span.end;) {
       if (readBytes > BACKWARD_BYTES_MAX) {
         this.#countMax = guess / 2;
         return;

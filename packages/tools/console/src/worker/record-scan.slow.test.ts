@@ -70,7 +70,7 @@ it("reads little in each step back from a tiny record to large ones, and misses 
   Object.assign(log, { sizes: [...Array.from({ length: 300 }, () => MIB), 50], hasLeader: true });
   const scan = await open();
   const offsets: number[] = [];
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     log.readBytes = 0;
     const step = await scan.more(100);
     expect(log.readBytes).toBeLessThanOrEqual(5 * MIB);

@@ -97,7 +97,7 @@ export async function loadRows(
 
 /** The first records of a span, with none left out. Empty when all are aborted or compacted. */
 export async function readSome(topic: string, span: OffsetSpan): Promise<readonly PlacedRecord[]> {
-  for (let { start } = span; start < span.end; ) {
+  for (let { start } = span; start < span.end;) {
     const block = await readBlock(topic, { ...span, start });
     if (block.problem !== undefined) throw missing(start, block.problem);
     const records = recordsWithin(block, start, span.end);

@@ -93,7 +93,7 @@ async function streamStartOf(
 /** An entity at the revision "none" may have deleted events, which its reader must not get. */
 async function afterLastDeletion(call: RouteCall<"readEvents">): Promise<StreamStart> {
   const backwards = { max: DELETION_SEARCH_COUNT, direction: "backwards" } as const;
-  for (let from: OffsetInHistory | undefined; ; ) {
+  for (let from: OffsetInHistory | undefined; ;) {
     const { records, next, origin } = await read(call, from, backwards);
     const deletion = records.find(({ valueBytes }) => valueBytes === null);
     if (deletion !== undefined) return { start: { offset: deletion.offset + 1n }, origin };

@@ -68,7 +68,7 @@ export function committedBatches(fetched: CommittedFetch): {
 }
 
 function* wholeBatches({ label, records }: CommittedFetch) {
-  for (let position = 0; position + PREFIX_BYTES <= records.length; ) {
+  for (let position = 0; position + PREFIX_BYTES <= records.length;) {
     const end = position + totalBytesOf(records, position);
     if (end > records.length) return;
     const place = `${label} of the source at offset ${baseOffsetOf(records, position)}`;

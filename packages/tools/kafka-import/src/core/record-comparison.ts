@@ -145,7 +145,7 @@ export class RecordComparison {
 
   /** The copy may have been read from a replica that was further with an erasure than this one. */
   #takeMissingBelow(offset: number): void {
-    for (let missing; (missing = this.#nextUpTo(offset - 1)) !== undefined; ) {
+    for (let missing; (missing = this.#nextUpTo(offset - 1)) !== undefined;) {
       this.#expectMark(missing, "is missing here");
     }
   }

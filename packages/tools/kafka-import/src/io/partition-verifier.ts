@@ -51,7 +51,7 @@ export class PartitionVerifier implements PartitionRead {
     const sizeBytes = batches.reduce((sum, { length }) => sum + length, 0);
     const maxBytes = Math.min(READ_BYTES.max, Math.max(READ_BYTES.min, sizeBytes));
     comparison.begin(fromOffset, toOffset, batches);
-    for (let offset = fromOffset; offset < toOffset; ) {
+    for (let offset = fromOffset; offset < toOffset;) {
       const stored = await this.#read(offset, maxBytes);
       if (stored === undefined) {
         offset = await this.#skipDeleted(offset);

@@ -77,7 +77,7 @@ export class TopicVerifiers {
   /** The offsets up to which a topic is verified, by partition. */
   endOffsetsOf(topic: string): readonly number[] {
     const ends: number[] = [];
-    for (let next; (next = this.#verifiers.get(labelOf({ topic, partition: ends.length }))); ) {
+    for (let next; (next = this.#verifiers.get(labelOf({ topic, partition: ends.length })));) {
       ends.push(next.endOffset);
     }
     return ends;

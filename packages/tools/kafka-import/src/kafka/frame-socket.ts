@@ -85,7 +85,7 @@ export class FrameSocket {
   }
 
   #read(chunk: Buffer): void {
-    for (let position = 0; position < chunk.length && this.isOpen; ) {
+    for (let position = 0; position < chunk.length && this.isOpen;) {
       const copiedBytes = chunk.copy(this.#part, this.#partBytes, position);
       position += copiedBytes;
       this.#partBytes += copiedBytes;

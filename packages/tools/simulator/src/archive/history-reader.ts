@@ -57,7 +57,7 @@ export class HistoryReader {
     const run = this.#run;
     const { history } = run;
     const records: KeyedRecord[] = [];
-    for (let offset = 0; (offset = Math.max(offset, history.startOffset)) < history.endOffset; ) {
+    for (let offset = 0; (offset = Math.max(offset, history.startOffset)) < history.endOffset;) {
       const read = await this.#read(offset, PATIENT_MS);
       if ("code" in read) {
         must(read.code !== "REQUEST_TIMED_OUT", `a ${this.#way} is answered: offset ${offset}`);

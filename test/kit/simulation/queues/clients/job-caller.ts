@@ -28,7 +28,7 @@ export class JobCaller {
   async askDuringFaults(): Promise<void> {
     const { world, jobs } = this.#run;
     const { dice } = world;
-    for (let next = 0; world.isStormy; ) {
+    for (let next = 0; world.isStormy;) {
       for (; next < jobs.stored.length; next++) if (dice.oneIn(2)) this.#ask(next, "wait");
       if (next > 0) this.#ask(dice.below(next), dice.pick(["wait", "get", "result"]));
       await this.#process.sleep(dice.below(PAUSE_MS_MAX));

@@ -65,7 +65,9 @@ export const syncedRecords: Workload<SharedTopic> = {
           }
         }
       },
-      tick: () => void (++tickCount % 5 === 0 && check(watched)),
+      tick: () => {
+        if (++tickCount % 5 === 0) check(watched);
+      },
       check: () => check(watched),
     };
   },

@@ -48,7 +48,10 @@ export const erasures: Workload<SharedTopic> = {
       }));
       return async () => {
         const { topic, stream } = dice.pick(streams);
-        if (!topic.isOn("erasure") || !dice.oneIn(3)) return void (await confirm(log));
+        if (!topic.isOn("erasure") || !dice.oneIn(3)) {
+          await confirm(log);
+          return;
+        }
         const mark = ledger.draw(topic, undefined, "mark");
         const erasing = stream.delete(mark.key, {
           erase: true,

@@ -93,7 +93,7 @@ export class FairPicker {
     const maySplit = !isFullOfFailures(draft);
     const picked: JobRun[] = [];
     let skipped: KeyPlace | undefined;
-    for (let left = maxJobs, key; left > 0 && (key = this.#nextKey(skipped)) !== undefined; ) {
+    for (let left = maxJobs, key; left > 0 && (key = this.#nextKey(skipped)) !== undefined;) {
       const next = this.#nextOf(key.keyHash, maySplit);
       if (next === undefined) {
         skipped = key;

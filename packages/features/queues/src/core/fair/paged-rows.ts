@@ -38,7 +38,7 @@ export class PagedRows {
       else high = middle;
     }
     this.#moveTo(low, 0);
-    for (high = this.#page.length; this.#row < high; ) {
+    for (high = this.#page.length; this.#row < high;) {
       const middle = (this.#row + high) >> 1;
       if (this.#isBelow(this.#page, middle, first, second)) this.#row = middle + 1;
       else high = middle;

@@ -56,7 +56,7 @@ export class OutcomeTable {
 
   /** The outcomes of [from, end). They are meaningful only for jobs that have left the queue. */
   *within(from: number, end: number): Generator<OutcomeRange> {
-    for (let offset = from; offset < end; ) {
+    for (let offset = from; offset < end;) {
       const range = this.#rangeAt(offset, end);
       yield range;
       offset += range.count;

@@ -21,9 +21,7 @@ interface Fence {
 }
 
 export type ScheduleChange =
-  | Fence
-  | { readonly type: "mark"; readonly mark: ScheduleMark }
-  | Announcement;
+  Fence | { readonly type: "mark"; readonly mark: ScheduleMark } | Announcement;
 
 export function isScheduleCommand(payload: Uint8Array): boolean {
   return payload[0] === COMMAND_TAG;

@@ -115,7 +115,7 @@ export function joinSplitFrames(
     }
     to += bytes.length;
   };
-  for (let note = 0, from = 0; note < notes.length && to < target.length; ) {
+  for (let note = 0, from = 0; note < notes.length && to < target.length;) {
     const runEnd = Math.min(batches.length, from + readUint32(notes, note + 8));
     for (let index = readUint64(notes, note); from < runEnd && to < target.length; index++) {
       const start = from;

@@ -16,7 +16,7 @@ export type EncodedBlock = Pick<FilteredBlock, "bytes" | "intervals" | "lastInde
 /** Verifies every frame: a rewritten batch gets a new checksum, which would hide old damage. */
 export function decodeBlock(group: number, block: Uint8Array): readonly Frame[] {
   const frames: Frame[] = [];
-  for (let position = 0; position < block.length; ) {
+  for (let position = 0; position < block.length;) {
     const decoded = decodeFrame(group, block, position);
     if (!decoded.ok) {
       if (decoded.reason === "later-release") throw laterRelease(`a frame of group ${group}`);

@@ -154,7 +154,7 @@ export class CleaningRound {
     const table = await segment.compressed?.table();
     const { path } = segment;
     let endIndex = segment.info.lastIndex + 1;
-    for (let position = segment.info.sizeBytes; position > SEGMENT_HEADER_BYTES; ) {
+    for (let position = segment.info.sizeBytes; position > SEGMENT_HEADER_BYTES;) {
       const { blockBytes, stepBytes } = pace.sizes();
       const blocks: Block[] = [];
       let sizeBytes = 0;

@@ -41,7 +41,7 @@ export class LastRecord {
     { stableOffset, outcomes }: { readonly stableOffset: number; readonly outcomes: Outcomes },
   ): Promise<number | undefined> {
     let found: number | undefined;
-    for (let fromOffset = from; fromOffset < end; ) {
+    for (let fromOffset = from; fromOffset < end;) {
       const range = { fromOffset, endOffset: stableOffset, maxBytes: READ_BYTES_MAX };
       const read = await this.#log.readBatches(range);
       if (read.kind === "below-log-start") {

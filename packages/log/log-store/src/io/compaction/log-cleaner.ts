@@ -222,7 +222,7 @@ export class LogCleaner {
     if (wanted === undefined || wanted.keysTo <= dueOffset) return false;
     const commitIndex = await this.#checkpointThrough(wanted);
     // When the marks' keys do not fit into memory, a further round takes the older ones.
-    for (let { keysTo } = wanted; keysTo > state.filteredOffset; ) {
+    for (let { keysTo } = wanted; keysTo > state.filteredOffset;) {
       const plan = planUpTo(keysTo, commitIndex);
       const outcome = plan?.keysTo === keysTo ? await this.#run(plan, request) : undefined;
       if (outcome === undefined) return false;

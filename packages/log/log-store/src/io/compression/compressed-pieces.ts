@@ -33,7 +33,7 @@ export async function* compressedPieces(
   for await (const some of frames) {
     const task = { owner, frames: some, position: sizeBytes, firstIndex };
     const { blocks, nextIndex } = await context.compress(task);
-    for (let at = 0; at < blocks.length; ) {
+    for (let at = 0; at < blocks.length;) {
       const header = blockHeaderOf(blocks.subarray(at));
       headers.push(header);
       at += header.storedBytes;

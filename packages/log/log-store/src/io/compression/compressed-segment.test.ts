@@ -342,7 +342,7 @@ it("a restore from batches fits on a disk that is too small for the plain log", 
   const target = await StoreFixture.open({ diskReserveBytes: 1_000 });
   target.fileSystem.capacityBytes = log.sizeBytes / 2 + 3 * 16_384;
   async function* runs() {
-    for (let fromOffset = 0; fromOffset < log.nextOffset; ) {
+    for (let fromOffset = 0; fromOffset < log.nextOffset;) {
       const read = await log.readBatches({ fromOffset, endOffset: Infinity, maxBytes: 20_000 });
       yield { batches: read.batches, closedMs: 1 };
       fromOffset = read.nextOffset;
@@ -387,7 +387,9 @@ describe("a log that was set aside", () => {
     const { store, fileSystem } = replica.fixture;
     const { lastIndex } = replica.log;
     let [stepCount, found] = [0, undefined];
-    const admit = async () => void (++stepCount === 2 && (found = await setAside(replica)));
+    const admit = async () => {
+      if (++stepCount === 2) found = await setAside(replica);
+    };
     replica.log.compressionDelayMs = 0;
     const sizes = () => ({ blockBytes: 70_000, syncBytes: 1 });
     await store.compressor.sweep(() => ({ sizes, admit }));

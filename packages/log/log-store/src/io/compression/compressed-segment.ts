@@ -66,7 +66,7 @@ async function* framesOf(
 ): AsyncGenerator<Uint8Array, void, void> {
   const { sizeBytes } = file.info;
   let memory = new Uint8Array(0);
-  for (let position = SEGMENT_HEADER_BYTES; position < sizeBytes; ) {
+  for (let position = SEGMENT_HEADER_BYTES; position < sizeBytes;) {
     // Each row of the index is the beginning of a frame.
     const row = index.countUpTo({ by: "position", position: position + pace.sizes().blockBytes });
     const end = row < index.count ? index.entry(row).position : sizeBytes;

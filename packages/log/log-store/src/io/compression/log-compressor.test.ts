@@ -54,7 +54,7 @@ describe("a compressed log", () => {
     let blockCount = 0;
     const readAll = async ({ log }, request) => {
       const batches = [];
-      for (let { fromOffset } = request; ; ) {
+      for (let { fromOffset } = request; ;) {
         const read = await log.readBatches({ ...request, fromOffset });
         const blocks = read.compressed?.blocks ?? [];
         const opened = blocks.map((block) => zstd(block));

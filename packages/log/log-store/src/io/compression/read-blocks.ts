@@ -53,7 +53,7 @@ export async function readBlockTable(
     typeof header === "object" &&
     (header.group !== owner.group || header.baseIndex !== owner.baseIndex);
   const search = new BlockSearch(owner, sizes);
-  for (let position = SEGMENT_HEADER_BYTES, isLast = isForeign; !isLast; ) {
+  for (let position = SEGMENT_HEADER_BYTES, isLast = isForeign; !isLast;) {
     const sizeBytes = Math.max(0, Math.min(SEARCH_BYTES, sizes.storedBytes - position));
     const bytes = await read(position, sizeBytes);
     isLast = bytes.length < SEARCH_BYTES;

@@ -62,7 +62,7 @@ function copySmall(parts: readonly Uint8Array[], slab: Uint8Array): void {
 function copyLarge(parts: readonly Uint8Array[], slabs: readonly Buffer[]): void {
   let filled = 0;
   for (const part of parts) {
-    for (let at = 0; at < part.length; ) {
+    for (let at = 0; at < part.length;) {
       const start = filled % SLAB_BYTES;
       const piece = part.subarray(at, at + SLAB_BYTES - start);
       // `fill` is a memcpy. `set` copies byte by byte from a peer's message, which is shared memory.

@@ -46,7 +46,7 @@ test("a result does not change until it is released, and then its memory is reus
 test("one read returns one block of half a MiB, and the next one continues after it", async () => {
   const log = await coldLog(14, 100_000);
   const offsets: number[] = [];
-  for (let offset = 0; offset < log.nextOffset; ) {
+  for (let offset = 0; offset < log.nextOffset;) {
     const answer = await read(log, offset);
     expect(answer.batches.length).toBeLessThanOrEqual(5);
     offsets.push(...answer.batches.map((batch) => baseOffsetOf(batch, 0)));

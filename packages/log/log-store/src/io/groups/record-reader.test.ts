@@ -51,7 +51,7 @@ async function coldLog(fill: (fixture: StoreFixture) => Promise<void>, options =
 
 async function readAll(log: GroupLog, offsets: readonly number[], maxBytes = Infinity) {
   const records = [];
-  for (let count = 0; count < offsets.length; ) {
+  for (let count = 0; count < offsets.length;) {
     const read = await log.readRecords({ offsets: offsets.slice(count), maxBytes, inflate });
     records.push(...read.records);
     count += read.count;

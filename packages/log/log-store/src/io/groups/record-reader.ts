@@ -114,7 +114,7 @@ export class RecordReader {
 
   #planInMemory(offsets: readonly number[]): readonly Step[] {
     const steps: Step[] = [];
-    for (let at = 0; at < offsets.length && steps.length < PLANNED_OFFSETS_MAX; ) {
+    for (let at = 0; at < offsets.length && steps.length < PLANNED_OFFSETS_MAX;) {
       const first = at++;
       const offset = offsets[first] as number;
       const frame = this.#frameInMemory(offset);

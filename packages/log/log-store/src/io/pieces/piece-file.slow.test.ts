@@ -109,7 +109,7 @@ class ColdLog {
 
   async read(offsets: readonly number[]) {
     const records = [];
-    for (let count = 0; count < offsets.length; ) {
+    for (let count = 0; count < offsets.length;) {
       const rest = offsets.slice(count);
       const read = await this.log.readRecords({ offsets: rest, maxBytes: Infinity, inflate });
       records.push(...read.records);

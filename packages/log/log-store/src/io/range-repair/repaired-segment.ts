@@ -131,7 +131,7 @@ async function* contentOf(
     }
     // The bytes of a hole without a patch stay too: they may be all that is left of its records.
     if (isHole(part)) yield [marker];
-    for (let at = part.position; at < part.endPosition; ) {
+    for (let at = part.position; at < part.endPosition;) {
       const end = endOfRead(part, at);
       if (memory.length < end - at) memory = new Uint8Array(2 * (end - at));
       yield [await reader.read(memory.subarray(0, end - at), at)];

@@ -85,7 +85,7 @@ export class SalvageReader {
   async #readInto(block: Uint8Array, position: number): Promise<Uint8Array> {
     await this.#admit(block.length);
     if (await this.#fill(block, position)) return block;
-    for (let at = 0; at < block.length; ) {
+    for (let at = 0; at < block.length;) {
       const number = Math.floor((position + at) / PAGE_BYTES);
       const page = block.subarray(at, (number + 1) * PAGE_BYTES - position);
       if (this.#badPages.has(number) || !(await this.#fill(page, position + at))) {

@@ -49,7 +49,7 @@ export class StoredIndex {
     if (method === "readUncached") this.#context.handles.forget(this.#path);
     const parser = new IndexFileParser(segment, visit);
     const fileBytes = (await this.#use((handle) => handle.sizeBytes())) ?? 0;
-    for (let goesOn = fileBytes > 0; goesOn; ) {
+    for (let goesOn = fileBytes > 0; goesOn;) {
       const { position } = parser;
       const end = Math.min(fileBytes, position + PIECE_BYTES);
       const isValid = await this.#read({ position, end, method }, (piece) => parser.take(piece));

@@ -30,7 +30,7 @@ export async function readProgressHistory(
   const backups: ProgressBackup[] = [];
   const damaged: string[] = [];
   let newest: Backup | undefined;
-  for (let left = series.length; left > 0; ) {
+  for (let left = series.length; left > 0;) {
     const read = await readNewestIntact(store, series.slice(0, left), progressBackupShape);
     damaged.push(...read.damaged);
     if (read.intact === undefined) break;

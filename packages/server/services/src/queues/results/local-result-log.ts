@@ -71,7 +71,7 @@ export class LocalResultLog implements ResultLog {
     let end = Math.min(before, (await replica.listOffset("latest")).offset);
     let bytes = 0;
     // Erasure leaves gaps, and a log can only be read forwards. Steps grow to cross a gap.
-    for (let step = 1; end > replica.logStartOffset; ) {
+    for (let step = 1; end > replica.logStartOffset;) {
       const offset = Math.max(replica.logStartOffset, end - step);
       const read = await replica.read({ offset, maxBytes: 1 });
       if (read.nextOffset < end && step > 1) {
