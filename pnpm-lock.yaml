@@ -157,8 +157,8 @@ catalogs:
       specifier: 15.1.3
       version: 15.1.3
     protobufjs:
-      specifier: 7.6.6
-      version: 7.6.6
+      specifier: 8.8.1
+      version: 8.8.1
     publint:
       specifier: 0.3.25
       version: 0.3.25
@@ -768,7 +768,7 @@ importers:
     devDependencies:
       protobufjs:
         specifier: 'catalog:'
-        version: 7.6.6
+        version: 8.8.1
 
   packages/formats/record-batch:
     dependencies:
@@ -813,7 +813,7 @@ importers:
         version: 5.7.9
       protobufjs:
         specifier: 'catalog:'
-        version: 7.6.6
+        version: 8.8.1
 
   packages/log/level-store:
     dependencies:
@@ -6600,7 +6600,6 @@ snapshots:
   protobufjs@8.8.1:
     dependencies:
       long: 5.3.2
-    optional: true
 
   proxy-addr@2.0.8:
     dependencies:

@@ -96,7 +96,7 @@ catalog:
   playwright-core: 1.66.1
   preact: 11.3.0
   prom-client: 15.1.3
-  protobufjs: 7.6.6
+  protobufjs: 8.8.1
   publint: 0.3.25
   re2js: 2.14.0
   reflect-metadata: 0.2.2

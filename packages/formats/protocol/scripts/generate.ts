@@ -34,6 +34,11 @@ export function generate(): Map<string, string> {
   return output;
 }
 
+/** The protobufjs 7 inside `@grpc/proto-loader` reads the declarations, and needs no `protoName`. */
+function withoutProtoName(key: string, value: unknown): unknown {
+  return key === "protoName" && typeof value === "string" ? undefined : value;
+}
+
 function renderDeclarations(names: readonly string[]): string {
   const root = new protobuf.Root();
   root.resolvePath = (_origin, path) => join(PROTO_ROOT, path);
@@ -47,7 +52,9 @@ function renderDeclarations(names: readonly string[]): string {
     "",
     "/** The messages, enums and services of all our files, by name. */",
     "export const DECLARATIONS: Readonly<Record<string, Declaration>> = {",
-    ...nestedArray.map((one) => `  ${one.name}: ${JSON.stringify(one.toJSON())},`),
+    ...nestedArray.map(
+      (one) => `  ${one.name}: ${JSON.stringify(one.toJSON(), withoutProtoName)},`,
+    ),
     "};",
     "",
   ].join("\n");

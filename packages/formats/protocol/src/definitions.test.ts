@@ -1,6 +1,10 @@
-import protobuf from "protobufjs";
+import { createRequire } from "node:module";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { loadDefinitions, methodAt, reflectionDefinition } from "./definitions.ts";
+
+/** The loader's own copy of protobufjs, which builds the codecs. */
+const loaderPath = createRequire(import.meta.url).resolve("@grpc/proto-loader");
+const protobuf = createRequire(loaderPath)("protobufjs");
 
 it("builds a codec once, at its first use, and only from the types that it needs", async () => {
   const fromJSON = vi.spyOn(protobuf.Type, "fromJSON");
