@@ -46,8 +46,8 @@ catalog:
   "@grpc/reflection": 1.0.4
   "@nats-io/jetstream": 3.4.0
   "@nats-io/transport-node": 3.4.0
-  "@nestjs/common": 11.2.14
-  "@nestjs/core": 11.2.14
+  "@nestjs/common": 12.9.0
+  "@nestjs/core": 12.9.0
   "@node-rs/crc32": 1.10.8
   "@opentelemetry/api": 1.10.0
   "@opentelemetry/sdk-trace-node": 2.12.2
