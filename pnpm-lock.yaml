@@ -22,8 +22,8 @@ catalogs:
       specifier: 2.17.0
       version: 2.17.0
     '@cfworker/json-schema':
-      specifier: 4.1.8
-      version: 4.1.8
+      specifier: 5.2.1
+      version: 5.2.1
     '@electric-sql/pglite':
       specifier: 0.6.4
       version: 0.6.4
@@ -227,8 +227,8 @@ importers:
         specifier: 2.17.0
         version: 2.17.0
       '@cfworker/json-schema':
-        specifier: 4.1.8
-        version: 4.1.8
+        specifier: 5.2.1
+        version: 5.2.1
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
@@ -577,8 +577,8 @@ importers:
         specifier: 2.17.0
         version: 2.17.0
       '@cfworker/json-schema':
-        specifier: 4.1.8
-        version: 4.1.8
+        specifier: 5.2.1
+        version: 5.2.1
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
@@ -800,7 +800,7 @@ importers:
         version: 2.17.0
       '@cfworker/json-schema':
         specifier: 'catalog:'
-        version: 4.1.8
+        version: 5.2.1
       '@stratalog/base':
         specifier: workspace:*
         version: link:../base
@@ -1727,8 +1727,8 @@ packages:
   '@bufbuild/protobuf@2.17.0':
     resolution: {integrity: sha512-hcPkSz6D7MiTU/5VBBhK+kxaYDoOdQ6yJRFJ3kS8Nydp+VZXfg1vrpABKPNod8bXMufsVCmiUJVIKFzCzta4uw==}
 
-  '@cfworker/json-schema@4.1.8':
-    resolution: {integrity: sha512-VwbbNDbsYFimYnp9xSdm37HwWj8EAomlWWdPB37wzxUF6CREMB5jXvJB2+/EwLiOVmbyotefzWekLWCwVhMM8Q==}
+  '@cfworker/json-schema@5.2.1':
+    resolution: {integrity: sha512-TaSpk498V22QVJgqqWEtNWXF6aN/cghlcw4PqcrAKMVlyFxv3ohaI6ZAAuAhKJ/R/saWsfR9AzUdYl854EQ4JQ==}
 
   '@colors/colors@1.5.0':
     resolution: {integrity: sha512-ooWCrlZP11i8GImSjTHYHLkvFDP48nS4+204nGb1RiX/WXYHmJA2III9/e2DWVabCESdW7hBAEzHRqUn9OUVvQ==}
@@ -4686,7 +4686,7 @@ snapshots:
 
   '@bufbuild/protobuf@2.17.0': {}
 
-  '@cfworker/json-schema@4.1.8': {}
+  '@cfworker/json-schema@5.2.1': {}
 
   '@colors/colors@1.5.0':
     optional: true

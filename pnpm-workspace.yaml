@@ -62,7 +62,7 @@ catalog:
   "@bomb.sh/tab": 0.0.24
   "@bufbuild/buf": 1.76.0
   "@bufbuild/protobuf": 2.17.0
-  "@cfworker/json-schema": 4.1.8
+  "@cfworker/json-schema": 5.2.1
   "@electric-sql/pglite": 0.6.4
   arktype: 3.0.11
   avsc: 5.7.9

@@ -209,6 +209,66 @@ describe("JSON Schema", () => {
     await expect(encode('{"total":{"cents":"x"}}')).rejects.toThrow("#/total/cents");
     expect((await decode([123])).problem).toContain("it is not JSON");
   });
+
+  const draft = (number: number) => `http://json-schema.org/draft-0${number}/schema#`;
+  const DRAFT_2020 = "https://json-schema.org/draft/2020-12/schema";
+  const INTEGER = { type: "integer" };
+  const fieldOf = ($ref: string) => ({ properties: { a: { $ref } } });
+
+  it.each<[string, object, Record<string, object>]>([
+    ["draft 6", { $schema: draft(6), properties: { a: INTEGER } }, {}],
+    [
+      "an unknown draft",
+      { $schema: "http://json-schema.org/schema#", properties: { a: INTEGER } },
+      {},
+    ],
+    [
+      "a part in another draft",
+      {
+        $schema: DRAFT_2020,
+        properties: { a: { $schema: draft(7), ...INTEGER }, enum: { $schema: draft(4) } },
+      },
+      {},
+    ],
+    [
+      "a reference to another draft",
+      fieldOf("n.json"),
+      { "n.json": { $schema: DRAFT_2020, ...INTEGER } },
+    ],
+    [
+      "a reference to the id of draft 4",
+      fieldOf("urn:n"),
+      { "n.json": { $schema: draft(4), id: "urn:n", ...INTEGER } },
+    ],
+    [
+      "a reference to a part, by the name of a schema with an id",
+      fieldOf("n.json#/definitions/n"),
+      { "n.json": { $id: "urn:n", definitions: { n: INTEGER } } },
+    ],
+    ["a name that ends with #", fieldOf("urn:n#"), { "urn:n#": INTEGER }],
+    [
+      "two references with one id",
+      fieldOf("v2.json"),
+      { "v1.json": { $id: "urn:n", type: "string" }, "v2.json": { $id: "urn:n", ...INTEGER } },
+    ],
+    [
+      "a reference back to itself",
+      { $id: "urn:main", properties: { a: INTEGER } },
+      { "urn:main": { $id: "urn:main", properties: { a: INTEGER } } },
+    ],
+  ])("validates by a schema with %s", async (_name, schema, references) => {
+    const { again, encode } = coding("JSON", schema, references);
+    expect(await again('{"a":1}')).toBe('{"a":1}');
+    await expect(encode('{"a":"x"}')).rejects.toThrow("#/a: Instance type");
+  });
+
+  it("takes `$schema` and `id` for data where they are data", async () => {
+    const value = { $schema: "x", id: "y" };
+    const schema = { properties: { a: { const: value }, $schema: INTEGER } };
+    const { again, encode } = coding("JSON", schema);
+    expect(await again(JSON.stringify({ a: value }))).toBe(JSON.stringify({ a: value }));
+    await expect(encode('{"$schema":"x"}')).rejects.toThrow("Instance type");
+  });
 });
 
 describe("hostile schemas and payloads", () => {
