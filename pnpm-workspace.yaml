@@ -25,10 +25,10 @@ publicHoistPattern:
   - tsx
   - vitest
 
-# @platformatic/kafka runs on Node 20, and parts of it ask for 22: pnpm warns of them and installs them.
+# NestJS and the clients of Kafka and NATS run on Node 20, but parts of them ask for 22.
 engineStrict: false
 # No dependency may run code at install time: everything we use ships its binaries inside its package.
-onlyBuiltDependencies: []
+allowBuilds: {}
 strictDepBuilds: false
 
 overrides:
@@ -111,7 +111,7 @@ catalog:
   valibot: 1.6.0
   vitest: 4.1.12
   yaml: 2.9.1
-  zod: 4.7.4
+  zod: 4.7.3
 
 # typedoc reads declarations through the compiler's JavaScript API, which TypeScript 7 does not have.
 catalogs:

@@ -17,7 +17,8 @@ WORKDIR /src
 COPY . .
 RUN if [ -n "$NPM_REGISTRY" ]; then export npm_config_registry="$NPM_REGISTRY"; fi \
   && npm run setup
-RUN if [ -n "$NPM_REGISTRY" ]; then export npm_config_registry="$NPM_REGISTRY"; fi \
+RUN if [ -n "$NPM_REGISTRY" ]; then \
+    export npm_config_registry="$NPM_REGISTRY" pnpm_config_registry="$NPM_REGISTRY"; fi \
   && CI=true npx --yes "$(node -p 'require("./package.json").packageManager')" \
     --filter @stratalog/cli --prod deploy --legacy /app \
   && cp cluster/health.mjs /app/health.mjs \

@@ -21,7 +21,7 @@ import { root, toolPath } from "./tools.mjs";
 const modules = join(root, "node_modules");
 const STAMP = ".stratalog-setup.json";
 const stampPath = join(modules, STAMP);
-const PNPM = "pnpm@10.34.9";
+const PNPM = "pnpm@12.31.0";
 const NODE_MIN = [20, 19];
 /** All packages, then what users install. */
 const BUILD = [
@@ -176,11 +176,13 @@ function removeBuild() {
 async function install() {
   const startMs = performance.now();
   say("installing dependencies (only when they change) ...");
-  const flags = "--frozen-lockfile --prod=false --config.confirmModulesPurge=false";
+  const flags = "--frozen-lockfile --prod=false";
+  // pnpm reads npm's files, but not its variables, and would ignore the mirror that one names.
+  const registry = process.env.npm_config_registry ?? process.env.NPM_CONFIG_REGISTRY;
   // On Windows, npx is a batch file, which only a shell can run.
   const { code, output } = await run(`npx --yes ${PNPM} install ${flags}`, [], {
     shell: true,
-    env: { ...process.env, CI: "true" },
+    env: { pnpm_config_registry: registry, ...process.env, CI: "true" },
   });
   if (code !== 0) {
     fail(`the installation failed; is the npm registry reachable? (exit ${code})`, output);

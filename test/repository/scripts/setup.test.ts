@@ -41,6 +41,7 @@ const NPX = step(
   "install",
   INSTALLED,
   `write("node_modules/.modules.yaml", "");
+  write("registry", String(process.env.pnpm_config_registry));
   write("node_modules/typescript/bin/tsc", "throw new Error('the hoisted compiler ran')");
   write("scripts/node_modules/typescript/bin/package.json", "{}");
   write("scripts/node_modules/typescript/bin/tsc", ${JSON.stringify(step("compile", COMPILED))});
@@ -64,9 +65,10 @@ function freshClone() {
   for (const name of ["setup.mjs", "packages.mjs", "tools.mjs"]) {
     cpSync(join(root, "scripts", name), join(folder, "scripts", name));
   }
-  const setUp = (FAULT = "") => {
+  const setUp = (FAULT = "", variables = {}) => {
     write("steps", "");
-    const env = { ...process.env, FAULT, PATH: join(folder, "bin") + delimiter + process.env.PATH };
+    const PATH = join(folder, "bin") + delimiter + process.env.PATH;
+    const env = { ...process.env, FAULT, PATH, ...variables };
     const { status } = spawnSync(process.execPath, ["scripts/setup.mjs"], { cwd: folder, env });
     return `${read("steps")}${status === 0 ? "ok" : "failed"}`;
   };
@@ -77,6 +79,12 @@ it("builds with the declared compiler whichever is hoisted, and does nothing the
   const { setUp } = freshClone();
   expect(setUp()).toBe("install compile bundle ok");
   expect(setUp()).toBe("ok");
+});
+
+it("installs from the registry that npm's variable names", () => {
+  const { read, setUp } = freshClone();
+  setUp("", { npm_config_registry: "http://127.0.0.1:1/" });
+  expect(read("registry")).toBe("http://127.0.0.1:1/");
 });
 
 it.for([

@@ -1,8 +1,12 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { parse } from "yaml";
+import { parseAllDocuments } from "yaml";
 
-const read = (name) => parse(readFileSync(new URL(`../../../${name}`, import.meta.url), "utf8"));
+/** Reads a file's last document. The lockfile begins with one that locks pnpm itself. */
+function read(name) {
+  const text = readFileSync(new URL(`../../../${name}`, import.meta.url), "utf8");
+  return parseAllDocuments(text).at(-1).toJS();
+}
 
 test("the lockfile has one version of each hoisted package, so pnpm has no choice", () => {
   const locked = Object.keys(read("pnpm-lock.yaml").packages);
