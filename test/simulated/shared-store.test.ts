@@ -200,6 +200,27 @@ describe("a take-over", () => {
   });
 });
 
+describe("a bucket that caps the versions of one object", () => {
+  it("keeps a cluster healthy and visible to a take-over, with few objects", async () => {
+    const site = new Site();
+    const versions = new Map<string, number>();
+    const put = site.store.put.bind(site.store);
+    site.store.put = (name, parts) => {
+      versions.set(name, (versions.get(name) ?? 0) + 1);
+      if (versions.get(name)! <= 60) return put(name, parts);
+      return Promise.reject(new StoreFailure("refused", "too many versions"));
+    };
+    const original = await site.production(1);
+    for (let start = 0; start < 6; start++) {
+      await original.crashAndRestart();
+      await original.pass(300_000);
+      expect(troublesOf(original)).toEqual([undefined]);
+    }
+    await expect(site.restore(site.add(1), { takesOver: true })).rejects.toThrow("is running");
+    expect(site.store.names().filter((name) => name.includes("/alive"))).toHaveLength(2);
+  });
+});
+
 describe("a second cluster with the same id", () => {
   const second = expect.stringContaining("a second cluster with the id");
 

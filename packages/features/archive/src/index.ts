@@ -27,4 +27,4 @@ export { readTwice } from "./io/read-twice.ts";
 export * from "./core/clock-backup.ts";
 export { isSameSign, type LifeSign } from "./core/life-sign.ts";
 export { SecondWriter, type WriterStanding } from "./core/second-writer.ts";
-export { readLifeSign, writeLifeSign } from "./io/stored-life-sign.ts";
+export { StoredLifeSign } from "./io/stored-life-sign.ts";

@@ -19,7 +19,7 @@ export const LEVEL = {
   keyedIds: 11,
   /** An erasure deadline that is too short to wait for the deduplication window. */
   erasureInWindow: 11,
-  /** The object `alive` in the store. */
+  /** The objects in `alive/` in the store. */
   lifeSigns: 11,
   /** An administrator's file also closes an open cluster whose users or quotas have changed. */
   adminFiles: 11,

@@ -14,7 +14,7 @@ interface Sighting {
 }
 
 /**
- * Tells from one broker's readings of `alive` whether a copy of its cluster uses the same store.
+ * Tells from one broker's readings of the sign of life whether a copy of its cluster uses the same store.
  * Both have the same id and the same past, but neither has registered the other's later starts.
  */
 export class SecondWriter {
@@ -33,7 +33,7 @@ export class SecondWriter {
     return this.#hasWritten;
   }
 
-  /** "suspected" ends by itself unless the object changes again. */
+  /** "suspected" ends by itself unless the sign changes again. */
   get verdict(): "none" | "suspected" | "found" {
     if (this.#last === undefined) return "none";
     const { sign, isRepeated, isSilent } = this.#last;

@@ -2,10 +2,9 @@ import {
   type Bucket,
   isDamage,
   type LifeSign,
-  readLifeSign,
   SecondWriter,
+  StoredLifeSign,
   type WriterStanding,
-  writeLifeSign,
 } from "@stratalog/archive";
 import { type BrokerId, messageOf } from "@stratalog/base";
 import { LEVEL, type MetadataImage } from "@stratalog/metadata";
@@ -27,13 +26,14 @@ export interface LifeSignsOptions {
 }
 
 /**
- * Keeps the object `alive`. The controller's leader rewrites it, so that nothing takes over the
+ * Keeps the sign of life. The controller's leader rewrites it, so that nothing takes over the
  * backup of a running cluster. Every broker reads it, to notice a second cluster with the same id.
  */
 export class LifeSigns {
   readonly #local: Pick<LocalBroker, "brokerId" | "view" | "controller" | "steadyTime">;
   readonly #bucket: Bucket;
   readonly #options: LifeSignsOptions;
+  readonly #stored: StoredLifeSign;
   readonly #secondWriter: SecondWriter;
   /** The starts of brokers that this one has seen in the metadata, oldest first. */
   readonly #starts = new Set<string>();
@@ -55,6 +55,7 @@ export class LifeSigns {
     this.#local = local;
     this.#bucket = bucket;
     this.#options = options;
+    this.#stored = new StoredLifeSign(bucket.store, bucket.clusterId, local.steadyTime.clock);
     this.#secondWriter = new SecondWriter(options.incarnation, (sign) => this.#standingOf(sign));
     this.#noteStarts(local.view.image);
     this.#stopWatching = local.view.onChange((image, previous) => {
@@ -111,6 +112,7 @@ export class LifeSigns {
     if (!this.#mayWrite || !others.every(({ isFenced }) => isFenced)) return;
     const sayStopped = async (): Promise<void> => {
       await this.#round;
+      await this.#read();
       if (this.isSoleWriter) await this.#write(0);
     };
     await new Promise<void>((resolve) => {
@@ -123,15 +125,18 @@ export class LifeSigns {
     });
   }
 
-  async #readAndWrite(intervalMs: number): Promise<void> {
-    const { store, clusterId } = this.#bucket;
-    const sign = await readLifeSign(store, clusterId).catch((error: unknown) => {
-      // The next write replaces a damaged object.
+  async #read(): Promise<void> {
+    const sign = await this.#stored.read().catch((error: unknown) => {
+      // The next write replaces a damaged sign.
       if (!isDamage(error)) throw error;
       return undefined;
     });
     this.#secondWriter.noteRead(sign, this.#local.steadyTime.clock.monotonicMs());
     this.#hasRead = true;
+  }
+
+  async #readAndWrite(intervalMs: number): Promise<void> {
+    await this.#read();
     // A broker that wrote before goes on, so that the second writer notices it too.
     const isEntitled = this.isSoleWriter || this.#secondWriter.hasWritten;
     if (this.#writingTerm === undefined || !isEntitled) return;
@@ -140,9 +145,8 @@ export class LifeSigns {
   }
 
   #write(changesWithinMs: number): Promise<void> {
-    const { store, clusterId } = this.#bucket;
     this.#secondWriter.noteWrite();
-    return writeLifeSign(store, clusterId, {
+    return this.#stored.write({
       brokerId: this.#local.brokerId,
       incarnation: this.#options.incarnation,
       number: ++this.#writeCount,

@@ -1,5 +1,5 @@
-import { isDamage, isSameSign, type LifeSign, readLifeSign } from "@stratalog/archive";
-import { type Clock, CodedError, sleep, type Timers } from "@stratalog/base";
+import { isDamage, isSameSign, type LifeSign, StoredLifeSign } from "@stratalog/archive";
+import { type Clock, CodedError, messageOf, sleep, type Timers } from "@stratalog/base";
 import type { ObjectStore } from "@stratalog/object-store";
 import { metadataBackups, readableMetadata } from "./stored-metadata.ts";
 
@@ -16,13 +16,14 @@ export interface TakeOver {
 }
 
 interface Reading {
+  readonly stored: StoredLifeSign;
   readonly sign: LifeSign | undefined;
   readonly sinceMs: number;
 }
 
 /**
  * Refuses to take over objects that a running cluster needs. It only reads the store, and compares
- * no clocks: a cluster runs if its object `alive` changes within the time that the object states.
+ * no clocks: a cluster runs if its sign of life changes within the time that the sign states.
  */
 export class TakeOverCheck {
   readonly #store: ObjectStore;
@@ -59,14 +60,15 @@ export class TakeOverCheck {
   }
 
   async #read(id: string): Promise<Reading> {
-    const sign = await readLifeSign(this.#store, id).catch((error: unknown) => {
+    const known = this.#readings.get(id);
+    const stored = known?.stored ?? new StoredLifeSign(this.#store, id, this.#time.clock);
+    const sign = await stored.read().catch((error: unknown) => {
       if (!isDamage(error)) throw error;
-      const message = `the object ${id}/alive is damaged, so it does not show whether that cluster runs. If the cluster is gone for good, delete the object and repeat the command`;
+      const message = `${messageOf(error)}. So nothing shows whether cluster ${id} runs. If the cluster is gone for good, delete the object and repeat the command`;
       throw new CodedError("INVALID_REQUEST", message, { cause: error });
     });
-    const known = this.#readings.get(id);
     if (known !== undefined && isSameSign(known.sign, sign)) return known;
-    const reading = { sign, sinceMs: this.#time.clock.monotonicMs() };
+    const reading = { stored, sign, sinceMs: this.#time.clock.monotonicMs() };
     this.#readings.set(id, reading);
     return reading;
   }
