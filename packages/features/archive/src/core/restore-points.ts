@@ -14,8 +14,9 @@ export function restorePointName(
   place: ArchivePlace,
   state: ArchiveState,
 ): string {
-  const { startOffset, base, isWhole } = state;
+  const { startOffset, base, isWhole, ahead } = state;
   const fields = [fixedHex(startOffset), baseId(base ?? { term: 0, attempt: 0 }), Number(!isWhole)];
+  if (ahead !== undefined) fields.push(fixedHex(ahead.endOffset));
   return restorePointsPrefix(clusterId, place) + fields.join("-");
 }
 

@@ -38,6 +38,20 @@ describe("uploads", () => {
     expect(harness.partition.log.lastIndex).toBe(lastIndex);
   });
 
+  test("of records from the future write no name twice, and keep the restore point current", async () => {
+    const harness = await archived(0, { storesTimes: () => true });
+    const written = [];
+    const put = harness.objects.put.bind(harness.objects);
+    harness.objects.put = (name, ...rest) => (written.push(name), put(name, ...rest));
+    for (let round = 0; round < 3; round++) {
+      harness.append(4, { timestampMs: Date.UTC(2300, 0, 1) });
+      await harness.run(12);
+    }
+    expect(written).toEqual([...new Set(written)]);
+    expect(harness.objects.names().filter((name) => name.includes("mark-"))).toHaveLength(1);
+    expect((await harness.stored.restorePoint(["cluster"])).ahead).toMatchObject({ endOffset: 12 });
+  });
+
   test("stop at an open transaction, and leave an aborted one out", async () => {
     const harness = await ArchiveHarness.open({ settings: NOTHING_LOCAL });
     harness.append(2);

@@ -1,10 +1,5 @@
 import { skipGap } from "../core/archive-gaps.ts";
-import {
-  type ArchiveState,
-  obsoleteEndOf,
-  clusterPrefixAt,
-  remainingAhead,
-} from "../core/archive-state.ts";
+import { type ArchiveState, obsoleteEndOf, clusterPrefixAt } from "../core/archive-state.ts";
 import {
   baseFolder,
   basesPrefix,
@@ -61,7 +56,7 @@ export class Sweeper {
     const nowMs = bucket.options.clock.monotonicMs();
     const owned = state.homes.filter(({ clusterId }) => bucket.mayDeleteUnder(clusterId)).length;
     const restorePoint = restorePointName("", stored.place, state);
-    const wanted = `${restorePoint} ${owned} ${firstOpenAttempt} ${this.#kept.isOn} ${state.ahead?.endOffset}`;
+    const wanted = `${restorePoint} ${owned} ${firstOpenAttempt} ${this.#kept.isOn}`;
     if (this.#kept.isDue) this.repeat();
     const startLimited = (work: () => Promise<void>): void =>
       this.task.start(() => bucket.upkeep.run(work));
@@ -93,9 +88,7 @@ export class Sweeper {
       ...state,
       deleted: this.#context.replica.deleted,
     };
-    // The name does not change with `ahead`.
-    const isStale = !hasIt || remainingAhead(state) !== undefined;
-    if (isStale) await bucket.put(restorePoint, [sealJson(restorable)], signal);
+    if (!hasIt) await bucket.put(restorePoint, [sealJson(restorable)], signal);
     this.hasRestorePoint = true;
     const kept = await this.#kept.update(state.startOffset);
     await this.#listOldest(state);
