@@ -44,6 +44,22 @@ async function finish(topic: string): Promise<string> {
   return stderr;
 }
 
+function finishWith(admin, topic: string) {
+  return finishKafkaImport({
+    source: { brokers: source.kafkaAddresses },
+    client: { admin: () => admin, connection: (options) => log.connection(options) },
+    topics: [topic],
+    stillMs: 0,
+    signal: new AbortController().signal,
+    note: () => {},
+  });
+}
+
+async function settingsOf(topic: string) {
+  const { config } = await log.admin().describeTopic(topic);
+  return Object.fromEntries(config.map(({ name, value }) => [name, value]));
+}
+
 it("finish waits for the jobs of each queue, and creates it at the end of its topic", async () => {
   for (const name of ["mail", "unrelated"]) await old.admin().createQueue({ name, partitions: 2 });
   for (const name of ["audit", "ordered"]) await old.admin().createQueue({ name, topic: "mail" });
@@ -79,6 +95,20 @@ it("finish waits for the jobs of each queue, and creates it at the end of its to
     expect(await log.queue({ name }).counts()).toMatchObject({ waiting: 1 });
 });
 
+it("a repeated finish changes no setting of an open copy", async () => {
+  await old.admin().createQueue({ name: "bills", partitions: 1, removeDone: true });
+  await old.admin().createQueue({ name: "late", topic: "bills" });
+  await old.admin().createQueue({ name: "tasks", partitions: 1, removeDone: true });
+  await old.admin().alterConfig("bills", { set: { "deletion.protection": "true" } });
+  expect(await finish("bills tasks --exclude-groups late")).toContain("remove.done stays off");
+  expect(await settingsOf("tasks")).toMatchObject({ "remove.done": "true" });
+  await log.admin().alterConfig("bills", { reset: ["deletion.protection"] });
+  await log.admin().alterConfig("tasks", { reset: ["remove.done"] });
+  const before = [await settingsOf("bills"), await settingsOf("tasks")];
+  await finish("bills tasks");
+  expect([await settingsOf("bills"), await settingsOf("tasks")]).toEqual(before);
+});
+
 it("finish outlasts an erasure, and turns on the settings that erase here too", async () => {
   const topic = "people";
   await old.admin().createTopic({
@@ -97,22 +127,20 @@ it("finish outlasts an erasure, and turns on the settings that erase here too", 
     .poll(() => old.admin().describeErasure(receipt), PATIENT)
     .toMatchObject({ isErased: true });
 
-  expect(await finish(topic)).toContain("start the clients");
-  const settingsHere = async () => {
-    const { config } = await log.admin().describeTopic(topic);
-    return Object.fromEntries(config.map(({ name, value }) => [name, value]));
-  };
+  const admin = log.admin();
+  admin.alterConfig = (name, changes) =>
+    "erasure.ms" in changes.set
+      ? Promise.reject(new CodedError("INVALID_REQUEST", "killed"))
+      : log.admin().alterConfig(name, changes);
+  await expect(finishWith(admin, topic)).rejects.toThrow("killed");
+  expect(await finish(topic)).toContain("already open");
   const wanted = {
     "index.keys": "true",
     "message.id.window.ms": "500",
     "erasure.ms": "1000",
     "deletion.protection": "true",
   };
-  expect(await settingsHere()).toMatchObject(wanted);
-  // The same state is left by a finish that is killed before its last setting.
-  await log.admin().alterConfig(topic, { reset: ["deletion.protection"] });
-  await finish(topic);
-  expect(await settingsHere()).toMatchObject(wanted);
+  expect(await settingsOf(topic)).toMatchObject(wanted);
   const keysOfEvents = async () => {
     const keys: unknown[] = [];
     for await (const record of log.replay({ topic })) if (record.value) keys.push(record.keyText());
@@ -188,14 +216,7 @@ describe.each([undefined, "time"] as const)("a projection with orderBy %s", (ord
       "imported.from" in changes.set
         ? Promise.reject(new CodedError("INVALID_CONFIG", "unknown topic configuration"))
         : log.admin().alterConfig(name, changes);
-    const finished = await finishKafkaImport({
-      source: { brokers: source.kafkaAddresses },
-      client: { admin: () => admin, connection: (options) => log.connection(options) },
-      topics: [topic],
-      stillMs: 0,
-      signal: new AbortController().signal,
-      note: () => {},
-    });
+    const finished = await finishWith(admin, topic);
     expect(remainingSteps(finished).join()).toMatch(new RegExp(`origin = NULL[^]*${topic}`));
     expect(String(await failure())).toContain("set the origin of the stored positions to null");
     store.setOffset(`${topic}/1`, 2);

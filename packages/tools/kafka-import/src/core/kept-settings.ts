@@ -40,7 +40,7 @@ interface SettingDecision {
 const ALWAYS_KEPT = new Set(["retention.ms", "retention.bytes", "max.message.bytes"]);
 /**
  * Stratalog's own settings that depend on state which an import does not copy, or that would keep it
- * from following the source's deletions. Erasure needs the index, and protection refuses the others.
+ * from following the source's deletions.
  */
 const SET_AFTERWARDS = [
   "index.keys",
@@ -49,6 +49,8 @@ const SET_AFTERWARDS = [
   "remove.done",
   "deletion.protection",
 ];
+/** Erasure needs a key index that is ready, and an earlier protection would refuse erasure. */
+const SET_LAST = new Set(["erasure.ms", "deletion.protection"]);
 
 /**
  * Chooses the settings that make the new topic behave like its source, including inherited ones.
@@ -68,19 +70,26 @@ export function keptSettings(
   return { config, differences };
 }
 
-/** The settings that an import leaves for afterwards and its topic still lacks, in order of setting. */
+/** The settings that an import leaves for afterwards and its topic still lacks, as two changes. */
 export function missingSettings(
   source: readonly Setting[],
   target: readonly Setting[],
-): readonly Setting[] {
+): { readonly opening: KeptSettings["config"]; readonly withErasure?: KeptSettings["config"] } {
   const turnedOn = (settings: readonly Setting[], name: string): Setting | undefined => {
     const off = String(topicSettingRule(name)?.default);
     return settings.find((each) => each.name === name && each.value.trim().toLowerCase() !== off);
   };
-  return SET_AFTERWARDS.flatMap((name) => {
+  const missing = SET_AFTERWARDS.flatMap((name) => {
     const wanted = turnedOn(source, name);
-    return wanted && !turnedOn(target, name) ? [{ name, value: wanted.value.trim() }] : [];
+    return wanted && !turnedOn(target, name) ? [[name, wanted.value.trim()] as const] : [];
   });
+  if (!missing.some(([name]) => name === "erasure.ms")) {
+    return { opening: Object.fromEntries(missing) };
+  }
+  return {
+    opening: Object.fromEntries(missing.filter(([name]) => !SET_LAST.has(name))),
+    withErasure: Object.fromEntries(missing.filter(([name]) => SET_LAST.has(name))),
+  };
 }
 
 function decideSetting(

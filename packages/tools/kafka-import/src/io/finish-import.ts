@@ -13,7 +13,7 @@ import {
   sourceIdentity,
   targetState,
 } from "../core/topic-state.ts";
-import { applyLastSettings, type CopiedQueue, copyQueues } from "./complete-copy.ts";
+import { applyErasure, type CopiedQueue, copyQueues, openingSettings } from "./complete-copy.ts";
 import { type ImportOptions, ImportSession } from "./import-session.ts";
 import { inParallel } from "./in-parallel.ts";
 import { TopicCopies } from "./topic-copies.ts";
@@ -67,7 +67,7 @@ export function finishKafkaImport(options: FinishImportOptions): Promise<Finishe
       const isRecognized = settingIn(target, "imported.from") !== "";
       // An earlier call may have been killed before this step. Any other open topic is not a copy.
       if (isRecognized || !opened.openBefore.includes(topic.name)) {
-        await applyLastSettings(session, topic, queues);
+        await applyErasure(session, topic, target);
       }
       return isFromStratalog && !isRecognized ? [topic.name] : [];
     });
@@ -127,7 +127,7 @@ async function verifyAndOpen(
   await inParallel(snapshot.groups, (group) => session.commitGroup(group, "finish again"));
   const queues = await copyQueues(session, snapshot.queues, (name) => verifiers.endOffsetsOf(name));
   await inParallel(copies.topics, (topic) =>
-    openCopy(session, topic, verifiers.endOffsetsOf(topic.name)),
+    openCopy(session, topic, verifiers.endOffsetsOf(topic.name), snapshot.queues),
   );
   await checkNoActivity("the topics are open here, and lack the latest changes");
   const groups = snapshot.groups.map(({ groupId, offsets }) => {
@@ -136,23 +136,29 @@ async function verifyAndOpen(
   return { topics, openBefore, groups, queues };
 }
 
-/** Opens a topic. With the same change, a copy of a Stratalog topic notes how far it is verified. */
+/**
+ * Opens a topic. With the same change, a copy of a Stratalog topic gets the settings that have
+ * waited for its end, and notes how far it is verified.
+ */
 async function openCopy(
   session: ImportSession,
-  { name, topicId }: SourceTopic,
+  topic: SourceTopic,
   endOffsets: readonly number[],
+  queues: readonly SourceQueue[],
 ): Promise<void> {
+  const { name, topicId } = topic;
   const { admin, retrier, call, view, targetClusterId } = session;
   if (!isStratalog(view)) return await session.open(name);
   const target = await retrier.retry(() => admin.describeTopic(name, call));
   const source = { clusterId: view.clusterId, topicId };
   const copy = { clusterId: targetClusterId, topicId: target.topicId };
+  const settings = await openingSettings(session, topic, target, queues);
   try {
-    await session.open(name, copySettings(source, copy, endOffsets));
+    await session.open(name, { ...settings, ...copySettings(source, copy, endOffsets) });
   } catch (error) {
     // The ends of thousands of partitions do not fit into a setting. The result then names the topic.
     if (CodedError.from(error).code !== "INVALID_CONFIG") throw error;
-    await session.open(name);
+    await session.open(name, settings);
   }
 }
 
