@@ -225,6 +225,15 @@ describe.each([undefined, "time"] as const)("a projection with orderBy %s", (ord
   });
 });
 
+it("a copy can note the ends of hundreds of partitions", async () => {
+  await log.admin().createTopic({ name: "wide", partitions: 1 });
+  const note = (count: number) =>
+    log.admin().alterConfig("wide", { set: { "imported.from": "1234567,".repeat(count) } });
+  await note(500);
+  // With this code, finish opens the copy without the note.
+  await expect(note(5_000)).rejects.toMatchObject({ code: "INVALID_CONFIG" });
+});
+
 it("a view does not discard the only copy of its totals", async () => {
   const topic = "usage";
   await old.admin().createTopic({ name: topic, partitions: 1 });

@@ -241,8 +241,10 @@ function settingChanges(
 /** Refuses values that are too long to store. */
 export function checkSettingSizes(config: TopicConfigOverrides): void {
   const long = Object.keys(config).find((name) => {
-    const kind = topicSettingRule(name)?.kind;
-    const isPartitionList = kind === "replicas" || kind === "offsets";
+    const rule = topicSettingRule(name);
+    // The controller checks a text with a limit of its own, and its refusal names that limit.
+    if (rule?.kind === "text" && rule.lengthMax !== undefined) return false;
+    const isPartitionList = rule?.kind === "replicas" || rule?.kind === "offsets";
     const lengthMax = isPartitionList ? REPLICA_LIST_CHARACTERS_MAX : SETTING_CHARACTERS_MAX;
     return (config[name] ?? "").length > lengthMax;
   });
