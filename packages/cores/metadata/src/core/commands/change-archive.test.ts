@@ -1,8 +1,10 @@
+import { randomUuid } from "@stratalog/base";
 import { expect, test } from "vitest";
 import { ModelCluster } from "../../testing/model-cluster.ts";
-import { isArchived } from "../archive-topic-config.ts";
+import { hasDefaultBackup, isArchived } from "../archive-topic-config.ts";
 import { LEVEL } from "../feature-level.ts";
 import { topicByName } from "../image.ts";
+import { RESTORE_SOURCE } from "../restored-topics.ts";
 import { metadataFormat } from "../snapshot.ts";
 import { staysWhole } from "./change-archive.ts";
 
@@ -78,6 +80,19 @@ test("a default backup allows an index and compaction, and outlasts a reset and 
   cluster.run({ type: "alter-replication-factor", name: "orders", replicationFactor: 1 });
   expect([isArchived(orders().config), staysWhole(orders().config)]).toEqual([true, true]);
   expect(orders().archiveGeneration).toBeUndefined();
+});
+
+test("a restored topic gets its default backup again, wherever there is a store", () => {
+  const restoredIn = (archive, source = `${RESTORE_SOURCE}of orders`) => {
+    const { cluster } = clusterWith(archive, UPGRADED);
+    const topic = { topicId: randomUuid(cluster.random), name: "back", partitionCount: 1 };
+    cluster.run({ type: "create-topic", ...topic, config: { "import.source": source } });
+    cluster.run({ type: "alter-topic-config", name: "back", set: {}, reset: ["import.source"] });
+    return hasDefaultBackup(topicByName(cluster.image, "back").config);
+  };
+  expect(restoredIn({ isDefault: false })).toBe(true);
+  expect(restoredIn({ isDefault: false }, "kafka cluster a")).toBe(false);
+  expect(restoredIn(undefined)).toBe(false);
 });
 
 test("a default backup ends without consent, and begins again when the opt-out is reset", () => {

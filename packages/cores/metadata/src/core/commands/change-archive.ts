@@ -10,6 +10,7 @@ import { LEVEL } from "../feature-level.ts";
 import { topicIdShape } from "../fields.ts";
 import type { MetadataImage, TopicImage } from "../image.ts";
 import type { MetadataRecord } from "../records.ts";
+import { isRestoring } from "../restored-topics.ts";
 import { hasCleanupPolicy, type TopicConfigOverrides, wantsKeyIndex } from "../topic-config.ts";
 import type { CommandResult } from "./command-result.ts";
 
@@ -86,7 +87,9 @@ export function withArchiveDefault(
 ): TopicConfigOverrides {
   if (own[ENABLE] !== undefined) return own;
   if (before !== undefined && hasDefaultBackup(before)) return backedUp(own);
-  if (archive?.isDefault !== true) return own;
+  // A restored topic without a value of its own had a default backup, and that backup goes on.
+  const isRestored = before === undefined && isRestoring(own) && archive?.isConfigured === true;
+  if (archive?.isDefault !== true && !isRestored) return own;
   if (featureLevel < LEVEL.defaultBackups) return before ? own : { [ENABLE]: "true", ...own };
   const endsOptOut = before?.[ENABLE] !== undefined && !isArchived(before);
   return before === undefined || endsOptOut ? backedUp(own) : own;
