@@ -101,6 +101,8 @@ archive:
   # Every topic is backed up, unless this is false. A cluster that had a url before 0.11.0 must set
   # true or false.
   default: null
+  # Do not set this. Values that lack it were reused from a chart whose own default was false.
+  defaultsVersion: 2
   # A Secret whose key "keys" has the lines AWS_ACCESS_KEY_ID=... and AWS_SECRET_ACCESS_KEY=...
   secretName: ""
   # A Secret with the endpoint's ca.crt. Defaults to the system's CA certificates.

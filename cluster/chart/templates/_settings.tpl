@@ -106,6 +106,10 @@ access.admin.password.file: /etc/stratalog/admin/password
 {{- if .url }}
 remote.storage.url: {{ quote .url }}
 {{- if kindIs "bool" .default }}
+{{- if not (or .default .defaultsVersion) }}
+{{- /* --reuse-values merges the earlier chart's defaults into the operator's values, and leaves out this chart's. */}}
+{{- fail "archive.default is false, which --reuse-values may have taken from a chart before 0.11.0, and which leaves topics without a backup. To back up every topic, add --set archive.default=true. To keep false, replace --reuse-values with --reset-then-reuse-values --set archive.default=false" }}
+{{- end }}
 remote.storage.default: {{ .default }}
 {{- end }}
 {{- with .endpoint }}

@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -270,6 +270,25 @@ describe.skipIf(!canRunKubernetes("the Helm chart"))("the Helm chart", () => {
         await uninstall();
       },
     );
+
+    it("tells the backup's default of an earlier chart from a choice", async () => {
+      const earlier = join(programs.directory, "earlier-chart");
+      await cp(CHART, earlier, { recursive: true });
+      const values = parse(await readFile(join(CHART, "values.yaml"), "utf8"));
+      values.archive = { ...values.archive, default: false, defaultsVersion: undefined };
+      await writeFile(join(earlier, "values.yaml"), JSON.stringify(values));
+      await programs.run(["helm", "install", RELEASE, earlier, "-f", "-"], JSON.stringify(IMAGE));
+      const settingAfter = async (archive: object, ...flags: string[]) => {
+        await api.upgrade({ archive: { url: "s3://bucket", ...archive } }, ...flags);
+        const manifest = await programs.run(["helm", "get", "manifest", RELEASE]);
+        return /remote\.storage\.default: (\w+)/.exec(manifest)?.[1];
+      };
+      await expect(settingAfter({}, "--reuse-values")).rejects.toThrow("--reset-then-reuse-values");
+      expect(await settingAfter({ default: true }, "--reuse-values")).toBe("true");
+      expect(await settingAfter({ default: false }, "--reset-then-reuse-values")).toBe("false");
+      expect(await settingAfter({}, "--reuse-values")).toBe("false");
+      await uninstall();
+    });
 
     it("is refused there as root", async () => {
       const rendered = await render({ podSecurityContext: { runAsUser: 0 } });
