@@ -350,6 +350,9 @@ test("a take-over is refused while the original runs, and asks first once it has
   expect(await run("cluster take-over --profile practice --yes")).toMatchObject(refused);
   expect(await run("archive verify --deep --profile production")).toMatchObject({ code: 0 });
 
+  // Only a base, which begins before the take-over, makes the original's objects obsolete.
+  const names = async () => (await readdir(store!, { recursive: true })).join();
+  await expect.poll(names).toMatch(/\/whole\/[^,]+\/0/);
   await original.stopBroker(1);
   const takeOver = () => run("cluster take-over --profile practice");
   const stderr = expect.stringContaining(`deletes the backup of cluster ${clusterId}`);
