@@ -32,6 +32,8 @@ const FAILED_SEEDS = [
   { level: "all", seed: 1_453_332_475 },
   // The check expected time order, although some writers had followed three wrong clocks.
   { level: "all", seed: 1_221_866_634 },
+  // After a start, brokers that had been down all along stayed witnesses, and accepted an older copy.
+  { level: "all", seed: 22 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {

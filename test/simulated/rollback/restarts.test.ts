@@ -104,6 +104,23 @@ describe("a rolled-back disk loses nothing after a power cut, if it was copied",
     await story.write();
     await story.expectNoLoss(copy);
   });
+
+  test("while its broker was stopped, and two of five left together before it was back", async () => {
+    using story = await Story.begin(5);
+    await story.stop(2);
+    const copy = story.copyDisk(2);
+    await story.write();
+    story.cutPower(3, 4);
+    await story.start(2);
+    await story.pass(STORED_MS);
+    story.cutPower(1, 2, 5);
+    story.putDisk(2, copy);
+    await story.launchAndWait(2, 3, 4);
+    expect(story.machines.filter(({ isReady }) => isReady)).toEqual([]);
+    expect(await story.machine(3).readiness()).toContain("broker 3 waits for broker 1 or 5");
+    await story.start(1, 5);
+    expect(await story.machine(2).readiness()).toContain("broker 2 is an older copy");
+  });
 });
 
 describe("a cluster starts without a broker", () => {

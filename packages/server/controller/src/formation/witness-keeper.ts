@@ -39,6 +39,8 @@ export interface WitnessKeeperOptions {
  */
 export class WitnessKeeper {
   readonly #options: WitnessKeeperOptions;
+  /** A failed dial is reported like a lost connection, but such a peer has not just left. */
+  readonly #connected = new Set<BrokerId>();
   readonly #leftMs = new Map<number, number>();
   #witnesses: readonly PeerRun[];
   #savedText: string;
@@ -51,8 +53,7 @@ export class WitnessKeeper {
     this.#witnesses = options.stored.witnesses;
     this.#savedText = JSON.stringify(options.stored);
     options.hub.listen({
-      // A new witness is stored at once, because the earlier ones may be about to fail.
-      onPeerUp: () => this.save(),
+      onPeerUp: (peer) => this.#handleUp(peer),
       onPeerDown: (peer) => this.#handleDown(peer),
     });
   }
@@ -105,8 +106,15 @@ export class WitnessKeeper {
     await this.#saving;
   }
 
+  /** A new witness is stored at once, because the earlier ones may be about to fail. */
+  #handleUp(peer: BrokerId): void {
+    this.#connected.add(peer);
+    this.#leftMs.delete(peer);
+    this.save();
+  }
+
   #handleDown(peer: BrokerId): void {
-    if (this.#leftMs.has(peer)) return;
+    if (!this.#connected.delete(peer)) return;
     this.#leftMs.set(peer, this.#options.clock.monotonicMs());
     this.saveSoon();
   }
@@ -114,9 +122,7 @@ export class WitnessKeeper {
   #updateWitnesses(): void {
     const { hub, clock } = this.#options;
     const { brokers } = this.#options.image();
-    const up = hub.peersUp();
-    for (const peer of up.keys()) this.#leftMs.delete(peer);
-    const connected = [...up.values()]
+    const connected = [...hub.peersUp().values()]
       .filter(({ brokerId, directoryId }) => brokers.get(brokerId)?.directoryId === directoryId)
       .map(({ brokerId, directoryId, incarnation }) => ({ brokerId, directoryId, incarnation }));
     // A broker that is alone acknowledges nothing that another one should have.

@@ -52,14 +52,18 @@ export interface WitnessWaitOptions {
  * Keeps a restarted broker out of Raft until a peer that would notice a rollback has accepted it.
  * Otherwise an older copy could form a majority with a broker that was away and knows no better.
  *
- * Such a peer is one of the stored witnesses, or has heard from one later than this broker did, and
- * so has its marks. A witness that has lost its data or leaves the cluster is not awaited.
+ * Such a peer is checked itself, and is one of the stored witnesses or has heard from one later than
+ * this broker did. Without one, more than half of the brokers that ran together must be back, since
+ * a few that failed together know no more than each of them.
+ * A witness that has lost its data or leaves the cluster is not awaited.
  * Connections do not depend on the check, so brokers that wait for each other cannot deadlock.
  */
 export class WitnessWait {
   readonly #options: WitnessWaitOptions;
   /** Empty once the start is checked. */
   #awaited: readonly AwaitedWitness[];
+  /** The peers that have accepted this broker and told their marks. */
+  readonly #heard = new Set<number>();
   /** Set when a peer could not stand in: from then on the wait is what keeps this broker out. */
   #isReported = false;
   readonly #waitingPeers = new Map<BrokerId, { readonly text: string; readonly askedMs: number }>();
@@ -85,7 +89,7 @@ export class WitnessWait {
     const { self, clock } = this.#options;
     const earliestMs = clock.monotonicMs() - WAITING_MS;
     const ofPeers = [...this.#waitingPeers.values()].filter(({ askedMs }) => askedMs > earliestMs);
-    const own = this.#isReported && !this.isChecked ? [waitText(self, this.#awaited)] : [];
+    const own = this.#isReported && !this.isChecked ? [this.#waitText(self, this.#awaited)] : [];
     return [...own, ...ofPeers.map(({ text }) => text)];
   }
 
@@ -107,7 +111,8 @@ export class WitnessWait {
    * The connection alone would not do: the marks may expose a third broker that is connected.
    */
   hearFrom(peer: BrokerId): void {
-    if (this.#awaited.some((witness) => witness.brokerId === peer)) this.#dismiss(() => true);
+    this.#heard.add(peer);
+    this.#dismiss(() => false);
   }
 
   stop(): void {
@@ -118,7 +123,9 @@ export class WitnessWait {
   #dismiss(isDismissed: (witness: AwaitedWitness) => boolean): void {
     if (this.isChecked || this.#isStopped) return;
     this.#awaited = this.#awaited.filter((witness) => !isDismissed(witness));
-    if (this.#awaited.length > 0) return;
+    const heardCount = this.#awaited.filter((witness) => this.#heard.has(witness.brokerId)).length;
+    if (2 * heardCount < this.#awaited.length) return;
+    this.#awaited = [];
     this.#timer?.cancel();
     if (this.#isReported) this.#options.logger.info({}, "the wait for other brokers has ended");
     this.#options.onChecked();
@@ -143,7 +150,7 @@ export class WitnessWait {
     // At an ordinary start, another peer may answer before the witness has connected.
     if (answer === undefined || this.isChecked || this.#isReported || !isRepeated) return;
     this.#isReported = true;
-    logger.warn({}, waitText(self, this.#awaited));
+    logger.warn({}, this.#waitText(self, this.#awaited));
   }
 
   #answer(from: BrokerId, witnesses: readonly AwaitedWitness[]): boolean {
@@ -155,10 +162,20 @@ export class WitnessWait {
     // A removed broker must get far enough to learn of its removal.
     if (brokerStateOf(image, from).status === "removed") return true;
     const awaited = witnesses.filter((witness) => !isGivenUp(image, witness));
-    if (awaited.length === 0 || awaited.some((witness) => witness.brokerId === self)) return true;
-    if (witnesses.some((witness) => marks.some((mark) => isLater(mark, witness)))) return true;
-    this.#waitingPeers.set(from, { text: waitText(from, awaited), askedMs: clock.monotonicMs() });
+    if (awaited.length === 0) return true;
+    const knowsEnough =
+      awaited.some((witness) => witness.brokerId === self) ||
+      witnesses.some((witness) => marks.some((mark) => isLater(mark, witness)));
+    if (knowsEnough) return this.isChecked;
+    const text = this.#waitText(from, awaited);
+    this.#waitingPeers.set(from, { text, askedMs: clock.monotonicMs() });
     return false;
+  }
+
+  #waitText(waiting: BrokerId, witnesses: readonly PeerRun[]): string {
+    const ids = witnesses.map((witness) => brokerId(witness.brokerId));
+    const absent = ids.filter((id) => !this.#options.hub.peersUp().has(id));
+    return waitText(waiting, absent.length > 0 ? absent : ids);
   }
 }
 
@@ -185,8 +202,8 @@ function isGivenUp(image: MetadataImage, witness: PeerRun): boolean {
   return status !== "in" || retiredDirectories.includes(witness.directoryId as DirectoryId);
 }
 
-function waitText(waiting: BrokerId, witnesses: readonly PeerRun[]): string {
-  const names = `broker ${witnesses.map((witness) => witness.brokerId).join(" or ")}`;
+function waitText(waiting: BrokerId, witnesses: readonly BrokerId[]): string {
+  const names = `broker ${witnesses.join(" or ")}`;
   return (
     `broker ${waiting} waits for ${names}, with which it ran last: no other broker can tell ` +
     `whether its disk was rolled back and lacks acknowledged records; start ${names}, with an ` +
