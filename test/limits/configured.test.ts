@@ -185,7 +185,8 @@ describe("a limit that is told as", () => {
     const waiting = statusOf(session).then((ended) => (status = ended));
     await delay(300);
     expect(status).toBe(undefined);
-    first?.close(8);
+    // Node 26.15 still counts a cancelled stream when the next one arrives, and refuses that one.
+    first?.end();
     expect(await waiting).toBe("0");
   });
 

@@ -258,10 +258,10 @@ describe("web pages", () => {
     ["report", 421],
     ["open", 421],
   ])("are refused in mode %s, where another Host gets %i", async (mode, status) => {
-    await rig.access.setMode(mode);
-    onTestFinished(() => (mode === "open" ? undefined : rig.access.setMode("enforce")));
     // A new token, because a gateway remembers the mode for a few seconds for each.
     const { token: right } = await userWith(...ALL_RIGHTS);
+    await rig.access.setMode(mode);
+    onTestFinished(() => (mode === "open" ? undefined : rig.access.setMode("enforce")));
     for (const own of [gateway, everywhere]) {
       const anonymous = () =>
         own.call("/v1/topics/shop/records", { headers: { host: "other.test" } });
