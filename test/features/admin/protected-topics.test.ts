@@ -51,9 +51,9 @@ async function startWith(settings: Record<string, string>): Promise<void> {
   await cluster.startAll();
 }
 
-/** Each record fills a segment, so that retention could delete it. */
+/** Each record fills a segment, so that retention could delete it once it is backed up. */
 async function fill(topic: NewTopic): Promise<void> {
-  const config = { "segment.bytes": "16384", ...topic.config };
+  const config = { "segment.bytes": "16384", "remote.upload.interval.ms": "1000", ...topic.config };
   await admin.createTopic({ partitions: 1, deletionProtection: true, ...topic, config });
   await using producer = log.producer({ compression: "none" });
   const record = { topic: topic.name, key: "k", value: "x".repeat(17_000) };
