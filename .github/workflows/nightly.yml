@@ -49,8 +49,29 @@ jobs:
       - if: matrix.stage == 'grpc' || startsWith(matrix.stage, 'kafka-')
         uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
+      - if: matrix.stage == 'grpc' || matrix.stage == 'openapi' || startsWith(matrix.stage, 'kafka-')
+        uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+      - if: matrix.stage == 'lab' || startsWith(matrix.stage, 'kafka-')
+        uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - name: Install Maven 3.10
+        if: matrix.stage == 'lab' || startsWith(matrix.stage, 'kafka-')
+        working-directory: ${{ runner.temp }}
+        env:
+          VERSION: 3.10.3
+        run: |
+          mvn -q -B dependency:copy "-Dartifact=org.apache.maven:apache-maven:$VERSION:tar.gz:bin" -DoutputDirectory=.
+          tar -xzf "apache-maven-$VERSION-bin.tar.gz"
+          echo "$PWD/apache-maven-$VERSION/bin" >> "$GITHUB_PATH"
+      - name: Install Rust 1.100
+        if: startsWith(matrix.stage, 'kafka-')
+        run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
       - name: Install micromamba, which installs most outside programs
         uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:

@@ -1,5 +1,6 @@
 import { spawnSync } from "node:child_process";
 import process from "node:process";
+import { whyLanguagesLack } from "../../scripts/tests/languages.mjs";
 import { whyNoSmallDisk } from "../../test/kit/faults/small-disk.ts";
 import { isKubernetesInstalled } from "../../test/kit/outside/kubernetes/programs.ts";
 import { whyNoCuts } from "../power-cut/cut-disk.ts";
@@ -64,7 +65,7 @@ export function programOf({ command }: BriefRun): string {
 }
 
 function whyNoJava(): string | undefined {
-  return whyMissing("javac", "mvn");
+  return whyLanguagesLack(["Java", "Maven"]);
 }
 
 function whyNoKubelet(): string | undefined {

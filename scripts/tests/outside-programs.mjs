@@ -4,6 +4,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { runProgram } from "../run-program.mjs";
 import { root } from "../tools.mjs";
+import { whyLanguagesLack } from "./languages.mjs";
 
 const INSTALL_MS_MAX = 15 * 60_000;
 
@@ -20,26 +21,23 @@ const PROGRAMS = {
     'command -v "${STRATALOG_CHROMIUM:-chromium}" || command -v chromium-browser || command -v google-chrome':
       "chromium",
   },
-  "grpc-tools": {
-    "protoc --version": "protobuf-compiler",
-    "python3 -c 'import venv, ensurepip'": "python3-venv",
-    "go version": "golang",
-  },
+  "grpc-tools": { "protoc --version": "protobuf-compiler" },
   "kafka-clients": {
     "kcat -V": "kcat",
-    "javac -version": "default-jdk-headless",
-    "mvn -version": "maven",
-    "python3 -c 'import venv, ensurepip'": "python3-venv",
-    "go version": "golang",
-    "cargo --version": "cargo",
     "cmake --version && c++ --version": "cmake g++ make",
   },
-  karapace: { "python3 -c 'import venv, ensurepip'": "python3-venv" },
-  schemathesis: { "python3 -c 'import venv, ensurepip'": "python3-venv" },
   docker: {
     "docker version || command -v dockerd": "docker.io",
     "command -v debootstrap || docker version": "debootstrap",
   },
+};
+
+/** By need: its languages, which the user installs because Debian's versions are too old. */
+const LANGUAGES = {
+  "grpc-tools": ["Python", "Go"],
+  "kafka-clients": ["Python", "Go", "Rust", "Java", "Maven"],
+  karapace: ["Python"],
+  schemathesis: ["Python"],
 };
 
 /** By need: the script that installs its programs from a package registry. */
@@ -51,7 +49,7 @@ const INSTALLERS = {
   "grpc-tools": {
     script: "install-grpc-tools.mjs",
     advice:
-      "check for Go 1.26 and micromamba, and run `node scripts/install-grpc-tools.mjs` to see why it fails",
+      "check for micromamba, and run `node scripts/install-grpc-tools.mjs` to see why it fails",
   },
   runtimes: {
     script: "install-runtimes.mjs",
@@ -116,6 +114,8 @@ export async function installFor(needs, say) {
 }
 
 async function whyUnmet(need, say) {
+  const lack = whyLanguagesLack(LANGUAGES[need] ?? []);
+  if (lack !== undefined) return lack;
   const missing = missingFor(need);
   if (missing.length > 0) return `install ${missing.join(" ")}`;
   // Karapace is in no package registry.

@@ -27,7 +27,7 @@ const runs = canRun({
   need: "schemathesis",
   isMet: isRequired("schemathesis") && existsSync(PROGRAM),
   name: "the fuzzer of the HTTP API",
-  reason: "it needs Schemathesis; run `npm run test:all -- openapi`",
+  reason: "it needs Python 3.15 and Schemathesis; run `npm run test:all -- openapi`",
 });
 
 it.skipIf(!runs)(

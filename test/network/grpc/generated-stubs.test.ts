@@ -32,7 +32,7 @@ const canGenerate = canRun({
   need: "grpc-tools",
   isMet: isRequired("grpc-tools"),
   name: "generated gRPC stubs in Python and Go",
-  reason: "they need protoc, Python and Go; run `npm run test:all -- grpc`",
+  reason: "they need protoc, Python 3.15 and Go 1.27; run `npm run test:all -- grpc`",
 });
 
 /** The programs print `PARTITION/OFFSET KEY=VALUE`. */

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { root } from "../../../scripts/tools.mjs";
+import { whyLanguagesLack } from "../../../scripts/tests/languages.mjs";
 import { NEEDS } from "../../../scripts/tests/needs.mjs";
 import { failureText, skipsText, timesText } from "../../../scripts/tests/report.mjs";
 import { runVitest } from "../../../scripts/tests/run-vitest.mjs";
@@ -146,6 +147,18 @@ it.each([
 });
 
 describe("test:all", () => {
+  it("names each language that is missing or too old, and accepts later versions", () => {
+    const outputs = {
+      "python3 --version": "Python 3.16.0",
+      "go version": "go version go1.27.5 linux/amd64",
+      "cargo --version": "cargo 1.99.0 (0123abcde 2026-09-01)",
+      "javac -version": "javac 25",
+    };
+    const run = (command) => outputs[command] ?? "";
+    expect(whyLanguagesLack(["Python", "Go", "Java"], run)).toBeUndefined();
+    expect(whyLanguagesLack(["Go", "Rust", "Maven"], run)).toBe("install Rust 1.100, Maven 3.10");
+  });
+
   it("requires only names that STRATALOG_REQUIRE takes", () => {
     const names = allStages().flatMap(({ needs, extras = [] }) => [...needs, ...extras]);
     expect(names.filter((name) => !NEEDS.includes(name))).toEqual([]);
