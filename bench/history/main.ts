@@ -1,8 +1,8 @@
 /**
  * The size of a log of single events and its replay, plain and compressed, beside Apache Kafka:
- * `npm run bench -- history`. It takes about four minutes, and needs Linux. Kafka needs Java 17 and
- * Maven. The rows for 1 Gbit/s need `ip`, `tc` and the right to make a network namespace. The events
- * are real if TEST_HISTORIES names their folder. bench/README.md has the method.
+ * `npm run bench -- history`. It takes about four minutes, and needs Linux. Kafka needs Java 25 and
+ * Maven 3.10. The rows for 1 Gbit/s need `ip`, `tc` and the right to make a network namespace. The
+ * events are real if TEST_HISTORIES names their folder. bench/README.md has the method.
  *
  *   --sides LIST       with commas between; by default all
  *       plain, compressed    Stratalog with its SDK
@@ -13,6 +13,7 @@
  *   --warm-seconds 20  the limit of a side's warm-up, which ends once its CPU time is steady
  */
 import process from "node:process";
+import { whyLanguagesLack } from "../../scripts/tests/languages.mjs";
 import { chosen, refuse, toolOptions } from "../../scripts/tool-options.ts";
 import { Disposables } from "../disposables.ts";
 import { comparedKafkaJars } from "../kafka/clusters.ts";
@@ -87,13 +88,10 @@ console.log(`\n${comparison(samples)}\n${warmNotes.join("\n")}`);
 
 async function findJars(): Promise<string | undefined> {
   if (theirs.length === 0) return undefined;
-  try {
-    return await comparedKafkaJars();
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-    console.log("Apache Kafka is left out: it needs Java 17 and Maven\n");
-    return undefined;
-  }
+  const lack = whyLanguagesLack(["Java", "Maven"]);
+  if (lack === undefined) return await comparedKafkaJars();
+  console.log(`Apache Kafka is left out: ${lack}\n`);
+  return undefined;
 }
 
 async function measureAll(log: StoredLog): Promise<Measured> {

@@ -1,7 +1,7 @@
 /**
  * An import from Apache Kafka, beside MirrorMaker 2 on the same records: `npm run bench -- import`.
- * It takes about two minutes, and needs Linux, Java 17, Maven, and temporary space for the records
- * on each broker. bench/README.md has the method.
+ * It takes about two minutes, and needs Linux, Java 25, Maven 3.10, and temporary space for the
+ * records on each broker. bench/README.md has the method.
  *
  *   --mb 5000    megabytes in the source, as records of 1,000 bytes in 12 partitions
  *   --brokers 1  of Stratalog: 1 or 3
@@ -31,10 +31,7 @@ const JVM = ["-Xmx1g"];
 
 console.log(describeMachine(machine()));
 const jars = await kafkaJars();
-const mirrorJars = await kafkaJars(
-  join(repositoryRoot, "lab/kafka-ecosystem"),
-  "kafka-ecosystem-jars",
-);
+const mirrorJars = await kafkaJars(join(repositoryRoot, "lab/kafka-ecosystem"));
 const directory = await mkdtemp(join(tmpdir(), "import-bench-"));
 try {
   await using kafka = await ApacheKafka.start(jars, {

@@ -1,4 +1,3 @@
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import process from "node:process";
 import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
@@ -24,11 +23,9 @@ function logLevel(level: "warn" | "error"): string {
   return `-Dorg.slf4j.simpleLogger.defaultLogLevel=${level}`;
 }
 
-/** The jars of this folder's pom.xml. Each version has its own folder, or Java would mix them. */
+/** The jars of this folder's pom.xml. */
 export async function comparedKafkaJars(): Promise<string> {
-  const pom = await readFile(join(import.meta.dirname, "pom.xml"), "utf8");
-  const version = /<version>(\d+\.\d+\.\d+)</.exec(pom)?.[1];
-  return await kafkaJars(import.meta.dirname, `kafka-${version}-jars`);
+  return await kafkaJars(import.meta.dirname);
 }
 
 export function startKafka(

@@ -2,11 +2,11 @@
  * The canonical workload through Kafka's clients, against Stratalog and Apache Kafka in turn:
  * `npm run bench -- kafka [--runs 5] [--warm-runs 3] [--latency-seconds 5] [--client NAME] [--alone]`.
  *
- * The clients are java, kafkajs and platformatic. The first one and Apache Kafka need Java 17 and
- * Maven, and are left out without them; `--alone` leaves out Apache Kafka. Progress goes to standard
- * error and the tables to standard output.
+ * The clients are java, kafkajs and platformatic. The first one and Apache Kafka need Java 25 and
+ * Maven 3.10, and are left out without them; `--alone` leaves out Apache Kafka. Progress goes to
+ * standard error and the tables to standard output.
  */
-import { spawnSync } from "node:child_process";
+import { whyLanguagesLack } from "../../scripts/tests/languages.mjs";
 import { toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { describeMachine, machine } from "../report/machine.ts";
@@ -48,7 +48,8 @@ const options = toolOptions({
   alone: false,
 });
 const where = machine();
-const jars = spawnSync("mvn", ["--version"]).status === 0 ? await comparedKafkaJars() : undefined;
+const jars =
+  whyLanguagesLack(["Java", "Maven"]) === undefined ? await comparedKafkaJars() : undefined;
 if (jars === undefined) console.error("no Maven: Apache Kafka and the Java client are left out");
 const clients = CLIENTS.filter((name) => {
   return name === (options.client ?? name) && (name !== "java" || jars !== undefined);

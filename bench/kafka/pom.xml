@@ -1,27 +1,31 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The Apache Kafka that the benchmarks compare with. Keep it at the newest release. -->
+<!-- The Apache Kafka that the benchmarks compare with. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
-  <groupId>stratalog.bench</groupId>
+  <parent>
+    <groupId>stratalog.test</groupId>
+    <artifactId>parent</artifactId>
+    <version>1</version>
+    <relativePath>../../test/kit/outside/java</relativePath>
+  </parent>
   <artifactId>kafka-tools</artifactId>
-  <version>1</version>
   <packaging>pom</packaging>
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-tools</artifactId>
-      <version>4.4.0</version>
+      <version>${kafka.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka_2.13</artifactId>
-      <version>4.4.0</version>
+      <version>${kafka.version}</version>
     </dependency>
     <!-- Without a logger, a broker that fails says nothing. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
-      <version>1.7.36</version>
+      <version>${slf4j.version}</version>
     </dependency>
   </dependencies>
 </project>

@@ -1,7 +1,7 @@
 /**
  * Transactions on Stratalog and on Apache Kafka in turn, their times and a pipeline's rate:
- * `npm run bench -- transactions`. It needs Java 17, Maven and Linux. Progress goes to standard
- * error, and the table to standard output.
+ * `npm run bench -- transactions`. It needs Java 25, Maven 3.10 and Linux. Progress goes to
+ * standard error, and the table to standard output.
  *
  *   --minutes 5        no run begins that would end later; the first one always does
  *   --runs 5           at most

@@ -1,6 +1,6 @@
 /**
  * Stratalog with its SDK beside Apache Kafka with its clients for Java and Node:
- * `npm run bench -- versus-kafka`. It needs Java 17, Maven and Linux, and takes half an hour
+ * `npm run bench -- versus-kafka`. It needs Java 25, Maven 3.10 and Linux, and takes half an hour
  * or more. Progress goes to standard error, and the tables for docs/reference/performance.md to
  * standard output. The exit code is 1 when a row has failed.
  *

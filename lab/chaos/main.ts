@@ -24,7 +24,7 @@
  *   --outage HOW    for all: a broker always stays "down", "cut off" or "frozen"
  *   --jobs 20000    for queues
  *   --rate 1000     for stalls: records of 1 KiB per second
- *   --clients A,B   for transactions: sdk and kafkajs by default, and java with Java 17 and Maven
+ *   --clients A,B   for transactions: sdk and kafkajs by default, and java (Java 25, Maven 3.10)
  *                   for pipelines, one per seed: transform and kafkajs by default, java,
  *                   confluent with Python, and franz with Go
  *   --file F        for streams and compaction: a history as for history-replay

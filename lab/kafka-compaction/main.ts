@@ -2,7 +2,7 @@
  * The same operations on compacted topics of Apache Kafka and of Stratalog, and what a reader from
  * the start gets afterwards: `npm run lab -- kafka-compaction [--seed 1]`. Compares offsets, times,
  * keys, values, headers, error codes and lookups by time. It starts one broker of each, which needs
- * Java 17 and Maven. Exit code 1 for a difference.
+ * Java 25 and Maven 3.10. Exit code 1 for a difference.
  */
 import { deepStrictEqual } from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";

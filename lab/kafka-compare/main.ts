@@ -1,8 +1,8 @@
 /**
  * The same requests to Apache Kafka and to Stratalog, in every version that Stratalog serves, and
  * their answers compared field by field: `npm run lab -- kafka-compare [--api NAME]`. It starts one
- * broker of each, which needs Java 17 and Maven. Ids, addresses, times and texts are left out. Exit
- * code 1 when there is a difference that accepted.ts does not explain.
+ * broker of each, which needs Java 25 and Maven 3.10. Ids, addresses, times and texts are left out.
+ * Exit code 1 when there is a difference that accepted.ts does not explain.
  */
 import process from "node:process";
 import { setTimeout as delay } from "node:timers/promises";
@@ -23,6 +23,8 @@ import { settingQuestions } from "./questions/settings.ts";
 import { transactionQuestions } from "./questions/transactions.ts";
 import { Side } from "./side.ts";
 
+/** The manual compares topic settings with Kafka 4.1, and accepted.ts lists the differences from it. */
+const KAFKA_VERSION = "4.1.2";
 const ANSWER_MS_MAX = 20_000;
 /** Kafka answers a change before its broker has it, and the next question may read it. */
 const SETTLE_MS = 300;
@@ -68,7 +70,7 @@ async function main(): Promise<void> {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:ANONYMOUS",
   };
-  await using reference = await ApacheKafka.start(await kafkaJars(), {
+  await using reference = await ApacheKafka.start(await kafkaJars(undefined, KAFKA_VERSION), {
     settings: { ...keeping, ...authorizing, "transaction.state.log.num.partitions": 1 },
   });
   await using cluster = await ProcessCluster.start({ brokers: 1, servesKafka: true, settings });

@@ -2,9 +2,9 @@
  * Programs for Kafka through a `kill -9` of each broker: `npm run lab -- kafka-ecosystem
  * [connect|mirror|streams|registry|connect-once|streams-once|flink]... [--karapace PYTHON]`. The
  * last three work exactly once, and also go through a kill of all brokers and of themselves. Then
- * their topics are compacted, and they start again from what is left. Needs Java 17 and Maven; the
- * registry needs a Python that has Karapace 3. Logs stay in test-results/kafka-ecosystem. Exit code
- * 1 when output is missing or wrong.
+ * their topics are compacted, and they start again from what is left. Needs Java 25 and Maven 3.10;
+ * the registry needs a Python that has Karapace 3. Logs stay in test-results/kafka-ecosystem. Exit
+ * code 1 when output is missing or wrong.
  */
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -113,7 +113,7 @@ for (const name of words.length > 0 ? words : applications.keys()) {
   if (prepare === undefined) throw new Error(`${name} cannot be run; --help tells more`);
   const jars =
     prepare === flink
-      ? await kafkaJars(join(import.meta.dirname, "flink"), "flink-jars")
-      : await kafkaJars(import.meta.dirname, "kafka-ecosystem-jars");
+      ? await kafkaJars(join(import.meta.dirname, "flink"))
+      : await kafkaJars(import.meta.dirname);
   await run(name, prepare, jars);
 }

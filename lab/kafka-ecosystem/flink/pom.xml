@@ -2,10 +2,15 @@
 <!-- Flink with its connector, which brings a Kafka client of its own, and a logger. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
-  <groupId>stratalog.test</groupId>
+  <parent>
+    <groupId>stratalog.test</groupId>
+    <artifactId>parent</artifactId>
+    <version>1</version>
+    <relativePath>../../../test/kit/outside/java</relativePath>
+  </parent>
   <artifactId>flink</artifactId>
-  <version>1</version>
   <packaging>pom</packaging>
+  <!-- Flink stays at 2.2, the newest release for which the connector is built. -->
   <dependencies>
     <dependency>
       <groupId>org.apache.flink</groupId>
@@ -25,7 +30,7 @@
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
-      <version>1.7.36</version>
+      <version>${slf4j.version}</version>
     </dependency>
   </dependencies>
 </project>

@@ -14,7 +14,7 @@ const isPossible = canRun({
   need: "kafka-clients",
   isMet: isRequired("kafka-clients"),
   name: "logins of kcat and of Kafka's tools",
-  reason: "they need kcat, Java 17 and Maven: STRATALOG_REQUIRE=kafka-clients",
+  reason: "they need kcat, Java 25 and Maven 3.10: STRATALOG_REQUIRE=kafka-clients",
 });
 const MECHANISMS = ["SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"];
 

@@ -19,7 +19,7 @@ const isPossible = canRun({
   need: "kafka-clients",
   isMet: isRequired("kafka-clients"),
   name: "an import from Apache Kafka",
-  reason: "it needs Java 17, Maven, kcat and openssl: STRATALOG_REQUIRE=kafka-clients",
+  reason: "it needs Java 25, Maven 3.10, kcat and openssl: STRATALOG_REQUIRE=kafka-clients",
 });
 const TOPICS = ["codecs", "history", "large", "latest", "live", "paid", "stamped"];
 const PROTOCOLS = ["classic", "consumer"];

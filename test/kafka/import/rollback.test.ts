@@ -20,7 +20,7 @@ const isPossible = canRun({
   need: "kafka-clients",
   isMet: isRequired("kafka-clients"),
   name: "a rollback to Apache Kafka",
-  reason: "it needs Java 17, Maven and kcat: STRATALOG_REQUIRE=kafka-clients",
+  reason: "it needs Java 25, Maven 3.10 and kcat: STRATALOG_REQUIRE=kafka-clients",
 });
 const TOOLS = {
   "kafka-topics": "TopicCommand",
@@ -82,7 +82,7 @@ it.skipIf(!isPossible)(
   { timeout: ROLLBACK_MS_MAX },
   async () => {
     const guide = guideSteps();
-    const jars = await kafkaJars(import.meta.dirname, "kafka-rollback-jars");
+    const jars = await kafkaJars(import.meta.dirname);
     const settings = { "offsets.topic.num.partitions": 1, "group.initial.rebalance.delay.ms": 0 };
     await using old = await ApacheKafka.start(jars, { settings });
     await using cluster = await ProcessCluster.start({ brokers: 1, servesKafka: true });

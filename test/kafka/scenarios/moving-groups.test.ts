@@ -23,7 +23,7 @@ const isPossible = canRun({
   need: "kafka-clients",
   isMet: isRequired("kafka-clients"),
   name: "groups of Java's client and librdkafka through restarts and drains",
-  reason: "they need Python, Java and Maven: STRATALOG_REQUIRE=kafka-clients",
+  reason: "they need Python 3.15, Java 25 and Maven 3.10: STRATALOG_REQUIRE=kafka-clients",
 });
 const clients = isPossible
   ? [

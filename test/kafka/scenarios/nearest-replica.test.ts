@@ -14,11 +14,12 @@ const hasOtherClients = canRun({
   need: "kafka-clients",
   isMet: isRequired("kafka-clients"),
   name: "client.rack of Java's client and librdkafka",
-  reason: "they need Python, Java and Maven: STRATALOG_REQUIRE=kafka-clients",
+  reason: "they need Python 3.15, Java 25 and Maven 3.10: STRATALOG_REQUIRE=kafka-clients",
 });
 const programs = hasOtherClients
   ? [
       ...pythonClients(await pythonWithClients()).filter(({ name }) => name === "confluent"),
+      // The last client of Kafka 3 sends older versions of the requests.
       ...javaClients(await builtJavaClients(["4.4.0", "3.9.2"])),
     ]
   : [];

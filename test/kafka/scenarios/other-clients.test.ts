@@ -17,8 +17,10 @@ const isPossible = canRun({
   need: "kafka-clients",
   isMet: isRequired("kafka-clients"),
   name: "Kafka's clients for Python, Go, Java and Rust",
-  reason: "they need Python, Go, Java, Maven and Cargo: STRATALOG_REQUIRE=kafka-clients",
+  reason:
+    "they need Python 3.15, Go 1.27, Java 25, Maven 3.10 and Rust 1.100: STRATALOG_REQUIRE=kafka-clients",
 });
+/** The newest client, and the last one of Kafka 3, which sends older versions of the requests. */
 const JAVA_VERSIONS = ["4.4.0", "3.9.2"];
 const clients = isPossible
   ? [

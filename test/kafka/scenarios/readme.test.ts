@@ -16,7 +16,7 @@ const isPossible = canRun({
   need: "kafka-clients",
   isMet: isRequired("kafka-clients"),
   name: "the examples for Kafka's clients in docs/guides/kafka-clients.md",
-  reason: "they need Python, Java, Maven and kcat: STRATALOG_REQUIRE=kafka-clients",
+  reason: "they need Python 3.15, Java 25, Maven 3.10 and kcat: STRATALOG_REQUIRE=kafka-clients",
 });
 const [, section = ""] = readFileSync(
   join(repositoryRoot, "docs/guides/kafka-clients.md"),

@@ -15,7 +15,7 @@ const isPossible = canRun({
   need: "kafka-clients",
   isMet: isRequired("kafka-clients"),
   name: "share consumers of Java, franz-go and librdkafka",
-  reason: "they need Python, Go, Java and Maven: STRATALOG_REQUIRE=kafka-clients",
+  reason: "they need Python 3.15, Go 1.27, Java 25 and Maven 3.10: STRATALOG_REQUIRE=kafka-clients",
 });
 const clients = isPossible ? await shareClients() : [];
 const franz = isPossible ? join(await builtGoClients(), "franz") : "";

@@ -6,7 +6,8 @@ import {
   pythonWithClients,
 } from "../../kit/outside/kafka/installed-clients.ts";
 
-const JAVA_VERSIONS = ["4.4.0", "4.2.0"];
+/** The newest client, and the oldest line whose share consumer is no longer a preview. */
+const JAVA_VERSIONS = ["4.4.0", "4.2.2"];
 
 /** A program that is a member of a share group, as ../clients/README.md describes it. */
 export interface ShareClient {

@@ -11,7 +11,7 @@ const isPossible = canRun({
   need: "kafka-clients",
   isMet: isRequired("kafka-clients"),
   name: "Kafka's tools for share groups",
-  reason: "they need Java 17 and Maven: STRATALOG_REQUIRE=kafka-clients",
+  reason: "they need Java 25 and Maven 3.10: STRATALOG_REQUIRE=kafka-clients",
 });
 const SHARE_GROUPS = "org.apache.kafka.tools.consumer.group.ShareGroupCommand";
 const CONSUMER = "org.apache.kafka.tools.consumer.ConsoleShareConsumer";
@@ -44,7 +44,7 @@ function run(tool: string, options: string): Promise<string> {
 
 describe.skipIf(!isPossible)("Kafka's tools", () => {
   beforeAll(async () => {
-    jars = await kafkaJars(import.meta.dirname, "kafka-share-jars");
+    jars = await kafkaJars(import.meta.dirname);
     server = await StratalogServer.start();
   });
 

@@ -6,9 +6,10 @@ const MASKS: readonly (readonly [RegExp, string])[] = [
   [/127\.0\.0\.1:\d+ */, "HOST:PORT "],
   [/"size":\d+/g, '"size":*'],
   [/"logDir":"[^"]*"/, '"logDir":*'],
+  [/"log_dirs":\[[^\]]*\]/, '"log_dirs":*'],
   // Which replicas may lead after a loss of all is known here from Raft alone.
   [/\tElr:.*/, ""],
-  // Kafka 4.1 sets this for every topic of a new cluster.
+  // Kafka sets this for every topic of a new cluster.
   [/min\.insync\.replicas=1,?/, ""],
   // Defaults of the brokers, which are not the topic's.
   [/synonyms=.*/, ""],

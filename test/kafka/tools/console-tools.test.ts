@@ -11,7 +11,7 @@ const isPossible = canRun({
   need: "kafka-clients",
   isMet: isRequired("kafka-clients"),
   name: "Kafka's console and verifiable tools",
-  reason: "they need Java 17 and Maven: STRATALOG_REQUIRE=kafka-clients",
+  reason: "they need Java 25 and Maven 3.10: STRATALOG_REQUIRE=kafka-clients",
 });
 const CONSUMER = "consumer.ConsoleConsumer";
 const COOPERATIVE = "org.apache.kafka.clients.consumer.CooperativeStickyAssignor";
@@ -70,7 +70,7 @@ describe.skipIf(!isPossible)("Kafka's tools for records", () => {
       return start(
         CONSUMER,
         name,
-        `--group ${name} --from-beginning --consumer-property ${settingOf(id)}`,
+        `--group ${name} --from-beginning --command-property ${settingOf(id)}`,
       );
     };
     await using first = member("a");

@@ -10,7 +10,7 @@ export interface ToolResult {
 /** Kafka's tools by the names of their scripts. */
 const CLASSES = {
   "kafka-topics": "org.apache.kafka.tools.TopicCommand",
-  "kafka-configs": "kafka.admin.ConfigCommand",
+  "kafka-configs": "org.apache.kafka.tools.ConfigCommand",
   "kafka-get-offsets": "org.apache.kafka.tools.GetOffsetShell",
   "kafka-log-dirs": "org.apache.kafka.tools.LogDirsCommand",
   "kafka-delete-records": "org.apache.kafka.tools.DeleteRecordsCommand",

@@ -18,7 +18,7 @@ const isPossible = canRun({
   need: "kafka-clients",
   isMet: isRequired("kafka-clients"),
   name: "Kafka's command line tools",
-  reason: "they need Java 17 and Maven: STRATALOG_REQUIRE=kafka-clients",
+  reason: "they need Java 25 and Maven 3.10: STRATALOG_REQUIRE=kafka-clients",
 });
 const FIRST_KEPT_OFFSET = 7;
 

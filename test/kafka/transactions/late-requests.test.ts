@@ -28,13 +28,14 @@ const isPossible = canRun({
   need: "kafka-clients",
   isMet: isRequired("kafka-clients"),
   name: "transactions of Kafka's clients with late requests and changing connections",
-  reason: "they need Python, Go, Java and Maven: STRATALOG_REQUIRE=kafka-clients",
+  reason: "they need Python 3.15, Go 1.27, Java 25 and Maven 3.10: STRATALOG_REQUIRE=kafka-clients",
 });
 const clients = isPossible
   ? [
       ...NODE_CLIENTS,
       ...pythonClients(await pythonWithClients()),
       ...goClients(await builtGoClients()),
+      // The last client of Kafka 3 has only the first protocol of transactions.
       ...javaClients(await builtJavaClients(["3.9.2", "4.4.0"])),
     ].filter(({ onlyReadsTransactions }) => onlyReadsTransactions !== true)
   : [];

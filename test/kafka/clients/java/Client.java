@@ -1,6 +1,3 @@
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
@@ -23,6 +20,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Kafka's Java client, with every command of ../README.md. */
 public final class Client {
@@ -82,11 +82,11 @@ public final class Client {
 
   private static ProducerRecord<String, String> record(String topic, JsonNode sent) {
     long timestamp = sent.get("timestamp").longValue();
-    String key = sent.get("key").textValue();
-    String value = sent.get("value").textValue();
+    String key = sent.get("key").stringValue();
+    String value = sent.get("value").stringValue();
     ProducerRecord<String, String> record = new ProducerRecord<>(topic, null, timestamp, key, value);
     for (Map.Entry<String, JsonNode> header : sent.get("headers").properties()) {
-      byte[] content = header.getValue().textValue().getBytes(StandardCharsets.UTF_8);
+      byte[] content = header.getValue().stringValue().getBytes(StandardCharsets.UTF_8);
       record.headers().add(header.getKey(), content);
     }
     return record;

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { repositoryRoot } from "../../skips.ts";
+import { kafkaJars } from "./kafka-jars.ts";
 
 const run = promisify(execFile);
 const CLIENTS = join(repositoryRoot, "test/kafka/clients");
@@ -32,11 +33,8 @@ export async function builtJavaClients(
 ): Promise<ReadonlyMap<string, string>> {
   const folders = new Map<string, string>();
   for (const version of versions) {
-    const directory = join(INSTALLED, `java-${version}`);
     const source = join(CLIENTS, "java");
-    const copy = ["dependency:copy-dependencies", `-DoutputDirectory=${directory}`];
-    const pom = ["-f", join(source, "pom.xml"), `-Dkafka.version=${version}`];
-    await run("mvn", ["-q", "-B", ...pom, ...copy]);
+    const directory = await kafkaJars(source, version);
     const classes = ["-d", directory, "-cp", join(directory, "*")];
     await run("javac", [...classes, join(source, `${program}.java`)]);
     folders.set(version, directory);
