@@ -182,7 +182,9 @@ test("a range that is repaired from a replica that has not erased is erased agai
 test("a range without a good copy is named, and holds it back until its segment is deleted", async () => {
   const admin = cluster.log.admin();
   const [lost, secret] = ["an event that every replica loses", "the secret after the damage"];
-  await admin.createTopic({ name: "damaged", partitions: 1, keyIndex: true, config: QUICK });
+  // A backup would be a good copy.
+  const config = { ...QUICK, "remote.storage.enable": "false" };
+  await admin.createTopic({ name: "damaged", partitions: 1, keyIndex: true, config });
   await using accounts = cluster.log.stream({ topic: "damaged" });
   await accounts.append("bob", [lost]);
   // This pass seals the segment, and removes its copy from the write-ahead log.
