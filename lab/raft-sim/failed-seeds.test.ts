@@ -34,6 +34,8 @@ const FAILED_SEEDS = [
   { level: "all", seed: 1_221_866_634 },
   // After a start, brokers that had been down all along stayed witnesses, and accepted an older copy.
   { level: "all", seed: 22 },
+  // The audit compared a command from which only one replica had erased a job's error.
+  { level: "all", seed: 1_801_412_051 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {

@@ -1,5 +1,6 @@
 export type { EarlierJobs } from "./core/earlier-jobs.ts";
 export { combinedOutcome } from "./core/cancellation.ts";
+export { isQueueCommand } from "./core/command-codec.ts";
 export { redactQueueCommand } from "./core/redact-command.ts";
 export * from "./core/job.ts";
 export type { TopicQueues } from "./core/queue-definition.ts";

@@ -67,6 +67,14 @@ it("a batch that has lost its transactional bit equals the one that has it", asy
   expect(await sampleOf("a", true)).not.toEqual(await sampleOf("b", false));
 });
 
+it("a queue's command agrees with the same command after an erasure has changed it", async () => {
+  // The first byte of every command of a queue.
+  const tag = "\u0002";
+  const audit = new LogAudit(await logOf(`1 ${tag}erased`), { isFromDisk: true });
+  const leader = await logOf(`1 ${tag}secret`);
+  expect(await audit.judge(await answerOf(leader, audit))).toMatchObject({ type: "agrees" });
+});
+
 describe("a compacted log that ends at offset 4", () => {
   async function open() {
     const fixture = await StoreFixture.open();

@@ -1,4 +1,5 @@
 import { firstWhere, isRepairableDamage, shape, type Shaped } from "@stratalog/base";
+import { isQueueCommand } from "@stratalog/queues";
 import type { Frame, LogView } from "@stratalog/raft-host";
 import {
   belongsToTransaction,
@@ -15,7 +16,10 @@ export const sampleShape = shape.object({
   term: count,
   baseOffset: count,
   span: count,
-  /** Absent when compaction has removed records, which each replica does at its own time. */
+  /**
+   * Absent when compaction has removed records, and for the commands of queues, from which an
+   * erasure removes errors. Each replica does both at its own time.
+   */
   checksum: shape.optional(count),
 });
 export type Sample = Shaped<typeof sampleShape>;
@@ -73,5 +77,6 @@ function checksumOf({ kind, payload }: Frame): number {
 }
 
 function isWhole({ kind, payload }: Frame): boolean {
+  if (kind === "command") return !isQueueCommand(payload);
   return kind === "data" ? !isSparse(payload, 0) : kind !== "gap";
 }
