@@ -25,6 +25,8 @@ export const LEVEL = {
   adminFiles: 11,
   /** Erasure marks among the results of a queue. */
   erasedResults: 11,
+  /** Commands without the errors of erased jobs, which the audit of 0.10.0 takes for a rollback. */
+  erasedErrors: 11,
   /** The topic setting `snapshots.of`. */
   snapshotOwners: 11,
   /** `accepted.start.offsets`, without which an event store that has lost records is refused. */
