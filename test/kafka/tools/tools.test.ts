@@ -56,6 +56,12 @@ it.skipIf(!isPossible)("Kafka's tools print what they print with Apache Kafka", 
     }
   };
   await compare([...TOOL_STEPS, { command: "kafka-topics --create --topic paid --partitions 1" }]);
+  const reassign = ["--reassignment-json-file", moves, "--execute"];
+  const { output } = await runner.run("kafka-reassign-partitions", bootstrap, reassign);
+  // The printed plan for a rollback names the broker's data directory.
+  await writeFile(moves, /^\{.*"log_dirs".*$/m.exec(output)?.[0] ?? "");
+  const rollback = await runner.run("kafka-reassign-partitions", bootstrap, reassign);
+  expect(rollback.status, rollback.output).toBe(0);
   await using theirWriter = new TransactingClient(KAFKAJS, kafka.bootstrap, "paid");
   await using ourWriter = new TransactingClient(KAFKAJS, bootstrap, "paid");
   for (const writer of [theirWriter, ourWriter])

@@ -193,6 +193,13 @@ function clusterRows({ name }: Subject) {
     ],
     describeClusterApi: [["anyUser", { includeClusterAuthorizedOperations: true }]],
     describeLogDirsApi: [["seeCluster", { topics: null }]],
+    alterReplicaLogDirsApi: [
+      [
+        "seeCluster",
+        { dirs: [{ path: "/other", topics: [{ name, partitions: [0] }] }] },
+        { meets: "LOG_DIR_NOT_FOUND" },
+      ],
+    ],
     listConfigResourcesApi: [["seeCluster", { resourceTypes: [BROKER] }]],
     listPartitionReassignmentsApi: [["seeCluster", {}]],
     electLeadersApi: [

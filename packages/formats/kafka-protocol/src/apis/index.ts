@@ -3,6 +3,7 @@ export { addPartitionsToTxnApi } from "./add-partitions-to-txn.ts";
 export { alterClientQuotasApi } from "./alter-client-quotas.ts";
 export { alterConfigsApi } from "./alter-configs.ts";
 export { alterPartitionReassignmentsApi } from "./alter-partition-reassignments.ts";
+export { alterReplicaLogDirsApi } from "./alter-replica-log-dirs.ts";
 export { alterShareGroupOffsetsApi } from "./alter-share-group-offsets.ts";
 export { alterUserScramCredentialsApi } from "./alter-user-scram-credentials.ts";
 export { apiVersionsApi } from "./api-versions.ts";

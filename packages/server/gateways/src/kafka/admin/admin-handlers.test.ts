@@ -1,4 +1,5 @@
 import {
+  alterReplicaLogDirsApi,
   alterConfigsApi,
   createPartitionsApi,
   createTopicsApi,
@@ -239,5 +240,19 @@ describe("brokers", () => {
       { logDir: "/data", totalBytes: 1_000, usableBytes: 600, topics: [{ name: "orders" }] },
     ]);
     expect(results[0]?.topics[0]?.partitions).toMatchObject([{ partitionSize: 100 }]);
+  });
+
+  it("confirm their data directory as a replica's place, and refuse any other", async () => {
+    await using port = await startKafkaPort();
+    const client = await port.connect();
+    const dirs = ["/data", "/other"].map((path, partition) => ({
+      path,
+      topics: [{ name: "orders", partitions: [partition] }],
+    }));
+    const { results } = await client.call(alterReplicaLogDirsApi, 2, { dirs });
+    expect(results.flatMap(({ partitions }) => partitions)).toEqual([
+      { partitionIndex: 0, errorCode: KAFKA_ERRORS.NONE },
+      { partitionIndex: 1, errorCode: KAFKA_ERRORS.LOG_DIR_NOT_FOUND },
+    ]);
   });
 });

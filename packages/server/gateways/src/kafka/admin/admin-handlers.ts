@@ -1,6 +1,7 @@
 import type { KafkaHandler } from "../handler.ts";
 import type { KafkaSettings } from "../kafka-settings.ts";
 import { alterConfigsHandler, incrementalAlterConfigsHandler } from "./alter-configs-handlers.ts";
+import { alterReplicaLogDirsHandler } from "./alter-replica-log-dirs-handler.ts";
 import { createPartitionsHandler } from "./create-partitions-handler.ts";
 import { createTopicsHandler } from "./create-topics-handler.ts";
 import { deleteRecordsHandler } from "./delete-records-handler.ts";
@@ -29,6 +30,7 @@ export function adminHandlers(settings: KafkaSettings): readonly KafkaHandler[] 
     listConfigResourcesHandler,
     describeClusterHandler,
     describeLogDirsHandler,
+    alterReplicaLogDirsHandler,
     alterPartitionReassignmentsHandler,
     listPartitionReassignmentsHandler,
     electLeadersHandler,
