@@ -52,9 +52,9 @@ export interface WitnessWaitOptions {
  * Keeps a restarted broker out of Raft until a peer that would notice a rollback has accepted it.
  * Otherwise an older copy could form a majority with a broker that was away and knows no better.
  *
- * Such a peer is checked itself, and is one of the stored witnesses or has heard from one later than
- * this broker did. Without one, more than half of the brokers that ran together must be back, since
- * a few that failed together know no more than each of them.
+ * Such a peer is checked itself, and is one of the stored witnesses or has heard from one later
+ * than this broker did. Without one, more than half of the brokers that ran together must be back,
+ * since a few that failed together know no more than each of them.
  * A witness that has lost its data or leaves the cluster is not awaited.
  * Connections do not depend on the check, so brokers that wait for each other cannot deadlock.
  */
@@ -62,7 +62,7 @@ export class WitnessWait {
   readonly #options: WitnessWaitOptions;
   /** Empty once the start is checked. */
   #awaited: readonly AwaitedWitness[];
-  /** The peers that have accepted this broker and told their marks. */
+  /** The peers that have accepted this broker and sent their marks. */
   readonly #heard = new Set<number>();
   /** Set when a peer could not stand in: from then on the wait is what keeps this broker out. */
   #isReported = false;
