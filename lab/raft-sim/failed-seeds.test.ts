@@ -36,6 +36,8 @@ const FAILED_SEEDS = [
   { level: "all", seed: 22 },
   // The audit compared a command from which only one replica had erased a job's error.
   { level: "all", seed: 1_801_412_051 },
+  // The check expected the newest directory to be accepted by a broker that had met its older copy.
+  { level: "all", seed: 1_192_736_860 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {

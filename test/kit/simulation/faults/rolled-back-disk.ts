@@ -117,8 +117,8 @@ export class RolledBackDisk {
     return copy;
   }
 
-  /** Does what the refusal says: starts the broker with its newest disk, or replaces the disk. */
-  async #mend(victim: number, newest: Disk): Promise<void> {
+  /** Does what the manual says: starts the broker with its newest disk, or else replaces the disk. */
+  async #mend(victim: number, newest: Disk | undefined): Promise<void> {
     const world = this.#world;
     const { cluster, dice } = world;
     const machine = cluster.machine(victim);
@@ -131,9 +131,11 @@ export class RolledBackDisk {
       await world.sleep(CHECK_MS);
     }
     const start = this.#outages.takeDown(victim);
-    if (dice.oneIn(2)) cluster.putDisk(victim, newest);
+    const isPutBack = newest !== undefined && dice.oneIn(2);
+    if (isPutBack) cluster.putDisk(victim, newest);
     else this.#loss.loseDisk(victim, { isStartedByCaller: true });
     start?.();
+    if (isPutBack) await this.#mend(victim, undefined);
   }
 
   #entryCount(id: number): number {
