@@ -230,15 +230,17 @@ export class Fetcher {
     const leaderless = new Set<string>();
     for (const feed of this.#feeds) {
       if (feed.state !== "unrouted" || feed.wakeAtMs > nowMs) continue;
-      const brokerId =
-        feed.follower ?? this.#cluster.cache.leader(feed.topic, feed.partition)?.brokerId;
+      const { cache } = this.#cluster;
+      const topicId = cache.topic(feed.topic)?.topicId;
+      // A topic that is missing may be restored, and must not be taken for one with another id.
+      const follower = topicId === undefined ? undefined : feed.follower;
+      const brokerId = follower ?? cache.leader(feed.topic, feed.partition)?.brokerId;
       const stream = brokerId === undefined ? undefined : this.#stream(brokerId);
       if (brokerId === undefined || stream === undefined) {
         if (feed.follower !== undefined) this.#followers?.leave(feed);
         leaderless.add(feed.topic);
         continue;
       }
-      const topicId = this.#cluster.cache.topic(feed.topic)?.topicId;
       if (feed.isConfirmed && feed.topicId !== topicId) {
         feed.state = "stopped";
         this.#options.listener.onOutOfRange(feed, topicRecreated(feed));
