@@ -24,9 +24,10 @@ export const undoneDeletions: Workload<SharedTopic> = {
       world.cluster.serving.length === 0
         ? []
         : topics.flatMap(({ name }) => (world.cluster.image.topicIds.has(name) ? [] : name));
-    const operate = async (name: string): Promise<void> => {
+    const operate = async ({ name, later }: SharedTopic): Promise<void> => {
       for (let nextMs = world.nowMs + world.dice.below(1_500); ; await process.sleep(RETRY_MS)) {
-        if (world.isStormy && world.nowMs >= nextMs) {
+        // Creating a queue would create the missing topic again.
+        if (world.isStormy && world.nowMs >= nextMs && !later.has("queue")) {
           await attempt(process, `the deletion of ${name}`, () => admin.deleteTopic(name));
           await process.sleep(world.dice.pick(ABSENCES_MS));
           nextMs = world.nowMs + 500 + world.dice.below(2_000);
@@ -36,7 +37,7 @@ export const undoneDeletions: Workload<SharedTopic> = {
       }
     };
     return {
-      start: () => topics.forEach(({ name }) => world.spawn(operate(name))),
+      start: () => topics.forEach((topic) => world.spawn(operate(topic))),
       behind: () => deleted().map((name) => `${name} is not restored`),
     };
   },
