@@ -38,6 +38,8 @@ const FAILED_SEEDS = [
   { level: "all", seed: 1_801_412_051 },
   // The check expected the newest directory to be accepted by a broker that had met its older copy.
   { level: "all", seed: 1_192_736_860 },
+  // An older copy stood in for a witness, with stored marks that it had just got from a third broker.
+  { level: "all", seed: 1_192_736_932 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {

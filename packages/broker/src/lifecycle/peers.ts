@@ -144,10 +144,10 @@ export class Peers {
       stored: options.witnessRecord,
       hub: this.hub,
       image: () => this.#image,
-      marks: () => this.#olderCopies.storedMarks.mergedWith(this.#witness.marks),
     };
     this.#witnessWait = new WitnessWait({
       ...shared,
+      marks: () => this.#witness.marks,
       self,
       logger: logger.child({ part: "formation" }),
       accepts: (hello) => this.#checkDirectory(hello) === undefined,
@@ -156,6 +156,7 @@ export class Peers {
     });
     this.witnessKeeper = new WitnessKeeper({
       ...shared,
+      marks: () => this.#olderCopies.storedMarks.mergedWith(this.#witness.marks),
       store: options.store,
       isChecked: () => this.#witnessWait.isChecked,
       // A peer that cannot reach a third broker learns its marks this way.

@@ -42,6 +42,7 @@ export interface WitnessWaitOptions {
   readonly timers: Timers;
   readonly logger: Logger;
   image(): MetadataImage;
+  /** Only those of this run. A stored one may come from a broker that failed with the asking one. */
   marks(): readonly Confirmation[];
   /** Whether this broker accepts a peer, with all that it knows now. */
   accepts(hello: PeerHello): boolean;
