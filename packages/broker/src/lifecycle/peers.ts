@@ -139,12 +139,8 @@ export class Peers {
       isMember: (broker) => this.#addressBook.isMember(broker),
     });
     this.raftHost = this.#createRaftHost(options);
-    const shared = {
-      ...steadyTime,
-      stored: options.witnessRecord,
-      hub: this.hub,
-      image: () => this.#image,
-    };
+    const { witnessRecord: stored } = options;
+    const shared = { ...steadyTime, stored, hub: this.hub, image: () => this.#image };
     this.#witnessWait = new WitnessWait({
       ...shared,
       marks: () => this.#witness.marks,
