@@ -113,7 +113,7 @@ export class WitnessWait {
    */
   hearFrom(peer: BrokerId): void {
     this.#heard.add(peer);
-    this.#dismiss(() => false);
+    if (!this.isChecked && !this.#isStopped) this.#endWithMajority();
   }
 
   stop(): void {
@@ -124,6 +124,11 @@ export class WitnessWait {
   #dismiss(isDismissed: (witness: AwaitedWitness) => boolean): void {
     if (this.isChecked || this.#isStopped) return;
     this.#awaited = this.#awaited.filter((witness) => !isDismissed(witness));
+    this.#endWithMajority();
+  }
+
+  /** Ends the wait once this broker and the witnesses that it has heard from are a majority. */
+  #endWithMajority(): void {
     const heardCount = this.#awaited.filter((witness) => this.#heard.has(witness.brokerId)).length;
     if (2 * heardCount < this.#awaited.length) return;
     this.#awaited = [];
