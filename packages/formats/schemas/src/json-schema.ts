@@ -6,7 +6,7 @@ import type { Schema } from "./registry.ts";
 
 /** Relative names of references are resolved against it. Nothing is fetched from there. */
 const BASE = "https://schema.invalid/";
-/** Keywords whose values are data, whatever keys they have. */
+/** These keywords hold literal JSON values, so a key such as `$id` in them is no keyword. */
 const DATA_KEYWORDS = new Set(["const", "enum", "default", "examples"]);
 /** Keywords whose values have a schema under each name. */
 const MAP_KEYWORDS = new Set([

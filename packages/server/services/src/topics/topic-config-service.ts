@@ -242,7 +242,7 @@ function settingChanges(
 export function checkSettingSizes(config: TopicConfigOverrides): void {
   const long = Object.keys(config).find((name) => {
     const rule = topicSettingRule(name);
-    // The controller checks a text with a limit of its own, and its refusal names that limit.
+    // The controller checks a string that has its own length limit, and names that limit.
     if (rule?.kind === "text" && rule.lengthMax !== undefined) return false;
     const isPartitionList = rule?.kind === "replicas" || rule?.kind === "offsets";
     const lengthMax = isPartitionList ? REPLICA_LIST_CHARACTERS_MAX : SETTING_CHARACTERS_MAX;
