@@ -293,8 +293,11 @@ describe("a deleted topic", { timeout: 90_000 }, () => {
     await log.admin().deleteTopic("resting");
     await cluster.advance(4.5 * HOUR_MS);
     expect(await deletedNames("resting")).toEqual(["resting"]);
-    await cluster.advance(3 * HOUR_MS);
-    await expect.poll(() => deletedNames("resting"), WITHIN).toEqual([]);
+    await cluster.advance(2.5 * HOUR_MS);
+    // The broker must see the obstacle for a minute. It reads its disk in real time, and may see it
+    // first after the hours have passed. So the last hour passes slowly: a minute for each second.
+    const namesAfterAMinute = () => cluster.advance(60_000).then(() => deletedNames("resting"));
+    await expect.poll(namesAfterAMinute, { ...WITHIN, interval: 1_000 }).toEqual([]);
   });
 });
 
