@@ -77,7 +77,7 @@ describe.skipIf(!canUseBrowser())("the console for an operator", () => {
     await tab.press("Restore");
     await tab.sees("Restore mistaken");
     await tab.press("Restore");
-    await tab.sees("Another topic has the name");
+    await tab.sees("another topic has the name");
     await tab.fill("Name", "mistaken-old");
     await tab.press("Restore");
     await tab.sees("the only copy");

@@ -26,12 +26,13 @@ export function Callout({ tone, children }: { tone: Tone; children: ComponentChi
   );
 }
 
+/** A message may begin with a name, such as `orders/1`, so it follows a label and keeps its case. */
 export function ErrorNote({ error }: { error: CodedError | undefined }) {
   if (error === undefined) return null;
   return (
     <Callout tone="bad">
-      <p class="sentence">
-        {visible(error.message)} <code>{error.code}</code>
+      <p>
+        <b>Error:</b> {visible(error.message)} <code>{error.code}</code>
       </p>
     </Callout>
   );

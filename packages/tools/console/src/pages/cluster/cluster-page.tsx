@@ -76,7 +76,8 @@ function BrokerWarning({ tone, text }: { tone: "bad" | "warn"; text: string }) {
   const parts = visible(text).split("`");
   return (
     <Callout tone={tone}>
-      <p class="sentence">
+      <p>
+<b>{tone === "bad" ? "Danger:" : "Warning:"}</b>{" "}
         {parts.map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}.
       </p>
     </Callout>

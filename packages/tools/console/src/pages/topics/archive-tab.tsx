@@ -31,7 +31,7 @@ export function ArchiveTab({ topic }: { topic: string }) {
       <LoadNote of={loaded} />
       {[...troubles].slice(0, TROUBLES_MAX).map((trouble) => (
         <Callout key={trouble} tone="bad">
-          <p class="sentence">{visible(trouble)}</p>
+          <p><b>Error:</b> {visible(trouble)}</p>
         </Callout>
       ))}
       <DataTable
