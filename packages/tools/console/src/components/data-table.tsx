@@ -2,6 +2,7 @@ import type { ComponentChildren } from "preact";
 import { parameter, setParameters } from "../browser/route.ts";
 import { countText } from "../core/count-text.ts";
 import { Button } from "./controls.tsx";
+import { Icon } from "./icon.tsx";
 
 export interface TableColumn<Row> {
   readonly title: string;
@@ -11,16 +12,20 @@ export interface TableColumn<Row> {
   readonly isWide?: boolean;
   /** A number is shown as a count, undefined as a dash. */
   readonly cell: (row: Row) => ComponentChildren;
+  /** Makes the title a button, which asks for the largest first. The page sorts, with `largestFirst`. */
+  readonly sortName?: string;
 }
 
 export function DataTable<Row>({
   label,
   columns,
   rows,
+  whenEmpty = "Nothing matches.",
 }: {
   label: string;
   columns: readonly TableColumn<Row>[];
   rows: readonly Row[];
+  whenEmpty?: string | undefined;
 }) {
   const shown = (content: ComponentChildren): ComponentChildren =>
     typeof content === "number"
@@ -31,10 +36,8 @@ export function DataTable<Row>({
       <table aria-label={label}>
         <thead>
           <tr>
-            {columns.map(({ title, variant, isWide }) => (
-              <th key={title} class={variant} data-wide={isWide}>
-                {title}
-              </th>
+            {columns.map((column) => (
+              <ColumnHead key={column.title} {...column} />
             ))}
           </tr>
         </thead>
@@ -51,7 +54,7 @@ export function DataTable<Row>({
           {rows.length === 0 && (
             <tr>
               <td class="muted" colSpan={columns.length}>
-                Nothing matches.
+                {whenEmpty}
               </td>
             </tr>
           )}
@@ -59,6 +62,41 @@ export function DataTable<Row>({
       </table>
     </div>
   );
+}
+
+/** A second click returns to the list's usual order. */
+function ColumnHead({ title, variant, isWide, sortName }: Omit<TableColumn<never>, "cell">) {
+  const isSorted = sortName === parameter("sort");
+  const toggle = (): void =>
+    setParameters({ sort: isSorted ? undefined : sortName, page: undefined });
+  return (
+    <th class={variant} data-wide={isWide} aria-sort={isSorted ? "descending" : undefined}>
+      {sortName === undefined ? (
+        title
+      ) : (
+        <button
+          type="button"
+          class="sort"
+          title={isSorted ? "Sort by name" : "Show the largest first"}
+          onClick={toggle}
+        >
+          {title}
+          <Icon name={isSorted ? "down" : "sort"} />
+        </button>
+      )}
+    </th>
+  );
+}
+
+/** An item whose figure is unknown may be the largest, so it comes before all others. */
+export function largestFirst<Item>(
+  items: readonly Item[],
+  figureOf: (item: Item) => number | undefined,
+): readonly Item[] {
+  return items
+    .map((item) => ({ item, figure: figureOf(item) ?? Number.MAX_VALUE }))
+    .sort((a, b) => b.figure - a.figure)
+    .map(({ item }) => item);
 }
 
 /** The items of the page that the URL names, and the buttons to the other pages. */

@@ -11,6 +11,8 @@ const STROKES = {
   settings: "M2 5h12M2 11h12M6 3v4M10 9v4",
   search: "M7 12A5 5 0 1 0 7 2a5 5 0 0 0 0 10zM11 11l3 3",
   display: "M8 14A6 6 0 1 0 8 2a6 6 0 0 0 0 12zM8 2v12M8 6h5M8 10h5",
+  sort: "M5 6l3-3 3 3M5 10l3 3 3-3",
+  down: "M8 3v10M4.5 9.5L8 13l3.5-3.5",
   close: "M4 4l8 8M12 4l-8 8",
   copy: "M6 6h8v8H6zM10 3V2H2v8h1",
   check: "M3 8.5l3.5 3.5L13 4.5",

@@ -59,6 +59,24 @@ export function EmptyState({ title, children }: { title: string; children?: Comp
   );
 }
 
+/** Stands for an empty list whose parts did not all answer, where "none" would be a guess. */
+export function UnknownState({ things }: { things: string }) {
+  return (
+    <div class="card">
+      <EmptyState title={`Cannot tell whether there are ${things}`}>
+        <p>A part of the cluster is not answering. This page keeps trying.</p>
+      </EmptyState>
+    </div>
+  );
+}
+
+/** The size of a list. If a part is missing, it is a lower bound, and says nothing when it is 0. */
+export function CountBadge(props: { count: number; text: string; isPartial: boolean }) {
+  const { count, text, isPartial } = props;
+  if (!isPartial) return <Badge>{text}</Badge>;
+  return <Badge tone="warn">{count === 0 ? "Unknown" : `At least ${text}`}</Badge>;
+}
+
 const toast = new Observable<ComponentChildren>(null);
 
 /** Confirms an action for a few seconds. */

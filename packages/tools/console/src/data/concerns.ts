@@ -32,7 +32,7 @@ export interface Concerns {
 }
 
 export async function loadConcerns(scope: CheckScope): Promise<Concerns> {
-  const [allQueues, { groups: allGroups, silentCount }, { topics }] = await Promise.all([
+  const [allQueues, { groups: allGroups, gap }, { topics }] = await Promise.all([
     listVisibleQueues(),
     listAllGroups(),
     callApi("getMetadata", { allTopics: true }),
@@ -57,7 +57,7 @@ export async function loadConcerns(scope: CheckScope): Promise<Concerns> {
     restoring: topics.filter(({ isRestoring }) => isRestoring).map(({ name }) => name),
     skippedCount: totalOf<Check<unknown>>(checks, ({ skippedCount }) => skippedCount),
     isPartial:
-      silentCount > 0 ||
+      gap !== undefined ||
       checks.some(({ isPartial }) => isPartial) ||
       queues.some(({ failures }) => failures.length > 0) ||
       groups.some(({ partitions }) => partitions.some(({ end }) => end === undefined)) ||

@@ -6,11 +6,11 @@ import { browserClock } from "../browser/browser-time.ts";
 import { partitionLabel } from "../core/cluster-overview.ts";
 import { plural, totalOf } from "../core/count-text.ts";
 import { extendTrend, type Trend } from "../core/trend.ts";
-import { answered, callApi } from "./api.ts";
+import { answered, CALLS_PER_REQUEST, callApi } from "./api.ts";
+import { askCoordinators } from "./coordinators.ts";
 import { type PlaceWithLeader, lookUpBounds, lookUpOffsets, placesOf } from "./offsets.ts";
 
 const TRENDS_MAX = 1_000;
-const LIST_TIMEOUT_MS = 3_000;
 
 /** A partition of a topic that a group reads. */
 export interface PartitionLag extends PlaceWithLeader {
@@ -39,28 +39,30 @@ const trends = new Map<string, Trend>();
 /** All groups but those that hold the progress of a redrive. */
 export async function listAllGroups(): Promise<{
   groups: readonly GroupSummary[];
-  silentCount: number;
+  gap: string | undefined;
 }> {
-  const { brokers } = await callApi("getMetadata", {});
-  const lists = await answered(
-    brokers.map(({ brokerId: broker }) =>
-      callApi("listGroups", {}, { broker, timeoutMs: LIST_TIMEOUT_MS }),
-    ),
-  );
-  const groups = lists
+  const { shares, gap } = await askCoordinators("__groups", (to) => callApi("listGroups", {}, to));
+  const groups = shares
     .flatMap((list) => list.groups)
     .filter(({ groupId }) => !groupId.endsWith(redriveGroupOf(deadLetterTopicOf(""))))
     .sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
-  return { groups, silentCount: brokers.length - lists.length };
+  return { groups, gap };
 }
 
+/** Leaves out the groups that are not described. One request at a time bounds the brokers' load. */
 export async function progressOfListed(
   listed: readonly GroupSummary[],
 ): Promise<readonly GroupProgress[]> {
-  const calls = listed.map(({ groupId, coordinatorId: broker }) =>
-    callApi("describeGroup", { groupId }, { broker }),
-  );
-  return await progressOfGroups(await answered(calls));
+  const groups: DescribeGroupResponse[] = [];
+  for (let at = 0; at < listed.length; at += CALLS_PER_REQUEST) {
+    const calls = listed
+      .slice(at, at + CALLS_PER_REQUEST)
+      .map(({ groupId, coordinatorId: broker }) =>
+        callApi("describeGroup", { groupId }, { broker }),
+      );
+    groups.push(...(await answered(calls)));
+  }
+  return await progressOfGroups(groups);
 }
 
 export async function progressOfGroups(

@@ -1,34 +1,32 @@
 import { userOfUnnamed } from "@stratalog/base";
 import type { OffsetAnswer, OpenTransaction, TransactionSummary } from "@stratalog/protocol";
-import { answered, callApi } from "./api.ts";
+import { callApi } from "./api.ts";
+import { askCoordinators } from "./coordinators.ts";
 import { offsetAnswers, placesOf } from "./offsets.ts";
 import { session, type RequiredPermission } from "./session.ts";
 
-const LIST_TIMEOUT_MS = 3_000;
 const STATE_ORDER = ["open", "committing", "aborting", "idle"];
 
 export interface TransactionList {
   /** Open ones first, and of those the oldest. */
   readonly transactions: readonly TransactionSummary[];
-  readonly silentCount: number;
+  /** Why a part may be missing. */
+  readonly gap: string | undefined;
   /** Whether a broker has more than one page. */
   readonly isCut: boolean;
 }
 
-/** The first page of each broker. Rejects when none answers. */
+/** The first page of each broker. */
 export async function listTransactions(query: {
   readonly prefix: string;
   readonly includeIdle: boolean;
 }): Promise<TransactionList> {
-  const { brokers } = await callApi("getMetadata", {});
-  const calls = brokers.map(({ brokerId: broker }) =>
-    callApi("listTransactions", query, { broker, timeoutMs: LIST_TIMEOUT_MS }),
+  const { shares: lists, gap } = await askCoordinators("__transactions", (to) =>
+    callApi("listTransactions", query, to),
   );
-  const lists = await answered(calls);
-  if (lists.length === 0) await Promise.all(calls);
   return {
     transactions: lists.flatMap(({ transactions }) => transactions).toSorted(byUrgency),
-    silentCount: brokers.length - lists.length,
+    gap,
     isCut: lists.some(({ nextPageToken }) => nextPageToken !== ""),
   };
 }

@@ -6,7 +6,7 @@ import { countText, plural } from "../core/count-text.ts";
 import { type CheckScope, type Concerns, loadConcerns } from "../data/concerns.ts";
 import { may } from "../data/session.ts";
 import { Button } from "../components/controls.tsx";
-import { LoadNote, type Tone } from "../components/notes.tsx";
+import { Callout, LoadNote, type Tone } from "../components/notes.tsx";
 import { ClientText } from "../components/texts.tsx";
 import { queueLink } from "./queues/queue-details.tsx";
 
@@ -31,17 +31,27 @@ export function NeedsAttention() {
   const concerns = loaded.data;
   const lines = concerns ? linesOf(concerns) : [];
   const shown = isFolded ? lines.slice(0, FOLDED_LINES) : lines;
+  const isClear = concerns !== undefined && !concerns.isPartial && lines.length === 0;
   const seesAll = may("fetch", "*") && may("describeGroup", "*");
   return (
     <section class="card padded stack tight concerns" aria-label="Needs attention">
       <div class="bar apart">
-        <h2>{concerns && lines.length === 0 ? "Queues and groups" : "Needs attention"}</h2>
+        <h2>{isClear ? "Queues and groups" : "Needs attention"}</h2>
         {concerns && <small>Checked at {momentText(concerns.atMs).slice(11, 19)}</small>}
       </div>
       <LoadNote of={loaded} />
-      {concerns && lines.length === 0 && (
+      {concerns?.isPartial && (
+        <Callout tone="warn">
+          {lines.length === 0
+            ? "Cannot tell whether anything needs attention"
+            : "There may be more"}
+          , because a broker or a partition did not respond.
+        </Callout>
+      )}
+      {isClear && (
         <p class="muted">
           Found no dead jobs, dead letters, unattended backlogs or unfinished restores
+          {concerns.skippedCount > 0 && " in the part that was checked"}
           {seesAll ? "." : ", among those that you have permission to see."}
         </p>
       )}
@@ -65,9 +75,6 @@ export function NeedsAttention() {
       {lines.length > 0 && !seesAll && (
         <p class="muted">There may be more, among those that you have no permission to see.</p>
       )}
-      {concerns?.isPartial && (
-        <p class="muted">There may be more, because a broker or a partition did not respond.</p>
-      )}
       {concerns && concerns.skippedCount > 0 && (
         <div class="bar">
           <p class="muted">
@@ -81,6 +88,10 @@ export function NeedsAttention() {
   );
 }
 
+function amount(count: number, noun: string, isPartial: boolean): string {
+  return `${isPartial ? "at least " : ""}${plural(count, noun)}`;
+}
+
 /** Failures come before backlogs, and within each kind the largest comes first. */
 function linesOf({ queues, groups, mailboxes, restoring }: Concerns): readonly Line[] {
   const kinds: readonly (readonly Line[])[] = [
@@ -91,40 +102,40 @@ function linesOf({ queues, groups, mailboxes, restoring }: Concerns): readonly L
       count: 1,
       problem: "is not fully restored. If its restore has stopped, run the same command again",
     })),
-    queues.map(({ queue, counts: { dead } }) => ({
+    queues.map(({ queue, counts: { dead }, failures }) => ({
       tone: "bad",
       subject: `Queue ${queue.name}`,
       link: queueLink(queue, "", { state: "dead" }),
       count: dead,
-      problem: `has ${plural(dead, "dead job")}`,
+      problem: `has ${amount(dead, "dead job", failures.length > 0)}`,
     })),
-    mailboxes.map(({ topic, waitingCount }) => ({
+    mailboxes.map(({ topic, waitingCount, leaderlessCount }) => ({
       tone: "bad",
       subject: `Topic ${topic}`,
       link: linkTo(["dead-letters", topic]),
       count: waitingCount,
-      problem: `has ${plural(waitingCount, "dead letter")}`,
+      problem: `has ${amount(waitingCount, "dead letter", leaderlessCount > 0)}`,
     })),
     queues
       .filter(
         ({ queue, counts: { locked, oldestMs } }) =>
           queue.paused || (locked === 0 && !queue.throttle && oldestMs >= UNTAKEN_MS),
       )
-      .map(({ queue, counts: { waiting } }) => ({
+      .map(({ queue, counts: { waiting }, failures }) => ({
         tone: "warn",
         subject: `Queue ${queue.name}`,
         link: queueLink(queue),
         count: waiting,
         problem: queue.paused
-          ? `is paused with ${plural(waiting, "waiting job")}`
-          : `has ${plural(waiting, "waiting job")}, and no worker is running one`,
+          ? `is paused with ${amount(waiting, "waiting job", failures.length > 0)}`
+          : `has ${amount(waiting, "waiting job", failures.length > 0)}, and no worker is running one${failures.length > 0 ? " in the partitions that answered" : ""}`,
       })),
     groups.map(({ group: { groupId }, lag, isPartial }) => ({
       tone: "warn",
       subject: `Group ${groupId}`,
       link: linkTo(["groups", groupId]),
       count: lag,
-      problem: `has no members and is ${isPartial ? "at least " : ""}${plural(lag, "record")} behind`,
+      problem: `has no members and is ${amount(lag, "record", isPartial)} behind`,
     })),
   ];
   return kinds.flatMap((lines) =>

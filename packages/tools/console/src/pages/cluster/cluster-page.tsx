@@ -77,7 +77,7 @@ function BrokerWarning({ tone, text }: { tone: "bad" | "warn"; text: string }) {
   return (
     <Callout tone={tone}>
       <p>
-<b>{tone === "bad" ? "Danger:" : "Warning:"}</b>{" "}
+        <b>{tone === "bad" ? "Danger:" : "Warning:"}</b>{" "}
         {parts.map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}.
       </p>
     </Callout>
@@ -178,8 +178,8 @@ function Totals({ watch: { overview, rate } }: { watch: ClusterWatch }) {
         <small>{kept ? `in ${formatBytes(kept.sizeBytes)}` : "unknown without all leaders"}</small>
       </Stat>
       <Stat label="Records per second">
-        {latest ? countText(latest.value) : "–"}
-        <TrendLine trend={rate.slice(-60)} />
+        {latest && kept ? countText(latest.value) : "–"}
+        {kept && <TrendLine trend={rate.slice(-60)} />}
       </Stat>
     </dl>
   );

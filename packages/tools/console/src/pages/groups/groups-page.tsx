@@ -1,22 +1,32 @@
 import type { GroupSummary } from "@stratalog/protocol";
 import { useLoaded } from "../../browser/loading.ts";
-import { linkTo } from "../../browser/route.ts";
+import { linkTo, parameter } from "../../browser/route.ts";
 import { plural } from "../../core/count-text.ts";
 import { firstGroupSnippet } from "../../core/snippets.ts";
 import { type GroupProgress, listAllGroups, progressOfListed } from "../../data/groups.ts";
 import { may } from "../../data/session.ts";
 import { CodeSample } from "../../components/code-sample.tsx";
 import { isSearched, NameSearch } from "../../components/controls.tsx";
-import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
+import { DataTable, largestFirst, paged, type TableColumn } from "../../components/data-table.tsx";
 import { PageHead, TrendLine } from "../../components/layout.tsx";
-import { Badge, Callout, EmptyState, LoadNote } from "../../components/notes.tsx";
+import {
+  Callout,
+  CountBadge,
+  EmptyState,
+  ErrorNote,
+  LoadNote,
+  UnknownState,
+} from "../../components/notes.tsx";
 import { NoneVisible } from "../../components/rights.tsx";
 import { ClientText } from "../../components/texts.tsx";
 import { GroupStateBadge, LAG_POLL_MS, lagText } from "./group-details.tsx";
 
 const LIST_MS = 10_000;
+const PAGE_GROUPS = 25;
 
-const COLUMNS: readonly TableColumn<GroupSummary & { progress: GroupProgress | undefined }>[] = [
+type Row = GroupSummary & { readonly progress: GroupProgress | undefined };
+
+const COLUMNS: readonly TableColumn<Row>[] = [
   {
     title: "Group",
     variant: "name",
@@ -36,6 +46,7 @@ const COLUMNS: readonly TableColumn<GroupSummary & { progress: GroupProgress | u
   { title: "Members", variant: "number extra", cell: ({ memberCount }) => memberCount },
   {
     title: "Records behind",
+    sortName: "lag",
     variant: "number",
     cell: ({ progress }) =>
       progress?.topics.length || progress?.isPartial ? <b>{lagText(progress)}</b> : undefined,
@@ -47,31 +58,49 @@ const COLUMNS: readonly TableColumn<GroupSummary & { progress: GroupProgress | u
   },
 ];
 
+/** A lag takes a call for each group, so all lags are loaded only to sort by them. */
+function useRows(groups: readonly GroupSummary[]) {
+  const isByLag = parameter("sort") === "lag";
+  const found = groups.filter(({ groupId }) => isSearched(groupId));
+  const byName = paged(found, PAGE_GROUPS).rows;
+  const lags = useLoaded(
+    async () => progressOfListed(isByLag ? (await listAllGroups()).groups : byName),
+    [isByLag || JSON.stringify(byName)],
+    isByLag ? LIST_MS : LAG_POLL_MS,
+  );
+  const progressOf = new Map(lags.data?.map((each) => [each.group.groupId, each]));
+  const all = found.map((group): Row => ({ ...group, progress: progressOf.get(group.groupId) }));
+  const isSorting = isByLag && lags.data === undefined;
+  const sorted = isByLag ? largestFirst(all, ({ progress }) => progress?.lag) : all;
+  return { ...paged(isSorting ? [] : sorted, PAGE_GROUPS), isSorting, error: lags.error };
+}
+
 export function GroupsPage() {
   const listed = useLoaded(listAllGroups, [], LIST_MS);
-  const { groups = [], silentCount = 0 } = listed.data ?? {};
-  const { rows, pager } = paged(
-    groups.filter(({ groupId }) => isSearched(groupId)),
-    25,
-  );
-  const lags = useLoaded(() => progressOfListed(rows), [JSON.stringify(rows)], LAG_POLL_MS).data;
-  const shown = rows.map((row) => ({
-    ...row,
-    progress: lags?.find(({ group }) => group.groupId === row.groupId),
-  }));
+  const { groups = [], gap } = listed.data ?? {};
+  const { rows, pager, isSorting, error } = useRows(groups);
+  const isPartial = gap !== undefined;
+  const isEmpty = listed.data?.groups.length === 0;
+  const noMatch = isPartial ? "No match among the groups that could be listed." : undefined;
   return (
     <>
       <PageHead
         title="Groups"
-        status={listed.data && <Badge>{plural(groups.length, "group")}</Badge>}
+        status={
+          listed.data && (
+            <CountBadge
+              count={groups.length}
+              text={plural(groups.length, "group")}
+              isPartial={isPartial}
+            />
+          )
+        }
       />
       <LoadNote of={listed} />
-      {silentCount > 0 && (
-        <Callout tone="warn">
-          {plural(silentCount, "broker")} did not respond, so groups may be missing.
-        </Callout>
-      )}
-      {listed.data?.groups.length === 0 && (
+      {!listed.error && <ErrorNote error={error} />}
+      {isPartial && <Callout tone="warn">{gap}, so groups may be missing.</Callout>}
+      {isEmpty && isPartial && <UnknownState things="groups" />}
+      {isEmpty && !isPartial && (
         <div class="card">
           {may("describeGroup", "*") ? (
             <EmptyState title="No consumer groups yet">
@@ -92,7 +121,12 @@ export function GroupsPage() {
             <NameSearch label="Find a group" />
             {pager}
           </div>
-          <DataTable label="Groups" rows={shown} columns={COLUMNS} />
+          <DataTable
+            label="Groups"
+            rows={rows}
+            columns={COLUMNS}
+            whenEmpty={isSorting ? "Loading the lag of every group…" : noMatch}
+          />
         </>
       )}
     </>

@@ -7,7 +7,7 @@ import { exactDurationText } from "../../core/time-text.ts";
 import type { QueueOverview } from "../../data/queues.ts";
 import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
 import { DetailList } from "../../components/layout.tsx";
-import { Badge, EmptyState } from "../../components/notes.tsx";
+import { Badge, EmptyState, UnknownState } from "../../components/notes.tsx";
 import { PreviewText } from "../../components/texts.tsx";
 import { STATE_BADGES, oldestText, queueLink, rateLimitText } from "./queue-details.tsx";
 import { isLeaderless } from "./queue-problems.tsx";
@@ -68,7 +68,11 @@ export function PartitionsTab({
 }
 
 /** The keys of a fair queue that have the most jobs. */
-export function BusiestKeysTab({ state: { queue, busiestKeys } }: { state: QueueOverview }) {
+export function BusiestKeysTab({
+  state: { queue, busiestKeys, failures },
+}: {
+  state: QueueOverview;
+}) {
   const limit = queue.maxRunningPerKey;
   const columns: readonly TableColumn<(typeof busiestKeys)[number]>[] = [
     {
@@ -95,7 +99,9 @@ export function BusiestKeysTab({ state: { queue, busiestKeys } }: { state: Queue
         fewest locked jobs.
         {limit !== undefined && ` Each key may run ${plural(limit, "job")} at a time.`}
       </p>
-      {busiestKeys.length === 0 ? (
+      {busiestKeys.length === 0 && failures.length > 0 ? (
+        <UnknownState things="keys with jobs" />
+      ) : busiestKeys.length === 0 ? (
         <div class="card">
           <EmptyState title="No key has waiting or locked jobs" />
         </div>

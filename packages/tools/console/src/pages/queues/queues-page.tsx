@@ -30,6 +30,8 @@ const RATE_SPAN = { stepMs: 5_000, stepCount: 6 };
 interface Row {
   readonly queue: QueueDescription;
   readonly state: QueueOverview | undefined;
+  /** Whether its counts were asked for in vain. */
+  readonly isSilent: boolean;
   readonly activity: ActivityOverview | undefined;
 }
 
@@ -37,10 +39,11 @@ const COLUMNS: readonly TableColumn<Row>[] = [
   {
     title: "Queue",
     variant: "name",
-    cell: ({ queue, state }) => (
+    cell: ({ queue, state, isSilent }) => (
       <div class="bar">
         <QueueLink queue={queue} />
         {state && <QueueBadges state={state} />}
+        {isSilent && <Badge tone="bad">No response</Badge>}
       </div>
     ),
   },
@@ -88,11 +91,11 @@ export function QueuesPage() {
   const ids = rows.map(({ queueId }) => queueId).join();
   const states = useLoaded(() => answered(rows.map(loadQueue)), [ids], QUEUE_POLL_MS);
   const activities = useLoaded(() => loadActivities(rows, RATE_SPAN), [ids], QUEUE_LIST_MS);
-  const shown = rows.map((queue, index) => ({
-    queue,
-    activity: activities.data?.[index],
-    state: states.data?.find((each) => each.queue.queueId === queue.queueId),
-  }));
+  const shown = rows.map((queue, index) => {
+    const state = states.data?.find((each) => each.queue.queueId === queue.queueId);
+    const isSilent = states.data !== undefined && state === undefined;
+    return { queue, state, isSilent, activity: activities.data?.[index] };
+  });
   return (
     <>
       <PageHead

@@ -31,7 +31,9 @@ export function ArchiveTab({ topic }: { topic: string }) {
       <LoadNote of={loaded} />
       {[...troubles].slice(0, TROUBLES_MAX).map((trouble) => (
         <Callout key={trouble} tone="bad">
-          <p><b>Error:</b> {visible(trouble)}</p>
+          <p>
+            <b>Error:</b> {visible(trouble)}
+          </p>
         </Callout>
       ))}
       <DataTable

@@ -10,7 +10,7 @@ import { type GroupProgress, listAllGroups, progressOfListed } from "../../data/
 import { lookUpBounds, placesOf } from "../../data/offsets.ts";
 import { may } from "../../data/session.ts";
 import { Button, isSearched, NameSearch } from "../../components/controls.tsx";
-import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
+import { DataTable, largestFirst, paged, type TableColumn } from "../../components/data-table.tsx";
 import { openDialog } from "../../components/dialog.tsx";
 import { PageHead } from "../../components/layout.tsx";
 import { Badge, LoadNote } from "../../components/notes.tsx";
@@ -26,10 +26,23 @@ const SETTINGS_MS = 30_000;
 const LAG_MS = 15_000;
 /** The slowest group takes a call for each group, so with more of them the column is left out. */
 const GROUPS_MAX = 100;
+const SORTED_FIGURES = new Map<string, "recordCount" | "sizeBytes" | "storedBytes">([
+  ["records", "recordCount"],
+  ["size", "sizeBytes"],
+  ["disk", "storedBytes"],
+]);
 
-async function loadLags(): Promise<readonly GroupProgress[] | "too many"> {
-  const { groups } = await listAllGroups();
-  return groups.length > GROUPS_MAX ? "too many" : await progressOfListed(groups);
+interface Lags {
+  readonly groups: readonly GroupProgress[];
+  /** Whether a group may be missing. */
+  readonly isPartial: boolean;
+}
+
+async function loadLags(): Promise<Lags | "too many"> {
+  const { groups: listed, gap } = await listAllGroups();
+  if (listed.length > GROUPS_MAX) return "too many";
+  const groups = await progressOfListed(listed);
+  return { groups, isPartial: gap !== undefined || groups.length < listed.length };
 }
 
 type Named = Pick<TopicOverview, "name"> & Partial<TopicOverview>;
@@ -43,9 +56,13 @@ export function TopicsPage() {
 function ReportedTopics() {
   const loaded = useLoaded(watchCluster, [], WATCH_MS);
   const watch = loaded.data;
+  const figure = SORTED_FIGURES.get(parameter("sort"));
+  const topics = watch?.overview.topics;
+  const sorted =
+    topics && figure && largestFirst(topics, ({ partitions }) => keptBy(partitions)?.[figure]);
   return (
     <TopicList
-      loaded={{ ...loaded, data: watch?.overview.topics }}
+      loaded={{ ...loaded, data: sorted ?? topics }}
       columns={watch ? columnsOf(watch) : []}
     />
   );
@@ -53,18 +70,26 @@ function ReportedTopics() {
 
 function ListedTopics() {
   const loaded = useLoaded(listAllTopics, [], LIST_MS);
-  const names = shownOf(loaded.data ?? []).rows.map(({ name }) => name);
+  const isSorted = parameter("sort") === "records";
+  const topics = loaded.data ?? [];
+  const names = (isSorted ? topics : shownOf(topics).rows).map(({ name }) => name);
   const counts = useLoaded(() => countRecords(names), [names.join()], LIST_MS).data;
+  const sorted = isSorted ? largestFirst(topics, ({ name }) => counts?.get(name)) : topics;
   return (
     <TopicList
-      loaded={loaded}
+      loaded={{ ...loaded, data: loaded.data && sorted }}
       columns={[
         {
           title: "Partitions",
           variant: "number extra",
           cell: ({ partitionCount }) => partitionCount,
         },
-        { title: "Records", variant: "number", cell: ({ name }) => counts?.get(name) },
+        {
+          title: "Records",
+          sortName: "records",
+          variant: "number",
+          cell: ({ name }) => counts?.get(name),
+        },
       ]}
     />
   );
@@ -135,7 +160,7 @@ function useColumns<Topic extends Named>(
   rows: readonly Topic[],
   figures: readonly TableColumn<Topic>[],
 ): readonly TableColumn<Topic>[] {
-  const lags = useLoaded(loadLags, [], LAG_MS).data ?? [];
+  const lags = useLoaded(loadLags, [], LAG_MS).data;
   const names = rows.map(({ name }) => name);
   const described = useLoaded(() => answered(names.map(loadTopic)), [names.join()], SETTINGS_MS);
   const descriptionOf = (name: string) => described.data?.find((each) => each.name === name);
@@ -176,6 +201,7 @@ function columnsOf({ overview, before }: ClusterWatch): readonly TableColumn<Top
     { title: "Partitions", variant: "number extra", cell: ({ partitions }) => partitions.length },
     {
       title: "Records",
+      sortName: "records",
       variant: "number",
       cell: ({ partitions }) => {
         const kept = keptBy(partitions);
@@ -184,18 +210,21 @@ function columnsOf({ overview, before }: ClusterWatch): readonly TableColumn<Top
     },
     {
       title: "Size",
+      sortName: "size",
       variant: "number",
       cell: ({ partitions }) => {
         const kept = keptBy(partitions);
         return kept && formatBytes(kept.sizeBytes);
       },
     },
-    { title: "On disk", variant: "number extra", cell: storedCell },
+    { title: "On disk", sortName: "disk", variant: "number extra", cell: storedCell },
     {
       title: "Records/s",
       variant: "number extra",
       cell: ({ partitions }) =>
-        before === overview ? undefined : recordRate(before, partitions, overview.atMs),
+        before === overview || !keptBy(partitions)
+          ? undefined
+          : recordRate(before, partitions, overview.atMs),
     },
   ];
 }
@@ -212,24 +241,32 @@ function storedCell({ partitions }: TopicOverview) {
   );
 }
 
-function slowestGroupColumn(groups: readonly GroupProgress[]): TableColumn<Named> {
+function slowestGroupColumn(lags: Lags | undefined): TableColumn<Named> {
+  const { groups = [], isPartial = false } = lags ?? {};
   const cell = ({ name }: Named) => {
     const [slowest] = groups
       .filter(({ topics }) => topics.includes(name))
-      .map(({ group, partitions }) => ({
-        id: group.groupId,
-        lag: totalOf(partitions, ({ topic, lag }) => (topic === name ? lag : 0)),
-      }))
+      .map(({ group, partitions }) => {
+        const own = partitions.filter(({ topic }) => topic === name);
+        const isExact = own.every(({ lag, end }) => lag !== undefined || end === 0);
+        return { id: group.groupId, lag: totalOf(own, ({ lag }) => lag), isExact };
+      })
       .sort((a, b) => b.lag - a.lag);
+    if (slowest === undefined) return isPartial ? <span class="muted">Unknown</span> : undefined;
     return (
-      slowest && (
-        <div class="bar end">
-          <a href={linkTo(["groups", slowest.id])}>{slowest.id}</a>
-          <span class="muted">{countText(slowest.lag)} behind</span>
-        </div>
-      )
+      <div class="bar end">
+        <a href={linkTo(["groups", slowest.id])}>{slowest.id}</a>
+        <span class="muted">
+          {slowest.isExact ? "" : "≥ "}
+          {countText(slowest.lag)} behind
+        </span>
+      </div>
     );
   };
   const title = may("describeGroup", "*") ? "Slowest group" : "Slowest group you may see";
-  return { title, variant: "number extra", cell };
+  return {
+    title: isPartial ? "Slowest group that answered" : title,
+    variant: "number extra",
+    cell,
+  };
 }

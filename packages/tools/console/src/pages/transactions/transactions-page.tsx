@@ -1,7 +1,7 @@
 import type { TransactionSummary } from "@stratalog/protocol";
 import { useLoaded } from "../../browser/loading.ts";
 import { parameter, setParameters } from "../../browser/route.ts";
-import { countText, plural } from "../../core/count-text.ts";
+import { countText } from "../../core/count-text.ts";
 import { exactDurationText } from "../../core/time-text.ts";
 import { apiSession } from "../../data/api.ts";
 import { may } from "../../data/session.ts";
@@ -9,7 +9,13 @@ import { listTransactions } from "../../data/transactions.ts";
 import { Button, SearchBox } from "../../components/controls.tsx";
 import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
 import { PageHead } from "../../components/layout.tsx";
-import { Badge, Callout, EmptyState, LoadNote } from "../../components/notes.tsx";
+import {
+  Callout,
+  CountBadge,
+  EmptyState,
+  LoadNote,
+  UnknownState,
+} from "../../components/notes.tsx";
 import { NoneVisible } from "../../components/rights.tsx";
 import {
   AbortButton,
@@ -52,7 +58,7 @@ export function TransactionsPage() {
   const [prefix, includeIdle] = [parameter("q"), parameter("idle") === "on"];
   const load = () => listTransactions({ prefix, includeIdle });
   const listed = useLoaded(load, [prefix, includeIdle], TRANSACTION_POLL_MS);
-  const { transactions = [], silentCount = 0, isCut = false } = listed.data ?? {};
+  const { transactions = [], gap, isCut = false } = listed.data ?? {};
   const { rows, pager } = paged(transactions, 25);
   const openCount = transactions.filter(({ state }) => state === "open").length;
   const hasTable = transactions.length > 0 || prefix !== "";
@@ -62,7 +68,15 @@ export function TransactionsPage() {
     <>
       <PageHead
         title="Transactions"
-        status={listed.data && <Badge>{countText(openCount)} open</Badge>}
+        status={
+          listed.data && (
+            <CountBadge
+              count={openCount}
+              text={`${countText(openCount)} open`}
+              isPartial={gap !== undefined || isCut}
+            />
+          )
+        }
       />
       <div class="bar">
         <SearchBox
@@ -74,11 +88,7 @@ export function TransactionsPage() {
         {pager}
       </div>
       <LoadNote of={listed} />
-      {silentCount > 0 && (
-        <Callout tone="warn">
-          {plural(silentCount, "broker")} did not respond, so transactions may be missing.
-        </Callout>
-      )}
+      {gap !== undefined && <Callout tone="warn">{gap}, so transactions may be missing.</Callout>}
       {hasTable && !may("describeTransaction", `${prefix}*`) && (
         <Callout tone="plain">The list has only the transactions that you may see.</Callout>
       )}
@@ -88,7 +98,9 @@ export function TransactionsPage() {
         </Callout>
       )}
       {listed.data &&
-        (hasTable ? (
+        (gap !== undefined && transactions.length === 0 ? (
+          <UnknownState things="open transactions" />
+        ) : hasTable ? (
           <DataTable
             label="Transactions"
             rows={rows}
