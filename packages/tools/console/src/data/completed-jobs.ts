@@ -1,8 +1,8 @@
-import { decodeBase64, encodeUtf8 } from "@stratalog/base";
+import { CodedError, decodeBase64, encodeUtf8 } from "@stratalog/base";
 import type { CompletedJob, EndedJobs } from "@stratalog/protocol";
 import type { PlaceInTopic } from "../core/record-row.ts";
 import { type ApiJson, callApi } from "./api.ts";
-import { PAGE_JOBS, type QueueName } from "./queues.ts";
+import { loadJobs, PAGE_JOBS, PEEK_JOBS_MAX, type QueueName } from "./queues.ts";
 
 /** The most jobs that one call of WaitJobs may ask about. */
 const SEARCH_JOBS = 10_000;
@@ -16,7 +16,10 @@ export interface JobWithResult extends Omit<CompletedJob, "result"> {
   readonly problem: string;
 }
 
-export type JobWithOutcome = PlaceInTopic & Pick<EndedJobs, "outcome" | "failure">;
+type JobWithOutcome = PlaceInTopic & Pick<EndedJobs, "outcome" | "failure">;
+
+/** A job keeps the outcome "dead" after it has been removed, so `isStillDead` tells the two apart. */
+export type ListedOutcome = JobWithOutcome & { readonly isStillDead: boolean };
 
 /** Jobs, newest first. */
 export interface CompletedPage<Job> {
@@ -44,6 +47,22 @@ export async function loadResult(
 
 /** The jobs of a partition that have ended, from the offset below `before` downwards. */
 export async function loadOutcomes(
+  queue: QueueName,
+  partition: number,
+  before: number,
+): Promise<CompletedPage<ListedOutcome>> {
+  const { jobs, next } = await findEnded(queue, partition, before);
+  const fromOffset = jobs.findLast(({ outcome }) => outcome === "dead")?.offset;
+  const filter = { states: ["dead"], partition, fromOffset, endOffset: before };
+  const dead =
+    fromOffset === undefined ? undefined : await loadJobs(queue, filter, undefined, PEEK_JOBS_MAX);
+  if (dead?.failures[0] !== undefined)
+    throw new CodedError("LEADER_NOT_AVAILABLE", `partition ${partition} did not respond`);
+  const offsets = new Set(dead?.jobs.map(({ offset }) => offset));
+  return { jobs: jobs.map((job) => ({ ...job, isStillDead: offsets.has(job.offset) })), next };
+}
+
+async function findEnded(
   { name, topic }: QueueName,
   partition: number,
   before: number,

@@ -16,6 +16,8 @@ import { may, type RequiredPermission } from "./session.ts";
 /** A broker waits half of a call's time for a partition without a leader. */
 const DESCRIBE_TIMEOUT_MS = 4_000;
 export const PAGE_JOBS = 25;
+/** The contract's limit for one page of jobs. */
+export const PEEK_JOBS_MAX = 1_000;
 
 /** Share groups can use one name on several topics, so it takes both to name a queue. */
 export type QueueName = Pick<QueueDescription, "name" | "topic">;
@@ -69,8 +71,9 @@ export function loadJobs(
   { name, topic }: QueueName,
   filter: JobFilter,
   start?: PlaceInTopic,
+  maxJobs = PAGE_JOBS,
 ): Promise<PeekJobsResponse> {
-  const page = { maxJobs: PAGE_JOBS, withoutRecords: true, start };
+  const page = { maxJobs, withoutRecords: true, start };
   return callApi("peekJobs", { queue: name, topic, filter, ...page });
 }
 

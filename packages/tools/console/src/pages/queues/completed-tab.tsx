@@ -7,8 +7,8 @@ import { parsePlace, type PlaceInTopic } from "../../core/record-row.ts";
 import { exactDurationText } from "../../core/time-text.ts";
 import {
   type CompletedPage,
-  type JobWithOutcome,
   type JobWithResult,
+  type ListedOutcome,
   loadOutcomes,
   loadResults,
 } from "../../data/completed-jobs.ts";
@@ -20,7 +20,7 @@ import { ClientText, Moment, PreviewText } from "../../components/texts.tsx";
 import { useJobColumns } from "./job-columns.tsx";
 import { attemptText, OutcomeBadge } from "./job-outcome.tsx";
 import { JobPanel } from "./job-panel.tsx";
-import { partitionChoices, QUEUE_LIST_MS, QUEUE_POLL_MS } from "./queue-details.tsx";
+import { JobStateBadge, partitionChoices, QUEUE_LIST_MS, QUEUE_POLL_MS } from "./queue-details.tsx";
 
 const PREVIEW_BYTES = 200;
 
@@ -119,9 +119,13 @@ function OutcomeList({ state, partition }: { state: QueueOverview; partition: nu
     QUEUE_LIST_MS,
   );
   const { link, record } = useJobColumns(queue.topic, loaded.data?.jobs ?? []);
-  const columns: readonly TableColumn<JobWithOutcome>[] = [
+  const columns: readonly TableColumn<ListedOutcome>[] = [
     link,
-    { title: "Outcome", cell: ({ outcome }) => <OutcomeBadge outcome={outcome} /> },
+    {
+      title: "Outcome",
+      cell: ({ outcome, isStillDead }) =>
+        isStillDead ? <JobStateBadge state="dead" /> : <OutcomeBadge outcome={outcome} />,
+    },
     {
       title: "Last error",
       isWide: true,

@@ -13,7 +13,12 @@ type Appearance = readonly [label: string, tone: Tone, meaning: string];
 const UNKNOWN: Appearance = ["Unknown", "plain", "the queue does not remember how it ended"];
 const APPEARANCES: Readonly<Record<string, Appearance>> = {
   done: ["Done", "good", "a worker completed it"],
-  dead: ["Dead", "bad", "it failed for good, and was then removed"],
+  // Brokers do not remember what removed a dead job.
+  dead: [
+    "Failed and removed",
+    "plain",
+    "it was dead, and was then cancelled, purged or removed by age",
+  ],
   cancelled: ["Cancelled", "plain", "it was cancelled or purged"],
   replaced: ["Replaced", "plain", "another job with its key took its place"],
   lost: ["Lost", "warn", "its record was deleted before it was done"],
