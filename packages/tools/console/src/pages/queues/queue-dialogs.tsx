@@ -83,10 +83,19 @@ export function ReviveDialog({ queue: { name, topic } }: { queue: QueueDescripti
       <div role="status" class="stack">
         <LoadNote of={trial} />
         {!isValid && <Callout tone="warn">Enter integers. The maximum must be at least 1.</Callout>}
+        {parameter("error") !== "" && (
+          <Callout tone="warn">
+            The list's search for an error message does not apply here. Jobs with other messages are
+            revived too.
+          </Callout>
+        )}
         <MissingPartitions things="These jobs" failures={failures} />
         {trial.data &&
           (count === 0 ? (
-            <p>No dead job that can be revived matches these conditions.</p>
+            <p>
+              No dead job that can be revived matches these conditions
+              {failures.length > 0 && " in the partitions that answered"}.
+            </p>
           ) : (
             <p>
               <b>{plural(count, "job")}</b> will wait for a worker again, with the attempt count
