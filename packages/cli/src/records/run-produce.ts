@@ -1,6 +1,7 @@
 import { stat } from "node:fs/promises";
 import { CodedError, encodeUtf8, machineClock } from "@stratalog/base";
 import type { ProducerRecord, Stratalog } from "@stratalog/client";
+import { isErasureRecord } from "@stratalog/record-batch";
 import { useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { whenAborted } from "../shared/when-aborted.ts";
@@ -16,6 +17,7 @@ import { CopyChecks } from "./copy-checks.ts";
 import type { InputHeaders, InputRecord } from "./input-record.ts";
 import { LineSet } from "../shared/line-set.ts";
 import { LoadOrder } from "./load-order.ts";
+import { MarkCheck } from "./mark-check.ts";
 import type { ProduceCommandOptions } from "./produce-options.ts";
 import { idOfLine } from "./record-id.ts";
 import { RecordPlacement } from "./record-placement.ts";
@@ -86,6 +88,7 @@ class ProduceRun {
   readonly #sent: SentLines;
   readonly #placement: RecordPlacement;
   readonly #copyChecks: CopyChecks;
+  readonly #marks: MarkCheck;
   readonly #order: LoadOrder;
   /** The next line to read. */
   #next = 1;
@@ -96,8 +99,12 @@ class ProduceRun {
     const { output, signal } = context;
     this.#request = request;
     this.#wanted = options.lines ?? LineSet.all;
+    this.#marks = new MarkCheck(client, topic, signal);
     this.#sent = new SentLines(client.producer({ compression: options.compression }), {
-      onPlace: request.onPlace,
+      onPlace: (partition, offset) => {
+        this.#marks.onStored(partition, offset);
+        request.onPlace?.(partition, offset);
+      },
       batchPerTimestamp: options.keepTimeOrder === true,
     });
     this.#order = new LoadOrder((text) => output.note(`strata: ${text}`));
@@ -194,7 +201,8 @@ class ProduceRun {
           if (checked !== undefined) await checked;
           const timed = this.#checkTime(line, sent);
           if (timed !== undefined) await timed;
-          this.#sent.send(line, sent);
+          if (!isErasureRecord(sent)) this.#sent.send(line, sent);
+          else if (!(await this.#sendMark(line, sent))) return;
           const backpressure = this.#sent.backpressure();
           if (backpressure !== undefined) await backpressure;
         }
@@ -203,6 +211,17 @@ class ProduceRun {
         this.#next = line + lineCount;
       }
     }
+  }
+
+  /** Resolves to false if an earlier line has failed meanwhile. */
+  async #sendMark(line: number, record: LineRecord): Promise<boolean> {
+    const { key, id, timestamp } = record;
+    const mark = { key: key as Uint8Array, id, timestampMs: timestamp?.getTime() };
+    const verdict = await this.#marks.check(mark, line, () => this.#sent.settled());
+    if (this.#sent.failure !== undefined) return false;
+    if (verdict === "duplicate") this.#sent.skipDuplicate();
+    else this.#sent.send(line, record);
+    return true;
   }
 
   /** A record with an id of its own is deduplicated, whatever its headers say. */

@@ -89,6 +89,12 @@ export class SentLines {
     }
   }
 
+  /** Counts a line that is not sent, because the topic has its message id. */
+  skipDuplicate(): void {
+    this.#storedCount++;
+    this.#duplicateCount++;
+  }
+
   /**
    * Returns nothing while there is room for another line, else a promise that resolves when there
    * is.

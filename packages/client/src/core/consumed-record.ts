@@ -7,6 +7,7 @@ import { showAs } from "./inspect.ts";
 import { isPromiseLike } from "./serdes/json-form.ts";
 import type { Origin } from "./origin.ts";
 import { toPublicOffset } from "./public-offset.ts";
+import { noteReadMark } from "./read-marks.ts";
 import { bytesTransferred } from "./transferred-bytes.ts";
 import { serdeFor } from "./serdes/per-record.ts";
 import { mayKeepBytes, parseJson, type Deserializer, withoutSchemaId } from "./serdes/serde.ts";
@@ -109,6 +110,7 @@ export class ConsumedRecord<Key = Uint8Array, Value = Uint8Array, Null extends n
   /** The record's headers, in order. A name may occur more than once. */
   get headers(): readonly RecordHeader[] {
     if (typeof this.#headers === "number") this.#headers = this.#decodeHeaders();
+    if (this.#valueLength < 0) noteReadMark(this.#headers);
     return this.#headers;
   }
 

@@ -5,6 +5,7 @@ import type { KnownTopic } from "../connection/core/metadata-cache.ts";
 import type { OpenBatch, Recipient } from "./core/open-batch.ts";
 import type { PartitionQueue } from "./core/partition-queue.ts";
 import type { Cluster } from "../connection/cluster.ts";
+import { forwardedMark } from "../core/read-marks.ts";
 import { BatchResults } from "./batch-results.ts";
 import type { BatchSends } from "./batch-sends.ts";
 import type { BufferMemory } from "./buffer-memory.ts";
@@ -85,6 +86,7 @@ export class BatchFiller {
     input: EncodedRecord,
     recipient: Recipient,
   ): void {
+    refuseReadMark(known, input);
     if (known.hasIdWindow) return this.#appendInWindow(queue, known, input, recipient);
     this.#append(queue, known, input, recipient);
   }
@@ -96,6 +98,7 @@ export class BatchFiller {
     call: AtomicCall,
     outcome: AppendListener,
   ): void {
+    for (const input of inputs) refuseReadMark(known, input);
     const records = inputs.map((input) => this.#withoutForwardedId(known, input));
     if (call.condition.offset === undefined)
       return this.#appendToKeys(known, records, call, outcome);
@@ -229,4 +232,10 @@ export class BatchFiller {
 /** Whether a record has the header of a message id, but no id of its own. */
 function hasOnlyIdHeader({ id, headers }: EncodedRecord): boolean {
   return id === null && headers?.some(({ key }) => key === MESSAGE_ID_HEADER) === true;
+}
+
+/** Without a key index a mark is a plain tombstone, so copies to such topics go on. */
+function refuseReadMark(known: KnownTopic, { hasReadMark, key, value }: EncodedRecord): void {
+  if (hasReadMark !== true || known.keyIndex === "off") return;
+  if (key !== null && value === null) throw forwardedMark(known.name);
 }

@@ -10,6 +10,7 @@ import {
 } from "@stratalog/record-batch";
 import { withBufferValues } from "../runtime/as-buffer.ts";
 import { hidesContent } from "../core/serdes/json-form.ts";
+import { isReadMark, noteReadMark } from "../core/read-marks.ts";
 import { isReadRecord } from "../core/read-record.ts";
 import { fromPublicTime, invalidTime } from "../core/public-time.ts";
 import { checkKey, type Serializer } from "../core/serdes/serde.ts";
@@ -79,6 +80,8 @@ export interface RecordEncoding<Key, Value> {
 export interface EncodedRecord extends RecordInput {
   readonly id: Uint8Array | null;
   readonly keepsIdHeader: boolean;
+  /** Whether it has the erasure header of a record that was read. */
+  readonly hasReadMark?: boolean;
 }
 
 /** An encoded record, which the next one overwrites. */
@@ -95,6 +98,7 @@ export function emptyInput(): ReusedInput {
     headers: NO_HEADERS,
     id: null,
     keepsIdHeader: false,
+    hasReadMark: false,
   };
 }
 
@@ -136,8 +140,10 @@ export function encodeRecord<Key, Value>(
   const headers = id === null ? own : withMessageId(own, id);
   if (headers.length > RECORD_HEADERS_MAX) throw tooManyHeaders();
   const keepsIdHeader = Boolean(record.keepIdHeader);
+  const hasReadMark = own.some(isReadMark);
   if (key instanceof Promise || value instanceof Promise) {
-    return handled(whenSerialized([key, value], { timestampMs, headers, id, keepsIdHeader }));
+    const others = { timestampMs, headers, id, keepsIdHeader, hasReadMark };
+    return handled(whenSerialized([key, value], others));
   }
   checkSize(key, value);
   // The input is written last: a serde or a getter may have sent another record through it.
@@ -147,6 +153,7 @@ export function encodeRecord<Key, Value>(
   input.headers = headers;
   input.id = id;
   input.keepsIdHeader = keepsIdHeader;
+  input.hasReadMark = hasReadMark;
   return undefined;
 }
 
@@ -236,7 +243,7 @@ export function copyWith<Given extends object>(given: Given, changes: object): G
 
 /** A copy of the record that shares no memory with it. */
 export function copyRecord(input: ReusedInput): EncodedRecord {
-  const { key, value, timestampMs, headers, id, keepsIdHeader } = input;
+  const { key, value, timestampMs, headers, id, keepsIdHeader, hasReadMark } = input;
   const own = headers.map((header) => ({ key: header.key, value: copyBytes(header.value) }));
   return {
     key: copyBytes(key),
@@ -245,6 +252,7 @@ export function copyRecord(input: ReusedInput): EncodedRecord {
     headers: own,
     id,
     keepsIdHeader,
+    hasReadMark,
   };
 }
 
@@ -315,8 +323,8 @@ function checkHeaders(headers: HeadersInput): void {
 /** Headers with their values as bytes. Throws INVALID_REQUEST. */
 export function encodeHeaders(headers: HeadersInput): readonly RecordHeader[] {
   checkHeaders(headers);
-  if (isHeaderList(headers)) return headers.map(({ key, value }) => encodeHeader(key, value));
-  return Object.entries(headers).map(([key, value]) => encodeHeader(key, value));
+  if (isHeaderList(headers)) return headers.map(encodeHeader);
+  return Object.entries(headers).map(([key, value]) => encodeHeader({ key, value }));
 }
 
 /** Brokers do not decode records, so they would store one that stops every reader. */
@@ -327,9 +335,15 @@ function tooManyHeaders(): CodedError {
   );
 }
 
-function encodeHeader(key: string, value: HeaderValue): RecordHeader {
+function encodeHeader(given: { readonly key: string; readonly value: HeaderValue }): RecordHeader {
+  const { key, value } = given;
   const bytes = typeof value === "string" ? encodeUtf8(value) : bytesOrNull(value);
-  if (typeof key === "string" && bytes !== undefined) return { key, value: bytes };
+  if (typeof key === "string" && bytes !== undefined) {
+    const header = { key, value: bytes };
+    // A stream encodes its headers before its producer does.
+    if (isReadMark(given)) noteReadMark([header]);
+    return header;
+  }
   throw new CodedError(
     "INVALID_REQUEST",
     `header ${String(key)} is ${typeof value}: pass a string, bytes or null`,

@@ -16,7 +16,8 @@ export function asErasureMark<Value>(
   tombstone: RecordContent<Uint8Array, Value>,
 ): RecordContent<Uint8Array, Value> {
   const header = { key: ERASE_HEADER, value: new Uint8Array() };
-  return { ...tombstone, headers: [...encodeHeaders(tombstone.headers ?? []), header] };
+  const own = encodeHeaders(tombstone.headers ?? []).filter(({ key }) => key !== ERASE_HEADER);
+  return { ...tombstone, headers: [...own, header] };
 }
 
 /**

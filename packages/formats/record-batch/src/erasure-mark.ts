@@ -10,3 +10,13 @@ const ERASE_NAME = encodeUtf8(ERASE_HEADER);
 export function isErasureMark(cursor: RecordCursor): boolean {
   return cursor.valueLength < 0 && cursor.keyLength >= 0 && cursor.header(ERASE_NAME) !== undefined;
 }
+
+/** The same for a decoded record. */
+export function isErasureRecord(record: {
+  readonly key?: unknown;
+  readonly value: unknown;
+  readonly headers: readonly { readonly key: string }[];
+}): boolean {
+  const { key = null, value, headers } = record;
+  return value === null && key !== null && headers.some((header) => header.key === ERASE_HEADER);
+}

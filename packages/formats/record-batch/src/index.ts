@@ -69,7 +69,7 @@ export {
 } from "./job-headers.ts";
 export { type AbortedRange, firstOffsetInRanges, isInRanges } from "./core/aborted-range.ts";
 export { murmur2, partitionOfHash, partitionOfKey } from "./core/key-partition.ts";
-export { ERASE_HEADER, isErasureMark } from "./erasure-mark.ts";
+export { ERASE_HEADER, isErasureMark, isErasureRecord } from "./erasure-mark.ts";
 export { MESSAGE_ID_BYTES_MAX, MESSAGE_ID_HEADER, withMessageId } from "./message-id.ts";
 export { lz4Decoder, snappyDecoder } from "./core/lz-decoders.ts";
 export { batchPiecesOf, type PieceBase, pickFromPiece } from "./core/batch-pieces.ts";

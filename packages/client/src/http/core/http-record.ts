@@ -1,4 +1,5 @@
 import { CodedError, decodeBase64, decodeUtf8, encodeUtf8 } from "@stratalog/base";
+import { noteReadMark } from "../../core/read-marks.ts";
 import { parseJson, withoutSchemaId } from "../../core/serdes/serde.ts";
 
 /** A record as the gateway writes it with `format=text`. */
@@ -47,10 +48,12 @@ export class HttpRecord {
 
   /** The record's headers, in order. A name may occur more than once. */
   get headers(): readonly { readonly key: string; readonly value: Uint8Array | null }[] {
-    return this.#answer.headers.map(({ key, value, base64 }) => ({
+    const headers = this.#answer.headers.map(({ key, value, base64 }) => ({
       key,
       value: bytesOf(value, base64),
     }));
+    noteReadMark(headers);
+    return headers;
   }
 
   /** Returns the key as a UTF-8 string, or null if the record has no key. */
