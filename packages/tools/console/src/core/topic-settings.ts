@@ -50,6 +50,10 @@ export function hasIdWindow({ config }: TopicDescription): boolean {
   return config.some(({ name, value }) => name === "message.id.window.ms" && Number(value) !== 0);
 }
 
+export function hasErasure({ config }: TopicDescription): boolean {
+  return config.some(({ name, value }) => name === "erasure.ms" && Number(value) > 0);
+}
+
 export function hasKeyIndex({ keyIndex }: TopicDescription): boolean {
   return keyIndex === "KEY_INDEX_STATE_READY" || keyIndex === "KEY_INDEX_STATE_BUILDING";
 }

@@ -1,5 +1,6 @@
-import { encodeBase64 } from "@stratalog/base";
+import { CodedError, encodeBase64 } from "@stratalog/base";
 import { partitionOfKey } from "@stratalog/client";
+import { ERASE_HEADER, isErasureRecord } from "@stratalog/record-batch";
 import { browserClock } from "../browser/browser-time.ts";
 import type { RecordParts } from "../core/record-export.ts";
 import type { PlaceInTopic } from "../core/record-row.ts";
@@ -21,6 +22,13 @@ export async function sendOneRecord(
   record: RecordParts,
   chosen?: number,
 ): Promise<PlaceInTopic> {
+  // A topic without erasure is no exception: the mark would take effect if that were turned on.
+  if (isErasureRecord(record)) {
+    const message =
+      `a null value with the header ${ERASE_HEADER} would erase all records of its key for good. ` +
+      "Remove the header, or use strata stream delete --erase if you mean that";
+    throw new CodedError("INVALID_REQUEST", message);
+  }
   const count = (await callApi("describeTopic", { name: topic })).topic?.partitions.length ?? 1;
   const partition =
     chosen ??

@@ -20,7 +20,10 @@ export function CopyWarnings(props: { topic: string; record: RecordParts; repeat
       )}
       {hasKeyIndex(topic) && repeatsKey && record.key !== null && (
         <Callout tone="warn">
-          This topic has a key index, so the copy is stored as a second event of its key.
+          This topic has a key index, so the copy{" "}
+          {record.value === null
+            ? "deletes its entity, also if that has newer events."
+            : "is stored as a second event of its key."}
         </Callout>
       )}
     </>

@@ -1,6 +1,7 @@
 import { encodeUtf8, formatBytes } from "@stratalog/base";
 import { readDeadLetter } from "@stratalog/client";
 import type { TopicDescription } from "@stratalog/protocol";
+import { isErasureRecord } from "@stratalog/record-batch";
 import { useMemo } from "preact/hooks";
 import { linkTo, parameter, setParameters } from "../../browser/route.ts";
 import { useShortcuts } from "../../browser/shortcuts.ts";
@@ -12,6 +13,7 @@ import { Button } from "../../components/controls.tsx";
 import { openDialog } from "../../components/dialog.tsx";
 import { Callout, EmptyState } from "../../components/notes.tsx";
 import { PreviewText } from "../../components/texts.tsx";
+import { MarkNotice } from "./erasure-note.tsx";
 import { FilterBar, queryInRoute, RangeControls, useTyped } from "./query-controls.tsx";
 import { RecordBrowser } from "./record-browser.tsx";
 import type { RecordColumn } from "./record-list.tsx";
@@ -95,6 +97,7 @@ export function RecordsTab({
 
 function RecordActions(props: { topic: string; record: PlacedRecord; onSent: () => void }) {
   const { topic, record } = props;
+  if (isErasureRecord(record)) return <MarkNotice topic={topic} />;
   return (
     <>
       {readDeadLetter(record.headers) === undefined ? (

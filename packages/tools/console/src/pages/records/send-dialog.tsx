@@ -1,4 +1,4 @@
-import { encodeUtf8, formatBytes } from "@stratalog/base";
+import { CodedError, encodeUtf8, formatBytes } from "@stratalog/base";
 import type { RecordHeader } from "@stratalog/record-batch";
 import { useState } from "preact/hooks";
 import { unframed, plainText } from "../../core/byte-content.ts";
@@ -60,21 +60,26 @@ export function SendAgainDialog(props: SendProps & { record: PlacedRecord }) {
  */
 export function SendDialog(props: SendProps & { record?: RecordParts & { partition: number } }) {
   const { record: original } = props;
-  const [record, setRecord] = useState<RecordParts>(
-    original ?? { key: null, value: NO_BYTES, headers: [] },
-  );
+  const [parts, setParts] = useState({
+    key: original?.key ?? null,
+    value: original?.value ?? NO_BYTES,
+    headers: original?.headers ?? [],
+  });
+  const [isNull, setNull] = useState(original?.value === null);
   const [typed, setTyped] = useState<string>();
-  const { key, value, headers } = record;
+  const { key, headers } = parts;
+  const value = isNull ? null : parts.value;
+  const record = { key, value, headers };
   const isSameKey =
     original !== undefined && hexText(key ?? NO_BYTES) === hexText(original.key ?? NO_BYTES);
   const partition = typed ?? (isSameKey ? String(original.partition) : "");
-  const edit = (change: Partial<RecordParts>): void => setRecord({ ...record, ...change });
+  const edit = (change: Partial<typeof parts>): void => setParts({ ...parts, ...change });
+  const submit = async (): Promise<void> => {
+    const sent = { ...record, headers: namedHeaders(headers, original?.headers ?? []) };
+    await send(props, sent, partition === "" ? undefined : Number(partition));
+  };
   return (
-    <FormDialog
-      title={`Send a record to ${props.topic}`}
-      verb="Send"
-      submit={() => send(props, record, partition === "" ? undefined : Number(partition))}
-    >
+    <FormDialog title={`Send a record to ${props.topic}`} verb="Send" submit={submit}>
       <div class="fields">
         <BytesField
           label="Key"
@@ -114,17 +119,22 @@ export function SendDialog(props: SendProps & { record?: RecordParts & { partiti
           onClick={() => edit({ headers: [...headers, { key: "", value: NO_BYTES }] })}
         />
         <label class="bar">
-          <input
-            type="checkbox"
-            checked={value === null}
-            onChange={() => edit({ value: value === null ? (original?.value ?? NO_BYTES) : null })}
-          />
+          <input type="checkbox" checked={isNull} onChange={() => setNull(!isNull)} />
           Null value (a deletion)
         </label>
       </div>
       <CopyWarnings topic={props.topic} record={record} repeatsKey={isSameKey} />
     </FormDialog>
   );
+}
+
+/** Leaves out blank rows, and refuses a value without a name. A copy keeps its unedited headers. */
+function namedHeaders(rows: readonly RecordHeader[], copied: readonly RecordHeader[]) {
+  const isNamed = (row: RecordHeader): boolean => row.key.trim() !== "" || copied.includes(row);
+  const unnamed = rows.findIndex((row) => !isNamed(row) && (row.value?.length ?? 0) > 0);
+  if (unnamed < 0) return rows.filter(isNamed);
+  const message = `header ${unnamed + 1} has a value but no name: type its name, or remove it`;
+  throw new CodedError("INVALID_REQUEST", message);
 }
 
 function HeaderFields(props: {
