@@ -132,9 +132,8 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     await tab.sees("compaction deletes all but the last record of each key");
     await tab.press("Cancel");
     await tab.go("topics/indexed/history", { key: "ä" });
-    await tab.sees(/Key index ready[^]*1,000 records from the key index[^]*"sign": "€"/);
-    await tab.press("Read later records");
-    await tab.sees("record 1002 of 1002");
+    await tab.sees(/Key index ready[^]*1,002 records from the key index[^]*"sign": "€"/);
+    await tab.sees("record 1,002 of 1,002");
     await tab.go("topics/indexed/history", { keyhex: "00ff" });
     await tab.sees(/2 records from the key index · revision none[^]*Deleted/);
     await send("stray", [

@@ -2,58 +2,56 @@ import { CodedError, decodeBase64, encodeBase64, encodeUtf8, present } from "@st
 import type { TopicDescription } from "@stratalog/protocol";
 import { inWorker } from "../browser/worker-client.ts";
 import { totalOf } from "../core/count-text.ts";
-import { hasSchemaId, type PlacedRecord, payloadBytesOf } from "../core/record-row.ts";
+import { hasSchemaId, type PlacedRecord } from "../core/record-row.ts";
 import { callApi } from "./api.ts";
 import { offsetAnswers, placesOf } from "./offsets.ts";
 
-/** One step of a history ends at either bound. */
-const STEP_RECORDS = 1_000;
-const STEP_BYTES = 16 * 1024 * 1024;
+/** The most that a broker returns in one call. */
+const PAGE_RECORDS = 10_000;
+const PAGE_BYTES = 4 * 1024 * 1024;
 
 const PAGE_ENTITIES = 50;
 /** A search for a rare prefix pauses after so many calls that end inside a partition. */
 const SHORT_ANSWERS_MAX = 20;
 
-/** The oldest records of a key. */
-export interface KeyRecords {
+/** The newest records of a key, oldest first. */
+export interface NewestRecords {
   readonly records: readonly PlacedRecord[];
   /** Undefined when the key has no events, or was deleted. */
-  readonly revision?: number | undefined;
-  /** Undefined when the key has no later record. */
+  readonly revision: number | undefined;
+  /** Undefined when the key has no earlier record. */
   readonly nextOffset: number | undefined;
 }
-
-export const NOTHING_READ: KeyRecords = { records: [], nextOffset: 0 };
 
 export function hasReadyIndex({ keyIndex }: TopicDescription): boolean {
   return keyIndex === "KEY_INDEX_STATE_READY";
 }
 
-/** Adds the next records of a key, by the topic's key index. */
-export async function readKeyOn(
+/** Adds a page of the records before `later`, by the topic's key index. */
+export async function readKeyBack(
   topic: string,
   key: Uint8Array,
-  before: KeyRecords,
-): Promise<KeyRecords> {
-  const added: PlacedRecord[] = [];
-  let { revision, nextOffset } = before;
-  while (
-    nextOffset !== undefined &&
-    added.length < STEP_RECORDS &&
-    totalOf(added, payloadBytesOf) < STEP_BYTES
-  ) {
-    const maxRecords = STEP_RECORDS - added.length;
-    const request = { topic, key: encodeBase64(key), fromOffset: nextOffset, maxRecords };
-    const page = await callApi("read", request);
-    for (const { offset, timestampMs = -1, value, headers } of page.records) {
-      const own = headers.map((header) => ({ key: header.key, value: bytesOf(header.value) }));
-      const { partition } = page;
-      added.push({ partition, offset, timestampMs, key, value: bytesOf(value), headers: own });
-    }
-    ({ revision, nextOffset } = page);
-  }
+  later: NewestRecords | undefined,
+): Promise<NewestRecords> {
+  const { partition, records, revision, nextOffset } = await callApi("read", {
+    topic,
+    key: encodeBase64(key),
+    backwards: true,
+    fromOffset: later?.nextOffset,
+    maxRecords: PAGE_RECORDS,
+    maxBytes: PAGE_BYTES,
+  });
+  const added = records.toReversed().map(({ offset, timestampMs = -1, value, headers }) => {
+    const own = headers.map((header) => ({ key: header.key, value: bytesOf(header.value) }));
+    return { partition, offset, timestampMs, key, value: bytesOf(value), headers: own };
+  });
   const decoded = added.some(hasSchemaId) ? await inWorker("decode", topic, added) : added;
-  return { records: [...before.records, ...decoded], revision, nextOffset };
+  return {
+    records: [...decoded, ...(later?.records ?? [])],
+    // The revision of a later call could name an event that is not among these.
+    revision: later === undefined ? revision : later.revision,
+    nextOffset,
+  };
 }
 
 /** An entity in the list of a topic. */
