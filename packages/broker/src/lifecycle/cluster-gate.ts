@@ -255,7 +255,7 @@ function transactionsGate(
     init: async (request) => open().init(request),
     add: async (request) => open().add(request),
     end: async (request) => open().end(request),
-    abort: async (transactionalId) => open().abort(transactionalId),
+    abort: async (transactionalId, openedAtMs) => open().abort(transactionalId, openedAtMs),
     forget: async (request) => open().forget(request),
     describe: async (transactionalId) => open().describe(transactionalId),
     list: async () => open().list(),
@@ -309,8 +309,8 @@ class CoordinatorGate implements GroupCoordinator {
     return this.#use((coordinator) => coordinator.describeGroup(groupId));
   }
 
-  deleteGroup(groupId: string) {
-    return this.#use((coordinator) => coordinator.deleteGroup(groupId));
+  deleteGroup(...args: Parameters<GroupCoordinator["deleteGroup"]>) {
+    return this.#use((coordinator) => coordinator.deleteGroup(...args));
   }
 
   #use<T>(call: (coordinator: GroupCoordinator) => Promise<T>): Promise<T> {

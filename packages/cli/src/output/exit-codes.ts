@@ -48,6 +48,7 @@ const OF_CODE: Partial<Record<ErrorCode, number>> = {
   LAST_ADMINISTRATOR: EXIT.conflict,
   REASSIGNMENT_IN_PROGRESS: EXIT.conflict,
   GROUP_NOT_EMPTY: EXIT.conflict,
+  STATE_CHANGED: EXIT.conflict,
   WRONG_EXPECTED_OFFSET: EXIT.conflict,
   WRONG_EXPECTED_REVISION: EXIT.conflict,
   MESSAGE_ID_CONFLICT: EXIT.conflict,

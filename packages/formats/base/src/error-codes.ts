@@ -38,6 +38,9 @@ export const ERROR_CODES = {
     "No response arrived in time, or a handler exceeded its timeout.",
   ),
   THROTTLED: again("A quota or limit was reached. Try again a little later."),
+  STATE_CHANGED: no(
+    "The offsets or settings that a change was planned from have changed since. Plan it again.",
+  ),
   CLOSED: no("The client, producer or consumer has been closed."),
   ABORTED: no("The caller's signal aborted the call."),
   INTERNAL: unsure(

@@ -48,7 +48,7 @@ export type {
   JobQuery,
 } from "./queues/job-query.ts";
 export type { ActivityCounts, ActivityWindow, QueueActivity } from "./ports/queue-activity.ts";
-export type { QueueInfo, QueueName, QueueRef } from "./queues/queue-info.ts";
+export { queueIdOf, type QueueInfo, type QueueName, type QueueRef } from "./queues/queue-info.ts";
 export type { PartitionFailure } from "./queues/queue-partitions.ts";
 export type { QueueChanges } from "./queues/queue-changes.ts";
 export type { QueueCreation } from "./queues/queue-service.ts";

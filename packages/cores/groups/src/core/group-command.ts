@@ -86,7 +86,7 @@ export function handleGroupCommand(
     case "store-classic":
       return handleStoreClassic(state, command, context);
     case "delete-group":
-      return handleDeleteGroup(state, command);
+      return handleDeleteGroup(state, command, context);
     case "topics-changed":
       return handleTopicsChanged(state, command, context);
     case "expire-groups":

@@ -43,6 +43,8 @@ export const LEVEL = {
   importedJobs: 11,
   /** A broker stores its witnesses and marks, passes those marks on, and has its start checked. */
   witnessRecords: 11,
+  /** The topic id and the expected settings in the commands that change a topic. */
+  topicConditions: 11,
 } as const;
 
 /** The levels below the base that the migration and the readers of stored data compare with. */

@@ -26,7 +26,7 @@ export function handleTransactionCommand(
     case "time-out":
       return timeOut(state, command);
     case "abort":
-      return abort(state, command.transactionalId);
+      return abort(state, command);
     case "finish":
       return finish(state, command, context);
     case "forget":

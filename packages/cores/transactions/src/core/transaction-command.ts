@@ -40,10 +40,17 @@ export type TransactionCommand =
   | ({ readonly type: "add" } & AddRequest)
   | ({ readonly type: "end" } & EndRequest)
   | ({ readonly type: "time-out" } & TransactionName)
-  | { readonly type: "abort"; readonly transactionalId: string }
+  | ({ readonly type: "abort" } & AbortRequest)
   | ({ readonly type: "finish" } & TransactionName)
   | ({ readonly type: "forget" } & InstanceRequest)
   | { readonly type: "expire" };
+
+/** An operator's abort. */
+export interface AbortRequest {
+  readonly transactionalId: string;
+  /** Spares a transaction that was opened at another time. */
+  readonly openedAtMs?: number | undefined;
+}
 
 /** The answer to a command that was not refused. */
 export interface TransactionResponse {

@@ -85,8 +85,8 @@ export class TransactionDriver {
   }
 
   /** Does what the timeout would, now. Resolves with whether a transaction was open. */
-  async abort(transactionalId: string): Promise<boolean> {
-    const { isStored } = await this.#carryOut({ type: "abort", transactionalId });
+  async abort(transactionalId: string, openedAtMs?: number): Promise<boolean> {
+    const { isStored } = await this.#carryOut({ type: "abort", transactionalId, openedAtMs });
     await this.#awaitParticipants(transactionalId);
     return isStored;
   }

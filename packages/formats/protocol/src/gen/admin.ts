@@ -471,6 +471,8 @@ export interface AddPartitionsRequest {
    * INVALID_PARTITIONS.
    */
   readonly partitionCount: number;
+  /** As in DeleteTopicRequest. Brokers before 0.11.0 ignore it. */
+  readonly topicId: string;
 }
 
 /** The topic with its new partitions. */
@@ -489,6 +491,14 @@ export interface AlterTopicConfigRequest {
   readonly set: readonly ConfigEntry[];
   /** Names to reset to their default; not also in `set`. At most 64. */
   readonly reset: readonly string[];
+  /** As in AddPartitionsRequest. */
+  readonly topicId: string;
+  /**
+   * What the caller last saw of the topic's own settings, with an empty value for one that it has not
+   * set. STATE_CHANGED when one of them differs, unless the request changes nothing. At most 64.
+   * Brokers before 0.11.0 ignore it.
+   */
+  readonly expectedConfig: readonly ConfigEntry[];
 }
 
 /** The topic as changed. */

@@ -321,6 +321,12 @@ export interface CommitOffsetsRequest {
   readonly memberEpoch: number;
   /** The offsets; a partition at most once. 1 to 10,000. All are stored or none. */
   readonly offsets: readonly PartitionOffset[];
+  /**
+   * What the caller last saw of the group's offsets, with -1 for none. STATE_CHANGED when one of them
+   * differs, unless the group has all of `offsets` already. At most 10,000. Brokers before 0.11.0
+   * ignore it.
+   */
+  readonly expectedOffsets: readonly PartitionOffset[];
 }
 
 /** The offsets are stored. */
@@ -438,6 +444,8 @@ export interface GroupMember {
 export interface DeleteGroupRequest {
   /** Name of the group; GROUP_NOT_FOUND when there is none. */
   readonly groupId: string;
+  /** As in CommitOffsetsRequest. */
+  readonly expectedOffsets: readonly PartitionOffset[];
 }
 
 /** The group was deleted. */

@@ -611,6 +611,11 @@ export interface AlterQueueRequest {
   readonly topic: string;
   /** What to change. */
   readonly settings: QueueChanges | null;
+  /**
+   * The id from QueueDescription; QUEUE_NOT_FOUND when the queue of that name has another. Empty: not
+   * checked. Brokers before 0.11.0 ignore it.
+   */
+  readonly queueId: string;
 }
 
 /** The queue as changed. */
@@ -881,6 +886,8 @@ export interface ReviveJobsRequest {
   readonly maxJobs?: number;
   /** Only counts them. Default false. */
   readonly dryRun: boolean;
+  /** As in AlterQueueRequest. */
+  readonly queueId: string;
 }
 
 /** The outcome of a revival. */
@@ -921,6 +928,8 @@ export interface CancelJobRequest {
   readonly topic: string;
   /** The job. */
   readonly job: JobPlace | null;
+  /** As in AlterQueueRequest. */
+  readonly queueId: string;
 }
 
 /** The outcome of a cancellation. */
@@ -949,6 +958,8 @@ export interface CancelJobsRequest {
   readonly abort: boolean;
   /** Only tells the outcome. Default false. */
   readonly dryRun: boolean;
+  /** As in AlterQueueRequest. */
+  readonly queueId: string;
 }
 
 /** The outcome of a cancellation. */

@@ -82,6 +82,8 @@ export interface DeleteScheduleRequest {
   readonly name: string;
   /** Checks the request without changing anything. */
   readonly dryRun: boolean;
+  /** As in AlterQueueRequest. */
+  readonly queueId: string;
 }
 
 /** The result of DeleteSchedule. */

@@ -218,6 +218,11 @@ export interface DescribeTransactionResponse {
 export interface AbortTransactionRequest {
   /** The transactional id; TRANSACTION_NOT_FOUND when there is none. */
   readonly transactionalId: string;
+  /**
+   * Aborts only the transaction with this opened_at_ms of TransactionSummary, and no later one.
+   * Absent: whichever is open. Brokers before 0.11.0 ignore it.
+   */
+  readonly openedAtMs?: number;
 }
 
 /** Nothing of the id is open any more. */

@@ -160,7 +160,7 @@ export class GroupCoordinators implements GroupCoordinator {
     };
   }
 
-  async deleteGroup(groupId: string): Promise<void> {
+  async deleteGroup(groupId: string, expected: readonly GroupOffset[] = []): Promise<void> {
     const id = groupId as GroupId;
     await this.#host.ask(id, (replica) => {
       // Members that wait for their first generation are not stored.
@@ -169,7 +169,7 @@ export class GroupCoordinators implements GroupCoordinator {
         const message = `group ${groupId} has ${waiting} members; stop them first`;
         throw new CodedError("GROUP_NOT_EMPTY", message);
       }
-      return replica.machine.submit({ type: "delete-group", groupId: id });
+      return replica.machine.submit({ type: "delete-group", groupId: id, expected });
     });
   }
 

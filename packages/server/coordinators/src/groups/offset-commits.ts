@@ -26,12 +26,13 @@ type Store = (offsets: readonly GroupOffset[]) => Promise<OffsetRefusalCode | un
 
 /** Commits all offsets of a request, or none. */
 export async function commitAll(replica: GroupsPartition, request: CommitRequest): Promise<void> {
-  const { member, offsets, transaction } = request;
+  const { member, offsets, expected, transaction } = request;
   const groupId = request.groupId as GroupId;
   const command = {
     type: "commit-offsets" as const,
     groupId,
     offsets,
+    ...(expected && { expected }),
     ...(member === undefined
       ? {}
       : { member: { ...member, memberId: member.memberId.toLowerCase() as MemberId } }),

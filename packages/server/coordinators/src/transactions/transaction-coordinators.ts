@@ -73,8 +73,8 @@ export class TransactionCoordinators implements TransactionCoordinator {
     return this.#call(request.transactionalId, (driver) => driver.end(request));
   }
 
-  abort(transactionalId: string): Promise<boolean> {
-    return this.#call(transactionalId, (driver) => driver.abort(transactionalId));
+  abort(transactionalId: string, openedAtMs?: number): Promise<boolean> {
+    return this.#call(transactionalId, (driver) => driver.abort(transactionalId, openedAtMs));
   }
 
   forget(request: RequestOf<"forget">): Promise<void> {

@@ -77,6 +77,7 @@ export class GroupService {
     for (const topic of new Set(commit.offsets.map((offset) => offset.topic))) {
       this.#access.demand(principal, "fetch", topic);
     }
+    this.#demandVisible(commit.expected, principal);
     await this.#coordinator.commitOffsets(commit);
   }
 
@@ -119,9 +120,14 @@ export class GroupService {
     return { ...withTopics(group, isVisible), hasHiddenTopics };
   }
 
-  async delete(groupId: string, { principal }: Pick<Call, "principal">): Promise<void> {
+  async delete(
+    groupId: string,
+    { principal }: Pick<Call, "principal">,
+    expected?: readonly GroupOffset[],
+  ): Promise<void> {
     this.#check(groupId, "deleteGroup", principal);
-    await this.#coordinator.deleteGroup(groupId);
+    this.#demandVisible(expected, principal);
+    await this.#coordinator.deleteGroup(groupId, expected);
   }
 
   /** Deletes offsets of one topic, all or none, and returns them. No `partitions` means all. */
@@ -156,6 +162,13 @@ export class GroupService {
     }
     if (partitions.length > 0) return [...new Set(partitions)].sort((a, b) => a - b);
     return Array.from({ length: count }, (_, partition) => partition);
+  }
+
+  /** The refusal of an expected offset names the committed one. */
+  #demandVisible(expected: readonly GroupOffset[] | undefined, principal: Principal): void {
+    for (const topic of new Set(expected?.map((offset) => offset.topic))) {
+      this.#access.demand(principal, "describeTopic", topic);
+    }
   }
 
   #check(groupId: string, operation: Operation, principal: Principal): void {

@@ -141,6 +141,8 @@ export interface CommitRequest {
   /** Undefined: partitions assigned manually. */
   readonly member?: { readonly memberId: string; readonly memberEpoch: number };
   readonly offsets: readonly GroupOffset[];
+  /** The offsets that the group must have, with −1 for none. Otherwise STATE_CHANGED. */
+  readonly expected?: readonly GroupOffset[];
   /** The offsets count only if this transaction commits. The group must have been added to it. */
   readonly transaction?: TransactionWriter;
 }
@@ -184,7 +186,7 @@ export interface GroupCoordinator {
   /** Rejects with GROUP_NOT_FOUND. */
   describeGroup(groupId: string): Promise<GroupDetails>;
   /** Rejects with GROUP_NOT_FOUND or GROUP_NOT_EMPTY. */
-  deleteGroup(groupId: string): Promise<void>;
+  deleteGroup(groupId: string, expected?: readonly GroupOffset[]): Promise<void>;
   /**
    * Groups for Kafka's clients, which poll. Reading this property throws COORDINATOR_NOT_AVAILABLE
    * until the broker has entered its cluster.

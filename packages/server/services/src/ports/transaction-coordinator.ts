@@ -80,8 +80,11 @@ export interface TransactionCoordinator {
    * `raisesEpoch` it resolves with the caller's next instance, unless that was fenced since.
    */
   end(request: WriterEnd): Promise<TransactionWriter | undefined>;
-  /** Does what the timeout would, now. Resolves with whether a transaction was open. */
-  abort(transactionalId: string): Promise<boolean>;
+  /**
+   * Does what the timeout would, now. Resolves with whether a transaction was open. With
+   * `openedAtMs`, one that was opened at another time does not count.
+   */
+  abort(transactionalId: string, openedAtMs?: number): Promise<boolean>;
   /** Forgets an idle id whose producer has closed. */
   forget(request: WriterRequest): Promise<void>;
   describe(transactionalId: string): Promise<TransactionDetails>;

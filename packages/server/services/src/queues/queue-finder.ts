@@ -9,7 +9,7 @@ import { checkCurrent } from "../cluster/metadata-wait.ts";
 import type { ClusterMetadata } from "../ports/cluster.ts";
 import type { ReplicaLookup } from "../ports/replica-lookup.ts";
 import { absentReplica } from "../topics/partition-finder.ts";
-import type { QueueName, QueueRef } from "./queue-info.ts";
+import { queueIdOf, type QueueName, type QueueRef } from "./queue-info.ts";
 
 /** An operation on a queue needs its right on the group of that name, and this one on the topic. */
 const ON_TOPIC = {
@@ -70,7 +70,17 @@ export class QueueFinder {
     if (topic !== "") this.#access.demand(principal, ON_TOPIC[operation], topic);
     const found = this.find(wanted) ?? this.#refuseUnknown(name, topic, principal);
     if (topic === "") this.#access.demand(principal, ON_TOPIC[operation], found.topic.name);
-    return found;
+    return this.meant(wanted, found);
+  }
+
+  /** Returns the queue that was found by a name, unless the caller means an earlier one. */
+  meant({ name, id = "" }: QueueName, found: PlacedQueue): PlacedQueue {
+    const { topic, queue } = found;
+    if (id === "" || id === queueIdOf({ topicId: topic.topicId, number: queue.number }))
+      return found;
+    const details = { queue: shownName(name) };
+    const message = `queue ${details.queue} was deleted and created again`;
+    throw new CodedError("QUEUE_NOT_FOUND", message, { details });
   }
 
   /** Undefined for a name that is unknown or ambiguous. Checks no rights. */

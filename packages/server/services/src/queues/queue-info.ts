@@ -5,6 +5,8 @@ export interface QueueName {
   readonly name: string;
   /** Absent or empty: the queue that was created under this name, or else the only one that has it. */
   readonly topic?: string | undefined;
+  /** Tells the caller's queue from a later one of the same name. Absent or empty: either. */
+  readonly id?: string | undefined;
 }
 
 /** One queue for as long as it exists. A later queue of the same name is another. */
@@ -23,6 +25,11 @@ export interface QueueInfo extends QueueRef, QueueSettings {
   readonly from: "earliest" | "latest";
   /** The topic's `remove.done`. */
   readonly removesDone: boolean;
+}
+
+/** The id that tells a queue from earlier ones of its name. */
+export function queueIdOf({ topicId, number }: Pick<QueueRef, "topicId" | "number">): string {
+  return `${topicId}/${number}`;
 }
 
 /** What clients see of a queue's metadata. */

@@ -186,7 +186,8 @@ export class QueueService {
   info(name: QueueName, { principal }: Pick<Call, "principal">): QueueInfo {
     const { access, finder } = this.#options;
     const found = finder.find(name);
-    if (found && access.allows(principal, "produce", found.topic.name)) return queueInfo(found);
+    if (found && access.allows(principal, "produce", found.topic.name))
+      return queueInfo(finder.meant(name, found));
     return queueInfo(finder.named(name, "describeQueue", principal));
   }
 

@@ -2,8 +2,8 @@ import { CodedError } from "@stratalog/base";
 import { type EndedRange, type JobRange, WAIT_JOBS_MAX } from "@stratalog/queues";
 import { ANSWER_SHARE, type Call } from "../call.ts";
 import { partitionOutOfRange } from "../topics/partition-finder.ts";
-import { deletedQueue, type QueueFinder } from "./queue-finder.ts";
-import { queueInfo, type QueueName, type QueueRef } from "./queue-info.ts";
+import type { QueueFinder } from "./queue-finder.ts";
+import { queueInfo, type QueueName } from "./queue-info.ts";
 import { QueuePartitions, type QueuePartitionsOptions } from "./queue-partitions.ts";
 import { checkWhole } from "./work-request.ts";
 
@@ -24,8 +24,6 @@ export interface OutcomeQuery {
   readonly maxWaitMs: number;
   /** A call ends the wait of an earlier one with the same id. */
   readonly waiter?: string | undefined;
-  /** Tells the caller's queue from a later one of the same name. */
-  readonly isMeant?: (queue: QueueRef) => boolean;
 }
 
 export interface OutcomeAnswer {
@@ -44,7 +42,6 @@ export async function waitForJobs(
   const { partition, waiter } = query;
   const placed = finder.named(name, "describeQueue", call.principal);
   const queue = queueInfo(placed);
-  if (query.isMeant?.(queue) === false) throw deletedQueue(queue);
   const image = placed.topic.partitions[partition];
   if (image === undefined) throw partitionOutOfRange(placed.topic, partition);
   checkWhole("the length of waiter", waiter?.length ?? 0, 0, WAITER_CHARACTERS_MAX);

@@ -172,7 +172,7 @@ export class ScheduleService {
     const topic = name.topic ?? finder.find(name)?.topic.name;
     const mayAdd = topic !== undefined && access.allows(principal, "produce", topic);
     const found = mayAdd ? finder.find(name) : undefined;
-    return found ?? finder.named(name, "describeQueue", principal);
+    return found ? finder.meant(name, found) : finder.named(name, "describeQueue", principal);
   }
 
   /** Waits for this broker's metadata to reach the query's revision, and then asks the leaders. */

@@ -22,6 +22,7 @@ import { existingTopic } from "./partition-finder.ts";
 import { topicHasRecords } from "./topic-has-records.ts";
 import type { TopicRefusals } from "./topic-refusals.ts";
 import { topicSettings, type TopicSettingDetails } from "./topic-settings.ts";
+import { type TopicConditions, withConditions } from "./with-conditions.ts";
 
 /** Largest number of settings in one request. */
 export const TOPIC_SETTINGS_MAX = 64;
@@ -34,6 +35,7 @@ export interface TopicConfigChange {
   readonly name: string;
   readonly set: TopicConfigOverrides;
   readonly reset: readonly string[];
+  readonly conditions?: TopicConditions;
   /** Checks whether the change is possible, without making it. */
   readonly isDryRun?: boolean;
 }
@@ -176,7 +178,11 @@ export class TopicConfigService {
     if (both !== undefined) {
       throw new CodedError("INVALID_REQUEST", `${both} is both set and reset`);
     }
-    const command = changeCommand(change, this.#options);
+    const command = withConditions(
+      this.#options,
+      changeCommand(change, this.#options),
+      change.conditions,
+    );
     await this.#refuseCompactedEvents(command, call);
     if (isDryRun) return void dryRun(this.#options, command);
     const shown = (): TopicConfigOverrides => topicByName(metadata.image, name)?.config ?? {};

@@ -57,6 +57,7 @@ import type { TopicRefusals } from "./topic-refusals.ts";
 import { topicSettings, type TopicSettingDetails } from "./topic-settings.ts";
 import { topicSizeBytes } from "./topic-size.ts";
 import { describeTopic, isInternal, type TopicDetails } from "./topic-view.ts";
+import { type TopicConditions, withConditions } from "./with-conditions.ts";
 
 /** A deletion waits this long for its topic's size and for its erasures, and then goes ahead. */
 const ANSWER_WAIT_MS = 2_000;
@@ -99,6 +100,7 @@ export interface TopicGrowth {
   readonly name: string;
   readonly partitionCount: number;
   readonly placement?: ReplicaPlacement | undefined;
+  readonly conditions?: Pick<TopicConditions, "topicId">;
   /** Checks whether the topic could grow, without changing it. */
   readonly isDryRun?: boolean;
 }
@@ -361,19 +363,18 @@ export class TopicService {
   }
 
   async #addPartitions(
-    { name, partitionCount, placement, isDryRun = false }: TopicGrowth,
+    { name, partitionCount, placement, conditions, isDryRun = false }: TopicGrowth,
     call: Call,
   ): Promise<GrownTopic> {
     const { access, metadata, controller } = this.#options;
     checkFormed(metadata);
     access.demand(call.principal, "alterTopic", name);
     const deadlineMs = this.#deadlineMs(call);
-    const command = {
-      type: "add-partitions",
-      name,
-      partitionCount,
-      ...(placement && { placement }),
-    } as const;
+    const command = withConditions(
+      this.#options,
+      { type: "add-partitions", name, partitionCount, ...(placement && { placement }) } as const,
+      conditions,
+    );
     await this.#refuseMovedKeys(command, deadlineMs);
     if (isDryRun) {
       const { response, image } = dryRun(this.#options, command);

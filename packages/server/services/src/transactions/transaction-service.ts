@@ -143,8 +143,8 @@ export class TransactionService {
   }
 
   /** Does what the timeout would, now. Resolves with whether a transaction was open. */
-  async abort(id: string, call: Caller): Promise<boolean> {
-    return await this.#coordinator.abort(this.#idFor("endTransaction", id, call));
+  async abort(id: string, call: Caller, openedAtMs?: number): Promise<boolean> {
+    return await this.#coordinator.abort(this.#idFor("endTransaction", id, call), openedAtMs);
   }
 
   async describe(id: string, call: Caller): Promise<TransactionDetails> {

@@ -27,6 +27,7 @@ import { ownsTarget } from "../reconcile.ts";
 import type { GroupRecord, OffsetFields } from "../records.ts";
 import type { TopicShape } from "../topics-view.ts";
 import type { GroupContext, GroupResult } from "./command-result.ts";
+import { type ExpectedOffset, refuseUnexpected } from "./expected-offsets.ts";
 import { findMember, refuseEpoch, refuseFenced, refuseGroupId } from "./find-member.ts";
 
 /** An offset to commit: that of the next record to read; −1 forgets the committed one. */
@@ -57,6 +58,7 @@ export interface CommitOffsets {
   /** Negative offsets are stored like any other. Without this, -1 forgets an offset. */
   readonly keepsNegative?: boolean;
   readonly offsets: readonly OffsetToCommit[];
+  readonly expected?: readonly ExpectedOffset[];
 }
 
 /**
@@ -98,9 +100,21 @@ export function handleCommitOffsets(
     resolved.push({ topicId: topic.topicId, partition, ...one, committedMs: context.nowMs });
   }
   const refusal =
-    refuseCommitter(state, command, resolved, context) ?? refuseWriter(state, transaction);
+    refuseCommitter(state, command, resolved, context) ??
+    refuseWriter(state, transaction) ??
+    refuseOutdated(group, command, context);
   if (refusal !== undefined) return refusal;
   return accept(recordsOfCommit(group, command, resolved, context.nowMs), {});
+}
+
+/** A commit that is repeated after a lost answer finds its own offsets, and must succeed. */
+function refuseOutdated(
+  group: Group | undefined,
+  { offsets, expected = [] }: CommitOffsets,
+  { topics }: GroupContext,
+): Refusal | undefined {
+  const refusal = refuseUnexpected(group, expected, topics);
+  return refusal && refuseUnexpected(group, offsets, topics) && refusal;
 }
 
 function recordsOfCommit(

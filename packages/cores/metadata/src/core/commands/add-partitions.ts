@@ -17,6 +17,8 @@ import { partitionImages } from "./partition-images.ts";
  */
 export const addPartitionsShape = shape.object({
   name: shape.text,
+  /** Refuses a later topic of the same name. */
+  topicId: shape.optional(shape.text),
   /** The new total, larger than the current one. */
   partitionCount: shape.integer(),
   /** For the new partitions only. Absent: the controller chooses the brokers. */
@@ -37,7 +39,7 @@ export function handleAddPartitions(
   context: ControllerContext,
 ): CommandResult<PartitionsAdded> {
   const { name, partitionCount, placement } = command;
-  const topic = changeableTopic(image, name);
+  const topic = changeableTopic(image, name, command.topicId);
   if ("code" in topic) return topic;
   const previousPartitionCount = topic.partitions.length;
   if (partitionCount <= previousPartitionCount || partitionCount > PARTITIONS_PER_TOPIC_MAX) {

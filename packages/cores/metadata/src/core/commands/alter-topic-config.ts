@@ -1,8 +1,8 @@
-import { accept, refuse, shape, type Shaped } from "@stratalog/base";
+import { accept, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
 import { withoutDefaultBackup } from "../archive-topic-config.ts";
 import { inheritedSettings } from "../event-store.ts";
 import { textMapShape } from "../fields.ts";
-import type { MetadataImage } from "../image.ts";
+import type { MetadataImage, TopicImage } from "../image.ts";
 import {
   hasCleanupPolicy,
   isImporting,
@@ -19,6 +19,10 @@ import { refuseErasureChange } from "./erasure-rules.ts";
 /** Sets some of a topic's settings and resets others to their defaults. */
 export const alterTopicConfigShape = shape.object({
   name: shape.text,
+  /** Refuses a later topic of the same name. */
+  topicId: shape.optional(shape.text),
+  /** The values that the topic must have, with "" for a setting that it has not set. */
+  expected: shape.optional(textMapShape),
   set: textMapShape,
   /** Names to reset to their defaults. Names that are not set are ignored. */
   reset: shape.list(shape.text),
@@ -32,7 +36,7 @@ export function handleAlterTopicConfig(
   image: MetadataImage,
   command: AlterTopicConfig,
 ): CommandResult<{ readonly config: TopicConfigOverrides }> {
-  const topic = changeableTopic(image, command.name);
+  const topic = changeableTopic(image, command.name, command.topicId);
   if ("code" in topic) return topic;
   const isRead = command.reset.length === 0 && Object.keys(command.set).length === 0;
   if (isRead) return accept([], { config: topic.config });
@@ -42,6 +46,8 @@ export function handleAlterTopicConfig(
   // The broker that pinned its defaults may not have known of the key index.
   const given = { ...(command.pinned && inheritedSettings(own, command.pinned)), ...own };
   const config = withArchiveDefault(image, given, topic.config);
+  const outdated = refuseUnexpected(topic, command, config);
+  if (outdated !== undefined) return outdated;
   const wrong = refuseConfig(given, topic.replicationFactor);
   // A missing key index is explained better by the rules for changes.
   if (wrong !== undefined && wrong.details?.["name"] !== "index.keys") return wrong;
@@ -66,4 +72,21 @@ export function handleAlterTopicConfig(
   if ("code" in archive) return archive;
   const changed = { type: "topic-config-changed", topicId: topic.topicId, config } as const;
   return accept([...beginKeyIndex(topic, config), ...archive, changed], { config });
+}
+
+/** A command that is repeated after a lost answer changes nothing, and must succeed. */
+function refuseUnexpected(
+  { name, config }: TopicImage,
+  { expected = {} }: AlterTopicConfig,
+  after: TopicConfigOverrides,
+): Refusal | undefined {
+  const own = new Map(Object.entries(config));
+  const changed = Object.keys(expected).find((each) => (own.get(each) ?? "") !== expected[each]);
+  const isRepeat = Object.keys({ ...config, ...after }).every(
+    (each) => config[each] === after[each],
+  );
+  if (changed === undefined || isRepeat) return undefined;
+  const setting = changed.slice(0, 100);
+  const message = `the setting ${setting} of topic ${name} has changed in the meantime, so nothing was done`;
+  return refuse("STATE_CHANGED", message, { topic: name, name: setting });
 }

@@ -12,12 +12,26 @@ export function namedTopic(image: MetadataImage, name: string): TopicImage | Ref
   );
 }
 
+/** Refuses a command that was meant for an earlier topic of the same name. */
+export function refuseOtherTopic(
+  { name, topicId }: TopicImage,
+  meantId: string | undefined,
+): Refusal | undefined {
+  if (meantId === undefined || meantId === topicId) return undefined;
+  const message = `topic ${name} has another id now: ${topicId}. It was deleted and created again`;
+  return refuse("UNKNOWN_TOPIC_OR_PARTITION", message, { topic: name, topicId });
+}
+
 /** Finds the topic that a command changes. Users cannot change internal topics. */
-export function changeableTopic(image: MetadataImage, name: string): TopicImage | Refusal {
+export function changeableTopic(
+  image: MetadataImage,
+  name: string,
+  meantId?: string,
+): TopicImage | Refusal {
   const topic = namedTopic(image, name);
   if ("code" in topic) return topic;
   if (topic.kind !== "clients" || isResultsTopic(name)) {
     return refuse("INVALID_TOPIC", `topic ${name} is internal and cannot be changed`);
   }
-  return topic;
+  return refuseOtherTopic(topic, meantId) ?? topic;
 }

@@ -1,4 +1,4 @@
-import { accept, type Done, refuse, shape, type Shaped } from "@stratalog/base";
+import { accept, type Done, shape, type Shaped } from "@stratalog/base";
 import { DELETED_TOPIC_LIMITS, deletedTopicsNamed } from "../deleted-topics.ts";
 import { LEVEL } from "../feature-level.ts";
 import { counterShape, topicIdShape } from "../fields.ts";
@@ -12,7 +12,7 @@ import type { MetadataRecord } from "../records.ts";
 import { isOrphanedResultsTopic, isResultsTopic, resultsTopicOf } from "../results-topic.ts";
 import { erasureMsOf, topicSetting } from "../topic-config.ts";
 import { noteDeletedArchive } from "./change-archive.ts";
-import { changeableTopic, namedTopic } from "./change-topic.ts";
+import { changeableTopic, namedTopic, refuseOtherTopic } from "./change-topic.ts";
 import type { CommandResult, ControllerContext } from "./command-result.ts";
 import { purgeRecords } from "./purge-topics.ts";
 
@@ -61,12 +61,8 @@ export function handleDeleteTopic(
   const topic = find(image, command.name);
   if ("code" in topic) return topic;
   const { name, topicId, queues = [] } = topic;
-  if (command.topicId !== undefined && command.topicId !== topicId) {
-    return refuse("UNKNOWN_TOPIC_OR_PARTITION", `topic ${name} has another id now: ${topicId}`, {
-      topic: name,
-      topicId,
-    });
-  }
+  const other = refuseOtherTopic(topic, command.topicId);
+  if (other !== undefined) return other;
   const { sizeBytes, erasureDueMs } = command;
   if (command.isFinal === true || !canBeKept(image, topic)) {
     const archive = noteDeletedArchive(topic, erasureDueMs);

@@ -2,6 +2,7 @@ import { refuse } from "@stratalog/base";
 import { EPOCH_MAX } from "../producer-id.ts";
 import type { TransactionRecord } from "../records.ts";
 import {
+  type AbortRequest,
   done,
   type EndRequest,
   type TransactionContext,
@@ -103,9 +104,14 @@ export function timeOut(state: TransactionsState, name: TransactionName): Transa
 }
 
 /** Aborts what an id has open, for an operator. */
-export function abort(state: TransactionsState, transactionalId: string): TransactionDecision {
+export function abort(
+  state: TransactionsState,
+  { transactionalId, openedAtMs }: AbortRequest,
+): TransactionDecision {
   const producer = state.producers.get(transactionalId);
-  return producer === undefined ? unknownId(transactionalId) : interrupt(producer, "operator");
+  if (producer === undefined) return unknownId(transactionalId);
+  const isMeant = openedAtMs === undefined || openedAtMs === producer.sinceMs;
+  return isMeant ? interrupt(producer, "operator") : done([]);
 }
 
 /** Notes that every participant has ended a transaction. */

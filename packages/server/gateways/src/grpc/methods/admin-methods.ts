@@ -117,8 +117,9 @@ function topicChanges({
     return { restorableUntilMs };
   };
   const grow = async (request: AddPartitionsRequest, call: Call, isDryRun = false) => {
-    const { name, partitionCount } = request;
-    const grown = await topics.addPartitions({ name, partitionCount, isDryRun }, call);
+    const { name, partitionCount, topicId } = request;
+    const guard = topicId !== "" && { conditions: { topicId } };
+    const grown = await topics.addPartitions({ name, partitionCount, isDryRun, ...guard }, call);
     const growth = `from ${grown.previousPartitionCount} to ${partitionCount} partitions`;
     const warning = `${name} ${isDryRun ? "would grow" : "grew"} ${growth}: ${MOVED_KEYS}`;
     return { topic: topicToWire(grown.topic), warning };
@@ -126,7 +127,7 @@ function topicChanges({
   const alter = async (request: AlterTopicConfigRequest, call: Call, isDryRun = false) => {
     const { name, set, reset } = request;
     checkCount(reset, { name: "reset", min: 0, max: TOPIC_SETTINGS_MAX });
-    const change = { name, set: settingsFromWire(set), reset, isDryRun };
+    const change = { name, set: settingsFromWire(set), reset, isDryRun, ...conditionsOf(request) };
     return { topic: topicToWire(await topics.alterConfig(change, call)) };
   };
   return {
@@ -269,6 +270,12 @@ function creationFromWire(request: CreateTopicRequest): TopicCreation {
     config: settingsFromWire(request.config),
     isDryRun: request.validateOnly,
   };
+}
+
+function conditionsOf({ topicId, expectedConfig }: AlterTopicConfigRequest) {
+  if (topicId === "" && expectedConfig.length === 0) return undefined;
+  const expected = settingsFromWire(expectedConfig);
+  return { conditions: { ...(topicId !== "" && { topicId }), expected } };
 }
 
 function settingsFromWire(entries: readonly ConfigEntry[]): TopicConfigOverrides {

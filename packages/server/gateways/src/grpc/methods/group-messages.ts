@@ -149,6 +149,19 @@ export function offsetsFromWire(list: readonly WireOffset[]): readonly GroupOffs
   });
 }
 
+/** Decodes `expected_offsets`, in which -1 stands for none. Undefined if there is no condition. */
+export function expectedOffsetsFromWire(
+  list: readonly WireOffset[],
+): readonly GroupOffset[] | undefined {
+  checkCount(list, { name: "expected_offsets", min: 0, max: OFFSETS_MAX });
+  if (list.length === 0) return undefined;
+  return list.map(({ topic, partition, offset }) => {
+    checkBytes(topic, NAME_BYTES_MAX, "topic");
+    if (offset !== -1) offsetFromWire(offset, "an expected offset");
+    return { topic, partition, offset, metadata: "" };
+  });
+}
+
 /** Encodes a coordinator's message. `left` has no message: the stream ends. */
 export function sessionResponse(
   message: Exclude<CoordinatorMessage, { type: "left" }>,

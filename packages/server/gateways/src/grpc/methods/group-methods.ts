@@ -11,7 +11,7 @@ import type { CommitRequest } from "@stratalog/services";
 import { addressOn } from "../../leader-address.ts";
 import { GroupCall } from "./group-call.ts";
 import { groupDescriptions } from "./group-descriptions.ts";
-import { offsetsFromWire, partitionsFromWire } from "./group-messages.ts";
+import { expectedOffsetsFromWire, offsetsFromWire, partitionsFromWire } from "./group-messages.ts";
 import {
   type MethodEnvironment,
   type OpenStream,
@@ -51,8 +51,8 @@ export function groupMethods(
     describeGroup: unary(async ({ groupId, brief }, call) =>
       descriptionOf(await groups.describe(groupId, call), brief),
     ),
-    deleteGroup: unary(async ({ groupId }, call) => {
-      await groups.delete(groupId, call);
+    deleteGroup: unary(async ({ groupId, expectedOffsets }, call) => {
+      await groups.delete(groupId, call, expectedOffsetsFromWire(expectedOffsets));
       return {};
     }),
     deleteOffsets: unary(async (request, call) => {
@@ -81,9 +81,11 @@ export function commitFromWire(request: CommitOffsetsRequest): CommitRequest {
   const { groupId, memberId } = request;
   checkCount(request.offsets, { name: "offsets", min: 1, max: 10_000 });
   const memberEpoch = epochFromWire(request.memberEpoch, "member_epoch") ?? 0;
+  const expected = expectedOffsetsFromWire(request.expectedOffsets);
   return {
     groupId,
     ...(memberId === "" ? {} : { member: { memberId, memberEpoch } }),
     offsets: offsetsFromWire(request.offsets),
+    ...(expected && { expected }),
   };
 }

@@ -7,7 +7,6 @@ import {
   type RefusedJobs,
 } from "@stratalog/protocol";
 import { type RefusedRange, type Settlement, TAKE_JOBS_MAX } from "@stratalog/queues";
-import type { QueueRef } from "@stratalog/services";
 
 /** The range of `max_wait_ms`. */
 export const MAX_WAIT_MS = { name: "max_wait_ms", absent: 0, min: 0, max: 300_000 };
@@ -24,11 +23,6 @@ const ACTIONS: Readonly<Partial<Record<JobAction, Settlement["action"]>>> = {
   JOB_ACTION_BEGIN: "begin",
   JOB_ACTION_PROGRESS: "progress",
 };
-
-/** The id that tells a queue from earlier ones of its name. */
-export function queueIdOf({ topicId, number }: QueueRef): string {
-  return `${topicId}/${number}`;
-}
 
 /** Throws INVALID_REQUEST for too few or too many, and for one without an action. */
 export function settlementsFromWire(wire: readonly JobSettlement[], min: number): Settlement[] {

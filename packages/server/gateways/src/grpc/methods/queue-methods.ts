@@ -36,9 +36,9 @@ import {
   type QueueCreation,
   type QueueInfo,
   type QueueName,
-  type QueueRef,
+  queueIdOf,
 } from "@stratalog/services";
-import { MAX_WAIT_MS, queueIdOf } from "./job-messages.ts";
+import { MAX_WAIT_MS } from "./job-messages.ts";
 import { localized, type MethodEnvironment, type ServiceMethods, unary } from "./method.ts";
 import { resultMethods } from "./result-methods.ts";
 import { scheduleMethods } from "./schedule-methods.ts";
@@ -134,7 +134,6 @@ function jobMethods({
         ranges: request.ranges.map(({ offset, count }) => ({ offset, count: count || 1 })),
         maxWaitMs: numberFromWire(request.maxWaitMs, MAX_WAIT_MS),
         waiter: request.waiter || undefined,
-        isMeant: (queue: QueueRef) => ["", queueIdOf(queue)].includes(request.queueId),
       };
       return queues.wait(nameOf(request), query, call);
     }),
@@ -180,8 +179,13 @@ function queueChanges({
   };
 }
 
-function nameOf({ queue, topic }: { readonly queue: string; readonly topic: string }): QueueName {
-  return { name: queue, topic: topic || undefined };
+function nameOf(request: {
+  readonly queue: string;
+  readonly topic: string;
+  readonly queueId?: string;
+}): QueueName {
+  const { queue, topic, queueId: id } = request;
+  return { name: queue, topic: topic || undefined, ...(id && { id }) };
 }
 
 function creationOf(request: CreateQueueRequest): QueueCreation {

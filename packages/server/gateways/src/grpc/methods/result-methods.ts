@@ -1,4 +1,3 @@
-import { CodedError } from "@stratalog/base";
 import {
   type CompletedJob,
   type Contract,
@@ -7,7 +6,6 @@ import {
   offsetFromWire,
 } from "@stratalog/protocol";
 import type { ResultEntry } from "@stratalog/services";
-import { queueIdOf } from "./job-messages.ts";
 import { type MethodEnvironment, type ServiceMethods, unary } from "./method.ts";
 
 const LISTED_JOBS = { name: "max_jobs", absent: 100, min: 1, max: 1_000 };
@@ -20,10 +18,8 @@ export function resultMethods({ services: { queues, results } }: MethodEnvironme
     getJobResult: unary(async ({ queue: name, topic, partition, offset, queueId }, call) => {
       const job = { partition, offset: offsetFromWire(offset, "offset") };
       const { isDone, entry } = await results.get({ name, topic }, job, call);
-      if (queueId !== "" && queueId !== queueIdOf(queues.info({ name, topic }, call))) {
-        const message = `queue ${name} was deleted and created again`;
-        throw new CodedError("QUEUE_NOT_FOUND", message, { details: { queue: name } });
-      }
+      // The queue may have been created again during the read, so its id is checked afterwards.
+      if (queueId !== "") queues.info({ name, topic, id: queueId }, call);
       return { isDone, job: entry && completedToWire(entry) };
     }),
     listJobResults: unary(async ({ queue: name, topic, maxJobs, before }, call) => {

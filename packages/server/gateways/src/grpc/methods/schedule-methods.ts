@@ -34,7 +34,7 @@ export function scheduleMethods(
       };
     }),
     deleteSchedule: unary(async (request, call) => {
-      const queue = { name: request.queue, topic: request.topic || undefined };
+      const queue = { name: request.queue, topic: request.topic || undefined, id: request.queueId };
       const change = { ...call, isDryRun: request.dryRun };
       return { existed: await schedules.remove(queue, request.name, change) };
     }),

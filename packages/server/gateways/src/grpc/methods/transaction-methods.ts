@@ -82,8 +82,8 @@ export function transactionMethods(
       const details = await transactions.describe(transactionalId, call);
       return { transaction: summaryOf(details, coordinatorId), partitions: details.partitions };
     }),
-    abortTransaction: unary(async ({ transactionalId }, call) => ({
-      aborted: await transactions.abort(transactionalId, call),
+    abortTransaction: unary(async ({ transactionalId, openedAtMs }, call) => ({
+      aborted: await transactions.abort(transactionalId, call, openedAtMs),
     })),
   };
 }

@@ -1,4 +1,3 @@
-import { CodedError } from "@stratalog/base";
 import {
   type Input,
   invalidRequest,
@@ -14,7 +13,6 @@ import type { WorkNews, WorkSession } from "@stratalog/services";
 import {
   MAX_JOBS,
   MAX_WAIT_MS,
-  queueIdOf,
   refusedToWire,
   settlementsFromWire,
   tokensFromWire,
@@ -85,11 +83,10 @@ export class WorkCall implements StreamHandler<WorkRequest> {
     const stream = this.#stream;
     const { principal } = stream;
     const { work } = this.#environment.services;
-    const queue = work.resolve({ name: open.queue, topic: open.topic }, principal);
-    if (open.queueId !== "" && open.queueId !== queueIdOf(queue)) {
-      const message = `queue ${queue.name} was deleted and created again`;
-      throw new CodedError("QUEUE_NOT_FOUND", message, { details: { queue: queue.name } });
-    }
+    const queue = work.resolve(
+      { name: open.queue, topic: open.topic, id: open.queueId },
+      principal,
+    );
     return work.openSession({
       queue,
       worker: open.worker || stream.peer,
