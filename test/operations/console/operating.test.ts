@@ -133,8 +133,7 @@ describe.skipIf(!canUseBrowser())("the console for an operator", () => {
     await tab.go("topics/shared/settings");
     await change(tab, "retention.ms", "7d");
     await log.admin().alterConfig("shared", { set: { "retention.ms": "-1" } });
-    await tab.press("Save");
-    await tab.sees(/from unlimited to 7 days[^]*changed in the meantime/);
+    await tab.sees(/changed in the meantime[^]*from unlimited to 7 days/);
     await tab.sees(/retention.ms\s+This topic\s+-1/);
     expect(await button(tab, "Save").isDisabled()).toBe(true);
   });

@@ -66,7 +66,8 @@ describe.skipIf(!canUseBrowser())("a queue in the console", () => {
     await tab.sees("schedule.name");
     await tab.go("queues/reports/schedules", { q: "img" });
     await tab.press("Remove");
-    await tab.sees(`${TAG} will add no more jobs`);
+    await tab.sees("It will add no more jobs");
+    expect(await tab.front.innerText()).toContain(TAG);
     await tab.press("Remove");
     await tab.sees("Removed 1 schedule");
     expect(await queue.schedules()).toMatchObject([{ name: "leap" }]);

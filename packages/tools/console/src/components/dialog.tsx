@@ -1,11 +1,15 @@
+import { CodedError } from "@stratalog/base";
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { useAction } from "../browser/loading.ts";
+import { useAction, useLoaded } from "../browser/loading.ts";
 import { Observable, useObserved } from "../browser/observable.ts";
 import { route } from "../browser/route.ts";
 import { clusterName } from "./cluster-name.ts";
 import { Button, TextField } from "./controls.tsx";
 import { ErrorNote } from "./notes.tsx";
+
+/** How often an open dialog loads what it shows. */
+export const DIALOG_POLL_MS = 2_000;
 
 const shown = new Observable<ComponentChildren>(null);
 
@@ -44,8 +48,42 @@ export function Dialog({ title, children }: { title: string; children: Component
   );
 }
 
+/** The present state of what a dialog changes. */
+export interface Subject<T> {
+  readonly state: T;
+  /** Why the state cannot be loaded, for example because it is gone. */
+  readonly error: CodedError | undefined;
+  /** Loads the state once more, and rejects if the change would no longer be the one shown. */
+  readonly confirm: () => Promise<void>;
+}
+
+/**
+ * Keeps a dialog's subject current, beginning with the state that its page showed. `load` rejects
+ * once the subject is gone. `basisOf` gives the part of the state that the change is planned from.
+ *
+ * The request should carry that part as a condition, because only the broker can exclude a race.
+ * `confirm` covers changes that have no condition, and brokers of an earlier release, which ignore it.
+ */
+export function useSubject<T>(
+  opened: T,
+  load: () => Promise<T>,
+  basisOf: (state: T) => unknown = () => null,
+): Subject<T> {
+  const { data: state = opened, error } = useLoaded(load, [], DIALOG_POLL_MS);
+  const confirm = async (): Promise<void> => {
+    if (JSON.stringify(basisOf(await load())) === JSON.stringify(basisOf(state))) return;
+    const message = "this has changed in the meantime, so nothing was done. Check it again";
+    throw new CodedError("STATE_CHANGED", message);
+  };
+  return { state, error, confirm };
+}
+
 interface FormProps {
   title: string;
+  /** What the dialog changes. The dialog cannot be submitted while that has an error. */
+  subject?: Subject<unknown>;
+  /** Why the subject's present state does not allow the change. */
+  obstacle?: CodedError | undefined;
   verb: string;
   isReady?: boolean;
   isDangerous?: boolean;
@@ -60,6 +98,8 @@ interface FormProps {
 /** A dialog that closes when `submit` succeeds, and else shows its error. */
 export function FormDialog({
   title,
+  subject,
+  obstacle: ofState,
   verb,
   isReady = true,
   isDangerous,
@@ -70,10 +110,13 @@ export function FormDialog({
 }: FormProps) {
   const action = useAction();
   const form = useRef<HTMLFormElement>(null);
+  const obstacle = subject?.error ?? ofState;
   const onSubmit = (event: Event): void => {
     event.preventDefault();
     action.run(async () => {
-      await submit();
+      await subject?.confirm();
+      // A dialog that was closed during the check must not make its change.
+      if (form.current !== null) await submit();
       if (form.current !== null) closeDialog();
     });
   };
@@ -83,8 +126,9 @@ export function FormDialog({
         <p class="subtitle">
           on cluster <b>{clusterName()}</b>
         </p>
+        <ErrorNote error={obstacle} />
         {children}
-        <ErrorNote error={action.error} />
+        {action.error?.message !== obstacle?.message && <ErrorNote error={action.error} />}
         {action.error?.outcomeUnknown && (
           <p>It may have taken effect. Check before you try again.</p>
         )}
@@ -94,7 +138,7 @@ export function FormDialog({
             type="submit"
             class="button"
             data-variant={isDangerous ? "danger" : "primary"}
-            disabled={!isReady || action.isBusy}
+            disabled={!isReady || obstacle !== undefined || action.isBusy}
           >
             {verb}
           </button>
@@ -105,17 +149,22 @@ export function FormDialog({
 }
 
 /** Deletes something after its name was typed. */
-export function DeleteDialog(props: {
-  name: string;
-  loss: string;
-  /** How to undo the deletion, if that is possible. */
-  undo?: ComponentChildren;
-  submit: () => Promise<void>;
-}) {
+export function DeleteDialog(
+  props: Pick<FormProps, "obstacle"> & {
+    subject: Subject<unknown>;
+    name: string;
+    loss: string;
+    /** How to undo the deletion, if that is possible. */
+    undo?: ComponentChildren;
+    submit: () => Promise<void>;
+  },
+) {
   const [typed, setTyped] = useState("");
   return (
     <FormDialog
       title={`Delete ${props.name}`}
+      subject={props.subject}
+      obstacle={props.obstacle}
       verb="Delete"
       isDangerous
       isReady={typed === props.name}

@@ -1,4 +1,4 @@
-import { CodedError, lagWithin } from "@stratalog/base";
+import { CodedError, lagWithin, present } from "@stratalog/base";
 import { deadLetterTopicOf, type TopicPartition } from "@stratalog/client";
 import { type ResetRule, redriveGroupOf, resetTarget } from "@stratalog/client/internal";
 import type { DescribeGroupResponse, GroupMember, GroupSummary } from "@stratalog/protocol";
@@ -10,6 +10,8 @@ import { answered, CALLS_PER_REQUEST, callApi } from "./api.ts";
 import { askCoordinators } from "./coordinators.ts";
 import { type PlaceWithLeader, lookUpBounds, lookUpOffsets, placesOf } from "./offsets.ts";
 
+/** The contract's limit. */
+const EXPECTED_OFFSETS_MAX = 10_000;
 const TRENDS_MAX = 1_000;
 
 /** A partition of a topic that a group reads. */
@@ -92,6 +94,19 @@ export async function progressOfGroups(
     trends.set(group.groupId, trend);
     return { group, topics, partitions, lag, isPartial, trend };
   });
+}
+
+/** Rejects with GROUP_NOT_FOUND once the group is deleted. */
+export async function loadGroup(groupId: string): Promise<GroupProgress> {
+  const [progress] = await progressOfGroups([await callApi("describeGroup", { groupId })]);
+  return present(progress, "each group has its progress");
+}
+
+/** The condition under which a coordinator changes a group: that it still has these offsets. */
+export function expectedOffsetsOf(partitions: readonly PartitionLag[]) {
+  return partitions
+    .slice(0, EXPECTED_OFFSETS_MAX)
+    .map(({ topic, partition, committed = -1 }) => ({ topic, partition, offset: committed }));
 }
 
 function topicsOf({ offsets, members }: DescribeGroupResponse): readonly string[] {

@@ -1,20 +1,20 @@
 import type { GroupMember, TopicPartitions } from "@stratalog/protocol";
 import { momentText } from "../../browser/calendar.ts";
 import { useLoaded } from "../../browser/loading.ts";
-import { linkTo, navigate } from "../../browser/route.ts";
+import { linkTo } from "../../browser/route.ts";
 import { partitionLabel } from "../../core/cluster-overview.ts";
 import { countText, plural, totalOf } from "../../core/count-text.ts";
 import { durationText } from "../../core/time-text.ts";
 import { slopeOf, type Trend } from "../../core/trend.ts";
-import { callApi } from "../../data/api.ts";
-import { type GroupProgress, type PartitionLag, progressOfGroups } from "../../data/groups.ts";
+import { type GroupProgress, loadGroup, type PartitionLag } from "../../data/groups.ts";
 import { Button } from "../../components/controls.tsx";
 import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
-import { DeleteDialog, openDialog } from "../../components/dialog.tsx";
+import { openDialog } from "../../components/dialog.tsx";
 import { Meter, PageHead, Stat, TrendLine } from "../../components/layout.tsx";
-import { Callout, LoadNote } from "../../components/notes.tsx";
+import { Callout, EmptyState, LoadNote } from "../../components/notes.tsx";
 import { ClientText } from "../../components/texts.tsx";
 import { HeldReaders } from "../transactions/held-readers.tsx";
+import { DeleteGroupDialog } from "./delete-group-dialog.tsx";
 import { GroupStateBadge, LAG_POLL_MS, lagText } from "./group-details.tsx";
 import { ResetDialog } from "./reset-dialog.tsx";
 
@@ -43,16 +43,9 @@ const MEMBER_COLUMNS: readonly TableColumn<GroupMember>[] = [
 ];
 
 export function GroupPage({ groupId }: { groupId: string }) {
-  const loaded = useLoaded(
-    async () => progressOfGroups([await callApi("describeGroup", { groupId })]),
-    [groupId],
-    LAG_POLL_MS,
-  );
-  const progress = loaded.data?.[0];
-  const remove = async (): Promise<void> => {
-    await callApi("deleteGroup", { groupId });
-    navigate(linkTo(["groups"]));
-  };
+  const loaded = useLoaded(() => loadGroup(groupId), [groupId], LAG_POLL_MS);
+  const isGone = loaded.error?.code === "GROUP_NOT_FOUND";
+  const progress = isGone ? undefined : loaded.data;
   return (
     <>
       <PageHead
@@ -66,11 +59,7 @@ export function GroupPage({ groupId }: { groupId: string }) {
               changesCluster
               label="Delete group"
               needs={[["deleteGroup", groupId]]}
-              onClick={() =>
-                openDialog(
-                  <DeleteDialog name={groupId} loss="the group with its offsets" submit={remove} />,
-                )
-              }
+              onClick={() => openDialog(<DeleteGroupDialog progress={progress} />)}
             />
             <Button
               changesCluster
@@ -83,7 +72,15 @@ export function GroupPage({ groupId }: { groupId: string }) {
           </>
         )}
       </PageHead>
-      <LoadNote of={loaded} />
+      {isGone ? (
+        <div class="card">
+          <EmptyState title="There is no such group">
+            <p>A group exists from its first member or offset until it is deleted or expires.</p>
+          </EmptyState>
+        </div>
+      ) : (
+        <LoadNote of={loaded} />
+      )}
       {progress && (
         <>
           <HiddenTopicsNote group={progress.group} />

@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import type { ResetRule } from "@stratalog/client/internal";
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { readMoment, utcText } from "../../browser/calendar.ts";
 import { useLoaded } from "../../browser/loading.ts";
 import { partitionLabel } from "../../core/cluster-overview.ts";
@@ -8,6 +8,7 @@ import { plural, totalOf } from "../../core/count-text.ts";
 import { TIME_EXAMPLES } from "../../core/time-text.ts";
 import { callApi } from "../../data/api.ts";
 import {
+  expectedOffsetsOf,
   type GroupProgress,
   membersInTheWay,
   type PlannedOffset,
@@ -16,8 +17,9 @@ import {
 import { may, rightText } from "../../data/session.ts";
 import { Segments, Select, TextField } from "../../components/controls.tsx";
 import { DataTable, type TableColumn } from "../../components/data-table.tsx";
-import { FormDialog } from "../../components/dialog.tsx";
-import { Callout, ErrorNote, LoadNote, showToast } from "../../components/notes.tsx";
+import { DIALOG_POLL_MS, FormDialog } from "../../components/dialog.tsx";
+import { Callout, LoadNote, showToast } from "../../components/notes.tsx";
+import { useGroupSubject } from "./group-details.tsx";
 
 const KINDS = ["Start", "End", "Time", "Offset", "Shift"] as const;
 type Kind = (typeof KINDS)[number];
@@ -26,6 +28,12 @@ const HINTS: Partial<Record<Kind, string>> = {
   Time: `As ${TIME_EXAMPLES}.`,
   Offset: "The same offset in every partition.",
   Shift: "Moves each committed offset forward (10) or back (-10).",
+};
+
+const MISTAKES: Partial<Record<Kind, string>> = {
+  Time: "This is not a valid date or time.",
+  Offset: "An offset is an integer from 0.",
+  Shift: "A shift is an integer.",
 };
 
 const HIDDEN_TOPICS_NOTE =
@@ -60,17 +68,16 @@ function missingPermission(plan: readonly PlannedOffset[]): CodedError | undefin
   );
 }
 
-/** Shows a plan, and stores exactly that plan. */
-export function ResetDialog({
-  progress: { group, topics, partitions },
-}: {
-  progress: GroupProgress;
-}) {
+/** Shows a plan, and stores exactly that plan if the group still has the offsets that it shows. */
+export function ResetDialog({ progress }: { progress: GroupProgress }) {
+  const subject = useGroupSubject(progress);
+  const { group, topics, partitions } = subject.state;
   const { groupId } = group;
   const [kind, setKind] = useState<Kind>("Start");
   const [text, setText] = useState("");
   const [scope, setScope] = useState("");
-  const rule = ruleOf(kind, text.trim());
+  // A relative time such as -15m must not move at each poll.
+  const rule = useMemo(() => ruleOf(kind, text.trim()), [kind, text]);
   const chosen = partitions.filter((each) =>
     scope === ""
       ? each.committed !== undefined
@@ -78,30 +85,36 @@ export function ResetDialog({
   );
   const loaded = useLoaded(
     async () => (rule === undefined ? [] : planGroupReset(chosen, rule)),
-    [kind, text, scope],
+    [
+      rule,
+      JSON.stringify(chosen.map((each) => [partitionLabel(each), each.committed, each.leaderId])),
+    ],
+    DIALOG_POLL_MS,
   );
-  const plan = loaded.data ?? [];
-  const obstacle = membersInTheWay(group) ?? missingPermission(plan);
-  const moved = (sign: number): string =>
-    plural(
-      totalOf(plan, ({ offset, committed = offset }) => Math.max(0, sign * (offset - committed))),
-      "record",
-    );
+  const plan = (subject.error ?? loaded.error) ? [] : (loaded.data ?? []);
   const scopes = [...topics, ...partitions.map(partitionLabel)].map(
     (name) => [name, name] as const,
   );
   const submit = async (): Promise<void> => {
-    await callApi("commitOffsets", { groupId, offsets: plan });
+    // A chosen partition may have no offset. Its topic's others show whether the group still exists.
+    const planned = new Set(plan.map(({ topic }) => topic));
+    const seen = scope === "" ? chosen : partitions.filter(({ topic }) => planned.has(topic));
+    await callApi("commitOffsets", {
+      groupId,
+      offsets: plan,
+      expectedOffsets: expectedOffsetsOf(seen),
+    });
     showToast(`Stored ${plural(plan.length, "offset")}`);
   };
   return (
     <FormDialog
       title={`Reset the offsets of ${groupId}`}
       verb="Store these offsets"
-      isReady={plan.length > 0 && obstacle === undefined}
+      subject={subject}
+      obstacle={membersInTheWay(group) ?? missingPermission(plan)}
+      isReady={plan.length > 0}
       submit={submit}
     >
-      <ErrorNote error={obstacle} />
       {group.hasHiddenTopics && <Callout tone="warn">{HIDDEN_TOPICS_NOTE}</Callout>}
       <div class="bar apart">
         <Select
@@ -115,15 +128,25 @@ export function ResetDialog({
       {HINTS[kind] && (
         <TextField label={kind} hint={hintOf(kind, rule)} value={text} onChange={setText} />
       )}
+      {rule === undefined && text.trim() !== "" && <Callout tone="warn">{MISTAKES[kind]}</Callout>}
       <LoadNote of={loaded} />
-      {plan.length > 0 && (
-        <>
-          <DataTable label="Plan" columns={COLUMNS} rows={plan} />
-          <p>
-            The group will read <b>{moved(-1)}</b> again and skip <b>{moved(1)}</b>.
-          </p>
-        </>
-      )}
+      {plan.length > 0 && <PlanView plan={plan} />}
     </FormDialog>
+  );
+}
+
+function PlanView({ plan }: { plan: readonly PlannedOffset[] }) {
+  const moved = (sign: number): string =>
+    plural(
+      totalOf(plan, ({ offset, committed = offset }) => Math.max(0, sign * (offset - committed))),
+      "record",
+    );
+  return (
+    <>
+      <DataTable label="Plan" columns={COLUMNS} rows={plan} />
+      <p>
+        The group will read <b>{moved(-1)}</b> again and skip <b>{moved(1)}</b>.
+      </p>
+    </>
   );
 }

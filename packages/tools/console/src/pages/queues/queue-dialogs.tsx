@@ -8,9 +8,10 @@ import { plural } from "../../core/count-text.ts";
 import { callApi } from "../../data/api.ts";
 import { filterOfPlace, type JobFilter } from "../../data/queues.ts";
 import { TextField } from "../../components/controls.tsx";
-import { FormDialog } from "../../components/dialog.tsx";
+import { DIALOG_POLL_MS, FormDialog } from "../../components/dialog.tsx";
 import { Callout, LoadNote, showToast } from "../../components/notes.tsx";
 import { MissingPartitions, partitionsText } from "./queue-problems.tsx";
+import { exactQueue, useJobSubject, useQueueSubject } from "./queue-subject.ts";
 
 interface JobProps {
   queue: QueueDescription;
@@ -18,29 +19,34 @@ interface JobProps {
 }
 
 /** Resuming also ends a worker's hold. */
-export function PauseDialog(props: { queue: QueueDescription; resumes: boolean }) {
-  const {
-    queue: { name, topic },
-    resumes,
-  } = props;
+export function PauseDialog({ queue, resumes }: { queue: QueueDescription; resumes: boolean }) {
+  const subject = useQueueSubject(queue);
+  const { name, paused } = subject.state;
   const verb = resumes ? "Resume" : "Pause";
   return (
     <FormDialog
       title={`${verb} ${visible(name)}`}
+      subject={subject}
       verb={verb}
-      submit={() => callApi("alterQueue", { queue: name, topic, settings: { paused: !resumes } })}
+      submit={() => callApi("alterQueue", { ...exactQueue(queue), settings: { paused: !resumes } })}
     >
       <p>
         {resumes
           ? "Workers get jobs again."
           : "Workers finish the jobs that they hold, and get no others until the queue is resumed. Jobs can still be added."}
       </p>
+      {paused !== queue.paused && (
+        <Callout tone="warn">
+          The queue was {paused ? "paused" : "resumed"} in the meantime.
+        </Callout>
+      )}
     </FormDialog>
   );
 }
 
 /** Shows the number of a dry run, and revives no more than that. It begins with the list's filter. */
-export function ReviveDialog({ queue: { name, topic } }: { queue: QueueDescription }) {
+export function ReviveDialog({ queue }: { queue: QueueDescription }) {
+  const subject = useQueueSubject(queue);
   const [code, setCode] = useState(parameter("code"));
   const [partition, setPartition] = useState(parameter("partition"));
   const [most, setMost] = useState("");
@@ -50,12 +56,14 @@ export function ReviveDialog({ queue: { name, topic } }: { queue: QueueDescripti
     ...(partition !== "" && { partition: Number(partition) }),
   };
   const revive = (maxJobs: number | undefined, dryRun: boolean) =>
-    callApi("reviveJobs", { queue: name, topic, filter, maxJobs, dryRun });
+    callApi("reviveJobs", { ...exactQueue(queue), filter, maxJobs, dryRun });
   const trial = useLoaded(
     async () => (isValid ? revive(most === "" ? undefined : Number(most), true) : null),
     [code, partition, most],
+    DIALOG_POLL_MS,
   );
-  const { count = 0, failures = [] } = trial.data ?? {};
+  const tally = (subject.error ?? trial.error) ? undefined : trial.data;
+  const { count = 0, failures = [] } = tally ?? {};
   const submit = async (): Promise<void> => {
     const done = await revive(count, false);
     const silent =
@@ -64,7 +72,8 @@ export function ReviveDialog({ queue: { name, topic } }: { queue: QueueDescripti
   };
   return (
     <FormDialog
-      title={`Revive dead jobs of ${visible(name)}`}
+      title={`Revive dead jobs of ${visible(queue.name)}`}
+      subject={subject}
       verb={count === 0 ? "Revive" : `Revive ${plural(count, "job")}`}
       isReady={count > 0}
       submit={submit}
@@ -81,7 +90,7 @@ export function ReviveDialog({ queue: { name, topic } }: { queue: QueueDescripti
         <TextField label="At most" isNumber placeholder="All" value={most} onChange={setMost} />
       </div>
       <div role="status" class="stack">
-        <LoadNote of={trial} />
+        {subject.error === undefined && <LoadNote of={trial} />}
         {!isValid && <Callout tone="warn">Enter integers. The maximum must be at least 1.</Callout>}
         {parameter("error") !== "" && (
           <Callout tone="warn">
@@ -90,7 +99,7 @@ export function ReviveDialog({ queue: { name, topic } }: { queue: QueueDescripti
           </Callout>
         )}
         <MissingPartitions things="These jobs" failures={failures} />
-        {trial.data &&
+        {tally &&
           (count === 0 ? (
             <p>
               No dead job that can be revived matches these conditions
@@ -107,10 +116,11 @@ export function ReviveDialog({ queue: { name, topic } }: { queue: QueueDescripti
   );
 }
 
-export function ReviveJobDialog({ queue: { name, topic }, job }: JobProps) {
+export function ReviveJobDialog({ queue, job }: JobProps) {
+  const subject = useJobSubject({ queue, job }, (state) => state === "dead");
   const submit = async (): Promise<void> => {
     const filter = filterOfPlace(job);
-    const { count, failures } = await callApi("reviveJobs", { queue: name, topic, filter });
+    const { count, failures } = await callApi("reviveJobs", { ...exactQueue(queue), filter });
     const [silent] = failures;
     if (silent !== undefined) {
       const reason = silent.error?.message ?? "";
@@ -123,7 +133,7 @@ export function ReviveJobDialog({ queue: { name, topic }, job }: JobProps) {
     showToast("Revived 1 job");
   };
   return (
-    <FormDialog title="Revive this job" verb="Revive" submit={submit}>
+    <FormDialog title="Revive this job" subject={subject} verb="Revive" submit={submit}>
       <p>
         The job at offset {job.offset} of partition {job.partition} will wait for a worker again,
         with the attempt count reset.
@@ -132,10 +142,15 @@ export function ReviveJobDialog({ queue: { name, topic }, job }: JobProps) {
   );
 }
 
-export function CancelJobDialog({ queue: { name, topic }, job: { partition, offset } }: JobProps) {
+export function CancelJobDialog(props: JobProps) {
+  const {
+    queue,
+    job: { partition, offset },
+  } = props;
+  const subject = useJobSubject(props, (state) => state !== "locked");
   const submit = async (): Promise<void> => {
     const job = { partition, offset };
-    const { outcome } = await callApi("cancelJob", { queue: name, topic, job });
+    const { outcome } = await callApi("cancelJob", { ...exactQueue(queue), job });
     if (outcome === "cancelled") return showToast("Cancelled 1 job");
     const what = outcome === "locked" ? "a worker has taken it" : "it has left the queue";
     throw new CodedError("INVALID_REQUEST", `this job was not cancelled: ${what} in the meantime`);
@@ -143,6 +158,7 @@ export function CancelJobDialog({ queue: { name, topic }, job: { partition, offs
   return (
     <FormDialog
       title="Cancel this job"
+      subject={subject}
       verb="Cancel job"
       closeLabel="Keep it"
       isDangerous
@@ -156,10 +172,15 @@ export function CancelJobDialog({ queue: { name, topic }, job: { partition, offs
   );
 }
 
-export function AbortJobDialog({ queue: { name, topic }, job: { partition, offset } }: JobProps) {
+export function AbortJobDialog(props: JobProps) {
+  const {
+    queue,
+    job: { partition, offset },
+  } = props;
+  const subject = useJobSubject(props, (state) => state === "locked");
   const submit = async (): Promise<void> => {
     const job = { partition, offset };
-    const { outcome } = await callApi("cancelJobs", { queue: name, topic, job, abort: true });
+    const { outcome } = await callApi("cancelJobs", { ...exactQueue(queue), job, abort: true });
     if (outcome !== "not-found") return showToast("Cancelled 1 job");
     const message = "this job was not cancelled: it has left the queue in the meantime";
     throw new CodedError("INVALID_REQUEST", message);
@@ -167,6 +188,7 @@ export function AbortJobDialog({ queue: { name, topic }, job: { partition, offse
   return (
     <FormDialog
       title="Cancel this running job"
+      subject={subject}
       verb="Cancel job"
       closeLabel="Let it run"
       isDangerous

@@ -1,3 +1,4 @@
+import { CodedError } from "@stratalog/base";
 import type { QueueDescription, Schedule } from "@stratalog/protocol";
 import { browserClock } from "../../browser/browser-time.ts";
 import { momentText, utcText } from "../../browser/calendar.ts";
@@ -12,15 +13,18 @@ import { may } from "../../data/session.ts";
 import { CodeSample } from "../../components/code-sample.tsx";
 import { Button, isSearched, NameSearch } from "../../components/controls.tsx";
 import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
-import { FormDialog, openDialog } from "../../components/dialog.tsx";
+import { FormDialog, openDialog, useSubject } from "../../components/dialog.tsx";
 import { Badge, EmptyState, LoadNote, showToast } from "../../components/notes.tsx";
 import { ClientText } from "../../components/texts.tsx";
 import { QUEUE_POLL_MS, queueLink } from "./queue-details.tsx";
 import { MissingPartitions } from "./queue-problems.tsx";
+import { exactQueue, loadSameQueue } from "./queue-subject.ts";
+
+const loadSchedules = ({ name, topic }: QueueDescription) =>
+  callApi("listSchedules", { queue: name, topic, withoutJobs: true });
 
 export function SchedulesTab({ queue }: { queue: QueueDescription }) {
-  const request = { queue: queue.name, topic: queue.topic, withoutJobs: true };
-  const loaded = useLoaded(() => callApi("listSchedules", request), [], QUEUE_POLL_MS);
+  const loaded = useLoaded(() => loadSchedules(queue), [], QUEUE_POLL_MS);
   const { schedules = [], failures = [] } = loaded.data ?? {};
   const { rows, pager } = paged(schedules.filter(({ name }) => isSearched(name)));
   return (
@@ -50,10 +54,10 @@ function columnsOf(queue: QueueDescription): readonly TableColumn<Schedule>[] {
   const removal: TableColumn<Schedule> = {
     title: "Action",
     variant: "number",
-    cell: ({ name }) => (
+    cell: (schedule) => (
       <Button
         label="Remove"
-        onClick={() => openDialog(<RemoveDialog queue={queue} name={name} />)}
+        onClick={() => openDialog(<RemoveDialog queue={queue} schedule={schedule} />)}
       />
     ),
   };
@@ -150,25 +154,29 @@ function RunTime({ timeMs }: { timeMs: number }) {
   );
 }
 
-function RemoveDialog({ queue, name }: { queue: QueueDescription; name: string }) {
+function RemoveDialog({ queue, schedule }: { queue: QueueDescription; schedule: Schedule }) {
+  const { name } = schedule;
+  const load = async (): Promise<Schedule> => {
+    await loadSameQueue(queue);
+    const found = (await loadSchedules(queue)).schedules.find((each) => each.name === name);
+    if (found !== undefined) return found;
+    throw new CodedError("STATE_CHANGED", "this schedule has been removed in the meantime");
+  };
+  const subject = useSubject(schedule, load, (each) => [each.cron, each.timeZone, each.everyMs]);
   const submit = async (): Promise<void> => {
-    const { existed } = await callApi("deleteSchedule", {
-      queue: queue.name,
-      topic: queue.topic,
-      name,
-    });
+    const { existed } = await callApi("deleteSchedule", { ...exactQueue(queue), name });
     showToast(existed ? "Removed 1 schedule" : "The schedule was already removed");
   };
   return (
-    <FormDialog title="Remove this schedule" verb="Remove" isDangerous submit={submit}>
-      <div class="lines">
-        <p>
-          <b>
-            <ClientText text={name} />
-          </b>{" "}
-          will add no more jobs. Those that it has added stay in the queue.
-        </p>
-      </div>
+    <FormDialog
+      title="Remove this schedule"
+      subject={subject}
+      verb="Remove"
+      isDangerous
+      submit={submit}
+    >
+      <NameAndTiming schedule={subject.state} />
+      <p>It will add no more jobs. Those that it has added stay in the queue.</p>
       <p>An application that sets the schedule at start-up will create it again.</p>
     </FormDialog>
   );

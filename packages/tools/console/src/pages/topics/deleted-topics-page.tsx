@@ -1,4 +1,4 @@
-import { formatBytes } from "@stratalog/base";
+import { CodedError, formatBytes } from "@stratalog/base";
 import type { DeletedTopic } from "@stratalog/protocol";
 import { useState } from "preact/hooks";
 import { useLoaded } from "../../browser/loading.ts";
@@ -8,7 +8,7 @@ import { callApi } from "../../data/api.ts";
 import { listAllDeletedTopics } from "../../data/cluster.ts";
 import { Button, isSearched, NameSearch, TextField } from "../../components/controls.tsx";
 import { DataTable, paged, type TableColumn } from "../../components/data-table.tsx";
-import { FormDialog, openDialog } from "../../components/dialog.tsx";
+import { FormDialog, openDialog, useSubject } from "../../components/dialog.tsx";
 import { PageHead } from "../../components/layout.tsx";
 import { Badge, EmptyState, LoadNote, showToast } from "../../components/notes.tsx";
 import { Moment } from "../../components/texts.tsx";
@@ -82,7 +82,13 @@ export function DeletedTopicsPage() {
   );
 }
 
-function RestoreTopicDialog({ topic: { name, topicId } }: { topic: DeletedTopic }) {
+function RestoreTopicDialog({ topic }: { topic: DeletedTopic }) {
+  const { name, topicId } = topic;
+  const subject = useSubject(topic, async () => {
+    const found = (await listAllDeletedTopics()).find((each) => each.topicId === topicId);
+    if (found !== undefined) return found;
+    throw new CodedError("STATE_CHANGED", "this topic has been restored or purged in the meantime");
+  });
   const [newName, setNewName] = useState(name);
   const submit = async (): Promise<void> => {
     const { renamedQueues } = await callApi("undeleteTopic", { name, topicId, newName });
@@ -91,7 +97,13 @@ function RestoreTopicDialog({ topic: { name, topicId } }: { topic: DeletedTopic 
     showToast(`Restored ${newName}.${renamings.join("")}`);
   };
   return (
-    <FormDialog title={`Restore ${name}`} verb="Restore" isReady={newName !== ""} submit={submit}>
+    <FormDialog
+      title={`Restore ${name}`}
+      subject={subject}
+      verb="Restore"
+      isReady={newName !== ""}
+      submit={submit}
+    >
       <p>The topic comes back with its records and groups, and its queues and schedules go on.</p>
       <TextField
         label="Name"

@@ -11,13 +11,13 @@ import {
 import { checkTopicSetting, isProtected, topicLosses } from "@stratalog/metadata";
 import type { ConfigEntry, TopicDescription } from "@stratalog/protocol";
 import { useState } from "preact/hooks";
-import { settingsByName } from "../../core/topic-settings.ts";
+import { settingsByName, withFeatureSettings } from "../../core/topic-settings.ts";
 import { callApi } from "../../data/api.ts";
-import { loadTopic } from "../../data/cluster.ts";
 import { clusterName } from "../../components/cluster-name.ts";
 import { TextField } from "../../components/controls.tsx";
 import { FormDialog } from "../../components/dialog.tsx";
 import { Callout } from "../../components/notes.tsx";
+import { useTopicSubject } from "./topic-subject.ts";
 
 const UNIT_HINTS: Readonly<Record<Measure, string>> = {
   duration: "In milliseconds, or with a unit as in 12h or 30d.",
@@ -46,11 +46,14 @@ const EXPLANATIONS: Readonly<Record<string, string>> = {
 /** Changes one setting. If that loses records, the topic's name must be typed first. */
 export function TopicSettingDialog(props: { topic: TopicDescription; entry: ConfigEntry }) {
   const { name } = props.entry;
-  const [topic, setTopic] = useState(props.topic);
-  const [{ text, confirmation }, setTyped] = useState({
-    text: props.entry.value,
-    confirmation: "",
-  });
+  const subject = useTopicSubject(props.topic, ownSettingsOf);
+  const topic = subject.state;
+  const expectedConfig = ownSettingsOf(topic);
+  const [text, setText] = useState(props.entry.value);
+  // A confirmation counts only for the change that was shown while it was typed.
+  const shownChange = JSON.stringify([text, expectedConfig]);
+  const [typed, setTyped] = useState({ shownChange, confirmation: "" });
+  const confirmation = typed.shownChange === shownChange ? typed.confirmation : "";
   const measure = measureOf(name);
   const value = withoutUnit(name, text.trim());
   const problem =
@@ -62,19 +65,18 @@ export function TopicSettingDialog(props: { topic: TopicDescription; entry: Conf
   const submit = async (): Promise<void> => {
     if (problem !== undefined)
       throw new CodedError("INVALID_CONFIG", problem + unitAdvice(measure, value));
-    const current = await loadTopic(topic.name);
-    if (lossesOf(current, name, value).some((loss) => !losses.includes(loss))) {
-      setTopic(current);
-      setTyped({ text, confirmation: "" });
-      throw new CodedError("ABORTED", "the topic has changed in the meantime; nothing was saved");
-    }
     const change = value === "" ? { reset: [name] } : { set: [{ name, value }] };
-    await callApi("alterTopicConfig", { name: topic.name, ...change });
+    await callApi("alterTopicConfig", {
+      name: topic.name,
+      topicId: topic.topicId,
+      expectedConfig,
+      ...change,
+    });
   };
-  const inWords = (setting = ""): string => settingInWords(name, setting) || "the default";
   return (
     <FormDialog
       title={`Change a setting of ${topic.name}`}
+      subject={subject}
       verb="Save"
       isDangerous={losesData}
       isReady={!losesData || (!isRefused && confirmation === topic.name)}
@@ -83,19 +85,15 @@ export function TopicSettingDialog(props: { topic: TopicDescription; entry: Conf
       <TextField
         label={name}
         value={text}
-        onChange={(typed) => setTyped({ text: typed, confirmation: "" })}
+        onChange={setText}
         hint={`${measure ? UNIT_HINTS[measure] : ""} Leave it empty for the default.`}
       />
-      {name in EXPLANATIONS && <Callout tone="plain">{EXPLANATIONS[name]}</Callout>}
-      {settingRisks(topic.config, [{ name, value }]).map((risk) => (
-        <Callout key={risk} tone="warn">
-          The topic will have {risk}.
-        </Callout>
-      ))}
+      <SettingNotes topic={topic} opened={props.entry} value={value} />
       {losesData && (
         <Callout tone="bad">
-          Changing {name} from <b>{inWords(settings[name])}</b> to <b>{inWords(value)}</b> can lose
-          data of <b>{topic.name}</b> on <b>{clusterName()}</b>: {losses.join("; ")}.
+          Changing {name} from <b>{inWords(name, settings[name])}</b> to{" "}
+          <b>{inWords(name, value)}</b> can lose data of <b>{topic.name}</b> on{" "}
+          <b>{clusterName()}</b>: {losses.join("; ")}.
         </Callout>
       )}
       {isRefused && (
@@ -108,11 +106,44 @@ export function TopicSettingDialog(props: { topic: TopicDescription; entry: Conf
         <TextField
           label="Type the topic's name to confirm"
           value={confirmation}
-          onChange={(typed) => setTyped({ text, confirmation: typed })}
+          onChange={(given) => setTyped({ shownChange, confirmation: given })}
         />
       )}
     </FormDialog>
   );
+}
+
+function SettingNotes(props: { topic: TopicDescription; opened: ConfigEntry; value: string }) {
+  const { topic, opened, value } = props;
+  const { name } = opened;
+  const now = withFeatureSettings(topic.config).find((each) => each.name === name)?.value;
+  return (
+    <>
+      {now !== opened.value && (
+        <Callout tone="warn">
+          This setting was changed in the meantime. It is now <b>{inWords(name, now)}</b>.
+        </Callout>
+      )}
+      {name in EXPLANATIONS && <Callout tone="plain">{EXPLANATIONS[name]}</Callout>}
+      {settingRisks(topic.config, [{ name, value }]).map((risk) => (
+        <Callout key={risk} tone="warn">
+          The topic will have {risk}.
+        </Callout>
+      ))}
+    </>
+  );
+}
+
+function inWords(name: string, value = ""): string {
+  return settingInWords(name, value) || "the default";
+}
+
+/** What a change loses depends on the other settings too, so the broker is to expect them all. */
+function ownSettingsOf({ config }: TopicDescription) {
+  return withFeatureSettings(config).map(({ name, value, source }) => ({
+    name,
+    value: source === "CONFIG_SOURCE_TOPIC" ? value : "",
+  }));
 }
 
 /** An empty value resets a setting, which changes nothing unless the topic has set it. */

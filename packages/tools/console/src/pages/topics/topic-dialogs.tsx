@@ -1,12 +1,22 @@
-import { LEVEL } from "@stratalog/metadata";
+import { CodedError } from "@stratalog/base";
+import { isProtected, LEVEL } from "@stratalog/metadata";
 import type { TopicDescription } from "@stratalog/protocol";
 import { useState } from "preact/hooks";
 import { useLoaded } from "../../browser/loading.ts";
 import { linkTo, navigate } from "../../browser/route.ts";
+import { settingsByName } from "../../core/topic-settings.ts";
 import { callApi } from "../../data/api.ts";
 import { TextField } from "../../components/controls.tsx";
 import { DeleteDialog, FormDialog } from "../../components/dialog.tsx";
 import { Callout } from "../../components/notes.tsx";
+import { useTopicSubject } from "./topic-subject.ts";
+
+/** In the contract 0 asks for the default, which only an empty field means. */
+function countOrDefault(text: string, thing: string): number {
+  if (text === "" || Number(text) > 0) return Number(text);
+  const message = `a topic needs at least one ${thing}. Leave the field empty for the default`;
+  throw new CodedError("INVALID_REQUEST", message);
+}
 
 export function CreateTopicDialog() {
   const [name, setName] = useState("");
@@ -15,8 +25,8 @@ export function CreateTopicDialog() {
   const submit = async (): Promise<void> => {
     await callApi("createTopic", {
       name,
-      partitionCount: Number(partitions),
-      replicationFactor: Number(replicas),
+      partitionCount: countOrDefault(partitions, "partition"),
+      replicationFactor: countOrDefault(replicas, "replica"),
     });
     navigate(linkTo(["topics", name]));
   };
@@ -48,13 +58,16 @@ export function CreateTopicDialog() {
   );
 }
 
-export function GrowTopicDialog({ topic: { name, partitions } }: { topic: TopicDescription }) {
+export function GrowTopicDialog({ topic }: { topic: TopicDescription }) {
+  const subject = useTopicSubject(topic);
+  const { name, topicId, partitions } = subject.state;
   const [count, setCount] = useState(`${partitions.length + 1}`);
   return (
     <FormDialog
       title={`Add partitions to ${name}`}
+      subject={subject}
       verb="Add"
-      submit={() => callApi("addPartitions", { name, partitionCount: Number(count) })}
+      submit={() => callApi("addPartitions", { name, topicId, partitionCount: Number(count) })}
     >
       <TextField
         label="New total"
@@ -72,6 +85,7 @@ export function GrowTopicDialog({ topic: { name, partitions } }: { topic: TopicD
 }
 
 export function DeleteTopicDialog({ topic }: { topic: TopicDescription }) {
+  const subject = useTopicSubject(topic);
   const { name, topicId } = topic;
   const level = useLoaded(() => callApi("getMetadata", { identityOnly: true }), []).data
     ?.featureLevel;
@@ -89,9 +103,17 @@ export function DeleteTopicDialog({ topic }: { topic: TopicDescription }) {
   return (
     <DeleteDialog
       name={name}
+      subject={subject}
+      obstacle={protectionOf(subject.state)}
       loss="the topic with all of its records and queues"
       undo={undo}
       submit={submit}
     />
   );
+}
+
+function protectionOf(topic: TopicDescription): CodedError | undefined {
+  if (!isProtected(settingsByName(topic))) return undefined;
+  const message = "the topic cannot be deleted while deletion.protection is true";
+  return new CodedError("STATE_CHANGED", message);
 }

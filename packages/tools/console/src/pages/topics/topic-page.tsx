@@ -53,7 +53,7 @@ function tabsOf(topic: TopicDescription | undefined): readonly [path: string, la
 
 export function TopicPage({ name, tab }: { name: string; tab: string }) {
   const loaded = useLoaded(() => loadTopic(name), [name], POLL_MS);
-  const topic = loaded.data;
+  const topic = loaded.error?.code === "UNKNOWN_TOPIC_OR_PARTITION" ? undefined : loaded.data;
   const queues = useLoaded(() => listVisibleQueues(name), [name], QUEUE_LIST_MS).data ?? [];
   const [sentCount, setSentCount] = useState(0);
   const onSent = (): void => setSentCount((count) => count + 1);

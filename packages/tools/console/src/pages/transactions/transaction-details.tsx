@@ -1,3 +1,4 @@
+import { CodedError } from "@stratalog/base";
 import type { TransactionSummary } from "@stratalog/protocol";
 import { browserClock } from "../../browser/browser-time.ts";
 import { linkTo } from "../../browser/route.ts";
@@ -6,7 +7,7 @@ import { durationText } from "../../core/time-text.ts";
 import { callApi } from "../../data/api.ts";
 import { transactionPermissions } from "../../data/transactions.ts";
 import { Button } from "../../components/controls.tsx";
-import { FormDialog, openDialog } from "../../components/dialog.tsx";
+import { FormDialog, openDialog, useSubject } from "../../components/dialog.tsx";
 import { Badge, showToast, type Tone } from "../../components/notes.tsx";
 import { ClientText } from "../../components/texts.tsx";
 
@@ -53,14 +54,20 @@ export function AbortButton(props: {
       label="Abort"
       needs={transactionPermissions("endTransaction", id)}
       isDisabled={state !== "open"}
-      onClick={() => openDialog(<AbortDialog id={id} />)}
+      onClick={() => openDialog(<AbortDialog transaction={props.transaction} />)}
     />
   );
 }
 
-function AbortDialog({ id }: { id: string }) {
+function AbortDialog({ transaction }: { transaction: TransactionSummary }) {
+  const { transactionalId: id, openedAtMs } = transaction;
+  const subject = useSubject(transaction, async () => {
+    const now = (await callApi("describeTransaction", { transactionalId: id })).transaction;
+    if (now?.state === "open" && now.openedAtMs === openedAtMs) return now;
+    throw new CodedError("STATE_CHANGED", "this transaction has ended in the meantime");
+  });
   const submit = async (): Promise<void> => {
-    const { aborted } = await callApi("abortTransaction", { transactionalId: id });
+    const { aborted } = await callApi("abortTransaction", { transactionalId: id, openedAtMs });
     showToast(
       aborted
         ? `Aborted the transaction of ${visible(id)}.`
@@ -68,14 +75,20 @@ function AbortDialog({ id }: { id: string }) {
     );
   };
   return (
-    <FormDialog title="Abort the transaction" verb="Abort" isDangerous submit={submit}>
+    <FormDialog
+      title="Abort the transaction"
+      subject={subject}
+      verb="Abort"
+      isDangerous
+      submit={submit}
+    >
       <p>
         This aborts the transaction that{" "}
         <b>
           <ClientText text={id} />
         </b>{" "}
-        has open when you confirm, as its timeout would. Its records and offsets are discarded, and
-        readers that are waiting for it continue.
+        opened {ageText(transaction)} ago, as its timeout would. Its records and offsets are
+        discarded, and readers that are waiting for it continue.
       </p>
       <p>Its producer gets an error, and may do the work again.</p>
     </FormDialog>
