@@ -545,8 +545,9 @@ export class Admin {
 
   /**
    * Resets a group's offsets atomically in up to 10,000 partitions, and returns the changes. The
-   * group is created if necessary. Rejects with GROUP_NOT_EMPTY if it has members. A dry run is the
-   * same as `planOffsetReset`.
+   * group is created if necessary. Rejects with GROUP_NOT_EMPTY if it has members, and with
+   * STATE_CHANGED if an offset changes while it is being shifted. A dry run is the same as
+   * `planOffsetReset`.
    */
   resetOffsets(groupId: string, options: OffsetResetOptions): Promise<readonly PartitionReset[]>;
   async resetOffsets(groupId: string, options: OffsetResetOptions, further?: unknown) {

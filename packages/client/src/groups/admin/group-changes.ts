@@ -47,8 +47,11 @@ export async function resetOffsets(
     ...(signal && { signal }),
   });
   const offsets = plan.map((each) => ({ ...each, offset: each.to }));
+  // A shift from offsets that a consumer has left since would repeat or skip all that it has read.
+  const isShift = typeof to === "object" && "shift" in to;
+  const expected = isShift ? plan.map((each) => ({ ...each, offset: each.from ?? 0n })) : undefined;
   try {
-    await commitOffsets(cluster, { groupId, offsets }, { signal, isDryRun });
+    await commitOffsets(cluster, { groupId, offsets, expected }, { signal, isDryRun });
   } catch (error) {
     // A member may have joined since the plan was made.
     refuseMembers(await groupIfAny(cluster, groupId, signal), groupId);
@@ -99,13 +102,17 @@ export async function deleteOffsets(
 /** Sets offsets of a group without members. */
 export async function commitOffsets(
   cluster: Cluster,
-  commit: { readonly groupId: string; readonly offsets: readonly OffsetCommit[] },
+  commit: {
+    readonly groupId: string;
+    readonly offsets: readonly OffsetCommit[];
+    readonly expected?: readonly OffsetCommit[] | undefined;
+  },
   { signal, isDryRun }: Change,
 ): Promise<void> {
   const { groupId } = commit;
   const offsets = commit.offsets.map(innerOffset);
   if (!isDryRun) {
-    const request = { groupId, offsets };
+    const request = { groupId, offsets, expectedOffsets: commit.expected?.map(innerOffset) };
     await callCoordinator(cluster, groupId, { method: "commitOffsets", request, signal });
     return;
   }
