@@ -1,6 +1,9 @@
 import {
   BATCH_HEADER_BYTES,
   compressionTypeOf,
+  CRC_POSITION,
+  crc32c,
+  crcOf,
   type Decoder,
   lz4Decoder,
   openBatchWith,
@@ -11,11 +14,15 @@ import { Decompress } from "fzstd";
 
 /** As in the SDK. It bounds what a decompression bomb can take. */
 const PLAIN_BYTES_MAX = 64 * 1024 * 1024;
+const CRC_BYTES = 4;
 
 /** The records of one batch in any codec, and their size. Rejects when they cannot be read. */
 export async function decodeStoredBatch(
   batch: Uint8Array,
 ): Promise<{ records: RecordView[]; sizeBytes: number }> {
+  // Damaged bytes often still decode, and would be searched and saved as if they were the record.
+  if (crc32c(batch, CRC_POSITION + CRC_BYTES) !== crcOf(batch, 0))
+    throw new Error("the checksum is wrong");
   const decoder = await decoderFor(batch);
   const opened = openBatchWith(batch, {
     maxDecompressedBytes: PLAIN_BYTES_MAX,
