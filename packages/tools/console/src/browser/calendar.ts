@@ -1,9 +1,11 @@
 import { parseIsoTime } from "@stratalog/base";
-import { agoMs } from "../core/time-text.ts";
+import { agoMs, type ZoneChoice } from "../core/time-text.ts";
 import { browserClock } from "./browser-time.ts";
 import { preferences } from "./preferences.ts";
 
 const isUtc = (): boolean => preferences.value.times === "UTC";
+
+export const preferredZone = (): ZoneChoice => (isUtc() ? "UTC" : "local");
 
 /** A time in UTC by ISO 8601. A producer may have set a number that is no date. */
 export function utcText(timeMs: number): string {
@@ -23,6 +25,6 @@ export function momentText(timeMs: number): string {
 export function readMoment(text: string): number | undefined {
   const ago = agoMs(text);
   if (ago !== undefined) return Math.max(0, browserClock.wallMs() - ago);
-  const timeMs = parseIsoTime(text, isUtc() ? "UTC" : "local");
+  const timeMs = parseIsoTime(text, preferredZone());
   return timeMs === undefined ? undefined : Math.max(0, timeMs);
 }

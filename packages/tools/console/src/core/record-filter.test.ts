@@ -21,7 +21,7 @@ function finds(
     headers,
   };
   if ("problem" in parsed) return parsed.problem;
-  const verdict = filterVerdict(record, parsed.terms);
+  const verdict = filterVerdict(record, parsed.terms, 3);
   return verdict === "unread" ? verdict : verdict === "meets";
 }
 

@@ -14,19 +14,54 @@ const ESCAPE = /\\(?:u[\da-fA-F]{4}|["\\/nrt])/g;
 export type FilterVerdict = "meets" | "fails" | "unread";
 
 /** Whether a record meets all terms. A missing field meets none, not even `!=`. */
-export function filterVerdict(record: DecodedRecord, terms: readonly FilterTerm[]): FilterVerdict {
+export function filterVerdict(
+  record: DecodedRecord,
+  terms: readonly FilterTerm[],
+  partition: number,
+): FilterVerdict {
   let verdict: FilterVerdict = "meets";
   for (const term of terms) {
-    const texts = textsOf(record, term);
+    if (term.isHex === true || term.field === "keyhex") {
+      if (!bytesOf(record, term).some((bytes) => bytes && bytesHold(bytes, term))) return "fails";
+      continue;
+    }
+    if (term.meansNull === true && term.operator === "=" && bytesOf(record, term).includes(null))
+      continue;
+    const texts = textsOf(record, term, partition);
     if (texts === undefined) verdict = "unread";
     else if (!texts.some((text) => holds(text, term))) return "fails";
   }
   return verdict;
 }
 
+/** The stored keys, values and headers that a term is about. */
+function bytesOf(
+  { key, value, headers }: DecodedRecord,
+  { field, path }: FilterTerm,
+): readonly (Uint8Array | null)[] {
+  if (field === "any") return [key, value, ...headers.map((header) => header.value)];
+  if (field !== "header") return [field === "value" ? value : key];
+  return headers.filter((header) => header.key === path).map((header) => header.value);
+}
+
+function bytesHold(bytes: Uint8Array, term: FilterTerm): boolean {
+  const { operator, isHex } = term;
+  // With a space after each byte, a part cannot begin within a byte, and no text is a number.
+  const spaced = (hex: string): string => hex.toLowerCase().replace(/../g, "$& ");
+  const hexTerm = { ...term, operand: spaced(term.operand) };
+  // A list shows the bytes that follow a schema id.
+  const forms = isHex === true ? [unframed(bytes).payload, bytes] : [bytes];
+  const results = forms.map((form) => holds(spaced(hexText(form)), hexTerm));
+  return operator === "!=" ? !results.includes(false) : results.includes(true);
+}
+
 /** The texts that a term is compared with; undefined when their bytes cannot be read. */
-function textsOf(record: DecodedRecord, term: FilterTerm): readonly string[] | undefined {
-  const { key, headers } = record;
+function textsOf(
+  record: DecodedRecord,
+  term: FilterTerm,
+  partition: number,
+): readonly string[] | undefined {
+  const { headers } = record;
   const { field, path, operator } = term;
   switch (field) {
     case "any":
@@ -46,7 +81,9 @@ function textsOf(record: DecodedRecord, term: FilterTerm): readonly string[] | u
       return json === undefined ? undefined : fieldAt(json, path.split("."));
     }
     case "keyhex":
-      return key === null ? [] : [hexText(key)];
+      return [];
+    case "partition":
+      return [String(partition)];
     case "header":
       return headers.flatMap((header) => (header.key === path ? decoded(header.value) : []));
     case "time":

@@ -255,7 +255,7 @@ export class RecordScan {
       if (stored.timestampMs < fromMs) continue;
       const record: DecodedRecord = hasSchemaId(stored) ? await decoding.decode(stored) : stored;
       this.#noteUndecoded(record);
-      const verdict = filterVerdict(record, this.#query.terms);
+      const verdict = filterVerdict(record, this.#query.terms, partition);
       if (verdict === "meets") rows.push(recordRow(partition, record));
       else if (verdict === "unread") this.progress.unreadCount++;
     }
