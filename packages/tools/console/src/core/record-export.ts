@@ -6,6 +6,12 @@ import type { PlacedRecord } from "./record-row.ts";
 /** The parts of a record that its sender chooses. */
 export type RecordParts = Pick<RecordView, "key" | "value" | "headers">;
 
+/** The ending of a file in each format. */
+export const EXPORT_FORMATS = { "JSON lines": "jsonl", CSV: "csv" } as const;
+export type ExportFormat = keyof typeof EXPORT_FORMATS;
+
+/** In characters. A file is collected in the browser's memory. */
+export const FILE_SIZE_MAX = 128 * 1024 * 1024;
 export const CSV_HEADING = "partition,offset,timestamp,key,value,headers";
 const NEGATIVE_NUMBER = /^-\d+(\.\d+)?(e[+-]?\d+)?$/i;
 

@@ -4,7 +4,8 @@ import { pauseInView } from "../browser/loading.ts";
 import { Observable, useObserved } from "../browser/observable.ts";
 import { inWorker } from "../browser/worker-client.ts";
 import type { RecordRow } from "../core/record-row.ts";
-import type { RecordQuery, ScanProgress } from "../worker/record-scan.ts";
+import type { ScanProgress } from "../core/scan-progress.ts";
+import type { RecordQuery } from "../worker/record-scan.ts";
 
 /** Rows that a list keeps. At 17 million pixels some browsers stop scrolling. */
 const ROWS_MAX = 50_000;
@@ -43,6 +44,7 @@ export class RecordFeed {
     error: undefined,
   });
   readonly #query: RecordQuery;
+  readonly #pageRowsMin: number;
   #scan: Promise<number> | undefined;
   /** Paging has dropped the newest rows, so live ones would no longer join the first row. */
   #hasLostTop = false;
@@ -52,12 +54,13 @@ export class RecordFeed {
   #isClosed = false;
   #shouldStop = false;
 
-  constructor(query: RecordQuery) {
+  constructor(query: RecordQuery, pageRowsMin = PAGE_ROWS_MIN) {
+    this.#pageRowsMin = pageRowsMin;
     this.#query = query;
   }
 
   /** Reads the next page; pages grow with the list. */
-  async more(rowsMin = PAGE_ROWS_MIN): Promise<void> {
+  async more(rowsMin = this.#pageRowsMin): Promise<void> {
     const { status, rows, progress } = this.state.value;
     if (status !== "resting" && status !== "stopped") return;
     const bytesMax = (progress?.readBytes ?? 0) + SEARCH_BYTES;
@@ -171,12 +174,12 @@ export class RecordFeed {
 /** The feed of a query, until another query object is given. */
 export function useRecordFeed(
   query: RecordQuery,
-  firstRows?: number,
+  pageRowsMin?: number,
 ): readonly [RecordFeed, FeedState] {
-  const feed = useMemo(() => new RecordFeed(query), [query]);
+  const feed = useMemo(() => new RecordFeed(query, pageRowsMin), [query]);
   const state = useObserved(feed.state);
   useLayoutEffect(() => {
-    void feed.more(firstRows);
+    void feed.more();
     return () => feed.close();
   }, [feed]);
   return [feed, state];

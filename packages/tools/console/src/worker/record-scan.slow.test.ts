@@ -1,5 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { beforeEach, expect, it, vi } from "vitest";
+import { type RecordRow, recordRow } from "../core/record-row.ts";
 import type { OffsetSpan } from "./partition-read.ts";
 import { RecordScan } from "./record-scan.ts";
 
@@ -30,9 +31,9 @@ vi.mock("./partition-read.ts", () => ({
   ],
 }));
 
-const open = () => RecordScan.open({ topic: "orders", from: "newest", terms: [] });
+const open = () => RecordScan.open({ topic: "orders", from: "newest", terms: [] }, recordRow);
 
-async function rest(scan: RecordScan): Promise<number[]> {
+async function rest(scan: RecordScan<RecordRow>): Promise<number[]> {
   const step = await scan.more(100);
   return [...step.rows.map(({ offset }) => offset), ...(step.isDone ? [] : await rest(scan))];
 }
@@ -41,7 +42,7 @@ beforeEach(() => void Object.assign(log, { first: 0 }));
 
 it("resumes a lost partition where it had stopped, after what retention has removed", async () => {
   Object.assign(log, { sizes: [1, 1, 1, 1], hasLeader: true });
-  const scan = await RecordScan.open({ topic: "orders", from: "earliest", terms: [] });
+  const scan = await RecordScan.open({ topic: "orders", from: "earliest", terms: [] }, recordRow);
   await scan.more(100);
   await scan.more(100);
   for (const first of [0, 3]) {
@@ -56,12 +57,13 @@ it("resumes a lost partition where it had stopped, after what retention has remo
   }
   expect(await rest(scan)).toEqual([3]);
   expect(scan.progress.lost.size).toBe(0);
+  expect(scan.progress.problems.get(0)).toMatch("deleted before they could be read");
 });
 
 it("counts the records in which a filter finds no JSON", async () => {
   Object.assign(log, { sizes: [1, 1], hasLeader: true });
   const terms = [{ field: "value", path: "a", operator: "=", operand: "1" }] as const;
-  const scan = await RecordScan.open({ topic: "orders", from: "earliest", terms });
+  const scan = await RecordScan.open({ topic: "orders", from: "earliest", terms }, recordRow);
   expect(await rest(scan)).toEqual([]);
   expect(scan.progress.unreadCount).toBe(2);
 });

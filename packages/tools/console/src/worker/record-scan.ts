@@ -1,10 +1,11 @@
 import { CodedError } from "@stratalog/base";
 import type { RecordView } from "@stratalog/record-batch";
+import type { DecodedPart } from "@stratalog/schemas";
 import { browserClock } from "../browser/browser-time.ts";
 import { totalOf } from "../core/count-text.ts";
 import type { FilterTerm } from "../core/filter-syntax.ts";
 import { filterVerdict } from "../core/record-filter.ts";
-import { type DecodedRecord, hasSchemaId, type RecordRow, recordRow } from "../core/record-row.ts";
+import { type DecodedRecord, hasSchemaId } from "../core/record-row.ts";
 import type { ReadStart } from "../core/snippets.ts";
 import { TimeMerge } from "../core/time-merge.ts";
 import {
@@ -31,6 +32,7 @@ const TAIL_BYTES = BLOCK_BYTES_MAX;
 const TAIL_BACKLOG_MAX = 10_000;
 const TAIL_KEPT_RECORDS = 200;
 const NO_LEADER = "it has no leader";
+const OVERTAKEN = "some were deleted before they could be read";
 const DELETED = "some of that time may have been deleted";
 
 export interface RecordQuery {
@@ -41,60 +43,58 @@ export interface RecordQuery {
   readonly from: "newest" | ReadStart;
   /** Offsets by partition below which nothing is read. */
   readonly floors?: ReadonlyMap<number, number> | undefined;
+  /** Offsets by partition from which on nothing is read. */
+  readonly ceilings?: ReadonlyMap<number, number> | undefined;
   readonly terms: readonly FilterTerm[];
 }
 
-export interface ScanProgress {
-  /** Records in the range of the query, before its filter. */
-  readonly totalCount: number;
-  readonly readCount: number;
-  readonly readBytes: number;
-  /** Records without JSON where the filter asks for a field. */
-  readonly unreadCount: number;
-  /** Records that their schema did not decode, and why not the first of them. */
-  readonly undecodedCount: number;
-  readonly undecodedWhy: string;
-  /** By partition: why records of it are missing for good, or from the live rows. */
-  readonly problems: ReadonlyMap<number, string>;
-  /** By partition: why it cannot be read at present. `resume` tries these again. */
-  readonly lost: ReadonlyMap<number, string>;
-  /** Partitions that were resumed after rows of others had left, which breaks the order of time. */
-  readonly late: ReadonlySet<number>;
+/** What a scan needs to know of the rows that it makes. */
+interface ScanRow {
+  readonly partition: number;
+  readonly timestampMs: number;
 }
 
+type RowMaker<Row> = (partition: number, record: DecodedRecord) => Row;
+
 /** Finds the rows of a query: those that existed when it opened, and later ones by `tail`. */
-export class RecordScan {
+export class RecordScan<Row extends ScanRow> {
   readonly progress = {
     totalCount: 0,
     readCount: 0,
+    foundCount: 0,
     readBytes: 0,
     unreadCount: 0,
     undecodedCount: 0,
     undecodedWhy: "",
+    undecidedCount: 0,
     problems: new Map<number, string>(),
     lost: new Map<number, string>(),
     late: new Set<number>(),
+    ends: new Map<number, number>(),
   };
   readonly #query: RecordQuery;
+  readonly #rowOf: RowMaker<Row>;
   readonly #walks = new Map<number, PartitionWalk>();
-  readonly #merge: TimeMerge<RecordRow>;
-  /** Where `tail` goes on, by partition. */
-  readonly #tails = new Map<number, number>();
+  readonly #merge: TimeMerge<Row>;
   /** Where `tail` began, by partition: the records below belong to `more`. */
   readonly #ends = new Map<number, number>();
   /** Partitions whose rows have left the merge. */
   readonly #listed = new Set<number>();
 
-  static async open(query: RecordQuery): Promise<RecordScan> {
+  static async open<Row extends ScanRow>(
+    query: RecordQuery,
+    rowOf: RowMaker<Row>,
+  ): Promise<RecordScan<Row>> {
     const places = await queriedPlaces(query);
-    const scan = new RecordScan(query);
+    const scan = new RecordScan(query, rowOf);
     for (const { partition } of places) scan.progress.lost.set(partition, NO_LEADER);
     for (const span of await spansOf(query, places)) scan.#begin(span);
     await scan.#noteDeleted(places);
     return scan;
   }
 
-  private constructor(query: RecordQuery) {
+  private constructor(query: RecordQuery, rowOf: RowMaker<Row>) {
+    this.#rowOf = rowOf;
     this.#query = query;
     this.#merge = new TimeMerge([], query.from === "newest" ? "newest" : "oldest");
   }
@@ -131,6 +131,9 @@ export class RecordScan {
     const countedBefore = known?.leftCount ?? 0;
     // Retention may have removed records meanwhile.
     walk.skipTo(start);
+    // Read backward, the records merely end sooner. Read forward, they have a hole.
+    if (walk.leftCount < countedBefore && this.#query.from !== "newest")
+      this.progress.problems.set(partition, OVERTAKEN);
     this.progress.totalCount += walk.leftCount - countedBefore;
     this.progress.lost.delete(partition);
     if (!walk.isDone) this.#merge.add(partition, { rows: [], isDone: false });
@@ -155,7 +158,7 @@ export class RecordScan {
     const spans = await this.#arrivals();
     const isBehind = totalOf(spans, ({ start, end }) => end - start) > TAIL_BACKLOG_MAX;
     const keptCount = isBehind ? Math.ceil(TAIL_KEPT_RECORDS / spans.length) : Infinity;
-    const merge = new TimeMerge<RecordRow>([], "newest");
+    const merge = new TimeMerge<Row>([], "newest");
     let skippedCount = 0;
     for (const span of spans) {
       const { partition, end } = span;
@@ -174,7 +177,7 @@ export class RecordScan {
       merge.add(partition, { rows: rows.toReversed(), isDone: true });
       skippedCount += start - span.start;
       this.progress.totalCount += start - span.start + records.length;
-      this.#tails.set(partition, next);
+      this.progress.ends.set(partition, next);
     }
     return { rows: merge.take(Infinity), skippedCount, progress: this.progress };
   }
@@ -186,7 +189,7 @@ export class RecordScan {
       const { partition } = place;
       const end = endOf(place);
       this.#noteEnd(partition, end);
-      const start = Math.max(this.#tails.get(partition) ?? 0, startOf(place) ?? 0);
+      const start = Math.max(this.progress.ends.get(partition) ?? 0, startOf(place) ?? 0);
       return end !== undefined && start < end ? [{ partition, start, end }] : [];
     });
   }
@@ -207,7 +210,7 @@ export class RecordScan {
   #endOf(partition: number, latest: number): number {
     const end = this.#ends.get(partition) ?? latest;
     this.#ends.set(partition, end);
-    if (!this.#tails.has(partition)) this.#tails.set(partition, end);
+    if (!this.progress.ends.has(partition)) this.progress.ends.set(partition, end);
     return end;
   }
 
@@ -215,7 +218,7 @@ export class RecordScan {
     const walk = this.#walks.get(partition);
     if (walk === undefined) return;
     const isBackward = this.#query.from === "newest";
-    let rows: readonly RecordRow[] = [];
+    let rows: readonly Row[] = [];
     let last: RecordView | undefined;
     let expectedCount = walk.leftCount;
     try {
@@ -244,30 +247,49 @@ export class RecordScan {
     partition: number,
     records: readonly RecordView[],
     block: RecordBlock,
-  ): Promise<readonly RecordRow[]> {
+  ): Promise<readonly Row[]> {
     this.progress.readCount += records.length;
     this.progress.readBytes += block.sizeBytes;
     if (block.problem !== undefined) this.progress.problems.set(partition, block.problem);
-    const rows: RecordRow[] = [];
+    const rows: Row[] = [];
     const decoding = new SchemaDecoding(this.#query.topic);
     const fromMs = startTimeOf(this.#query) ?? -Infinity;
     for (const stored of records) {
       if (stored.timestampMs < fromMs) continue;
       const record: DecodedRecord = hasSchemaId(stored) ? await decoding.decode(stored) : stored;
-      this.#noteUndecoded(record);
+      const isUndecoded = this.#noteUndecoded(record);
       const verdict = filterVerdict(record, this.#query.terms, partition);
-      if (verdict === "meets") rows.push(recordRow(partition, record));
+      if (verdict === "meets") rows.push(this.#rowOf(partition, record));
       else if (verdict === "unread") this.progress.unreadCount++;
+      if (verdict !== "meets" && isUndecoded && this.#mayMeetDecoded(partition, record))
+        this.progress.undecidedCount++;
     }
+    this.progress.foundCount += rows.length;
     return rows;
   }
 
-  #noteUndecoded({ decoded }: DecodedRecord): void {
-    const failed = decoded && [decoded.value, decoded.key].find((part) => part && !part.json);
-    if (failed === undefined) return;
+  /** Whether a record meets all terms that do not depend on a part that was not decoded. */
+  #mayMeetDecoded(partition: number, record: DecodedRecord): boolean {
+    const failed = (["key", "value"] as const).filter((part) => isFailed(record.decoded?.[part]));
+    const others = this.#query.terms.filter(
+      ({ field, isHex }) =>
+        isHex === true || (field !== "any" && !failed.some((part) => part === field)),
+    );
+    return filterVerdict(record, others, partition) === "meets";
+  }
+
+  /** Returns whether a part of the record was not decoded. */
+  #noteUndecoded({ decoded }: DecodedRecord): boolean {
+    const failed = decoded && [decoded.value, decoded.key].find(isFailed);
+    if (failed === undefined) return false;
     this.progress.undecodedCount++;
     this.progress.undecodedWhy ||= failed.problem ?? "";
+    return true;
   }
+}
+
+function isFailed(part: DecodedPart | undefined): boolean {
+  return part !== undefined && !part.json;
 }
 
 function startTimeOf({ from }: RecordQuery): number | undefined {
@@ -276,7 +298,7 @@ function startTimeOf({ from }: RecordQuery): number | undefined {
 
 /** The offsets of a query in those partitions whose leaders answer. */
 async function spansOf(
-  { from, floors }: RecordQuery,
+  { from, floors, ceilings }: RecordQuery,
   places: readonly PlaceWithLeader[],
 ): Promise<readonly OffsetSpan[]> {
   const isByTime = typeof from === "object" && "timestampMs" in from;
@@ -289,7 +311,8 @@ async function spansOf(
     const { partition } = place;
     const [first, end] = [startOf(place), endOf(place)];
     if (first === undefined || end === undefined) return [];
-    return [{ partition, end, start: Math.max(first, offset, floors?.get(partition) ?? 0) }];
+    const start = Math.max(first, offset, floors?.get(partition) ?? 0);
+    return [{ partition, start, end: Math.min(end, ceilings?.get(partition) ?? end) }];
   });
 }
 

@@ -18,7 +18,7 @@ const NEAR_OFFSETS = 100;
 const ROWS_BLOCK_BYTES = 64 * 1024;
 
 /** The records at these places, in the same order. */
-export async function loadPlaces(
+async function loadPlaces(
   topic: string,
   places: readonly PlaceInTopic[],
 ): Promise<readonly PlacedRecord[]> {

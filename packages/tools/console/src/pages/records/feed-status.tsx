@@ -1,5 +1,5 @@
-import { formatBytes } from "@stratalog/base";
 import { countText, plural } from "../../core/count-text.ts";
+import { foundText, hasGaps, type ScanProgress } from "../../core/scan-progress.ts";
 import type { FeedState, RecordFeed } from "../../data/record-feed.ts";
 import { Button } from "../../components/controls.tsx";
 import { Badge, Callout, LoadNote } from "../../components/notes.tsx";
@@ -18,15 +18,16 @@ export function FeedStatus({
   isFiltered: boolean;
 }) {
   const { rows, firstIndex, status, progress, held, skippedCount } = state;
-  const { totalCount = 0, readCount = 0, readBytes = 0 } = progress ?? {};
-  const found = countText(rows.length + Math.max(0, firstIndex));
-  const total = plural(totalCount, "record");
-  const text = isFiltered
-    ? `${found} found in ${countText(readCount)} of ${total} (${formatBytes(readBytes)})`
-    : `${found} of ${total}`;
+  const listed = countText(rows.length + Math.max(0, firstIndex));
   return (
     <div class="bar grow" aria-busy={status === "reading"}>
-      <span class="muted">{progress && text}</span>
+      <span class="muted">
+        {progress &&
+          (isFiltered
+            ? foundText(progress)
+            : `${listed} of ${plural(progress.totalCount, "record")}`)}
+      </span>
+      {progress && hasGaps(progress) && <Badge tone="warn">Incomplete</Badge>}
       {status === "reading" && isFiltered && <Button label="Stop" onClick={() => feed.stop()} />}
       {status === "stopped" && (
         <Button variant="primary" label="Continue" onClick={() => void feed.more()} />
@@ -40,20 +41,12 @@ export function FeedStatus({
   );
 }
 
-export function FeedProblems({ state: { progress, error } }: { state: FeedState }) {
-  const {
-    problems = [],
-    lost = new Map<number, string>(),
-    late = [],
-    unreadCount = 0,
-    undecodedCount = 0,
-    undecodedWhy = "",
-  } = progress ?? {};
+/** The records that a scan could not read or search. */
+export function ScanGaps({ progress }: { progress: ScanProgress }) {
+  const { problems, lost, undecodedCount, undecodedWhy, undecidedCount } = progress;
   const missing = [...new Map([...lost, ...problems])];
-  const resumed = [...late];
   return (
     <>
-      <LoadNote of={{ data: null, error }} />
       {missing.length > 0 && (
         <Callout tone="warn">
           {missing.slice(0, PROBLEMS_SHOWN).map(([partition, why]) => (
@@ -70,6 +63,26 @@ export function FeedProblems({ state: { progress, error } }: { state: FeedState 
           )}
         </Callout>
       )}
+      {undecodedCount > 0 && (
+        <Callout tone="warn">
+          <p>
+            Not decoded, in {plural(undecodedCount, "record")}: <ClientText text={undecodedWhy} />.
+            {undecidedCount > 0 &&
+              ` The filter could not check ${countText(undecidedCount)} of them.`}
+          </p>
+        </Callout>
+      )}
+    </>
+  );
+}
+
+export function FeedProblems({ state: { progress, error } }: { state: FeedState }) {
+  const { late = [], unreadCount = 0 } = progress ?? {};
+  const resumed = [...late];
+  return (
+    <>
+      <LoadNote of={{ data: null, error }} />
+      {progress && <ScanGaps progress={progress} />}
       {resumed.length > 0 && (
         <Callout tone="plain">
           <p>
@@ -77,13 +90,6 @@ export function FeedProblems({ state: { progress, error } }: { state: FeedState 
               ? `Partition ${resumed.join()}`
               : plural(resumed.length, "partition")}{" "}
             responded late, so the list is not fully sorted by time.
-          </p>
-        </Callout>
-      )}
-      {undecodedCount > 0 && (
-        <Callout tone="warn">
-          <p>
-            Not decoded, in {plural(undecodedCount, "record")}: <ClientText text={undecodedWhy} />.
           </p>
         </Callout>
       )}
