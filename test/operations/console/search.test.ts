@@ -180,6 +180,19 @@ describe.skipIf(!canUseBrowser())("searching and saving records", () => {
     expect(jsonLines(readFileSync(await file.path(), "utf8"))).toMatchObject([{ partition: 0 }]);
   });
 
+  it("saves the records of compressed segments", async () => {
+    await log.admin().createTopic({ name: "packed", config: { "segment.bytes": "65536" } });
+    for (let n = 0; n < 30; n++)
+      await log.producer().send({ topic: "packed", value: `entry ${n};`.padEnd(10_000) });
+    await log.admin().alterConfig("packed", { set: { "segment.compression.delay.ms": "0" } });
+    await using tab = await openTab();
+    await tab.go("", { partition: "packed/0" });
+    await tab.sees(/Size\s+29\d.\d KiB\s+On disk\s+\d\d?.\d KiB\s+To compress\s+0 B/i);
+    await tab.go("topics/packed", { q: "entry" });
+    await expect.poll(() => footer(tab)).toMatch(/^30 found/);
+    expect(await tab.saved()).toEqual(await replayed("packed"));
+  });
+
   it("says what the limit of a file leaves out", async () => {
     await log.admin().createTopic({ name: "wide" });
     // JSON takes six characters for each of these bytes, so 44 values fill a file.
