@@ -27,7 +27,7 @@ import { ownsTarget } from "../reconcile.ts";
 import type { GroupRecord, OffsetFields } from "../records.ts";
 import type { TopicShape } from "../topics-view.ts";
 import type { GroupContext, GroupResult } from "./command-result.ts";
-import { type ExpectedOffset, refuseUnexpected } from "./expected-offsets.ts";
+import { type ExpectedOffset, refuseContested, refuseUnexpected } from "./expected-offsets.ts";
 import { findMember, refuseEpoch, refuseFenced, refuseGroupId } from "./find-member.ts";
 
 /** An offset to commit: that of the next record to read; −1 forgets the committed one. */
@@ -107,13 +107,18 @@ export function handleCommitOffsets(
   return accept(recordsOfCommit(group, command, resolved, context.nowMs), {});
 }
 
-/** A commit that is repeated after a lost answer finds its own offsets, and must succeed. */
 function refuseOutdated(
   group: Group | undefined,
-  { offsets, expected = [] }: CommitOffsets,
+  { offsets, expected = [], transaction }: CommitOffsets,
   { topics }: GroupContext,
 ): Refusal | undefined {
   const refusal = refuseUnexpected(group, expected, topics);
+  if (transaction !== undefined) {
+    return (
+      refusal ?? refuseContested(group, { expected, producerId: transaction.producerId }, topics)
+    );
+  }
+  // A commit that is repeated after a lost answer finds its own offsets, and must succeed.
   return refusal && refuseUnexpected(group, offsets, topics) && refusal;
 }
 

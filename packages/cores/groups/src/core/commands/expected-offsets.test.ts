@@ -18,8 +18,8 @@ beforeEach(() => {
   state = emptyGroups();
 });
 
-function move(from: number, to: number): string {
-  const commit = { groupId, offsets: at(to), expected: at(from), keepsNegative: true };
+function move(from: number, to: number, rest = {}): string {
+  const commit = { groupId, offsets: at(to), expected: at(from), keepsNegative: true, ...rest };
   const result = handleGroupCommand(
     state,
     { type: "commit-offsets", ...commit },
@@ -46,4 +46,25 @@ it("accepts a commit that is repeated after its answer was lost", () => {
 
 it("takes a negative offset of a Kafka client for none", () => {
   expect([move(-1, -2), move(-1, 30)]).toEqual(["stored", "stored"]);
+});
+
+it("lets only one transaction move an offset, also where both would store the same", () => {
+  const [first, second] = [1, 2].map((producerId) => ({ transaction: { producerId, epoch: 0 } }));
+  expect([move(-1, 30, first), move(-1, 30, first), move(-1, 30, second)]).toEqual([
+    "stored",
+    "stored",
+    "STATE_CHANGED",
+  ]);
+  state = replayGroups(state, {
+    type: "pending-ended",
+    groupId,
+    producerId: 1,
+    outcome: "committed",
+  });
+  const otherMetadata = { ...second, expected: [{ ...at(30)[0], metadata: "other" }] };
+  expect([move(-1, 30, second), move(30, 40, otherMetadata), move(30, 40, second)]).toEqual([
+    "STATE_CHANGED",
+    "STATE_CHANGED",
+    "stored",
+  ]);
 });

@@ -8,6 +8,7 @@ export interface ExpectedOffset {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
+  readonly metadata: string;
 }
 
 /** Refuses a change that was planned from other offsets than the group has now. */
@@ -28,6 +29,30 @@ export function refuseUnexpected(
         ? "the group has been deleted in the meantime"
         : `the group's offset in ${topic}/${partition} has changed ${change} in the meantime`;
     return refuse("STATE_CHANGED", `${message}, so nothing was done`, { topic, partition });
+  }
+  return undefined;
+}
+
+/**
+ * Refuses a transaction unless it alone can change the expected offsets and their metadata. Without
+ * this, two transactions could both begin from the same offset, and both commit their records.
+ */
+export function refuseContested(
+  group: Group | undefined,
+  { expected, producerId }: { expected: readonly ExpectedOffset[]; producerId: number },
+  topics: TopicsView,
+): Refusal | undefined {
+  for (const { topic, partition, metadata } of expected) {
+    const topicId = topics.byName(topic)?.topicId;
+    if (group === undefined || topicId === undefined) continue;
+    const key = toPartitionKey(topicId, partition);
+    const isHeld = group.pending.some(
+      (one) => one.producerId !== producerId && one.offsets.has(key),
+    );
+    if (!isHeld && (group.offsets.get(key)?.metadata ?? "") === metadata) continue;
+    const change = isHeld ? "is part of another open transaction" : "has other metadata by now";
+    const message = `the group's offset in ${topic}/${partition} ${change}`;
+    return refuse("STATE_CHANGED", message, { topic, partition });
   }
   return undefined;
 }

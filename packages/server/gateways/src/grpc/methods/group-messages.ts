@@ -155,10 +155,10 @@ export function expectedOffsetsFromWire(
 ): readonly GroupOffset[] | undefined {
   checkCount(list, { name: "expected_offsets", min: 0, max: OFFSETS_MAX });
   if (list.length === 0) return undefined;
-  return list.map(({ topic, partition, offset }) => {
+  return list.map(({ topic, partition, offset, metadata }) => {
     checkBytes(topic, NAME_BYTES_MAX, "topic");
     if (offset !== -1) offsetFromWire(offset, "an expected offset");
-    return { topic, partition, offset, metadata: "" };
+    return { topic, partition, offset, metadata };
   });
 }
 
