@@ -1,7 +1,12 @@
 import { installNativeCrc32c } from "./node/native-crc32c.ts";
 
 export { BareKeys } from "./core/bare-keys.ts";
-export { BatchBuilder, isTimestampMs, patchProducer } from "./core/batch-builder.ts";
+export {
+  BatchBuilder,
+  batchOfRecords,
+  isTimestampMs,
+  patchProducer,
+} from "./core/batch-builder.ts";
 export { countBatches, lastEndOffsetOf, someBatch, splitBatches } from "./core/batch-elements.ts";
 export {
   lacksMaxTimestamp,

@@ -323,8 +323,9 @@ export interface CommitOffsetsRequest {
   readonly offsets: readonly PartitionOffset[];
   /**
    * What the caller last saw of the group's offsets, with -1 for none. STATE_CHANGED when one of them
-   * differs, unless the group has all of `offsets` already. At most 10,000. Brokers before 0.11.0
-   * ignore it.
+   * differs. Outside a transaction, the commit also succeeds if the group has all of `offsets`
+   * already. In a transaction, the metadata must be equal too, and no other open transaction may
+   * have these partitions' offsets. At most 10,000. Brokers before 0.11.0 ignore it.
    */
   readonly expectedOffsets: readonly PartitionOffset[];
 }

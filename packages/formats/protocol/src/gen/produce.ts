@@ -245,6 +245,8 @@ export interface ProduceRequest {
    * the partition as the SDK does: (murmur2(key) & 0x7fffffff) % partition count.
    */
   readonly keyedRecords: readonly WireRecord[];
+  /** In place of `records`: one batch as in BatchAppend, which may belong to a transaction. */
+  readonly batch: Uint8Array;
 }
 
 /** Location of the appended records. */

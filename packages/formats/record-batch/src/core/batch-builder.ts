@@ -66,6 +66,13 @@ const BATCH_BYTES_MAX = 0x7fff_ffff;
 
 const NO_HEADERS: readonly RecordHeader[] = [];
 
+/** One uncompressed batch of records, without a producer. */
+export function batchOfRecords(records: readonly RecordInput[]): Uint8Array {
+  const builder = new BatchBuilder();
+  for (const record of records) builder.append(record);
+  return builder.build();
+}
+
 /**
  * Encodes records into one uncompressed RecordBatch v2, in one pass, into a buffer that grows.
  * `build` completes the batch and returns the buffer without a copy. After it the builder accepts

@@ -73,13 +73,9 @@ describe("access", () => {
       (s) => s.produce.append({ ...append, batch: new Uint8Array(1) }, principal),
     ],
     [
-      "appendRecords",
+      "appendWhenRoom",
       "write topic orders",
-      (s) =>
-        s.produce.appendRecords(
-          { ...append, records: [{ key: null, value: null, timestampMs: 1 }] },
-          principal,
-        ),
+      (s) => s.produce.appendWhenRoom({ ...append, batch: new Uint8Array(1) }, principal),
     ],
     [
       "fetch",

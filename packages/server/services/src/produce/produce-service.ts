@@ -22,11 +22,9 @@ import type {
 import type { EarlierJobs } from "@stratalog/queues";
 import {
   BATCH_HEADER_BYTES,
-  BatchBuilder,
   belongsToTransaction,
   lacksMaxTimestamp,
   partitionOfKey,
-  type RecordInput,
   type RecordRules,
 } from "@stratalog/record-batch";
 import type { Principal } from "../access/principal.ts";
@@ -71,11 +69,6 @@ export interface BatchRequest extends ProduceOptions {
   readonly batch: Uint8Array;
   /** A transactional batch adds its partition to the transaction of this id by itself. */
   readonly joinsAs?: string | undefined;
-}
-
-/** Records to append as one batch. */
-export interface RecordsRequest extends ProduceOptions {
-  readonly records: readonly RecordInput[];
 }
 
 /**
@@ -155,12 +148,9 @@ export class ProduceService {
     }
   }
 
-  /** Builds one uncompressed batch from the records and appends it once there is room. */
-  async appendRecords(request: RecordsRequest, principal: Principal): Promise<ProduceResult> {
-    const { records, ...options } = request;
-    const builder = new BatchBuilder();
-    for (const record of records) builder.append(record);
-    const batch = builder.build();
+  /** Appends the batch of a unary call, which has no stream to pause, once there is room. */
+  async appendWhenRoom(request: BatchRequest, principal: Principal): Promise<ProduceResult> {
+    const { batch, ...options } = request;
     try {
       const share = this.backpressure.shareOf(this.#finder.find(request, "produce", principal));
       const waiting = this.backpressure.wait(share, batch.length, options.timeoutMs);

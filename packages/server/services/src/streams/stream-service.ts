@@ -8,6 +8,7 @@ import {
 } from "@stratalog/key-index";
 import { LEVEL } from "@stratalog/metadata";
 import {
+  batchOfRecords,
   decodeBatch,
   partitionOfKey,
   type RecordInput,
@@ -113,18 +114,18 @@ export class StreamService {
     const { key, events, ...options } = request;
     const topic = finder.topic(request.topic, "produce", principal);
     const partition = partitionOfKey(key, topic.partitions.length);
-    const records = recordsOf(request);
+    const batch = batchOfRecords(recordsOf(request));
     const lastIndex = events.length - 1;
     const idIndexes = events.flatMap(({ id }, index) => (id ? index : []));
     const append = {
       ...options,
       partition,
-      records,
+      batch,
       checksIds: idIndexes.length > 0,
       idScopes: [],
     };
     try {
-      const { baseOffset } = await produce.appendRecords({ ...append, acks: "all" }, principal);
+      const { baseOffset } = await produce.appendWhenRoom({ ...append, acks: "all" }, principal);
       return { partition, revision: baseOffset + lastIndex, duplicate: false };
     } catch (error) {
       if (!(error instanceof KnownMessageIds)) throw error;
@@ -154,13 +155,13 @@ export class StreamService {
     const append = {
       ...options,
       partition: 0,
-      records: streams.flatMap(recordsOf),
+      batch: batchOfRecords(streams.flatMap(recordsOf)),
       conditions: conditions.length > 0 ? conditions : undefined,
       checksIds: recordIndexes.length > 0,
       idScopes: [{ recordIndexes, keys: streams.map(({ key }) => key) }],
     };
     try {
-      const { baseOffset } = await produce.appendRecords({ ...append, acks: "all" }, principal);
+      const { baseOffset } = await produce.appendWhenRoom({ ...append, acks: "all" }, principal);
       let offset = baseOffset - 1;
       const revisions = streams.map(({ events: { length } }) =>
         length > 0 ? (offset += length) : -1,

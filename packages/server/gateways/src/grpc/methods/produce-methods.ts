@@ -19,6 +19,7 @@ import {
   safeInteger,
   toWireError,
 } from "@stratalog/protocol";
+import { batchOfRecords, recordCountOf } from "@stratalog/record-batch";
 import { type ProduceOptions, type AppendOutcome, ProduceSession } from "@stratalog/services";
 import { importedQueueOf } from "./imported-queues.ts";
 import {
@@ -88,19 +89,30 @@ export function produceMethods(
       return {};
     }),
     produce: unary(async (request, call) => {
-      const { given, key } = recordsOf(request);
+      const { batch, key } = contentOf(request, environment.clock.wallMs());
       const options = appendOptions(request);
-      const nowMs = environment.clock.wallMs();
-      const records = given.map((record) => recordFromWire(record, nowMs));
       const timeoutMs = Math.min(options.timeoutMs, call.timeoutMs);
       const { topic } = request;
       const partition =
         key === undefined ? request.partition : produce.partitionFor(topic, key, call.principal);
       const place = { ...options, timeoutMs, topic, partition };
-      const result = await produce.appendRecords({ ...place, records }, call.principal);
-      return { ...result, partition, recordCount: records.length };
+      const result = await produce.appendWhenRoom({ ...place, batch }, call.principal);
+      return { ...result, partition, recordCount: recordCountOf(batch, 0) };
     }),
   };
+}
+
+/** The batch that a request has, or one of its records. */
+function contentOf(
+  request: ProduceRequest,
+  nowMs: number,
+): { readonly batch: Uint8Array; readonly key?: Uint8Array | undefined } {
+  if (request.batch.length === 0) {
+    const { given, key } = recordsOf(request);
+    return { batch: batchOfRecords(given.map((record) => recordFromWire(record, nowMs))), key };
+  }
+  if (request.records.length + request.keyedRecords.length === 0) return { batch: request.batch };
+  throw invalidRequest("set only one of batch, records and keyed_records");
 }
 
 /**
