@@ -547,46 +547,6 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     expect(await stored(log, "sparse")).toHaveLength(3);
   });
 
-  it("sends 100 letters back once each, although its page is closed half way", async () => {
-    await send("jobs", []);
-    await send(
-      "jobs.dlq",
-      numbers(100).map((n) => ({
-        partition: 0,
-        value: `${n}`,
-        headers: letterHeaders("jobs", n, "no"),
-      })),
-    );
-    {
-      await using first = await ConsoleTab.open(
-        browser,
-        `${cluster.consoleUrls[1]}#/dead-letters/jobs.dlq`,
-      );
-      let chunkCount = 0;
-      // A second chunk never leaves, however late the page closes.
-      await first.page.route("**/calls", async (route) => {
-        if (!route.request().postData()?.includes("inOrder") || chunkCount++ === 0)
-          await route.continue();
-      });
-      await first.press("Send all back");
-      await first.press("Send back");
-      await expect
-        .poll(async () => (await stored(log, "jobs")).length, { interval: 1 })
-        .toBeGreaterThan(0);
-    }
-    await expect
-      .poll(async () => (await log.admin().groupLag("jobs.dlq.redrive"))[0]?.lag)
-      .toBe(50n);
-    await tab.go("dead-letters/jobs.dlq");
-    await tab.press("Send all back");
-    await tab.press("Send back");
-    await tab.sees("Sent 50 letters back");
-    const got = (await stored(log, "jobs")).map(
-      (each) => [Number(each.text()), each.partition] as const,
-    );
-    expect(got.sort(([a], [b]) => a - b)).toEqual(numbers(100).map((n) => [n, n % 3]));
-  });
-
   it("follows a burst, counts during a pause, and misses nothing when its own broker dies", async () => {
     const burst = (length: number, first: number) =>
       send(

@@ -96,9 +96,10 @@ Examples:
   strata dlq redrive orders.dlq                              send them back
   strata dlq redrive orders.dlq --max 100 -o json
 
-The command commits its progress as the group <topic>.redrive, so an interrupted redrive resumes
-where it stopped. After a crash, at most 100 records are sent twice. Dead letters that arrive while
-the command runs are left for the next redrive.
+Each dead letter goes back once, also after a crash, or while other redrives run. The copies and the
+progress of the group <topic>.redrive are stored in one transaction. Only a topic with a key index
+takes none, and can get copies twice. Dead letters that arrive while the command runs are left for
+the next redrive.
 
 If the brokers set offsets.retention.ms and no redrive runs for that long, they delete that group,
 and the next redrive starts again from the oldest dead letter. Check with --dry-run first.

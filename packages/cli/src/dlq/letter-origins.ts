@@ -1,6 +1,11 @@
 import { CodedError, mapConcurrently } from "@stratalog/base";
-import { type ConsumedRecord, readDeadLetter, type Stratalog } from "@stratalog/client";
-import { type GroupReading, listEveryGroup, RedriveCheck } from "@stratalog/client/internal";
+import { readDeadLetter, type Stratalog } from "@stratalog/client";
+import {
+  type GroupReading,
+  type LetterRecord,
+  listEveryGroup,
+  RedriveCheck,
+} from "@stratalog/client/internal";
 import { isCompacted } from "@stratalog/metadata";
 import { permissionsOf } from "../access/permissions-of.ts";
 import { unlessDenied } from "../access/unless-denied.ts";
@@ -17,6 +22,7 @@ export interface OriginOptions {
   readonly skipsIndexed: boolean;
   /** Rejects unless the user accepts that letters replace newer records. */
   readonly confirm: (losses: readonly string[]) => Promise<void>;
+  readonly note: (text: string) => void;
   readonly signal: AbortSignal;
 }
 
@@ -29,6 +35,7 @@ export class LetterOrigins {
   readonly #readers: RedriveCheck;
   readonly #settings = new Map<string, Settings>();
   readonly #confirmed = new Set<string>();
+  readonly #noted = new Set<string>();
 
   constructor(client: Stratalog, options: OriginOptions) {
     this.#client = client;
@@ -41,20 +48,30 @@ export class LetterOrigins {
   }
 
   /** Looks up the origins of records, and rejects if one of them must not be sent back. */
-  async check(records: readonly ConsumedRecord[]): Promise<void> {
+  async check(records: readonly LetterRecord[]): Promise<void> {
     const { isForAllReaders, skipsIndexed } = this.#options;
-    for (const { headers, keyBytes } of records) {
+    for (const { headers, key } of records) {
       const letter = readDeadLetter(headers);
       if (letter === undefined) continue;
       if (skipsIndexed && (await this.#hasKeyIndex(letter.topic))) continue;
       if (!isForAllReaders) await this.#readers.demandOnlyReader(letter);
-      if (keyBytes !== null) await this.#confirmReplacing(letter.topic);
+      else await this.#noteRepeats(letter.topic);
+      if (key !== null) await this.#confirmReplacing(letter.topic);
     }
   }
 
   /** Whether the letters of a topic that was checked are left out. */
   skips(topic: string): boolean {
     return this.#options.skipsIndexed && turnsIndexOn(this.#settings.get(topic));
+  }
+
+  async #noteRepeats(topic: string): Promise<void> {
+    if (this.#noted.has(topic) || !(await this.#hasKeyIndex(topic))) return;
+    this.#noted.add(topic);
+    this.#options.note(
+      `strata: ${topic} has a key index and takes no transactions, so its dead letters go back at ` +
+        "least once: a crash of this command or of a broker can repeat up to 1,000",
+    );
   }
 
   /** An old record that is sent back becomes the newest one of its key. */

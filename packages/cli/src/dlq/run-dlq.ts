@@ -14,7 +14,12 @@ import { describeQueues } from "../shared/find-queues.ts";
 import { confirmLosses } from "../safety/confirm-losses.ts";
 import { CopyChecks } from "../records/copy-checks.ts";
 import { holdLines } from "../transaction/hold-text.ts";
-import { type DeadLetterTopic, describeDeadLetters, waitingCount } from "./dead-letter-topic.ts";
+import {
+  type DeadLetterTopic,
+  describeDeadLetters,
+  readLetters,
+  waitingCount,
+} from "./dead-letter-topic.ts";
 import { letterAsJson, letterAsText, stackLines } from "./letter-text.ts";
 import { redrive } from "./redrive.ts";
 import { recordDecoding } from "../records/schemas/record-decoding.ts";
@@ -51,8 +56,8 @@ export async function runDlqList(
   for (const state of found) noteHeldLetters(context, state);
   const counted = found.map((state) => ({
     topic: state.topic,
-    records: state.partitions.reduce((sum, { recordCount }) => sum + recordCount, 0n),
-    waiting: waitingCount(state),
+    records: state.partitions.reduce((sum, { recordCount }) => sum + BigInt(recordCount), 0n),
+    waiting: BigInt(waitingCount(state)),
   }));
   const dead = queues
     .filter(({ counts }) => counts.dead > 0)
@@ -89,21 +94,9 @@ export async function runDlqShow(
   const decode = await recordDecoding(options, output);
   await useClient(options, async (client) => {
     const state = await describeDeadLetters(client, topic, signal);
-    const { partitions } = state;
     noteHeldLetters(context, state);
-    const from = {
-      offsets: Object.fromEntries(
-        partitions.map(({ partition, start, next }) => [
-          partition,
-          options.all === true ? start : next,
-        ]),
-      ),
-    };
-    const to = {
-      offsets: Object.fromEntries(partitions.map((each) => [each.partition, each.end])),
-    };
     let left = options.max ?? Number.POSITIVE_INFINITY;
-    for await (const record of client.replay({ topic, from, to, signal })) {
+    for await (const record of readLetters(client, state, { isAll: options.all, signal })) {
       const letter = readDeadLetter(record.headers);
       output.line(format(record, letter, await decode?.(record)));
       if (options.stack === true && options.json !== true) {

@@ -7,6 +7,7 @@ export type { Brand } from "./brand.ts";
 export { ByteBudget } from "./byte-budget.ts";
 export { ByteReader, ByteWriter } from "./bytes.ts";
 export { CodedError, type ErrorDetails } from "./coded-error.ts";
+export { callLeader, HINTS_MAX, hintedBroker } from "./leader-hints.ts";
 export { DeadlineHeap } from "./deadline-heap.ts";
 export {
   accept,

@@ -4,7 +4,7 @@ import { type Random, randomUuid } from "./ports/random.ts";
 /** What the producer calls itself, then "@" and its user once a broker has bound the id. */
 const UNNAMED_ID = /^unnamed-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}(?:@(\P{Cc}{1,255}))?$/u;
 
-export function newUnnamedId(random: Random): string {
+export function newUnnamedId(random: Pick<Random, "bytes">): string {
   return `unnamed-${randomUuid(random)}`;
 }
 

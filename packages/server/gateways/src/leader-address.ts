@@ -22,14 +22,3 @@ export function withLeaderAddress(error: unknown, image: MetadataImage, listener
   const details = { ...error.details, leaderHost: address.host, leaderPort: address.port };
   return new CodedError(error.code, error.message, { details, cause: error });
 }
-
-/** How many hints a call follows. The first one may be an election old. */
-export const HINTS_MAX = 2;
-
-/** The broker to which a refusal points. Both codes mean that the call had no effect. */
-export function hintedBroker(error: unknown): number | undefined {
-  if (!CodedError.is(error) || error.outcomeUnknown) return undefined;
-  if (error.code !== "NOT_LEADER" && error.code !== "NOT_COORDINATOR") return undefined;
-  const { leaderId } = error.details;
-  return typeof leaderId === "number" ? leaderId : undefined;
-}

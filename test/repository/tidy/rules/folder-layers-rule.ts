@@ -14,7 +14,7 @@ const SDK_LAYERS: Layers = {
   connection: ["connection", "grpc"],
   "producing and fetching": ["produce", "fetch", "tracing", "handlers", "admin", "access"],
   "groups and replays": ["replay", "groups"],
-  features: ["states", "queues", "streams", "views", "transactions", "projections"],
+  features: ["states", "redrive", "queues", "streams", "views", "transactions", "projections"],
   "public classes": ["api", "http", "level", "opentelemetry", "postgres"],
 };
 

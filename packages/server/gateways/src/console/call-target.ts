@@ -1,4 +1,3 @@
-import { HINTS_MAX, hintedBroker } from "../leader-address.ts";
 import type { ConsoleMethod } from "./console-methods.ts";
 
 /** One call of a page. */
@@ -14,20 +13,3 @@ export interface ConsoleCall {
  * undefined. Resolves with the decoded response.
  */
 export type CallTarget = (broker: number | undefined, call: ConsoleCall) => Promise<unknown>;
-
-/** Makes a call, and again at the leader or coordinator that a refusal names. */
-export async function callLeader(
-  target: CallTarget,
-  first: number | undefined,
-  call: ConsoleCall,
-): Promise<unknown> {
-  let broker = first;
-  for (let hintCount = 0; ; hintCount++) {
-    try {
-      return await target(broker, call);
-    } catch (error) {
-      broker = hintedBroker(error);
-      if (broker === undefined || hintCount === HINTS_MAX) throw error;
-    }
-  }
-}

@@ -1,10 +1,10 @@
-import { ByteBudget, deferred } from "@stratalog/base";
+import { ByteBudget } from "@stratalog/base";
 import { expect, it, vi } from "vitest";
 import type { CallTarget } from "./call-target.ts";
 import { ConsoleApi } from "./console-api.ts";
 
 function serve(target: CallTarget, memory = new ByteBudget(2_500)) {
-  const options = { target, memory, isReadOnly: false, locks: new Set<string>(), sender: "" };
+  const options = { target, memory, isReadOnly: false };
   return (body: object) => new ConsoleApi(options).calls(Buffer.from(JSON.stringify(body)));
 }
 
@@ -27,15 +27,10 @@ it("counts the values of a body before it parses them", async () => {
   await expect(ask({ calls: callsOf("", 200_000) })).rejects.toThrow("250000 values");
 });
 
-it("holds a lock until the calls have ended, even by a failure", async () => {
-  const answer = deferred<unknown>();
-  const ask = serve(() => answer.promise);
-  const running = ask({ calls: callsOf("produce", 2), inOrder: true, lock: "a" });
-  await expect(ask({ calls: [], lock: "a" })).rejects.toMatchObject({ code: "THROTTLED" });
-  await ask({ calls: [], lock: "b" });
-  answer.reject(new Error("lost"));
-  expect(JSON.parse(await running)).toHaveProperty("outcomes.length", 1);
-  await ask({ calls: [], lock: "a" });
+it("makes calls in order only up to the first failure", async () => {
+  const ask = serve(() => Promise.reject(new Error("lost")));
+  const answer = await ask({ calls: callsOf("produce", 2), inOrder: true });
+  expect(JSON.parse(answer)).toHaveProperty("outcomes.length", 1);
 });
 
 it("refuses bytes that are given as a length, which the encoder would allocate", async () => {

@@ -2,6 +2,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { isUint8Array } from "node:util/types";
 import {
   type ByteBudget,
+  callLeader,
   CodedError,
   decodeJson,
   type Shape,
@@ -9,7 +10,7 @@ import {
   shape,
 } from "@stratalog/base";
 import { type FetchResponse, invalidRequest } from "@stratalog/protocol";
-import { type CallTarget, callLeader } from "./call-target.ts";
+import type { CallTarget } from "./call-target.ts";
 import { type ConsoleMethod, consoleMethod } from "./console-methods.ts";
 import { joinEnvelope } from "./envelope.ts";
 
@@ -37,7 +38,6 @@ const CALL = shape.object({
 const CALLS = shape.object({
   calls: shape.list(CALL),
   inOrder: shape.optional(shape.flag),
-  lock: shape.optional(shape.text),
 });
 const LOG_IN = shape.object({ method: shape.text, request: unchecked });
 const READ = shape.object({
@@ -56,10 +56,6 @@ interface ConsoleApiOptions {
   readonly isReadOnly: boolean;
   /** Shared by all requests. */
   readonly memory: ByteBudget;
-  /** The locks of all running requests. */
-  readonly locks: Set<string>;
-  /** Keeps the locks of each login apart, so that no user can block another. */
-  readonly sender: string;
 }
 
 /** Answers one admitted request of the pages, from body to body. */
@@ -67,14 +63,10 @@ export class ConsoleApi {
   readonly #target: CallTarget;
   readonly #isReadOnly: boolean;
   readonly #memory: ByteBudget;
-  readonly #locks: Set<string>;
-  readonly #sender: string;
   #heldBytes = 0;
 
   constructor(options: ConsoleApiOptions) {
     this.#memory = options.memory;
-    this.#locks = options.locks;
-    this.#sender = options.sender;
     this.#target = options.target;
     this.#isReadOnly = options.isReadOnly;
   }
@@ -82,22 +74,20 @@ export class ConsoleApi {
   /**
    * Makes calls of the contract and answers with the outcome of each. With `inOrder` they run one
    * by one up to the first failure, even if the page closes meanwhile: a redrive relies on that to
-   * commit what it has sent. A request is refused while another one with its `lock` runs.
+   * end its transaction, which would hold up the topic's readers.
    */
   async calls(body: Uint8Array): Promise<string> {
-    const { calls, inOrder, lock } = decoded(body, CALLS);
+    const { calls, inOrder } = decoded(body, CALLS);
     if (calls.length > CONSOLE_CALLS_MAX) {
       throw invalidRequest(`a request may have at most ${CONSOLE_CALLS_MAX} calls`);
     }
     if (calls.some(decodesRecords)) {
       throw invalidRequest("records are read from api/v1/batches");
     }
-    const unlock = lock === undefined ? undefined : this.#lock(lock);
     try {
       const outcomes = await this.#run(calls, inOrder === true);
       return `{"outcomes":[${outcomes.map(({ json }) => json).join(",")}],"readOnly":${this.#isReadOnly}}`;
     } finally {
-      unlock?.();
       this.#memory.release(this.#heldBytes);
     }
   }
@@ -119,15 +109,6 @@ export class ConsoleApi {
       throw invalidRequest(`${method.name} is not an authentication step`);
     const call = { method, request: encoded(method, step.request), timeoutMs: TIMEOUT_MS };
     return JSON.stringify(await this.#target(undefined, call));
-  }
-
-  #lock(name: string): () => void {
-    const key = `${this.#sender}\n${name}`;
-    if (this.#locks.has(key)) {
-      throw new CodedError("THROTTLED", "an earlier request is still running; try again shortly");
-    }
-    this.#locks.add(key);
-    return () => void this.#locks.delete(key);
   }
 
   /** Starts one call a turn, so that heartbeats pass between large answers. */
@@ -169,7 +150,7 @@ export class ConsoleApi {
       throw invalidRequest("this console is read-only");
     }
     const request = encoded(method, call.request);
-    return await callLeader(this.#target, broker, { method, request, timeoutMs });
+    return await callLeader(broker, (at) => this.#target(at, { method, request, timeoutMs }));
   }
 }
 

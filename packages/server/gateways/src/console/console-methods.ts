@@ -24,6 +24,7 @@ const EFFECTS = {
   ProduceService: { produce: "change" },
   GroupService: {
     describeGroup: "read",
+    fetchOffsets: "read",
     listGroups: "read",
     commitOffsets: "change",
     deleteGroup: "change",
@@ -49,6 +50,11 @@ const EFFECTS = {
     describeTransaction: "read",
     listTransactions: "read",
     abortTransaction: "change",
+    addToTransaction: "change",
+    closeTransactions: "change",
+    commitTransactionOffsets: "change",
+    endTransaction: "change",
+    initTransactions: "change",
   },
   AccessService: {
     beginLogIn: "log-in",

@@ -1,9 +1,8 @@
-import { brokerId, CodedError, machineTime, silentLogger } from "@stratalog/base";
+import { brokerId, machineTime, silentLogger } from "@stratalog/base";
 import { ANONYMOUS } from "@stratalog/services";
 import { grantsOf, SecuredCluster } from "@stratalog/services/testing";
 import { describe, expect, it } from "vitest";
 import { fakeServices } from "../testing/running-port.ts";
-import { callLeader } from "./call-target.ts";
 import { consoleMethod } from "./console-methods.ts";
 import { ConsoleRelay } from "./console-relay.ts";
 
@@ -55,18 +54,5 @@ describe("a call of the console", () => {
   it("is not taken from a broker that has not registered", async () => {
     const { relay } = await loopedRelay(99);
     await expect(relay.call(ANONYMOUS, 2, CALL)).rejects.toMatchObject({ code: "UNKNOWN_BROKER" });
-  });
-
-  it.each([
-    ["NOT_LEADER", [1, 2, 3]],
-    ["OUTCOME_UNKNOWN", [1]],
-  ] as const)("after %s goes to brokers %j", async (code, expected) => {
-    const tried: number[] = [];
-    const refuse = (broker = 1) => {
-      tried.push(broker);
-      return Promise.reject(new CodedError(code, "", { details: { leaderId: broker + 1 } }));
-    };
-    await expect(callLeader(refuse, undefined, CALL)).rejects.toMatchObject({ code });
-    expect(tried).toEqual(expected);
   });
 });

@@ -60,7 +60,6 @@ export class ConsoleSite implements Site {
   readonly #files: StaticFiles;
   readonly #memory = new ByteBudget(MEMORY_BYTES);
   /** Names that running requests hold, so that a second request for the same work is refused. */
-  readonly #locks = new Set<string>();
 
   constructor(options: ConsoleSiteOptions) {
     this.#options = options;
@@ -137,8 +136,6 @@ export class ConsoleSite implements Site {
       target,
       isReadOnly: this.#options.isReadOnly,
       memory: this.#memory,
-      locks: this.#locks,
-      sender: request.headers.authorization ?? "",
     });
     return { status: 200, contentType, body: await api[method](await bodyOf(request)) };
   }

@@ -30,10 +30,6 @@ interface Routing {
   readonly timeoutMs?: number;
 }
 
-export type ApiCall = {
-  [Name in keyof Methods]: { readonly method: Name; readonly request: ApiRequest<Name> };
-}[keyof Methods];
-
 export type ErrorJson = Pick<CodedError, "code" | "message" | "details">;
 type Outcome = { readonly response: unknown } | { readonly error: ErrorJson };
 
@@ -88,20 +84,9 @@ async function flush(): Promise<void> {
   }
 }
 
-/** A broker knows nothing of a lock while its request is still on the way. */
-const lockedRequests = new Map<string, Promise<unknown>>();
-
-/** Throws THROTTLED while the broker still makes calls with this lock that no page waits for. */
-export async function demandUnlocked(lock: string): Promise<void> {
-  await lockedRequests.get(lock);
-  await postCalls({ calls: [], lock });
-}
-
 /** Has the broker make calls one by one, up to the first failure, even if this page closes. */
-export async function callInOrder(lock: string, calls: readonly ApiCall[]): Promise<void> {
-  const request = postCalls({ calls, inOrder: true, lock });
-  lockedRequests.set(lock, Promise.allSettled([request]));
-  const last = (await request).at(-1);
+export async function callInOrder(calls: readonly object[]): Promise<void> {
+  const last = (await postCalls({ calls, inOrder: true })).at(-1);
   if (last !== undefined && "error" in last) throw errorFromJson(last.error);
 }
 

@@ -1,44 +1,47 @@
 import { CodedError } from "@stratalog/base";
-import { originalHeaders, readDeadLetter } from "@stratalog/client";
-import { listEveryGroup, RedriveCheck, redriveGroupOf } from "@stratalog/client/internal";
+import {
+  isSentBack,
+  type LetterSpan,
+  offsetsLeft,
+  type RedriveProgress,
+  readProgress,
+  redriveGroupOf,
+} from "@stratalog/client/internal";
 import type { DescribeGroupResponse } from "@stratalog/protocol";
 import { inWorker } from "../browser/worker-client.ts";
 import { totalOf } from "../core/count-text.ts";
-import type { PlacedRecord } from "../core/record-row.ts";
-import { hasKeyIndex } from "../core/topic-settings.ts";
-import { type ApiCall, CALLS_PER_REQUEST, callApi, callInOrder, demandUnlocked } from "./api.ts";
-import { membersInTheWay } from "./groups.ts";
-import { lookUpBounds, placesOf } from "./offsets.ts";
-import { recordInRequest } from "./sending.ts";
-import { may, type RequiredPermission } from "./session.ts";
-
-/** A letter takes two calls. */
-const CHUNK_LETTERS = CALLS_PER_REQUEST / 2;
+import type { PlaceInTopic } from "../core/record-row.ts";
+import { callApi } from "./api.ts";
+import { lookUpOffsets, offsetAnswers, placesOf } from "./offsets.ts";
+import { may } from "./session.ts";
 
 /** A dead-letter topic. Its progress is shared with `strata dlq redrive`. */
 export interface Mailbox {
   readonly topic: string;
-  /** The partitions with a leader. Letters in [next, end) wait. */
-  readonly partitions: readonly {
-    readonly partition: number;
-    readonly start: number;
-    readonly next: number;
-    readonly end: number;
-  }[];
+  /** The partitions with a leader. */
+  readonly partitions: readonly MailboxPartition[];
   readonly leaderlessCount: number;
   readonly waitingCount: number;
   readonly sentCount: number;
   /** False without a right on the group of the redrive. All letters then count as waiting. */
   readonly isProgressKnown: boolean;
-  /** Set while a redrive of the command line runs. */
-  readonly obstacle: CodedError | undefined;
 }
 
-/** What sending letters back takes. Without the commit, each try would send a letter once more. */
-export function redrivePermissions(topic: string, origin?: string): readonly RequiredPermission[] {
-  const produce: RequiredPermission = origin === undefined ? ["produce"] : ["produce", origin];
-  return [["fetch", topic], ["commitOffsets", redriveGroupOf(topic)], produce];
+interface MailboxPartition extends LetterSpan {
+  readonly progress: RedriveProgress;
+  readonly waitingCount: number;
+  readonly sentCount: number;
 }
+
+/** The offsets before `end` that have had a record since the compaction at `cleanedMs`. */
+interface Scan {
+  readonly offsets: readonly number[];
+  readonly end: number;
+  readonly cleanedMs: number | undefined;
+}
+
+/** By topic id and partition. */
+const scans = new Map<string, Scan>();
 
 export async function loadMailbox(topic: string): Promise<Mailbox> {
   const isProgressKnown = may("describeGroup", redriveGroupOf(topic));
@@ -46,30 +49,62 @@ export async function loadMailbox(topic: string): Promise<Mailbox> {
     placesOf([topic]),
     isProgressKnown ? findGroup(redriveGroupOf(topic)) : undefined,
   ]);
-  if (places.length === 0)
+  const topicId = places[0]?.topicId;
+  if (topicId === undefined)
     throw new CodedError("UNKNOWN_TOPIC_OR_PARTITION", `there is no topic ${topic}`);
-  const [startOf, endOf] = await lookUpBounds(places);
-  const partitions = places.flatMap((place) => {
-    const { partition } = place;
-    const [start, end] = [startOf(place), endOf(place)];
-    if (start === undefined || end === undefined) return [];
-    const done = group?.offsets.find(
-      (each) => each.topic === topic && each.partition === partition,
-    );
-    return [{ partition, start, end, next: Math.min(end, Math.max(start, done?.offset ?? 0)) }];
-  });
+  const [startOf, ends] = await Promise.all([
+    lookUpOffsets(places, "earliest"),
+    offsetAnswers(places, "latest"),
+  ]);
+  const partitions: MailboxPartition[] = [];
+  for (const latest of ends.toSorted((a, b) => a.partition - b.partition)) {
+    const { partition } = latest;
+    const [start, end] = [startOf(latest), latest.stableOffset ?? latest.offset];
+    if (start === undefined) continue;
+    const stored = group?.offsets.find((one) => one.topic === topic && one.partition === partition);
+    const [span, progress] = [{ partition, start, end }, readProgress(stored, start)];
+    // Letters that were aborted or compacted take offsets too.
+    const cleanedMs = latest.compaction?.lastCleanedMs;
+    const hasHoles = latest.abortedTransactionCount > 0 || latest.compaction !== null;
+    const log = { topic, topicId, cleanedMs };
+    const offsets = hasHoles && may("fetch", topic) ? await recordOffsets(log, span) : undefined;
+    const waitingCount =
+      offsets?.filter((offset) => !isSentBack(progress, offset)).length ??
+      offsetsLeft(progress, end);
+    const sentCount = (offsets?.length ?? end - start) - waitingCount;
+    partitions.push({ ...span, progress, waitingCount, sentCount });
+  }
   return {
     topic,
     partitions,
     leaderlessCount: places.length - partitions.length,
-    waitingCount: totalOf(partitions, ({ next, end }) => end - next),
-    sentCount: totalOf(partitions, ({ start, next }) => next - start),
+    waitingCount: totalOf(partitions, ({ waitingCount }) => waitingCount),
+    sentCount: totalOf(partitions, ({ sentCount }) => sentCount),
     isProgressKnown,
-    obstacle: group && membersInTheWay(group),
   };
 }
 
-async function findGroup(groupId: string): Promise<DescribeGroupResponse | undefined> {
+/** Reads only what has arrived since the last call. */
+async function recordOffsets(
+  { topic, topicId, cleanedMs }: Pick<Scan, "cleanedMs"> & { topic: string; topicId: string },
+  { partition, start, end }: LetterSpan,
+): Promise<readonly number[]> {
+  const key = `${topicId}/${partition}`;
+  const last = scans.get(key);
+  const known =
+    last !== undefined && last.cleanedMs === cleanedMs ? last : { offsets: [], end: start };
+  const offsets = known.offsets.filter((offset) => offset >= start && offset < end);
+  for (let next = Math.max(start, known.end); next < end;) {
+    const records = await inWorker("readSome", topic, { partition, start: next, end });
+    for (const { offset } of records) offsets.push(offset);
+    next = (records.at(-1)?.offset ?? end) + 1;
+  }
+  scans.set(key, { offsets, end, cleanedMs });
+  return offsets;
+}
+
+/** Undefined if there is no such group. */
+export async function findGroup(groupId: string): Promise<DescribeGroupResponse | undefined> {
   try {
     return await callApi("describeGroup", { groupId });
   } catch (error) {
@@ -78,115 +113,7 @@ async function findGroup(groupId: string): Promise<DescribeGroupResponse | undef
   }
 }
 
-/** Offset of a partition's first waiting letter. */
-export function nextLetter({ partitions }: Mailbox, partition: number): number | undefined {
-  return partitions.find((each) => each.partition === partition)?.next;
-}
-
-/** Reads the progress again, which another redrive may have moved. */
-async function currentProgress(topic: string, partition: number): Promise<number> {
-  // A chunk outlives a stop, a reload and a time-out, and moves the progress until it ends.
-  await demandUnlocked(topic);
-  const mailbox = await loadMailbox(topic);
-  const next = nextLetter(mailbox, partition);
-  if (!mailbox.isProgressKnown) {
-    throw new CodedError(
-      "ACCESS_DENIED",
-      `you no longer have permission for group ${redriveGroupOf(topic)}`,
-    );
-  }
-  if (mailbox.obstacle !== undefined) throw mailbox.obstacle;
-  if (next !== undefined) return next;
-  throw new CodedError("LEADER_NOT_AVAILABLE", `${topic}/${partition} has no leader`);
-}
-
-/**
- * Sends back the letters that wait in `mailbox`, and yields the counts of each chunk. Letters that
- * fail again arrive beyond its ends and are left for the next redrive.
- */
-export async function* sendAllBack(
-  { topic, partitions }: Mailbox,
-  stop: AbortSignal,
-): AsyncGenerator<{ sentCount: number; skippedCount: number }> {
-  const check = newRedriveCheck();
-  for (const { partition, end } of partitions.filter((each) => each.next < each.end)) {
-    while (!stop.aborted) {
-      const start = await currentProgress(topic, partition);
-      if (start >= end) break;
-      const span = { partition, start, end: Math.min(end, start + CHUNK_LETTERS) };
-      const records = await inWorker("readSome", topic, span);
-      await refuseOtherReaders(check, records);
-      if (stop.aborted) return;
-      const calls = records.flatMap((record) => [...returnOf(record), commitAfter(topic, record)]);
-      // All letters of the span may be aborted, or removed by compaction.
-      if (calls.length === 0) calls.push(commitAfter(topic, { partition, offset: span.end - 1 }));
-      await callInOrder(topic, calls);
-      const sentCount = records.filter(
-        ({ headers }) => readDeadLetter(headers) !== undefined,
-      ).length;
-      yield { sentCount, skippedCount: records.length - sentCount };
-    }
-  }
-}
-
-/** Sends one letter back. Progress is an offset, so it moves only for a partition's first letter. */
-export async function sendOneBack(topic: string, record: PlacedRecord): Promise<void> {
-  const next = await currentProgress(topic, record.partition);
-  if (record.offset < next) {
-    throw new CodedError(
-      "INVALID_REQUEST",
-      "this dead letter was already sent back or has expired",
-    );
-  }
-  await refuseOtherReaders(newRedriveCheck(), [record]);
-  const isNext = record.offset === next;
-  await callInOrder(topic, [...returnOf(record), ...(isNext ? [commitAfter(topic, record)] : [])]);
-}
-
-function newRedriveCheck(): RedriveCheck {
-  return new RedriveCheck({
-    hasKeyIndex: async (name) => {
-      const { topic } = await callApi("describeTopic", { name });
-      return topic !== null && hasKeyIndex(topic);
-    },
-    queuesOn: async (topic) => (await callApi("listQueues", { topic })).queues,
-    groups: async () => {
-      if (!may("describeGroup", "*")) return undefined;
-      const { brokers } = await callApi("getMetadata", {});
-      const ids = await listEveryGroup(brokers, (broker) => callApi("listGroups", {}, { broker }));
-      const found = await Promise.all(ids.map((groupId) => findGroup(groupId)));
-      return found.filter((group) => group !== undefined);
-    },
-  });
-}
-
-async function refuseOtherReaders(
-  check: RedriveCheck,
-  records: readonly PlacedRecord[],
-): Promise<void> {
-  for (const { headers } of records) {
-    const letter = readDeadLetter(headers);
-    if (letter !== undefined) await check.demandOnlyReader(letter);
-  }
-}
-
-/** The call that sends a letter to its origin; none for a record that is no dead letter. */
-function returnOf(record: PlacedRecord): readonly ApiCall[] {
-  const letter = readDeadLetter(record.headers);
-  if (letter === undefined) return [];
-  const original = recordInRequest({ ...record, headers: originalHeaders(record.headers) });
-  const records = [
-    { ...original, timestampMs: record.timestampMs < 0 ? undefined : record.timestampMs },
-  ];
-  return [
-    { method: "produce", request: { topic: letter.topic, partition: letter.partition, records } },
-  ];
-}
-
-function commitAfter(
-  topic: string,
-  { partition, offset }: Pick<PlacedRecord, "partition" | "offset">,
-): ApiCall {
-  const offsets = [{ topic, partition, offset: offset + 1 }];
-  return { method: "commitOffsets", request: { groupId: redriveGroupOf(topic), offsets } };
+export function wasSentBack({ partitions }: Mailbox, { partition, offset }: PlaceInTopic): boolean {
+  const progress = partitions.find((each) => each.partition === partition)?.progress;
+  return progress !== undefined && isSentBack(progress, offset);
 }

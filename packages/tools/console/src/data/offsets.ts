@@ -25,12 +25,14 @@ function chunksOf<T>(items: readonly T[]): readonly (readonly T[])[] {
 }
 
 /** All partitions of those topics that exist. */
-export async function placesOf(names: readonly string[]): Promise<readonly PlaceWithLeader[]> {
+export async function placesOf(
+  names: readonly string[],
+): Promise<readonly (PlaceWithLeader & { readonly topicId: string })[]> {
   const calls = chunksOf([...new Set(names)]).map((topics) => callApi("getMetadata", { topics }));
   return (await Promise.all(calls))
     .flatMap(({ topics }) => topics)
-    .flatMap(({ name, partitions }) =>
-      partitions.map(({ partition, leaderId }) => ({ topic: name, partition, leaderId })),
+    .flatMap(({ name, topicId, partitions }) =>
+      partitions.map(({ partition, leaderId }) => ({ topic: name, topicId, partition, leaderId })),
     );
 }
 

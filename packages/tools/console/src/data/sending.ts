@@ -7,7 +7,7 @@ import type { PlaceInTopic } from "../core/record-row.ts";
 import { callApi } from "./api.ts";
 
 /** A record as a request has it. */
-export function recordInRequest({ key, value, headers }: RecordParts) {
+function recordInRequest({ key, value, headers }: RecordParts) {
   const encoded = (bytes: Uint8Array | null) => (bytes === null ? undefined : encodeBase64(bytes));
   return {
     key: encoded(key),

@@ -45,6 +45,8 @@ export interface RecordQuery {
   readonly floors?: ReadonlyMap<number, number> | undefined;
   /** Offsets by partition from which on nothing is read. */
   readonly ceilings?: ReadonlyMap<number, number> | undefined;
+  /** Offsets by partition whose records are left out. */
+  readonly omitted?: ReadonlyMap<number, readonly number[]> | undefined;
   readonly terms: readonly FilterTerm[];
 }
 
@@ -254,8 +256,9 @@ export class RecordScan<Row extends ScanRow> {
     const rows: Row[] = [];
     const decoding = new SchemaDecoding(this.#query.topic);
     const fromMs = startTimeOf(this.#query) ?? -Infinity;
+    const omitted = this.#query.omitted?.get(partition) ?? [];
     for (const stored of records) {
-      if (stored.timestampMs < fromMs) continue;
+      if (stored.timestampMs < fromMs || omitted.includes(stored.offset)) continue;
       const record: DecodedRecord = hasSchemaId(stored) ? await decoding.decode(stored) : stored;
       const isUndecoded = this.#noteUndecoded(record);
       const verdict = filterVerdict(record, this.#query.terms, partition);

@@ -5,7 +5,7 @@ import {
   type IncomingHttpHeaders,
 } from "node:http2";
 import { Metadata } from "@grpc/grpc-js";
-import { CodedError, SUBCODE } from "@stratalog/base";
+import { CodedError, HINTS_MAX, hintedBroker, SUBCODE } from "@stratalog/base";
 import {
   BROKER_HEADER,
   CLUSTER_HEADER,
@@ -16,7 +16,6 @@ import {
   writeMessage,
 } from "@stratalog/protocol";
 import type { Call } from "@stratalog/services";
-import { HINTS_MAX, hintedBroker } from "../../leader-address.ts";
 import type { CallEnvironment } from "../call-environment.ts";
 import type { Answer, UnaryAnswer } from "../methods/method.ts";
 import { notRelayed } from "./client-tunnels.ts";

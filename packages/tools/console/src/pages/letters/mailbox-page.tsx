@@ -1,18 +1,14 @@
 import { originalHeaders, readDeadLetter } from "@stratalog/client";
 import { redriveGroupOf } from "@stratalog/client/internal";
-import { useMemo, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import { useLoaded } from "../../browser/loading.ts";
 import { linkTo, linkWith, parameter, setParameters } from "../../browser/route.ts";
 import { partitionLabel } from "../../core/cluster-overview.ts";
 import { countText } from "../../core/count-text.ts";
 import { exactFilter } from "../../core/filter-syntax.ts";
 import type { PlacedRecord, RecordRow } from "../../core/record-row.ts";
-import {
-  loadMailbox,
-  type Mailbox,
-  nextLetter,
-  redrivePermissions,
-} from "../../data/dead-letters.ts";
+import { loadMailbox, type Mailbox, wasSentBack } from "../../data/dead-letters.ts";
+import { redrivePermissions } from "../../data/redrive.ts";
 import { rightText } from "../../data/session.ts";
 import { Button, Segments } from "../../components/controls.tsx";
 import { openDialog } from "../../components/dialog.tsx";
@@ -83,17 +79,20 @@ export function MailboxPage({ topic }: { topic: string }) {
 }
 
 function Letters({ mailbox }: { mailbox: Mailbox }) {
-  const { topic, partitions, sentCount, waitingCount } = mailbox;
+  const { topic, partitions } = mailbox;
   const show = parameter("show") === "All" ? "All" : "Waiting";
-  const [revision, setRevision] = useState(0);
   const query = useMemo(() => {
     const asked = queryInRoute(topic);
-    if (typeof asked === "string" || show === "All") return asked;
-    return {
-      ...asked,
-      floors: new Map(partitions.map(({ partition, next }) => [partition, next])),
-    };
-  }, [useTyped("q"), show, sentCount, waitingCount === 0, revision]);
+    if (typeof asked === "string") return asked;
+    // The list ends where the count does, so it has exactly what "Send all back" would send.
+    const ceilings = new Map(partitions.map(({ partition, end }) => [partition, end]));
+    if (show === "All") return { ...asked, ceilings };
+    const floors = new Map(partitions.map(({ partition, progress }) => [partition, progress.next]));
+    const omitted = new Map(
+      partitions.map(({ partition, progress }) => [partition, progress.sent]),
+    );
+    return { ...asked, floors, ceilings, omitted };
+  }, [useTyped("q"), show, JSON.stringify(partitions)]);
   return (
     <>
       <FilterBar>
@@ -102,12 +101,6 @@ function Letters({ mailbox }: { mailbox: Mailbox }) {
           choices={["Waiting", "All"]}
           value={show}
           onChange={(choice) => setParameters({ show: choice })}
-        />
-        <Button
-          variant="icon"
-          icon="reload"
-          label="Read again"
-          onClick={() => setRevision(revision + 1)}
         />
       </FilterBar>
       {typeof query === "string" ? (
@@ -158,8 +151,7 @@ function CommonErrors({ rows }: { rows: readonly RecordRow[] }) {
 function LetterActions({ mailbox, record }: { mailbox: Mailbox; record: PlacedRecord }) {
   const letter = readDeadLetter(record.headers);
   if (letter === undefined) return null;
-  if (record.offset < (nextLetter(mailbox, record.partition) ?? 0))
-    return <Badge tone="good">Was sent back</Badge>;
+  if (wasSentBack(mailbox, record)) return <Badge tone="good">Was sent back</Badge>;
   const original = {
     ...record,
     partition: letter.partition,

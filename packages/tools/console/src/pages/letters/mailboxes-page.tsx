@@ -24,7 +24,8 @@ const COLUMNS: readonly TableColumn<Mailbox>[] = [
   {
     title: "Sent back",
     variant: "number",
-    cell: ({ sentCount, isProgressKnown }) => (isProgressKnown ? sentCount : undefined),
+    cell: ({ sentCount, isProgressKnown, leaderlessCount }) =>
+      isProgressKnown && leaderlessCount === 0 ? sentCount : undefined,
   },
 ];
 

@@ -1,5 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import type { DeadLetter } from "./core/dead-letter.ts";
+import type { DeadLetter } from "../groups/core/dead-letter.ts";
 
 const NAMES_MAX = 10;
 
@@ -28,7 +28,7 @@ export interface RedriveLookUps {
 export class RedriveCheck {
   readonly #lookUps: RedriveLookUps;
   readonly #accepted = new Set<string>();
-  #groups: ReturnType<RedriveLookUps["groups"]> | undefined;
+  #groups: readonly GroupReading[] | undefined;
 
   constructor(lookUps: RedriveLookUps) {
     this.#lookUps = lookUps;
@@ -55,7 +55,7 @@ export class RedriveCheck {
         'event of its key ("--indexed skip" skips such letters)'
       );
     }
-    const groups = await (this.#groups ??= this.#lookUps.groups());
+    const groups = (this.#groups ??= await this.#lookUps.groups());
     if (groups === undefined)
       return `finding the other readers of ${topic} needs the permission to describe all groups`;
     const others = [
