@@ -25,10 +25,10 @@ export class CpuMeter {
   }
 
   async read(): Promise<CpuReading> {
-    const ticks = await Promise.all(this.#brokers.map(({ pid }) => ticksOf(pid)));
+    const seconds = await Promise.all(this.#brokers.map(({ pid }) => cpuSecondsOf(pid)));
     const { user, system } = process.cpuUsage();
     return {
-      brokersSeconds: ticks.reduce((sum, count) => sum + count, 0) / TICKS_PER_SECOND,
+      brokersSeconds: seconds.reduce((sum, each) => sum + each, 0),
       clientSeconds: (user + system) / 1e6,
     };
   }
@@ -56,10 +56,11 @@ export async function residentMiB(processes: readonly HasPid[]): Promise<number>
   return kib / 1_024;
 }
 
-async function ticksOf(pid: number | undefined): Promise<number> {
+/** The CPU time of a process, and of its children that have ended. */
+export async function cpuSecondsOf(pid: number | undefined): Promise<number> {
   if (pid === undefined) return 0;
   const stat = await readFile(`/proc/${pid}/stat`, "utf8");
   // The program's name is in parentheses and may hold anything; fields are counted from its end.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  return Number(fields[11]) + Number(fields[12]);
+  return fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks), 0) / TICKS_PER_SECOND;
 }

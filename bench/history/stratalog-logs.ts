@@ -69,7 +69,7 @@ async function write(client: Stratalog, topic: string, events: readonly HistoryE
 }
 
 /** Closes the newest segments too, so that the figures are those of a log that is all history. */
-async function compress(client: Stratalog, topic: string): Promise<void> {
+export async function compress(client: Stratalog, topic: string): Promise<void> {
   const change = (set: Record<string, string>) => client.admin().alterConfig(topic, { set });
   await change({ "segment.ms": "1000", "segment.compression.delay.ms": `${WAIT_MS_MAX}` });
   await sizeOnce(client, topic, ({ sizeBytes, compressionBacklogBytes }) => {

@@ -24,6 +24,10 @@ export class GatewayProcess extends HttpCaller implements AsyncDisposable {
     return gateway;
   }
 
+  get pid(): number | undefined {
+    return this.#program?.child.pid;
+  }
+
   /** What it has written since its last start. */
   get log(): string {
     return `${this.#program?.stdout}${this.#program?.stderr}`;

@@ -61,3 +61,18 @@ it.runIf(runsOn("Linux", "the CPU time of other processes"))(
   },
   180_000,
 );
+
+it.runIf(runsOn("Linux", "the CPU time of other processes"))(
+  "the benchmark of interfaces has a figure for each job at both sizes",
+  async () => {
+    const args = ["scripts/program.mjs", "bench", "interfaces", "--events", "2000"];
+    const run = new RunningProgram(process.execPath, [...args, "--rows", "SDK, replay|restore"]);
+    onTestFinished(() => {
+      if (run.child.exitCode === null) killWithDescendants(run.child.pid);
+    });
+    const { code, stdout, stderr } = await run.finished;
+    expect(code, stderr).toBe(0);
+    expect(stdout.match(/^\| \w+: .*?(?: \| [\d,.]+){2} \| /gm)).toHaveLength(4);
+  },
+  180_000,
+);
