@@ -59,7 +59,8 @@ export async function main(args: readonly string[]): Promise<number> {
       return EXIT.usage;
     }
     try {
-      await createProgram(context).parseAsync(spelledOut(args), { from: "user" });
+      const words = spelledOut(args);
+      await createProgram(context, words[0]).parseAsync(words, { from: "user" });
       return commandCode;
     } catch (error) {
       // Commander has printed its message already. Help and version also arrive here, with exit

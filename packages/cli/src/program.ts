@@ -33,32 +33,42 @@ const VERSION = "0.11.0";
 
 /** The commands in the order of the help, under its headings. */
 const COMMAND_GROUPS = {
-  "Run Stratalog": [
-    addDevCommand,
-    addInitCommand,
-    addBrokerCommand,
-    addHttpCommand,
-    addConsoleCommand,
-  ],
-  "Topics and records": [
-    addTopicCommand,
-    addProduceCommand,
-    addConsumeCommand,
-    addReplayCommand,
-    addStreamCommand,
-  ],
-  "Consumers and queues": [addGroupCommand, addQueueCommand, addDlqCommand, addTransactionCommand],
-  Operations: [
-    addClusterCommand,
-    addApplyCommand,
-    addExportCommand,
-    addArchiveCommand,
-    addImportCommand,
-    addBenchCommand,
-    addLogCommand,
-  ],
-  "Access control": [addAccessCommand, addUserCommand, addTokenCommand, addQuotaCommand],
-  "Command-line setup": [addProfileCommand],
+  "Run Stratalog": {
+    dev: addDevCommand,
+    init: addInitCommand,
+    broker: addBrokerCommand,
+    http: addHttpCommand,
+    console: addConsoleCommand,
+  },
+  "Topics and records": {
+    topic: addTopicCommand,
+    produce: addProduceCommand,
+    consume: addConsumeCommand,
+    replay: addReplayCommand,
+    stream: addStreamCommand,
+  },
+  "Consumers and queues": {
+    group: addGroupCommand,
+    queue: addQueueCommand,
+    dlq: addDlqCommand,
+    transaction: addTransactionCommand,
+  },
+  Operations: {
+    cluster: addClusterCommand,
+    apply: addApplyCommand,
+    export: addExportCommand,
+    archive: addArchiveCommand,
+    import: addImportCommand,
+    bench: addBenchCommand,
+    log: addLogCommand,
+  },
+  "Access control": {
+    access: addAccessCommand,
+    user: addUserCommand,
+    token: addTokenCommand,
+    quota: addQuotaCommand,
+  },
+  "Command-line setup": { profile: addProfileCommand },
 };
 
 const AFTER_HELP = `
@@ -84,14 +94,19 @@ Exit codes: 0 success, 1 failure, 2 invalid command line, 3 not found, 4 no brok
 authentication failed or permission denied, 6 already exists or in use, 7 a job did not succeed, 8 a
 job did not end in time, 10 unhealthy, 11 data is lost or in danger, 130 interrupted.`;
 
-/** The tree of commands. A command imports its code when it runs, so that help is quick. */
-export function createProgram(context: CliContext): Command {
-  const program = createTree(context);
-  addCompletionCommand(program, () => createTree(context));
+/**
+ * The tree of commands. A command imports its code when it runs, so that help is quick. If the first
+ * word of the command line names a command, the tree has only that one: declaring the flags of all
+ * others would take a tenth of a command's start.
+ */
+export function createProgram(context: CliContext, firstWord = ""): Command {
+  const program = createTree(context, firstWord);
+  addCompletionCommand(program, () => createTree(context, ""));
   return program;
 }
 
-function createTree(context: CliContext): Command {
+function createTree(context: CliContext, firstWord: string): Command {
+  const isKnown = Object.values(COMMAND_GROUPS).some((group) => Object.hasOwn(group, firstWord));
   const program = new EnvironmentCommand("strata")
     .description("Stratalog: a partitioned, replicated commit log.")
     .version(VERSION)
@@ -106,7 +121,9 @@ function createTree(context: CliContext): Command {
     .exitOverride();
   for (const [heading, commands] of Object.entries(COMMAND_GROUPS)) {
     program.commandsGroup(`${heading}:`);
-    for (const add of commands) add(program, context);
+    for (const [name, add] of Object.entries(commands)) {
+      if (!isKnown || name === firstWord) add(program, context);
+    }
   }
   // Commands that are added from here on, such as `completion`, join the last group.
   program.helpCommand(true);

@@ -1,10 +1,12 @@
 // What the installed `strata` loads and caches when it starts.
 import { spawnSync } from "node:child_process";
+import { once } from "node:events";
 import * as fs from "node:fs";
 import module from "node:module";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { beforeEach, expect, it } from "vitest";
+import { beforeEach, expect, it, onTestFinished } from "vitest";
 import { canRun } from "../../kit/skips.ts";
 import { INSTALLED_STRATA } from "../../kit/strata/strata-program.ts";
 
@@ -76,3 +78,20 @@ it("does not import node:http, which would load Node's WebSocket client", () => 
   expect(loaded).toContain("NativeModule net");
   expect(loaded).not.toContain("NativeModule http");
 });
+
+it.each(["produce", "replay", "consume"])(
+  "%s does not load that client either",
+  async (command) => {
+    // This server never answers, and the command has loaded its code before it gives up.
+    const silent = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
+    onTestFinished(() => void silent.close());
+    await once(silent, "listening");
+    const brokers = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
+    const rest = [command, "clicks", "--brokers", brokers, "--request-timeout", "1s"];
+    const args = ["--require", join(folder, "observer.cjs"), INSTALLED_STRATA, ...rest];
+    const { stderr } = spawnSync(process.execPath, args, { env: { TMPDIR: folder }, input: "" });
+    const { loaded } = JSON.parse(String(stderr).trim().split("\n").at(-1));
+    expect(loaded).toContain("NativeModule http2");
+    expect(loaded.filter((name: string) => name.includes("undici"))).toEqual([]);
+  },
+);

@@ -1,6 +1,7 @@
 /** A number with commas: 12,345. */
 export function formatCount(count: number): string {
-  return Math.round(count).toLocaleString("en-US");
+  // The first call of `toLocaleString` loads the locale's data, which takes as long as thousands of records.
+  return String(Math.round(count)).replace(/\B(?=(?:\d{3})+$)/g, ",");
 }
 
 /** A number of things: 1 record, 12,345 records. */

@@ -1,7 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { CodedError, decodeTextFile, machineClock } from "@stratalog/base";
 import type { Registry, SchemaReader } from "@stratalog/schemas";
-import { httpRegistry, registryUrlProblem } from "@stratalog/schemas/http";
 import { readSecret } from "./secret-input.ts";
 import { type ConnectionOptions, profileFor } from "./client-command.ts";
 import type { RegistryOptions } from "./schema-options.ts";
@@ -26,6 +25,8 @@ export async function registryOf(
     throw invalid("--schema-registry-auth-file and --schema-registry-ca need --schema-registry");
   }
   if (url === undefined || url === false) return undefined;
+  // Importing node:http loads Node's WebSocket client, which would slow every command that reads or writes.
+  const { httpRegistry, registryUrlProblem } = await import("@stratalog/schemas/http");
   const problem = registryUrlProblem(url);
   if (problem !== undefined) throw invalid(`--schema-registry ${problem}`);
   const credentials =
