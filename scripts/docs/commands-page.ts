@@ -13,7 +13,7 @@ export function commandsPage(): string {
   const { signal } = new AbortController();
   const ignore = (): void => {};
   const program = createProgram({
-    output: { line: ignore, fields: ignore, note: ignore, progress: ignore },
+    output: { line: ignore, fields: ignore, write: () => true, note: ignore, progress: ignore },
     signal,
     force: signal,
     outliveTerminal: ignore,

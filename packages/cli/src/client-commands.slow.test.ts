@@ -8,6 +8,7 @@ import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { errorLine } from "./output/error-line.ts";
 import { exitCodeOf } from "./output/exit-codes.ts";
+import type { DataLines } from "./output/data-lines.ts";
 import { createProgram } from "./program.ts";
 
 let cluster: TestCluster;
@@ -33,8 +34,12 @@ function start(line: string, script?: string) {
   const print = (text: string): void => void (result.out += `${text}\n`);
   const note = (text: string): void => void (result.err += `${text}\n`);
   const fields = (parts: readonly Uint8Array[]): void => print(Buffer.concat(parts).toString());
+  const write = (lines: DataLines): boolean => {
+    result.out += Buffer.from(lines.take()).toString();
+    return true;
+  };
   const program = createProgram({
-    output: { line: print, fields, note, progress: () => {} },
+    output: { line: print, fields, write, note, progress: () => {} },
     signal: interrupt.signal,
     force: force.signal,
     outliveTerminal: () => {},
@@ -382,23 +387,23 @@ describe("strata stream", () => {
     expect((await runOn("3\n\n4\n", "stream append orders a --expect 1")).out).toBe("4\n");
     expect(await run("stream read orders a")).toEqual({
       code: 0,
-      out: "a1\na2\na3\na4\n",
+      out: "a\t1\na\t2\na\t3\na\t4\n",
       err: '"a" is at revision 4\n',
     });
     expect(await run("stream read orders a --backwards --from 3 --max 2")).toMatchObject({
-      out: "a3\na2\n",
+      out: "a\t3\na\t2\n",
       err: expect.stringContaining("--from 0 continues"),
     });
     const last = JSON.parse((await run("stream last orders a --json")).out);
     expect(last).toMatchObject({ key: "a", value: "4", offset: "4" });
-    expect((await run("replay orders --key b --key c")).out).toBe("b0\n");
+    expect((await run("replay orders --key b --key c")).out).toBe("b\t0\n");
   });
 
   it("reads a history of several pages, and tells a deletion from an event", async () => {
     const events = [...Array(2_100).keys()];
     await runOn(events.join("\n"), "stream append orders long");
     const { out } = await run("stream read orders long --max 2050");
-    expect(out).toBe(`long${events.slice(0, 2_050).join("\nlong")}\n`);
+    expect(out).toBe(`long\t${events.slice(0, 2_050).join("\nlong\t")}\n`);
     await log.stream({ topic: "orders" }).delete("long");
     expect(await run("stream last orders long")).toMatchObject({ code: 3, out: "" });
     expect((await run("stream read orders long")).err).toMatch(/no events; it was deleted at/);

@@ -1,5 +1,6 @@
+import { fstatSync, writeFileSync } from "node:fs";
 import { inertLine, inertText } from "@stratalog/base";
-import { shownBytes } from "./terminal-text.ts";
+import { DataLines } from "./data-lines.ts";
 
 /**
  * Output of a command: data goes to standard output, messages go to standard error. Any text may
@@ -10,6 +11,8 @@ export interface Output {
   line(text: string): void;
   /** A line of keys and values with tabs between: exact bytes, or on a terminal inert text or hex. */
   fields(fields: readonly Uint8Array[]): void;
+  /** Writes and empties `lines`. Says whether they have left the process, by a promise if that takes time. */
+  write(lines: DataLines): boolean | Promise<boolean>;
   /** A message, on standard error. */
   note(text: string): void;
   /** Replaces the current progress line; shown on a terminal only. */
@@ -18,16 +21,15 @@ export interface Output {
 
 /** Maximum width of a progress line. */
 const PROGRESS_COLUMNS = 79;
-const TAB = Uint8Array.of(0x09);
-const LINE_FEED = Uint8Array.of(0x0a);
 
 /** The process's own streams. */
 export class ProcessOutput implements Output {
   readonly #onBroken: () => void;
   #progressLength = 0;
+  #isFile: boolean | undefined;
 
   /**
-   * `onBroken` is called within the `line` call that fails. Node's error event comes later: a loop
+   * `onBroken` is called within the call that fails. Node's error event comes later: a loop
    * over buffered records could run through thousands by then.
    */
   constructor(onBroken: () => void) {
@@ -39,11 +41,23 @@ export class ProcessOutput implements Output {
   }
 
   fields(fields: readonly Uint8Array[]): void {
-    if (process.stdout.isTTY) return this.#write(`${fields.map(shownBytes).join("\t")}\n`);
-    const parts: Uint8Array[] = [];
-    for (const field of fields) parts.push(field, TAB);
-    parts.splice(-1, 1, LINE_FEED);
-    this.#write(Buffer.concat(parts));
+    const lines = new DataLines();
+    lines.fields(fields);
+    this.#write(lines.take());
+  }
+
+  write(lines: DataLines): boolean | Promise<boolean> {
+    if ((this.#isFile ??= fstatSync(process.stdout.fd).isFile()))
+      return this.#writeToFile(lines.take());
+    const outcome = new Promise<boolean>((resolve) => {
+      this.#write(lines.take(), (error) => {
+        if (error) this.#onBroken();
+        resolve(!error);
+      });
+    });
+    if (process.stdout.errored !== null) return false;
+    // Node keeps what a full pipe does not take.
+    return process.stdout.writableLength === 0 || outcome;
   }
 
   note(text: string): void {
@@ -65,10 +79,23 @@ export class ProcessOutput implements Output {
     this.#clear();
   }
 
-  #write(data: string | Uint8Array): void {
+  #write(data: string | Uint8Array, onDone?: (error?: Error | null) => void): void {
     this.#clear();
-    process.stdout.write(data);
+    process.stdout.write(data, onDone);
     if (process.stdout.errored !== null) this.#onBroken();
+  }
+
+  /** Node's stream reports success for a write of which a full disk has taken only a part. */
+  #writeToFile(bytes: Uint8Array): boolean {
+    this.#clear();
+    try {
+      writeFileSync(process.stdout.fd, bytes);
+      return true;
+    } catch (error) {
+      process.stdout.emit("error", error);
+      this.#onBroken();
+      return false;
+    }
   }
 
   #clear(): void {

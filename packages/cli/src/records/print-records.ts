@@ -1,67 +1,55 @@
-import type { ConsumedRecord } from "@stratalog/client";
+import type { Consumer } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
 import type { ConnectionOptions } from "../shared/client-command.ts";
-import type { Output } from "../output/output.ts";
-import { type DecodedParts, recordDecoding } from "./schemas/record-decoding.ts";
-import { recordAsFields, recordAsJson } from "./record-text.ts";
+import { type AnyRecord, type PrinterOptions, RecordPrinter } from "./record-printer.ts";
+import { recordDecoding } from "./schemas/record-decoding.ts";
 
-const LINE_FEED = 0x0a;
+type PrintOptions = ConnectionOptions & PrinterOptions;
 
-type AnyRecord = ConsumedRecord<unknown, unknown>;
-type Printer = (record: AnyRecord, decoded: DecodedParts | undefined) => void;
-
-/** Options of `printRecords`. */
-export interface PrintOptions extends ConnectionOptions {
-  readonly max?: number;
-  readonly json?: boolean;
-  /** Called with the count after each record. */
-  readonly onPrinted?: (count: number) => void;
-}
-
-/**
- * Prints one line for each record until the end, `max` records or Ctrl-C. Resolves to their number.
- */
+/** Prints one line for each record until the end, `max` records or Ctrl-C. */
 export async function printRecords(
   records: AsyncIterable<AnyRecord> | Iterable<AnyRecord>,
   options: PrintOptions,
   context: CliContext,
-): Promise<number> {
-  const { output, signal } = context;
-  const print = options.json === true ? jsonPrinter(output) : plainPrinter(output);
-  const decode = await recordDecoding(options, output);
-  let count = 0;
-  for await (const record of records) {
-    if (signal.aborted) break;
-    print(record, decode && (await decode(record)));
-    // The output is closed: leaving the loop here keeps the record uncommitted.
-    if (signal.aborted) break;
-    count += 1;
-    options.onPrinted?.(count);
-    if (count === options.max) break;
+): Promise<void> {
+  const decode = await recordDecoding(options, context.output);
+  const printer = new RecordPrinter(options, context, decode);
+  try {
+    for await (const record of records) {
+      const wait = printer.print(record);
+      if (wait !== undefined) await wait;
+      if (printer.isOver) break;
+    }
+  } finally {
+    await printer.flush();
   }
-  return count;
 }
 
-function jsonPrinter(output: Output): Printer {
-  return (record, decoded) => {
-    const { topic, partition, offset, timestamp: timestampMs, headers } = record;
-    const { keyBytes: key, valueBytes: value } = record;
-    output.line(
-      recordAsJson({ topic, partition, offset, timestampMs, key, value, headers }, decoded),
-    );
+/**
+ * `printRecords` for a consumer, whose records count as done only when they have been written.
+ * Asking for more marks the earlier ones as done, so this reads batches and ends each with a write.
+ */
+export async function printConsumed(
+  consumer: Consumer,
+  options: PrintOptions,
+  context: CliContext,
+): Promise<void> {
+  const decode = await recordDecoding(options, context.output);
+  const onWritten = (): void => {
+    consumer.pass();
+    options.onWritten?.();
   };
-}
-
-function plainPrinter(output: Output): Printer {
-  let hasWarned = false;
-  return (record, decoded) => {
-    const fields = recordAsFields({ key: record.keyBytes, value: record.valueBytes }, decoded);
-    output.fields(fields);
-    if (hasWarned || !fields.some((field) => field.includes(LINE_FEED))) return;
-    hasWarned = true;
-    output.note(
-      `strata: the record at offset ${record.offset} of partition ${record.partition} has a line ` +
-        "feed in it; only --json keeps such records apart",
-    );
-  };
+  const printer = new RecordPrinter({ ...options, onWritten }, context, decode);
+  for await (const batch of consumer.batches()) {
+    try {
+      for (const record of batch) {
+        const wait = printer.print(record);
+        if (wait !== undefined) await wait;
+        if (printer.isOver) break;
+      }
+    } finally {
+      await printer.flush();
+    }
+    if (printer.isOver) break;
+  }
 }

@@ -1,4 +1,5 @@
-import { decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
+import { isUtf8 } from "node:buffer";
+import { decodeUtf8Range, encodeUtf8 } from "@stratalog/base";
 import type { DecodedPart } from "@stratalog/schemas";
 import type { DecodedParts } from "./schemas/record-decoding.ts";
 
@@ -18,7 +19,9 @@ export interface PrintedRecord {
 /** Bytes as JSON: a string when they are UTF-8, else base64 in an object. */
 export function jsonOf(bytes: Uint8Array | null): unknown {
   if (bytes === null) return null;
-  return decodeUtf8Strict(bytes) ?? { base64: Buffer.from(bytes).toString("base64") };
+  // A strict decoder would throw for each binary value, which costs more than the whole record.
+  if (isUtf8(bytes)) return decodeUtf8Range(bytes, 0, bytes.length);
+  return { base64: Buffer.from(bytes).toString("base64") };
 }
 
 /** A decoded key or value keeps its bytes beside its JSON, so that a copy of it is exact. */
@@ -35,11 +38,15 @@ function partAsJson(bytes: Uint8Array | null, decoded: DecodedPart | undefined):
  */
 export function recordAsJson(record: PrintedRecord, decoded?: DecodedParts): string {
   const { topic, partition, offset, timestampMs, key, value, headers } = record;
-  const place = JSON.stringify({ topic, partition, offset: `${offset}`, timestamp: timestampMs });
-  const listed = headers.map((header) => ({ key: header.key, value: jsonOf(header.value) }));
+  const place = `"topic":${JSON.stringify(topic)},"partition":${partition},"offset":"${offset}"`;
   // Decoded JSON is joined as text, because parsing would round its numbers.
   const parts = `"key":${partAsJson(key, decoded?.key)},"value":${partAsJson(value, decoded?.value)}`;
-  return `${place.slice(0, -1)},${parts},"headers":${JSON.stringify(listed)}}`;
+  return `{${place},"timestamp":${timestampMs},${parts},"headers":${headersAsJson(headers)}}`;
+}
+
+function headersAsJson(headers: PrintedRecord["headers"]): string {
+  if (headers.length === 0) return "[]";
+  return JSON.stringify(headers.map(({ key, value }) => ({ key, value: jsonOf(value) })));
 }
 
 /** The fields of a record's plain line: key and value, or the value alone without a key. */

@@ -11,7 +11,7 @@ import {
   parseReadPosition,
   warnOfPositions,
 } from "./topic-position.ts";
-import { printRecords } from "./print-records.ts";
+import { printConsumed } from "./print-records.ts";
 import { offsetsAt, type TopicReading } from "./offsets-at.ts";
 
 /** Options of `strata consume`. */
@@ -50,7 +50,9 @@ export async function runConsume(
   warnOfPositions(context.output, start);
   let text = waitText(topic, start);
   let count = 0;
-  const wait = { text: () => text, count: () => count };
+  let isWriting = false;
+  // A wait for the reader of the output counts as progress, because it is no wait for records.
+  const wait = { text: () => text, count: () => (isWriting ? ++count : count) };
   await useClient(options, async (client) => {
     // This lookup needs no waiting note: the client itself warns while the topic is missing.
     const wanted =
@@ -62,13 +64,16 @@ export async function runConsume(
       await using consumer = client.consumer({ ...wanted, uncommitted });
       // Closing the consumer ends a loop that waits for records.
       whenAborted(context.signal, () => void consumer.close());
-      const onPrinted = (printed: number): void => {
-        count = printed;
+      const onPrinted = (): void => {
+        count++;
+        isWriting = true;
         text = `Waiting for more records of ${topic}.`;
       };
-      await printRecords(consumer, { ...options, onPrinted }, context);
-      // A record counts as done only when the next one is requested, so the last printed record
-      // needs this explicit commit.
+      const onWritten = (): void => {
+        isWriting = false;
+      };
+      await printConsumed(consumer, { ...options, onPrinted, onWritten }, context);
+      // Closing commits too, but only this call fails the command if the commit is refused.
       if (options.group !== undefined && !context.signal.aborted) await consumer.commit();
     } finally {
       endWait();

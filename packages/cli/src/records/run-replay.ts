@@ -76,7 +76,7 @@ export async function runReplay(
       signal,
     });
     let cursor: string | undefined = await records.start();
-    // The replay's own cursor may have passed a record that Ctrl-C kept from being printed.
+    // The replay's own cursor may have passed records that a closed output has refused.
     const onPrinted = (): void => {
       if (options.printCursor === true) cursor = records.cursor;
     };

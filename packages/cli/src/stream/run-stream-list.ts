@@ -50,7 +50,7 @@ export async function runStreamList(
 function plainLine({ keyBytes, revision, timestamp }: ListedEntity): string {
   // A producer can send a timestamp beyond the range of dates, for which `toJSON` returns null.
   const time: string | null = new Date(timestamp).toJSON();
-  return [inertLine(shownBytes(keyBytes)), revision, time ?? timestamp].join("\t");
+  return `${inertLine(shownBytes(keyBytes))}\t${revision}\t${time ?? timestamp}`;
 }
 
 function jsonLine({ keyBytes, revision, timestamp }: ListedEntity): string {

@@ -30,6 +30,7 @@ async function run(line: string, ...more: string[]) {
       line: (text) => void (result.text += text),
       note: (text) => void (result.notes += text),
       fields() {},
+      write: (lines) => lines.take().length > 0,
       progress() {},
     },
     signal,
