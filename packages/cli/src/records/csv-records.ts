@@ -1,4 +1,4 @@
-import { CodedError, decodeUtf8Strict, encodeUtf8, nearestName } from "@stratalog/base";
+import { CodedError, decodeUtf8Strict, nearestName } from "@stratalog/base";
 import { formatCounted } from "../output/figures.ts";
 import { badLine } from "./bad-line.ts";
 import { type CsvLayout, type CsvRow, splitRows } from "./csv-rows.ts";
@@ -111,19 +111,19 @@ class Columns {
     if (names.length > 1 && cells.every((cell, index) => index === 0 || /^ +[^ ]/.test(cell))) {
       this.#warn("blanks", () => `line ${line} has a space after each separator; ${BLANKS_KEPT}`);
     }
-    const members: string[] = [];
-    for (const [index, name] of names.entries()) {
+    let members = "";
+    for (let index = 0; index < names.length; index++) {
+      const name = names[index];
       const cell = cells[index] ?? "";
       if (name === "" && isBlankCell(cell)) continue;
       // Pandas and R leave the first column, that of their row numbers, without a name.
       if (name === "" && index > 0) {
         throw badLine(line, `has a cell in column ${index + 1}, which has no name; ${TITLE_HINT}`);
       }
-      members.push(
-        `${this.#labels[index]}${cell === this.#nullMarker ? "null" : JSON.stringify(cell)}`,
-      );
+      const json = cell === this.#nullMarker ? "null" : JSON.stringify(cell);
+      members += `${members === "" ? "" : ","}${this.#labels[index]}${json}`;
     }
-    const value = Buffer.from(`{${members.join(",")}}`);
+    const value = Buffer.from(`{${members}}`);
     return { key: this.#keyOf(cells, line), value, id: this.#idOf(cells, line) };
   }
 
@@ -141,7 +141,7 @@ class Columns {
       if (cell !== cell.trim()) {
         this.#warn("key blanks", () => `line ${line}: the key "${cell}" is stored with its spaces`);
       }
-      return encodeUtf8(cell);
+      return Buffer.from(cell);
     }
     // In a compacted topic all such rows would replace each other.
     throw badLine(

@@ -11,6 +11,7 @@ import {
 
 const ROW_BYTES_MAX = 64 * 1024 * 1024;
 const START_BYTES_MAX = 1024 * 1024;
+const HAS_LINE_END = /[\r\n]/;
 const QUOTES =
   'a cell that contains a quote must be quoted, with the inner quote doubled: "5"" nail"';
 const SEPARATOR_BELOW_HEADING =
@@ -97,20 +98,28 @@ function delimitersOf(separator: string, { heading = "", mayBeSpaced }: TableSta
   return [...spaced, separator].map((each) => Buffer.from(each));
 }
 
-/** Drives csv-parse chunk by chunk. Read as a stream, it would drop the rows before an error. */
+/** Keeps its rows. Read as a stream, it would drop those before an error, and `on_record` is slow. */
+class RowParser extends Parser {
+  readonly rows: string[][] = [];
+
+  override push(cells: string[] | null): boolean {
+    return cells === null ? super.push(null) : this.rows.push(cells) > 0;
+  }
+}
+
+/** Drives csv-parse chunk by chunk. */
 class RowSplitter {
-  readonly #parser: Parser;
+  readonly #parser: RowParser;
   readonly #firstLine: number;
   /** A heading without a separator may be a title, so any separator below it is refused. */
   readonly #hasOneColumn: boolean;
-  #rows: CsvRow[] = [];
   #nextLine = 1;
 
   constructor(table: TableStart) {
     const separator = table.namedSeparator ?? separatorOf(table.heading ?? "");
     this.#firstLine = table.firstLine;
     this.#hasOneColumn = separator === undefined;
-    this.#parser = new Parser({
+    this.#parser = new RowParser({
       delimiter: separator === undefined ? [...SEPARATORS] : delimitersOf(separator, table),
       record_delimiter: ["\r\n", "\n", "\r"],
       encoding: "latin1",
@@ -118,7 +127,6 @@ class RowSplitter {
       // Most writers of TSV do not quote, so a quote within a cell is a character like others.
       relax_quotes: separator === "\t",
       max_record_size: ROW_BYTES_MAX,
-      on_record: (cells) => this.#add(cells),
     });
     // `take` gets the same error from its callback.
     this.#parser.on("error", () => {});
@@ -130,26 +138,28 @@ class RowSplitter {
       if (chunk === undefined) this.#parser.end(resolve);
       else this.#parser.write(chunk, resolve);
     });
-    const rows = this.#rows;
-    this.#rows = [];
-    yield rows;
+    yield this.#numbered(this.#parser.rows.splice(0));
     if (error instanceof CsvError)
       throw badLine(this.#nextLine, CAUSES[error.code] ?? error.message);
     if (error instanceof Error) throw error;
   }
 
   /** Counts lines itself, because csv-parse counts a CR LF within quotes as two. */
-  #add(cells: readonly string[]): null {
-    const line = this.#nextLine;
-    const lineCount = cells.reduce((sum, cell) => sum + (cell.match(LINE_END)?.length ?? 0), 1);
-    this.#nextLine += lineCount;
-    if (line < this.#firstLine) return null;
-    if (this.#hasOneColumn && cells.length > 1 && cells.join("").trim() !== "") {
-      // The rows above may be more lines of the title.
-      this.#rows = [];
-      throw badLine(line, SEPARATOR_BELOW_HEADING);
+  #numbered(parsed: readonly (readonly string[])[]): CsvRow[] {
+    const rows: CsvRow[] = [];
+    for (const cells of parsed) {
+      const line = this.#nextLine;
+      let lineCount = 1;
+      for (const cell of cells)
+        if (HAS_LINE_END.test(cell)) lineCount += cell.split(LINE_END).length - 1;
+      this.#nextLine += lineCount;
+      if (line < this.#firstLine) continue;
+      // The rows above may be more lines of the title, so they are dropped too.
+      if (this.#hasOneColumn && cells.length > 1 && cells.join("").trim() !== "") {
+        throw badLine(line, SEPARATOR_BELOW_HEADING);
+      }
+      rows.push({ line, lineCount, cells });
     }
-    this.#rows.push({ line, lineCount, cells });
-    return null;
+    return rows;
   }
 }

@@ -1,6 +1,5 @@
 import {
   decodeUtf8,
-  encodeUtf8,
   looksLikeSeconds,
   nearestName,
   type Shape,
@@ -26,7 +25,8 @@ const OTHER_NAMES = new Map([
 const bytes: Shape<Uint8Array | null> = {
   read(value, path) {
     if (value === null) return null;
-    if (typeof value === "string") return encodeUtf8(value);
+    // Small Buffers share their memory, which is several times as fast as `encodeUtf8`.
+    if (typeof value === "string") return Buffer.from(value);
     const given = fieldOf(value, "base64");
     // Encoders break long texts into lines.
     const base64 = typeof given === "string" ? given.replaceAll(/[\r\n]/g, "") : given;
@@ -118,9 +118,10 @@ function readRecord(json: unknown, number: number): ReturnType<typeof LINE.read>
 }
 
 function originOf(json: unknown, number: number, warn: WarnOnce): InputRecord["origin"] {
-  const [topic, partition] = [fieldOf(json, "topic"), fieldOf(json, "partition")];
+  const partition = fieldOf(json, "partition");
   if (partition === undefined || partition === null) return undefined;
   if (typeof partition === "number" && Number.isSafeInteger(partition) && partition >= 0) {
+    const topic = fieldOf(json, "topic");
     return { topic: typeof topic === "string" ? topic : undefined, partition };
   }
   warn(
@@ -158,5 +159,5 @@ function isObject(json: unknown): json is object {
 }
 
 function fieldOf(json: unknown, name: string): unknown {
-  return isObject(json) ? Reflect.get(json, name) : undefined;
+  return isObject(json) ? (json as Readonly<Record<string, unknown>>)[name] : undefined;
 }

@@ -1,7 +1,6 @@
-import { decodeUtf8 } from "@stratalog/base";
 import { badLine } from "./bad-line.ts";
 import type { InputRecord, WarnOnce } from "./input-record.ts";
-import { keyOfJson } from "./json-key.ts";
+import { keyFieldOf, keyOfJson, parseKeyedLine } from "./json-key.ts";
 import { idInField } from "./record-id.ts";
 
 /** How lines become records. At most one of `keyField` and `keySeparator` is set. */
@@ -19,31 +18,34 @@ export interface LineFormat {
 }
 
 /**
- * Converts a line into a record; `number` counts from 1. Errors: INVALID_REQUEST with the line's
- * number.
+ * Returns a function that converts a line, counted from 1, into a record. Its errors:
+ * INVALID_REQUEST with the line's number.
  */
-export function parseLineRecord(
-  line: Uint8Array,
-  number: number,
-  format: LineFormat,
+export function lineRecordParser(
+  { keyField, idField, keySeparator, nullMarker }: LineFormat,
   warn: WarnOnce,
-): InputRecord {
-  const { keyField, idField, keySeparator, nullMarker } = format;
+): (line: Uint8Array, number: number) => InputRecord {
   if (keyField !== undefined || idField !== undefined) {
-    const key =
-      keyField === undefined
-        ? null
-        : keyOfJson(line, number, { field: keyField, role: "key" }, warn);
-    if (idField === undefined) return { key, value: line };
-    const id = decodeUtf8(keyOfJson(line, number, { field: idField, role: "id" }, warn));
-    return { key, value: line, id: idInField(id, idField, number) };
+    const ofKey = keyField === undefined ? undefined : keyFieldOf(keyField, "key");
+    const ofId = idField === undefined ? undefined : keyFieldOf(idField, "id");
+    return (line, number) => {
+      const json = parseKeyedLine(line, number);
+      const key = ofKey === undefined ? null : Buffer.from(keyOfJson(json, ofKey, warn));
+      if (ofId === undefined) return { key, value: line };
+      // Lone surrogates become U+FFFD, as they do in a key.
+      const id = Buffer.from(keyOfJson(json, ofId, warn)).toString();
+      return { key, value: line, id: idInField(id, ofId.field, number) };
+    };
   }
+  const marker = nullMarker === undefined ? undefined : Buffer.from(nullMarker);
   const nullIfMarker = (bytes: Uint8Array): Uint8Array | null =>
-    nullMarker !== undefined && Buffer.from(nullMarker).equals(bytes) ? null : bytes;
-  if (keySeparator === undefined) return { key: null, value: nullIfMarker(line) };
+    marker?.equals(bytes) === true ? null : bytes;
+  if (keySeparator === undefined) return (line) => ({ key: null, value: nullIfMarker(line) });
   const separator = Buffer.from(keySeparator);
-  const split = Buffer.from(line.buffer, line.byteOffset, line.length).indexOf(separator);
-  if (split === -1) throw badLine(number, `has no "${keySeparator}" between key and value`);
-  const value = line.subarray(split + separator.length);
-  return { key: nullIfMarker(line.subarray(0, split)), value: nullIfMarker(value) };
+  return (line, number) => {
+    const split = Buffer.from(line.buffer, line.byteOffset, line.length).indexOf(separator);
+    if (split === -1) throw badLine(number, `has no "${keySeparator}" between key and value`);
+    const value = line.subarray(split + separator.length);
+    return { key: nullIfMarker(line.subarray(0, split)), value: nullIfMarker(value) };
+  };
 }

@@ -19,9 +19,9 @@ export async function* splitLines(
     const lines: Uint8Array[] = [];
     let start = 0;
     for (let end = chunk.indexOf(NEWLINE); end !== -1; end = chunk.indexOf(NEWLINE, start)) {
-      lines.push(withoutReturn(concat(rest, chunk.subarray(start, end))));
-      rest = [];
-      restBytes = 0;
+      const last = chunk.subarray(start, end);
+      lines.push(withoutReturn(restBytes === 0 ? last : Buffer.concat([...rest, last])));
+      if (restBytes > 0) [rest, restBytes] = [[], 0];
       start = end + 1;
     }
     if (start < chunk.length) {
@@ -33,13 +33,9 @@ export async function* splitLines(
       throw new CodedError("INVALID_REQUEST", "a line of the input is longer than 64 MiB");
     }
   }
-  if (restBytes > 0) yield [withoutReturn(concat(rest, new Uint8Array()))];
-}
-
-function concat(parts: readonly Uint8Array[], last: Uint8Array): Uint8Array {
-  return parts.length === 0 ? last : Buffer.concat([...parts, last]);
+  if (restBytes > 0) yield [withoutReturn(Buffer.concat(rest))];
 }
 
 function withoutReturn(line: Uint8Array): Uint8Array {
-  return line.at(-1) === CARRIAGE_RETURN ? line.subarray(0, -1) : line;
+  return line[line.length - 1] === CARRIAGE_RETURN ? line.subarray(0, -1) : line;
 }

@@ -5,7 +5,7 @@ import { isBlank } from "./blank-line.ts";
 import type { InputRecord, WarnOnce } from "./input-record.ts";
 import { NOT_UTF8 } from "./json-line.ts";
 import { parseJsonRecord } from "./json-record.ts";
-import { type LineFormat, parseLineRecord } from "./line-record.ts";
+import { type LineFormat, lineRecordParser } from "./line-record.ts";
 
 /** How to convert the lines of an input into records. */
 export interface RecordFormat extends LineFormat {
@@ -27,13 +27,14 @@ export function recordReader(
   format: RecordFormat,
   warn: WarnOnce,
 ): (line: Uint8Array, number: number) => InputRecord | undefined {
+  const parseLine = lineRecordParser(format, warn);
   if (format.json === true || (format.keyField ?? format.idField) !== undefined) {
     return (marked, number) => {
       // Concatenated files have byte order marks in the middle.
       const line = marked[0] === MARK[0] ? withoutMark(marked) : marked;
       if (isBlank(line)) return undefined;
       if (format.json === true) return parseJsonRecord(line, number, warn);
-      return parseLineRecord(line, number, format, warn);
+      return parseLine(line, number);
     };
   }
   const { keySeparator } = format;
@@ -43,7 +44,7 @@ export function recordReader(
     if (format.encoding === undefined) checkText(line, number, warn);
     // With a separator, blank lines are skipped, unless they contain it (it may be a tab).
     const isNone = keySeparator !== undefined && isBlank(line) && !has(line, keySeparator);
-    return isNone ? undefined : parseLineRecord(line, number, format, warn);
+    return isNone ? undefined : parseLine(line, number);
   };
 }
 
@@ -63,9 +64,7 @@ function strayLineWarner({ nullMarker }: RecordFormat, warn: WarnOnce) {
   let hasObjects = false;
   let stray: number | undefined;
   return (line: Uint8Array, number: number): void => {
-    const isObject =
-      line.find(isVisible) === OPENING_BRACE && line.findLast(isVisible) === CLOSING_BRACE;
-    if (isObject) hasObjects = true;
+    if (isInBraces(line)) hasObjects = true;
     // Empty lines are counted in the summary.
     else if (stray === undefined && line.length > 0 && decodeUtf8(line) !== nullMarker)
       stray = number;
@@ -77,8 +76,12 @@ function strayLineWarner({ nullMarker }: RecordFormat, warn: WarnOnce) {
   };
 }
 
-function isVisible(byte: number): boolean {
-  return byte > SPACE;
+function isInBraces(line: Uint8Array): boolean {
+  let first = 0;
+  let last = line.length - 1;
+  while (first < last && (line[first] as number) <= SPACE) first++;
+  while (first < last && (line[last] as number) <= SPACE) last--;
+  return line[first] === OPENING_BRACE && line[last] === CLOSING_BRACE;
 }
 
 /** Detects encodings and line ends of other systems in lines whose encoding was not named. */

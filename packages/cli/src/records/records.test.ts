@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { warningOnce } from "./input-record.ts";
 import { parseJsonRecord } from "./json-record.ts";
-import { parseLineRecord } from "./line-record.ts";
+import { lineRecordParser } from "./line-record.ts";
 import { splitLines } from "./line-splitter.ts";
 import { parsePosition } from "./topic-position.ts";
 import { recordAsFields, recordAsJson } from "./record-text.ts";
@@ -22,7 +22,7 @@ function warningsOf(lines: readonly string[], keyField?: string): readonly strin
   const warn = warningOnce((note) => notes.push(note));
   for (const [index, line] of lines.entries()) {
     if (keyField === undefined) parseJsonRecord(bytes(line), index + 1, warn);
-    else parseLineRecord(bytes(line), index + 1, { keyField }, warn);
+    else lineRecordParser({ keyField }, warn)(bytes(line), index + 1);
   }
   return notes;
 }
@@ -58,9 +58,9 @@ describe("splitLines", () => {
   });
 });
 
-describe("parseLineRecord", () => {
+describe("lineRecordParser", () => {
   const parse = (line: string, format = {}) => {
-    const { key, value } = parseLineRecord(bytes(line), 7, format, quiet);
+    const { key, value } = lineRecordParser(format, quiet)(bytes(line), 7);
     return [text(key), text(value)];
   };
 
@@ -90,7 +90,7 @@ describe("parseLineRecord", () => {
 
   it.each(["keyField", "idField"])("refuses JSON that is not UTF-8, with %s", (option) => {
     const line = Buffer.from('{"id":"a","name":"J\u00fcrgen"}', "latin1");
-    expect(() => parseLineRecord(line, 7, { [option]: "id" }, quiet)).toThrow(
+    expect(() => lineRecordParser({ [option]: "id" }, quiet)(line, 7)).toThrow(
       /line 7 of the input is not UTF-8.*--encoding/,
     );
   });

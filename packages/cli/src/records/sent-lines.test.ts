@@ -15,7 +15,7 @@ function enqueueTo(errors: Readonly<Record<number, CodedError>>): Enqueue {
   return ({ value }, { waiter } = {}) => {
     const error = errors[Number(value)];
     if (error === undefined) waiter?.onStored({ partition: 0 }, 0, 0);
-    else waiter?.onFailed(error);
+    else waiter?.onFailed(error, waiter.tag);
   };
 }
 
@@ -29,6 +29,18 @@ describe("SentLines", () => {
   it("names the lines after the last one that was sent", () => {
     const lines = sent(2);
     expect(lines.describe(LineSet.all, 3)).toBe("2 records stored; --lines 3- sends the rest");
+  });
+
+  it("names the failed lines when the producer takes them later, also beyond 32 bits", () => {
+    const waiters: NonNullable<Parameters<Enqueue>[1]>["waiter"][] = [];
+    const enqueue: Enqueue = (_record, { waiter } = {}) => {
+      waiters.push(waiter);
+      return Promise.resolve();
+    };
+    const lines = new SentLines({ bufferedBytes: 0, enqueue });
+    for (const line of [3, 5, 2 ** 33]) lines.send(line, { topic: "t", value: "" });
+    for (const waiter of waiters) waiter.onFailed(UNSURE, Int32Array.of(waiter.tag)[0]);
+    expect(lines.describe(LineSet.all, 2 ** 33 + 9)).toContain(`--lines 3,5,${2 ** 33},`);
   });
 
   it("names the line that the producer refuses, at once or later", async () => {

@@ -11,14 +11,26 @@ const PENDING_BATCHES_MAX = 2_000;
 const BUFFERED_BYTES_MAX = 16 * 1024 * 1024;
 /** Limit on the ranges in a suggested `--lines` option, which must be short enough to copy. */
 const RANGES_MAX = 10;
+/** The producer keeps a tag in 32 bits, and an input may have more lines. */
+const TAG_MAX = 2 ** 31 - 1;
 
 /** Receives the place of each acknowledged line. */
 export type PlaceListener = (partition: number, offset: number) => void;
+
+type EnqueueOptions = NonNullable<Parameters<Producer["enqueue"]>[1]>;
 
 interface SendingOptions {
   readonly onPlace?: PlaceListener | undefined;
   /** Whether lines with different timestamps must not share a batch. */
   readonly batchPerTimestamp?: boolean;
+}
+
+/**
+ * Lines share a waiter, whose tag counts from its first line. An object for each line in flight would
+ * be copied by every collection of young objects.
+ */
+interface SharedOptions extends EnqueueOptions {
+  readonly waiter: EnqueueOptions["waiter"] & { readonly firstLine: number; tag: number };
 }
 
 /** Sends lines and keeps their outcomes, so that a second run can leave out the stored ones. */
@@ -28,6 +40,7 @@ export class SentLines {
   readonly #batchPerTimestamp: boolean;
   readonly #pendingMax: number;
   readonly #failedLines: number[] = [];
+  #shared: SharedOptions;
   #storedCount = 0;
   #duplicateCount = 0;
   #firstStored: { readonly partition: number; readonly offset: number } | undefined;
@@ -43,6 +56,7 @@ export class SentLines {
     this.#onPlace = options.onPlace;
     this.#batchPerTimestamp = options.batchPerTimestamp ?? false;
     this.#pendingMax = this.#batchPerTimestamp ? PENDING_BATCHES_MAX : PENDING_MAX;
+    this.#shared = this.#optionsFrom(0);
   }
 
   /** Number of lines in flight. */
@@ -78,14 +92,15 @@ export class SentLines {
   /** Sends the record of a line. `backpressure` tells when to send the next one. */
   send(line: number, record: ProducerRecord): void {
     this.#pendingCount++;
-    const onFailed = (error: unknown): void => this.#onFailed(line, CodedError.from(error));
+    if (line - this.#shared.waiter.firstLine > TAG_MAX) this.#shared = this.#optionsFrom(line);
+    const { waiter } = this.#shared;
+    waiter.tag = line - waiter.firstLine;
     try {
-      const waiter = { onStored: this.#onStored, onFailed };
-      const options = { waiter, batchPerTimestamp: this.#batchPerTimestamp };
       // `enqueue` returns a promise only when the producer cannot take the record at once.
-      this.#producer.enqueue(record, options)?.catch(onFailed);
+      const admission = this.#producer.enqueue(record, this.#shared);
+      if (admission !== undefined) this.#awaitAdmission(line, admission);
     } catch (error) {
-      onFailed(error);
+      this.#onFailed(line, CodedError.from(error));
     }
   }
 
@@ -126,7 +141,19 @@ export class SentLines {
     );
   }
 
-  // One function for all lines, of which there may be millions.
+  /** The producer reads the tag when it takes the record, so later lines need another waiter. */
+  #awaitAdmission(line: number, admission: Promise<void>): void {
+    this.#shared = this.#optionsFrom(line);
+    admission.catch((error: unknown) => this.#onFailed(line, CodedError.from(error)));
+  }
+
+  #optionsFrom(firstLine: number): SharedOptions {
+    const onFailed = (error: CodedError, tag: number): void =>
+      this.#onFailed(firstLine + tag, error);
+    const waiter = { firstLine, tag: 0, onStored: this.#onStored, onFailed };
+    return { waiter, batchPerTimestamp: this.#batchPerTimestamp };
+  }
+
   readonly #onStored = (
     { partition }: { readonly partition: number },
     offset: number,
