@@ -1348,6 +1348,9 @@ importers:
 
   packages/tools/http-api:
     dependencies:
+      '@stratalog/access':
+        specifier: workspace:*
+        version: link:../../cores/access
       '@stratalog/base':
         specifier: workspace:*
         version: link:../../formats/base

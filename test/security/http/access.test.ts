@@ -189,6 +189,20 @@ it.each([
   expect(await gateway.call("/v1/topics/shop/records", { token })).toMatchObject({ status });
 });
 
+it("serves no further page of records that it fetched before a permission was revoked", async () => {
+  await rig.root.admin().createTopic({ name: "paged", partitions: 1 });
+  const records = [1, 2, 3, 4].map((value) => ({ value }));
+  await rig.root.producer().sendBatch({ topic: "paged", records });
+  const { user, token } = await userWith("read topic paged", "describe topic paged");
+  const other = await userWith("describe topic paged");
+  const pageAt = (cursor: string, as: string) =>
+    gateway.call(`/v1/topics/paged/records?max=1&cursor=${cursor}`, { token: as });
+  const { cursor } = await pageAt((await pageAt("", token)).cursor, token);
+  expect(await pageAt(cursor, other.token)).toMatchObject({ status: 403 });
+  await rig.access.revoke(user, grants("read topic paged"));
+  expect(await pageAt(cursor, token)).toMatchObject({ status: 403 });
+});
+
 it("a refused request disturbs no other of its token, and a new grant works at once", async () => {
   const { user, token } = await userWith(READ, WRITE);
   const stream = gateway.follow("/v1/topics/shop/records?from=latest", { token });

@@ -7,6 +7,9 @@ import { cursorIn, startQueryOf, timeQueryOf } from "./read-options.ts";
 import type { GatewayConnection, GatewayQuery } from "./gateway-connection.ts";
 import type { HttpReplayOptions } from "./http-types.ts";
 
+/** The gateway ends such a page at 1 MiB. Each request costs as much as hundreds of records. */
+const LONG_PAGE_RECORDS = 10_000;
+
 /**
  * A replay that does not follow. It reads pages, because a proxy that buffers a stream keeps its
  * last records for ever. It fixes its end before its first record, so a loop that is slower than
@@ -20,6 +23,8 @@ export class PagedReplay {
   #starting: Promise<string> | undefined;
   /** A proxy refuses the end's cursor if it makes the URL too long. */
   #sendsEnd: boolean;
+  /** A gateway of 0.10.0 refuses long pages. */
+  #asksForLongPages = true;
 
   constructor(gateway: GatewayConnection, options: HttpReplayOptions) {
     this.#gateway = gateway;
@@ -86,6 +91,7 @@ export class PagedReplay {
         key,
         format: "text",
         ...place,
+        max: this.#asksForLongPages ? LONG_PAGE_RECORDS : undefined,
         to: this.#sendsEnd ? end : to && timeQueryOf(to),
       };
       const request = { path: this.#path, query, signal };
@@ -93,6 +99,10 @@ export class PagedReplay {
       const page = answer instanceof Failure ? answer : unlessStuck(answer, place);
       if (!(page instanceof Failure)) return page;
       if (signal?.aborted) break;
+      if (this.#asksForLongPages && page.error.message.includes("the parameter max")) {
+        this.#asksForLongPages = false;
+        continue;
+      }
       if (this.#sendsEnd && ["INVALID_REQUEST", "INVALID_CONFIG"].includes(page.error.code)) {
         this.#sendsEnd = false;
         continue;

@@ -78,7 +78,7 @@ const format = z
   .enum(["json", "text", "base64"])
   .optional()
   .describe("How to write values. One that does not fit takes the next form. Default: json.");
-const max = integer(1, GATEWAY_LIMITS.recordCount, "Pages: the most records. Default: 1,000.");
+const max = (limit: number) => integer(1, limit, "Pages: the most records. Default: 1,000.");
 const cursor = z
   .string()
   .optional()
@@ -120,7 +120,7 @@ export const PARAMETERS = {
       .describe(
         "Pages: a time in ISO 8601 that selects the records before it, or a cursor at which to end, such as that of a page from `latest`. Pass it with every page.",
       ),
-    max,
+    max: max(GATEWAY_LIMITS.longPageCount),
     waitMs: waitMs("Pages: how long to wait if there is no record."),
     format,
   }),
@@ -141,7 +141,7 @@ export const PARAMETERS = {
     cursor: cursor.describe(
       "Streams: continues after an earlier event, instead of `from` or `after`.",
     ),
-    max,
+    max: max(GATEWAY_LIMITS.recordCount),
     direction: z
       .enum(["forwards", "backwards"])
       .optional()

@@ -13,6 +13,8 @@ export const GATEWAY_LIMITS = {
   headerCount: 256,
   /** The records of a batch or a page. */
   recordCount: 1_000,
+  /** The records of a topic's page whose caller asks for more. */
+  longPageCount: 10_000,
   /** The headers of one record. Readers refuse more than 65,536, and the SDK adds a few. */
   recordHeaderCount: 65_530,
   /** A page ends with the record that takes it to this size. */
@@ -23,6 +25,8 @@ export const GATEWAY_LIMITS = {
   waitMs: 25_000,
   /** A caller that sends or takes nothing for this long loses its connection. */
   stalledMs: 30_000,
+  /** The time that a replay may spend waiting for its caller's next pages, in all. */
+  keptMs: 15_000,
   /** The tokens in use. Each has a client of the cluster. */
   tokenCount: 256,
   /** The tokens that the cluster is checking at one time. */

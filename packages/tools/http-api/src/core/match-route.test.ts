@@ -26,7 +26,7 @@ it.each([
   ["topic=other", 'unknown parameter "topic"'],
   ["__proto__=1", "unknown parameter"],
   ["waitms=5", "did you mean waitMs?"],
-  ["max=", "an integer from 1 to 1000"],
+  ["max=", "an integer from 1 to 10000"],
   ["max=1e2", "an integer"],
   ["from=2026-01-01T00:00:00", "with a zone"],
 ])("refuses %s", (query, message) => {

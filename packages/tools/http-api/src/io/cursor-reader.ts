@@ -1,10 +1,15 @@
 import { CodedError } from "@stratalog/base";
 import type { ReplayOptions, ReplayPoint, ReplayProgress } from "@stratalog/client";
 import type { RecordToWrite } from "../core/record-json.ts";
+import { OpenReplay } from "./open-replay.ts";
 import type { RouteCall } from "./route-call.ts";
 
 /** What each broker may send ahead. */
 const BUFFER_BYTES = 64 * 1024;
+/** The same for pages of many records. With less, brokers send no compressed blocks. */
+const PAGE_BUFFER_BYTES = 256 * 1024;
+/** A page of fewer records would fetch far more than it needs with that buffer. */
+const MANY_RECORDS = 100;
 /** Brokers send whole batches, so a reader that is behind can hold a large one from each. */
 const BEHIND_BYTES = 4 * 1024 * 1024;
 /** One that has caught up passes each batch on as it arrives. Readers of keys share the batches. */
@@ -60,26 +65,41 @@ export class CursorReader {
     take: RecordTaker,
     onStart?: (partitionCount: number) => void,
   ): Promise<boolean> {
-    const { client, exchange, lease } = this.#call;
-    const { key, follows = false } = this.#subject;
-    await lease.awaitRoom(BEHIND_BYTES);
-    const keys = key === undefined ? {} : { keys: [key] };
-    const fail = (error: unknown): never => {
-      throw exchange.interruption ?? error;
-    };
-    const { from } = this.#options();
-    if (follows && typeof from === "object" && "timestamp" in from) {
-      const following = client.log.replay({ ...this.#options(), follow: true });
-      this.#position = { cursor: await following.start().catch(fail) };
+    await this.#call.lease.awaitRoom(BEHIND_BYTES);
+    const stored = await this.#openStored(BUFFER_BYTES);
+    try {
+      const { partitions } = stored.replay.progress;
+      onStart?.(partitions.length);
+      const isAtEnd = await this.#readOpen(stored, take);
+      this.#end = isAtEnd ? CURRENT_END : endOf(partitions);
+      return isAtEnd;
+    } finally {
+      stored.close();
     }
-    const replay = client.log.replay({ ...this.#options(), ...keys, ...this.#end });
-    await replay.start().catch(fail);
-    this.#position = replay;
-    const { partitions } = replay.progress;
-    onStart?.(partitions.length);
-    const isAtEnd = await this.#read(replay, take);
-    this.#end = isAtEnd ? CURRENT_END : endOf(partitions);
-    return isAtEnd;
+  }
+
+  /**
+   * Like `readStored`, but goes on with the replay of the previous page, and keeps one for the next.
+   * A new replay starts in any case, because that checks the cursor against the topic as it is now.
+   */
+  async readPage(take: RecordTaker, max = MANY_RECORDS): Promise<boolean> {
+    const { client, exchange, lease } = this.#call;
+    await lease.awaitRoom(BEHIND_BYTES);
+    const bufferBytes = max < MANY_RECORDS ? BUFFER_BYTES : PAGE_BUFFER_BYTES;
+    const started = await this.#openStored(bufferBytes);
+    const kept = client.keptReplays.take(this.#place);
+    if (kept === undefined) return await this.#readOrKeep(started, take);
+    started.close();
+    // Brokers check the permission when they send, which was before this request. If it is
+    // missing or in doubt, the new replay gets their own answer.
+    const mayRead = await client.mayRead(this.#subject.topic, exchange.signal).catch(() => false);
+    if (mayRead && !(await this.#readOrKeep(kept, take))) return false;
+    kept.close();
+    // The topic may have grown since the kept replay has fixed its end.
+    const rest = await this.#openStored(bufferBytes).catch((error: unknown) => {
+      if (!exchange.signal.aborted) throw error;
+    });
+    return rest !== undefined && (await this.#readOrKeep(rest, take));
   }
 
   /** Waits for new records. Resolves with false if `take` has ended that, and else with true. */
@@ -104,6 +124,48 @@ export class CursorReader {
     if (isTaking && !exchange.signal.aborted)
       throw new CodedError("CLOSED", "the client is closed");
     return isTaking;
+  }
+
+  /** What a later request must have in common with this one to continue it. */
+  get #place(): string {
+    const { topic, key, to } = this.#subject;
+    return JSON.stringify([topic, key, to, this.cursor]);
+  }
+
+  /** Starts a replay of the stored records. It fetches nothing until it is read. */
+  async #openStored(bufferBytes: number): Promise<OpenReplay> {
+    const { client, exchange } = this.#call;
+    const { key, follows = false } = this.#subject;
+    const keys = key === undefined ? {} : { keys: [key] };
+    const fail = (error: unknown): never => {
+      throw exchange.interruption ?? error;
+    };
+    const { from } = this.#options();
+    if (follows && typeof from === "object" && "timestamp" in from) {
+      const following = client.log.replay({ ...this.#options(), follow: true });
+      this.#position = { cursor: await following.start().catch(fail) };
+    }
+    const stored = new OpenReplay(client.log, {
+      ...this.#options(),
+      ...keys,
+      ...this.#end,
+      bufferBytes,
+    });
+    const starting = stored.during(exchange.signal, () => stored.replay.start());
+    this.#position = { cursor: await starting.catch(fail) };
+    return stored;
+  }
+
+  #readOpen(stored: OpenReplay, take: RecordTaker): Promise<boolean> {
+    this.#position = stored.replay;
+    return stored.during(this.#call.exchange.signal, () => this.#read(stored, take));
+  }
+
+  async #readOrKeep(stored: OpenReplay, take: RecordTaker): Promise<boolean> {
+    const isAtEnd = await this.#readOpen(stored, take);
+    if (isAtEnd || stored.isClosed) stored.close();
+    else this.#call.client.keptReplays.keep(this.#place, stored, BEHIND_BYTES);
+    return isAtEnd;
   }
 
   #options() {

@@ -8,6 +8,7 @@ export interface GatewayReadings {
   readonly openRequests: () => number;
   readonly clients: () => number;
   readonly memoryUsedBytes: () => number;
+  readonly memoryKeptBytes: () => number;
   readonly memoryLimitBytes: number;
 }
 
@@ -42,6 +43,11 @@ export class GatewayMetrics {
     gauge("open_requests", "Requests in progress, with waits and streams.", readings.openRequests);
     gauge("clients", "Clients of the cluster, one for each token in use.", readings.clients);
     gauge("memory_used_bytes", "The used part of the memory budget.", readings.memoryUsedBytes);
+    gauge(
+      "memory_kept_bytes",
+      "Unused budget that holds records for next pages.",
+      readings.memoryKeptBytes,
+    );
     gauge("memory_limit_bytes", "The memory budget.", () => readings.memoryLimitBytes);
     gauge("resident_memory_bytes", "Memory of the process.", () => process.memoryUsage.rss());
   }

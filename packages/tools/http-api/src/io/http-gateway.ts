@@ -50,12 +50,13 @@ export async function startHttpGateway(options: HttpGatewayOptions): Promise<Htt
   const { cluster, host, tls, logger, memoryBytes = GATEWAY_LIMITS.memoryBytes } = options;
   // Wrong addresses and certificates fail the start, and not each request.
   await connectAs(undefined, options).close();
-  const clients = new TokenClients((token) => connectAs(token, options), TIME);
   const memory = new MemoryBudget(memoryBytes, TIME.timers);
+  const clients = new TokenClients((token) => connectAs(token, options), TIME, memory.spare);
   const metrics = new GatewayMetrics({
     openRequests: () => listener.openCount,
     clients: () => clients.count,
     memoryUsedBytes: () => memory.usedBytes,
+    memoryKeptBytes: () => memory.spare.usedBytes,
     memoryLimitBytes: memoryBytes,
   });
   const handler = new RequestHandler({

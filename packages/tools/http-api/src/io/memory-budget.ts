@@ -9,11 +9,14 @@ const READERS_SHARE = 3 / 4;
 const WAITING_SHARE = 1 / 8;
 /** The part for callers that the brokers have not accepted yet. */
 const UNCHECKED_SHARE = 1 / 8;
+/** Memory that no request needs is kept only while less than this part of the budget is in use. */
+const SPARE_SHARE = 1 / 2;
 /** Room for readers comes and goes within milliseconds, so a short wait avoids most refusals. */
 const ROOM_WAIT_MS = 2_000;
 
 /** The memory that all requests of a gateway share. */
 export class MemoryBudget {
+  readonly spare: SpareMemory;
   readonly #all: ByteBudget;
   readonly #readers: ByteBudget;
   readonly #unchecked: ByteBudget;
@@ -24,6 +27,7 @@ export class MemoryBudget {
     this.#readers = new ByteBudget(limitBytes * READERS_SHARE);
     this.#unchecked = new ByteBudget(limitBytes * UNCHECKED_SHARE);
     this.#timers = timers;
+    this.spare = new SpareMemory(this.#all);
   }
 
   get usedBytes(): number {
@@ -39,6 +43,7 @@ export class MemoryBudget {
     }
     const budgets = [this.#all, this.#unchecked];
     for (const budget of budgets) budget.take(bytes);
+    this.spare.makeRoom();
     try {
       await check();
     } finally {
@@ -53,6 +58,7 @@ export class MemoryBudget {
     const lease = new MemoryLease(
       this.#all,
       kind === "read" ? this.#readers : undefined,
+      this.spare,
       this.#timers,
     );
     lease.growTo(0);
@@ -60,17 +66,62 @@ export class MemoryBudget {
   }
 }
 
+/** Something that saves work, and can be dropped at any time. */
+interface SpareHolder {
+  readonly sizeBytes: number;
+  /** Frees the memory, and removes the holder. */
+  readonly drop: () => void;
+}
+
+/** The unused part of the budget. Its holders give way to requests, so they cause no refusal. */
+export class SpareMemory {
+  usedBytes = 0;
+  readonly #requests: ByteBudget;
+  readonly #holders = new Set<SpareHolder>();
+
+  constructor(requests: ByteBudget) {
+    this.#requests = requests;
+  }
+
+  /** Counts a holder, and drops it at once if there is no room. */
+  add(holder: SpareHolder): void {
+    this.#holders.add(holder);
+    this.usedBytes += holder.sizeBytes;
+    this.makeRoom();
+  }
+
+  remove(holder: SpareHolder): void {
+    if (this.#holders.delete(holder)) this.usedBytes -= holder.sizeBytes;
+  }
+
+  /** Drops the oldest holders until the others fit beside the requests. */
+  makeRoom(): void {
+    const roomBytes = this.#requests.limitBytes * SPARE_SHARE - this.#requests.usedBytes;
+    for (const holder of this.#holders) {
+      if (this.usedBytes <= roomBytes) return;
+      holder.drop();
+    }
+  }
+}
+
 /** One request's part of the budget. Its sizes are in addition to `REQUEST_BYTES`. */
 export class MemoryLease {
   readonly #all: ByteBudget;
   readonly #readers: ByteBudget | undefined;
+  readonly #spare: SpareMemory;
   readonly #timers: Timers;
   #heldBytes = 0;
   #isReleased = false;
 
-  constructor(all: ByteBudget, readers: ByteBudget | undefined, timers: Timers) {
+  constructor(
+    all: ByteBudget,
+    readers: ByteBudget | undefined,
+    spare: SpareMemory,
+    timers: Timers,
+  ) {
     this.#all = all;
     this.#readers = readers;
+    this.#spare = spare;
     this.#timers = timers;
   }
 
@@ -124,6 +175,7 @@ export class MemoryLease {
     if (change >= 0) {
       this.#all.take(change);
       this.#readers?.take(change);
+      this.#spare.makeRoom();
     } else {
       this.#all.release(-change);
       this.#readers?.release(-change);

@@ -56,7 +56,7 @@ export async function readRecords(call: RouteCall<"readRecords">): Promise<strin
     page.add(jsonOf(record));
     return !page.isFull;
   };
-  let isAtEnd = await reader.readStored(take);
+  let isAtEnd = await reader.readPage(take, max);
   if (isAtEnd && page.count === 0 && waitMs) {
     exchange.limitTime(waitMs);
     await reader.readNew((record) => {

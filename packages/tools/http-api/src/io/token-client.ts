@@ -1,3 +1,4 @@
+import { Permissions } from "@stratalog/access/permissions";
 import { type Clock, type CodedError, SUBCODE } from "@stratalog/base";
 import {
   type AccessDescription,
@@ -6,9 +7,11 @@ import {
   type Producer,
   type Queue,
   type Stratalog,
+  type UserDescription,
 } from "@stratalog/client";
 import { GATEWAY_LIMITS } from "../core/limits.ts";
 import { blamedOn, unavailable } from "../core/problem.ts";
+import type { KeptReplays } from "./kept-replays.ts";
 import { withinTime } from "./within-time.ts";
 
 /** A write fails before its caller gives up, and a full buffer is a quick refusal. */
@@ -25,6 +28,7 @@ export type ByteQueue = Queue<Uint8Array, Uint8Array, null, Uint8Array, Uint8Arr
 export class TokenClient {
   readonly log: Stratalog;
   readonly producer: Producer;
+  readonly keptReplays: KeptReplays;
   /** The requests that use it now. */
   useCount = 0;
   /** When the last of them ended. */
@@ -35,9 +39,10 @@ export class TokenClient {
   #access: { readonly askedMs: number; readonly answer: Promise<AccessDescription> } | undefined;
   #failure: CodedError | undefined;
 
-  constructor(log: Stratalog, clock: Clock) {
+  constructor(log: Stratalog, clock: Clock, keptReplays: KeptReplays) {
     this.log = log;
     this.producer = log.producer(SENDING);
+    this.keptReplays = keptReplays;
     this.#clock = clock;
     this.usedMs = clock.monotonicMs();
   }
@@ -67,15 +72,22 @@ export class TokenClient {
   /** Whether the client may write to any topic. Rejects if it may do nothing at all. */
   mayWrite(): Promise<boolean> {
     return withinTime(async (limit) => {
-      const access = this.log.access();
-      if ((await access.describe(limit)).mode !== "enforce") return true;
-      const { grants } = await access.describeUser(undefined, limit);
-      return grants.some(
-        ({ right, resource }) =>
-          (right === "write" && resource === "topic") ||
-          (right === "manage" && resource === "cluster"),
+      const user = await this.#enforcedUser(limit);
+      return (
+        user === undefined ||
+        user.grants.some(
+          ({ right, resource }) =>
+            (right === "write" && resource === "topic") ||
+            (right === "manage" && resource === "cluster"),
+        )
       );
     });
+  }
+
+  /** Whether the client may read a topic now. */
+  async mayRead(topic: string, signal: AbortSignal): Promise<boolean> {
+    const user = await this.#enforcedUser({ signal });
+    return user === undefined || new Permissions(user.name, user.grants).allows("fetch", topic);
   }
 
   /** What to tell a caller whose call has failed, perhaps only because the client was closed. */
@@ -90,6 +102,15 @@ export class TokenClient {
     this.#failure ??= failure;
     // Each failed write is reported to its own caller.
     await this.log.close({ timeoutMs: 1_000 }).catch(() => {});
+  }
+
+  /** The client's user, unless the cluster allows everything. */
+  async #enforcedUser(limit: {
+    readonly signal: AbortSignal;
+  }): Promise<UserDescription | undefined> {
+    const access = this.log.access();
+    const { mode } = await access.describe(limit);
+    return mode === "enforce" ? await access.describeUser(undefined, limit) : undefined;
   }
 }
 

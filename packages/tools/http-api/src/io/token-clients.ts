@@ -2,6 +2,8 @@ import { CodedError, type Time, type Timer } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { GATEWAY_LIMITS } from "../core/limits.ts";
 import { AnonymousAccess, type CallerNeed } from "./anonymous-access.ts";
+import { KeptReplays } from "./kept-replays.ts";
+import type { SpareMemory } from "./memory-budget.ts";
 import { isOtherCluster, TokenClient } from "./token-client.ts";
 
 const IDLE_MS = 60_000;
@@ -14,14 +16,16 @@ const SWEEP_MS = 10_000;
 export class TokenClients {
   readonly #connect: (token: string | undefined) => Stratalog;
   readonly #time: Time;
+  readonly #spare: SpareMemory;
   readonly #accepted = new Map<string | undefined, TokenClient>();
   readonly #loggingIn = new Map<string, { client: TokenClient; accepted: Promise<TokenClient> }>();
   readonly #anonymous: AnonymousAccess;
   #sweep: Timer | undefined;
 
-  constructor(connect: (token: string | undefined) => Stratalog, time: Time) {
+  constructor(connect: (token: string | undefined) => Stratalog, time: Time, spare: SpareMemory) {
     this.#connect = connect;
     this.#time = time;
+    this.#spare = spare;
     const mayWrite = () => this.use(undefined, (client) => client.mayWrite());
     this.#anonymous = new AnonymousAccess(mayWrite, time.clock);
     this.#closeIdleLater();
@@ -72,7 +76,8 @@ export class TokenClients {
     if (token !== undefined && this.#loggingIn.size >= GATEWAY_LIMITS.logInCount) {
       throw new CodedError("THROTTLED", "the gateway is checking too many new tokens: try again");
     }
-    const client = new TokenClient(this.#connect(token), this.#time.clock);
+    const kept = new KeptReplays(this.#time, this.#spare);
+    const client = new TokenClient(this.#connect(token), this.#time.clock, kept);
     if (token === undefined) {
       this.#accepted.set(token, client);
       return client;
