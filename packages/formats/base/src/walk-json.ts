@@ -13,11 +13,12 @@ export interface JsonMember {
 }
 
 const SCALAR = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null/y;
-/** The characters that a string may have without an escape. */
-const PLAIN = /[ !#-[\]-\uffff]*/y;
 const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
 /** In place of a position, after text that is not JSON. */
 const INVALID = -1;
+const SPACE = 0x20;
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
 
 /**
  * Checks in linear time whether a string is valid JSON. It calls `onMember` as it goes, so an
@@ -113,9 +114,14 @@ function nameOf(quoted: string): string {
 /** One expression for a whole string would need memory for each of its escapes. */
 function afterString(text: string, start: number): number {
   if (text[start] !== '"') return INVALID;
-  for (let at = start + 1; at !== INVALID; at = afterMatch(ESCAPE, text, at)) {
-    at = afterMatch(PLAIN, text, at);
-    if (text[at] === '"') return at + 1;
+  for (let at = start + 1; at < text.length;) {
+    const code = text.charCodeAt(at);
+    if (code === QUOTE) return at + 1;
+    if (code < SPACE) return INVALID;
+    if (code !== BACKSLASH) at++;
+    // JSON inside a string has many escaped quotes, and a match for each would be slow.
+    else if (text[at + 1] === '"') at += 2;
+    else if ((at = afterMatch(ESCAPE, text, at)) === INVALID) return INVALID;
   }
   return INVALID;
 }
@@ -126,9 +132,13 @@ function afterMark(text: string, start: number, mark: ":" | ","): number {
   return text[at] === mark ? afterSpace(text, at + 1) : INVALID;
 }
 
+/** It reads nothing outside the text, because V8 would then use slow code for every read. */
 function afterSpace(text: string, start: number): number {
   let at = start;
-  while (text[at] === " " || text[at] === "\n" || text[at] === "\r" || text[at] === "\t") at++;
+  for (; at >= 0 && at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code !== SPACE && code !== 0x0a && code !== 0x0d && code !== 0x09) break;
+  }
   return at;
 }
 
