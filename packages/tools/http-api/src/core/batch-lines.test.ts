@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { parseBatch } from "./batch-lines.ts";
 
-const parse = (text: string, kind = "record") => parseBatch(kind, Buffer.from(text), [], Infinity);
+const parse = (text: string, kind = "record") => parseBatch(kind, Buffer.from(text), []);
 const valuesOf = (text: string) =>
   parse(text).map(({ value }) => value && Buffer.from(value).toString());
 
@@ -62,8 +62,8 @@ it("limits the headers of a record and of a batch, but not what is inside a valu
   const tooLarge = expect.objectContaining({ code: "MESSAGE_TOO_LARGE" });
   const full = Buffer.from(line(100).repeat(1_000));
   const shared = [{ key: "shared", value: null }];
-  expect(parseBatch("record", full, shared, 101_000)).toHaveLength(1_000);
-  expect(() => parseBatch("record", full, shared, 100_999)).toThrow(tooLarge);
+  expect(parseBatch("record", full, shared, { headerCountMax: 101_000 })).toHaveLength(1_000);
+  expect(() => parseBatch("record", full, shared, { headerCountMax: 100_999 })).toThrow(tooLarge);
   expect(() => parse(line(65_531))).toThrow(tooLarge);
   expect(() => parse(`{"value":1,"key":${list(200_000, "1")}}`)).toThrow(tooLarge);
   expect(parse(`{"value":${list(200_000, "1")}}`)).toHaveLength(1);

@@ -17,10 +17,20 @@ import { checkedInput, unknownName } from "./match-route.ts";
 import { badRequest } from "./problem.ts";
 import type { HeaderToSend } from "./request-headers.ts";
 
+const ENCODED_FIELDS = [
+  "key",
+  "keyBase64",
+  "value",
+  "text",
+  "base64",
+  "deleted",
+  "headers",
+] as const;
+
 type LineKind = keyof typeof BATCH_LINES;
 type AnyLine = z.infer<typeof BATCH_LINES.record>;
 type Fields = Readonly<Record<string, unknown>>;
-type EncodedField = "key" | "keyBase64" | "value" | "text" | "base64" | "deleted" | "headers";
+type EncodedField = (typeof ENCODED_FIELDS)[number];
 
 /** A line with its key, value and headers as the SDK takes them, and its other fields as given. */
 export type BatchLine<Kind extends LineKind> = Omit<
@@ -42,6 +52,16 @@ interface Line {
   readonly start: number;
 }
 
+/** What the lines of a batch have in common. */
+interface BatchContext {
+  readonly kind: LineKind;
+  /** The names of the fields that a line may have. */
+  readonly known: readonly string[];
+  readonly shared: readonly HeaderToSend[];
+  readonly countHeaders: (count: number) => void;
+  readonly encode: (text: string) => Uint8Array;
+}
+
 /**
  * Reads a body with one JSON object on each line, or with a JSON list of them. Each line also gets
  * the request's headers, `shared`. It throws unless every line is valid.
@@ -50,7 +70,7 @@ export function parseBatch<Kind extends LineKind>(
   kind: Kind,
   body: Uint8Array,
   shared: readonly HeaderToSend[],
-  headerCountMax: number,
+  { headerCountMax = Infinity, encode = encodeUtf8 } = {},
 ): BatchLine<Kind>[] {
   const text = decodeUtf8Strict(body);
   if (text === undefined) throw badRequest("a batch must be UTF-8, with one record on each line");
@@ -66,10 +86,10 @@ export function parseBatch<Kind extends LineKind>(
     const problem = `the gateway has memory for ${headerCountMax} headers in a batch`;
     throw badRequest(`${problem}: send smaller batches, or raise its --memory`, 413);
   };
+  const batch = { kind, known: Object.keys(BATCH_LINES[kind].shape), shared, countHeaders, encode };
   return lines.map(({ json, start }, index) => {
     try {
-      const line = parseLine(kind, json, countHeaders) as BatchLine<Kind>;
-      return { ...line, headers: [...shared, ...line.headers] };
+      return parseLine(json, batch) as BatchLine<Kind>;
     } catch (error) {
       const number = isList ? index + 1 : lineNumberAt(text, start);
       const message = `${isList ? "element" : "line"} ${number}: ${messageOf(error)}; nothing was stored`;
@@ -80,7 +100,13 @@ export function parseBatch<Kind extends LineKind>(
 
 function linesOf(text: string): Line[] {
   const lines: Line[] = [];
-  for (const { 0: json, index: start } of text.matchAll(/\S[^\n]*/g)) add(lines, { json, start });
+  const beginning = /\S/g;
+  while (beginning.test(text)) {
+    const start = beginning.lastIndex - 1;
+    const lineEnd = text.indexOf("\n", start);
+    beginning.lastIndex = lineEnd === -1 ? text.length : lineEnd;
+    add(lines, { json: text.slice(start, beginning.lastIndex), start });
+  }
   return lines;
 }
 
@@ -103,22 +129,29 @@ function lineNumberAt(text: string, position: number): number {
   return number;
 }
 
-function parseLine(kind: LineKind, line: string, countHeaders: (count: number) => void): object {
-  const { fields, valueJson } = splitLine(line, Object.keys(BATCH_LINES[kind].shape));
+function parseLine(
+  line: string,
+  { kind, known, shared, countHeaders, encode }: BatchContext,
+): object {
+  const { fields, valueJson } = splitLine(line, known);
   const checked = checkedFields(kind, fields, countHeaders);
-  const { key, keyBase64, value, text, base64, deleted, headers, ...rest } = checked;
+  const { key, keyBase64, value, text, base64, deleted, headers } = checked;
   if ([value, text, base64, deleted].filter((form) => form !== undefined).length !== 1) {
     const forms = kind === "record" ? "value, text, base64 and deleted" : "value, text and base64";
     throw badRequest(`it must have exactly one of ${forms}`);
   }
   if (key !== undefined && keyBase64 !== undefined) throw badRequest("it has key and keyBase64");
   const valueText = valueJson ?? text;
-  return {
-    ...rest,
+  const parsed: Record<string, unknown> = {
     key: key ?? bytesOf(keyBase64),
-    value: valueText === undefined ? bytesOf(base64) : encodeUtf8(valueText),
-    headers: headerListOf(headers),
+    value: valueText === undefined ? bytesOf(base64) : encode(valueText),
+    headers: headers === undefined ? shared : [...shared, ...headerListOf(headers)],
   };
+  // A rest pattern and a spread would take ten times as long.
+  for (const name in checked) {
+    if (!ENCODED_FIELDS.includes(name as EncodedField)) parsed[name] = (checked as Fields)[name];
+  }
+  return parsed;
 }
 
 /** The value stays text, which keeps its large numbers. The other fields are counted, then parsed. */
@@ -152,11 +185,12 @@ function checkedFields(
   fields: Fields,
   countHeaders: (count: number) => void,
 ): AnyLine {
-  const { headers: given = [] } = fields;
+  const { headers: given } = fields;
   // The schema would drop a header with the name "__proto__" from an object.
   const headers = isJsonObject(given)
     ? Object.keys(given).map((key) => ({ key, value: given[key] }))
     : given;
+  if (headers === undefined) countHeaders(0);
   if (!Array.isArray(headers)) return checkedInput(BATCH_LINES[kind], fields, "the field");
   countHeaders(headers.length);
   const wrong: unknown = headers.find((header) => !LINE_HEADER.safeParse(header).success);
@@ -169,7 +203,7 @@ function tooManyHeaders(): CodedError {
   return badRequest(`it has too many headers or fields: ${limit}`, 413);
 }
 
-function headerListOf(headers: AnyLine["headers"] = []): HeaderToSend[] {
+function headerListOf(headers: AnyLine["headers"]): HeaderToSend[] {
   assert(Array.isArray(headers), "the headers are a list by now");
   return headers.map((header) =>
     "base64" in header ? { key: header.key, value: bytesOf(header.base64) } : header,

@@ -11,7 +11,7 @@ const anyBytes = fc.oneof(
   fc.uint8Array(),
   texts.map((text) => Buffer.from(text)),
 );
-const place = { partition: 0, offset: 1n, timestamp: 2 };
+const place = { partition: 0, position: 1, timestamp: 2 };
 const bytesOf = (text?: string, base64?: string) =>
   text === undefined ? Buffer.from(base64, "base64") : Buffer.from(text);
 

@@ -1,5 +1,6 @@
 // Records are written as text, because parsing a JSON value would round its large numbers.
 import { decodeUtf8Strict, encodeBase64, walkJson } from "@stratalog/base";
+import { JsonWriter } from "./json-writer.ts";
 
 /** How to write values. A value that does not fit its format takes the next one. */
 export type ValueFormat = "json" | "text" | "base64";
@@ -7,7 +8,8 @@ export type ValueFormat = "json" | "text" | "base64";
 /** The fields of a record that the API shows. */
 export interface RecordToWrite {
   readonly partition: number;
-  readonly offset: bigint;
+  /** The offset. */
+  readonly position: number;
   readonly timestamp: number;
   readonly keyBytes: Uint8Array | null;
   readonly valueBytes: Uint8Array | null;
@@ -17,25 +19,47 @@ export interface RecordToWrite {
 /** CR and LF end a field of an event. Python's `splitlines` also cuts it at the others. */
 const LINE_BREAK = /[\r\n\u0085\u2028\u2029]/g;
 
-/** A record as JSON. It has line breaks only where a JSON value has them as white space. */
+/** Writes a record. It has line breaks only where a JSON value has them as white space. */
+export function writeRecord(
+  out: JsonWriter,
+  record: RecordToWrite,
+  format: ValueFormat,
+  revision?: string,
+): void {
+  const { partition, position, timestamp, keyBytes, valueBytes, headers } = record;
+  // Joining these pieces first would take longer than writing them.
+  out.text('{"partition":');
+  out.text(String(partition));
+  out.text(',"offset":"');
+  out.text(String(position));
+  out.text('","timestamp":');
+  out.text(String(timestamp));
+  if (revision !== undefined) out.text(`,"revision":"${revision}"`);
+  writeTextMember(out, ',"key":', ',"keyBase64":', keyBytes);
+  out.text(',"headers":[');
+  for (const [at, { key, value }] of headers.entries()) {
+    out.text(`${at === 0 ? "" : ","}{"key":${JSON.stringify(key)},`);
+    writeTextMember(out, '"value":', '"base64":', value);
+    out.text("}");
+  }
+  out.text("],");
+  if (valueBytes === null) out.text('"deleted":true');
+  else writeValueMember(out, valueBytes, format);
+  out.text("}");
+}
+
+/** What `writeRecord` writes. */
 export function recordJson(record: RecordToWrite, format: ValueFormat, revision?: string): string {
-  const { partition, offset, timestamp, keyBytes, valueBytes } = record;
-  const headers = record.headers.map(
-    ({ key, value }) => `{"key":${JSON.stringify(key)},${textMember("value", "base64", value)}}`,
-  );
-  return (
-    `{"partition":${partition},"offset":"${offset}","timestamp":${timestamp},` +
-    (revision === undefined ? "" : `"revision":"${revision}",`) +
-    `${textMember("key", "keyBase64", keyBytes)},"headers":[${headers.join(",")}],` +
-    `${valueBytes === null ? '"deleted":true' : valueMember(valueBytes, format)}}`
-  );
+  const out = new JsonWriter();
+  writeRecord(out, record, format, revision);
+  return out.toString();
 }
 
 /** One member of a JSON object: `value`, `text` or `base64`. */
 export function valueMember(bytes: Uint8Array, format: ValueFormat): string {
-  const text = format === "base64" ? undefined : decodeUtf8Strict(bytes);
-  if (text === undefined) return `"base64":"${encodeBase64(bytes)}"`;
-  return format === "json" && walkJson(text) ? `"value":${text}` : `"text":${JSON.stringify(text)}`;
+  const out = new JsonWriter();
+  writeValueMember(out, bytes, format);
+  return out.toString();
 }
 
 /** Adds members that are JSON already to an object, which must have a field. */
@@ -60,9 +84,26 @@ function withoutBreak(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 
-function textMember(name: string, base64Name: string, bytes: Uint8Array | null): string {
-  if (bytes === null) return `"${name}":null`;
-  const text = decodeUtf8Strict(bytes);
-  if (text === undefined) return `"${base64Name}":"${encodeBase64(bytes)}"`;
-  return `"${name}":${JSON.stringify(text)}`;
+function writeValueMember(out: JsonWriter, bytes: Uint8Array, format: ValueFormat): void {
+  if (format === "base64") return out.text(`"base64":"${encodeBase64(bytes)}"`);
+  if (format === "text" || !walkJson(decodeUtf8Strict(bytes) ?? "")) {
+    return writeTextMember(out, '"text":', '"base64":', bytes);
+  }
+  out.text('"value":');
+  out.bytes(bytes);
+}
+
+/** Each name comes with its punctuation. */
+function writeTextMember(
+  out: JsonWriter,
+  name: string,
+  base64Name: string,
+  bytes: Uint8Array | null,
+): void {
+  const start = out.length;
+  out.text(name);
+  if (bytes === null) return out.text("null");
+  if (out.quoted(bytes)) return;
+  out.cutTo(start);
+  out.text(`${base64Name}"${encodeBase64(bytes)}"`);
 }

@@ -2,7 +2,7 @@ import { CodedError, SUBCODE } from "@stratalog/base";
 import { GATEWAY_LIMITS } from "../core/limits.ts";
 import { type OffsetInHistory, parseRevision, revisionText } from "../core/positions.ts";
 import { badRequest } from "../core/problem.ts";
-import { recordJson, type RecordToWrite, type ValueFormat } from "../core/record-json.ts";
+import { recordJson, type RecordToWrite } from "../core/record-json.ts";
 import type { ReadSubject } from "./cursor-reader.ts";
 import { RecordPage } from "./record-page.ts";
 import { cursorOf, streamRecords, wantsStream } from "./record-stream.ts";
@@ -19,7 +19,7 @@ interface StreamStart {
 }
 
 /** Answers with a page of an entity's events, or with a stream of them. */
-export async function readEvents(call: RouteCall<"readEvents">): Promise<string | undefined> {
+export async function readEvents(call: RouteCall<"readEvents">): Promise<Uint8Array | undefined> {
   const { exchange, parameters } = call;
   const { after, max, direction } = parameters;
   if (after !== undefined && parameters.from !== undefined) {
@@ -38,8 +38,8 @@ export async function readEvents(call: RouteCall<"readEvents">): Promise<string 
 async function eventPage(
   call: RouteCall<"readEvents">,
   from: OffsetInHistory | undefined,
-): Promise<string> {
-  const { max = GATEWAY_LIMITS.recordCount, direction, format } = call.parameters;
+): Promise<Uint8Array> {
+  const { max = GATEWAY_LIMITS.recordCount, direction, format = "json" } = call.parameters;
   const { records, events, revision, next, origin } = await read(call, from, { max, direction });
   // The records also have those that a deletion has ended, which are the oldest.
   const live =
@@ -47,7 +47,8 @@ async function eventPage(
       ? records.slice(0, events.length)
       : records.slice(records.length - events.length);
   const page = new RecordPage(max);
-  for (const record of live) if (!page.isFull) page.add(eventJson(record, origin, format));
+  for (const record of live)
+    if (!page.isFull) page.add(record, format, revisionAfter(record, origin));
   const rest = live[page.count]?.offset ?? next;
   const fields = {
     revision: revisionText(revision, origin),
@@ -61,10 +62,12 @@ async function followEvents(
   from: OffsetInHistory | undefined,
   cursor: string | undefined,
 ): Promise<undefined> {
-  const { topic, key, format } = call.parameters;
+  const { topic, key, format = "json" } = call.parameters;
   const { start, origin } = await streamStartOf(call, from, cursor);
   const subject = { topic, key, from: start };
-  return await streamRecords(call, subject, (record) => eventJson(record, origin, format));
+  return await streamRecords(call, subject, (record) =>
+    recordJson(record, format, revisionAfter(record, origin)),
+  );
 }
 
 /** Where a stream of an entity begins, and the origin of its revisions. */
@@ -136,11 +139,6 @@ function checkOrigin(
   );
 }
 
-function eventJson(
-  record: RecordToWrite,
-  origin: string | undefined,
-  format: ValueFormat = "json",
-) {
-  const revision = record.valueBytes === null ? "none" : record.offset;
-  return recordJson(record, format, revisionText(revision, origin));
+function revisionAfter(record: RecordToWrite, origin: string | undefined): string {
+  return revisionText(record.valueBytes === null ? "none" : BigInt(record.position), origin);
 }

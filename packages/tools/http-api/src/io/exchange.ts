@@ -148,7 +148,12 @@ export class Exchange {
   }
 
   /** Sends a whole answer. */
-  answer(status: number, contentType: string, body: string, headers?: OutgoingHttpHeaders): void {
+  answer(
+    status: number,
+    contentType: string,
+    body: string | Uint8Array,
+    headers?: OutgoingHttpHeaders,
+  ): void {
     this.response.writeHead(status, {
       "content-type": contentType,
       "content-length": Buffer.byteLength(body),
@@ -159,9 +164,9 @@ export class Exchange {
   }
 
   /** Ends the answer. A caller that does not take it loses its connection. */
-  end(text: string): void {
+  end(rest: string | Uint8Array): void {
     const { response } = this;
-    response.end(text);
+    response.end(rest);
     if (!response.writableFinished)
       this.#setTimer(GATEWAY_LIMITS.stalledMs, () => response.destroy());
   }

@@ -1,3 +1,4 @@
+import type { RecordContent } from "@stratalog/client";
 import { GATEWAY_LIMITS } from "../core/limits.ts";
 import { badRequest } from "../core/problem.ts";
 import { recordJson, type RecordToWrite } from "../core/record-json.ts";
@@ -27,24 +28,22 @@ export async function sendRecord(call: RouteCall<"sendRecord">): Promise<string>
 /** Sends each line of the body as a record. */
 export async function sendRecords(call: RouteCall<"sendRecords">): Promise<string> {
   const { id, lines } = await readLines("record", call);
-  const records = lines.map(({ partition, timestamp, ...line }, index) => ({
-    ...lineIdOf(id, index),
-    ...line,
-    ...(partition !== undefined && { partition }),
-    ...(timestamp !== undefined && { timestamp }),
-  }));
+  // The parser leaves out the fields that a line lacks, so none of them is undefined.
+  const records = (
+    id === undefined ? lines : lines.map((line, index) => ({ ...lineIdOf(id, index), ...line }))
+  ) as readonly RecordContent[];
   const { topic } = call.parameters;
   return await batchAnswer(call.client.producer.sendBatch({ topic, records }), storedOf);
 }
 
 /** Answers with a page of a topic's records, or with a stream of them. */
-export async function readRecords(call: RouteCall<"readRecords">): Promise<string | undefined> {
+export async function readRecords(call: RouteCall<"readRecords">): Promise<Uint8Array | undefined> {
   const { exchange, lease, parameters } = call;
   const { topic, key, to, max, waitMs, format = "json" } = parameters;
   const subject = { topic, key, from: startOf(call), to: endOf(to) };
-  const jsonOf = (record: RecordToWrite): string => recordJson(record, format);
   exchange.limitTime(GATEWAY_LIMITS.waitMs);
   if (wantsStream(exchange, { to, max, waitMs })) {
+    const jsonOf = (record: RecordToWrite): string => recordJson(record, format);
     return await streamRecords(call, { ...subject, follows: true }, jsonOf);
   }
   if (to !== undefined && waitMs)
@@ -53,7 +52,7 @@ export async function readRecords(call: RouteCall<"readRecords">): Promise<strin
   const reader = new CursorReader(call, { ...subject, follows: Boolean(waitMs) });
   const page = new RecordPage(max);
   const take = (record: RecordToWrite): boolean => {
-    page.add(jsonOf(record));
+    page.add(record, format);
     return !page.isFull;
   };
   let isAtEnd = await reader.readPage(take, max);

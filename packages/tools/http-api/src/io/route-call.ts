@@ -32,7 +32,7 @@ export interface RouteCall<Name extends RouteName = RouteName> {
 /** Resolves with the answer's JSON, or with undefined after it has answered with a stream. */
 export type RouteHandler<Name extends RouteName> = (
   call: RouteCall<Name>,
-) => Promise<string | undefined>;
+) => Promise<string | Uint8Array | undefined>;
 
 /** A write of one record, whose value is the body. The caller must send it at once. */
 export async function readValue({ exchange, lease }: RouteCall): Promise<{
@@ -55,7 +55,10 @@ export async function readLines<Kind extends keyof typeof BATCH_LINES>(
 ): Promise<{ readonly id: string | undefined; readonly lines: readonly BatchLine<Kind>[] }> {
   const { id, headers } = sharedFieldsOf(exchange);
   const body = await exchange.readBody(lease);
-  const lines = parseBatch(kind, body, headers, Math.floor(lease.budgetBytes / HEADER_BYTES));
+  const headerCountMax = Math.floor(lease.budgetBytes / HEADER_BYTES);
+  // Short Buffers come from a pool, whereas a TextEncoder allocates for each value.
+  const encode = (text: string): Uint8Array => Buffer.from(text);
+  const lines = parseBatch(kind, body, headers, { headerCountMax, encode });
   // Each line gets a copy of the request's headers, which can be far more than the body.
   const sharedBytes = headers.reduce(
     (sum, { key, value }) => sum + RECORD_HEADER_PREFIX.length + key.length + (value?.length ?? 0),

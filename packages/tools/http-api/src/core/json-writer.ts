@@ -1,0 +1,108 @@
+import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
+
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+/** The escapes of the control characters, as `JSON.stringify` writes them. */
+const CONTROL_ESCAPES = Array.from({ length: 0x20 }, (_none, code) =>
+  JSON.stringify(String.fromCharCode(code)).slice(1, -1),
+);
+
+/**
+ * Writes JSON as UTF-8. Records arrive and leave as bytes, and turning them into strings on the way
+ * would cost more than everything else in a read.
+ */
+export class JsonWriter {
+  /** This size doubles to a little more than 1 MiB, which a full page needs. */
+  #buffer = new Uint8Array(576);
+  #length = 0;
+
+  /** What has been written. It is valid until the next write. */
+  get written(): Uint8Array {
+    return this.#buffer.subarray(0, this.#length);
+  }
+
+  get length(): number {
+    return this.#length;
+  }
+
+  toString(): string {
+    return decodeUtf8(this.written);
+  }
+
+  /** Forgets all that follows a length. */
+  cutTo(length: number): void {
+    this.#length = length;
+  }
+
+  /** Adds a piece of JSON as it is. */
+  text(json: string): void {
+    const buffer = this.#reserve(json.length);
+    const start = this.#length;
+    for (let at = 0; at < json.length; at++) {
+      const code = json.charCodeAt(at);
+      if (code >= 0x80) return this.bytes(encodeUtf8(json));
+      buffer[start + at] = code;
+    }
+    this.#length += json.length;
+  }
+
+  /** Adds a piece of JSON as it is. */
+  bytes(json: Uint8Array): void {
+    this.#reserve(json.length).set(json, this.#length);
+    this.#length += json.length;
+  }
+
+  /** Adds bytes as a string. If they are not UTF-8, it returns false, and has added a part. */
+  quoted(bytes: Uint8Array): boolean {
+    const { length } = bytes;
+    // Each byte has room for a backslash. Only control characters can need more.
+    let buffer = this.#reserve(2 * length + 2);
+    let end = this.#length;
+    buffer[end++] = QUOTE;
+    for (let at = 0; at < length;) {
+      const byte = bytes[at] as number;
+      if (byte >= 0x80) {
+        const next = afterCharacter(bytes, at);
+        if (next === undefined) return false;
+        while (at < next) buffer[end++] = bytes[at++] as number;
+        continue;
+      }
+      at++;
+      if (byte >= 0x20) {
+        if (byte === QUOTE || byte === BACKSLASH) buffer[end++] = BACKSLASH;
+        buffer[end++] = byte;
+        continue;
+      }
+      this.#length = end;
+      this.text(CONTROL_ESCAPES[byte] as string);
+      buffer = this.#reserve(2 * (length - at) + 1);
+      end = this.#length;
+    }
+    buffer[end++] = QUOTE;
+    this.#length = end;
+    return true;
+  }
+
+  #reserve(count: number): Uint8Array {
+    const needed = this.#length + count;
+    if (needed <= this.#buffer.length) return this.#buffer;
+    const larger = new Uint8Array(Math.max(needed, 2 * this.#buffer.length));
+    larger.set(this.written);
+    return (this.#buffer = larger);
+  }
+}
+
+/** Passes a character of several bytes, if it is well-formed by table 3-7 of the Unicode Standard. */
+function afterCharacter(bytes: Uint8Array, start: number): number | undefined {
+  const first = bytes[start] as number;
+  const end = start + (first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4);
+  if (first < 0xc2 || first > 0xf4 || end > bytes.length) return undefined;
+  // The second byte rules out overlong forms, surrogates, and code points above U+10FFFF.
+  let min = first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80;
+  let max = first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf;
+  for (let at = start + 1; at < end; at++, min = 0x80, max = 0xbf) {
+    const byte = bytes[at] as number;
+    if (byte < min || byte > max) return undefined;
+  }
+  return end;
+}
