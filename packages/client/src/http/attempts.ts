@@ -15,6 +15,8 @@ export function abortedBy(signal: AbortSignal): CodedError {
 
 /** One request. It ends with the caller's signal, or with `end`. */
 export class HttpAttempt {
+  /** The whole answer has arrived, so an abort would only cost time. */
+  isComplete = false;
   readonly #controller = new AbortController();
   readonly #callerSignal: AbortSignal | undefined;
   readonly #mayResend: boolean;
@@ -32,7 +34,7 @@ export class HttpAttempt {
 
   readonly end = (): void => {
     this.#callerSignal?.removeEventListener("abort", this.end);
-    this.#controller.abort();
+    if (!this.isComplete) this.#controller.abort();
   };
 
   /** Waits for a step of the request. It does not rely on `fetch` to heed the signal. */

@@ -125,6 +125,7 @@ export class GatewayConnection {
   async #answerTo<Answer>(request: GatewayRequest, field: string, attempt: HttpAttempt) {
     const response = await this.#send(request, attempt);
     const body = parsedOrNothing(await response.text());
+    attempt.isComplete = true;
     const isAnswer = response.ok && typeof body === "object" && body !== null && field in body;
     this.#isUrlProven ||= isAnswer;
     return isAnswer ? (body as Answer) : this.#refusalIn(response, body);

@@ -41,7 +41,8 @@ export async function writeRecords<Result extends HttpSendResult>(
     if (value === undefined) throw refusal("value is missing");
     if (value === null && FIELDS[call] === JOB) throw refusal("value cannot be null");
     // The check leaves null out, which as a value is a tombstone.
-    return { ...takeOptions(FIELDS[call], record), value };
+    const checked = takeOptions(FIELDS[call], record);
+    return value === null ? { ...checked, value } : checked;
   });
   const lines = taken.map(recordLine);
   if (lines.length === 0) return [];

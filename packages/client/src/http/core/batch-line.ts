@@ -8,36 +8,40 @@ import { checkKey, serializePlain } from "../../core/serdes/serde.ts";
 interface Content {
   readonly key?: unknown;
   readonly value: unknown;
+  readonly id?: unknown;
+  readonly partition?: unknown;
   readonly headers?: unknown;
   readonly timestamp?: unknown;
   readonly at?: unknown;
   readonly delayMs?: unknown;
   readonly backoffMs?: unknown;
+  readonly priority?: unknown;
+  readonly attempts?: unknown;
 }
 
 /** The line of a record or a job. The gateway checks the fields that are passed on as they are. */
-export function recordLine({
-  key = null,
-  value,
-  headers,
-  timestamp,
-  at,
-  delayMs,
-  backoffMs,
-  ...rest
-}: Content): string {
+export function recordLine(content: Content): string {
+  const { key = null, value, id, partition, headers, timestamp } = content;
   checkKey(key);
   const [keyData, data] = [serializePlain(key), serializePlain(value)];
-  return JSON.stringify({
-    ...rest,
-    ...(keyData !== null && member("key", "keyBase64", keyData)),
-    ...(data === null ? { deleted: true } : member("text", "base64", data)),
-    headers: headerList(headers),
-    timestamp: lineTime(timestamp, "timestamp"),
-    at: roundedUp(lineTime(at, "at")),
-    delayMs: roundedUp(delayMs),
-    backoffMs: roundedUp(backoffMs),
-  });
+  const line: Record<string, unknown> = {};
+  if (keyData !== null) setData(line, "key", "keyBase64", keyData);
+  if (data === null) line["deleted"] = true;
+  else setData(line, "text", "base64", data);
+  // `JSON.stringify` would leave undefined fields out, but is slower with them.
+  const set = (name: string, field: unknown): void => {
+    if (field !== undefined) line[name] = field;
+  };
+  set("id", id);
+  set("partition", partition);
+  set("headers", headerList(headers));
+  set("timestamp", lineTime(timestamp, "timestamp"));
+  set("at", roundedUp(lineTime(content.at, "at")));
+  set("delayMs", roundedUp(content.delayMs));
+  set("backoffMs", roundedUp(content.backoffMs));
+  set("priority", content.priority);
+  set("attempts", content.attempts);
+  return JSON.stringify(line);
 }
 
 /** The line of an event. */
@@ -58,14 +62,20 @@ function roundedUp(ms: unknown): unknown {
   return typeof ms === "number" && ms > 0 ? Math.ceil(ms) : ms;
 }
 
-function member(textName: string, base64Name: string, data: string | Uint8Array): object {
-  if (typeof data !== "string") return { [base64Name]: encodeBase64(data) };
+function setData(
+  fields: Record<string, unknown>,
+  textName: string,
+  base64Name: string,
+  data: string | Uint8Array,
+): void {
+  if (typeof data !== "string") fields[base64Name] = encodeBase64(data);
   // The gateway refuses half of a surrogate pair, which the SDK stores as U+FFFD.
-  if (/\p{Surrogate}/u.test(data)) return member(textName, base64Name, encodeUtf8(data));
-  return { [textName]: data };
+  else if (/\p{Surrogate}/u.test(data)) fields[base64Name] = encodeBase64(encodeUtf8(data));
+  else fields[textName] = data;
 }
 
-function headerList(headers: unknown = []): object[] {
+function headerList(headers: unknown): object[] | undefined {
+  if (headers === undefined) return undefined;
   const refusal = (problem: string) => new CodedError("INVALID_REQUEST", `headers: ${problem}`);
   // A Map or a Headers has no fields, so its content would be lost.
   if (!Array.isArray(headers) && builtInClassOf(headers) !== "Object") {
@@ -80,6 +90,9 @@ function headerList(headers: unknown = []): object[] {
     if (typeof key !== "string" || data === undefined) {
       throw refusal("each name must be a string, and each value a string, bytes or null");
     }
-    return { key, ...(data === null ? { value: null } : member("value", "base64", data)) };
+    if (data === null) return { key, value: null };
+    const fields = { key };
+    setData(fields, "value", "base64", data);
+    return fields;
   });
 }
