@@ -116,18 +116,19 @@ export class SegmentScanner {
     while (position < range.endPosition) {
       const atLeastHeaderBytes = Math.max(wantedBytes, FRAME_HEADER_BYTES);
       const sizeBytes = Math.min(atLeastHeaderBytes, range.endPosition - position);
-      const start = position;
       const { kept } = range;
-      const visitFrames = (block: Uint8Array): BlockEnd =>
-        visitBlock(range, { start, block }, visitInOrder);
-      // Both branches read one block and visit its frames. A pooled buffer is borrowed before the
-      // read waits for the semaphore, and given back after the visit. Kept memory is the caller's.
-      const end =
-        kept === undefined
-          ? await this.#buffers.lend(sizeBytes, async (buffer) =>
-              visitFrames(await this.#read(range, start, () => buffer)),
-            )
-          : visitFrames(await this.#read(range, start, () => kept.allocate(sizeBytes)));
+      let borrowed: Uint8Array | undefined;
+      let end: BlockEnd;
+      try {
+        const block = await this.#read(range, position, () => {
+          if (kept !== undefined) return kept.allocate(sizeBytes);
+          borrowed = this.#buffers.take(sizeBytes);
+          return borrowed.subarray(0, sizeBytes);
+        });
+        end = visitBlock(range, { start: position, block }, visitInOrder);
+      } finally {
+        if (borrowed !== undefined) this.#buffers.giveBack(borrowed);
+      }
       if (end.isDone || kept?.isAnswer === true) return;
       position = end.position;
       wantedBytes = Math.max(end.frameBytes, range.blockBytes);
