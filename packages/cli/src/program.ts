@@ -95,9 +95,9 @@ authentication failed or permission denied, 6 already exists or in use, 7 a job 
 job did not end in time, 10 unhealthy, 11 data is lost or in danger, 130 interrupted.`;
 
 /**
- * The tree of commands. A command imports its code when it runs, so that help is quick. If the first
- * word of the command line names a command, the tree has only that one: declaring the flags of all
- * others would take a tenth of a command's start.
+ * The tree of commands. A command imports its code when it runs, so that help is quick. If the
+ * first word of the command line names a command, the tree has only that one: declaring the flags
+ * of all others would take a tenth of a command's start.
  */
 export function createProgram(context: CliContext, firstWord = ""): Command {
   const program = createTree(context, firstWord);

@@ -36,7 +36,7 @@ export class RecordPrinter {
   readonly #lines = new DataLines(4 * WRITE_BYTES);
   #count = 0;
   #hasWarned = false;
-  #idleFlush: NodeJS.Immediate | undefined;
+  #isFlushPlanned = false;
   /** Set while the reader of the output has not taken the last write. */
   #writing: Promise<void> | undefined;
 
@@ -56,14 +56,12 @@ export class RecordPrinter {
     if (this.#decode !== undefined) return this.#printDecoded(record, this.#decode);
     this.#add(record, undefined);
     if (this.#lines.sizeBytes >= WRITE_BYTES) return this.flush();
-    this.#idleFlush ??= setImmediate(() => void this.flush());
+    if (!this.#isFlushPlanned) this.#planFlush();
     return this.#writing;
   }
 
   /** Writes the gathered lines. Resolves when they have left, so that a slow reader slows the command. */
   flush(): Promise<void> | undefined {
-    clearImmediate(this.#idleFlush);
-    this.#idleFlush = undefined;
     if (this.#lines.sizeBytes === 0) return this.#writing;
     const outcome = this.#context.output.write(this.#lines);
     if (outcome === false) return undefined;
@@ -76,6 +74,14 @@ export class RecordPrinter {
       if (this.#writing === writing) this.#writing = undefined;
     });
     return (this.#writing = writing);
+  }
+
+  #planFlush(): void {
+    this.#isFlushPlanned = true;
+    machineTimers.endOfTurn(() => {
+      this.#isFlushPlanned = false;
+      void this.flush();
+    });
   }
 
   /** No lines may gather while the registry is asked, because its warnings would overtake them. */

@@ -26,8 +26,8 @@ interface SendingOptions {
 }
 
 /**
- * Lines share a waiter, whose tag counts from its first line. An object for each line in flight would
- * be copied by every collection of young objects.
+ * Lines share a waiter, whose tag counts from its first line. An object for each line in flight
+ * would be copied by every collection of young objects.
  */
 interface SharedOptions extends EnqueueOptions {
   readonly waiter: EnqueueOptions["waiter"] & { readonly firstLine: number; tag: number };
