@@ -21,9 +21,8 @@ import { clientWarnings } from "../output/client-warnings.ts";
 import { errorLine } from "../output/error-line.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { diskFailure } from "./disk-failure.ts";
-import { IdleCollector } from "./idle-collector.ts";
 import { informHealthCheck } from "./inform-health-check.ts";
-import { nodeProcess } from "./node-process.ts";
+import { keepMemoryLow } from "./process-memory.ts";
 
 /** Added to the broker's own limit for a graceful stop, in case the stop hangs. */
 const STOP_GRACE_MS = 2000;
@@ -87,9 +86,9 @@ export async function runBroker(
   if (broker === undefined) return EXIT.ok;
   await informHealthCheck(config.listeners.http, broker.ports.http, environment.logger);
   // Not part of `startBroker`: a program that embeds a broker manages its own heap.
-  const collector = new IdleCollector(machineTimers, nodeProcess);
+  const stopKeeping = keepMemoryLow();
   await Promise.race([stopAsked, broker.decommissioned]);
-  collector.stop();
+  stopKeeping();
   return stopWithin(broker, config, context);
 }
 
