@@ -11,6 +11,8 @@ const LIMIT_BYTES_MIN = 256 * MIB;
 const ARCHIVING_LIMIT_BYTES_MIN = 512 * MIB;
 /** What a broker under load needs at least besides the settings below. */
 const PROCESS_BYTES = 192 * MIB;
+/** More would raise the peak of resident memory by as much, and save too few collections to matter. */
+const PEER_GARBAGE_BYTES_MAX = 64 * MIB;
 
 /** The settings that take memory. Their defaults follow the limit. */
 const MEMORY_SETTINGS = [
@@ -62,7 +64,7 @@ export function fitToMemory(
     segmentIndexBytes: shrunk(64 * MIB),
     keyIndexBlockBytes: shrunk(32 * MIB),
     keyIndexRows: Math.floor(2_000_000 * share),
-    peerGarbageBytes: shrunk(192 * MIB),
+    peerGarbageBytes: Math.min(shrunk(192 * MIB), PEER_GARBAGE_BYTES_MAX),
   };
   return {
     values,

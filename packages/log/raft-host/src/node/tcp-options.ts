@@ -41,7 +41,7 @@ export const DEFAULT_TCP_LIMITS: TcpLimits = {
   bulkBytesMax: 8 * 1024 * 1024,
   copyBytesMax: 64 * 1024 * 1024,
   messageBytesMax: 64 * 1024 * 1024,
-  uncountedBytesMax: 192 * 1024 * 1024,
+  uncountedBytesMax: 64 * 1024 * 1024,
   handshakeTimeoutMs: 2000,
   redialMinMs: 50,
   redialMaxMs: 1000,
