@@ -9,6 +9,7 @@ import {
   type CompactionFilterOptions,
 } from "@stratalog/log-store";
 import { redactQueueCommand } from "@stratalog/queues";
+import { boundZstdMemory } from "@stratalog/record-batch";
 import type { Numbered } from "./task-thread.ts";
 import type { CompactionFilterAnswer, CompactionFilterTask } from "./threaded-filter.ts";
 
@@ -44,6 +45,7 @@ async function execute(task: CompactionFilterTask): Promise<CompactionFilterAnsw
 }
 
 lowerPriority();
+void boundZstdMemory();
 port.on("message", (task: Numbered<CompactionFilterTask>) => {
   void execute(task).then((answer) => port.postMessage({ ...answer, id: task.id }));
 });

@@ -93,7 +93,14 @@ export {
   loadedBlockCodec,
   openBlocks,
 } from "./node/block-codec.ts";
-export { compressBatch, decodeBatch, isCodecLoaded, loadCodec, openBatch } from "./node/codecs.ts";
+export {
+  boundZstdMemory,
+  compressBatch,
+  decodeBatch,
+  isCodecLoaded,
+  loadCodec,
+  openBatch,
+} from "./node/codecs.ts";
 export { batchTasks } from "./node/batch-tasks.ts";
 export { type BlockTasks, blockTasks } from "./node/block-tasks.ts";
 export type { DenseBatches, DenseRange } from "./node/dense-batches.ts";

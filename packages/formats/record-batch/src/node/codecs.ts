@@ -11,7 +11,7 @@ import { BATCH_HEADER_BYTES } from "../core/header.ts";
 import { lz4Codec, snappyDecoder } from "../core/lz-decoders.ts";
 import type { RecordView } from "../core/record.ts";
 import { gzipCodec, gzipInBackground } from "./gzip.ts";
-import { builtInZstd, loadWasmZstd } from "./zstd.ts";
+import { builtInZstd, keepsZstdContexts, loadWasmZstd } from "./zstd.ts";
 
 /**
  * Default limit of one batch's decompressed records. It bounds the memory that a decompression bomb
@@ -43,7 +43,19 @@ export function isCodecLoaded(compression: Compression): boolean {
  */
 export async function loadCodec(compression: Compression): Promise<boolean> {
   if (isCodecLoaded(compression)) return true;
-  if (compression !== "zstd") return false;
+  return compression === "zstd" && useWasmZstd();
+}
+
+/**
+ * Makes this thread use WebAssembly for zstd if its zlib piles up contexts. That takes about half
+ * as much CPU time again, so it is for processes with a memory limit to keep. Zlib works meanwhile,
+ * and stays if WebAssembly cannot start.
+ */
+export async function boundZstdMemory(): Promise<void> {
+  if (builtIn !== undefined && keepsZstdContexts(process.versions.node)) await useWasmZstd();
+}
+
+async function useWasmZstd(): Promise<boolean> {
   wasmZstd ??= loadWasmZstd();
   const codec = await wasmZstd;
   if (codec === undefined) return false;

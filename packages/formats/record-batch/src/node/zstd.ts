@@ -56,6 +56,15 @@ export function builtInZstd(): Codec | undefined {
   };
 }
 
+/**
+ * Whether the zlib of this Node frees the zstd context of each call only at a full garbage
+ * collection. V8 does not count that memory, so it can grow by hundreds of MiB until then.
+ */
+export function keepsZstdContexts(nodeVersion: string): boolean {
+  const [major = 0, minor = 0] = nodeVersion.split(".").map(Number);
+  return major === 24 ? minor < 16 : major < 26;
+}
+
 let readsAllFrames: boolean | undefined;
 
 /**

@@ -1,0 +1,55 @@
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { connect } from "@stratalog/client";
+import { expect, it, onTestFinished } from "vitest";
+import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+import { residentMemoryOf } from "../../kit/observers/resident-memory.ts";
+import { canRun, isRequired, repositoryRoot } from "../../kit/skips.ts";
+import { eventually } from "../../kit/waits/eventually.ts";
+
+const MIB = 1024 * 1024;
+const PROGRAMS = join(repositoryRoot, "test-results/runtimes/programs.json");
+const TEXT = readFileSync(join(repositoryRoot, "ARCHITECTURE.md"));
+const SETTINGS = { "log.cleaner.backoff.ms": 50, "tail.cache.bytes": 8 * MIB };
+
+const hasNode = canRun({
+  need: "runtimes",
+  isMet: isRequired("runtimes") && existsSync(PROGRAMS),
+  name: "the memory of compression on Node 22",
+  reason: "`npm run test:all -- runtimes` installs that version and tries it",
+});
+
+it.runIf(hasNode)(
+  "a broker on Node 22 compresses its history in little memory",
+  { timeout: 600_000 },
+  async () => {
+    const cluster = await ProcessCluster.create({ brokers: 1, settings: SETTINGS });
+    onTestFinished(() => cluster[Symbol.asyncDispose]());
+    const broker = cluster.broker(1);
+    broker.node = JSON.parse(readFileSync(PROGRAMS, "utf8")).node22;
+    broker.optimize();
+    await broker.start();
+    const log = connect({ brokers: cluster.addresses });
+    onTestFinished(() => log.close());
+    const admin = log.admin();
+    const config = { "segment.bytes": `${16 * MIB}` };
+    await admin.createTopic({ name: "events", partitions: 1, config });
+    const records = Array.from({ length: 500 }, (_, at) => {
+      return { value: TEXT.subarray(20 * at, 20 * at + 1_000) };
+    });
+    const producer = log.producer();
+    for (let count = 0; count < 300; count++) {
+      await producer.sendBatch({ topic: "events", records });
+    }
+
+    const before = residentMemoryOf(broker.pid);
+    await admin.alterConfig("events", { set: { "segment.compression.delay.ms": "0" } });
+    await eventually(
+      "a compressed history",
+      async () => (await admin.describeTopicSizes()).topics[0].storedBytes < 40 * MIB,
+      { waitMs: 450_000, pollMs: 500 },
+    );
+    // The thread takes about 25 MiB, and the contexts of zlib would take 55 more.
+    expect(residentMemoryOf(broker.pid).peakMib - before.peakMib).toBeLessThan(55);
+  },
+);
