@@ -2,6 +2,7 @@ import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
+const IDLE_BYTES_MAX = 64 * 1024;
 /** The escapes of the control characters, as `JSON.stringify` writes them. */
 const CONTROL_ESCAPES = Array.from({ length: 0x20 }, (_none, code) =>
   JSON.stringify(String.fromCharCode(code)).slice(1, -1),
@@ -12,9 +13,20 @@ const CONTROL_ESCAPES = Array.from({ length: 0x20 }, (_none, code) =>
  * would cost more than everything else in a read.
  */
 export class JsonWriter {
+  static #idle: JsonWriter | undefined;
   /** This size doubles to a little more than 1 MiB, which a full page needs. */
   #buffer = new Uint8Array(576);
   #length = 0;
+
+  /** The text that a function writes. It reuses a buffer, which a stream needs for each record. */
+  static textOf(write: (out: JsonWriter) => void): string {
+    const out = JsonWriter.#idle ?? new JsonWriter();
+    JsonWriter.#idle = undefined;
+    out.cutTo(0);
+    write(out);
+    if (out.#buffer.length <= IDLE_BYTES_MAX) JsonWriter.#idle = out;
+    return out.toString();
+  }
 
   /** What has been written. It is valid until the next write. */
   get written(): Uint8Array {

@@ -50,16 +50,12 @@ export function writeRecord(
 
 /** What `writeRecord` writes. */
 export function recordJson(record: RecordToWrite, format: ValueFormat, revision?: string): string {
-  const out = new JsonWriter();
-  writeRecord(out, record, format, revision);
-  return out.toString();
+  return JsonWriter.textOf((out) => writeRecord(out, record, format, revision));
 }
 
 /** One member of a JSON object: `value`, `text` or `base64`. */
 export function valueMember(bytes: Uint8Array, format: ValueFormat): string {
-  const out = new JsonWriter();
-  writeValueMember(out, bytes, format);
-  return out.toString();
+  return JsonWriter.textOf((out) => writeValueMember(out, bytes, format));
 }
 
 /** Adds members that are JSON already to an object, which must have a field. */
