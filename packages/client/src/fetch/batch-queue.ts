@@ -10,7 +10,7 @@ import { ByteCopier } from "../core/byte-copier.ts";
 import type { ConsumerSerdes, RecordOrigin } from "../core/consumed-record.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { ANY_SIZE, type BatchSize } from "./core/batch-size.ts";
-import { type UnpackBudget, unpackBudget } from "./core/unpack-budget.ts";
+import { holdMsOf, type UnpackBudget, unpackBudget } from "./core/unpack-budget.ts";
 import { type Feed, lacksRoom } from "./feed.ts";
 import { FeedBatch } from "./feed-batch.ts";
 import { Fetcher } from "./fetcher.ts";
@@ -60,6 +60,8 @@ export class BatchQueue<Key, Value> {
   /** The feeds whose inbox may have something, with the one that has waited longest first. */
   readonly #ready = new Set<Feed>();
   readonly #stopped = new Map<Feed, CodedError>();
+  /** Since when each feed has had a decompressed batch in its inbox, monotonic. */
+  readonly #holdsSinceMs = new WeakMap<Feed, number>();
   #round: Round<Key, Value> | undefined;
   /** Whether the last round was a long one, so that a partition with few records may go next. */
   #prefersShortRound = false;
@@ -271,6 +273,25 @@ export class BatchQueue<Key, Value> {
     this.#prefersShortRound = recordCount >= ANY_SIZE.max;
     this.#ready.delete(feed);
     if (!feed.inbox.isEmpty) this.#ready.add(feed);
+    if (feed.inbox.unpackedBytes > 0) this.#limitHold(feed);
+    else this.#holdsSinceMs.delete(feed);
+  }
+
+  /**
+   * A slow loop over small batches would keep other partitions waiting for a whole stored batch.
+   * So a feed that has had its time gives its memory up, and later decompresses the batch again.
+   */
+  #limitHold(feed: Feed): void {
+    const nowMs = this.#options.cluster.environment.clock.monotonicMs();
+    const sinceMs = this.#holdsSinceMs.get(feed);
+    if (sinceMs === undefined) return void this.#holdsSinceMs.set(feed, nowMs);
+    if (nowMs - sinceMs < holdMsOf(this.unpackBudget, feed.inbox.unpackedBytes)) return;
+    this.#holdsSinceMs.delete(feed);
+    const waits = (other: Feed): boolean =>
+      other.inbox.mustUnpack && this.isWanted?.(other) !== false;
+    if (!this.#isCrowded || ![...this.#ready].some(waits)) return;
+    feed.inbox.repack();
+    this.#wasCrowded = undefined;
   }
 
   /** How much longer a feed's records wait for more. They do not wait if no more can come. */

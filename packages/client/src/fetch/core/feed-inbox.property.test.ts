@@ -95,9 +95,9 @@ test("every size gives each record of a range once, and frees all bytes", async 
     fc.asyncProperty(
       storedBatches,
       sizes,
-      fc.nat(12),
-      fc.nat(12),
-      async (plans, sizes, from, cut) => {
+      fc.tuple(fc.nat(12), fc.nat(12)),
+      fc.array(fc.boolean(), { minLength: 1 }),
+      async (plans, sizes, [from, cut], repacks) => {
         const { arrays, offsetsByBatch, end } = await logOf(plans);
         const to = Math.max(from, end - cut);
         const wanted = offsetsByBatch
@@ -118,6 +118,10 @@ test("every size gives each record of a range once, and frees all bytes", async 
             [count, position] = [count + run.count, run.end];
           expect(count).toBe(offsets.length);
           releaseRuns(first);
+          if (repacks[round % repacks.length]) {
+            inbox.repack();
+            expect(inbox.unpackedBytes).toBe(0);
+          }
           if (count === 0) continue;
           if (isWhole) {
             const filledAt = left[Math.min(max, left.length) - 1];

@@ -70,6 +70,10 @@ export class FeedInbox {
   /** What is left of a stored batch that was split, or a hole after the last records taken. */
   #rest: RecordRun | undefined;
   #restArrivedMs = 0;
+  /** Where the compressed batch lies that was opened last, while a rest of it may remain. */
+  #packed: { readonly arrival: FetchedBatches; readonly position: number } | undefined;
+  /** Whether the next stored batch was opened and counted before. */
+  #isRepacked = false;
   /** What `unpacksWithin` has found, so that it decompresses the next stored batch only once. */
   #trial: ReturnType<typeof openBatch> | undefined;
   /** The decompressed size of the last batch that was opened, if more batches were waiting then. */
@@ -171,11 +175,28 @@ export class FeedInbox {
   /** Drops everything, and frees its part of the fetch buffer. */
   clear(): void {
     releaseRuns(this.#rest);
-    this.#rest = undefined;
+    this.#rest = this.#packed = undefined;
+    this.#isRepacked = false;
     this.#unopenedCount = 0;
     for (let arrival; (arrival = this.#first) !== undefined; this.#shift()) {
       arrival.share.release(arrival.batches.sizeBytes - this.#position);
     }
+  }
+
+  /** Frees `unpackedBytes`. The batch is decompressed again when its next record is taken. */
+  repack(): void {
+    if (this.#rest === undefined || this.#packed === undefined) return;
+    const { arrival, position } = this.#packed;
+    if (arrival.batches.isDetached) return;
+    if (arrival !== this.#first) arrival.next = this.#first;
+    this.#first = arrival;
+    this.#last ??= arrival;
+    arrival.from = this.#rest.from;
+    this.#position = position;
+    this.#unopenedCount += recordCountOf(arrival.batches.bytes, position);
+    this.#backlogBatchBytes = this.#rest.unpackedBytes;
+    this.#rest = this.#packed = undefined;
+    this.#isRepacked = true;
   }
 
   /**
@@ -183,6 +204,13 @@ export class FeedInbox {
    * be opened, which stays in the inbox.
    */
   take(size: BatchSize, limits: TakeLimits): RecordRun | undefined {
+    const runs = this.#takeRuns(size, limits);
+    // An idle partition must not keep the memory of its last message.
+    if (this.unpackedBytes === 0) this.#packed = undefined;
+    return runs;
+  }
+
+  #takeRuns(size: BatchSize, limits: TakeLimits): RecordRun | undefined {
     const wasSplit = this.#rest !== undefined;
     const first = this.#nextRun(size.max, limits);
     if (first === undefined || first.count === 0 || !size.isExact) return first;
@@ -267,6 +295,8 @@ export class FeedInbox {
       if (!isJoinable && isSparse(bytes, start)) extent = sparseExtent(cursor, extent);
     }
     const sizeBytes = position - start;
+    const isCounted = this.#isRepacked;
+    this.#isRepacked = false;
     this.#position = position;
     this.#trial = undefined;
     this.#unopenedCount -= storedCount;
@@ -277,7 +307,8 @@ export class FeedInbox {
     arrival.from = extent.end;
     const unpackedBytes = cursor === undefined || cursor.bytes === bytes ? 0 : cursor.bytes.length;
     this.#backlogBatchBytes = unpackedBytes;
-    this.#counter.fetched(this.#partition, sizeBytes, extent, batchCount);
+    if (unpackedBytes > 0) this.#packed = { arrival, position: start };
+    if (!isCounted) this.#counter.fetched(this.#partition, sizeBytes, extent, batchCount);
     return {
       cursor,
       from: extent.from,

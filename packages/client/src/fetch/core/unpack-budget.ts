@@ -12,6 +12,14 @@ export interface UnpackBudget {
   readonly smallBytes: number;
 }
 
+/** Decompressing is at least twenty times as fast, so doing it again at this rate costs little. */
+const REPACKED_BYTES_PER_MS = 10_000;
+
+/** How long a partition keeps a decompressed batch in the common part while another one waits. */
+export function holdMsOf({ commonBytes }: UnpackBudget, unpackedBytes: number): number {
+  return Math.max(commonBytes, unpackedBytes) / REPACKED_BYTES_PER_MS;
+}
+
 /** Half of the buffer is common, and the other half has two small batches for each partition. */
 export function unpackBudget(bufferBytes: number, partitionCount: number): UnpackBudget {
   const commonBytes = bufferBytes / 2;
