@@ -92,6 +92,17 @@ test.each([
   expect(sent.filter((form) => form === "plain")).toHaveLength(VALUES.length - 2);
 });
 
+test("a block with a changed offset fails its checksum, and is read again", async () => {
+  cluster.blocksCrcOf = (batch) => batches.crcOfBlocks([codec.compress(batch)]);
+  sendBlocks((batch) => {
+    const copy = Uint8Array.from(batch);
+    if (sent.length === 3) batches.patchBaseOffset(copy, 0, 4);
+    return codec.compress(copy);
+  });
+  expect(await replay()).toEqual(VALUES);
+  expect(sent.filter((form) => form === "plain")).toHaveLength(VALUES.length - 2);
+});
+
 test("a reader waits for zstd, and then gets each block once", async () => {
   withoutZstd(() => new Promise((resolve) => setTimeout(resolve, 100, true)));
   expect(await replay()).toEqual(VALUES);

@@ -5,15 +5,15 @@ import {
   JoinedBatches,
   loadCodec,
   loadedBlockCodec,
-  openBlocks,
 } from "@stratalog/record-batch";
 import { asBuffer } from "../runtime/as-buffer.ts";
 import { backoffMs, LEADER_BACKOFF, waitAfter } from "../connection/core/backoff.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { BacklogWatch } from "./backlog-watch.ts";
+import { batchesInBlocks } from "./batches-in-blocks.ts";
 import type { Share, Sharing } from "./core/fetch-buffer.ts";
-import { FetchStream, MESSAGE_BYTES } from "./fetch-stream.ts";
+import { FetchStream } from "./fetch-stream.ts";
 import {
   abortedBefore,
   becomesSuspect,
@@ -307,9 +307,7 @@ export class Fetcher {
     const sizeBytes = push.batches.reduce((sum, { length }) => sum + length, push.plainBytes);
     const share = stream.buffer.receive(push.subscription, sizeBytes);
     const subscribed = this.#bySubscription.get(push.subscription);
-    const fetched = subscribed
-      ? this.#batchesOf(subscribed, push, share).map((bytes) => new JoinedBatches(asBuffer(bytes)))
-      : [];
+    const fetched = subscribed ? this.#batchesOf(subscribed, push, share) : [];
     if (subscribed !== undefined && becomesSuspect(subscribed, fetched)) this.#reroute(subscribed);
     const feed = this.#bySubscription.get(push.subscription);
     // The feed was moved or removed, or reads these batches again: only the credit is returned.
@@ -340,17 +338,16 @@ export class Fetcher {
   }
 
   /** If the blocks of a push cannot be opened, this ends the feed's subscription. */
-  #batchesOf(feed: Feed, push: ConsumePush, share: Share): readonly Uint8Array[] {
-    if (push.blocks.length === 0) return push.batches;
+  #batchesOf(feed: Feed, push: ConsumePush, share: Share): readonly JoinedBatches[] {
+    const { batches, blocks } = push;
+    if (blocks.length === 0) return batches.map((bytes) => new JoinedBatches(asBuffer(bytes)));
     const codec = loadedBlockCodec();
     if (!share.readsBlocks || codec === undefined) {
       // Another subscription would meet the same blocks, and so on for ever.
       this.#fail(feed, unaskedBlocks(feed));
       return [];
     }
-    const { blocks, plainBytes } = push;
-    // A few bytes can stand for a whole block, so the size of the message bounds nothing.
-    const opened = plainBytes > MESSAGE_BYTES ? undefined : openBlocks(codec, blocks, plainBytes);
+    const opened = batchesInBlocks(push, codec);
     if (opened !== undefined) return opened;
     feed.isSuspect = true;
     this.#reroute(feed);

@@ -31,6 +31,7 @@ export interface FakeTopics {
   readonly topicIds: ReadonlyMap<string, string>;
   grantedBytes: number;
   blockOf(batch: Uint8Array, readsBlocks: boolean): Uint8Array | undefined;
+  blocksCrcOf(batch: Uint8Array): number | undefined;
 }
 
 /** The broker's side of one consume stream: pushes one batch at a time, within the credit. */
@@ -93,7 +94,9 @@ export class FakeConsumer {
       subscription.isNew = false;
       const nextOffset = subscription.offset;
       const block = this.#cluster.blockOf(batch, subscription.readsBlocks);
-      const content = block ? { blocks: [block], plainBytes: batch.length } : { batches: [batch] };
+      const content = block
+        ? { blocks: [block], plainBytes: batch.length, blocksCrc: this.#cluster.blocksCrcOf(batch) }
+        : { batches: [batch] };
       this.#call.write({ pushes: [{ subscription: id, ...content, nextOffset, ...logState }] });
     }
     if (!subscription.isNew) return;

@@ -89,6 +89,7 @@ export { BatchCutter } from "./node/batch-cutter.ts";
 export { BatchFilter, emptiedBatch, type FilteredRecord } from "./node/batch-filter.ts";
 export { OPENED_BLOCK_BYTES_MAX, type BlockCodec } from "./core/codec.ts";
 export {
+  crcOfBlocks,
   loadBlockCodec,
   loadedBlockCodec,
   openBlocks,

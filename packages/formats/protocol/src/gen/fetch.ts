@@ -300,6 +300,11 @@ export interface ConsumePush {
    * ConsumeOpen count this size. 0 without blocks.
    */
   readonly plainBytes: number;
+  /**
+   * With blocks: the CRC-32C of all their bytes, in order. Unlike the checksum of a batch, it also
+   * covers the offsets. A reader that verifies it need not verify the batches. Since 0.11.0.
+   */
+  readonly blocksCrc?: number;
 }
 
 /** The oldest open transaction of a partition, which readers wait for. */

@@ -39,9 +39,10 @@ export class JoinedBatches {
   readonly endOffset: number;
   readonly #views: ByteViews;
 
-  constructor(bytes: Uint8Array) {
+  /** With `isVerified`, another checksum has covered these bytes, and only their form is checked. */
+  constructor(bytes: Uint8Array, isVerified = false) {
     this.#views = new ByteViews(bytes);
-    const intact = intactPart(bytes, this.#views.data, "together");
+    const intact = intactPart(bytes, this.#views.data, isVerified ? "none" : "together");
     this.bytes = bytes;
     this.sizeBytes = bytes.length;
     this.intactBytes = intact.position;
@@ -93,7 +94,7 @@ export class JoinedBatches {
 function intactPart(
   bytes: Uint8Array,
   data: DataView,
-  checksums: "together" | "each",
+  checksums: "together" | "each" | "none",
 ): Boundary & { readonly recordCount: number } {
   let [position, last, recordCount, expected] = [0, -1, 0, 0];
   for (const { length } = bytes; position + BATCH_HEADER_BYTES <= length;) {
@@ -107,7 +108,9 @@ function intactPart(
     const start = position + ATTRIBUTES_POSITION;
     const stored = data.getInt32(position + CRC_POSITION);
     if (checksums === "each" && crc32c(bytes, start, end) !== stored >>> 0) break;
-    expected = combineCrc32c(shortCrc32c(data, position, start, expected), stored, end - start);
+    if (checksums === "together") {
+      expected = combineCrc32c(shortCrc32c(data, position, start, expected), stored, end - start);
+    }
     recordCount += count;
     last = position;
     position = end;

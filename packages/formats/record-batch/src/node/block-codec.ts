@@ -1,5 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { OPENED_BLOCK_BYTES_MAX, type BlockCodec } from "../core/codec.ts";
+import { crc32c } from "../core/crc32c.ts";
 import { zstdContentSize } from "../core/zstd-frame.ts";
 import { encoderOf, loadCodec } from "./codecs.ts";
 import { decompressTogether } from "./zstd.ts";
@@ -32,6 +33,11 @@ export async function loadBlockCodec(): Promise<BlockCodec> {
     "UNSUPPORTED_COMPRESSION",
     "compressed history needs zstd: install @bokuweb/zstd-wasm, or use Node 22.15 or later",
   );
+}
+
+/** The checksum that covers blocks on their way from a broker to a reader. */
+export function crcOfBlocks(blocks: readonly Uint8Array[]): number {
+  return blocks.reduce((crc, block) => crc32c(block, 0, block.length, crc), 0);
 }
 
 /**

@@ -196,7 +196,8 @@ describe("consume", () => {
     // A second push would precede this refusal, if the first had not spent the credit.
     consumer.subscribe(2, 99);
     await until(() => consumer.pushes.some((push) => push.error !== null));
-    const blocks = { batches: [], blocks: compressed.blocks, plainBytes: bytes };
+    const blocksCrc = crc32c(Buffer.from("block"));
+    const blocks = { batches: [], blocks: compressed.blocks, plainBytes: bytes, blocksCrc };
     const content = getsBlocks
       ? blocks
       : { batches: [expect.anything()], blocks: [], plainBytes: 0 };

@@ -14,6 +14,7 @@ import {
   offsetFromWire,
   toWireError,
 } from "@stratalog/protocol";
+import { crcOfBlocks } from "@stratalog/record-batch";
 import { type ConsumePush, ConsumeSession, type ConsumeSessionLimits } from "@stratalog/services";
 import { joinSmallBatches } from "../batch-messages.ts";
 import {
@@ -160,6 +161,7 @@ export class ConsumeCall implements StreamHandler<ConsumeRequest> {
       batches: mayJoin ? joinSmallBatches(batches) : batches,
       blocks: push.blocks,
       plainBytes: push.plainBytes,
+      blocksCrc: push.blocks && crcOfBlocks(push.blocks),
       nextOffset,
       abortedCount,
       openTransaction,
