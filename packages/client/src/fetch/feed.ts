@@ -3,7 +3,6 @@ import type { ConsumePush } from "@stratalog/protocol";
 import { baseOffsetOf, endOffsetOf, JoinedBatches, totalBytesOf } from "@stratalog/record-batch";
 import { type BatchCounter, FeedInbox } from "./core/feed-inbox.ts";
 import type { BufferShare } from "./core/record-run.ts";
-import { paceYoungCollections } from "./core/young-collections.ts";
 import type { FetchStream, FeedSubscription } from "./fetch-stream.ts";
 
 /**
@@ -175,7 +174,6 @@ export function takePush(
 ): void {
   const add = (batches: JoinedBatches, endOffset: number): void => {
     const { position: from, lastPushMs: arrivedMs } = feed;
-    paceYoungCollections(batches.bytes.length, batches.recordCount);
     feed.position = Math.max(from, endOffset);
     feed.inbox.add({ batches, from, end: feed.position, share, arrivedMs, next: undefined });
   };

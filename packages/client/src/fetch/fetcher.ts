@@ -1,11 +1,6 @@
 import type { CodedError, TimeRange } from "@stratalog/base";
 import { type ConsumePush, fromWireError } from "@stratalog/protocol";
-import {
-  isCodecLoaded,
-  JoinedBatches,
-  loadCodec,
-  loadedBlockCodec,
-} from "@stratalog/record-batch";
+import { isCodecLoaded, JoinedBatches, loadCodec, loadedBlockCodec } from "@stratalog/record-batch";
 import { asBuffer } from "../runtime/as-buffer.ts";
 import { backoffMs, LEADER_BACKOFF, waitAfter } from "../connection/core/backoff.ts";
 import type { Cluster } from "../connection/cluster.ts";
@@ -28,6 +23,7 @@ import { topicRecreated, interrupted, permanentFailure, unaskedBlocks } from "./
 import { FollowerRoutes } from "./follower-routes.ts";
 import { withHold } from "./held-up-feeds.ts";
 import { SilenceWatch } from "./silence-watch.ts";
+import { paceYoungCollections } from "./young-collections.ts";
 
 /** Receives the fetcher's events. */
 interface FetcherListener {
@@ -305,6 +301,7 @@ export class Fetcher {
 
   #onPush(stream: FetchStream, push: ConsumePush): void {
     const sizeBytes = push.batches.reduce((sum, { length }) => sum + length, push.plainBytes);
+    paceYoungCollections(sizeBytes, stream.buffer, this.#nowMs());
     const share = stream.buffer.receive(push.subscription, sizeBytes);
     const subscribed = this.#bySubscription.get(push.subscription);
     const fetched = subscribed ? this.#batchesOf(subscribed, push, share) : [];

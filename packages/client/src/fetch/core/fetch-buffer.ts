@@ -93,6 +93,11 @@ export class FetchBuffer {
     this.#creditBytes = sizeBytes;
   }
 
+  /** What has arrived, and is not released. */
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
   /**
    * Returns the shares of new subscriptions, with their first credit. That is 0 for no limit. Those
    * that want blocks read them if there is room.
