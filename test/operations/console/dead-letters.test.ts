@@ -69,6 +69,7 @@ describe.skipIf(!canUseBrowser())("dead letters in the console", { timeout: 240_
     await tab.press("Send back");
     await tab.sees("4 waiting");
     await expect.poll(() => listed(tab)).toEqual([0, 1, 2, 4]);
+    await tab.sees("4 of 4 records");
     await other.sees("was already sent back");
     await expectAccessible(other);
     await tab.go("dead-letters/single.dlq", { show: "All", record: "0-3" });

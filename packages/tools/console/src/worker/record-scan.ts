@@ -247,18 +247,20 @@ export class RecordScan<Row extends ScanRow> {
 
   async #rowsOf(
     partition: number,
-    records: readonly RecordView[],
+    read: readonly RecordView[],
     block: RecordBlock,
   ): Promise<readonly Row[]> {
+    const omitted = this.#query.omitted?.get(partition);
+    const records = omitted ? read.filter(({ offset }) => !omitted.includes(offset)) : read;
+    this.progress.totalCount -= read.length - records.length;
     this.progress.readCount += records.length;
     this.progress.readBytes += block.sizeBytes;
     if (block.problem !== undefined) this.progress.problems.set(partition, block.problem);
     const rows: Row[] = [];
     const decoding = new SchemaDecoding(this.#query.topic);
     const fromMs = startTimeOf(this.#query) ?? -Infinity;
-    const omitted = this.#query.omitted?.get(partition) ?? [];
     for (const stored of records) {
-      if (stored.timestampMs < fromMs || omitted.includes(stored.offset)) continue;
+      if (stored.timestampMs < fromMs) continue;
       const record: DecodedRecord = hasSchemaId(stored) ? await decoding.decode(stored) : stored;
       const isUndecoded = this.#noteUndecoded(record);
       const verdict = filterVerdict(record, this.#query.terms, partition);
