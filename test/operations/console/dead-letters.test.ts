@@ -125,8 +125,12 @@ describe.skipIf(!canUseBrowser())("dead letters in the console", { timeout: 240_
   });
 
   it("sends each once from two brokers and the command line, although a broker and the command are killed", async () => {
-    const count = 6_000;
-    await fail("busy", numbers(count), 5_000);
+    // Each copy needs a batch of its own, so there are many transactions, and each is open for long.
+    const count = 900;
+    await log
+      .admin()
+      .createTopic({ name: "busy", partitions: 3, config: { "max.message.bytes": "1024" } });
+    await fail("busy", numbers(count), 700);
     await using first = await openMailbox(1, "busy");
     await using second = await openMailbox(2, "busy");
     for (const tab of [first, second]) await tab.press("Send all back");
