@@ -1,4 +1,4 @@
-import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
+import { decodeUtf8, decodeUtf8Strict, encodeUtf8 } from "@stratalog/base";
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
@@ -64,22 +64,17 @@ export class JsonWriter {
     this.#length += json.length;
   }
 
-  /** Adds bytes as a string. If they are not UTF-8, it returns false, and has added a part. */
+  /** Adds bytes as a string. If they are not UTF-8, it returns false, and the caller must cut them off. */
   quoted(bytes: Uint8Array): boolean {
     const { length } = bytes;
     // Each byte has room for a backslash. Only control characters can need more.
     let buffer = this.#reserve(2 * length + 2);
     let end = this.#length;
     buffer[end++] = QUOTE;
+    let allBits = 0;
     for (let at = 0; at < length;) {
-      const byte = bytes[at] as number;
-      if (byte >= 0x80) {
-        const next = afterCharacter(bytes, at);
-        if (next === undefined) return false;
-        while (at < next) buffer[end++] = bytes[at++] as number;
-        continue;
-      }
-      at++;
+      const byte = bytes[at++] as number;
+      allBits |= byte;
       if (byte >= 0x20) {
         if (byte === QUOTE || byte === BACKSLASH) buffer[end++] = BACKSLASH;
         buffer[end++] = byte;
@@ -92,7 +87,7 @@ export class JsonWriter {
     }
     buffer[end++] = QUOTE;
     this.#length = end;
-    return true;
+    return allBits < 0x80 || decodeUtf8Strict(bytes) !== undefined;
   }
 
   #reserve(count: number): Uint8Array {
@@ -102,19 +97,4 @@ export class JsonWriter {
     larger.set(this.written);
     return (this.#buffer = larger);
   }
-}
-
-/** Passes a character of several bytes, if it is well-formed by table 3-7 of the Unicode Standard. */
-function afterCharacter(bytes: Uint8Array, start: number): number | undefined {
-  const first = bytes[start] as number;
-  const end = start + (first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4);
-  if (first < 0xc2 || first > 0xf4 || end > bytes.length) return undefined;
-  // The second byte rules out overlong forms, surrogates, and code points above U+10FFFF.
-  let min = first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80;
-  let max = first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf;
-  for (let at = start + 1; at < end; at++, min = 0x80, max = 0xbf) {
-    const byte = bytes[at] as number;
-    if (byte < min || byte > max) return undefined;
-  }
-  return end;
 }
