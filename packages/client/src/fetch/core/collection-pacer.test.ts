@@ -60,6 +60,13 @@ test("lets no unread buffer meet two collections, until those readers have ended
   expect(state.collectionCount).toBeGreaterThan(150);
 });
 
+test("collects less often while the pushes of several streams arrive side by side", () => {
+  const { state, receive } = reader();
+  receive(1_000, 500, [{ heldBytes: 0 }, { heldBytes: 0 }, { heldBytes: 0 }]);
+  expect(state.collectionCount).toBeGreaterThan(30);
+  expect(state.collectionCount).toBeLessThan(1_000 / 24);
+});
+
 test("ends after a reader has slowed down", () => {
   const { state, receive } = reader();
   receive(1_000, 500);

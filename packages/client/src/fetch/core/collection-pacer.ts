@@ -5,6 +5,13 @@ const FAST_LEAD_BYTES = 32 * MIB;
 const SLOW_BYTES_PER_MS = (4 * MIB) / 1_000;
 /** After a full collection, V8 may start the next one for as little as 8 MiB of buffers. */
 const GROWTH_BYTES = 5 * MIB;
+/**
+ * Messages of several streams arrive side by side, and live for longer than `GROWTH_BYTES`. Closer
+ * collections would move them to the old generation, and so cause the full ones.
+ */
+const INTERLEAVED_GROWTH_BYTES = 24 * MIB;
+/** One replay that follows another changes the stream only once. */
+const INTERLEAVED_SWITCHES = 4;
 const CHECK_BYTES = 400 * 1024;
 /** A fetch buffer that has received nothing during this many bytes of the others no longer counts. */
 const PERIOD_BYTES = 32 * MIB;
@@ -34,7 +41,7 @@ export class CollectionPacer {
   /** The least memory of buffers since the last collection here. */
   #leastBytes = Number.POSITIVE_INFINITY;
   #period = newPeriod();
-  #earlierHeldBytes = 0;
+  #earlierDistanceBytes = 0;
 
   constructor(heap: Heap) {
     this.#heap = heap;
@@ -48,20 +55,23 @@ export class CollectionPacer {
     const bytes = this.#heap.bufferBytes();
     // Where the application's objects cause enough collections, buffers never grow that far.
     this.#leastBytes = Math.min(this.#leastBytes, bytes);
-    // Only a full collection frees what has survived two young ones, so unread bytes must not meet two.
-    const heldBytes = Math.max(this.#period.heldBytes, this.#earlierHeldBytes);
-    if (bytes - this.#leastBytes < Math.max(GROWTH_BYTES, 2 * heldBytes)) return;
+    const distanceBytes = Math.max(distanceOf(this.#period), this.#earlierDistanceBytes);
+    if (bytes - this.#leastBytes < distanceBytes) return;
     this.#leastBytes = bytes;
     this.#heap.collectYoung();
   }
 
   #noteHeld(sizeBytes: number, buffer: HoldingBuffer): void {
     const period = this.#period;
-    period.heldBytes += buffer.heldBytes - (period.heldByBuffer.get(buffer) ?? 0);
-    period.heldByBuffer.set(buffer, buffer.heldBytes);
+    const seen = period.seenByBuffer.get(buffer) ?? { heldBytes: 0 };
+    period.seenByBuffer.set(buffer, seen);
+    period.heldBytes += buffer.heldBytes - seen.heldBytes;
+    seen.heldBytes = buffer.heldBytes;
+    if (period.lastSeen !== seen) period.switchCount++;
+    period.lastSeen = seen;
     period.receivedBytes += sizeBytes;
     if (period.receivedBytes < PERIOD_BYTES) return;
-    this.#earlierHeldBytes = period.heldBytes;
+    this.#earlierDistanceBytes = distanceOf(period);
     this.#period = newPeriod();
   }
 
@@ -76,6 +86,22 @@ export class CollectionPacer {
   }
 }
 
-function newPeriod() {
-  return { receivedBytes: 0, heldBytes: 0, heldByBuffer: new WeakMap<HoldingBuffer, number>() };
+interface Period {
+  receivedBytes: number;
+  heldBytes: number;
+  /** Copies, because a reference to a buffer would keep its client in memory. */
+  readonly seenByBuffer: WeakMap<HoldingBuffer, { heldBytes: number }>;
+  lastSeen?: HoldingBuffer;
+  /** How often a push came to another fetch buffer than the one before. */
+  switchCount: number;
+}
+
+function newPeriod(): Period {
+  return { receivedBytes: 0, heldBytes: 0, seenByBuffer: new WeakMap(), switchCount: 0 };
+}
+
+/** Only a full collection frees what has survived two young ones, so no message must meet two. */
+function distanceOf({ heldBytes, switchCount }: Period): number {
+  const leastBytes = switchCount >= INTERLEAVED_SWITCHES ? INTERLEAVED_GROWTH_BYTES : GROWTH_BYTES;
+  return Math.max(leastBytes, 2 * heldBytes);
 }
