@@ -70,6 +70,7 @@ const CALLS: readonly (readonly [call: string, set: OptionSet, files: readonly s
     TRANSFORM_OPTIONS,
     [
       "transactions/transform-options.ts",
+      "transactions/states-options.ts#TransformStatesOptions",
       "groups/run-options.ts#RunOptions",
       "groups/run-options.ts",
     ],

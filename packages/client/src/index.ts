@@ -153,6 +153,11 @@ export type {
   InitTransactionsOptions,
   TransactionOptions,
 } from "./transactions/transaction-options.ts";
+export type {
+  TransformContext,
+  TransformStates,
+  TransformStatesOptions,
+} from "./transactions/states-options.ts";
 export type { TransformOptions, TransformResult } from "./transactions/transform-options.ts";
 export type { StartPoint } from "./groups/start-point.ts";
 export { type ClientOptions, Stratalog } from "./api/stratalog.ts";

@@ -255,7 +255,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
    * and dead letters are committed in one transaction with the offsets of their input.
    *
    * After a crash or an abort, the handler is called again for uncommitted records, so its other
-   * side effects may repeat. The consumer must be a member of a group.
+   * side effects may repeat. For totals and the like, use the option `states` instead of variables.
+   * The consumer must be a member of a group.
    *
    * @example
    * ```ts
@@ -268,7 +269,13 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
    * });
    * ```
    */
-  transform<OutKey = unknown, OutValue = unknown, ValueIn = unknown, KeyIn = unknown>(
+  transform<
+    OutKey = unknown,
+    OutValue = unknown,
+    ValueIn = unknown,
+    KeyIn = unknown,
+    State = unknown,
+  >(
     options: TransformOptions<
       Key,
       Value,
@@ -276,7 +283,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
       OutValue,
       Null,
       InputOf<ValueIn, OutValue>,
-      InputOf<KeyIn, OutKey>
+      InputOf<KeyIn, OutKey>,
+      State
     > & { readonly producer?: InferInputs<ValueIn, KeyIn> },
   ): Promise<void> {
     const taken = takeOptions(TRANSFORM_OPTIONS, options);

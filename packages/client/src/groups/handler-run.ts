@@ -296,6 +296,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       results,
     });
     this.#partitionRuns.set(key, partitionRun);
+    results?.begin(position);
     return partitionRun;
   }
 
@@ -369,7 +370,8 @@ export class HandlerRun<Key, Value> implements PartitionReader {
       this.#leaveUndone(work);
       return;
     }
-    if (this.#options.results !== undefined) work.item.result = result;
+    const { results } = this.#options;
+    if (results !== undefined) work.item.result = results.finish(work.item.record, result);
     this.#scheduler.finish(work);
     partitionRun.finishRecord(batch);
     this.#afterWork(partitionRun);

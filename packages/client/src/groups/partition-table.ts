@@ -130,6 +130,7 @@ export class PartitionTable {
   /** Continues at another offset. Throws RangeError for a partition that is not assigned. */
   seek(partition: TopicPartition, offset: number): void {
     const { feed, position } = this.#row(partition);
+    position.wasSought ||= offset !== position.passed;
     position.moveTo(offset);
     this.moves.forget(partition);
     this.#fetcher.seek(feed, offset);

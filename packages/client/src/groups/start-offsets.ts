@@ -205,9 +205,10 @@ interface Stored {
   readonly committed: ReadonlyMap<string, number>;
   /** Partitions that are new to the group: they are read from their first record. */
   readonly fromFirst: ReadonlySet<string>;
+  readonly metadata: ReadonlyMap<string, string>;
 }
 
-const NOTHING: Stored = { committed: new Map(), fromFirst: new Set() };
+const NOTHING: Stored = { committed: new Map(), fromFirst: new Set(), metadata: new Map() };
 
 /** Waits while a transaction has offsets of one of the partitions. */
 export async function fetchStored(
@@ -228,5 +229,6 @@ export async function fetchStored(
     else if (each.offset >= 0) committed.set(partitionName(each), each.offset);
     else if (each.fromFirst) fromFirst.add(partitionName(each));
   }
-  return { committed, fromFirst };
+  const metadata = new Map(response.offsets.map((each) => [partitionName(each), each.metadata]));
+  return { committed, fromFirst, metadata };
 }

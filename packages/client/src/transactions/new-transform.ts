@@ -4,9 +4,13 @@ import type { ConsumerSettings } from "../groups/consumer-options.ts";
 import type { DeadLetterSink } from "../groups/dead-letter-sink.ts";
 import { HandlerRun, type HandlerRunOptions } from "../groups/handler-run.ts";
 import type { PartitionOwner } from "../groups/partition-owner.ts";
+import type { RecordHandler } from "../groups/run-options.ts";
 import { PRODUCER_OPTIONS } from "../produce/producer-options.ts";
+import { Scope } from "../runtime/scope.ts";
 import { Tracer } from "../tracing/tracer.ts";
 import { OutputEncoder } from "./output-encoder.ts";
+import { StateKeeper } from "./state-keeper.ts";
+import { statesSerde, statesSettings } from "./states-options.ts";
 import { Transform } from "./transform.ts";
 import { TransformHandler } from "./transform-handler.ts";
 import { checkTransform, type TransformOptions } from "./transform-options.ts";
@@ -33,9 +37,24 @@ export function newTransform<Key, Value>(
   const { committer, reading } = owner;
   assert(committer !== undefined, "a member of a group has a committer");
   const encoder = new OutputEncoder(producer, Tracer.of(run.cluster));
-  const handler = new TransformHandler(options.handler, encoder);
+  const handler = new TransformHandler(options.handler as RecordHandler<Key, Value>, encoder);
   const { key: _key, value: _value, ...sending } = producer;
-  const transform = new Transform(run.cluster, {
+  const states =
+    options.states &&
+    new StateKeeper(
+      {
+        ...statesSettings(options.states, consumer, run.settings),
+        cluster: run.cluster,
+        scope: new Scope("consumer", run.cluster.environment.timers, run.scope),
+        table: run.table,
+        group: committer.groupId,
+        flush: (): Promise<void> => transform.flush(),
+        onLoaded: (): void => reader.proceed(),
+        onFailure: (error): void => reader.fail(error),
+      },
+      statesSerde(options.states),
+    );
+  const transform: Transform = new Transform(run.cluster, {
     scope: run.scope,
     reading,
     signal: run.signal,
@@ -44,13 +63,15 @@ export function newTransform<Key, Value>(
     producer: sending,
     commitIntervalMs,
     blame: handler.blame,
+    states,
     onDoubt,
   });
-  const reader = new HandlerRun({
+  const reader: HandlerRun<Key, Value> = new HandlerRun({
     ...run,
     handler: (record, context) => {
       transform.blocks.watch();
-      return handler.handle(record, context);
+      if (states === undefined) return handler.handle(record, context);
+      return states.attempt(record, context, handler.handle);
     },
     deadLetters: run.deadLetters && handler.lettersOf(run.deadLetters, reading),
     results: transform,

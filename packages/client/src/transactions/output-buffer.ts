@@ -44,8 +44,13 @@ export class OutputBuffer {
   add(entry: RecordOutputs): void {
     const { position, offset, outputs } = entry;
     this.#entries.push(entry);
-    if (!this.#firstOffsets.has(position)) this.#firstOffsets.set(position, offset);
+    this.noteEffect(position, offset);
     for (const output of outputs) this.#sizeBytes += sizeOf(output);
+  }
+
+  /** Notes a record that must be read again unless the next cut commits. */
+  noteEffect(position: PartitionPosition, offset: number): void {
+    if (!this.#firstOffsets.has(position)) this.#firstOffsets.set(position, offset);
   }
 
   take(): readonly RecordOutputs[] {

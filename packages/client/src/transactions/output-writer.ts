@@ -3,6 +3,7 @@ import { withEarlierError } from "../core/error-chain.ts";
 import type { PartitionPosition } from "../groups/core/positions.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import type { RecordOutputs } from "./output-buffer.ts";
+import type { EncodedOutput } from "./output-encoder.ts";
 import type { RecordWriter, RunningTransaction } from "./running-transaction.ts";
 
 /** Whether the refusal of a record's output goes back to that record, as its handler's failure. */
@@ -33,6 +34,19 @@ export class OutputWriter {
   /** Resolves when the outputs are buffered for sending. */
   write(entries: readonly RecordOutputs[]): Promise<void> {
     return this.#open.write((writer) => this.#enqueue(entries, writer));
+  }
+
+  /** Like `write`, for changed states. They stand for many records, so a refusal blames none. */
+  writeStates(outputs: readonly EncodedOutput[]): Promise<void> {
+    const options = {
+      waiter: { onStored: ignore, onFailed: (error: CodedError) => this.#open.fail(error) },
+    };
+    return this.#open.write(async (writer) => {
+      for (const output of outputs) {
+        const admitted = writer.enqueue(output, options);
+        if (admitted !== undefined) await admitted;
+      }
+    });
   }
 
   /**

@@ -4,9 +4,14 @@ import type { OptionSetOf } from "../core/options/option-check.ts";
 import { numberFrom, objectWith } from "../core/options/option-kind.ts";
 import type { Uninferred } from "../core/uninferred.ts";
 import type { ConsumerSettings } from "../groups/consumer-options.ts";
-import { type HandlerContext, RUN_OPTIONS, type RunOptions } from "../groups/run-options.ts";
+import { RUN_OPTIONS, type RunOptions } from "../groups/run-options.ts";
 import { outsideProducer, type ProducerOptions } from "../produce/producer-options.ts";
 import type { ProducerRecord } from "../produce/producer-record.ts";
+import {
+  STATES_OPTIONS,
+  type TransformContext,
+  type TransformStatesOptions,
+} from "./states-options.ts";
 import { TRANSACTION_TIMEOUT_MS } from "./transaction-runner.ts";
 
 /** What a `transform` handler returns: a list of records, one record, or nothing. */
@@ -22,6 +27,7 @@ export interface TransformOptions<
   Null extends null = null,
   ValueInput = OutValue,
   KeyInput = OutKey,
+  State = unknown,
 > extends Omit<RunOptions<Key, Value>, "handler"> {
   /**
    * Returns the records to send for one input record. It may be called more than once for the same
@@ -29,7 +35,7 @@ export interface TransformOptions<
    */
   readonly handler: (
     record: ConsumedRecord<Key, Value, Null>,
-    context: HandlerContext,
+    context: TransformContext<State>,
   ) =>
     | TransformResult<Uninferred<KeyInput>, Uninferred<ValueInput>>
     | PromiseLike<TransformResult<Uninferred<KeyInput>, Uninferred<ValueInput>>>;
@@ -39,6 +45,8 @@ export interface TransformOptions<
   readonly commitIntervalMs?: number;
   /** The options of the producer that sends the results, such as serdes and `transactionalId`. */
   readonly producer?: ProducerOptions<OutKey, OutValue>;
+  /** Gives the handler states for each key, which are committed together with its results. */
+  readonly states?: TransformStatesOptions<State>;
 }
 
 const COMMIT_INTERVAL_MS = 100;
@@ -51,6 +59,7 @@ export const TRANSFORM_OPTIONS: OptionSetOf<TransformOptions> = {
     ...RUN_OPTIONS.rules,
     commitIntervalMs: { kind: numberFrom(0, 3_600_000) },
     producer: { kind: objectWith("an object") },
+    states: { kind: objectWith("an object"), parts: STATES_OPTIONS },
   },
   mistakes: outsideProducer(),
 };

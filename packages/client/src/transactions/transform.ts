@@ -3,6 +3,7 @@ import { backoffMs, RETRY_BACKOFF } from "../connection/core/backoff.ts";
 import type { PartitionPosition } from "../groups/core/positions.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import type { Cluster } from "../connection/cluster.ts";
+import type { ConsumedRecord } from "../core/consumed-record.ts";
 import type { Committer } from "../groups/committer.ts";
 import type { PartitionTable } from "../groups/partition-table.ts";
 import type { ResultSink } from "../groups/result-sink.ts";
@@ -14,6 +15,7 @@ import { BlockWatch } from "./block-watch.ts";
 import { OutputBuffer, type Outputs } from "./output-buffer.ts";
 import { type Blame, OutputWriter } from "./output-writer.ts";
 import type { RunningTransaction } from "./running-transaction.ts";
+import type { StateKeeper } from "./state-keeper.ts";
 import { TransactionRunner } from "./transaction-runner.ts";
 
 /** The run of handlers whose results a transform sends. */
@@ -39,6 +41,7 @@ export interface TransformDependencies {
   readonly producer: Omit<ProducerOptions, "key" | "value">;
   readonly commitIntervalMs: number;
   readonly blame: Blame;
+  readonly states: StateKeeper | undefined;
   /** The offsets of the consumer are in doubt, so it must not be read again. */
   readonly onDoubt: (error: CodedError) => void;
 }
@@ -125,12 +128,25 @@ export class Transform implements ResultSink {
   }
 
   get isFull(): boolean {
-    return this.#holdCount > 0 || this.#buffer.isFull(this.#limitBytes);
+    if (this.#holdCount > 0 || this.#buffer.isFull(this.#limitBytes)) return true;
+    const { states } = this.#deps;
+    return states !== undefined && (states.isLoading || states.changedBytes >= this.#limitBytes);
+  }
+
+  begin(position: PartitionPosition): void {
+    this.#deps.states?.begin(position);
+  }
+
+  finish(record: ConsumedRecord<unknown, unknown>, result: unknown): unknown {
+    return this.#deps.states?.finish(record, result) ?? result;
   }
 
   add(position: PartitionPosition, offset: number, result: unknown): void {
-    const outputs = result as Outputs;
+    const { states } = this.#deps;
+    const outputs = states?.pass(position, result) ?? (result as Outputs);
     if (outputs.length > 0) this.#buffer.add({ position, offset, outputs });
+    // A record without outputs may have changed states, or have read some that are taken back.
+    else if (states !== undefined) this.#buffer.noteEffect(position, offset);
     this.#wake?.();
   }
 
@@ -164,6 +180,7 @@ export class Transform implements ResultSink {
       if (!reading.isClosed || (code !== "CLOSED" && code !== "OUTCOME_UNKNOWN")) throw error;
     } finally {
       this.blocks.stop();
+      this.#deps.states?.close();
       this.#rewind(handlers);
       this.#endFlushes();
       await this.#runner.close(CLOSE_MS);
@@ -171,10 +188,10 @@ export class Transform implements ResultSink {
   }
 
   async #commitAll(handlers: Handlers): Promise<void> {
-    const { table } = this.#deps;
     try {
       for (let failureCount = 0; ;) {
-        if (this.#buffer.sizeBytes === 0 && table.uncommitted().length === 0) {
+        if (!this.#isEnding) this.#deps.states?.followAssignment();
+        if (this.#buffer.sizeBytes === 0 && this.#uncommitted().length === 0) {
           this.#releaseFlushes();
           if (this.#isEnding) return;
           await this.#changed(CHECK_MS);
@@ -200,7 +217,7 @@ export class Transform implements ResultSink {
 
   /** Writes results as they come, until the input is idle, the time is over or a limit is met. */
   async #fill(open: RunningTransaction, handlers: Handlers): Promise<void> {
-    const { table, committer, commitIntervalMs } = this.#deps;
+    const { table, committer, commitIntervalMs, states } = this.#deps;
     const { timers } = this.#cluster.environment;
     const leftMs = this.#cluster.timeLeft(commitIntervalMs);
     const outputs = new OutputWriter(open, this.#deps.blame);
@@ -211,17 +228,26 @@ export class Transform implements ResultSink {
       sizeBytes += this.#buffer.sizeBytes;
       const isAsked =
         this.#flushed !== undefined || this.#isEnding || outputs.refusal !== undefined;
-      isLast = isAsked || leftMs() <= 0 || sizeBytes >= this.#limitBytes || table.isCaughtUp();
+      const isFull = sizeBytes + (states?.changedBytes ?? 0) >= this.#limitBytes;
+      isLast = isAsked || leftMs() <= 0 || isFull || table.isCaughtUp();
       const writing = outputs.write(this.#buffer.take());
+      // Only the last change of each state is written.
+      const saving = isLast ? states && outputs.writeStates(states.takeOutputs()) : undefined;
       open.listGroup(committer.groupId);
       if (isLast) this.#claimOffsets(open);
       // After the sender has dispatched, so that the handlers work while the brokers do.
       timers.endOfTurn(() => handlers.proceed());
       await writing;
+      if (saving !== undefined) await saving;
       const isIdle = this.#buffer.sizeBytes === 0 && !table.isCaughtUp();
       if (!isLast && isIdle) await this.#changed(leftMs());
     }
     outputs.finish();
+  }
+
+  #uncommitted(): readonly PartitionPosition[] {
+    const { table, states } = this.#deps;
+    return table.uncommitted().filter((position) => states?.isReady(position) !== false);
   }
 
   #isBusy(): boolean {
@@ -244,14 +270,17 @@ export class Transform implements ResultSink {
 
   /** Must run in the same step as the last `take`, so that offsets and outputs match. */
   #claimOffsets(open: RunningTransaction): void {
-    const { table, committer } = this.#deps;
+    const { table, committer, states } = this.#deps;
     const firstOffsets = this.#buffer.cut();
-    const positions = [...new Set([...firstOffsets.keys(), ...table.uncommitted()])];
+    const moved = [...firstOffsets.keys(), ...this.#uncommitted()];
+    const positions = [...new Set(moved.flatMap((each) => states?.inputsWith(each) ?? each))];
     this.#cut = { firstOffsets, offsets: new Map(positions.map((each) => [each, each.passed])) };
     this.#flushing = this.#flushed;
     this.#flushed = undefined;
-    const offsets = positions.map(({ topic, partition, passed: offset }) => {
-      return { topic, partition, offset };
+    const offsets = positions.map((position) => {
+      const { topic, partition, passed: offset } = position;
+      const metadata = states?.metadataOf(position);
+      return { topic, partition, offset, ...(metadata !== undefined && { metadata }) };
     });
     const claim = committer.claim(offsets, { check: () => table.checkOwned(positions) });
     void open.write(() => open.claim(claim));
@@ -317,16 +346,18 @@ export class Transform implements ResultSink {
     }
   }
 
-  /** Drops every output that is not committed, and reads its record again. */
+  /** Drops every output and state that is not committed, and reads its record again. */
   #rewind(handlers: Handlers): void {
-    const { table } = this.#deps;
+    const { table, states } = this.#deps;
     this.#buffer.take();
     const firstOffsets = new Map([...this.#buffer.cut(), ...(this.#cut?.firstOffsets ?? [])]);
     this.#cut = undefined;
-    for (const [position, offset] of firstOffsets) {
+    const affected = [...firstOffsets.keys()].flatMap((each) => states?.inputsWith(each) ?? each);
+    for (const position of new Set(affected)) {
       if (table.get(position) !== position) continue;
+      states?.drop(position);
       handlers.lose(partitionName(position));
-      table.rewindTo(position, Math.min(offset, position.passed));
+      table.rewindTo(position, Math.min(firstOffsets.get(position) ?? Infinity, position.passed));
     }
   }
 

@@ -12,6 +12,8 @@ export class PartitionPosition implements TopicPartition {
   /** Where reading began when the consumer got the partition. */
   readonly start: number;
   lastSeek: Seek = { offset: Infinity };
+  /** Set when reading has skipped records or gone back, other than to repeat uncommitted ones. */
+  wasSought: boolean;
   #delivered: number;
   #recordsEnd: number;
   #passed: number;
@@ -21,6 +23,7 @@ export class PartitionPosition implements TopicPartition {
     this.topic = topic;
     this.partition = partition;
     this.start = offset;
+    this.wasSought = committed >= 0 && offset !== committed;
     this.#recordsEnd = offset;
     this.#delivered = offset;
     this.#passed = offset;

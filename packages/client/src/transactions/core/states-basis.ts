@@ -1,0 +1,47 @@
+import { CodedError } from "@stratalog/base";
+import type { Origin } from "../../core/origin.ts";
+
+const PREFIX = "states ";
+
+/** What the states of a partition were computed from. The metadata of a committed offset has it. */
+export interface StatesBasis {
+  /** The origin of the topic of the states. */
+  readonly states: Origin;
+  /** The origin of the input topic. */
+  readonly input: Origin;
+  readonly partitionCount: number;
+  readonly offset: number;
+}
+
+export function basisText({ states, input, partitionCount, offset }: StatesBasis): string {
+  return `${PREFIX}${states} ${input} ${partitionCount} ${offset}`;
+}
+
+/** Whether a transform with states has committed the offset that has this metadata. */
+export function hasBasis(metadata: string): boolean {
+  return metadata.startsWith(PREFIX);
+}
+
+/** Why the states do not belong to a committed offset; undefined if they do. */
+export function basisMismatch(metadata: string, present: StatesBasis): string | undefined {
+  const [states = "", input, partitionCount, offset] = metadata.slice(PREFIX.length).split(" ");
+  const clusterOf = (origin: Origin): string | undefined => origin.split("/")[0];
+  if (clusterOf(states) !== clusterOf(present.states)) return "the cluster was restored or moved";
+  if (states !== present.states) return "the group has kept its states in another topic";
+  if (input !== present.input) return "the input topic was restored or created again";
+  if (Number(partitionCount) !== present.partitionCount) return GROWN;
+  return Number(offset) === present.offset ? undefined : MOVED;
+}
+
+export const GROWN = "the number of partitions has changed, so keys have moved";
+export const MOVED = "the group's offset was moved";
+
+/** The error that stops a transform whose states would be wrong. */
+export function staleStates(place: { topic: string; partition: number }, why: string): CodedError {
+  const { topic, partition } = place;
+  const message =
+    `the states in ${topic}/${partition} do not match their input, because ${why}. To rebuild ` +
+    "them, start the transform with a new group and a new topic for its states; it then sends " +
+    "its results again";
+  return new CodedError("INVALID_CONFIG", message, { details: { topic, partition } });
+}

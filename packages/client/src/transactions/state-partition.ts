@@ -1,0 +1,146 @@
+import { CodedError, present } from "@stratalog/base";
+import type { Cluster } from "../connection/cluster.ts";
+import { isOutage, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
+import type { PartitionPosition } from "../groups/core/positions.ts";
+import type { PartitionTable } from "../groups/partition-table.ts";
+import type { Scope } from "../runtime/scope.ts";
+import type { StateTable } from "./core/state-table.ts";
+import { basisText, GROWN, MOVED, staleStates } from "./core/states-basis.ts";
+import type { EncodedOutput } from "./output-encoder.ts";
+import { type LoadedStates, loadCheckedStates } from "./state-loader.ts";
+import { stateOutputs } from "./states-topic.ts";
+
+const INPUTS_POLL_MS = 50;
+
+/** What the partitions of a transform with states have in common. */
+export interface StatesContext {
+  readonly cluster: Cluster;
+  /** Closes when the transform ends. */
+  readonly scope: Scope;
+  readonly table: PartitionTable;
+  readonly group: string;
+  readonly inputTopics: readonly string[];
+  readonly topic: string;
+  readonly idleMs: number | undefined;
+  /** How long the group may take to give this member the same partition of every input. */
+  readonly rebalanceTimeoutMs: number;
+  /** Resolves when all records that are done have been committed or taken back. */
+  readonly flush: () => Promise<void>;
+}
+
+/** The states of one partition number, from their load until they are dropped. */
+export class StatePartition {
+  readonly partition: number;
+  /** That partition of each input topic, once this member has them all. */
+  inputs: readonly PartitionPosition[] = [];
+  /** Whether the states depend on the offsets, so that those must not be moved any more. */
+  hasBegun = false;
+  readonly #context: StatesContext;
+  readonly #dropped = new AbortController();
+  #loaded: LoadedStates | undefined;
+
+  constructor(context: StatesContext, partition: number) {
+    this.#context = context;
+    this.partition = partition;
+  }
+
+  get isLoaded(): boolean {
+    return this.#loaded !== undefined;
+  }
+
+  get isDropped(): boolean {
+    return this.#dropped.signal.aborted;
+  }
+
+  /**
+   * Whether the member has lost the inputs since the load began, so that another may have changed
+   * the states. Throws if it has lost only some, which the range assignor never does.
+   */
+  isOutdated(): boolean {
+    const lost = this.inputs.filter((input) => this.#context.table.get(input) !== input);
+    if (lost.length > 0 && lost.length < this.inputs.length) throw this.#inputsApart();
+    return lost.length > 0;
+  }
+
+  get states(): StateTable {
+    return present(this.#loaded, "handlers wait for their states").table;
+  }
+
+  /** Loads the states, through any outage. Ends without them if the partition goes meanwhile. */
+  async load(): Promise<void> {
+    const { cluster, scope, flush } = this.#context;
+    const { signal } = this.#dropped;
+    // The topic must have this member's own changes first.
+    await scope.race(flush(), signal);
+    await this.#awaitInputs();
+    while (this.inputs.length > 0 && !this.isOutdated() && this.#loaded === undefined) {
+      try {
+        const { partition, inputs } = this;
+        this.#loaded = await loadCheckedStates(
+          cluster,
+          { ...this.#context, partition, inputs },
+          signal,
+        );
+      } catch (error) {
+        // The partition's next owner may have committed since.
+        if (this.isOutdated()) return;
+        if (!isOutage(error)) throw error;
+        await scope.sleep(OUTAGE_PAUSE_MS, signal);
+      }
+    }
+    this.hasBegun = this.#loaded?.hasBegun === true;
+  }
+
+  drop(): void {
+    this.#dropped.abort();
+  }
+
+  /** Throws if records were skipped or would be repeated, or if keys have moved. */
+  check(): void {
+    const { cluster, topic } = this.#context;
+    const place = { topic, partition: this.partition };
+    for (const [at, input] of this.inputs.entries()) {
+      if (input.wasSought && this.hasBegun) throw staleStates(place, MOVED);
+      input.wasSought = false;
+      const count = cluster.cache.topic(input.topic)?.leaders.length ?? 0;
+      if (count > (this.#loaded?.bases[at]?.partitionCount ?? count))
+        throw staleStates(place, GROWN);
+    }
+  }
+
+  /** The metadata with which an input's `passed` offset is committed. */
+  metadataOf(input: PartitionPosition): string {
+    const basis = present(this.#loaded?.bases[this.inputs.indexOf(input)], "a loaded input");
+    return basisText({ ...basis, offset: input.passed });
+  }
+
+  /** The records of the changes up to the inputs' `passed` offsets. */
+  takeOutputs(): readonly EncodedOutput[] {
+    const { topic, group, idleMs } = this.#context;
+    const place = { topic, partition: this.partition, keepsTimes: idleMs !== undefined };
+    const offsetSum = this.inputs.reduce((sum, { passed }) => sum + passed, 0);
+    return stateOutputs(place, this.states.takeChanges(), [group, offsetSum]);
+  }
+
+  async #awaitInputs(): Promise<void> {
+    const { cluster, scope, table, inputTopics, rebalanceTimeoutMs } = this.#context;
+    const { partition } = this;
+    for (const leftMs = cluster.timeLeft(rebalanceTimeoutMs); leftMs() > 0;) {
+      const owned = inputTopics.flatMap((topic) => table.get({ topic, partition }) ?? []);
+      if (owned.length === inputTopics.length) this.inputs = owned;
+      if (owned.length === 0 || this.inputs.length > 0) return;
+      const counts = inputTopics.flatMap((name) => cluster.cache.topic(name)?.leaders.length ?? []);
+      if (counts.some((count) => count <= partition)) break;
+      await scope.sleep(INPUTS_POLL_MS, this.#dropped.signal);
+    }
+    throw this.#inputsApart();
+  }
+
+  #inputsApart(): CodedError {
+    const topics = this.#context.inputTopics.join(", ");
+    const message =
+      `transform: this member does not have partition ${this.partition} of each of ${topics}. ` +
+      'Topics that share states need the same number of partitions, and all members assignor: "range"';
+    return new CodedError("INVALID_CONFIG", message);
+  }
+}

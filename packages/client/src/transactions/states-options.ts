@@ -1,0 +1,83 @@
+import { CodedError } from "@stratalog/base";
+import type { OptionSetOf } from "../core/options/option-check.ts";
+import { aName, numberFrom, objectWith } from "../core/options/option-kind.ts";
+import { serdeFor } from "../core/serdes/per-record.ts";
+import { json, type Serde } from "../core/serdes/serde.ts";
+import type { ConsumerSettings } from "../groups/consumer-options.ts";
+import type { HandlerContext, RunSettings } from "../groups/run-options.ts";
+
+/** The option `states` of {@link Consumer.transform}. */
+export interface TransformStatesOptions<State = unknown> {
+  /**
+   * The compacted topic that stores the states. The SDK creates it. It belongs to one group, and
+   * its keys are the JSON of `[key, name]`.
+   */
+  readonly topic: string;
+  /** Converts a state to bytes and back, without promises. Default: `json()`. */
+  readonly value?: Serde<State>;
+  /**
+   * Removes the states of a key that has had no record for longer than this, in milliseconds. Time
+   * is measured by the timestamps of the partition's records, so an outage removes nothing.
+   * Default: states stay until they are deleted.
+   */
+  readonly idleMs?: number;
+}
+
+/**
+ * The named states of one record's key. Changes count only if the handler succeeds, and are
+ * committed together with its results.
+ */
+export interface TransformStates<State = unknown> {
+  /** Returns a copy of a state, so a change to it counts only once you `set` it. */
+  get(name: string): State | undefined;
+  /** Stores a state as it is now. It may take up to 1 MB, and must not be null. */
+  set(name: string, value: State): void;
+  /** Removes a state, if there is one. */
+  delete(name: string): void;
+  /** Returns copies of all states of the key, in ascending order of their names. */
+  entries(): [name: string, state: State][];
+}
+
+/** The second argument of a handler of {@link Consumer.transform}. */
+export interface TransformContext<State = unknown> extends HandlerContext {
+  /** The states of the record's key. It exists only with the option `states`. */
+  readonly states: TransformStates<State>;
+}
+
+/** The rules of the option `states`. */
+export const STATES_OPTIONS: OptionSetOf<TransformStatesOptions> = {
+  owner: "transform, states",
+  code: "INVALID_CONFIG",
+  rules: {
+    topic: { kind: aName, isRequired: true },
+    value: { kind: objectWith("a serde", "serialize", "deserialize") },
+    idleMs: { kind: numberFrom(1_000, Number.MAX_SAFE_INTEGER) },
+  },
+};
+
+export function statesSerde({ topic, value = json() }: TransformStatesOptions): Serde<unknown> {
+  return serdeFor(value, { topic, headers: [] });
+}
+
+/** Throws INVALID_CONFIG for options with which two handlers could change one state at a time. */
+export function statesSettings(
+  { topic, idleMs }: TransformStatesOptions,
+  consumer: ConsumerSettings,
+  { orderBy, concurrency }: RunSettings,
+) {
+  const refuse = (problem: string): never => {
+    throw new CodedError("INVALID_CONFIG", `transform with states: ${problem}`);
+  };
+  const inputTopics = [...new Set(consumer.topics)];
+  if (orderBy === "none") refuse('orderBy must be "partition" or "key"');
+  if (consumer.isUncommitted) refuse("the consumer must not read uncommitted records");
+  if (consumer.topicPrefixes.length > 0) refuse("name the topics, instead of topicPrefixes");
+  if (inputTopics.includes(topic))
+    refuse(`${topic} cannot be both an input and the topic of the states`);
+  if (inputTopics.length > 1) {
+    const why = "because its topics share their states";
+    if (consumer.assignor !== "range") refuse(`the consumer needs assignor: "range", ${why}`);
+    if (concurrency > 1 || orderBy === "key") refuse(`leave out concurrency and orderBy, ${why}`);
+  }
+  return { topic, idleMs, inputTopics, rebalanceTimeoutMs: consumer.rebalanceTimeoutMs };
+}
