@@ -3,6 +3,12 @@ import type { Mutant } from "../mutant.ts";
 /** Bugs where two features meet, which the level `all` must find without a script for them. */
 export const PLANTED_TOGETHER: readonly Mutant[] = [
   {
+    id: "a transform keeps its states across a rewind",
+    path: "packages/client/src/transactions/transform.ts",
+    find: "      states?.drop(position);\n",
+    replace: "",
+  },
+  {
     id: "a queue holds every record on followers",
     path: "packages/features/queues/src/io/queue-part.ts",
     find: "isLeader && !replication.isLeaderReady",

@@ -35,6 +35,7 @@ import {
   SMALL_DISKS_COVERED,
   smallDisks,
 } from "./workloads/small-disks.ts";
+import { TOTALS_COVERED, totals } from "./workloads/totals.ts";
 import { transactions } from "./workloads/transactions.ts";
 import { UNDONE_DELETIONS_COVERED, undoneDeletions } from "./workloads/undone-deletions.ts";
 import { views } from "./workloads/views.ts";
@@ -84,7 +85,7 @@ export function allPreset(dice: Dice): Plan<SharedTopic> {
   const roomy = busyPlan(dice);
   const plan = dice.fork("disk bytes").oneIn(5)
     ? withSmallDisks(roomy)
-    : withDeletions(roomy, dice.fork("deletions"));
+    : withTotals(withDeletions(roomy, dice.fork("deletions")), dice.fork("totals"));
   if (!plan.topics.some(expiresSoon) || dice.oneIn(3)) return plan;
   const stormMs = plan.stormMs + QUIET_SPELL_MS;
   return { ...plan, stormMs, workloads: [quietSpell, ...plan.workloads] };
@@ -104,6 +105,10 @@ function withDeletions(plan: Plan<SharedTopic>, dice: Dice): Plan<SharedTopic> {
   if (plan.faults.includes("full disk")) return plan;
   const drawn = [undoneDeletions, reusedName].filter(() => dice.oneIn(2));
   return { ...plan, workloads: [...drawn, ...plan.workloads] };
+}
+
+function withTotals(plan: Plan<SharedTopic>, dice: Dice): Plan<SharedTopic> {
+  return dice.oneIn(3) ? { ...plan, workloads: [totals, ...plan.workloads] } : plan;
 }
 
 function busyPlan(dice: Dice): Plan<SharedTopic> {
@@ -175,6 +180,7 @@ function busyPlan(dice: Dice): Plan<SharedTopic> {
       ...SMALL_DISKS_COVERED,
       ...UNDONE_DELETIONS_COVERED,
       ...REUSED_NAME_COVERED,
+      ...TOTALS_COVERED,
     ],
   };
   // The slow readers come last, because they leave slow reads behind.
