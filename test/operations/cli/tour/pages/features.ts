@@ -22,11 +22,15 @@ const COMMAND_OUTPUT: Readonly<Record<string, RegExp>> = {
   "docs/guides/compaction.md": /compacted to/i,
 };
 
-/** A page's first `js` block is a program, and its other blocks go before that one's last line. */
-function programOf(page: string): string {
+/**
+ * A page's first `js` block is a program, and its other blocks go before that one's last line, unless
+ * each of them connects by itself.
+ */
+function programsOf(page: string): readonly string[] {
   const [first = "", ...others] = codeOf(page, "js");
-  if (others.length > 0) expect(first).toContain(LAST_LINE);
-  return first.replace(LAST_LINE, () => others.join("") + LAST_LINE);
+  if (others.every((block) => block.includes("= connect("))) return [first, ...others];
+  expect(first).toContain(LAST_LINE);
+  return [first.replace(LAST_LINE, () => others.join("") + LAST_LINE)];
 }
 
 /** The output that the comments after `console.log` promise. */
@@ -62,13 +66,14 @@ export function describeFeatureGuides(reader: ManualReader): void {
     });
 
     it.each(withPrograms)("%s shows a program that prints what the page says", async (page) => {
-      const program = programOf(page);
-      const promised = codeOf(page, "text")[0] ?? commentedOutputOf(program);
-      expect(promised).not.toBe("");
-      const lineCount = promised.trimEnd().split("\n").length;
-      const runsUntilCtrlC = program.includes('"SIGINT"');
-      const text = runsUntilCtrlC ? interruptedAfter(lineCount, program) : program;
-      expect(await reader.runProgram(text)).toBe(promised);
+      for (const [at, program] of programsOf(page).entries()) {
+        const promised = codeOf(page, "text")[at] ?? commentedOutputOf(program);
+        expect(promised).not.toBe("");
+        const lineCount = promised.trimEnd().split("\n").length;
+        const runsUntilCtrlC = program.includes('"SIGINT"');
+        const text = runsUntilCtrlC ? interruptedAfter(lineCount, program) : program;
+        expect(await reader.runProgram(text)).toBe(promised);
+      }
     });
 
     it.each(withCommands)("%s shows commands that work one after the other", async (page) => {
