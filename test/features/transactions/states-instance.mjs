@@ -4,7 +4,7 @@ import { connect, json, string } from "@stratalog/client";
 
 const [brokers, name] = process.argv.slice(2);
 const log = connect({ brokers: brokers.split(",") });
-process.once("SIGTERM", () => log.close());
+process.once("SIGTERM", () => void log.close());
 const member = { group: name, topics: ["usage"], sessionTimeoutMs: 6_000 };
 await log.consumer({ ...member, key: string, value: json() }).transform({
   states: { topic: `${name}-totals` },

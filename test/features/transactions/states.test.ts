@@ -257,7 +257,11 @@ describe("a transform with states stops, and says how to rebuild,", { timeout: 1
     await mistake(meter);
     await meter.send("ann", 4);
     let callCount = 0;
-    await using instance = meter.start({ handler: () => void callCount++ });
+    await using instance = meter.start({
+      handler: () => {
+        callCount++;
+      },
+    });
     await expect(instance.running).rejects.toThrow(
       new RegExp(`${why}.*a new group and a new topic`),
     );
@@ -288,7 +292,7 @@ describe("a transform with states stops, and says how to rebuild,", { timeout: 1
     await meter.send("ann", 1);
     await using instance = meter.start();
     await expect.poll(() => meter.stored().catch(() => ({})), WITHIN).toEqual({ "ann.n": 1 });
-    await instance.consumer.seek({ topic: meter.topic, partition: 0, offset: 0 });
+    instance.consumer.seek({ topic: meter.topic, partition: 0, offset: 0 });
     await expect(instance.running).rejects.toThrow("offset was moved");
     expect(await meter.stored()).toEqual({ "ann.n": 1 });
   });

@@ -66,7 +66,7 @@ export async function openStatesTopic(
 
 /**
  * Reads a partition into a table, once the transactions that are open there have ended. Resolves
- * with whether it has any record. Rejects if another group wrote one, or this one at a later offset.
+ * with whether it has any record. Rejects if one is from another group, or from a later offset.
  */
 export async function loadStates(
   cluster: Cluster,

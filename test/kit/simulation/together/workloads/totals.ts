@@ -109,8 +109,8 @@ async function compare(log: Stratalog, inputs: readonly string[]): Promise<reado
   if (folded.size === 0) return [];
   const stored = new Map<string, number>();
   for await (const state of log.replay({ topic: STATES, key, value: NUMBER })) {
-    if (state.value === null) stored.delete(state.key);
-    else stored.set(state.key, state.value);
+    if (state.value === null) stored.delete(state.key ?? "");
+    else stored.set(state.key ?? "", state.value);
   }
   const text = (totalsByKey: Map<string, number>): string =>
     JSON.stringify([...totalsByKey].toSorted(([a], [b]) => a.localeCompare(b, "en")));
