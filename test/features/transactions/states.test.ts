@@ -287,6 +287,17 @@ describe("a transform with states stops, and says how to rebuild,", { timeout: 1
     );
   });
 
+  it("before it commits a record that came after more partitions", async () => {
+    const meter = await newMeter(2);
+    await meter.send("ann", 1);
+    await using instance = meter.start();
+    await expect.poll(() => meter.stored().catch(() => ({})), WITHIN).toEqual({ "ann.n": 1 });
+    await admin().addPartitions(meter.topic, 3);
+    await meter.send("bob", 1, { partition: 0 });
+    await expect(instance.running).rejects.toThrow("keys have moved");
+    expect(await meter.stored()).toEqual({ "ann.n": 1 });
+  });
+
   it("after a seek", async () => {
     const meter = await newMeter();
     await meter.send("ann", 1);
@@ -318,3 +329,32 @@ it("refuses options and topics with which states would go wrong", async () => {
     await expect(run(), text).rejects.toThrow(text);
   }
 }, 120_000);
+
+it("leaves no record of a removed state after two days", async () => {
+  await using own = await startTestCluster({ clock: "virtual" });
+  await using client = own.connect();
+  await client.admin().createTopic({ name: "people", partitions: 1 });
+  for (const [key, value] of [
+    ["ann", 7],
+    ["ann", null],
+    ["bob", 1],
+  ]) {
+    await client.producer().send({ topic: "people", key, value });
+    await using consumer = client.consumer({ group: "g", topics: ["people"], value: json() });
+    const running = consumer.transform({ states: { topic: "counts" }, handler: count });
+    await Promise.race([running, client.admin().waitForGroup("g", { topic: "people", to: "end" })]);
+  }
+  /** The brokers compact in real time, so their clock goes on slowly meanwhile. */
+  const valuesAfterAMinute = async () => {
+    await own.advance(60_000);
+    const values = [];
+    for await (const record of client.replay({ topic: "counts" }))
+      values.push(record.text() ?? null);
+    return values;
+  };
+  expect(await valuesAfterAMinute()).toEqual(["7", null, "1"]);
+  for (const left of [[null, "1"], ["1"]]) {
+    await own.advance(DAY_MS);
+    await expect.poll(valuesAfterAMinute, { ...WITHIN, interval: 500 }).toEqual(left);
+  }
+}, 180_000);

@@ -127,6 +127,11 @@ export class PartitionTable {
     return Math.max(0, row.feed.highWatermark - row.position.delivered);
   }
 
+  /** The number of partitions of the topic, by the partition's latest push; 0 before the first. */
+  partitionCountAt(partition: TopicPartition): number {
+    return this.#rows.get(partitionName(partition))?.feed.partitionCount ?? 0;
+  }
+
   /** Continues at another offset. Throws RangeError for a partition that is not assigned. */
   seek(partition: TopicPartition, offset: number): void {
     const { feed, position } = this.#row(partition);

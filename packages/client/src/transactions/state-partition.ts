@@ -97,12 +97,13 @@ export class StatePartition {
 
   /** Throws if records were skipped or would be repeated, or if keys have moved. */
   check(): void {
-    const { cluster, topic } = this.#context;
+    const { table, topic } = this.#context;
     const place = { topic, partition: this.partition };
     for (const [at, input] of this.inputs.entries()) {
       if (input.wasSought && this.hasBegun) throw staleStates(place, MOVED);
       input.wasSought = false;
-      const count = cluster.cache.topic(input.topic)?.leaders.length ?? 0;
+      // The push that brings a moved key has the new count, long before the cached metadata does.
+      const count = table.partitionCountAt(input);
       if (count > (this.#loaded?.bases[at]?.partitionCount ?? count))
         throw staleStates(place, GROWN);
     }
