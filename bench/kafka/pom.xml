@@ -21,6 +21,11 @@
       <artifactId>kafka_2.13</artifactId>
       <version>${kafka.version}</version>
     </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-streams</artifactId>
+      <version>${kafka.version}</version>
+    </dependency>
     <!-- Without a logger, a broker that fails says nothing. -->
     <dependency>
       <groupId>org.slf4j</groupId>
