@@ -34,6 +34,8 @@ const FAILED_SEEDS = [
   { level: "all", seed: 1_221_866_634 },
   // After a start, brokers that had been down all along stayed witnesses, and accepted an older copy.
   { level: "all", seed: 22 },
+  // The check expected an erasure to reach a copy of a disk that was put back later.
+  { level: "all", seed: 821_129_298 },
   // The audit compared a command from which only one replica had erased a job's error.
   { level: "all", seed: 1_801_412_051 },
   // The check expected the newest directory to be accepted by a broker that had met its older copy.

@@ -24,6 +24,9 @@ export const erasures: Workload<SharedTopic> = {
         const { waitsFor } = await log.admin().describeErasure(receipt);
         if (waitsFor.length > 0)
           return waitsFor.map(({ message }) => `${describe(mark)}: ${message}`);
+        // No broker can erase from a copy of a disk, so this is asked again once that is put back.
+        if (simulation.faults.rollback.isPreparing)
+          return ["a copy of a disk may have the records"];
         cluster.note(`${describe(mark)} is confirmed`);
         receipts.delete(mark);
         for (const record of ledger.stored(mark.topic)) {
