@@ -5,6 +5,7 @@ import type { LetterRecord, RedriveCluster } from "@stratalog/client/internal";
 
 const CALL_LIMITS = { timeoutMs: 10_000 };
 const READ_BYTES_MAX = 1024 * 1024;
+const READ_RECORDS_MAX = 1_000;
 
 /** Only reads take the signal, because a transaction that is left open holds up readers. */
 export function redriveClusterOf(client: Stratalog, signal: AbortSignal): RedriveCluster {
@@ -28,7 +29,7 @@ export function redriveClusterOf(client: Stratalog, signal: AbortSignal): Redriv
       for await (const record of client.replay({ topic, ...range, signal })) {
         records.push(letterRecordOf(record));
         sizeBytes += record.valueBytes?.length ?? 0;
-        if (sizeBytes >= READ_BYTES_MAX) break;
+        if (sizeBytes >= READ_BYTES_MAX || records.length >= READ_RECORDS_MAX) break;
       }
       return records;
     },

@@ -20,7 +20,7 @@ import { RedriveWriter } from "./redrive-writer.ts";
 
 /** Brokers below this feature level ignore the condition on the progress. */
 const FEATURE_LEVEL = 11;
-const CHUNK_OFFSETS_MAX = 1_000;
+const CHUNK_RECORDS_MAX = 1_000;
 const RETRY_MS = 200;
 /** Longer than an election, and than the transaction of a redrive that has crashed. */
 const PATIENCE_MS = 60_000;
@@ -58,7 +58,7 @@ export class Redrive {
   readonly #origins = new Map<string, OriginRules>();
   #hasCheckedLevel = false;
   /** Shrinks with each failure, so that a slow link or a quota lets a transaction end in time. */
-  #chunkOffsets = CHUNK_OFFSETS_MAX;
+  #chunkRecords = CHUNK_RECORDS_MAX;
   /** The progress that was read last, and since when it has not changed. */
   #seen = { text: "", sinceMs: 0 };
 
@@ -119,17 +119,18 @@ export class Redrive {
     const stored = await this.#storedProgress(partition);
     const progress = readProgress(stored, span.start);
     if (progress.next >= span.end) return undefined;
-    const end = Math.min(span.end, progress.next + this.#chunkOffsets);
-    const found = await this.#read({ partition, start: progress.next, end });
-    const waiting = found.filter(({ offset }) => !isSentBack(progress, offset)).slice(0, max);
+    const found = await this.#read({ ...span, start: progress.next });
+    const waiting = found
+      .filter(({ offset }) => !isSentBack(progress, offset))
+      .slice(0, Math.min(max, this.#chunkRecords));
     await this.#options.check(waiting);
     const { copies, done } = await this.#copy(waiting);
     if (this.#options.signal.aborted) return undefined;
     // A span has no record if all were aborted, compacted or deleted.
     const last = done.at(-1) ?? found.at(-1);
-    const doneEnd = last === undefined ? end : last.offset + 1;
+    const doneEnd = last === undefined ? span.end : last.offset + 1;
     await this.#deliver(partition, copies, stored, doneUpTo(progress, doneEnd));
-    this.#chunkOffsets = Math.min(CHUNK_OFFSETS_MAX, 2 * this.#chunkOffsets);
+    this.#chunkRecords = Math.min(CHUNK_RECORDS_MAX, 2 * this.#chunkRecords);
     return done;
   }
 
@@ -215,7 +216,7 @@ export class Redrive {
       } catch (error) {
         const waitedMs = clock.monotonicMs() - Math.max(startMs, this.#seen.sinceMs);
         if (!mayPass(error) || waitedMs >= PATIENCE_MS || this.#options.signal.aborted) throw error;
-        this.#chunkOffsets = Math.ceil(this.#chunkOffsets / 2);
+        this.#chunkRecords = Math.ceil(this.#chunkRecords / 2);
         await sleep(timers, RETRY_MS);
       }
     }
