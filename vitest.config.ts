@@ -37,13 +37,13 @@ const isUnit = (path: string): boolean => /^(?:packages|bench)\//.test(path);
 
 /**
  * How a file is run. Quick unit tests share a process, and so do the tests that only compute,
- * unless they replace functions or timers. A file that replaces modules also needs the source.
+ * unless they replace functions or timers. A file that mocks or reloads modules needs the source.
  * The rest take the bundle, unless they read stack traces, in which the bundle names no module, or
  * measure their own memory, which depends on how the code was loaded.
  */
 function projectOf(path: string): "packages" | "computing" | "bundled" | "isolated" | "mocked" {
   const text = readFileSync(path, "utf8");
-  if (isUnit(path) && /\bvi\s*\.mock\(/.test(text)) return "mocked";
+  if (isUnit(path) && /\bvi\s*\.(?:mock|resetModules)\(/.test(text)) return "mocked";
   if (/\bvi\s*\.(?:mock|spyOn|stub|useFake)/.test(text)) return "isolated";
   if (isSimulation(path) || isStaticCheck(path)) return "computing";
   if (isUnit(path) && tierOf(path) === "quick") return "packages";
