@@ -13,11 +13,11 @@ export function pooledUtf8(text: string): Uint8Array {
 }
 
 /** Turns a key or value into bytes; `text` encodes a text. Fails with SERDE_FAILED. */
-export function encodeField<T>(
+export function encodeField<T, Text = Uint8Array>(
   field: T | null | undefined,
   serde: Serializer<T> | undefined,
-  text: (text: string) => Uint8Array,
-): EncodedField {
+  text: (text: string) => Text,
+): EncodedField | Text {
   if (field === null || field === undefined)
     return serde === undefined ? null : checkNull(null, serde);
   // The common cases stand apart, so that this function is small enough to be inlined.
@@ -37,11 +37,11 @@ export async function encodeFieldCopy<T>(
   return encoded instanceof Promise ? await encoded : encoded && new Uint8Array(encoded);
 }
 
-function serializeField<T>(
+function serializeField<T, Text>(
   field: T,
   serde: Serializer<T> | undefined,
-  text: (text: string) => Uint8Array,
-): EncodedField {
+  text: (text: string) => Text,
+): EncodedField | Text {
   const serialized = serde === undefined ? serializePlain(field) : serialize(field, serde);
   if (typeof serialized === "string") return text(serialized);
   const bytes = bytesOrNull(serialized);

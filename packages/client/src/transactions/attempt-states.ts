@@ -1,12 +1,16 @@
 import { CodedError, messageOf } from "@stratalog/base";
 import { encodeField } from "../produce/field-encoding.ts";
 import { isPromiseLike } from "../core/serdes/json-form.ts";
-import type { Serde } from "../core/serdes/serde.ts";
+import { type Serde, textReaderOf } from "../core/serdes/serde.ts";
 import type { StateChanges, StateTable } from "./core/state-table.ts";
-import { STATE_BYTES_MAX } from "./states-topic.ts";
+import { STATE_BYTES_MAX, storedValueOf } from "./states-topic.ts";
 import type { TransformStates } from "./states-options.ts";
 
-const utf8 = (text: string): Uint8Array => Buffer.from(text);
+/** Such a text is its own stored form, which saves the way through a buffer. */
+const ASCII = /^[ -~]*$/;
+
+const encodeText = (text: string): string | Uint8Array =>
+  ASCII.test(text) ? text : Buffer.from(text);
 
 /** The states of a key during one call of a handler. Its changes count only if that call succeeds. */
 export class AttemptStates<State> implements TransformStates<State> {
@@ -35,14 +39,14 @@ export class AttemptStates<State> implements TransformStates<State> {
 
   set(name: string, value: State): void {
     this.#check(name);
-    const bytes = encodeField(value, this.#serde, utf8);
+    const bytes = encodeField(value, this.#serde, encodeText);
     if (bytes === null) throw misuse("a state cannot be null or undefined: use states.delete");
     if (bytes instanceof Promise) throw notSynchronous(bytes);
     if (bytes.length + 3 * (name.length + this.#key.length) > STATE_BYTES_MAX) {
       const message = `a state with its key and name may have at most ${STATE_BYTES_MAX} bytes`;
       throw new CodedError("MESSAGE_TOO_LARGE", message);
     }
-    const stored = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
+    const stored = typeof bytes === "string" ? bytes : storedValueOf(bytes);
     (this.changes ??= new Map()).set(name, stored);
   }
 
@@ -62,7 +66,11 @@ export class AttemptStates<State> implements TransformStates<State> {
   #read(name: string, stored: string): State {
     let state: State;
     try {
-      state = this.#serde.deserialize(Buffer.from(stored, "latin1"));
+      const fromText = textReaderOf(this.#serde);
+      state =
+        fromText !== undefined && ASCII.test(stored)
+          ? fromText(stored)
+          : this.#serde.deserialize(Buffer.from(stored, "latin1"));
     } catch (cause) {
       const message = `the state ${JSON.stringify(name)} cannot be read: ${messageOf(cause)}`;
       throw new CodedError("SERDE_FAILED", message, { cause });

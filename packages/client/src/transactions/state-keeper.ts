@@ -1,5 +1,5 @@
 import { CodedError, present } from "@stratalog/base";
-import type { ConsumedRecord } from "../core/consumed-record.ts";
+import { bytesInPlace, type ConsumedRecord } from "../core/consumed-record.ts";
 import { isPromiseLike } from "../core/serdes/json-form.ts";
 import type { Serde } from "../core/serdes/serde.ts";
 import type { PartitionPosition } from "../groups/core/positions.ts";
@@ -102,11 +102,10 @@ export class StateKeeper {
     call: HandlerContext,
     handle: (record: Given, context: TransformContext) => unknown,
   ): RecordEffects | PromiseLike<RecordEffects> {
-    const { keyBytes } = record;
-    if (keyBytes === null) {
+    const key = keyTextOf(record);
+    if (key === undefined) {
       throw new CodedError("INVALID_REQUEST", "the record has no key, so it can have no states");
     }
-    const key = keyTextOf(keyBytes);
     const states = new AttemptStates(this.#of(record).states, key, this.#serde);
     let result: unknown;
     try {
@@ -126,15 +125,12 @@ export class StateKeeper {
     const effects =
       result instanceof RecordEffects
         ? result
-        : new RecordEffects(
-            result as Outputs,
-            record.keyBytes ? keyTextOf(record.keyBytes) : undefined,
-          );
+        : new RecordEffects(result as Outputs, keyTextOf(record));
     const { key } = effects;
     effects.timeMs = record.timestamp;
     if (key === undefined) return effects;
     // A tombstone removes the states even if its handler has failed, because it may be an erasure.
-    if (record.valueBytes === null) {
+    if (bytesInPlace(record, "value") === null) {
       const changes = (effects.changes ??= new Map(states.pendingOf(key)));
       for (const name of states.names(key, changes)) changes.set(name, null);
     }

@@ -2,7 +2,7 @@ import { CodedError, decodeUtf8Strict, encodeBase64 } from "@stratalog/base";
 import { askForTopic, createTopic } from "../admin/topic-changes.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { KnownTopic } from "../connection/core/metadata-cache.ts";
-import type { ConsumedRecord } from "../core/consumed-record.ts";
+import { bytesInPlace, type ConsumedRecord } from "../core/consumed-record.ts";
 import { wholeTopic } from "../replay/newest-topic.ts";
 import { Replay } from "../replay/replay.ts";
 import type { StateRecord, StateTable } from "./core/state-table.ts";
@@ -28,9 +28,19 @@ const BINARY = "\ud800";
 /** A group, and the sum of the input offsets that its states include. */
 export type StatesWriter = readonly [group: string, offsetSum: number];
 
-/** One text for each key. */
-export function keyTextOf(bytes: Uint8Array): string {
+/** One text for each key. Undefined for a record without a key. */
+export function keyTextOf(record: ConsumedRecord<unknown, unknown>): string | undefined {
+  const text = record.keyText();
+  // Different keys that are not UTF-8 can have the same text with replacement characters.
+  const bytes = text?.includes("\uFFFD") === true ? bytesInPlace(record, "key") : null;
+  if (bytes === null) return text ?? undefined;
   return decodeUtf8Strict(bytes) ?? BINARY + encodeBase64(bytes);
+}
+
+/** A state's bytes in the form in which a table keeps them. */
+export function storedValueOf(bytes: Uint8Array): string {
+  const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes);
+  return buffer.toString("latin1");
 }
 
 /** Finds the topic of the states, or creates it. Undefined if it is missing and must not be created. */
@@ -105,9 +115,8 @@ function stateIn(record: ConsumedRecord): StateRecord | undefined {
   }
   if (!Array.isArray(parts) || typeof parts[1] !== "string") return undefined;
   const [given, name] = parts as [string | { base64?: string } | null, string];
-  const bytes = record.valueBytes;
-  const value =
-    bytes && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
+  const bytes = bytesInPlace(record, "value");
+  const value = bytes && storedValueOf(bytes);
   const key = typeof given === "string" ? given : BINARY + given?.base64;
   return { key, name, value, timeMs: record.timestamp };
 }

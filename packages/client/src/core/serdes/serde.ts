@@ -65,17 +65,26 @@ export interface JsonOptions {
   readonly roundTrip: boolean;
 }
 
-/** Marks a `deserialize` whose result shares no memory with its bytes. `nonNull` keeps the mark. */
-const KEEPS_NO_BYTES = Symbol.for("stratalog.keepsNoBytes");
+/** On a `deserialize` that reads text: its part after the decoding. `nonNull` keeps this mark. */
+const FROM_TEXT = Symbol.for("stratalog.fromText");
 
-function keepingNoBytes<T>(deserialize: (value: Uint8Array) => T): (value: Uint8Array) => T {
-  return Object.assign(deserialize, { [KEEPS_NO_BYTES]: true });
+/** What `string` and `json` make of a text. Undefined for other serdes. */
+export function textReaderOf<T>(
+  serde: Pick<Deserializer<T>, "deserialize">,
+): ((text: string) => T) | undefined {
+  // A serde without the method must fail where it is called, with SERDE_FAILED.
+  return (serde.deserialize as { [FROM_TEXT]?: (text: string) => T } | undefined)?.[FROM_TEXT];
 }
 
 /** Whether a serde may pass its bytes on to the application, as any but `string` and `json` may. */
 export function mayKeepBytes(serde: Pick<Deserializer<unknown>, "deserialize">): boolean {
-  // A serde without the method must fail where it is called, with SERDE_FAILED.
-  return (serde.deserialize as { [KEEPS_NO_BYTES]?: true } | undefined)?.[KEEPS_NO_BYTES] !== true;
+  return textReaderOf(serde) === undefined;
+}
+
+function strictText(value: Uint8Array): string {
+  const text = decodeUtf8Strict(value);
+  if (text === undefined) throw new CodedError("SERDE_FAILED", "the bytes are not valid UTF-8");
+  return text;
 }
 
 /** A serde that passes bytes through unchanged. */
@@ -87,11 +96,7 @@ export const bytes: Serde<Uint8Array> = {
 /** A serde for UTF-8 strings. Reading invalid UTF-8 fails with SERDE_FAILED. */
 export const string: Serde<string> = {
   serialize: (value) => value,
-  deserialize: keepingNoBytes((value) => {
-    const text = decodeUtf8Strict(value);
-    if (text === undefined) throw new CodedError("SERDE_FAILED", "the bytes are not valid UTF-8");
-    return text;
-  }),
+  deserialize: Object.assign(strictText, { [FROM_TEXT]: (text: string) => text }),
 };
 
 /**
@@ -109,16 +114,18 @@ export function json<Output, Input = Output>(
 export function json<T = unknown>(schema?: StandardSchema<T>): Serde<T>;
 export function json<T>(schema?: StandardSchema<T>, options?: JsonOptions): Serde<T> {
   const roundTrip = roundTripOf(schema, options);
+  const fromText = (text: string): T => {
+    const parsed = parseJson(text);
+    // Without a validator the type is not checked.
+    return schema === undefined ? (parsed as T) : validated(schema, parsed);
+  };
+  const deserialize = (value: Uint8Array): T => fromText(strictText(withoutSchemaId(value)));
   return {
     serialize:
       schema === undefined
         ? (value) => jsonForm(value, "refused")
         : schemaWriter(schema, roundTrip),
-    deserialize: keepingNoBytes((value) => {
-      const parsed = parseJson(string.deserialize(withoutSchemaId(value)));
-      // Without a validator the type is not checked.
-      return schema === undefined ? (parsed as T) : validated(schema, parsed);
-    }),
+    deserialize: Object.assign(deserialize, { [FROM_TEXT]: fromText }),
   };
 }
 
