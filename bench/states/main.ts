@@ -1,6 +1,6 @@
 /**
  * Counting by key with the states of a transform, and loading them, beside Kafka Streams:
- * `npm run bench -- states`. It takes about three minutes, and needs Linux. Kafka Streams needs
+ * `npm run bench -- states`. It takes about six minutes, and needs Linux. Kafka Streams needs
  * Java 25 and Maven 3.10. bench/README.md has the method.
  *
  *   --sides LIST       stratalog, kafka-streams; by default both
@@ -8,8 +8,8 @@
  *   --keys 10000       of those events
  *   --states 1000000   that a new instance loads; 0 leaves the restarts out
  *   --runs 3           of each table, at most
- *   --minutes 3        no run begins that would end later; the first of each table always does
- *   --warm-seconds 25  the limit of a side's warm-up, which ends once its CPU time is steady
+ *   --minutes 9        no run begins that would end later; the first of each table always does
+ *   --warm-seconds 180 the limit of a side's warm-up, which ends once its CPU time is steady
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -35,7 +35,8 @@ import type { Side } from "../sides/side.ts";
 import { warmUpAll } from "../sides/warm-up.ts";
 import { countingSide, FEW_KEYS, restartingSide, type System } from "./workload.ts";
 
-const WARM_PERIOD_SECONDS = 3;
+/** Holds three runs or more, because the noise of a single one keeps a side from being steady. */
+const WARM_PERIOD_SECONDS = 12;
 /** The part of `--minutes` after which the counting gives way to the restarts. */
 const COUNTING_SHARE = 0.8;
 
@@ -45,8 +46,8 @@ const options = toolOptions({
   keys: 10_000,
   states: 1_000_000,
   runs: 3,
-  minutes: 3,
-  "warm-seconds": 25,
+  minutes: 9,
+  "warm-seconds": 180,
 });
 const { events, keys, states, runs, minutes } = options;
 const names = chosen(["stratalog", "kafka-streams"], options.sides?.split(","));
