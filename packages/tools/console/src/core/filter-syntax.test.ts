@@ -78,7 +78,7 @@ describe("the syntax of filters", () => {
     ["key:'a", "closing quote is missing in 'a"],
     [String.raw`"C:\dir"`, "backslash"],
     ["keyhex:0ff", "0ff is not hexadecimal"],
-    ["offset > x", "x is not a whole number"],
+    ["offset > x", "x is not an integer"],
     ["time > 12:00:00.000", "12:00:00.000 is not a time"],
     ["time > 2026-01-04 12", "2026-01-04 12 is not a time"],
     ["time > 2026-01-04 01:00 PM", "01:00 PM is not a time"],

@@ -126,7 +126,7 @@ function comparisonTerms(part: FilterPart, name: string, readTime: TimeReader): 
   if (operator === "~") return `${field} cannot be compared with ~. Use =, <, <=, > or >=.`;
   if (field === "time") return timeTerms({ ...term, operand: written.text }, readTime);
   if (!/^\d+$/.test(written.text) && !GROUPED_DIGITS.test(written.text))
-    return `${written.text} is not a whole number, which ${field} needs.`;
+    return `${written.text} is not an integer, which ${field} needs.`;
   return [{ ...term, operand: written.text.replaceAll(",", "") }];
 }
 
