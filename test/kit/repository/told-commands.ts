@@ -17,6 +17,7 @@ export interface ToldCommand {
  */
 export const OPERATIONS_PAGES = [
   "running",
+  "retention",
   "sizing",
   "changing",
   "upgrading",
