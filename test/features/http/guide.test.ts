@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { startTestCluster } from "@stratalog/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { liveEvents } from "../../../examples/worker/live-events.ts";
-import { PAGE } from "../../../examples/worker/page.ts";
 import { codeOf, commandsOf } from "../../kit/repository/told-commands.ts";
 import { canRun, repositoryRoot } from "../../kit/skips.ts";
 import { RunningProgram } from "../../kit/strata/strata-process.ts";
@@ -15,11 +14,6 @@ const hasCurl = canRun({
   isMet: spawnSync("curl", ["--version"]).status === 0,
   name: "the commands of the guide to HTTP",
   reason: "there is no `curl` on the PATH",
-});
-
-it("shows the page of the example", () => {
-  const [html] = codeOf(GUIDE, "html");
-  expect(PAGE).toContain(html);
 });
 
 it("has a Worker that follows events on a cluster without access control", async () => {

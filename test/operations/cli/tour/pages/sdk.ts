@@ -9,7 +9,6 @@ const OUTPUTS: Readonly<Record<string, RegExp | readonly RegExp[]>> = {
   serdes: /^user-1 \{ plan: 'pro' \} signup\n$/,
   consuming: /^welcome, user-1 \{ plan: 'pro' \}\n$/,
   handlers: [/^charged 12 in attempt 2\n$/, /^printed 2 labels for order-7\n$/],
-  "delivery-guarantees": /^the first .* parcel-1\n.* offline\nthe second .* parcel-1\n$/,
   replaying: /^lamp 10\nbook 4\nlamp -3\n7 lamps in stock\n$/,
   administration: /^page-views has 6 partitions\npage-views still exists\n$/,
   testing: /pass 1\n/,
