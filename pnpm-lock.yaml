@@ -1316,6 +1316,30 @@ importers:
         specifier: 1.10.8
         version: 1.10.8
 
+  packages/tools/cluster-file:
+    dependencies:
+      '@stratalog/access':
+        specifier: workspace:*
+        version: link:../../cores/access
+      '@stratalog/base':
+        specifier: workspace:*
+        version: link:../../formats/base
+      '@stratalog/client':
+        specifier: workspace:*
+        version: link:../../client
+      '@stratalog/metadata':
+        specifier: workspace:*
+        version: link:../../cores/metadata
+      '@stratalog/record-batch':
+        specifier: workspace:*
+        version: link:../../formats/record-batch
+      '@stratalog/services':
+        specifier: workspace:*
+        version: link:../../server/services
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
+
   packages/tools/console:
     dependencies:
       '@stratalog/access':

@@ -1,7 +1,6 @@
-import type { AccessMode } from "@stratalog/access";
+import { type AccessMode, RIGHT_FLAGS } from "@stratalog/access";
 import type { UserGrant } from "@stratalog/client";
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
-import { RIGHT_FLAGS } from "./core/right-flags.ts";
 import { addSubcommand, examples, withNewCredential } from "./access-subcommand.ts";
 import type { CliContext } from "../shared/cli-context.ts";
 import { destructive, dryRunOption, type FormatOptions } from "../shared/client-command.ts";

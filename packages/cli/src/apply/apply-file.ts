@@ -1,19 +1,23 @@
 import { resolve } from "node:path";
 import { CodedError, type ErrorCode, machineClock, machineTimers, sleep } from "@stratalog/base";
 import type { KeyIndexDescription, Stratalog } from "@stratalog/client";
+import {
+  type LoadedFile,
+  performStep,
+  planChanges,
+  type PlanStep,
+  type Problem,
+  refusalOf,
+  stepText,
+  subjectOf,
+} from "@stratalog/cluster-file";
 import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import { awaitKeyIndex } from "../stream/await-key-index.ts";
 import { turnsIndexOn } from "../stream/key-index-text.ts";
-import { planChanges } from "./core/plan.ts";
-import type { Problem } from "./core/problems.ts";
-import type { PlanStep } from "./core/plan-step.ts";
-import { stepText, subjectOf } from "./core/step-text.ts";
 import { inGroups } from "./in-groups.ts";
-import { type LoadedFile, refusalOf } from "./load-file.ts";
 import { missingPermissions } from "./missing-permissions.ts";
 import { comparePasswords, type PasswordLogIn, readPassword } from "./password-files.ts";
-import { performStep } from "./perform-step.ts";
 import { readState } from "./read-state.ts";
 
 const PAUSE_MS = 500;

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { CodedError } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { optionDeclarations } from "@stratalog/client/internal";
+import { optionsOf } from "@stratalog/cluster-file";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { exitCodeOf } from "../output/exit-codes.ts";
 import { createProgram } from "../program.ts";
-import { optionsOf } from "./core/read-fields.ts";
 
 const PASSWORD = "a long enough password";
 let cluster: TestCluster;

@@ -1,8 +1,6 @@
 import { GrantIndex, grantText } from "@stratalog/access";
 import type { Stratalog } from "@stratalog/client";
-import type { PlanStep } from "./core/plan-step.ts";
-import type { Problem } from "./core/problems.ts";
-import { subjectOf } from "./core/step-text.ts";
+import { type PlanStep, type Problem, subjectOf } from "@stratalog/cluster-file";
 
 /** Checks the user's permissions for the steps that no broker can check with a dry run yet. */
 export async function missingPermissions(

@@ -1,11 +1,9 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { CodedError } from "@stratalog/base";
+import type { AccessInCluster, Given, LoadedFile, PasswordMatch } from "@stratalog/cluster-file";
 import { readSecret } from "../shared/secret-input.ts";
-import type { AccessInCluster, PasswordMatch } from "./core/cluster-state.ts";
-import type { Given } from "./core/file-node.ts";
 import { inGroups } from "./in-groups.ts";
-import type { LoadedFile } from "./load-file.ts";
 
 /** Logs in to the cluster. Rejects with AUTHENTICATION_FAILED if the password is wrong. */
 export type PasswordLogIn = (user: string, password: string) => Promise<unknown>;

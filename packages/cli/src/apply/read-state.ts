@@ -1,15 +1,15 @@
 import { CodedError } from "@stratalog/base";
 import type { QueueSummary, Stratalog } from "@stratalog/client";
-import { erasureMsOf, queueRetention, wantsKeyIndex } from "@stratalog/metadata";
-import { unlessDenied } from "../access/unless-denied.ts";
-import type { ClusterFile } from "./core/cluster-file.ts";
 import {
-  type ClusterState,
   type AccessInCluster,
+  type ClusterFile,
+  type ClusterState,
+  ownSettings,
   type QueueInCluster,
   type TopicInCluster,
-  ownSettings,
-} from "./core/cluster-state.ts";
+} from "@stratalog/cluster-file";
+import { erasureMsOf, queueRetention, wantsKeyIndex } from "@stratalog/metadata";
+import { unlessDenied } from "../access/unless-denied.ts";
 import { inGroups } from "./in-groups.ts";
 
 /**

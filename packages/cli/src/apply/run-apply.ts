@@ -1,5 +1,12 @@
 import { silentLogger } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
+import {
+  type LoadedFile,
+  type PlanStep,
+  stepAsJson,
+  stepText,
+  subjectOf,
+} from "@stratalog/cluster-file";
 import type { CliContext } from "../shared/cli-context.ts";
 import {
   DRY_RUN_NOTE,
@@ -10,9 +17,6 @@ import {
 import { EXIT } from "../output/exit-codes.ts";
 import { formatCounted } from "../output/figures.ts";
 import { applyFile } from "./apply-file.ts";
-import type { PlanStep } from "./core/plan-step.ts";
-import { stepAsJson, stepText, subjectOf } from "./core/step-text.ts";
-import type { LoadedFile } from "./load-file.ts";
 import type { PasswordLogIn } from "./password-files.ts";
 
 /** A deployment runs the command together with the brokers, which take a while to form a cluster. */

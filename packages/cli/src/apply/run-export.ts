@@ -1,9 +1,8 @@
+import { exportedFile, writeYaml } from "@stratalog/cluster-file";
 import type { CliContext } from "../shared/cli-context.ts";
 import { type ConnectionOptions, useClient } from "../shared/client-command.ts";
 import { formatCounted } from "../output/figures.ts";
-import { exportedFile } from "./core/exported-file.ts";
 import { readState } from "./read-state.ts";
-import { writeYaml } from "./write-yaml.ts";
 
 const HEADING = "Written by `strata export`. Apply it with `strata apply FILE`.";
 const NO_PASSWORDS =

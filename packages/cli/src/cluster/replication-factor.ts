@@ -1,5 +1,5 @@
+import { changeInWords } from "@stratalog/base";
 import type { Admin } from "@stratalog/client";
-import { changeInWords } from "../safety/core/change-in-words.ts";
 import { formatCounted } from "../output/figures.ts";
 import type { Goal } from "./await-goal.ts";
 import type { ChangeCall, AcceptedChange } from "./run-change.ts";

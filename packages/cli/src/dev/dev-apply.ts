@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import type { LoadedFile } from "../apply/load-file.ts";
+import type { LoadedFile } from "@stratalog/cluster-file";
 import type { CliContext } from "../shared/cli-context.ts";
 import { EXIT } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";

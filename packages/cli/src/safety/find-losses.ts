@@ -1,10 +1,14 @@
 // What a command's change of settings would lose, by the rules that `apply` uses.
-import { CodedError, QUEUE_SETTINGS } from "@stratalog/base";
+import {
+  changeInWords,
+  CodedError,
+  firstHolderLoss,
+  QUEUE_SETTINGS,
+  queueLoss,
+} from "@stratalog/base";
 import type { NewQueue, Stratalog, TopicDescription } from "@stratalog/client";
 import { checkTopicSetting, queueRetention, topicLosses } from "@stratalog/metadata";
 import { unlessDenied } from "../access/unless-denied.ts";
-import { changeInWords } from "./core/change-in-words.ts";
-import { firstHolderLoss, queueLoss } from "./core/queue-loss.ts";
 
 type Config = TopicDescription["config"];
 

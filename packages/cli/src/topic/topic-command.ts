@@ -1,4 +1,9 @@
-import { machineClock, machineTimers } from "@stratalog/base";
+import {
+  briefRetentionWarning,
+  machineClock,
+  machineTimers,
+  retentionInWords,
+} from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import type { Command } from "commander";
 import { endingNotice, endsArchive, turnsArchiveOff } from "../archive/archive-text.ts";
@@ -24,7 +29,6 @@ import { addDescribeTopic, printConfig } from "./describe-topic-command.ts";
 import { addListTopics } from "./list-topics-command.ts";
 import { collect, collectSetting, partitionCount, replicaCount } from "../shared/option-parsers.ts";
 import { addRestoreTopic } from "../restore/restore-topic-command.ts";
-import { briefRetentionWarning, retentionInWords } from "../safety/core/change-in-words.ts";
 import { confirmLosses } from "../safety/confirm-losses.ts";
 
 /** Adds `strata topic`. */

@@ -14,6 +14,7 @@ export { NEEDS, type Operation } from "./core/needs.ts";
 export { Permissions, type PlannedOperation } from "./core/permissions.ts";
 export type { Quota, Rate } from "./core/quota.ts";
 export { RateBucket } from "./core/rate-bucket.ts";
+export { RIGHT_FLAGS } from "./core/right-flags.ts";
 export { expiringTokens } from "./core/token-expiry.ts";
 export * from "./core/user.ts";
 export * from "./core/verifier.ts";

@@ -36,6 +36,7 @@ export {
   unitAdvice,
   withoutUnit,
 } from "./amounts.ts";
+export { briefRetentionWarning, changeInWords, retentionInWords } from "./change-in-words.ts";
 export { formatBytes } from "./format-bytes.ts";
 export { groupBy } from "./group-by.ts";
 export * from "./group-lag.ts";
@@ -65,6 +66,7 @@ export { type LogFields, type Logger, silentLogger } from "./ports/logger.ts";
 export { type Random, randomUuid } from "./ports/random.ts";
 export type { Time } from "./ports/time.ts";
 export { afterPeriod, type SleepSignal, sleep, type Timer, type Timers } from "./ports/timers.ts";
+export { firstHolderLoss, queueLoss } from "./queue-loss.ts";
 export * from "./queue-settings.ts";
 export { type StateFormat, stateFormat } from "./state-format.ts";
 export { RefusalLog } from "./refusal-log.ts";

@@ -4,7 +4,7 @@ import { optionDeclarations } from "@stratalog/client/internal";
 import type { RecordHeader } from "@stratalog/record-batch";
 import { checkedTiming, checkScheduleName } from "@stratalog/services";
 import type { WantedSchedule } from "./cluster-file.ts";
-import { type FileNode, isBlank } from "./file-node.ts";
+import { type FileNode, isBlankNode } from "./file-node.ts";
 import type { Problems } from "./problems.ts";
 import {
   type MapFields,
@@ -67,7 +67,7 @@ function readHeaders(fields: MapFields, problems: Problems): readonly RecordHead
 }
 
 function readOwnHeaders(node: FileNode | undefined, problems: Problems): readonly RecordHeader[] {
-  if (node === undefined || isBlank(node)) return [];
+  if (node === undefined || isBlankNode(node)) return [];
   if (node.type === "scalar") {
     return problems.add(node.line, "headers must be a map, or a list of { key, value }") ?? [];
   }

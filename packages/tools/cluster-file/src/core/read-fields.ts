@@ -2,7 +2,7 @@
 import { type Measure, measureOf, nearestName, parseAmount, unitAdvice } from "@stratalog/base";
 import { optionDeclarations } from "@stratalog/client/internal";
 import type { NamedEntry } from "./cluster-file.ts";
-import { type FileNode, type Given, isBlank, isNull, shownNode } from "./file-node.ts";
+import { type FileNode, type Given, isBlankNode, isNull, shownNode } from "./file-node.ts";
 import type { Problems } from "./problems.ts";
 
 export type SdkOptions = typeof optionDeclarations.schedule;
@@ -68,7 +68,7 @@ function adviceFor(key: string, { keys, advice, mistakes = {} }: Form): string {
 /** The items of a list. A key with nothing after it has none. */
 export function readList(fields: MapFields, key: string, problems: Problems): readonly FileNode[] {
   const field = fields.get(key);
-  if (field === undefined || isBlank(field.value)) return [];
+  if (field === undefined || isBlankNode(field.value)) return [];
   if (field.value.type === "list") return field.value.items;
   problems.add(field.line, `${key} must be a list: start each entry with "- "`);
   return [];
@@ -166,11 +166,11 @@ function valueOf(
   for (const [part, { isRequired }] of Object.entries(parts.rules)) {
     if (isRequired === true && !fields.has(part)) problems.add(node.line, `${name} needs ${part}`);
   }
-  return valuesOf(readOptions(fields, parts, problems));
+  return withoutLines(readOptions(fields, parts, problems));
 }
 
 /** Options without their lines, as the SDK takes them. */
-export function valuesOf(options: Iterable<readonly [string, Given<unknown>]>): object {
+export function withoutLines(options: Iterable<readonly [string, Given<unknown>]>): object {
   return Object.fromEntries([...options].map(([name, { value }]) => [name, value]));
 }
 

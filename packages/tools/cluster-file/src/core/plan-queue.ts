@@ -1,11 +1,15 @@
-import { QUEUE_SETTINGS, type QueueSetting } from "@stratalog/base";
+import {
+  changeInWords,
+  firstHolderLoss,
+  QUEUE_SETTINGS,
+  queueLoss,
+  type QueueSetting,
+} from "@stratalog/base";
 import { checkQueueName, isCompacted, isProtected, queueRetention } from "@stratalog/metadata";
 import { type QueueInCluster, ownSettings } from "./cluster-state.ts";
-import { valuesOf } from "./read-fields.ts";
+import { withoutLines } from "./read-fields.ts";
 import type { Loss, Planning, PlanStep } from "./plan-step.ts";
 import { finalOption, hasQueueLimit, type QueueGoal, type TopicGoal } from "./topic-goal.ts";
-import { changeInWords } from "../../safety/core/change-in-words.ts";
-import { firstHolderLoss, queueLoss } from "../../safety/core/queue-loss.ts";
 
 /** The step that creates a queue or changes its settings, if it needs one. */
 export function planQueue(
@@ -61,7 +65,12 @@ function creation(queue: QueueGoal, topic: TopicGoal, planning: Planning): PlanS
       ],
       call: {
         type: "createQueue",
-        queue: { name, topic: on, ...valuesOf(given), ...(startsAtZero && { from: "earliest" }) },
+        queue: {
+          name,
+          topic: on,
+          ...withoutLines(given),
+          ...(startsAtZero && { from: "earliest" }),
+        },
       },
     },
   ];
@@ -94,7 +103,7 @@ function change(
   });
   // Unchanged settings are sent too: a broker would move an absent maxBackoffMs with backoffMs.
   const alterable = given.filter(({ setting }) => setting.kind !== "key");
-  const settings = valuesOf(alterable.map((each) => [each.setting.option, each]));
+  const settings = withoutLines(alterable.map((each) => [each.setting.option, each]));
   return [
     {
       phase: "queue settings",

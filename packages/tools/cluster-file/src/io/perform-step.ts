@@ -1,10 +1,10 @@
 import { present } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
-import type { PlanStep } from "./core/plan-step.ts";
+import type { PlanStep } from "../core/plan-step.ts";
 
 /** How a step's call is made. */
 export interface StepOptions {
-  readonly signal: AbortSignal;
+  readonly signal?: AbortSignal;
   readonly dryRun: boolean;
   /** The password of the user that the step creates or gives a new one. */
   readonly password?: string | undefined;

@@ -1,4 +1,4 @@
-import { checkZeroRetention } from "@stratalog/base";
+import { briefRetentionWarning, changeInWords, checkZeroRetention } from "@stratalog/base";
 import {
   erasureMsOf,
   isCompacted,
@@ -9,7 +9,6 @@ import {
   topicLosses,
   wantsKeyIndex,
 } from "@stratalog/metadata";
-import { briefRetentionWarning, changeInWords } from "../../safety/core/change-in-words.ts";
 import type { WantedSetting } from "./cluster-file.ts";
 import { type TopicInCluster, ownSettings } from "./cluster-state.ts";
 import type { Difference, Planning, PlanStep } from "./plan-step.ts";

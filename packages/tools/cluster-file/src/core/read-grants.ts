@@ -1,5 +1,4 @@
-import { checkGrant, type Grant, RESOURCES, RIGHTS } from "@stratalog/access";
-import { RIGHT_FLAGS } from "../../access/core/right-flags.ts";
+import { checkGrant, type Grant, RESOURCES, RIGHT_FLAGS, RIGHTS } from "@stratalog/access";
 import { type FileNode, type Given, shownNode } from "./file-node.ts";
 import type { Problems } from "./problems.ts";
 import { type MapFields, type Form, readFields, readList, readText } from "./read-fields.ts";

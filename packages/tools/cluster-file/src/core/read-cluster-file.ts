@@ -1,5 +1,5 @@
 import type { ClusterFile } from "./cluster-file.ts";
-import { type FileNode, isBlank } from "./file-node.ts";
+import { type FileNode, isBlankNode } from "./file-node.ts";
 import type { Problems } from "./problems.ts";
 import { type Form, readFields, readList, readText } from "./read-fields.ts";
 import { readQueues } from "./read-queues.ts";
@@ -22,7 +22,7 @@ export function isFileKey(key: string): boolean {
 
 /** Checks all that needs no cluster. The result is complete only if no problem was added. */
 export function readClusterFile(root: FileNode, nowMs: number, problems: Problems): ClusterFile {
-  const fields = (isBlank(root) ? undefined : readFields(root, FILE, problems)) ?? new Map();
+  const fields = (isBlankNode(root) ? undefined : readFields(root, FILE, problems)) ?? new Map();
   return {
     profile: readText(fields, "profile", problems),
     topics: readTopics(readList(fields, "topics", problems), problems),

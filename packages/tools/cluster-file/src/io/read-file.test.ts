@@ -2,9 +2,9 @@ import { encodeUtf8 } from "@stratalog/base";
 import fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Alias, parse } from "yaml";
-import { Problems } from "./core/problems.ts";
-import { readClusterFile } from "./core/read-cluster-file.ts";
-import { scheduleOptions } from "./core/schedule-options.ts";
+import { Problems } from "../core/problems.ts";
+import { readClusterFile } from "../core/read-cluster-file.ts";
+import { scheduleOptions } from "../core/schedule-options.ts";
 import { parseYaml } from "./parse-yaml.ts";
 import { writeYaml } from "./write-yaml.ts";
 

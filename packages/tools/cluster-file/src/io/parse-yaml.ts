@@ -17,9 +17,9 @@ import {
   type YAMLError,
   type YAMLMap,
 } from "yaml";
-import type { FileNode, Given } from "./core/file-node.ts";
-import type { Problems } from "./core/problems.ts";
-import { isFileKey } from "./core/read-cluster-file.ts";
+import type { FileNode, Given } from "../core/file-node.ts";
+import type { Problems } from "../core/problems.ts";
+import { isFileKey } from "../core/read-cluster-file.ts";
 
 /** Aliases can contain themselves, or multiply a short file's values. */
 const DEPTH_MAX = 50;

@@ -13,7 +13,7 @@ import {
   readList,
   readOptions,
   readText,
-  valuesOf,
+  withoutLines,
 } from "./read-fields.ts";
 import { readSchedules } from "./read-schedules.ts";
 import { readTopicOptions } from "./read-topics.ts";
@@ -64,7 +64,7 @@ function readOwnOptions(fields: MapFields, line: number, problems: Problems): Gi
   const own = fieldsWhere(fields, (key) => key !== "topic" && !(key in TOPIC_OPTIONS.rules));
   const options = readOptions(own, OPTIONS, problems, isRemovable);
   const retryLine = options.get("retry")?.line ?? line;
-  const flat = problems.attempt(retryLine, () => withRetrySettings(valuesOf(options))) ?? {};
+  const flat = problems.attempt(retryLine, () => withRetrySettings(withoutLines(options))) ?? {};
   return new Map(
     Object.entries<unknown>({ ...flat })
       .filter(([name, value]) => name !== "retry" && value !== undefined)

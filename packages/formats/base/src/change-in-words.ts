@@ -1,4 +1,4 @@
-import { settingInWords } from "@stratalog/base";
+import { settingInWords } from "./amounts.ts";
 
 /** A change with its values spelled out, so that a wrong unit shows: "... from 7 days to 30 ms". */
 export function changeInWords(name: string, before: unknown, after: unknown): string {

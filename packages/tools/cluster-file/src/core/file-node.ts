@@ -28,7 +28,7 @@ export interface Given<Value> {
 }
 
 /** Whether a key has nothing after its colon. That may be a slip, so it does not mean `null`. */
-export function isBlank(node: FileNode): boolean {
+export function isBlankNode(node: FileNode): boolean {
   return node.type === "scalar" && node.value === null && node.text === "";
 }
 
@@ -40,7 +40,7 @@ export function isNull(node: FileNode): boolean {
 /** A node as messages show it. */
 export function shownNode(node: FileNode): string {
   if (node.type !== "scalar") return `a ${node.type}`;
-  if (isBlank(node)) return "empty";
+  if (isBlankNode(node)) return "empty";
   const text = node.text.slice(0, 50);
   return typeof node.value === "string" ? JSON.stringify(text) : text;
 }

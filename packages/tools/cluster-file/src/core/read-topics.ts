@@ -8,7 +8,7 @@ import {
   PARTITIONS_PER_TOPIC_MAX,
 } from "@stratalog/metadata";
 import type { TopicOptions, WantedSetting, WantedTopic } from "./cluster-file.ts";
-import { type FileNode, type Given, isBlank, isNull, shownNode } from "./file-node.ts";
+import { type FileNode, type Given, isBlankNode, isNull, shownNode } from "./file-node.ts";
 import type { Problems } from "./problems.ts";
 import {
   type MapFields,
@@ -102,7 +102,7 @@ function readConfig(
   problems: Problems,
 ): Map<string, WantedSetting> {
   const settings = new Map<string, WantedSetting>();
-  if (field === undefined || isBlank(field.value)) return settings;
+  if (field === undefined || isBlankNode(field.value)) return settings;
   if (field.value.type !== "map") {
     problems.add(field.line, "config must be a map, such as { retention.ms: 7d }");
     return settings;
@@ -119,7 +119,7 @@ function readConfig(
 
 /** A number stays as it was written, because some settings take all 64 bits. */
 function settingText(node: FileNode): string | undefined {
-  if (node.type === "scalar") return isBlank(node) ? undefined : node.text;
+  if (node.type === "scalar") return isBlankNode(node) ? undefined : node.text;
   if (node.type === "map") return undefined;
   const items = node.items.map(settingText);
   return items.includes(undefined) ? undefined : items.join(",");

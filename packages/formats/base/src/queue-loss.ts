@@ -1,4 +1,4 @@
-import type { QueueSetting } from "@stratalog/base";
+import type { QueueSetting } from "./queue-settings.ts";
 
 /** How much a value keeps. A change that lowers this number causes the loss. */
 const LOSS_RULES: Partial<
