@@ -19,6 +19,7 @@ export interface PostgresPool<Sql extends PostgresConnection = PostgresConnectio
 }
 
 const TABLE_NAME = /^(?:(?:[a-z_]\w*|"[^"]+")\.)?(?:[a-z_]\w*|"[^"]+")$/i;
+const USE_PG = "pass a Pool of the pg package";
 const watchedPools = new WeakSet<object>();
 
 /**
@@ -31,14 +32,7 @@ export function postgresOffsets<Sql extends PostgresConnection>(
   options: { readonly table?: string | undefined } = {},
 ): OffsetStore<Sql> {
   const { table = "stratalog_offsets", ...others } = options;
-  // A single `Client` of `pg` has `connect` and `on` too.
-  if (
-    typeof pool?.connect !== "function" ||
-    typeof pool.on !== "function" ||
-    "escapeLiteral" in pool
-  ) {
-    throw invalid("pass a Pool of the pg package");
-  }
+  checkPool(pool);
   if (Object.keys(others).length > 0) throw invalid("its only option is { table }");
   if (typeof table !== "string" || !TABLE_NAME.test(table))
     throw invalid('table must be a name such as "app.offsets"');
@@ -51,6 +45,7 @@ export function postgresOffsets<Sql extends PostgresConnection>(
     if (keys.some(({ group }) => group !== keys[0]?.group))
       throw invalid("advanceAll takes keys of one group");
     const sql = await pool.connect();
+    checkConnection(sql);
     await inTransaction(sql, limits, async () => {
       const isInUse = limits.groupHasOffsets === true || (hadTable && limits.hasStarted === true);
       if (!isInUse) await createIfMissing(sql, table);
@@ -65,6 +60,28 @@ export function postgresOffsets<Sql extends PostgresConnection>(
     advance: (key, work, limits) =>
       advanceAll([key], async (sql, [stored], id) => [await work(sql as Sql, stored, id)], limits),
   };
+}
+
+function checkPool(pool: object): void {
+  const lacks = missingMethods(pool, ["connect", "on"]);
+  if (lacks !== undefined) throw invalid(`the pool has no ${lacks}; ${USE_PG}`);
+  // A single `Client` of `pg` has `connect` and `on` too.
+  if ("escapeLiteral" in pool) throw invalid(`this is a single Client; ${USE_PG}`);
+}
+
+/** Without this check, a projection would retry the TypeError of a missing method for ever. */
+function checkConnection(sql: PostgresConnection): void {
+  const lacks = missingMethods(sql, ["query", "release", "on", "off"]);
+  if (lacks === undefined) return;
+  // A pool whose connection stays borrowed could not be closed.
+  if (typeof sql?.release === "function") sql.release();
+  throw invalid(`the pool's connections have no ${lacks}; ${USE_PG}`);
+}
+
+/** The methods that a value lacks, as in "connect() and no on()". */
+function missingMethods(value: unknown, names: readonly string[]): string | undefined {
+  const missing = names.filter((name) => typeof Reflect.get(Object(value), name) !== "function");
+  return missing.length === 0 ? undefined : missing.map((name) => `${name}()`).join(" and no ");
 }
 
 function invalid(problem: string): CodedError {
