@@ -8,12 +8,27 @@ const database = await PGlite.create();
 const pool = testPool(database);
 afterAll(() => pool.end().then(() => database.close()));
 
+const apply = `${import.meta.dirname}/stratalog.yaml`;
+
+test("a sale counts in its customer's city", async () => {
+  let time = Date.now();
+  await using cluster = await startTestCluster({ apply });
+  await using log = cluster.connect({ now: () => ++time });
+  await pool.query(TABLES);
+  await using _projection = await projectSales(log, pool);
+
+  const send = (topic: string, value: object) => log.producer().send({ topic, key: "ann", value });
+  await send("customers", { type: "moved", customer: "ann", city: "Oslo" });
+  const written = await send("orders", { type: "ordered", customer: "ann", cents: 5 });
+
+  await log.admin().waitForGroup("sales", { to: written });
+  expect((await pool.query("SELECT * FROM sales")).rows).toEqual([{ city: "Oslo", cents: 5 }]);
+});
+
 test("the live run and two rebuilds give the same table", async () => {
   let time = Date.now();
-  await using cluster = await startTestCluster();
+  await using cluster = await startTestCluster({ apply });
   await using log = cluster.connect({ now: () => ++time });
-  for (const name of ["customers", "orders"])
-    await log.admin().createTopic({ name, partitions: 6 });
   const send = (topic: string, key: string, event: object) =>
     log.producer().send({ topic, key, value: { customer: "ann", ...event } });
   const sales = ["Bern", "Oslo", "Rome"].map((city, cents) => ({ city, cents }));

@@ -31,6 +31,11 @@ export interface TestClusterOptions {
    * cluster's clock and access control, and needs a client listener without TLS. Default: false.
    */
   readonly http?: boolean;
+  /**
+   * The path of a cluster file, as for `strata apply`. The cluster starts with its topics, queues
+   * and schedules, with at most one replica for each broker. Its users and quotas are left out.
+   */
+  readonly apply?: string;
   /** Additional broker settings by name, such as `{ "num.partitions": 4 }`. */
   readonly settings?: Readonly<Record<string, string | number>>;
 }
@@ -48,6 +53,7 @@ const RULES: Readonly<Record<keyof TestClusterOptions, Rule>> = {
   startAt: { allowed: "a time", accepts: () => true },
   archive: { allowed: "the path of a directory", accepts: (value) => typeof value === "string" },
   http: oneOf(true, false),
+  apply: { allowed: "the path of a cluster file", accepts: (value) => typeof value === "string" },
   settings: { allowed: "an object", accepts: (value) => typeof value === "object" },
 };
 const EDITS_MAX = 2;

@@ -38,6 +38,7 @@ const TEST_SETTINGS: Readonly<Record<string, string | number>> = {
 const LISTENERS = ["client", "kafka", "http"] as const;
 /** Another program may take a port between the search and the start. */
 const START_ATTEMPTS = 3;
+const APPLY_TIMEOUT_MS = 60_000;
 
 /** Announces each broker before it starts, so that a test runner can collect its log. */
 const brokerStarts = channel("stratalog:test-cluster:broker-start");
@@ -279,7 +280,8 @@ async function stop({ broker, run }: RunningBroker): Promise<void> {
 
 /**
  * Starts a cluster in the current process, and resolves when it is ready. One in-memory broker
- * starts in a few tenths of a second. Rejects with INVALID_CONFIG if a setting is invalid.
+ * starts in a few tenths of a second. Rejects with INVALID_CONFIG if a setting or the cluster
+ * file is invalid.
  *
  * @example
  * ```ts
@@ -311,6 +313,7 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
 async function startOnce(options: TestClusterOptions): Promise<TestCluster> {
   const { brokers: count = 1, storage = "memory", clock = "real", archive, http } = options;
   const startMs = startTimeOf(options);
+  const fill = await fillerOf(options.apply, count, startMs);
   const settings = { ...(await archiveSettingsOf(archive)), ...options.settings };
   const directory =
     storage === "memory" ? "/data" : await mkdtemp(join(tmpdir(), "stratalog-test-"));
@@ -319,11 +322,28 @@ async function startOnce(options: TestClusterOptions): Promise<TestCluster> {
   try {
     if (http === true) refuseClientTls(flags);
     await cluster.startAll();
+    await fill?.(cluster);
   } catch (error) {
     await cluster.stop();
     throw error;
   }
   return cluster;
+}
+
+/** Only clusters with a file load the code that reads it. */
+async function fillerOf(
+  path: string | undefined,
+  brokerCount: number,
+  nowMs = machineTime.clock.wallMs(),
+): Promise<((cluster: TestCluster) => Promise<void>) | undefined> {
+  if (path === undefined || path === null) return undefined;
+  const { planClusterFile } = await import("./cluster-file-plan.ts");
+  const apply = await planClusterFile(path, { brokerCount, nowMs });
+  return async (cluster) => {
+    // With a timeout of its own, a client waits for a queue that its broker has not heard of yet.
+    await using client = cluster.connect({ requestTimeoutMs: APPLY_TIMEOUT_MS });
+    await apply(client);
+  };
 }
 
 /** The settings do not say which CA a client should trust. */

@@ -1,0 +1,3 @@
+topics:
+  - { name: customers, partitions: 6 }
+  - { name: orders, partitions: 6 }
