@@ -115,8 +115,10 @@ function createTree(context: CliContext, firstWord: string): Command {
     .configureHelp({ optionDescription: plainDescription })
     .configureOutput({ outputError: (text, write) => write(withoutValue(text)) })
     .hook("preAction", (_root, command) => {
-      if (command.options.some(({ long }) => long === "--profile"))
-        command.setOptionValue("mayChange", mayChangeCluster(command));
+      if (!command.options.some(({ long }) => long === "--profile")) return;
+      command.setOptionValue("mayChange", mayChangeCluster(command));
+      if (command.getOptionValueSource("brokers") === "env")
+        command.setOptionValue("hasBrokersVariable", true);
     })
     .exitOverride();
   for (const [heading, commands] of Object.entries(COMMAND_GROUPS)) {

@@ -1,5 +1,6 @@
 import type { ConnectionOptions } from "../shared/client-command.ts";
 import { clusterAddresses } from "../shared/cluster-address.ts";
+import { refuseOtherVariable } from "../shared/cluster-choice.ts";
 import type { Output } from "../output/output.ts";
 import { profileNamed, profilePath, readProfiles } from "../shared/profile-file.ts";
 import { type LoadedFile, refusalOf } from "./load-file.ts";
@@ -34,7 +35,9 @@ export async function withIntendedProfile<Options extends ConnectionOptions>(
   if (intended === undefined && profile === undefined) return options;
   if (intended !== undefined) {
     const addresses = await clusterAddresses(intended.brokers);
-    if ((await clusterAddresses(chosen)).some((each) => addresses.includes(each))) return options;
+    const selected = await clusterAddresses(chosen);
+    if (selected.some((each) => addresses.includes(each))) return options;
+    if (options.hasBrokersVariable === true) refuseOtherVariable(selected, name, addresses);
     if (brokers === undefined) {
       throw refusal(`but ${profile} is selected: pass --profile ${name}, or change this line`);
     }

@@ -192,6 +192,21 @@ it("a profile of 0.10.0 with `confirm` works, and keeps that field for that rele
   expect(JSON.parse(await readFile(path, "utf8")).profiles.old).toEqual(old);
 });
 
+it("refuses a named profile while STRATALOG_BROKERS leads to another cluster", async () => {
+  vi.stubEnv("STRATALOG_BROKERS", production.addresses.join());
+  onTestFinished(() => void vi.stubEnv("STRATALOG_BROKERS", undefined));
+  const refused = { state: "failed", stderr: expect.stringContaining("unset the variable") };
+  expect(await run("topic delete kept --yes --profile staging")).toMatchObject(refused);
+  expect(await run("topic list --profile staging")).toMatchObject(refused);
+  expect(await apply("profile: staging\ntopics: [{ name: stray }]")).toMatchObject(refused);
+  const flag = `--brokers ${production.addresses[1]}`;
+  for (const flags of ["", " --profile production", ` --profile staging ${flag}`]) {
+    const { stdout } = await run(`topic list${flags}`);
+    expect(stdout).toContain("kept");
+    expect(stdout).not.toContain("stray");
+  }
+});
+
 describe("apply", () => {
   it("goes to the file's profile, and never to another by default", async () => {
     const topics = "\ntopics: [{ name: trial, partitions: 1 }]";

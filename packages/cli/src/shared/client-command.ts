@@ -4,7 +4,7 @@ import { type AuthOptions, withAuthOptions } from "./auth-options.ts";
 import type { CliContext } from "./cli-context.ts";
 import { clientWarnings } from "../output/client-warnings.ts";
 import { clusterAddresses } from "./cluster-address.ts";
-import { refuseAmbiguousCluster } from "./cluster-choice.ts";
+import { refuseAmbiguousCluster, refuseOtherVariable } from "./cluster-choice.ts";
 import { duration } from "./option-parsers.ts";
 import type { RegistryOptions } from "./schema-options.ts";
 import { CLUSTER_GROUP, followTls, type TlsOptions, withTlsOptions } from "./tls-options.ts";
@@ -24,6 +24,8 @@ export interface ConnectionOptions extends TlsOptions, AuthOptions, RegistryOpti
   readonly notice?: ClusterNotice;
   /** Whether the command may change the cluster. The program sets it before every action. */
   readonly mayChange?: boolean;
+  /** Whether `brokers` comes from STRATALOG_BROKERS. The program sets this too. */
+  readonly hasBrokersVariable?: boolean;
   /** Replaces the credentials of the flags, the variables and the profile. */
   readonly auth?: ConnectOptions["auth"];
   /** Replaces `clientWarnings`. */
@@ -94,6 +96,8 @@ export async function selectedCluster(options: ConnectionOptions): Promise<{
 }> {
   const profile = await profileFor(options);
   const brokers = await clusterAddresses(options.brokers ?? profile.brokers);
+  if (options.hasBrokersVariable === true && profile.profile !== undefined)
+    refuseOtherVariable(brokers, profile.profile, await clusterAddresses(profile.brokers));
   const isByDefault = options.profile === undefined;
   if (options.mayChange === true && isByDefault && profile.profile !== undefined)
     await refuseAmbiguousCluster(profile.profile, brokers);

@@ -1,5 +1,5 @@
-// A developer who has started `strata dev` expects commands to go there, but a default profile comes
-// first. So a command that changes something must not choose between the two by itself.
+// Where the user may mean either of two clusters, a command must not choose by itself. For example, a
+// developer who has started `strata dev` expects commands to go there, but a default profile comes first.
 import { CodedError } from "@stratalog/base";
 import type { Command } from "commander";
 import { LOOPBACK } from "../dev-cluster/dev-directory.ts";
@@ -46,11 +46,32 @@ export async function refuseAmbiguousCluster(
 ): Promise<void> {
   const dev = await devClusterAddresses();
   if (dev === undefined) return;
-  if (brokers.every((address) => dev.includes(address.replace(/^localhost:/, `${LOOPBACK}:`))))
-    return;
+  if (brokers.every((address) => dev.includes(numeric(address)))) return;
   throw new CodedError(
     "INVALID_REQUEST",
     `the default profile is ${profile}, but "strata dev" runs in this directory, so nothing was ` +
       `changed; pass --profile ${profile} for the first, or --brokers ${dev[0]} for the second`,
   );
+}
+
+/**
+ * Throws INVALID_REQUEST if STRATALOG_BROKERS has none of the addresses of a profile that was named.
+ * A forgotten variable would send the command, and the profile's credentials, to another cluster.
+ */
+export function refuseOtherVariable(
+  variable: readonly string[],
+  profile: string,
+  brokers: readonly string[],
+): void {
+  if (variable.some((address) => brokers.map(numeric).includes(numeric(address)))) return;
+  throw new CodedError(
+    "INVALID_REQUEST",
+    `the profile ${profile} is at ${brokers.join(",")}, but STRATALOG_BROKERS is ` +
+      `${variable.join(",")}, so nothing was sent; unset the variable, or pass --brokers to use ` +
+      "the profile at other addresses",
+  );
+}
+
+function numeric(address: string): string {
+  return address.replace(/^localhost:/, `${LOOPBACK}:`);
 }
