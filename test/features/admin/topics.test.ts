@@ -110,8 +110,8 @@ describe("a topic", () => {
     expect(left * 1_000).toBeGreaterThan(140_000);
     expect(left * 1_000).toBeLessThan(150_000 + 2 * 65_536);
     const late = await consumeOne();
-    expect(late.code).toBe(0);
-    expect(late.stderr).toMatch(/offset 1 of bounded.0 .* reading continues at its first record/);
+    expect(late).toMatchObject({ code: 1, stdout: "" });
+    expect(late.stderr).toMatch(/from offset 1 were deleted .* group reset-offsets late/);
     await cluster.broker(1).kill();
     await cluster.broker(1).start();
     expect(Number(await earliest())).toBe(first);

@@ -14,9 +14,9 @@ Examples:
   strata consume orders --from @-15m
   strata consume orders --group billing --from start      join a group and commit offsets
 
-An offset outside a partition's range is moved to the nearest end. With --group, --from must be
-start or end, and applies only to partitions without a committed offset. Each record is committed
-after it is printed.
+Without --group, an offset outside a partition's range is moved to the nearest end. With --group,
+--from must be start or end, and applies only to partitions without a committed offset. Each record
+is committed after it is printed, and the command fails at records that were deleted unread.
 
 Records in an open transaction, and all records after them, appear once the transaction ends. If
 that takes a while, the command tells you which transaction it is waiting for.`;

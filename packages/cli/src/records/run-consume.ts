@@ -90,8 +90,7 @@ function waitText(topic: string, start: ReadPosition): string {
 }
 
 function inGroup(group: string, topic: string, start: ReadPosition): ConsumerOptions {
-  const autoOffsetReset = start.kind === "earliest" ? "earliest" : "latest";
-  return { group, topics: [topic], autoOffsetReset };
+  return { group, topics: [topic], from: start.kind === "earliest" ? "earliest" : "latest" };
 }
 
 /** Options of a consumer without a group that reads every partition from `start`. */
