@@ -54,6 +54,48 @@ function strata(line: string, input = "") {
   });
 }
 
+describe("a redrive for all readers", () => {
+  /** Makes dead letters of all records of a topic that `fails` selects, and sends them back. */
+  async function redriven(topic: string, fails: (content: unknown) => boolean) {
+    const consumer = log.consumer({ group: topic, topics: [topic] });
+    const handler = (record) => {
+      if (fails(record.json())) throw new Error("failed");
+    };
+    const run = consumer.run({ handler, deadLetter: true, retry: { attempts: 1 } });
+    await log.admin().waitForGroup(topic, { topic, to: "end" });
+    await consumer.close();
+    await run;
+    return await strata(`dlq redrive ${topic}.dlq --all-readers`);
+  }
+
+  it.each([
+    ["mark-letter", null, "would delete its entity's newer events"],
+    ["erased-letter", "old", "would undo its entity's deletion or erasure"],
+  ])("refuses an outdated letter in %s", async (topic, failing, reason) => {
+    await erasedAndReused(topic);
+    const { code, stderr } = await redriven(topic, (content) => content === failing);
+    expect([code, stderr]).toEqual([1, expect.stringContaining(reason)]);
+    expect(await contentOf(topic)).toEqual(HISTORY);
+  });
+
+  it("sends a current event, and the deletion of an entity that has stayed deleted", async () => {
+    await erasedAndReused("current-letters");
+    const stream = log.stream({ topic: "current-letters" });
+    await stream.delete("ann");
+    await stream.append("bob", ["kept"]);
+    const { code } = await redriven("current-letters", (one) => one === null || one === "kept");
+    expect(code).toBe(0);
+    expect(await contentOf("current-letters")).toEqual([
+      ...HISTORY,
+      null,
+      "kept",
+      null,
+      null,
+      "kept",
+    ]);
+  });
+});
+
 describe("the SDK", () => {
   const REFUSED = "copy of an erasure mark";
 

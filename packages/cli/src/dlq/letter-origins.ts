@@ -10,6 +10,7 @@ import { isCompacted } from "@stratalog/metadata";
 import { permissionsOf } from "../access/permissions-of.ts";
 import { unlessDenied } from "../access/unless-denied.ts";
 import { turnsIndexOn } from "../stream/key-index-text.ts";
+import { type EntityLetter, refuseOutdatedLetters } from "./outdated-letters.ts";
 
 const GROUPS = { concurrency: 16 };
 const LIST_TIMEOUT_MS = 10_000;
@@ -49,15 +50,20 @@ export class LetterOrigins {
 
   /** Looks up the origins of records, and rejects if one of them must not be sent back. */
   async check(records: readonly LetterRecord[]): Promise<void> {
-    const { isForAllReaders, skipsIndexed } = this.#options;
-    for (const { headers, key } of records) {
+    const { isForAllReaders, skipsIndexed, signal } = this.#options;
+    const ofEntities: EntityLetter[] = [];
+    for (const { headers, key, value } of records) {
       const letter = readDeadLetter(headers);
       if (letter === undefined) continue;
       if (skipsIndexed && (await this.#hasKeyIndex(letter.topic))) continue;
       if (!isForAllReaders) await this.#readers.demandOnlyReader(letter);
       else await this.#noteRepeats(letter.topic);
-      if (key !== null) await this.#confirmReplacing(letter.topic);
+      if (key === null) continue;
+      await this.#confirmReplacing(letter.topic);
+      if (await this.#hasKeyIndex(letter.topic))
+        ofEntities.push({ topic: letter.topic, offset: letter.offset, key, value });
     }
+    await refuseOutdatedLetters(this.#client, ofEntities, signal);
   }
 
   /** Whether the letters of a topic that was checked are left out. */

@@ -14,6 +14,9 @@ import {
 import { LetterOrigins, type OriginOptions } from "./letter-origins.ts";
 import { letterRecordOf, redriveClusterOf } from "./redrive-cluster.ts";
 
+/** A dry run checks this many letters at a time, because a check may read their topic. */
+const CHECKED_TOGETHER = 200;
+
 /** The result of a redrive or of a dry run. */
 export interface RedriveResult {
   /** Number of records sent back, by their original topic. */
@@ -74,12 +77,17 @@ class RedriveRun implements RedriveResult {
   /** Counts what `send` would send, and warns if the user may not send it. */
   async count(state: DeadLetterTopic): Promise<void> {
     const { topic, max, signal } = this.#options;
+    const chunk: LetterRecord[] = [];
+    const countChunk = async (): Promise<void> => {
+      await this.#check(chunk);
+      for (const record of chunk.splice(0)) this.#tally(record);
+    };
     for await (const consumed of readLetters(this.#client, state, { signal })) {
-      const record = letterRecordOf(consumed);
-      await this.#check([record]);
-      this.#tally(record);
-      if (this.#doneCount >= max) break;
+      chunk.push(letterRecordOf(consumed));
+      if (this.#doneCount + chunk.length >= max) break;
+      if (chunk.length >= CHECKED_TOGETHER) await countChunk();
     }
+    await countChunk();
     if (this.#doneCount === 0) return;
     const writes = [...this.counts.keys()].map((name) => ({ operation: "produce", name }) as const);
     const commit = { operation: "commitOffsets", name: redriveGroupOf(topic) } as const;
