@@ -1,8 +1,12 @@
 import { decodeUtf8 } from "@stratalog/base";
 
-/** The type text/html says too little, because Express and PHP give it to a plain "ok". */
-const WEB_PAGE = /^\s*<(?:!doctype html|html)/i;
-const WEB_PAGE_START_BYTES = 256;
+/**
+ * A comment, an XML declaration or a script's warning may precede a page, and one that only redirects
+ * may be a single tag. The type text/html says too little, because Express and PHP give it to "ok".
+ */
+const WEB_PAGE =
+  /^\s*(?=<)(?:[^]*?<(?:!doctype\s+html|html)|<(?:head|body|meta|script|form|title))[\s>]/i;
+const WEB_PAGE_START_BYTES = 16 * 1024;
 
 interface SuccessResponse {
   readonly status: number;
