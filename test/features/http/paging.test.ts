@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { readAll } from "../../kit/clusters/enforced-cluster.ts";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { GatewayProcess } from "../../kit/http/gateway-process.ts";
+import { eventually } from "../../kit/waits/eventually.ts";
 import { compressedSegments } from "../../kit/observers/segment-files.ts";
 
 const COUNT = 20_000;
@@ -118,6 +119,19 @@ describe("the next page", () => {
     expect(valuesOf(await pageOf("varied", `${place}&to=${end}`))).toEqual([2]);
     const { records } = await pageOf("varied", `${place}&format=text`);
     expect(records.map(({ text }) => text)).toEqual(["2", "3", "4"]);
+  });
+
+  it("lacks the records whose erasure was confirmed since", async () => {
+    const topic = "erased";
+    await log.admin().createTopic({ name: topic, keyIndex: true, erasure: { withinMs: 1_000 } });
+    await send(topic, [0, 1, 2, 3, 4]);
+    const { cursor } = await pageOf(topic, "max=2");
+    const receipt = await log.stream({ topic }).delete("1", { erase: true });
+    await eventually(
+      "the erasure",
+      async () => (await log.admin().describeErasure(receipt)).isErased,
+    );
+    expect(valuesOf(await pageOf(topic, `cursor=${cursor}&max=2`))).toEqual([2, 4]);
   });
 
   it("is refused if its records were deleted since", async () => {

@@ -68,6 +68,11 @@ export class Replay<Key = Uint8Array, Value = Uint8Array, Null extends null = nu
     return this.#reader.cursor;
   }
 
+  /** @internal Whether the topic had erasure when the replay started. */
+  get hasErasure(): boolean {
+    return this.#reader.hasErasure;
+  }
+
   /**
    * Fixes where the replay starts, and returns its cursor. Iterating does this too. Call it first
    * to get a cursor, or to learn that `from` is unusable, without waiting for a record.

@@ -90,6 +90,10 @@ export class TopicReader<Key, Value> {
     return formatCursor(this.#topic, this.#positions, this.times);
   }
 
+  get hasErasure(): boolean {
+    return this.#topic?.hasErasure === true;
+  }
+
   get positions(): CursorOffsets {
     return this.#positions;
   }

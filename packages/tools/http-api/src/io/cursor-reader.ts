@@ -163,7 +163,8 @@ export class CursorReader {
 
   async #readOrKeep(stored: OpenReplay, take: RecordTaker): Promise<boolean> {
     const isAtEnd = await this.#readOpen(stored, take);
-    if (isAtEnd || stored.isClosed) stored.close();
+    // A kept record could be erased, and that confirmed, before the next request asks for it.
+    if (isAtEnd || stored.isClosed || stored.replay.hasErasure) stored.close();
     else this.#call.client.keptReplays.keep(this.#place, stored, BEHIND_BYTES);
     return isAtEnd;
   }
