@@ -137,7 +137,10 @@ describe("strata", () => {
   it("copies exact bytes by --json, and encodes what was edited", async () => {
     const lines = (await strata("replay orders --json")).stdout.split("\n");
     await produce("copy", "--json", lines);
-    await produce("blind-copy", `--json --brokers ${cluster.addresses.join()}`, lines);
+    const blind = `--json --brokers ${cluster.addresses.join()}`;
+    expect((await produce("unsure-copy", blind, lines)).stderr).toContain("may have been edited");
+    expect(await valuesOf("unsure-copy")).toEqual([]);
+    await produce("blind-copy", `${blind} --no-schema-registry`, lines);
     const stored = await valuesOf("orders");
     expect([await valuesOf("copy"), await valuesOf("blind-copy")]).toEqual([stored, stored]);
     const written = '{"value":{"schemaId":4,"json":[12345678901234567890]}}';

@@ -30,15 +30,12 @@ export interface InputEntry {
 /** Prints a warning unless one of its kind was printed before. */
 export type WarnOnce = (kind: string, text: () => string) => void;
 
-/** An input may have another unknown field in each line. */
-const KINDS_MAX = 20;
-
 /** A `WarnOnce` that prints by `note`. */
 export function warningOnce(note: (text: string) => void): WarnOnce {
   const kinds = new Set<string>();
   return (kind, text) => {
-    if (kinds.has(kind) || kinds.size > KINDS_MAX) return;
+    if (kinds.has(kind)) return;
     kinds.add(kind);
-    note(kinds.size > KINDS_MAX ? "further warnings about the input are not shown" : text());
+    note(text());
   };
 }

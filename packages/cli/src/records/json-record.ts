@@ -58,15 +58,15 @@ const LINE = shape.object({
 });
 
 /**
- * Parses a line that `--json` of consume, replay or export printed. Its offset is ignored, and any
- * other field that is not read gets a warning. Errors: INVALID_REQUEST with the line's number.
+ * Parses a line that `--json` of consume, replay or export printed. Its offset is ignored, and an
+ * unknown field is refused. Errors: INVALID_REQUEST with the line's number.
  */
 export function parseJsonRecord(line: Uint8Array, number: number, warn: WarnOnce): InputRecord {
   const json = parseJsonLine(line, number);
-  warnOfUnread(json, "the field", FIELDS, { number, warn });
+  refuseUnknown(json, "the field", FIELDS, number);
   const listed = fieldOf(json, "headers");
   for (const header of Array.isArray(listed) ? listed : []) {
-    warnOfUnread(header, "a header with the field", HEADER_FIELDS, { number, warn });
+    refuseUnknown(header, "a header with the field", HEADER_FIELDS, number);
   }
   const { key, value, headers = [], timestamp } = readRecord(json, number);
   // A line with an offset is the copy of a stored record, which may have any timestamp.
@@ -88,7 +88,7 @@ export function parseJsonRecord(line: Uint8Array, number: number, warn: WarnOnce
     value: value ?? null,
     headers: headers.map((each) => ({ key: each.key, value: each.value ?? null })),
     timestamp,
-    origin: originOf(json, number, warn),
+    origin: originOf(json, number),
     lineWithJson:
       hasJson(fieldOf(json, "key")) || hasJson(fieldOf(json, "value"))
         ? decodeUtf8(line)
@@ -101,13 +101,9 @@ function hasJson(part: unknown): boolean {
 }
 
 function readRecord(json: unknown, number: number): ReturnType<typeof LINE.read> {
-  if (isObject(json) && !Object.hasOwn(json, "value")) {
-    // The record would be a tombstone and delete its key.
-    const unknown = Object.keys(json).filter((name) => !FIELDS.includes(name));
-    const other = unknown.find((name) => meantBy(name, FIELDS) === "value");
-    const hint = other === undefined ? "null deletes its key" : `rename "${other}"`;
-    throw badLine(number, `has no field "value"; ${hint}`);
-  }
+  // The record would be a tombstone and delete its key.
+  if (isObject(json) && !Object.hasOwn(json, "value"))
+    throw badLine(number, 'has no field "value"; null deletes its key');
   try {
     return LINE.read(json, "");
   } catch (error) {
@@ -117,41 +113,23 @@ function readRecord(json: unknown, number: number): ReturnType<typeof LINE.read>
   }
 }
 
-function originOf(json: unknown, number: number, warn: WarnOnce): InputRecord["origin"] {
+function originOf(json: unknown, number: number): InputRecord["origin"] {
   const partition = fieldOf(json, "partition");
   if (partition === undefined || partition === null) return undefined;
   if (typeof partition === "number" && Number.isSafeInteger(partition) && partition >= 0) {
     const topic = fieldOf(json, "topic");
     return { topic: typeof topic === "string" ? topic : undefined, partition };
   }
-  warn(
-    "partition",
-    () =>
-      `line ${number} has a "partition" that is not a non-negative integer, so it is placed ` +
-      "by its key",
-  );
-  return undefined;
+  throw badLine(number, 'has a "partition" that is not a non-negative integer');
 }
 
-function warnOfUnread(
-  json: unknown,
-  what: string,
-  known: readonly string[],
-  { number, warn }: { readonly number: number; readonly warn: WarnOnce },
-): void {
-  if (!isObject(json)) return;
-  for (const name of Object.keys(json)) {
-    if (known.includes(name)) continue;
-    warn(`${what} ${name}`, () => {
-      const meant = meantBy(name, known);
-      const hint = meant === undefined ? "" : `; did you mean "${meant}"?`;
-      return `line ${number} has ${what} ${JSON.stringify(name)}, which is not stored${hint}`;
-    });
-  }
-}
-
-function meantBy(name: string, known: readonly string[]): string | undefined {
-  return OTHER_NAMES.get(name) ?? nearestName(name, known);
+/** A record with a misspelled field would be stored without its key, its time or its headers. */
+function refuseUnknown(json: unknown, what: string, known: readonly string[], line: number): void {
+  const name = isObject(json) ? Object.keys(json).find((one) => !known.includes(one)) : undefined;
+  if (name === undefined) return;
+  const meant = OTHER_NAMES.get(name) ?? nearestName(name, known);
+  const hint = meant === undefined ? "remove it" : `did you mean "${meant}"?`;
+  throw badLine(line, `has ${what} ${JSON.stringify(name)}, which cannot be stored; ${hint}`);
 }
 
 function isObject(json: unknown): json is object {

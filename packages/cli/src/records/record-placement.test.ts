@@ -1,3 +1,4 @@
+import { partitionOfKey } from "@stratalog/client";
 import { expect, it } from "vitest";
 import { RecordPlacement, type PlacementOptions } from "./record-placement.ts";
 
@@ -6,12 +7,13 @@ async function place(
   partitions: readonly number[],
   options: PlacementOptions = {},
   oldCount?: number,
+  { isKeyBound = false, highestInFile = undefined as number | undefined } = {},
 ) {
   const notes: string[] = [];
   const placement = new RecordPlacement("new", options, {
-    partitionCount: async () => 3,
+    target: async () => ({ partitionCount: 3, isKeyBound }),
     otherPartitionCount: async () => oldCount,
-    highestInInput: async () => undefined,
+    highestInInput: async () => highestInFile,
     note: (text) => notes.push(text),
   });
   const chosen: (number | undefined)[] = [];
@@ -34,6 +36,19 @@ it("warns when the input may come from a smaller topic", async () => {
     chosen: [0, 1],
     notes: [expect.stringContaining("--repartition")],
   });
+});
+
+it("refuses to guess where compaction or deduplication needs a key in one partition", async () => {
+  const bound = { isKeyBound: true };
+  const own = partitionOfKey(Buffer.from("k"), 3);
+  const other = (own + 1) % 3;
+  await expect(place([own, other], {}, undefined, bound)).rejects.toThrow(
+    /^line 2 .*--repartition .*--keep-partitions/,
+  );
+  const kept = { chosen: [other], notes: [] };
+  expect(await place([other], { keepPartitions: true }, undefined, bound)).toEqual(kept);
+  expect(await place([other], {}, 3, bound)).toEqual(kept);
+  expect(await place([other], {}, undefined, { ...bound, highestInFile: 2 })).toEqual(kept);
 });
 
 it("says once that records of missing partitions move", async () => {

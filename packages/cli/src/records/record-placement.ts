@@ -10,9 +10,16 @@ export interface PlacementOptions {
   readonly repartition?: boolean;
 }
 
+/** The topic that gets the records. */
+interface PlacementTarget {
+  readonly partitionCount: number;
+  /** Whether compaction or deduplication needs all records of a key in one partition. */
+  readonly isKeyBound: boolean;
+}
+
 /** What a placement asks and tells. */
 export interface PlacementPorts {
-  partitionCount(): Promise<number>;
+  target(): Promise<PlacementTarget>;
   /** Undefined when the cluster shows no such topic. */
   otherPartitionCount(topic: string): Promise<number | undefined>;
   /** The highest partition that the input names; undefined when it can be read only once. */
@@ -35,6 +42,7 @@ export class RecordPlacement {
   /** By the name of the topic that records come from. */
   readonly #layouts = new Map<string | undefined, Layout>();
   #partitionCount = 0;
+  #isKeyBound = false;
   #highestInInput: Promise<number | undefined> | undefined;
   /** Of the records from an unknown layout: their highest partition, and those not at their key's. */
   #highestSeen = -1;
@@ -74,6 +82,7 @@ export class RecordPlacement {
     }
     if (partition >= count) return undefined;
     if (layout === "unknown" && key !== null && partitionOfKey(key, count) !== partition) {
+      if (this.#isKeyBound) throw badLine(line, this.#offKeyText(partition));
       this.#offKeyCount++;
     }
     return partition;
@@ -94,8 +103,20 @@ export class RecordPlacement {
     return `${this.#topic} has ${formatCounted(this.#partitionCount, "partition")}`;
   }
 
+  #offKeyText(partition: number): string {
+    return (
+      `names partition ${partition}, but the SDK sends its key to another one of ${this.#topic}, ` +
+      "where compaction and deduplication would not find this record. Pass --repartition to place " +
+      "records by their keys, or --keep-partitions if their producers choose partitions in another way"
+    );
+  }
+
   async #compare(source: string | undefined): Promise<void> {
-    this.#partitionCount ||= await this.#ports.partitionCount();
+    if (this.#partitionCount === 0) {
+      const target = await this.#ports.target();
+      this.#partitionCount = target.partitionCount;
+      this.#isKeyBound = target.isKeyBound;
+    }
     const layout = this.#options.keepPartitions === true ? "same" : await this.#layoutOf(source);
     this.#layouts.set(source, layout);
   }
@@ -113,6 +134,7 @@ export class RecordPlacement {
       if (count !== undefined) return moves(`${source} has ${count}`);
     }
     const highest = (await (this.#highestInInput ??= this.#ports.highestInInput())) ?? -1;
+    if (highest + 1 === this.#partitionCount) return "same";
     return highest < this.#partitionCount
       ? "unknown"
       : moves(`the input goes up to partition ${highest}`);

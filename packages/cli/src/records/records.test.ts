@@ -178,18 +178,6 @@ describe("parseJsonRecord", () => {
     );
   });
 
-  it("names each field that it does not store, once", () => {
-    const line = '{"Key":"k","value":"v","ts":1,"trace":2,"headers":[{"key":"h","Value":"x"}]}';
-    expect(warningsOf([line, line])).toEqual([
-      'line 1 has the field "Key", which is not stored; did you mean "key"?',
-      'line 1 has the field "ts", which is not stored; did you mean "timestamp"?',
-      'line 1 has the field "trace", which is not stored',
-      'line 1 has a header with the field "Value", which is not stored; did you mean "value"?',
-    ]);
-    const many = Array.from({ length: 100 }, (_, index) => `{"value":"","field-${index}":1}`);
-    expect(warningsOf(many)).toHaveLength(21);
-  });
-
   it("reads base64 in either alphabet, and broken into lines", () => {
     const { value } = parseJsonRecord(bytes('{"value":{"base64":"YQ-_\\nYQ+/"}}'), 1, quiet);
     expect(value).toEqual(Buffer.from("YQ+/YQ+/", "base64"));
@@ -201,11 +189,10 @@ describe("parseJsonRecord", () => {
     expect(warningsOf([`{"offset":"1",${line}`])).toEqual([]);
   });
 
-  it("warns of an unlikely timestamp and of a partition that is none", () => {
+  it("warns of an unlikely timestamp", () => {
     const printed = '{"topic":"t","partition":0,"offset":"1","timestamp":1767225600000,"value":""}';
-    expect(warningsOf([printed, '{"value":"","timestamp":20260131,"partition":"2"}'])).toEqual([
+    expect(warningsOf([printed, '{"value":"","timestamp":20260131}'])).toEqual([
       expect.stringMatching(/^line 2: the timestamp 20260131 is read as milliseconds.* 1970/),
-      expect.stringContaining('line 2 has a "partition" that is not a non-negative integer'),
     ]);
   });
 
@@ -214,8 +201,12 @@ describe("parseJsonRecord", () => {
     ["[]", "is a list"],
     ['{"key":5,"value":""}', '.key: expected a string, null, or {"base64": "..."}'],
     ['{"key":"k"}', 'has no field "value"; null deletes its key'],
-    ['{"key":"k","amount":1}', 'has no field "value"; null deletes its key'],
-    ['{"key":"k","payload":"v","headers":["h","x"]}', 'has no field "value"; rename "payload"'],
+    ['{"key":"k","payload":"v"}', 'did you mean "value"?'],
+    ['{"Key":"k","value":"v"}', 'the field "Key", which cannot be stored; did you mean "key"?'],
+    ['{"value":"v","ts":1}', 'did you mean "timestamp"?'],
+    ['{"value":"v","trace":2}', 'the field "trace", which cannot be stored; remove it'],
+    ['{"value":"v","headers":[{"key":"h","Value":"x"}]}', 'a header with the field "Value"'],
+    ['{"value":"v","partition":"2"}', 'a "partition" that is not a non-negative integer'],
     ['{"value":{"base64":"QUJDR"}}', ".value: expected a string"],
     ['{"value":{"amount":5}}', ".value: expected a string"],
     ['{"value":{"base64":"a b"}}', ".value: expected a string"],

@@ -1,6 +1,7 @@
 import { stat } from "node:fs/promises";
 import { CodedError, encodeUtf8, machineClock } from "@stratalog/base";
 import type { ProducerRecord, Stratalog } from "@stratalog/client";
+import { isCompacted } from "@stratalog/metadata";
 import { isErasureRecord } from "@stratalog/record-batch";
 import { useClient } from "../shared/client-command.ts";
 import type { CliContext } from "../shared/cli-context.ts";
@@ -110,8 +111,12 @@ class ProduceRun {
     this.#order = new LoadOrder((text) => output.note(`strata: ${text}`));
     this.#copyChecks = new CopyChecks(client, context);
     this.#placement = new RecordPlacement(topic, options, {
-      partitionCount: async () =>
-        (await client.admin().describeTopic(topic, { signal })).partitions.length,
+      target: async () => {
+        const { partitions, config } = await client.admin().describeTopic(topic, { signal });
+        const settings = Object.fromEntries(config.map(({ name, value }) => [name, value]));
+        const isKeyBound = isCompacted(settings) || Number(settings["message.id.window.ms"]) > 0;
+        return { partitionCount: partitions.length, isKeyBound };
+      },
       // A list needs no right on the other topic; it leaves out what the user may not see.
       otherPartitionCount: async (name) =>
         (await client.admin().listTopics({ prefix: name, signal })).find(
@@ -182,7 +187,7 @@ class ProduceRun {
     const { options, context } = this.#request;
     const { output, signal } = context;
     const addFields = this.#addSharedFields();
-    const encode = await inputEncoding(options, output);
+    const encode = await inputEncoding(options);
     const totalBytes = options.file === undefined ? undefined : await sizeOf(options.file);
     let readBytes = 0;
     for await (const entries of readInput(options, context)) {

@@ -48,7 +48,8 @@ export function withEncodingOptions(command: Command): Command {
     ).argParser(schemaQuery),
     new Option(`--${part}-message <name>`, "the Protobuf message to use (default: the first)"),
   ]);
-  return withGroup(withRegistryOptions(command), options).hook("preAction", () => {
+  const raw = new Option("--no-schema-registry", 'store the "base64" of decoded records as it is');
+  return withGroup(withRegistryOptions(command), [raw, ...options]).hook("preAction", () => {
     const given = command.opts<SchemaOptions>();
     for (const part of ["key", "value"] as const) {
       if (given[`${part}Message`] !== undefined && given[`${part}Schema`] === undefined) {

@@ -1,7 +1,6 @@
 import { CodedError } from "@stratalog/base";
-import type { Output } from "../../output/output.ts";
 import { badLine } from "../bad-line.ts";
-import { type InputRecord, warningOnce } from "../input-record.ts";
+import type { InputRecord } from "../input-record.ts";
 import { openRegistry } from "../../shared/open-registry.ts";
 import type { ProduceCommandOptions } from "../produce-options.ts";
 import type { SchemaEncoding } from "./schema-encoding.ts";
@@ -13,14 +12,11 @@ export type InputEncoding = (
 ) => InputRecord | Promise<InputRecord>;
 
 /** The encoding of a command's input. The encoders are loaded for the first record that needs them. */
-export async function inputEncoding(
-  options: ProduceCommandOptions,
-  output: Output,
-): Promise<InputEncoding> {
+export async function inputEncoding(options: ProduceCommandOptions): Promise<InputEncoding> {
   const registry = await openRegistry(options);
   const hasFlags = (options.keySchema ?? options.valueSchema) !== undefined;
   if (registry === undefined) {
-    if (!hasFlags) return withoutRegistry(output);
+    if (!hasFlags) return withoutRegistry(options.schemaRegistry === false);
     throw new CodedError(
       "INVALID_REQUEST",
       "--key-schema and --value-schema need --schema-registry",
@@ -38,9 +34,8 @@ export async function inputEncoding(
       : record;
 }
 
-/** Decoded records can still be copied, by the bytes beside their JSON. */
-function withoutRegistry(output: Output): InputEncoding {
-  const warn = warningOnce((text) => output.note(`strata: ${text}`));
+/** Only a registry can tell whether a line's JSON was edited, so that its bytes are outdated. */
+function withoutRegistry(takesBytes: boolean): InputEncoding {
   return (record, line) => {
     if (record.lineWithJson === undefined) return record;
     const printed: Readonly<Record<string, unknown>> = JSON.parse(record.lineWithJson);
@@ -49,7 +44,11 @@ function withoutRegistry(output: Output): InputEncoding {
         throw badLine(line, `has its ${part} as "json", which needs --schema-registry`);
       }
     }
-    warn("json", () => `line ${line}: without --schema-registry "base64" is stored, not "json"`);
-    return record;
+    if (takesBytes) return record;
+    throw badLine(
+      line,
+      'has "json", which may have been edited: pass --schema-registry to store it, or ' +
+        '--no-schema-registry to store the original bytes from "base64"',
+    );
   };
 }
