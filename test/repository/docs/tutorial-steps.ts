@@ -32,8 +32,10 @@ function linesOf(text: string): readonly string[] {
 }
 
 async function runStep(commands: string, shown: string, project: string): Promise<void> {
-  const program = inTerminal(commands, project);
   if (UNTIL_CTRL_C.test(commands)) {
+    // The command tsx kills a program that does not confirm a signal within 60 ms, so on a busy
+    // machine the consumer would stay in its group.
+    const program = inTerminal(commands.replace("npx tsx", "node --import tsx"), project);
     try {
       await expect.poll(() => linesOf(program.stdout)).toEqual(linesOf(shown));
     } finally {
@@ -41,7 +43,7 @@ async function runStep(commands: string, shown: string, project: string): Promis
     }
     return;
   }
-  const { code, stdout, stderr } = await program.finished;
+  const { code, stdout, stderr } = await inTerminal(commands, project).finished;
   expect({ commands, code, stdout, stderr }).toMatchObject({ code: 0 });
   expect(linesOf(stdout)).toEqual(expect.arrayContaining([...linesOf(shown)]));
 }
