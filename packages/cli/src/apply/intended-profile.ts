@@ -1,9 +1,9 @@
+import { type LoadedFile, refusalOf } from "@stratalog/cluster-file";
 import type { ConnectionOptions } from "../shared/client-command.ts";
 import { clusterAddresses } from "../shared/cluster-address.ts";
 import { refuseOtherVariable } from "../shared/cluster-choice.ts";
 import type { Output } from "../output/output.ts";
 import { profileNamed, profilePath, readProfiles } from "../shared/profile-file.ts";
-import { type LoadedFile, refusalOf } from "./load-file.ts";
 
 /**
  * The options with the file's `profile` in place of the default one. Errors: INVALID_CONFIG if that

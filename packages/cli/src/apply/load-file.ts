@@ -2,8 +2,6 @@ import { addAbortSignal } from "node:stream";
 import { type LoadedFile, loadClusterFile, loadClusterInput } from "@stratalog/cluster-file";
 import type { CliContext } from "../shared/cli-context.ts";
 
-export { type LoadedFile, refusalOf } from "@stratalog/cluster-file";
-
 /** Reads and checks a cluster file. The path `-` is standard input. */
 export function loadFile(path: string, { output, signal }: CliContext): Promise<LoadedFile> {
   if (path !== "-") return loadClusterFile(path);
