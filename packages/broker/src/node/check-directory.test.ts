@@ -19,6 +19,13 @@ const CONFIGS = {
   usual: {},
   store: { "index.keys": "true" },
   brief: { "index.keys": "true", "retention.ms": "5" },
+  table: { "index.keys": "true", "cleanup.policy": "compact" },
+  guarded: {
+    "index.keys": "true",
+    "deletion.protection": "true",
+    "retention.ms": "60000",
+    "retention.bytes": "-1",
+  },
 };
 const IMAGE = [
   { type: "cluster-formed", clusterId: uuid(9), voters: [1] },
@@ -50,12 +57,13 @@ it("names the topics with a retention in an old directory, while its broker runs
   const data = metadataFormat.encodeSnapshot(IMAGE);
   const snapshots = new StateSnapshotStore(directory.keyValue, STORED_METADATA_PREFIX);
   await snapshots.save({ index: 4, term: 0, data });
-  expect((await check()).at(-1)).toBe("these topics have a retention: brief, own");
-  expect((await check("retention.ms=60000")).at(-2)).toMatch(/: brief, own, usual$/);
+  expect((await check()).at(-1)).toBe("these topics have a retention: brief, guarded, own");
+  expect((await check("retention.ms=60000")).at(-3)).toMatch(/: brief, guarded, own, usual$/);
   await directory.raiseFeatureLevel(BASE_LEVEL);
   expect(await check()).toEqual([]);
   expect(await check("retention.ms=60000", "retention.bytes=9")).toEqual([
     expect.stringContaining("retention.ms, and will grow: store. "),
+    expect.stringContaining("retention.ms as their own, and still lose old events: guarded. "),
     expect.stringContaining("retention.bytes, and will grow: brief, store. "),
   ]);
   await directory.raiseFeatureLevel(BASE_LEVEL + 1);

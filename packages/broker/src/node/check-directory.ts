@@ -2,7 +2,13 @@ import { BASE_LEVEL, type KeyValueStore, messageOf } from "@stratalog/base";
 import { CONTROLLER_PREFIX, loadImage, STORED_METADATA_PREFIX } from "@stratalog/controller";
 import { BrokerDirectory } from "@stratalog/data-directory";
 import { NodeFileSystem } from "@stratalog/log-store";
-import { BUILD_FEATURE_LEVELS, type MetadataImage, wantsKeyIndex } from "@stratalog/metadata";
+import {
+  BUILD_FEATURE_LEVELS,
+  hasCleanupPolicy,
+  isProtected,
+  type MetadataImage,
+  wantsKeyIndex,
+} from "@stratalog/metadata";
 import { StateSnapshotStore } from "@stratalog/state-machine";
 import { readAdministrator } from "../access/read-administrator.ts";
 import { StartCheck } from "../access/start-check.ts";
@@ -82,23 +88,48 @@ function retentionText(image: MetadataImage, { topicDefaults }: BrokerConfig): s
   return `these topics have a retention: ${names.join(", ")}`;
 }
 
-/** Names the topics with a key index to which earlier releases applied the broker's retention. */
+/**
+ * Names the topics with a key index to which earlier releases applied the broker's retention.
+ * A protected one has stored that retention as its own, so it goes on losing events.
+ */
 function eventStoreTexts(image: MetadataImage, { topicDefaults }: BrokerConfig): readonly string[] {
   const defaults = [
     ["retention.ms", topicDefaults.retentionMs],
     ["retention.bytes", topicDefaults.retentionBytes],
   ] as const;
+  const stores = [...image.topics.values()].filter(
+    ({ config }) => wantsKeyIndex(config) && hasCleanupPolicy(config, "delete"),
+  );
   return defaults.flatMap(([setting, value]) => {
-    const names = [...image.topics.values()]
-      .filter(({ config }) => wantsKeyIndex(config) && config[setting] === undefined)
-      .map(({ name }) => name);
-    if (value < 0 || names.length === 0) return [];
-    return (
-      `these event stores no longer inherit the broker's ${setting}, and will grow: ` +
-      `${names.toSorted().join(", ")}. If their events should expire, run ` +
-      `\`strata topic alter TOPIC --set ${setting}=${value} --yes\``
+    if (value < 0) return [];
+    const growing = stores.filter(({ config }) => config[setting] === undefined);
+    const losing = stores.filter(
+      ({ config }) => isProtected(config) && config[setting] === String(value),
     );
+    const texts: string[] = [];
+    if (growing.length > 0) {
+      texts.push(
+        `these event stores no longer inherit the broker's ${setting}, and will grow: ` +
+          `${namesOf(growing)}. If their events should expire, run ` +
+          `\`strata topic alter TOPIC --set ${setting}=${value} --yes\``,
+      );
+    }
+    if (losing.length > 0) {
+      texts.push(
+        `these protected event stores have the broker's ${setting} as their own, and still lose ` +
+          `old events: ${namesOf(losing)}. To keep them, run ` +
+          `\`strata topic alter TOPIC --set ${setting}=-1\``,
+      );
+    }
+    return texts;
   });
+}
+
+function namesOf(topics: readonly { readonly name: string }[]): string {
+  return topics
+    .map(({ name }) => name)
+    .toSorted()
+    .join(", ");
 }
 
 /** At the first level only voters have the metadata, in the controller's snapshot. */
