@@ -63,6 +63,7 @@ describe("an unknown name", () => {
     [SEND, { abortSignal: signal }, 'write "signal"'],
     [SEND, { timeoutMs: 1 }, "AbortSignal.timeout"],
     [SEND, { expected_offset: 0 }, "put it into the record"],
+    [SEND, { attempt: 1, signal }, "pass { signal } instead of a handler's context"],
     [SEND, { limit: 1 }, "it takes signal"],
     [SEND, { constructor: 1 }, "it takes signal"],
     [SEND, Object.create({ colour: "red" }), "it takes signal"],

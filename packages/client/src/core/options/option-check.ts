@@ -86,8 +86,11 @@ export function checkUnknownName(set: OptionSet, options: object, name: string):
   // The methods of a class that was compiled for ES5 are enumerable.
   if (typeof value === "function" && !Object.hasOwn(options, name)) return;
   const known = Object.keys(set.rules);
-  const advice =
-    adviceForName(name, known, set.mistakes) ?? `it takes ${known.join(", ") || "no options"}`;
+  // The nearest option to a context's `attempt` is `attempts`, which means something else.
+  const isContext = name === "attempt" && "signal" in options && known.includes("signal");
+  const advice = isContext
+    ? "pass { signal } instead of a handler's context"
+    : (adviceForName(name, known, set.mistakes) ?? `it takes ${known.join(", ") || "no options"}`);
   const shownName = JSON.stringify(name.slice(0, SHOWN_LENGTH_MAX));
   throw refusal(set, `there is no option ${shownName}: ${advice}`);
 }
