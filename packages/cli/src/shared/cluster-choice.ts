@@ -55,7 +55,7 @@ export async function refuseAmbiguousCluster(
 }
 
 /**
- * Throws INVALID_REQUEST if STRATALOG_BROKERS has none of the addresses of a profile that was named.
+ * Throws INVALID_REQUEST if STRATALOG_BROKERS has none of the addresses of the named profile.
  * A forgotten variable would send the command, and the profile's credentials, to another cluster.
  */
 export function refuseOtherVariable(
