@@ -64,7 +64,8 @@ export interface CommitOffsets {
 /**
  * Resolves the topics' names to ids, checks who may commit, and records the offsets. Offsets of a
  * deleted topic are skipped while the member still has to give up its partitions: refusing them
- * would also refuse the offsets of all other topics.
+ * would also refuse the offsets of all other topics. In a transaction they are refused, because its
+ * results would be stored a second time once the topic is restored.
  *
  * A member may commit offsets of partitions that it has owned without interruption since the epoch
  * in the request. So a commit that is in flight during a rebalance is valid for partitions that the
@@ -90,7 +91,11 @@ export function handleCommitOffsets(
     const isOwned = isNamed || owns(group, command, topic, partition);
     if (!isOwned) {
       mayBeDeleted ??= deletedPartitionMatcher(group, command);
-      if (mayBeDeleted(topic, partition)) continue;
+      if (mayBeDeleted(topic, partition)) {
+        if (transaction === undefined) continue;
+        const message = `topic ${one.topic} was deleted, so this member has lost its partitions`;
+        return refuse("FENCED_MEMBER_EPOCH", message);
+      }
     }
     if (topic === undefined || partition >= topic.partitionCount) {
       const message = `there is no partition ${partition} of topic ${one.topic}`;
