@@ -3,6 +3,8 @@ import type { PartitionQueue } from "./core/partition-queue.ts";
 import type { ProducerIdentity } from "./core/produce-batch.ts";
 import type { Cluster } from "../connection/cluster.ts";
 
+const NAMES_MAX = 10_000;
+
 /**
  * Requests producer ids. Partition queues of the same kind share one id. A queue that has to
  * restart its sequence numbers gets an id of its own.
@@ -12,6 +14,8 @@ export class IdentitySource {
   failure: CodedError | undefined;
   readonly #cluster: Cluster;
   readonly #shared = new Map<string, Promise<ProducerIdentity>>();
+  /** By topic id, the name under which this producer first wrote to a topic. */
+  readonly #names = new Map<string, string>();
   readonly #awaiting = new Set<PartitionQueue>();
 
   constructor(cluster: Cluster) {
@@ -38,6 +42,22 @@ export class IdentitySource {
         onEnd(CodedError.from(error));
       },
     );
+  }
+
+  /**
+   * Notes which topic a queue writes to. One that was restored under another name still has the
+   * sequence numbers of the old name's queue, and would take this queue's batches for repeats.
+   */
+  onTopic(queue: PartitionQueue, topicId: string): void {
+    const name = this.#names.get(topicId);
+    if (name === undefined) {
+      const [oldest] = this.#names.keys();
+      if (oldest !== undefined && this.#names.size >= NAMES_MAX) this.#names.delete(oldest);
+      this.#names.set(topicId, queue.topic);
+    } else if (name !== queue.topic) {
+      this.renew();
+      queue.sequencer.retireIdentity();
+    }
   }
 
   /** Makes new queues take ids that no earlier queue has used. */

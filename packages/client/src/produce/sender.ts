@@ -200,6 +200,11 @@ export class Sender implements ScheduledSender {
       if (!queue.isDirty) this.#busy.delete(queue);
       return;
     }
+    const known = this.#cluster.cache.topic(queue.topic);
+    // The broker itself refuses a number that an earlier transaction has used.
+    if (known !== undefined && sequencer.follow(known.topicId) && gate === undefined) {
+      this.identities.onTopic(queue, known.topicId);
+    }
     if (sequencer.needsIdentity) {
       this.#requestIdentity(queue);
       return;
@@ -217,8 +222,6 @@ export class Sender implements ScheduledSender {
       this.#alarms.wakeAfter(queue, stream.throttledUntilMs - nowMs);
       return;
     }
-    const known = this.#cluster.cache.topic(queue.topic);
-    if (known !== undefined) sequencer.follow(known.topicId);
     while (!stream.isCongested) {
       const batch = sequencer.nextToSend(nowMs);
       if (batch === undefined) return;

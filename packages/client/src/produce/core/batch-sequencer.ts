@@ -144,11 +144,17 @@ export class BatchSequencer {
     return sequence;
   }
 
-  /** Sets the topic's id. A topic that was recreated has no state of this producer. */
-  follow(topicId: string): void {
-    if (topicId === this.#topicId) return;
+  /** Sets the topic's id, and says whether it is new. A recreated topic has no state of this producer. */
+  follow(topicId: string): boolean {
+    if (topicId === this.#topicId) return false;
     this.#topicId = topicId;
     this.#knownUntilMs = Number.NEGATIVE_INFINITY;
+    return true;
+  }
+
+  /** Sends no further batch with the present identity, unless that batch may be stored already. */
+  retireIdentity(): void {
+    if (this.#identity !== undefined) this.#reset = "new-identity";
   }
 
   /** The producer id and epoch under which the batches are numbered. */
