@@ -1,7 +1,7 @@
 // The states of `consumer.transform`: no habit of a handler or an operator makes one wrong.
 import { setTimeout as sleep } from "node:timers/promises";
 import { silentLogger } from "@stratalog/base";
-import { json, type Stratalog, string } from "@stratalog/client";
+import { json, partitionOfKey, type Stratalog, string } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
@@ -229,11 +229,26 @@ describe("a transform with states stops, and says how to rebuild,", { timeout: 1
       ({ topic }) => admin().resetOffsets(topic, { to: "latest" }),
     ],
     ["its group was deleted", "was reset or deleted", ({ topic }) => admin().deleteGroup(topic)],
-    ["partitions were added", "keys have moved", ({ topic }) => admin().addPartitions(topic, 2)],
+    [
+      "partitions were added",
+      "keys have moved.*--repartition",
+      ({ topic }) => admin().addPartitions(topic, 2),
+    ],
     [
       "its states were deleted",
       "does not exist",
       ({ states }) => admin().deleteTopic(states.topic),
+    ],
+    [
+      "records of its states were deleted",
+      "records of that topic were deleted",
+      async ({ states }) => {
+        const setPolicy = (policy) =>
+          admin().alterConfig(states.topic, { set: { "cleanup.policy": policy } });
+        await setPolicy("delete");
+        await admin().deleteRecords(states.topic, { before: { offset: 1 } });
+        await setPolicy("compact");
+      },
     ],
     [
       "it has run without states",
@@ -266,16 +281,14 @@ describe("a transform with states stops, and says how to rebuild,", { timeout: 1
       new RegExp(`${why}.*a new group and a new topic`),
     );
     expect(callCount).toBe(0);
+    // The rebuild needs a copy of the input then.
+    if (why.endsWith("--repartition")) return;
 
     await meter.run(
       { states: { topic: `${meter.topic}-rebuilt` } },
       { group: `${meter.topic}-new` },
     );
-    const totals: number[] = Object.values(await meter.stored(`${meter.topic}-rebuilt`));
-    // With another partition, the key's records may lie in two.
-    expect(why === "keys have moved" ? totals.length : totals[0]).toBe(
-      why === "keys have moved" ? 1 : 7,
-    );
+    expect(await meter.stored(`${meter.topic}-rebuilt`)).toEqual({ "ann.n": 7 });
   });
 
   it("if the topic has the states of another group", async () => {
@@ -293,7 +306,11 @@ describe("a transform with states stops, and says how to rebuild,", { timeout: 1
     await using instance = meter.start();
     await expect.poll(() => meter.stored().catch(() => ({})), WITHIN).toEqual({ "ann.n": 1 });
     await admin().addPartitions(meter.topic, 3);
-    await meter.send("bob", 1, { partition: 0 });
+    // This key is in partition 0 of two and of three, so only the count shows the change.
+    const key = Array.from({ length: 100 }, (_, at) => `k${at}`).find(
+      (each) => partitionOfKey(Buffer.from(each), 6) === 0,
+    );
+    await meter.send(key, 1);
     await expect(instance.running).rejects.toThrow("keys have moved");
     expect(await meter.stored()).toEqual({ "ann.n": 1 });
   });
@@ -309,10 +326,109 @@ describe("a transform with states stops, and says how to rebuild,", { timeout: 1
   });
 });
 
+describe("the totals stay complete", { timeout: 120_000 }, () => {
+  const admin = () => log.admin();
+
+  it("if a key's records are in two partitions, by failing the misplaced one", async () => {
+    const meter = await newMeter(2);
+    const { partition } = await meter.send("ann", 1);
+    await meter.send("ann", 2, { partition: 1 - partition });
+    await expect(meter.run()).rejects.toThrow(`its key belongs in partition ${partition}`);
+    await meter.run({ deadLetter: true });
+    expect(await meter.stored()).toEqual({ "ann.n": 1 });
+  });
+
+  it("if their topic is replaced under the transform, and the old one is restored", async () => {
+    const meter = await newMeter();
+    const name = meter.states.topic;
+    await meter.send("ann", 1);
+    await using instance = meter.start();
+    await admin().waitForGroup(meter.topic, { topic: meter.topic, to: "end" });
+    const { topicId } = await admin().describeTopic(name);
+    await admin().deleteTopic(name);
+    await admin().createTopic({ name, config: { "cleanup.policy": "compact" } });
+    // This gives the client the new topic's id, as its next refresh of the metadata would.
+    await meter.stored();
+    await meter.send("ann", 2);
+    await expect(instance.running).rejects.toMatchObject({
+      code: "INVALID_CONFIG",
+      message: expect.stringContaining("an earlier one of that name"),
+    });
+    await instance.consumer.close();
+    await admin().deleteTopic(name);
+    await admin().undeleteTopic({ name, topicId });
+    await meter.run();
+    expect(await meter.stored()).toEqual({ "ann.n": 3 });
+  });
+
+  it("if their topic is deleted, because an empty partition does not take its name", async () => {
+    const meter = await newMeter(4);
+    await meter.send("ann", 1);
+    await meter.run();
+    await admin().deleteTopic(meter.states.topic);
+    await meter.send("ann", 2);
+    await expect(meter.run()).rejects.toThrow("strata topic restore");
+    await admin().undeleteTopic({ name: meter.states.topic });
+    await meter.run();
+    expect(await meter.stored()).toEqual({ "ann.n": 3 });
+  });
+
+  it("after a loop has read records and not committed them", async () => {
+    const meter = await newMeter();
+    await meter.send("ann", 1);
+    await meter.run();
+    for (const value of [2, 4, 8]) await meter.send("ann", value);
+    const { topic, states } = meter;
+    const member = { group: topic, topics: [topic], value: json(), commitIntervalMs: 3_600_000 };
+    await using consumer = log.consumer(member);
+    for await (const { value } of consumer) if (value === 8) break;
+    const running = consumer.transform({ states, handler: count });
+    await Promise.race([running, admin().waitForGroup(topic, { topic, to: "end" })]);
+    expect(await meter.stored()).toEqual({ "ann.n": 15 });
+  });
+
+  it.each([
+    [
+      "were deleted",
+      "earliest",
+      ({ topic }) => admin().deleteRecords(topic, { before: { offset: 1 } }),
+    ],
+    [
+      "the group has already read",
+      "latest",
+      (meter) => meter.run({ states: undefined, handler: () => {} }),
+    ],
+  ])("unless from accepts that they lack records which %s", async (why, from, loseFirst) => {
+    const meter = await newMeter();
+    await meter.send("ann", 1);
+    await loseFirst(meter);
+    await meter.send("ann", 2);
+    await expect(meter.run()).rejects.toThrow(new RegExp(`offset 1, which ${why}.*"${from}"`));
+    await meter.run({}, { from });
+    await meter.send("ann", 4);
+    await meter.run();
+    expect(await meter.stored()).toEqual({ "ann.n": 6 });
+  });
+
+  it("unless autoOffsetReset accepts that unread records were deleted", async () => {
+    const meter = await newMeter();
+    await meter.send("ann", 1);
+    await meter.run();
+    for (const value of [2, 4]) await meter.send("ann", value);
+    await admin().deleteRecords(meter.topic, { before: { offset: 2 } });
+    await expect(meter.run()).rejects.toThrow('autoOffsetReset: "earliest". Do not reset');
+    await meter.run({}, { autoOffsetReset: "earliest" });
+    expect(await meter.stored()).toEqual({ "ann.n": 5 });
+  });
+});
+
 it("refuses options and topics with which states would go wrong", async () => {
   const [meter, wider] = [await newMeter(), await newMeter(2)];
   const topics = [meter.topic, wider.topic];
+  const config = { "cleanup.policy": "compact" };
+  await log.admin().createTopic({ name: "declared", partitions: 3, config });
   const refusals = [
+    [{ states: { topic: "declared" } }, {}, "it has 3 partitions, and the input 1"],
     [{ orderBy: "none" }, {}, "orderBy must be"],
     [{}, { topics }, 'assignor: "range"'],
     [{ concurrency: 2 }, { topics, assignor: "range" }, "leave out concurrency"],
@@ -334,16 +450,15 @@ it("leaves no record of a removed state after two days", async () => {
   await using own = await startTestCluster({ clock: "virtual" });
   await using client = own.connect();
   await client.admin().createTopic({ name: "people", partitions: 1 });
-  for (const [key, value] of [
-    ["ann", 7],
-    ["ann", null],
-    ["bob", 1],
-  ]) {
+  const handle = async (key: string, value: number | null): Promise<void> => {
     await client.producer().send({ topic: "people", key, value });
     await using consumer = client.consumer({ group: "g", topics: ["people"], value: json() });
     const running = consumer.transform({ states: { topic: "counts" }, handler: count });
     await Promise.race([running, client.admin().waitForGroup("g", { topic: "people", to: "end" })]);
-  }
+  };
+  await handle("ann", 7);
+  await handle("ann", null);
+  await handle("bob", 1);
   /** The brokers compact in real time, so their clock goes on slowly meanwhile. */
   const valuesAfterAMinute = async () => {
     await own.advance(60_000);
@@ -357,4 +472,6 @@ it("leaves no record of a removed state after two days", async () => {
     await own.advance(DAY_MS);
     await expect.poll(valuesAfterAMinute, { ...WITHIN, interval: 500 }).toEqual(left);
   }
+  await handle("bob", 1);
+  expect((await valuesAfterAMinute()).at(-1)).toBe("2");
 }, 180_000);

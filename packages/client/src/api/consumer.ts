@@ -108,7 +108,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array, Null extends null = 
       reader: this.#delivery,
       onOutOfRange: (feed, error) => {
         const moveTo = controls.moveTo.bind(controls);
-        void resetFeed(feed, error, { cluster, scope, settings, table, queue, moveTo });
+        const hasStates = owner.transform?.hasStates === true;
+        void resetFeed(feed, error, { cluster, scope, settings, table, queue, moveTo, hasStates });
       },
     });
     this.#queue = queue;

@@ -16,6 +16,8 @@ interface ResetDependencies {
   readonly table: PartitionTable;
   readonly queue: Pick<BatchQueue<unknown, unknown>, "fetcher" | "failAt">;
   readonly moveTo: (partition: TopicPartition, offset: number) => void;
+  /** Whether a transform with states reads, which would not survive a reset of its group. */
+  readonly hasStates: boolean;
 }
 
 /** Time in which a group revokes a deleted topic and assigns the recreated one. */
@@ -27,7 +29,7 @@ export async function resetFeed(
   error: CodedError,
   deps: ResetDependencies,
 ): Promise<void> {
-  const { cluster, scope, settings, table, queue } = deps;
+  const { cluster, scope, settings, table, queue, hasStates } = deps;
   const { topic, partition, position: missingOffset } = feed;
   const isRecreated = error.details["isNewTopic"] === true;
   const { logStartOffset } = error.details;
@@ -40,7 +42,7 @@ export async function resetFeed(
   if (asked === "none" && !losesNothing) {
     queue.failAt(
       feed,
-      isRecreated ? error : outOfRangeError(feed, error, { ...settings, isDeleted }),
+      isRecreated ? error : outOfRangeError(feed, error, { ...settings, isDeleted, hasStates }),
     );
     return;
   }
@@ -64,11 +66,15 @@ export async function resetFeed(
     if (offset === undefined) return;
     // The fetcher is ahead of the application. `moveTo` would drop the records between the two,
     // which the broker may have deleted by now. `skip` keeps them, and moves only the fetcher.
-    const processedOffset = table.positionOf(feed)?.passed ?? missingOffset;
+    const position = table.positionOf(feed);
+    const processedOffset = position?.passed ?? missingOffset;
+    const wasSought = position?.wasSought === true;
     const hasUnprocessedRecords = processedOffset < missingOffset;
     const continuesLater = offset >= missingOffset && !isRecreated;
     if (hasUnprocessedRecords && continuesLater) queue.fetcher.skip(feed, offset);
     else deps.moveTo(feed, offset);
+    // The application has chosen to go on without deleted records, and so do its states.
+    if (isDeleted && position !== undefined) position.wasSought = wasSought;
   } catch (failure) {
     if (scope.isClosed) return;
     queue.failAt(feed, CodedError.from(failure));
@@ -78,8 +84,9 @@ export async function resetFeed(
 function outOfRangeError(
   { topic, partition, position }: Feed,
   cause: CodedError,
-  { group, assign, isDeleted }: ConsumerSettings & { readonly isDeleted: boolean },
+  reader: ConsumerSettings & { readonly isDeleted: boolean; readonly hasStates: boolean },
 ): CodedError {
+  const { group, assign, isDeleted, hasStates } = reader;
   const [flag, reset] = isDeleted ? ["start", "earliest"] : ["end", "latest"];
   const once =
     assign === undefined
@@ -91,6 +98,11 @@ function outOfRangeError(
       `${position} were deleted before they were read. To go on without them`
     : `ends at offset ${String(cause.details["endOffset"])}, before the position ${position}, so it is ` +
       "unclear which records were read. To go on at its end";
-  const message = `${topic}/${partition} ${problem}, ${once}. To always do that, set autoOffsetReset: "${reset}"`;
+  const always = `set autoOffsetReset: "${reset}"`;
+  const cure =
+    hasStates && isDeleted
+      ? `${always}. Do not reset the group, because its states would then have to be rebuilt`
+      : `${once}. To always do that, ${always}`;
+  const message = `${topic}/${partition} ${problem}, ${cure}`;
   return new CodedError("OFFSET_OUT_OF_RANGE", message, { details: cause.details, cause });
 }

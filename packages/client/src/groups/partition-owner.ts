@@ -53,7 +53,7 @@ export class PartitionOwner {
    * The transform that alone commits. It stays after its end, until the application reads in
    * another way, because a successor may have committed since.
    */
-  transform: { flush(): Promise<void> } | undefined;
+  transform: { readonly hasStates: boolean; flush(): Promise<void> } | undefined;
   /** Whether the consumer has applied its first assignment, which may be an empty one. */
   hasStarted = false;
   /** Whether a reader has requested records. */

@@ -2,12 +2,20 @@ import { CodedError } from "@stratalog/base";
 import { withEarlierError } from "../core/error-chain.ts";
 import type { PartitionPosition } from "../groups/core/positions.ts";
 import { partitionName } from "../core/topic-partition.ts";
+import type { StoredIn } from "../produce/core/batch-waiters.ts";
 import type { RecordOutputs } from "./output-buffer.ts";
 import type { EncodedOutput } from "./output-encoder.ts";
 import type { RecordWriter, RunningTransaction } from "./running-transaction.ts";
 
 /** Whether the refusal of a record's output goes back to that record, as its handler's failure. */
 export type Blame = (entry: RecordOutputs, error: CodedError) => boolean;
+
+/** The records of changed states. */
+export interface StateOutputs {
+  readonly outputs: readonly EncodedOutput[];
+  /** Why the transaction must not commit a record that was stored there. */
+  readonly errorOf: (where: StoredIn) => CodedError | undefined;
+}
 
 /**
  * Writes the outputs of a transform in one transaction. An output that is refused for its own
@@ -37,10 +45,12 @@ export class OutputWriter {
   }
 
   /** Like `write`, for changed states. They stand for many records, so a refusal blames none. */
-  writeStates(outputs: readonly EncodedOutput[]): Promise<void> {
-    const options = {
-      waiter: { onStored: ignore, onFailed: (error: CodedError) => this.#open.fail(error) },
+  writeStates({ outputs, errorOf }: StateOutputs): Promise<void> {
+    const onFailed = (error: CodedError | undefined): void => {
+      if (error !== undefined) this.#open.fail(error);
     };
+    const onStored = (where: StoredIn): void => onFailed(errorOf(where));
+    const options = { waiter: { onStored, onFailed } };
     return this.#open.write(async (writer) => {
       for (const output of outputs) {
         const admitted = writer.enqueue(output, options);

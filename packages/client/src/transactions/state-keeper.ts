@@ -1,13 +1,16 @@
 import { CodedError, present } from "@stratalog/base";
+import { partitionOfKey } from "@stratalog/record-batch";
 import { bytesInPlace, type ConsumedRecord } from "../core/consumed-record.ts";
 import { isPromiseLike } from "../core/serdes/json-form.ts";
 import type { Serde } from "../core/serdes/serde.ts";
+import { partitionName } from "../core/topic-partition.ts";
 import type { PartitionPosition } from "../groups/core/positions.ts";
 import type { HandlerContext } from "../groups/run-options.ts";
 import { AttemptStates } from "./attempt-states.ts";
 import type { StateChanges } from "./core/state-table.ts";
+import { misplacedKey, REPLACED, staleStates } from "./core/states-basis.ts";
 import type { Outputs } from "./output-buffer.ts";
-import type { EncodedOutput } from "./output-encoder.ts";
+import type { StateOutputs } from "./output-writer.ts";
 import { StatePartition, type StatesContext } from "./state-partition.ts";
 import { keyTextOf } from "./states-topic.ts";
 import type { TransformContext, TransformStates } from "./states-options.ts";
@@ -82,6 +85,15 @@ export class StateKeeper {
     return this.#loadingCount > 0;
   }
 
+  /** Goes back to the records that an earlier loop has read and not committed. The states lack them. */
+  rewindUncommitted(): void {
+    const { table } = this.#context;
+    for (const position of table.uncommitted()) {
+      const { wasSought, isBehindHole, committed, start } = position;
+      if (!wasSought && !isBehindHole) table.rewindTo(position, committed < 0 ? start : committed);
+    }
+  }
+
   /** Loads the states of new partitions, and frees those of lost ones. */
   followAssignment(): void {
     for (const each of this.#partitions.values()) if (each.isOutdated()) this.drop(each);
@@ -103,10 +115,17 @@ export class StateKeeper {
     handle: (record: Given, context: TransformContext) => unknown,
   ): RecordEffects | PromiseLike<RecordEffects> {
     const key = keyTextOf(record);
-    if (key === undefined) {
-      throw new CodedError("INVALID_REQUEST", "the record has no key, so it can have no states");
+    const keyBytes = bytesInPlace(record, "key");
+    if (key === undefined || keyBytes === null) {
+      const place = `${partitionName(record)} at offset ${record.position}`;
+      const message = `the record in ${place} has no key, so it can have no states`;
+      throw new CodedError("INVALID_REQUEST", message);
     }
-    const states = new AttemptStates(this.#of(record).states, key, this.#serde);
+    const own = this.#of(record);
+    // A key in two partitions would have two totals, each with a part of its records.
+    const home = partitionOfKey(keyBytes, own.source.partitionCount);
+    if (home !== record.partition) throw misplacedKey(record, home);
+    const states = new AttemptStates(own.states, key, this.#serde);
     let result: unknown;
     try {
       result = handle(record, new StatefulContext(call, states));
@@ -175,11 +194,18 @@ export class StateKeeper {
   }
 
   /** The records of all changes since the last call. Throws if the states no longer match. */
-  takeOutputs(): readonly EncodedOutput[] {
+  takeOutputs(): StateOutputs {
     const loaded = [...this.#partitions.values()].filter(({ isLoaded }) => isLoaded);
     for (const each of loaded) each.check();
     this.changedBytes = 0;
-    return loaded.flatMap((each) => each.takeOutputs());
+    const { topic } = this.#context;
+    const origins = new Map(loaded.map((each) => [each.partition, each.source.states]));
+    return {
+      outputs: loaded.flatMap((each) => each.takeOutputs()),
+      // A producer goes on with a new topic of the same name, and the old one would miss the changes.
+      errorOf: ({ partition, origin }) =>
+        origin === origins.get(partition) ? undefined : staleStates({ topic, partition }, REPLACED),
+    };
   }
 
   /** Forgets the states of a partition. They are loaded again before its next record. */

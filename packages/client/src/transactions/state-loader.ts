@@ -1,6 +1,9 @@
 import { CodedError } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
-import { partitionName } from "../core/topic-partition.ts";
+import { callCoordinator } from "../connection/group-calls.ts";
+import { listOffsets } from "../connection/list-offsets.ts";
+import { partitionName, type TopicPartition } from "../core/topic-partition.ts";
+import type { ConsumerSettings } from "../groups/consumer-options.ts";
 import type { PartitionPosition } from "../groups/core/positions.ts";
 import { fetchStored } from "../groups/start-offsets.ts";
 import { wholeTopic } from "../replay/newest-topic.ts";
@@ -9,7 +12,6 @@ import {
   basisMismatch,
   GROWN,
   hasBasis,
-  MOVED,
   type StatesBasis,
   staleStates,
 } from "./core/states-basis.ts";
@@ -20,6 +22,7 @@ export interface StatesToLoad {
   readonly group: string;
   readonly topic: string;
   readonly idleMs: number | undefined;
+  readonly from: ConsumerSettings["from"];
   readonly partition: number;
   /** That partition of each input topic. */
   readonly inputs: readonly PartitionPosition[];
@@ -44,21 +47,35 @@ export async function loadCheckedStates(
   const stored = await fetchStored(cluster, group, { partitions: inputs, signal });
   const offsets = inputs.map((input) => {
     const name = partitionName(input);
-    return { offset: stored.committed.get(name) ?? 0, metadata: stored.metadata.get(name) ?? "" };
+    return {
+      input,
+      offset: stored.committed.get(name) ?? 0,
+      metadata: stored.metadata.get(name) ?? "",
+    };
   });
   const hasBegun = offsets.some(({ metadata }) => hasBasis(metadata));
   const known = await Promise.all(inputs.map((input) => wholeTopic(cluster, input.topic, signal)));
   const partitionCount = commonPartitionCount(known);
-  const plan = { name: topic, partitions: partitionCount, mayCreate: !hasBegun };
+  // A partition without states must not take the name of a topic that could still be restored.
+  const mayCreate = async () => !hasBegun && !(await hasUsedStates(cluster, group, signal));
+  const plan = { name: topic, partitions: partitionCount, mayCreate };
   const own = await openStatesTopic(cluster, plan, signal);
   if (own === undefined) {
     throw staleStates(wanted, "that topic does not exist (strata topic restore undoes a deletion)");
   }
-  if (own.leaders.length !== partitionCount) throw staleStates(wanted, GROWN);
+  if (own.leaders.length !== partitionCount) {
+    if (await hasUsedStates(cluster, group, signal)) throw staleStates(wanted, GROWN);
+    const message =
+      `topic ${topic} cannot keep states: it has ${own.leaders.length} partitions, and the input ` +
+      `${partitionCount}. Name a topic that does not exist, which transform then creates`;
+    throw new CodedError("INVALID_CONFIG", message, { details: { topic } });
+  }
   const bases = known.map(({ origin }) => ({ states: own.origin, input: origin, partitionCount }));
   for (const [at, basis] of bases.entries()) {
     const { offset, metadata } = offsets[at] ?? { offset: 0, metadata: "" };
-    const why = hasBasis(metadata) ? basisMismatch(metadata, { ...basis, offset }) : MOVED;
+    const why = hasBasis(metadata)
+      ? basisMismatch(metadata, { ...basis, offset })
+      : `the input ${known[at]?.name} is new, or the group's offset in it was moved`;
     if (hasBegun && why !== undefined) throw staleStates(wanted, why);
   }
   const table = new StateTable(
@@ -66,10 +83,56 @@ export async function loadCheckedStates(
   );
   const offsetSum = hasBegun ? offsets.reduce((sum, { offset }) => sum + offset, 0) : Infinity;
   const place = { topic, partition, signal };
+  if ((await earliestOf(cluster, place, signal)) > 0) {
+    throw staleStates(wanted, "records of that topic were deleted");
+  }
   if ((await loadStates(cluster, place, table, [group, offsetSum])) && !hasBegun) {
-    throw staleStates(wanted, "the group was reset or deleted, or has run without its states");
+    const why = "the group was reset or deleted, has run without its states, or has a new input";
+    throw staleStates(wanted, why);
+  }
+  for (const { input, offset } of hasBegun ? [] : offsets) {
+    await checkStart(cluster, { ...wanted, input, start: Math.max(offset, input.start) }, signal);
   }
   return { table, bases, hasBegun };
+}
+
+/** Rejects if new states would lack the first records of an input, unless `from` has said so. */
+async function checkStart(
+  cluster: Cluster,
+  first: Pick<StatesToLoad, "from"> & { readonly input: TopicPartition; readonly start: number },
+  signal: AbortSignal,
+): Promise<void> {
+  const { from, input, start } = first;
+  if (start === 0 || (from !== undefined && from !== "earliest")) return;
+  const isDeleted = start <= (await earliestOf(cluster, input, signal));
+  if (isDeleted && from === "earliest") return;
+  const why = isDeleted
+    ? 'were deleted. To begin without them, create the consumer with from: "earliest"'
+    : "the group has already read or skipped. To include them, use a new group. To begin without " +
+      'them, create the consumer with from: "latest", which keeps the offsets that the group has';
+  const message = `the states would lack the records of ${partitionName(input)} before offset ${start}, which ${why}`;
+  const details = { topic: input.topic, partition: input.partition };
+  throw new CodedError("INVALID_CONFIG", message, { details });
+}
+
+async function earliestOf(
+  cluster: Cluster,
+  { topic, partition }: TopicPartition,
+  signal: AbortSignal,
+): Promise<number> {
+  const [found] = await listOffsets(cluster, [{ topic, partition, at: "earliest" }], signal);
+  return found?.offset ?? 0;
+}
+
+/** Whether a transform with states has committed any of a group's offsets. */
+async function hasUsedStates(
+  cluster: Cluster,
+  groupId: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const call = { method: "fetchOffsets", request: { groupId }, signal } as const;
+  const { offsets } = await callCoordinator(cluster, groupId, call);
+  return offsets.some(({ metadata }) => hasBasis(metadata));
 }
 
 function commonPartitionCount(

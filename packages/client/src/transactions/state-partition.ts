@@ -1,6 +1,8 @@
 import { CodedError, present } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import { isOutage, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
+import type { Origin } from "../core/origin.ts";
+import type { ConsumerSettings } from "../groups/consumer-options.ts";
 import type { PartitionPosition } from "../groups/core/positions.ts";
 import type { PartitionTable } from "../groups/partition-table.ts";
 import type { Scope } from "../runtime/scope.ts";
@@ -22,6 +24,7 @@ export interface StatesContext {
   readonly inputTopics: readonly string[];
   readonly topic: string;
   readonly idleMs: number | undefined;
+  readonly from: ConsumerSettings["from"];
   /** How long the group may take to give this member the same partition of every input. */
   readonly rebalanceTimeoutMs: number;
   /** Resolves when all records that are done have been committed or taken back. */
@@ -64,6 +67,11 @@ export class StatePartition {
 
   get states(): StateTable {
     return present(this.#loaded, "handlers wait for their states").table;
+  }
+
+  /** The origin of the topic that the states were loaded from, and its number of partitions. */
+  get source(): { readonly states: Origin; readonly partitionCount: number } {
+    return present(this.#loaded?.bases[0], "handlers wait for their states");
   }
 
   /** Loads the states, through any outage. Ends without them if the partition goes meanwhile. */
@@ -141,7 +149,8 @@ export class StatePartition {
     const topics = this.#context.inputTopics.join(", ");
     const message =
       `transform: this member does not have partition ${this.partition} of each of ${topics}. ` +
-      'Topics that share states need the same number of partitions, and all members assignor: "range"';
+      "Restore any that was deleted. Topics that share states need the same number of partitions, " +
+      'and all members assignor: "range"';
     return new CodedError("INVALID_CONFIG", message);
   }
 }

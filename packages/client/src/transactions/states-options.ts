@@ -79,5 +79,6 @@ export function statesSettings(
     if (consumer.assignor !== "range") refuse(`the consumer needs assignor: "range", ${why}`);
     if (concurrency > 1 || orderBy === "key") refuse(`leave out concurrency and orderBy, ${why}`);
   }
-  return { topic, idleMs, inputTopics, rebalanceTimeoutMs: consumer.rebalanceTimeoutMs };
+  const { from, rebalanceTimeoutMs } = consumer;
+  return { topic, idleMs, inputTopics, from, rebalanceTimeoutMs };
 }

@@ -46,12 +46,17 @@ export function storedValueOf(bytes: Uint8Array): string {
 /** Finds the topic of the states, or creates it. Undefined if it is missing and must not be created. */
 export async function openStatesTopic(
   cluster: Cluster,
-  wanted: { readonly name: string; readonly partitions: number; readonly mayCreate: boolean },
+  wanted: {
+    readonly name: string;
+    readonly partitions: number;
+    readonly mayCreate: () => Promise<boolean>;
+  },
   signal: AbortSignal,
 ): Promise<KnownTopic | undefined> {
   const { name, partitions, mayCreate } = wanted;
   await cluster.refresh([name], signal);
-  if (cluster.cache.topic(name) === undefined && mayCreate) {
+  const isLost = cluster.cache.topic(name) === undefined && !(await mayCreate());
+  if (cluster.cache.topic(name) === undefined && !isLost) {
     await createTopic(cluster, { name, partitions, config: CONFIG }, { signal }).catch(
       (error: unknown) => {
         if (CodedError.from(error).code !== "TOPIC_ALREADY_EXISTS") throw error;
@@ -64,8 +69,7 @@ export async function openStatesTopic(
     const policy = config.find((entry) => entry.name === "cleanup.policy")?.value;
     if (policy === "compact" && known.keyIndex === "off") return known;
   } catch (error) {
-    if (!mayCreate && CodedError.from(error).code === "UNKNOWN_TOPIC_OR_PARTITION")
-      return undefined;
+    if (isLost && CodedError.from(error).code === "UNKNOWN_TOPIC_OR_PARTITION") return undefined;
     throw error;
   }
   const message =
@@ -100,7 +104,9 @@ export async function loadStates(
       if (header === undefined) continue;
       const [itsGroup, itsSum] = JSON.parse(header) as StatesWriter;
       if (itsGroup !== group) throw staleStates(place, `they belong to group ${itsGroup}`);
-      if (itsSum > offsetSum) throw staleStates(place, "the group's offset was moved back");
+      if (itsSum > offsetSum) {
+        throw staleStates(place, "the group's offset was moved back, or an input was left out");
+      }
     }
   }
   return hasRecords;

@@ -127,6 +127,10 @@ export class Transform implements ResultSink {
     });
   }
 
+  get hasStates(): boolean {
+    return this.#deps.states !== undefined;
+  }
+
   get isFull(): boolean {
     if (this.#holdCount > 0 || this.#buffer.isFull(this.#limitBytes)) return true;
     const { states } = this.#deps;
@@ -165,6 +169,7 @@ export class Transform implements ResultSink {
     try {
       await this.#cluster.contact(signal);
       await committer.idle();
+      this.#deps.states?.rewindUncommitted();
       // Before the first record, so that a predecessor's transaction does not hold up the start.
       await this.#persist(() => reading.race(this.#runner.ready(reading.signal), signal));
       const committing = this.#commitAll(handlers);
@@ -307,7 +312,7 @@ export class Transform implements ResultSink {
         throw error;
       });
     } else if (this.#outputs?.refusal === undefined && !passes(error)) {
-      throw error;
+      throw this.hasStates && causeOf(error).code === "INVALID_CONFIG" ? causeOf(error) : error;
     }
     logger.warn({ code: error.code }, `transform is reprocessing records: ${error.message}`);
     this.#commitsAlone ||= this.#wasBlocked;

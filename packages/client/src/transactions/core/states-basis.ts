@@ -2,6 +2,8 @@ import { CodedError } from "@stratalog/base";
 import type { Origin } from "../../core/origin.ts";
 
 const PREFIX = "states ";
+const REPARTITION =
+  "copy the input with `strata replay OLD --json | strata produce NEW --json --repartition`";
 
 /** What the states of a partition were computed from. The metadata of a committed offset has it. */
 export interface StatesBasis {
@@ -27,13 +29,15 @@ export function basisMismatch(metadata: string, present: StatesBasis): string | 
   const [states = "", input, partitionCount, offset] = metadata.slice(PREFIX.length).split(" ");
   const clusterOf = (origin: Origin): string | undefined => origin.split("/")[0];
   if (clusterOf(states) !== clusterOf(present.states)) return "the cluster was restored or moved";
-  if (states !== present.states) return "the group has kept its states in another topic";
+  if (states !== present.states) return REPLACED;
   if (input !== present.input) return "the input topic was restored or created again";
   if (Number(partitionCount) !== present.partitionCount) return GROWN;
   return Number(offset) === present.offset ? undefined : MOVED;
 }
 
 export const GROWN = "the number of partitions has changed, so keys have moved";
+export const REPLACED =
+  "the group has kept them in another topic, or in an earlier one of that name";
 export const MOVED = "the group's offset was moved";
 
 /** The error that stops a transform whose states would be wrong. */
@@ -41,7 +45,19 @@ export function staleStates(place: { topic: string; partition: number }, why: st
   const { topic, partition } = place;
   const message =
     `the states in ${topic}/${partition} do not match their input, because ${why}. To rebuild ` +
-    "them, start the transform with a new group and a new topic for its states; it then sends " +
-    "its results again";
+    `them, ${why === GROWN ? `${REPARTITION}, and ` : ""}start the transform with a new group and ` +
+    "a new topic for its states; it then sends its results again";
   return new CodedError("INVALID_CONFIG", message, { details: { topic, partition } });
+}
+
+/** The failure of a record whose key has its states in another partition. */
+export function misplacedKey(
+  place: { topic: string; partition: number },
+  home: number,
+): CodedError {
+  const message =
+    `a record in ${place.topic}/${place.partition} can have no states, because its key belongs in ` +
+    `partition ${home}. Either the topic has got more partitions, or a producer does not choose ` +
+    `them as the SDK does. To put each key's records together, ${REPARTITION}`;
+  return new CodedError("INVALID_REQUEST", message);
 }
