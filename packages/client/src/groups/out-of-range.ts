@@ -102,7 +102,7 @@ function outOfRangeError(
   const cure =
     hasStates && isDeleted
       ? `${always}. Do not reset the group, because its states would then have to be rebuilt`
-      : `${once}. To always do that, ${always}`;
+      : `${once}. To always do that in a program, ${always}`;
   const message = `${topic}/${partition} ${problem}, ${cure}`;
   return new CodedError("OFFSET_OUT_OF_RANGE", message, { details: cause.details, cause });
 }
