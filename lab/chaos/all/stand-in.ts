@@ -43,6 +43,7 @@ export function standIn(run: Run, topics: readonly TopicPlan[]) {
   const simulation = {
     world,
     process,
+    faults: { rollback: { isPreparing: false } },
     ending: { reach: run.reach.bind(run), unstable: () => [] },
     reader: (name: string, program: Program) => starts.push(() => supervise(name, program)),
     writer: (name: string, program: Program) => {
