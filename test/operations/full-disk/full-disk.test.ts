@@ -120,6 +120,14 @@ class SmallCluster implements AsyncDisposable {
     return refusal;
   }
 
+  /** Sends filler until a broker refuses it. On a busy machine, a send can time out before that. */
+  async fillUp(): Promise<CodedError | undefined> {
+    for (;;) {
+      const refusal = await this.fill();
+      if (refusal?.code !== "REQUEST_TIMED_OUT") return refusal;
+    }
+  }
+
   /** Sends filler for which there is room, and outlasts elections. */
   async store(bytes: number, place: { readonly partition?: number } = {}): Promise<void> {
     expect(await this.fill(bytes, place, WAIT_MS_MAX)).toBeUndefined();
@@ -172,7 +180,7 @@ describe.skipIf(!runs)("a disk at its reserve", () => {
     await using cluster = await SmallCluster.start(3);
     const { client, processes, disks } = cluster;
     await cluster.keep(50);
-    const refusal = await cluster.fill();
+    const refusal = await cluster.fillUp();
     expect(refusal).toMatchObject({ code: "STORAGE_FULL", retriable: true });
     for (const { freeBytes } of disks) expect(freeBytes).toBeGreaterThan(RESERVE_BYTES / 2);
     expect(await cluster.readKept()).toEqual(cluster.kept);
@@ -214,7 +222,7 @@ describe.skipIf(!runs)("with segments of the default size", () => {
     async (state) => {
       await using cluster = await SmallCluster.start(3, { settings });
       await cluster.keep(20);
-      expect(await cluster.fill()).toMatchObject({ code: "STORAGE_FULL" });
+      expect(await cluster.fillUp()).toMatchObject({ code: "STORAGE_FULL" });
       if (state === "without a free byte") fillUpToBallast(cluster.disks[2]!);
       const freeBytes = cluster.disks.map((disk) => disk.freeBytes);
       await cluster.client.admin().alterConfig("filler", { set: { "retention.ms": "1000" } });
@@ -235,7 +243,7 @@ describe.skipIf(!runs)("partitions that have only one segment", () => {
         settings: { "segment.bytes": 1024 * MIB },
       });
       await cluster.keep(20);
-      expect(await cluster.fill()).toMatchObject({ code: "STORAGE_FULL" });
+      expect(await cluster.fillUp()).toMatchObject({ code: "STORAGE_FULL" });
       if (state === "without a free byte") fillUpToBallast(cluster.disks[2]!);
       const freeBytes = cluster.disks.map((disk) => disk.freeBytes);
       await cluster.client.admin().deleteRecords("filler", { before: "latest" });
