@@ -6,7 +6,7 @@ import type { StateChanges, StateTable } from "./core/state-table.ts";
 import { STATE_BYTES_MAX, storedValueOf } from "./states-topic.ts";
 import type { TransformStates } from "./states-options.ts";
 
-/** Such a text is its own stored form, which saves the way through a buffer. */
+/** An ASCII string equals its stored form, so it needs no conversion through a buffer. */
 const ASCII = /^[ -~]*$/;
 
 const encodeText = (text: string): string | Uint8Array =>
