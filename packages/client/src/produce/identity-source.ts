@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, makeRoom } from "@stratalog/base";
 import type { PartitionQueue } from "./core/partition-queue.ts";
 import type { ProducerIdentity } from "./core/produce-batch.ts";
 import type { Cluster } from "../connection/cluster.ts";
@@ -51,8 +51,7 @@ export class IdentitySource {
   onTopic(queue: PartitionQueue, topicId: string): void {
     const name = this.#names.get(topicId);
     if (name === undefined) {
-      const [oldest] = this.#names.keys();
-      if (oldest !== undefined && this.#names.size >= NAMES_MAX) this.#names.delete(oldest);
+      makeRoom(this.#names, NAMES_MAX);
       this.#names.set(topicId, queue.topic);
     } else if (name !== queue.topic) {
       this.renew();

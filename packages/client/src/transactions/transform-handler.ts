@@ -1,4 +1,4 @@
-import { CodedError, type ErrorCode, SUBCODE } from "@stratalog/base";
+import { CodedError, type ErrorCode, makeRoom, SUBCODE } from "@stratalog/base";
 import { RETRY_BACKOFF } from "../connection/core/backoff.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import { isPromiseLike } from "../core/serdes/json-form.ts";
@@ -44,7 +44,7 @@ export class TransformHandler<Key, Value> {
     if (isDeadLetter) return error.code === "MESSAGE_TOO_LARGE" && this.#dropStack(place);
     const isTopicsFault = error.details["subcode"] === SUBCODE.settingMissing;
     if (isTopicsFault || !OWN_FAULTS.includes(error.code)) return false;
-    makeRoom(this.#refusals);
+    makeRoom(this.#refusals, REFUSALS_MAX);
     this.#refusals.set(place, error);
     return true;
   };
@@ -52,7 +52,7 @@ export class TransformHandler<Key, Value> {
   /** Leaves the stack out of an input's next dead letter. Returns false if that was tried. */
   #dropStack(place: string): boolean {
     if (this.#largeLetters.has(place)) return false;
-    makeRoom(this.#largeLetters);
+    makeRoom(this.#largeLetters, REFUSALS_MAX);
     this.#largeLetters.add(place);
     return true;
   }
@@ -77,9 +77,4 @@ export class TransformHandler<Key, Value> {
     };
     return { send };
   }
-}
-
-function makeRoom(places: Set<string> | Map<string, unknown>): void {
-  const [oldest] = places.keys();
-  if (oldest !== undefined && places.size >= REFUSALS_MAX) places.delete(oldest);
 }

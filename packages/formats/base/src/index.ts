@@ -52,6 +52,7 @@ export {
   shape,
 } from "./json-shape.ts";
 export { isLoopback, isLoopbackUrl } from "./loopback.ts";
+export { makeRoom } from "./make-room.ts";
 export { mapConcurrently } from "./map-concurrently.ts";
 export { machineClock } from "./node/machine-clock.ts";
 export { machineRandom } from "./node/machine-random.ts";

@@ -1,4 +1,4 @@
-import { CodedError } from "@stratalog/base";
+import { CodedError, makeRoom } from "@stratalog/base";
 import type { PartitionPosition } from "./positions.ts";
 import { partitionName, type TopicPartition } from "../../core/topic-partition.ts";
 
@@ -35,8 +35,7 @@ export class MovedPartitions {
     if (to <= from) return;
     const name = partitionName(position);
     const earlier = this.#moves.get(name);
-    const [oldest] = this.#moves.keys();
-    if (oldest !== undefined && this.#moves.size >= MOVES_MAX) this.#moves.delete(oldest);
+    makeRoom(this.#moves, MOVES_MAX);
     const range = {
       from: Math.min(from, earlier?.from ?? from),
       to: Math.max(to, earlier?.to ?? to),

@@ -1,3 +1,4 @@
+import { makeRoom } from "@stratalog/base";
 import type { ArchiveState } from "../core/archive-state.ts";
 import { type BlockRow, plainBytesOf } from "../core/object-format.ts";
 import type { StoredObject } from "../core/object-name.ts";
@@ -91,9 +92,8 @@ export class Catalog {
   }
 
   #keepHead({ name }: StoredObject, blocks: readonly BlockRow[]): void {
+    if (!this.#heads.has(name)) makeRoom(this.#heads, HEADS_MAX);
     this.#heads.set(name, blocks);
-    const [oldest] = this.#heads.keys();
-    if (this.#heads.size > HEADS_MAX && oldest !== undefined) this.#heads.delete(oldest);
   }
 
   #blockSource(object: StoredObject, row: BlockRow): BlockSource {

@@ -1,4 +1,4 @@
-import { assert } from "@stratalog/base";
+import { assert, makeRoom } from "@stratalog/base";
 import {
   type BatchIdentity,
   checkSequence,
@@ -63,8 +63,8 @@ export class ProducerTable {
     const { producerId } = identity;
     if (this.#known(producerId) !== undefined || this.#refusedBefore(identity) !== undefined)
       return;
+    if (!this.#refused.has(producerId)) makeRoom(this.#refused, this.#producersMax);
     this.#refused.set(producerId, identity);
-    if (this.#refused.size > this.#producersMax) forgetOldest(this.#refused);
   }
 
   /** The refused batch that has to be stored before this one, if any. */
@@ -189,11 +189,6 @@ export class ProducerTable {
     proposed.dropThrough(baseOffset);
     if (proposed.isEmpty) this.#proposed.delete(producerId);
   }
-}
-
-function forgetOldest(byProducer: Map<number, unknown>): void {
-  const [oldest] = byProducer.keys();
-  if (oldest !== undefined) byProducer.delete(oldest);
 }
 
 function toBatch(identity: BatchIdentity, baseOffset: number): ProducerBatch {

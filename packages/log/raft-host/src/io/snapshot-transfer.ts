@@ -1,4 +1,4 @@
-import { type BrokerId, type GroupNumber, replicaIdentity } from "@stratalog/base";
+import { type BrokerId, type GroupNumber, makeRoom, replicaIdentity } from "@stratalog/base";
 import type { SnapshotMessage } from "raft-ts";
 import { snapshotAt, snapshotData } from "../core/entry-frames.ts";
 import { encodeWireMessages } from "../core/wire-codec.ts";
@@ -155,11 +155,8 @@ export class SnapshotReceiver {
   #begin(key: string, part: SnapshotPart): void {
     this.#assemblies.delete(key);
     if (part.totalBytes > this.#limits.snapshotBytesMax) return;
-    if (this.#assemblies.size >= this.#limits.snapshotCountMax) {
-      // The oldest transfer may have been abandoned. Its leader starts again if it still needs to.
-      const [oldest] = this.#assemblies.keys();
-      if (oldest !== undefined) this.#assemblies.delete(oldest);
-    }
+    // The oldest transfer may have been abandoned. Its leader starts again if it still needs to.
+    makeRoom(this.#assemblies, this.#limits.snapshotCountMax);
     this.#assemblies.set(key, { first: part, pieces: [], receivedBytes: 0 });
   }
 }

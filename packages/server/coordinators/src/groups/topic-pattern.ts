@@ -1,4 +1,4 @@
-import { isError } from "@stratalog/base";
+import { isError, makeRoom } from "@stratalog/base";
 import { RE2JS } from "re2js";
 
 /** Maximum length of a regular expression of topic names. */
@@ -36,8 +36,7 @@ function compile(pattern: string): RE2JS {
   const known = compiled.get(pattern);
   if (known !== undefined) return known;
   const expression = RE2JS.compile(pattern);
-  const [oldest] = compiled.keys();
-  if (compiled.size >= COMPILED_MAX && oldest !== undefined) compiled.delete(oldest);
+  makeRoom(compiled, COMPILED_MAX);
   compiled.set(pattern, expression);
   return expression;
 }
