@@ -13,6 +13,7 @@ export interface ClusterSize {
 const REST_MS = 10_000;
 /** Long enough for groups to become idle, and for checkpoints and preferred leaders to follow. */
 const CALMING_MS = 12_000;
+const TAKEOVER_MS = 500;
 const WRITE_ROUNDS = 50;
 const WRITE_PAUSE_MS = 50;
 const WRITTEN_PARTITIONS_PER_BROKER = 4;
@@ -65,6 +66,9 @@ function phasesOf(
       for (const id of cluster.neighbours(present(controllerId, "a controller"))) cluster.crash(id);
       await allLed();
       await cluster.write(cluster.partitions, "after the loss");
+      // The writes can end before the next controller is elected. Its first messages would then
+      // count for only one of the two clusters.
+      await cluster.pass(TAKEOVER_MS);
     },
     repair: () =>
       cluster.whole(
