@@ -28,7 +28,7 @@ const DIRECTORY_BYTES_MAX = 256 * 1024;
 const KINDS: readonly Kind[] = ["store", "index", "rf1", "rf3"];
 const ENDINGS: readonly FlipEnding[] = ["closed", "killed"];
 const NAMES_FILE = /\.(?:seg|wal|mark|idx|json)\b|\bkv\b|wal\/|"log\//;
-const NAMES_POSITION = /\bbyte \d+|\bkey\b|"log\//;
+const NAMES_POSITION = /\b(?:byte|offsets?) \d+|\bkey\b|"log\//;
 /** Memory, where there is such a directory: a LevelDB is copied and opened for every flip in it. */
 const SCRATCH = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
 /** Everything that a broker is made of. */

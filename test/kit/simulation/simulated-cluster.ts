@@ -175,8 +175,10 @@ export class SimulatedCluster {
   async read(partition: number): Promise<readonly string[]> {
     return this.retried(partition, async (leader) => {
       const values: string[] = [];
+      // A new leader's own high watermark may still be below records that were acknowledged.
+      const { offset: end } = await leader.listOffset("latest");
       let offset = leader.logStartOffset;
-      while (offset < leader.highWatermark) {
+      while (offset < end) {
         const request = { offset, maxBytes: 4_000, minBytes: 1, maxWaitMs: 0 };
         const { batches, nextOffset } = await leader.fetch(request);
         if (nextOffset === offset) throw new Error(`nothing at offset ${offset}`);
