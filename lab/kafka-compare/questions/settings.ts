@@ -22,6 +22,7 @@ const OWN_SETTINGS = [
   "restored.from",
   "imported.from",
   "snapshots.of",
+  "accepted.start.offsets",
 ];
 
 const [TOPIC, BROKER, GROUP] = [2, 4, 32];
