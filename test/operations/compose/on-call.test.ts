@@ -164,7 +164,9 @@ describe.skipIf(!isPossible).each(["machine", "hosts"])(
       expect(await reader.run(plan)).toContain("orders/0");
       expect((await reader.attempt("./cluster.sh start")).stderr).toContain(`cluster (${id})`);
       await reader.run(`./cluster.sh stop\n${restore}`);
-      expect(await reader.run(takeOver)).toContain(`may delete the objects of ${id}`);
+      // There is no terminal to answer the command's question.
+      const takenOver = await reader.run(`${takeOver.trimEnd()} --yes`);
+      expect(takenOver).toContain(`may delete the objects of ${id}`);
       await expectWhole();
     });
 
