@@ -2,7 +2,7 @@ import { CodedError } from "@stratalog/base";
 import { describe, expect, test } from "vitest";
 import { BatchBuffers } from "./core/batch-buffers.ts";
 import { PartitionQueue } from "./core/partition-queue.ts";
-import { overdueError } from "./overdue.ts";
+import { overdueError, unansweredReason } from "./overdue.ts";
 
 const FULL = new CodedError("STORAGE_FULL", "the disk is full");
 
@@ -25,6 +25,25 @@ function createRig() {
   };
   return { queue, sequencer, enqueue };
 }
+
+test.each([
+  { attempt: "was cut short", sentMs: 29_990, reason: "the disk is full" },
+  { attempt: "had time for an answer", sentMs: 20_000, reason: "broker 3 did not answer" },
+])("a refused batch whose last attempt $attempt fails with: $reason", ({ sentMs, reason }) => {
+  const { queue, sequencer, enqueue } = createRig();
+  const batch = enqueue(0);
+  sequencer.onRefused(sequencer.nextToSend(1)!, FULL);
+  sequencer.settle();
+  expect(sequencer.nextToSend(sentMs)).toBe(batch);
+  const silence = new CodedError("REQUEST_TIMED_OUT", "broker 3 did not answer");
+  const times = { nowMs: 30_000, deliveryTimeoutMs: 30_000 };
+  sequencer.onUnanswered(batch, unansweredReason({ queue, batch }, silence, times));
+  expect(overdueError(queue, batch, 30_000)).toMatchObject({
+    code: "REQUEST_TIMED_OUT",
+    message: expect.stringContaining(`${reason}. It may still have been stored`),
+    outcomeUnknown: true,
+  });
+});
 
 describe("an overdue batch that waited behind another", () => {
   test("has that batch's refusal, also once that batch is given up", () => {

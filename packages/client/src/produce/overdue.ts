@@ -7,17 +7,21 @@ import { isOverConnectionLimit } from "../connection/core/unreachable-error.ts";
 const REFUSAL_MS = 1_000;
 
 /**
- * Why a batch got no answer. A limit on connections stays the reason if the broker closes the next
- * connection without one, or if the delivery timeout cuts the last attempt short.
+ * Why a batch got no answer. The earlier reason stays if the delivery timeout cuts the last attempt
+ * short, so that a full disk is not reported as a silent broker. A limit on connections also stays
+ * if the broker closes the next connection without a reason.
  */
 export function unansweredReason(
-  { lastError, sentMs }: ProduceBatch,
+  { queue, batch }: { readonly queue: PartitionQueue; readonly batch: ProduceBatch },
   error: CodedError,
-  nowMs: number,
+  { nowMs, deliveryTimeoutMs }: { readonly nowMs: number; readonly deliveryTimeoutMs: number },
 ): CodedError {
-  if (lastError === undefined || !isOverConnectionLimit(lastError)) return error;
-  const saysNothing = error.code === "REQUEST_TIMED_OUT" && nowMs - sentMs < REFUSAL_MS;
-  return saysNothing ? lastError.withOutcomeUnknown() : error;
+  const { lastError, sentMs } = batch;
+  if (lastError === undefined || error.code !== "REQUEST_TIMED_OUT") return error;
+  const leftMs = (atMs: number): number => deliveryTimeoutMs - queue.ageMs(batch, atMs);
+  const isCutShort = leftMs(nowMs) <= 0 && leftMs(sentMs) < REFUSAL_MS;
+  const isTurnedAway = isOverConnectionLimit(lastError) && nowMs - sentMs < REFUSAL_MS;
+  return isCutShort || isTurnedAway ? lastError.withOutcomeUnknown() : error;
 }
 
 /** The last failure that holds up the oldest batch of one of the queues. */

@@ -362,7 +362,8 @@ export class Sender implements ScheduledSender {
 
   #onUnanswered(sent: SentBatch, failure: CodedError): void {
     this.#scheduler.onAnswer(sent.queue);
-    const error = unansweredReason(sent.batch, failure, this.#nowMs());
+    const { deliveryTimeoutMs } = this.#settings;
+    const error = unansweredReason(sent, failure, { nowMs: this.#nowMs(), deliveryTimeoutMs });
     sent.queue.sequencer.onUnanswered(sent.batch, error);
     if (isAccessError(error)) {
       // Each batch knows whether it may be stored; the stream's doubt is not that of unsent ones.
