@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { createReadStream, existsSync, realpathSync } from "node:fs";
 import { chmod, cp, mkdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import type { Programs } from "../../test/kit/outside/kubernetes/programs.ts";
 import { repositoryRoot } from "../../test/kit/skips.ts";
@@ -11,6 +11,8 @@ export const IMAGE = { repository: "localhost/stratalog", tag: "lab" } as const;
 export const PAUSE_IMAGE = "localhost/pause:lab";
 
 const CLI = join(repositoryRoot, "packages/cli");
+const LIBRARIES = "/usr/lib";
+const ENV = ["PATH=/usr/bin", `LD_LIBRARY_PATH=${LIBRARIES}`, "NODE_ENV=production"];
 const CONFIGS = {
   [`${IMAGE.repository}:${IMAGE.tag}`]: { Entrypoint: ["strata"], User: "10001" },
   [PAUSE_IMAGE]: { Entrypoint: ["sleep", "infinity"], User: "65535" },
@@ -36,7 +38,7 @@ export async function packImages(programs: Programs): Promise<string> {
   const manifest = [];
   for (const [name, own] of Object.entries(CONFIGS)) {
     const Config = `${own.Entrypoint[0]}.json`;
-    const config = { ...own, Env: ["PATH=/usr/bin", "NODE_ENV=production"] };
+    const config = { ...own, Env: ENV };
     await writeFile(
       join(folder, Config),
       JSON.stringify({ os: "linux", architecture, rootfs, config }),
@@ -56,9 +58,11 @@ async function copyPrograms(programs: Programs, root: string): Promise<void> {
   for (const [name, path] of Object.entries(sources)) {
     await copy(path, `usr/bin/${name}`);
     const libraries = (await programs.run(["ldd", path])).match(/\/\S+/g) ?? [];
-    // Some builds of Node look for their libraries relative to the program.
-    const placeOf = (library: string): string => library.replace(/^.*\/bin\/\.\.\//, "usr/");
-    for (const library of libraries) await copy(library, placeOf(library));
+    // The image has no list of this machine's library folders. Only the loader needs its own path.
+    for (const library of libraries) {
+      const file = basename(library);
+      await copy(library, file.startsWith("ld-") ? library : join(LIBRARIES, file));
+    }
   }
 }
 
