@@ -8,7 +8,7 @@ export { BASE_LEVEL };
  * LEVEL.name`. Code that reads does not: a build reads everything up to its own highest level.
  *
  * A released level is closed, because brokers of that release claim it without knowing anything
- * that is added later. Level 10 is released, so a new feature belongs to level 11.
+ * that is added later. Levels 10 and 11 are released, so a new feature belongs to level 12.
  */
 export const LEVEL = {
   /** The first offsets of partitions, in the answers that the lag metric is computed from. */
