@@ -136,11 +136,13 @@ it("relays no records where the advertised addresses work", async () => {
   await using cluster = await ProcessCluster.start({ brokers: 3 });
   await using admin = connect({ brokers: [cluster.broker(1).address] });
   await admin.admin().createTopic({ name: "orders", partitions: PARTITIONS });
+  const value = Buffer.alloc(10_000);
   for (const broker of cluster.brokers) {
     await using log = connect({ brokers: [broker.address] });
-    await sendAll(log, "orders", Buffer.alloc(10_000));
+    await sendAll(log, "orders", value);
     await readAll(log.replay({ topic: "orders" }));
   }
   const counts = await Promise.all(cluster.brokers.map((broker) => relayedBytes(broker)));
-  expect(counts).toEqual([0, 0, 0]);
+  // A client also sends a small probe through its entry if a broker is slow to respond directly.
+  expect(Math.max(...counts)).toBeLessThan(value.length);
 });

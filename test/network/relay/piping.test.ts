@@ -30,7 +30,8 @@ beforeAll(async () => {
     "listeners.external.relay": "false",
   });
   await cluster.startAll();
-  log = connect({ brokers: cluster.addresses });
+  // This client must not probe through an entry, because the tests count the relayed bytes.
+  log = connect({ brokers: cluster.addresses, route: "direct" });
   await createAt(log, "orders", 2);
   await log.producer().send({ topic: "orders", value: "first" });
 });
