@@ -47,7 +47,7 @@ export async function warmUp(
     periods.push(period);
     if (isSteady(periods)) return `${side.name}: steady after a warm-up of ${usedSeconds()} s.`;
   }
-  const advice = "Its figures may be too poor, so repeat the run, or say so beside them.";
+  const advice = "Its figures may be too poor, so do not publish them.";
   return `NOT STEADY ${side.name}: the warm-up reached its limit of ${secondsMax} s. ${advice}`;
 }
 
