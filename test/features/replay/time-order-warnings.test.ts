@@ -50,10 +50,10 @@ async function newTopic(partitions: number, config = {}): Promise<string> {
   return name;
 }
 
-/** A producer that has its id already, because a batch that waits long for one stops lingering. */
-async function lingeringProducer() {
+/** A producer that has written 0 to partition 0, because its first batch there may leave early. */
+async function lingeringProducer(topic: string) {
   const producer = log.producer({ lingerMs: MINUTE_MS });
-  await producer.enqueue({ topic: await newTopic(1), value: 0 });
+  await producer.enqueue({ topic, partition: 0, value: 0 });
   await producer.flush();
   return producer;
 }
@@ -259,18 +259,18 @@ describe("no warning comes from", () => {
   it("lingering, long transactions and pauses", async () => {
     const topic = await newTopic(2);
     const live = follow(topic);
-    const lingering = await lingeringProducer();
-    for (const value of [0, 2]) {
-      await lingering.enqueue({ topic, partition: 0, value });
+    const lingering = await lingeringProducer(topic);
+    for (const partition of [0, 1]) {
+      await lingering.enqueue({ topic, partition: 0, value: 2 * partition + 1 });
       nowMs += MINUTE_MS / 2;
-      await log.producer().send({ topic, partition: value / 2, value: value + 1 });
+      await log.producer().send({ topic, partition, value: 2 * partition + 2 });
     }
     await lingering.flush();
     await log.producer().transaction(async (tx) => {
-      await tx.send({ topic, partition: 0, value: 4 });
+      await tx.send({ topic, partition: 0, value: 5 });
       nowMs += 10 * MINUTE_MS;
-      await log.producer().send({ topic, partition: 0, value: 5 });
-      await tx.send({ topic, partition: 1, value: 6 });
+      await log.producer().send({ topic, partition: 0, value: 6 });
+      await tx.send({ topic, partition: 1, value: 7 });
     });
     const aborted = log.producer().transaction(async (tx) => {
       await tx.send({ topic, partition: 0, value: -1 });
@@ -278,9 +278,9 @@ describe("no warning comes from", () => {
     });
     await expect(aborted).rejects.toThrow("undone");
     nowMs += DAY_MS;
-    await log.producer().send({ topic, partition: 0, value: 7 });
-    await expect.poll(() => live, PATIENT).toHaveLength(8);
-    expect(await valuesOf(topic)).toEqual([1, 0, 2, 3, 4, 5, 6, 7]);
+    await log.producer().send({ topic, partition: 0, value: 8 });
+    await expect.poll(() => live, PATIENT).toHaveLength(9);
+    expect(await valuesOf(topic)).toEqual([0, 2, 1, 3, 4, 5, 6, 7, 8]);
     expect(warnings).toEqual([]);
   });
 
@@ -307,8 +307,7 @@ describe("no warning comes from", () => {
     const { partitions } = await log.admin().describeTopic(topic);
     const { leader } = partitions[0];
     // The linger only decides which of the two writers is stored first.
-    const delayed = await lingeringProducer();
-    await log.producer().send({ topic, partition: 0, value: 0 });
+    const delayed = await lingeringProducer(topic);
     await cluster.killBroker(leader);
     await delayed.enqueue({ topic, partition: 0, value: 2 });
     nowMs += 2 * MINUTE_MS;
