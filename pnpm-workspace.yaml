@@ -25,8 +25,6 @@ publicHoistPattern:
   - tsx
   - vitest
 
-# NestJS and the clients of Kafka and NATS run on Node 20, but parts of them ask for 22.
-engineStrict: false
 # No dependency may run code at install time: everything we use ships its binaries inside its package.
 allowBuilds: {}
 strictDepBuilds: false
@@ -44,20 +42,21 @@ catalog:
   "@grpc/grpc-js": 1.14.7
   "@grpc/proto-loader": 0.8.1
   "@grpc/reflection": 1.0.4
-  "@nats-io/jetstream": 3.4.0
-  "@nats-io/transport-node": 3.4.0
+  "@nats-io/jetstream": 3.5.0
+  "@nats-io/transport-node": 3.5.0
   "@nestjs/common": 12.9.0
   "@nestjs/core": 12.9.0
   "@node-rs/crc32": 1.10.8
   "@opentelemetry/api": 1.10.0
   "@opentelemetry/sdk-trace-node": 2.12.2
   "@peculiar/x509": 3.2.0
-  "@platformatic/kafka": 1.35.0
+  "@platformatic/kafka": 2.20.0
+  "@prometheus-io/client": 0.16.1
   "@types/express": 5.0.6
-  "@types/node": 20.19.43
+  "@types/node": 26.6.13
   "@types/pg": 8.23.1
   "@types/pg-copy-streams": 1.2.5
-  "@vitest/coverage-v8": 4.1.12
+  "@vitest/coverage-v8": 5.1.2
   "@bokuweb/zstd-wasm": 0.0.27
   "@bomb.sh/tab": 0.0.24
   "@bufbuild/buf": 1.76.0
@@ -70,20 +69,20 @@ catalog:
   axe-core: 4.14.2
   bullmq: 6.9.14
   cli-table3: 0.6.5
-  commander: 14.0.3
+  commander: 15.1.0
   croner: 11.2.3
   csv-parse: 7.0.3
   drizzle-orm: 0.45.4
-  eventsource-parser: 3.1.2
+  eventsource-parser: 4.1.5
   express: 5.3.0
-  fast-check: 4.11.1
+  fast-check: 5.0.1
   fzstd: 0.1.1
   grpc-health-check: 2.1.0
   ioredis: 6.2.0
-  jose: 5.10.0
+  jose: 6.3.3
   kafkajs: 2.2.4
   kafkajs-snappy: 1.1.0
-  kysely: 0.28.21
+  kysely: 0.29.10
   level: 10.0.0
   lz4-napi: 2.10.0
   knip: 6.63.0
@@ -94,14 +93,13 @@ catalog:
   pg-copy-streams: 7.0.0
   pino: 10.4.0
   playwright-core: 1.66.1
-  preact: 11.3.0
-  prom-client: 15.1.3
+  preact: 11.3.1
   protobufjs: 8.8.1
   publint: 0.3.25
   re2js: 2.14.0
   reflect-metadata: 0.2.2
   rolldown: 1.6.0
-  rolldown-plugin-dts: 0.21.0
+  rolldown-plugin-dts: 0.31.3
   rxjs: 7.8.2
   standardwebhooks: 1.4.2
   tsx: 4.23.18
@@ -109,9 +107,9 @@ catalog:
   typedoc-plugin-markdown: 4.14.2
   typescript: 7.1.2
   valibot: 1.6.0
-  vitest: 4.1.12
+  vitest: 5.1.2
   yaml: 2.9.1
-  zod: 4.7.3
+  zod: 4.7.4
 
 # typedoc reads declarations through the compiler's JavaScript API, which TypeScript 7 does not have.
 catalogs:

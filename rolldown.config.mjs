@@ -84,7 +84,11 @@ function bundle({ name, entries, format, below = "", plugins = [] }) {
     {
       ...from("d.ts"),
       output: to(types),
-      plugins: [dts({ dtsInput: true, tsconfig: false }), structuralClasses, withoutInternals],
+      plugins: [
+        dts({ dtsOnly: true, generator: "oxc", tsconfig: false }),
+        structuralClasses,
+        withoutInternals,
+      ],
     },
   ];
 }

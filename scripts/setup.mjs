@@ -21,7 +21,7 @@ import { root, toolPath } from "./tools.mjs";
 const modules = join(root, "node_modules");
 const STAMP = ".stratalog-setup.json";
 const stampPath = join(modules, STAMP);
-const PNPM = "pnpm@12.31.0";
+const PNPM = "pnpm@12.32.0";
 const NODE_MIN = [20, 19];
 /** All packages, then what users install. */
 const BUILD = [

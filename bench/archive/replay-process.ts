@@ -12,4 +12,4 @@ let bytes = 0;
 for await (const batch of log.replay({ topic }).batches()) {
   for (const record of batch) bytes += record.value?.length ?? 0;
 }
-process.send?.(bytes, () => process.disconnect());
+process.send?.(bytes, () => process.disconnect?.());

@@ -8,5 +8,6 @@ export const drizzleOn = (sql: PoolClient) => drizzle({ client: sql });
 export function kyselyOn<Tables>(sql: PoolClient): Kysely<Tables> {
   // Kysely wants a pool, and must not release this connection.
   const connect = async () => ({ query: sql.query.bind(sql), release() {} });
-  return new Kysely({ dialect: new PostgresDialect({ pool: { connect, async end() {} } }) });
+  const pool = { connect, async end() {}, options: {} };
+  return new Kysely({ dialect: new PostgresDialect({ pool }) });
 }

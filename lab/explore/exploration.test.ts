@@ -72,10 +72,10 @@ it("a run that is stopped has found nothing", async () => {
 
 it("finds the tests that use the seed, directly or through test support", () => {
   const texts = {
-    "packages/a/src/property.test.ts": 'import fc from "fast-check";',
+    "packages/a/src/property.test.ts": 'import * as fc from "fast-check";',
     "packages/a/src/seeds.test.ts": 'import {\n  settle,\n  testSeeds,\n} from "base/testing";',
     "packages/a/src/testing/contract.ts":
-      'import fc from "fast-check";\nexport function holds() {}',
+      'import * as fc from "fast-check";\nexport function holds() {}',
     "test/kit/checked.ts": 'import { holds } from "a/testing";\nexport class Checked {}',
     "test/indirect.test.ts": 'import { Checked as Cluster } from "./kit/checked.ts";',
     "test/same-index.test.ts": 'import { fixture } from "a/testing";',

@@ -1,4 +1,3 @@
-/// <reference lib="esnext.disposable" />
 import { startTestCluster } from "@stratalog/testing";
 import { expect, it } from "vitest";
 

@@ -1,4 +1,3 @@
-/// <reference lib="esnext.disposable" />
 // A projection in real processes, on three brokers and a real PostgreSQL, while each of them fails.
 import { fork } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,3 @@
-/// <reference lib="esnext.disposable" />
 // The guide's steps for rebuilding a projection, on broker processes that are killed meanwhile.
 import { connect } from "@stratalog/client";
 import { expect, it } from "vitest";

@@ -1,4 +1,3 @@
-/// <reference lib="esnext.disposable" />
 // postgresOffsets, and the stores and SQL of docs/recipes/sql-read-model.md.
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -1,4 +1,3 @@
-/// <reference lib="esnext.disposable" />
 // A projection in time order, in real processes, on three brokers and a real PostgreSQL.
 import { fork } from "node:child_process";
 import { join } from "node:path";

@@ -6,7 +6,7 @@ import { deferred, silentLogger } from "@stratalog/base";
 import { testRandom } from "@stratalog/base/testing";
 import { connect } from "@stratalog/client/fetch";
 import { startTestCluster } from "@stratalog/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { readAll } from "../../kit/clusters/enforced-cluster.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";

@@ -1,4 +1,3 @@
-/// <reference lib="esnext.disposable" />
 // What breaks time order, who says so, and how to avoid it.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,7 +1,7 @@
 // Every way of reading gives the same records and commits, however the log was written.
 import { silentLogger } from "@stratalog/base";
 import { startTestCluster } from "@stratalog/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { eventually } from "../../kit/waits/eventually.ts";
 

@@ -5,7 +5,7 @@ import { deferred } from "@stratalog/base";
 import { bytes } from "@stratalog/client";
 import { crc32c } from "@stratalog/record-batch";
 import { startTestCluster } from "@stratalog/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 let cluster;

@@ -23,7 +23,7 @@ export class FaultyProxy {
   readonly #sessions = new Set<Http2Session>();
   readonly #server = createServer()
     .on("session", (session) => this.#keep(session))
-    .on("stream", (stream, headers) => this.#serve(stream, headers));
+    .on("stream", (stream: ServerHttp2Stream, headers) => this.#serve(stream, headers));
 
   static async start(): Promise<FaultyProxy> {
     const proxy = new FaultyProxy();

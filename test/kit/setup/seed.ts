@@ -1,6 +1,6 @@
 // Vitest runs this file before each test file, so it must import nothing large.
 import { rewindTestRandom, testSeed } from "@stratalog/base/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 fc.configureGlobal({ seed: testSeed() });
 rewindTestRandom();

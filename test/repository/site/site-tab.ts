@@ -1,4 +1,3 @@
-/// <reference lib="esnext.disposable" />
 import type { Browser, Page } from "playwright-core";
 import { expect } from "vitest";
 

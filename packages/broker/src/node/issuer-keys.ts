@@ -6,10 +6,9 @@ import {
   type Logger,
   shape,
 } from "@stratalog/base";
-import type { JWTVerifyGetKey } from "jose";
+import { createLocalJWKSet, errors, type JWTVerifyGetKey } from "jose";
 import type { OAuthConfig } from "../config/broker-config.ts";
 import { download } from "./download.ts";
-import { jose } from "./jose.ts";
 import { readTextFile } from "./text-file.ts";
 
 /** Age at which the keys are loaded again, so that a withdrawn key stops working. */
@@ -53,7 +52,7 @@ export class IssuerKeys {
       return await this.#loaded.find(header, token);
     };
     const lacksKey = (error: unknown): boolean => {
-      const { JWKSNoMatchingKey, JWSSignatureVerificationFailed } = jose().errors;
+      const { JWKSNoMatchingKey, JWSSignatureVerificationFailed } = errors;
       if (error instanceof JWKSNoMatchingKey) return true;
       return !namesKey && error instanceof JWSSignatureVerificationFailed;
     };
@@ -103,7 +102,7 @@ export class IssuerKeys {
     }
     // The checked value has lost the fields that the shape does not name.
     const keySet = JSON.parse(text) as { keys: { kty: string }[] };
-    this.#loaded = { find: jose().createLocalJWKSet(keySet), atMs: this.#clock.monotonicMs() };
+    this.#loaded = { find: createLocalJWKSet(keySet), atMs: this.#clock.monotonicMs() };
   }
 }
 

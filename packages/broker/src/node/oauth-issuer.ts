@@ -1,9 +1,8 @@
 import { type Clock, CodedError, type Logger, RefusalLog } from "@stratalog/base";
 import type { TokenIssuer } from "@stratalog/services";
-import type { JWTPayload } from "jose";
+import { errors, type JWTPayload, jwtVerify } from "jose";
 import type { OAuthConfig } from "../config/broker-config.ts";
 import { IssuerKeys } from "./issuer-keys.ts";
-import { jose } from "./jose.ts";
 
 /** Only asymmetric ones: with a symmetric algorithm, a published key could sign. */
 const ALGORITHMS = [
@@ -50,7 +49,6 @@ export class OAuthIssuer implements TokenIssuer {
 
   /** The claims of a token that the issuer has signed, and whose times are valid. */
   async #signedClaims(token: string): Promise<JWTPayload | undefined> {
-    const { jwtVerify, errors } = jose();
     const options = {
       issuer: this.#config.issuer,
       algorithms: ALGORITHMS,

@@ -1,5 +1,5 @@
 import type { ErrorCode } from "@stratalog/base";
-import { Counter, Gauge, Histogram, Registry } from "prom-client";
+import { Counter, Gauge, Histogram, Registry } from "@prometheus-io/client";
 import type { CallMetrics, KafkaPortMetrics, PageReader } from "@stratalog/gateways";
 import type { ConnectedClient, ServiceMetrics } from "@stratalog/services";
 
@@ -124,7 +124,7 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
   /** Adds a gauge whose value is read from another component at each scrape. */
   addGauge({ name, help, read }: GaugeSource): void {
     const registers = [this.registry];
-    // prom-client sets `this` to the gauge when it collects.
+    // The library sets `this` to the gauge when it collects.
     new Gauge({
       name: `stratalog_${name}`,
       help,
@@ -170,7 +170,7 @@ export class BrokerMetrics implements CallMetrics, KafkaPortMetrics, ServiceMetr
   /** Adds counts by label, like `addCounter`. */
   addLabelledCounter<Label extends string>(source: LabelledSource<Label>): void {
     const { name, help, labels, read } = source;
-    new Counter({
+    new Counter<string>({
       name: `stratalog_${name}_total`,
       help,
       labelNames: [...labels],
@@ -273,7 +273,7 @@ function registerGauge<Label extends string>(
   registry: Registry,
   { name, help, labels, read }: LabelledSource<Label>,
 ): void {
-  new Gauge({
+  new Gauge<string>({
     name: `stratalog_${name}`,
     help,
     labelNames: [...labels],

@@ -9,7 +9,7 @@ const AGENT_OPTIONS = { keepAlive: true, timeout: 1_000 };
 
 /** What the types of Node 20 do not declare. */
 interface ProxyAwareAgent {
-  readonly options?: { readonly proxyEnv?: object };
+  readonly options?: { readonly proxyEnv?: http.ProxyEnv };
 }
 
 /** What a request passes to its agent, because Node keeps the option `signal` from it. */
@@ -44,7 +44,7 @@ export function pushAgent(url: URL, output: Output): http.Agent {
 }
 
 /** Node applies NODE_USE_ENV_PROXY and --use-env-proxy only to its global agents. */
-function nodeProxyEnv(output: Output): object | undefined {
+function nodeProxyEnv(output: Output): http.ProxyEnv | undefined {
   const proxyEnv = (http.globalAgent as ProxyAwareAgent).options?.proxyEnv;
   if (proxyEnv === undefined && process.env["NODE_USE_ENV_PROXY"] === "1") {
     output.note(

@@ -1,5 +1,5 @@
 import { BatchBuilder, JoinedBatches } from "@stratalog/record-batch";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ConsumedRecord } from "./consumed-record.ts";
 import { string } from "./serdes/serde.ts";

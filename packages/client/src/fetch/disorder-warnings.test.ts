@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { disorderText } from "./disorder-text.ts";
 import { DisorderWatch, WRITE_DELAY_MAX_MS } from "./core/disorder-watch.ts";

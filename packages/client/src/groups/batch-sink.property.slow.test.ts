@@ -1,5 +1,5 @@
 // A sink awaits between records, and stores `endOffset` after its loop over each batch.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Consumer } from "../api/consumer.ts";
 import type { TopicPartition } from "../core/topic-partition.ts";

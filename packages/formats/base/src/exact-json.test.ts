@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { compactJson, jsonMembers, parseExactly } from "./exact-json.ts";
 import { splitJson } from "./walk-json.ts";

@@ -1,5 +1,5 @@
 import { Writable } from "node:stream";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { messageCodec } from "./definitions.ts";
 import type { ConsumeResponse } from "./gen/fetch.ts";

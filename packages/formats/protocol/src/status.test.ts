@@ -1,7 +1,7 @@
 import { Metadata, status as Status } from "@grpc/grpc-js";
 import { CodedError, type ErrorCode, type ErrorDetails } from "@stratalog/base";
 import { ERROR_CODES } from "@stratalog/base/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { messageCodec } from "./definitions.ts";
 import type { WireError } from "./gen/error.ts";

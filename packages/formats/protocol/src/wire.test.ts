@@ -1,5 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { messageCodec, serviceDefinition } from "./definitions.ts";
 import type { BatchAppend, ProduceStreamRequest, WireRecord } from "./index.ts";

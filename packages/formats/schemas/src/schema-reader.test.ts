@@ -1,7 +1,7 @@
 import { encodeUtf8 } from "@stratalog/base";
 import { withSchemaId } from "@stratalog/record-batch";
 import avsc from "avsc";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import protobuf from "protobufjs";
 import { describe, expect, it } from "vitest";
 import { Allowance, type Registry, SchemaReader, SchemaWriter } from "./index.ts";

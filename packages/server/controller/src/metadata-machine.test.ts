@@ -1,7 +1,7 @@
 import { brokerId, type ClusterId, type TopicId } from "@stratalog/base";
 import { type ControllerCommand, recordsOf } from "@stratalog/metadata";
 import { stateMachineContract } from "@stratalog/state-machine/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { metadataMachine } from "./metadata-machine.ts";
 
 function uuid(number: number): string {

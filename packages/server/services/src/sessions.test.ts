@@ -4,7 +4,7 @@ import { ByteBudget, CodedError, type Deferred, deferred } from "@stratalog/base
 import { ManualTime, settle } from "@stratalog/base/testing";
 import type { FetchResult, PartitionService, ProduceResult } from "@stratalog/partition";
 import { batchTasks } from "@stratalog/record-batch";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { fakeAccessControl } from "./testing/fake-access.ts";
 import { ANONYMOUS } from "./access/principal.ts";

@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import { runInNewContext } from "node:vm";
 import { CodedError, encodeUtf8 } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { fromPublicOffset, toPublicOffset } from "../public-offset.ts";
 import { bytes, json, serializePlain, string } from "./serde.ts";

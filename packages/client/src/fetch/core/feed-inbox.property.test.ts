@@ -5,7 +5,7 @@ import {
   JoinedBatches,
   patchBaseOffset,
 } from "@stratalog/record-batch";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { BatchReader, rewoundTo } from "./batch-reader.ts";
 import { ANY_SIZE, AS_STORED, batchSizeOf } from "./batch-size.ts";

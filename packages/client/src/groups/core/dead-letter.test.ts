@@ -1,6 +1,6 @@
 import { encodeUtf8 } from "@stratalog/base";
 import type { RecordHeader } from "@stratalog/record-batch";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   type DeadLetter,

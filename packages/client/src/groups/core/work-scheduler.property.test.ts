@@ -1,6 +1,6 @@
 // The scheduler and its windows under every mixture of records, outcomes, pauses and revocations.
 import { SeededRandom } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { WorkScheduler } from "./work-scheduler.ts";
 import { type Work, type WorkOrder, WorkWindow } from "./work-window.ts";

@@ -3,7 +3,7 @@
 import { CodedError, type ErrorCode, SeededRandom } from "@stratalog/base";
 import { ERROR_CODES } from "@stratalog/base/testing";
 import { decodeBatch } from "@stratalog/record-batch";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { FakePartition } from "../../testing/fake-partition.ts";
 import { BatchWaiters } from "./batch-waiters.ts";

@@ -1,5 +1,5 @@
 import { SeededRandom } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { verifiersOf } from "../web/scram-client.ts";
 import type { AccessChange, UserChange } from "./access-change.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ADMINISTRATION, checkGrant, type Grant, RIGHTS } from "./grant.ts";
 import { GrantIndex } from "./grant-index.ts";

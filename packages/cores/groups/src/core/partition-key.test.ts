@@ -1,5 +1,5 @@
 import type { GroupId, TopicId } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { coordinatorPartition } from "./coordinator-partition.ts";
 import { keysOf, parsePartitionKey, toPartitionKey, partitionsByTopic } from "./partition-key.ts";

@@ -4,7 +4,7 @@
 // Method: model clients that react as Kafka's do, a log whose commits may be late or lost with its
 // coordinator, and connections that close or hang. fast-check prints the seed of a failure.
 import { assert } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { CLASSIC_PARTITIONS, ClassicClient } from "./classic-client.ts";
 import { CLASSIC_GROUP, ClassicHarness } from "./classic-harness.ts";

@@ -7,7 +7,7 @@
 // deleted. Members have assignments pushed to them, or poll for the latest one.
 // `npm run lab -- group-histories` runs many more histories.
 import { SeededRandom } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   CLUSTER_HAPPENINGS,

@@ -1,5 +1,5 @@
 import { brokerId, encodeJson, SeededRandom, type TopicId } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type ControllerCommand, handleControllerCommand } from "./controller-command.ts";
 import { emptyImage, type MetadataImage } from "./image.ts";

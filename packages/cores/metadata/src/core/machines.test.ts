@@ -1,5 +1,5 @@
 import { brokerId } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ModelCluster } from "../testing/model-cluster.ts";
 import { machineAt, machineOf, Machines } from "./machines.ts";

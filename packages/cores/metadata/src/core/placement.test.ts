@@ -1,5 +1,5 @@
 import { brokerId, type BrokerId, SeededRandom } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type BrokerRegistration, emptyImage, type MetadataImage } from "./image.ts";
 import { placePartitions } from "./placement.ts";

@@ -1,6 +1,6 @@
 // Instances of one producer whose requests are lost, doubled and delivered in any order, against
 // what each of them was promised.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { handleTransactionCommand } from "./handle-command.ts";
 import { TRANSACTION_LIMITS } from "./limits.ts";

@@ -1,6 +1,6 @@
 import { testBatch } from "@stratalog/partition/testing";
 import { endOffsetOf, patchBaseOffset } from "@stratalog/record-batch";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { ArchivedBlock } from "./archived-block.ts";
 

@@ -1,5 +1,5 @@
 import { MemoryObjectStore } from "@stratalog/object-store";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { skipGap, withGaps } from "../core/archive-gaps.ts";
 import { objectName, partitionFolder } from "../core/object-name.ts";

@@ -1,5 +1,5 @@
 import { present, SeededRandom } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { MAIL } from "../testing/queue-harness.ts";
 import { beginCommand, readChanges, writeChange } from "./command-codec.ts";

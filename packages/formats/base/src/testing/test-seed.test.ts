@@ -1,5 +1,5 @@
 import process from "node:process";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, onTestFinished } from "vitest";
 import { parseTestSeed, rewindTestRandom, testRandom, testSeed, testSeeds } from "./test-seed.ts";
 

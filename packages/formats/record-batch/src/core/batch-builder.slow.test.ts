@@ -1,5 +1,5 @@
 import { encodeUtf8 } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { decodeBatch, loadCodec, openBatch, compressBatch } from "../node/codecs.ts";
 import { BatchBuilder, patchProducer } from "./batch-builder.ts";

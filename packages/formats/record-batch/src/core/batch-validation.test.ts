@@ -1,5 +1,5 @@
 import { encodeUtf8 } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { BatchBuilder, type BatchBuilderOptions } from "./batch-builder.ts";
 import { validateBatch } from "./batch-validation.ts";

@@ -1,5 +1,5 @@
 import { encodeUtf8 } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { loadNativeCrc32c } from "../node/native-crc32c.ts";
 import { combineCrc32c, crc32c, crc32cPortable, useNativeCrc32c } from "./crc32c.ts";

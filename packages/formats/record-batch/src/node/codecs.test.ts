@@ -1,6 +1,6 @@
 import { createRequire } from "node:module";
 import { encodeUtf8 } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { BatchBuilder } from "../core/batch-builder.ts";
 import { replaceRecords } from "../core/codec.ts";

@@ -1,6 +1,6 @@
 // Compatibility with what other implementations compress, and with damaged forms of it.
 import { decodeUtf8 } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { randomBytes } from "node:crypto";
 import { createRequire } from "node:module";
 import { describe, expect, test } from "vitest";

@@ -1,6 +1,6 @@
 // Compatibility with kafkajs: it reads our batches, and we read its batches.
 import { createRequire } from "node:module";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { BatchBuilder } from "../core/batch-builder.ts";
 import { validateBatch } from "../core/batch-validation.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { dataFrame, plainFrame } from "../testing/frames.ts";
 import { FRAME_HEADER_BYTES, FRAME_PAYLOAD_BYTES_MAX, type Frame } from "./frame.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Frame, LogFrame } from "./frame.ts";
 import { entriesOf, gapFrom, gapsFor } from "./gap-frame.ts";

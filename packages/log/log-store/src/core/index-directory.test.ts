@@ -1,5 +1,5 @@
 // Searches in pages are compared with searches in all rows.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { IndexDirectoryBuilder, PAGE_ROWS } from "./index-directory.ts";
 import { encodeIndexBlock, IndexFileParser } from "./index-file.ts";

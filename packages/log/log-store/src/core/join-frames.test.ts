@@ -1,6 +1,6 @@
 // `joinFollowing` repeats the checks of `verifyFrame`, and must never disagree with them.
 import { crc32c, recordCountOf } from "@stratalog/record-batch";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { dataFrame, plainFrame } from "../testing/frames.ts";
 import { FRAME_HEADER_BYTES } from "./frame.ts";

@@ -1,6 +1,6 @@
 // The combined change is compared with a list of frames to which the changes are applied one by
 // one.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { plainFrame } from "../testing/frames.ts";
 import type { Frame } from "./frame.ts";

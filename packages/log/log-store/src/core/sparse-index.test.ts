@@ -1,5 +1,5 @@
 // Lookups are compared with a search over all frames of a random segment.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeIndexFile, encodeIndexBlock } from "./index-file.ts";
 import { type IndexEntry, SparseIndex } from "./sparse-index.ts";

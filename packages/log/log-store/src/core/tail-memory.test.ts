@@ -1,5 +1,5 @@
 // Frames in memory and their budget, compared with plain lists.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { dataFrame, plainFrame } from "../testing/frames.ts";
 import type { Frame } from "./frame.ts";

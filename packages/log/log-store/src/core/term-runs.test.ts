@@ -1,5 +1,5 @@
 // The table of term runs is compared with a plain list of terms.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { TermRuns } from "./term-runs.ts";
 

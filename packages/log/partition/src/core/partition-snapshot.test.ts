@@ -1,5 +1,5 @@
 import { encodeUtf8 } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodePartitionCommand, encodePartitionCommand } from "./partition-command.ts";
 import {

@@ -1,5 +1,5 @@
 import { baseOffsetOf, patchBaseOffset, splitBatches } from "@stratalog/record-batch";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { testBatch } from "../testing/replica-harness.ts";
 import { withoutAborted } from "./without-aborted.ts";

@@ -1,5 +1,5 @@
 import { brokerId, encodeUtf8 } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { PeerHello } from "../ports/peer-link.ts";
 import { decodeHandshake, encodeHandshake, type Handshake } from "./handshake.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { brokerId, type GroupNumber, type ReplicaEpoch, replicaNumber } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import type { Frame } from "../ports/frame.ts";

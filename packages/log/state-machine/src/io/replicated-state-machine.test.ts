@@ -1,6 +1,6 @@
 import { CodedError, encodeJson, SeededRandom, silentLogger } from "@stratalog/base";
 import { ManualTime, MemoryKeyValueStore, settle } from "@stratalog/base/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import {
   type AddCommand,

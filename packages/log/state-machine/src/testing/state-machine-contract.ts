@@ -1,5 +1,5 @@
 import { SeededRandom } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeEntry, encodeEntry } from "../core/command-entry.ts";
 import type { StateMachineDefinition } from "../core/definition.ts";

@@ -2,7 +2,7 @@
 // next client is served.
 import { type ClientHttp2Session, connect, constants, type OutgoingHttpHeaders } from "node:http2";
 import { callUnary, type ServiceName, serviceDefinition } from "@stratalog/protocol";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type RunningPort, startPort } from "../testing/running-port.ts";
 

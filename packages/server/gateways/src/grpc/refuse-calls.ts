@@ -26,7 +26,7 @@ export function refuseCalls(socket: Socket, reason: string): void {
     details: { subcode: SUBCODE.tooManyConnections },
   });
   const server = createServer({ maxSessionMemory: 1, settings: { maxConcurrentStreams: 100 } });
-  server.on("stream", (stream) => {
+  server.on("stream", (stream: ServerHttp2Stream) => {
     const { session } = stream;
     // The client's own errors no longer matter.
     stream.on("error", () => {});

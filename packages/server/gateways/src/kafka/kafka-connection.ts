@@ -111,7 +111,7 @@ export class KafkaConnection {
           : { maxBytes: environment.requestBytesMax, name: "socket.request.max.bytes" },
       onFrame: (frame) => this.#receive(frame),
     });
-    socket.on("data", (chunk) => this.#read(chunk));
+    socket.on("data", (chunk: Buffer) => this.#read(chunk));
     socket.on("drain", () => this.#pump());
     // A producer with acks=0 may leave while its last requests wait for a quota.
     socket.once("end", () => this.#expediteAll());

@@ -38,7 +38,7 @@ export class WireClient implements Disposable {
       limit: () => ({ maxBytes: ANSWER_BYTES_MAX, name: "the limit of answers" }),
       onFrame: (frame) => (this.#onBareFrame ? this.#onBareFrame(frame) : this.#take(frame)),
     });
-    socket.on("data", (chunk) => splitter.push(chunk));
+    socket.on("data", (chunk: Buffer) => splitter.push(chunk));
   }
 
   static async connect(port: number, host = "127.0.0.1"): Promise<WireClient> {

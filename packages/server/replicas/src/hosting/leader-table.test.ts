@@ -1,6 +1,6 @@
 import { brokerId, groupNumber } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeLedGroups, encodeLedGroups } from "./led-groups.ts";
 import { LeaderTable } from "./leader-table.ts";

@@ -1,5 +1,5 @@
 import { encodeUtf8 } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Alias, parse } from "yaml";
 import { Problems } from "../core/problems.ts";

@@ -1,5 +1,5 @@
 import { encodeUtf8, parseIsoTime } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { visible } from "./byte-text.ts";
 import { filterParts } from "./filter-parts.ts";

@@ -1,5 +1,5 @@
 import { decodeUtf8Strict } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { JsonWriter } from "./json-writer.ts";
 

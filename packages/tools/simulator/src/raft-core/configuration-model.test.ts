@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type ConfChange, type ConfState, MemoryStorage, RaftNode } from "raft-ts";
 import { describe, expect, it } from "vitest";
 import { isAgreed, isSameConfiguration, modelChange } from "./configuration-model.ts";

@@ -1,5 +1,5 @@
 import type { MemberId, TopicId } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { SubscribedTopic } from "../group.ts";
 import { type PartitionKey, parsePartitionKey, toPartitionKey } from "../partition-key.ts";

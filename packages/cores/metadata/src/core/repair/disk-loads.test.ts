@@ -1,5 +1,5 @@
 import { type BrokerId, brokerId } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { ModelCluster } from "../../testing/model-cluster.ts";
 import { allGroups } from "../placed-group.ts";

@@ -1,5 +1,5 @@
 import { brokerId, type ReplicaIdentity } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ModelCluster, modelOf } from "../../testing/model-cluster.ts";
 import { stayingBrokers } from "../broker-state.ts";

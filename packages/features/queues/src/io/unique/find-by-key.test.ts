@@ -1,5 +1,5 @@
 import { CodedError, encodeUtf8 } from "@stratalog/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import type { TakenJobs } from "../../ports/partition-queues.ts";
 import { jobBatch, offsetsOf, type QueueHarness } from "../../testing/queue-harness.ts";

@@ -1,7 +1,7 @@
 // Holds every table against Kafka's own definitions of the messages, which are no part of this
 // repository.
 import { isDeepStrictEqual } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { canRun, outsideFolder } from "../../../../../../test/kit/skips.ts";
 import type { Api } from "../../api.ts";

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Struct } from "./defined-encoder.ts";
 import { type DefinedField, isWithin, type VersionRange } from "./message-definition.ts";
 

@@ -1,6 +1,6 @@
 import { SeededRandom } from "@stratalog/base";
 import { emptiedBatch } from "@stratalog/record-batch";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { BLOCK_PLAIN_BYTES_MAX, blockHeaderOf } from "../../core/compression/block-format.ts";
 import { BlockTable } from "../../core/compression/block-table.ts";

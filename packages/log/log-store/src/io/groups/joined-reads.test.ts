@@ -2,7 +2,7 @@
 import { assert, type GroupNumber } from "@stratalog/base";
 import { settle } from "@stratalog/base/testing";
 import { splitBatches } from "@stratalog/record-batch";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { createFrame } from "../../core/frame-codec.ts";
 import { SEGMENT_HEADER_BYTES } from "../../core/segment-format.ts";
