@@ -18,7 +18,6 @@ import {
   PostgresServer,
 } from "../../test/kit/outside/postgres-server.ts";
 import { percentilesOf } from "../canonical/task.ts";
-import { Disposables } from "../disposables.ts";
 import { comparison } from "../kafka/comparison.ts";
 import { LoadProcess } from "../load-process.ts";
 import { startSide } from "../queues/servers.ts";
@@ -52,7 +51,7 @@ interface System {
   readonly loads: readonly LoadProcess<Callers>[];
 }
 
-await using running = new Disposables();
+await using running = new AsyncDisposableStack();
 
 async function startServers(kind: Destination["kind"]) {
   if (kind !== "postgres") {

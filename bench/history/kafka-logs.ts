@@ -1,7 +1,6 @@
 import { mkdtemp, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Disposables } from "../disposables.ts";
 import { startJavaClient, startKafka } from "../kafka/clusters.ts";
 import { temporaryTopic } from "../kafka/target.ts";
 import { CpuMeter } from "../process-cpu.ts";
@@ -17,7 +16,7 @@ const KINDS = {
 export async function kafkaLogs(
   kinds: readonly (keyof typeof KINDS)[],
   { events, jars }: { readonly events: readonly HistoryEvent[]; readonly jars: string },
-  running: Disposables,
+  running: AsyncDisposableStack,
 ): Promise<StoredLog[]> {
   const directory = await mkdtemp(join(tmpdir(), "history-bench-"));
   running.use({ [Symbol.asyncDispose]: () => rm(directory, { recursive: true }) });

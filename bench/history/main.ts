@@ -15,7 +15,6 @@
 import process from "node:process";
 import { whyLanguagesLack } from "../../scripts/tests/languages.mjs";
 import { chosen, refuse, toolOptions } from "../../scripts/tool-options.ts";
-import { Disposables } from "../disposables.ts";
 import { comparedKafkaJars } from "../kafka/clusters.ts";
 import { comparison } from "../kafka/comparison.ts";
 import { costOf, figuresOf, type Measured } from "../kafka/workload.ts";
@@ -63,7 +62,7 @@ const bytesOf = (field: "key" | "value"): number =>
   events.reduce((sum, event) => sum + Buffer.byteLength(event[field]), 0);
 const valueBytes = bytesOf("value");
 
-await using running = new Disposables();
+await using running = new AsyncDisposableStack();
 const writing = [
   ours.length === 0 ? [] : stratalogLogs(ours, events, running),
   jars === undefined ? [] : kafkaLogs(theirs, { events, jars }, running),

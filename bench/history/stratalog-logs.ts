@@ -5,7 +5,6 @@ import { present } from "@stratalog/base";
 import { connect, type Stratalog, type TopicSize } from "@stratalog/client";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { PRODUCTION_SETTINGS } from "../canonical/run.ts";
-import type { Disposables } from "../disposables.ts";
 import { targetsOf } from "../kafka/clusters.ts";
 import { LoadClient } from "../kafka/load-client.ts";
 import { PARTITION_COUNT } from "../kafka/target.ts";
@@ -25,7 +24,7 @@ const WAIT_MS_MAX = 300_000;
 export async function stratalogLogs(
   kinds: readonly ("plain" | "compressed")[],
   events: readonly HistoryEvent[],
-  running: Disposables,
+  running: AsyncDisposableStack,
 ): Promise<StoredLog[]> {
   const settings = { ...PRODUCTION_SETTINGS, "log.cleaner.backoff.ms": 1_000 };
   const cluster = running.use(

@@ -4,7 +4,6 @@ import { randomUUID } from "node:crypto";
 import { type EventEmitter, once } from "node:events";
 import { createRequire } from "node:module";
 import { promisify } from "node:util";
-import { type Deferred, deferred } from "@stratalog/base";
 import { CALL_COUNT } from "../canonical/produce-load.ts";
 import type { Step } from "./step.ts";
 import { FETCH_WAIT_MS, type TopicClient } from "./topic-client.ts";
@@ -69,7 +68,7 @@ async function openProducer({ bootstrap, topic, phase, codec, partitionCount, ba
     dr_cb: true,
   });
   // Reports are counted and not matched to their records, which would cost a handle for each.
-  const calls: (Deferred<void> & { readonly endCount: number })[] = [];
+  const calls: (PromiseWithResolvers<void> & { readonly endCount: number })[] = [];
   let [sentCount, reportedCount] = [0, 0];
   producer.on("delivery-report", (error: Error | null) => {
     if (error) throw error;
@@ -82,7 +81,7 @@ async function openProducer({ bootstrap, topic, phase, codec, partitionCount, ba
     send: (messages: readonly { key: Buffer; value: Buffer }[]) => {
       for (const { key, value } of messages) producer.produce(topic, null, value, key);
       sentCount += messages.length;
-      const call = { ...deferred<void>(), endCount: sentCount };
+      const call = { ...Promise.withResolvers<void>(), endCount: sentCount };
       calls.push(call);
       return call.promise;
     },

@@ -1,6 +1,5 @@
 // The load program for Kafka's clients for Node; step.ts says what it reads and prints.
 import process from "node:process";
-import { deferred } from "@stratalog/base";
 import { openLoop } from "../canonical/open-loop.ts";
 import { windowCountOf } from "../canonical/produce-load.ts";
 import { recordPool } from "../canonical/records.ts";
@@ -55,7 +54,7 @@ async function read(step: Step): Promise<number[]> {
 async function latency(step: Step): Promise<number[]> {
   const { topic, valueBytes, amount: count } = step;
   const client = clientOf(step);
-  const done = deferred<void>();
+  const done = Promise.withResolvers<void>();
   const timesMs: number[] = [];
   await using _consumer = await client.consumer((value) => {
     timesMs.push(performance.now() - (value ?? EMPTY).readDoubleLE());

@@ -1,4 +1,3 @@
-import { deferred } from "@stratalog/base";
 import { windowCountOf } from "../canonical/produce-load.ts";
 import type { Step } from "./step.ts";
 
@@ -14,7 +13,7 @@ export async function timedLoad(
 ): Promise<number[]> {
   const windowCount = windowCountOf(valueBytes);
   let [sentCount, placedCount, awaitedCount] = [0, 0, 0];
-  let progress = deferred<void>();
+  let progress = Promise.withResolvers<void>();
   const placed = (count: number): void => {
     placedCount += count;
     if (placedCount >= awaitedCount) progress.resolve();
@@ -22,7 +21,7 @@ export async function timedLoad(
   const untilPlaced = async (count: number): Promise<void> => {
     if (placedCount >= count) return;
     awaitedCount = count;
-    progress = deferred<void>();
+    progress = Promise.withResolvers<void>();
     await progress.promise;
   };
   const startMs = performance.now();
@@ -37,7 +36,7 @@ export async function timedLoad(
 
 /** Times the reading of a topic from its first record on, which leaves out the joining of a group. */
 export function timedRead(recordCount: number) {
-  const done = deferred<number[]>();
+  const done = Promise.withResolvers<number[]>();
   let [readCount, startMs] = [0, 0];
   return {
     answer: done.promise,

@@ -13,7 +13,6 @@
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { chosen, toolOptions } from "../../scripts/tool-options.ts";
-import { Disposables } from "../disposables.ts";
 import { comparison, type Sample } from "../kafka/comparison.ts";
 import type { Measured } from "../kafka/workload.ts";
 import { LoadProcess } from "../load-process.ts";
@@ -51,7 +50,7 @@ async function measureCalls(servers: Servers, caller: LoadProcess<Caller>): Prom
   return measured;
 }
 
-await using running = new Disposables();
+await using running = new AsyncDisposableStack();
 const systems: Servers[] = [];
 const sides: Side[] = [];
 const memory: Sample[] = [];

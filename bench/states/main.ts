@@ -19,7 +19,6 @@ import { present } from "@stratalog/base";
 import { whyLanguagesLack } from "../../scripts/tests/languages.mjs";
 import { chosen, refuse, toolOptions } from "../../scripts/tool-options.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
-import { Disposables } from "../disposables.ts";
 import {
   comparedKafkaJars,
   STRATALOG_SETTINGS,
@@ -57,7 +56,7 @@ if (![events, keys, states, runs].every((size) => Number.isInteger(size))) {
 if (keys === 0 || runs === 0) refuse("--keys and --runs take a number from 1 on");
 if (states > 0 && states <= FEW_KEYS) refuse(`--states takes 0, or a number above ${FEW_KEYS}`);
 
-await using running = new Disposables();
+await using running = new AsyncDisposableStack();
 const systems: System[] = [];
 if (names.includes("stratalog")) systems.push(await startStratalog());
 if (names.includes("kafka-streams")) {

@@ -2,7 +2,7 @@
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { setTimeout as delay } from "node:timers/promises";
-import { deferred, present } from "@stratalog/base";
+import { present } from "@stratalog/base";
 import { connect, json, string } from "@stratalog/client";
 
 const VALUE = new Uint8Array(100);
@@ -34,7 +34,10 @@ async function start(group: string, input: string, newCount: number, totalCount:
   const startMs = performance.now();
   const client = connect({ brokers });
   const consumer = client.consumer({ group, topics: [input], key: string, fromBeginning: true });
-  const [first, last] = [deferred<ReturnType<typeof moment>>(), deferred<void>()];
+  const [first, last] = [
+    Promise.withResolvers<ReturnType<typeof moment>>(),
+    Promise.withResolvers<void>(),
+  ];
   let handledCount = 0;
   // A failure is an unhandled rejection, which ends the process and so the step.
   const running = consumer.transform({

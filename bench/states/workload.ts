@@ -15,7 +15,6 @@ import { randomUUID } from "node:crypto";
 import type { LoadClient } from "../kafka/load-client.ts";
 import { type Target, temporaryTopic } from "../kafka/target.ts";
 import { costOf, figuresOf, type Measured } from "../kafka/workload.ts";
-import type { Disposables } from "../disposables.ts";
 import { whole } from "../report/figure.ts";
 import { quietMachine } from "../sides/quiet-machine.ts";
 import type { Side } from "../sides/side.ts";
@@ -44,7 +43,7 @@ class Input {
     this.topic = topic;
   }
 
-  static async create(system: System, running: Disposables): Promise<Input> {
+  static async create(system: System, running: AsyncDisposableStack): Promise<Input> {
     return new Input(system, running.use(await temporaryTopic(system.target)).name);
   }
 
@@ -70,7 +69,7 @@ class Input {
 export async function countingSide(
   system: System,
   sizes: { readonly events: number; readonly keys: number },
-  running: Disposables,
+  running: AsyncDisposableStack,
 ): Promise<Side> {
   const input = await Input.create(system, running);
   await input.fill(sizes.events, sizes.keys);
@@ -97,7 +96,7 @@ async function countAll(input: Input, group: string): Promise<Measured> {
 export async function restartingSide(
   system: System,
   stateCount: number,
-  running: Disposables,
+  running: AsyncDisposableStack,
 ): Promise<Side> {
   const withStates = async (count: number) => {
     const [input, group] = [await Input.create(system, running), randomUUID()];

@@ -1,5 +1,4 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { type Deferred, deferred } from "@stratalog/base";
 import { CodedError, type Producer, type Stratalog } from "@stratalog/client";
 
 /** A record that was acknowledged: what no cut may lose. */
@@ -35,7 +34,7 @@ export class SendLoop {
   readonly #name: string;
   readonly #workers: readonly Promise<void>[];
   #isRunning = true;
-  #paused: Deferred<void> | undefined;
+  #paused: PromiseWithResolvers<void> | undefined;
   #sequence = 0;
 
   constructor(client: Stratalog, target: SendLoopTarget) {
@@ -47,7 +46,7 @@ export class SendLoop {
 
   /** Begins no more sends until `resume`; those on their way stay on their way. */
   pause(): void {
-    this.#paused ??= deferred();
+    this.#paused ??= Promise.withResolvers();
   }
 
   resume(): void {

@@ -1,5 +1,4 @@
 // docs/reference/commands.md, from the tree of commands that also prints `strata --help`.
-import { groupBy } from "../../packages/formats/base/src/index.ts";
 import { createProgram } from "../../packages/cli/src/program.ts";
 
 type Command = ReturnType<typeof createProgram>;
@@ -21,7 +20,7 @@ export function commandsPage(): string {
   });
   const commands = descendantsOf(program);
   const groups = commands.flatMap(optionGroupsOf);
-  const shared = [...groupBy(groups, keyOf).values()].flatMap((same) =>
+  const shared = [...Map.groupBy(groups, keyOf).values()].flatMap((same) =>
     same.length > REPEATS_MAX ? same.slice(0, 1).filter(({ title }) => title !== "Options") : [],
   );
   return `${[
@@ -107,7 +106,7 @@ function keyOf({ rows }: OptionGroup): string {
 function optionGroupsOf(command: Command): OptionGroup[] {
   const help = command.createHelp();
   const visible = command.options.filter(({ hidden }) => !hidden);
-  const groups = groupBy(visible, ({ helpGroupHeading = "Options:" }) => helpGroupHeading);
+  const groups = Map.groupBy(visible, ({ helpGroupHeading = "Options:" }) => helpGroupHeading);
   return [...groups].map(([heading, options]) => {
     const title = heading.slice(0, -1);
     const rows = options.map((option) => [

@@ -1,4 +1,4 @@
-import { CONTROLLER_GROUP, deferred } from "@stratalog/base";
+import { CONTROLLER_GROUP } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
 import { findArchivedTopic } from "@stratalog/broker";
 import { MemoryObjectStore } from "@stratalog/object-store";
@@ -138,7 +138,7 @@ it.each(["partition", "controller"])("a deletion waits for the %s's next leader"
 it("records that arrive during a slow upload are uploaded before the topic is deleted", async () => {
   const rig = await found();
   const { cluster, store } = rig;
-  const [put, stored] = [store.put.bind(store), deferred()];
+  const [put, stored] = [store.put.bind(store), Promise.withResolvers()];
   store.put = (...request) => stored.promise.then(() => put(...request));
   const deletion = cluster.services.topics.delete({ name: "orders" }, CALL);
   await cluster.pass(500);

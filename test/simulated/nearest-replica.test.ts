@@ -1,4 +1,4 @@
-import { deferred, encodeUtf8, silentLogger } from "@stratalog/base";
+import { encodeUtf8, silentLogger } from "@stratalog/base";
 import { Stratalog } from "@stratalog/client";
 import { frameCodec } from "@stratalog/log-store";
 import { topicByName } from "@stratalog/metadata";
@@ -246,7 +246,7 @@ test.for(["its leader", "its reader"])(
 test("a busy reader keeps its unread records when it leaves a follower", async () => {
   using cluster = await threeRacks();
   const reader = readerOf(cluster);
-  const work = deferred();
+  const work = Promise.withResolvers();
   reader.busy = work.promise;
   await cluster.pass(1_000);
   await cluster.produce(0, ["unread"]);

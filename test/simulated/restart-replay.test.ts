@@ -1,4 +1,3 @@
-import { deferred } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
 import { expect, test } from "vitest";
 import { ChangingCluster } from "../kit/simulation/changing-cluster.ts";
@@ -53,7 +52,7 @@ test("a broker is not ready while a replica replays its log", async () => {
   await cluster.pass(120_000);
   cluster.crash(1);
 
-  const slowDisk = deferred<void>();
+  const slowDisk = Promise.withResolvers<void>();
   onReplayRead(cluster, () => slowDisk.promise);
   await cluster.start(1);
   await cluster.pass(5_000);

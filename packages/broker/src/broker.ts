@@ -4,8 +4,6 @@ import {
   type ClusterId,
   CodedError,
   CONTROLLER_GROUP,
-  type Deferred,
-  deferred,
   type GroupNumber,
   messageOf,
   sleep,
@@ -119,8 +117,8 @@ class RunningBroker implements Broker {
   readonly #httpAuthenticator = new HttpAuthenticator();
   readonly #webConsole: BrokerConsole;
   readonly #gate = new ClusterGate();
-  readonly #ready: Deferred<void> = deferred();
-  readonly #decommissioned: Deferred<void> = deferred();
+  readonly #ready: PromiseWithResolvers<void> = Promise.withResolvers();
+  readonly #decommissioned: PromiseWithResolvers<void> = Promise.withResolvers();
   readonly #stops: StopSequence<StopStep>;
   #ports: Broker["ports"] = { client: 0, peer: 0, http: 0 };
   #formation: Formation | undefined;

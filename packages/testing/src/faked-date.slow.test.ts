@@ -1,4 +1,3 @@
-import { deferred } from "@stratalog/base";
 import { afterEach, expect, it, vi } from "vitest";
 import { startTestCluster } from "./test-cluster.ts";
 
@@ -26,7 +25,7 @@ it.each([
     await log.admin().createQueue({ name: "mail", partitions: 1 });
     const queue = log.queue({ name: "mail" });
     await queue.add({ value: "hello" });
-    const ran = deferred<number>();
+    const ran = Promise.withResolvers<number>();
     await queue.work({ handler: (job) => ran.resolve(job.timestamp) });
     expect(await ran.promise).toBe(nowMs);
   },

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { deferred, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import type { Job } from "@stratalog/client";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { TestClusterOptions } from "./cluster-options.ts";
@@ -92,7 +92,7 @@ describe("a daily schedule on the virtual clock", () => {
 
   it("skips the days on which its handler blocks", async () => {
     const { cluster, queue, runs, work } = await nightly();
-    const gate = deferred<void>();
+    const gate = Promise.withResolvers<void>();
     await work(() => gate.promise);
     await cluster.advance(7 * DAY_MS);
     expect(await queue.schedules()).toMatchObject([

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import { deferred, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import { loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect, MemorySnapshotStore, type Stratalog } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
@@ -191,7 +191,7 @@ async function fill(log: Stratalog): Promise<void> {
   const queue = log.queue({ name: "mail" });
   await queue.add({ value: "done" });
   await queue.add({ value: "delayed", delayMs: 3_600_000 });
-  const handled = deferred<void>();
+  const handled = Promise.withResolvers<void>();
   const worker = await queue.work({ handler: () => handled.resolve() });
   await handled.promise;
   await worker.close();

@@ -2,7 +2,6 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { deferred } from "@stratalog/base";
 import { readOnlyStore } from "@stratalog/broker";
 import { MemorySnapshotStore } from "@stratalog/client";
 import { StoreFailure } from "@stratalog/object-store";
@@ -123,7 +122,7 @@ test("a topic keeps its first offset, its gaps and its message ids, but not its 
   await expect(transact("aborted", () => Promise.reject(new Error("no")))).rejects.toThrow("no");
   await transact("committed");
   const before = await recordsOf(topic);
-  const ending = deferred();
+  const ending = Promise.withResolvers();
   const open = transact("open", () => ending.promise);
   await planned(topic, "1 to 5");
   await planned(topic, "message.id.window.ms");

@@ -1,4 +1,3 @@
-import { deferred } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { expect } from "vitest";
 import { orderEvents, SINGLE_EVENTS } from "../../kit/loads/order-events.ts";
@@ -76,7 +75,7 @@ export async function writeHistory(log: Stratalog): Promise<() => Promise<void>>
   }
 
   await sendSingly("pending", 0, 400);
-  const [stored, decided] = [deferred<void>(), deferred<void>()];
+  const [stored, decided] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const open = batching.transaction(async (tx) => {
     await tx.send({ topic: "pending", ...recordsOf(400, 401)[0] });
     stored.resolve();

@@ -1,6 +1,6 @@
 // Compression changes no byte that any reader gets, and no boundary between batches.
 import { createHash } from "node:crypto";
-import { deferred, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import { bytes, connect, type Stratalog } from "@stratalog/client";
 import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -144,7 +144,7 @@ const withKafkajs = (gets: NonNullable<Reader["gets"]>) => async (topic: Topic) 
   const kafka = new Kafka({ brokers: cluster.kafkaAddresses, logLevel: logLevel.NOTHING });
   const readUncommitted = gets === "uncommittedCount";
   const reader = kafka.consumer({ groupId: newName(), readUncommitted, maxWaitTimeInMs: 50 });
-  const [lines, done] = [[] as string[], deferred<void>()];
+  const [lines, done] = [[] as string[], Promise.withResolvers<void>()];
   reader.on(reader.events.CRASH, ({ payload }) => done.reject(payload.error));
   await reader.subscribe({ topic, fromBeginning: true });
   await reader.run({
@@ -215,7 +215,7 @@ const READERS: readonly Reader[] = [
     topics: ["payments", "trimmed", "accounts", "codecs"],
     gets: "count",
     async read(topic) {
-      const [name, lines, done] = [newName(), [] as string[], deferred<void>()];
+      const [name, lines, done] = [newName(), [] as string[], Promise.withResolvers<void>()];
       await log.admin().createQueue({ name, topic, from: "earliest" });
       await using _worker = await log.queue({ name, topic }).work({
         concurrency: 200,

@@ -1,5 +1,4 @@
 // What workers have stored about an erased entity's jobs, on three broker processes and an archive.
-import { deferred } from "@stratalog/base";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { releasedClient, releasedProgram } from "../../kit/repository/releases.ts";
 import { STRATA } from "../../kit/strata/strata-program.ts";
@@ -55,7 +54,7 @@ test("no file and no object has the results of an erased entity's jobs, and othe
 test("an erasure waits for a job that is still running, and removes its result", async () => {
   const [topic, secret] = ["parcels", "the street of ann"];
   const queue = await queueOn(topic, QUICK, { holdsRecords: false });
-  const [started, released] = [deferred(), deferred()];
+  const [started, released] = [Promise.withResolvers(), Promise.withResolvers()];
   const handler = async (job) => {
     if (job.value === null) return null;
     started.resolve();

@@ -1,4 +1,3 @@
-import { deferred } from "@stratalog/base";
 import { startTestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
@@ -85,7 +84,7 @@ describe("one busy partition among many idle ones", () => {
 
   it("keeps all handlers busy, and goes on while one record is slow", async () => {
     await using consumer = await consumerOf("uploads", 150);
-    const [allRun, othersDone] = [deferred(), deferred()];
+    const [allRun, othersDone] = [Promise.withResolvers(), Promise.withResolvers()];
     let [startedCount, doneCount] = [0, 0];
     const running = consumer.run({
       concurrency: 40,
@@ -121,7 +120,7 @@ it.each(["replay", "consumer"])("a %s reads what has arrived without waiting", a
   await records.next();
   let waitedCount = 0;
   for (let n = 1; n < 600; n++) {
-    const [next, later] = [records.next(), deferred()];
+    const [next, later] = [records.next(), Promise.withResolvers()];
     queueMicrotask(() => later.resolve("waited"));
     if ((await Promise.race([next, later.promise])) === "waited") waitedCount++;
     expect((await next).value.json()).toBe(n);

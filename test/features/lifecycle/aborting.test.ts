@@ -1,7 +1,7 @@
 // What a signal releases, and what a program can still do after the abort.
 import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
-import { deferred, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
@@ -107,7 +107,7 @@ it("an aborted worker returns its job, without using up an attempt", async () =>
   await log.admin().createQueue({ name: "mail", lockMs: 300_000 });
   const queue = log.queue({ name: "mail" });
   await queue.add({ value: "job" });
-  const [end, started] = [new AbortController(), deferred<void>()];
+  const [end, started] = [new AbortController(), Promise.withResolvers<void>()];
   const handler = (_, { signal }) => {
     started.resolve();
     return once(signal, "abort");
@@ -128,7 +128,7 @@ it("an aborted transaction frees its readers and its producer, even if its funct
   const hang = async (tx) => {
     await tx.send({ topic, value: "aborted" });
     end.abort();
-    await deferred().promise;
+    await Promise.withResolvers().promise;
   };
   await expect(producer.transaction(hang, { signal: end.signal })).rejects.toMatchObject({
     code: "TRANSACTION_ABORTED",

@@ -1,6 +1,6 @@
 // The order and the times of `log.close()`, against a real broker with a client whose clock
 // the tests move.
-import { deferred, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { clientOn } from "@stratalog/client/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
@@ -72,7 +72,10 @@ async function pass(durationMs: number) {
 
 /** Application code that runs until the test lets it go on. */
 function slowWork() {
-  const [begun, finish] = [deferred<AbortSignal | undefined>(), deferred<void>()];
+  const [begun, finish] = [
+    Promise.withResolvers<AbortSignal | undefined>(),
+    Promise.withResolvers<void>(),
+  ];
   return {
     begun: begun.promise,
     run: (signal?: AbortSignal) => (begun.resolve(signal), finish.promise),

@@ -1,8 +1,7 @@
-/// <reference lib="esnext.disposable" />
 // The rules of log.project, with a store in memory. test/features/projections has the real database.
 import { channel } from "node:diagnostics_channel";
 import { setTimeout as sleep } from "node:timers/promises";
-import { deferred, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import { json, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import {
@@ -231,7 +230,7 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
 
   it("finishes its transaction when its signal aborts", async () => {
     await send(1);
-    const [stop, gate] = [new AbortController(), deferred()];
+    const [stop, gate] = [new AbortController(), Promise.withResolvers()];
     const held = vi.fn((records, tx) => gate.promise.then(() => apply(records, tx)));
     const projection = await project({ signal: stop.signal, apply: held });
     await expect.poll(() => held, PATIENT).toHaveBeenCalled();
@@ -330,14 +329,15 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
 
   it("applies a backlog that does not fit its time limit", async () => {
     for (let value = 0; value < 8; value++) await send(value);
-    const slow = (records, tx) => (records.length > 2 ? deferred().promise : apply(records, tx));
+    const slow = (records, tx) =>
+      records.length > 2 ? Promise.withResolvers().promise : apply(records, tx);
     await project({ timeoutMs: 50, apply: slow });
     await caughtUp();
     expect(store.rows).toEqual([...Array(8).keys()]);
   });
 
   it("says so when its store gets no connection", async () => {
-    const hang = () => deferred().promise;
+    const hang = () => Promise.withResolvers().promise;
     const { status } = await project({ timeoutMs: 50, store: { advance: hang, advanceAll: hang } });
     expect(status.error.message).toContain("no connection to the database came");
   });

@@ -1,5 +1,5 @@
 // Fairness and the limit for each key, through the SDK and real brokers.
-import { deferred, present, silentLogger } from "@stratalog/base";
+import { present, silentLogger } from "@stratalog/base";
 import type { Queue, Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -35,7 +35,7 @@ async function gatedWorker(queue: Queue, concurrency: number, quickCount = 0) {
     concurrency,
     handler: async (job) => {
       if (quickLeft-- > 0) return;
-      const end = deferred<void>();
+      const end = Promise.withResolvers<void>();
       running.push({ tenant: job.text(), finish: () => end.resolve() });
       await end.promise;
     },

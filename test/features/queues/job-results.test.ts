@@ -1,5 +1,5 @@
 // Results of jobs, from the SDK and from plain calls to real brokers.
-import { deferred, encodeUtf8, silentLogger } from "@stratalog/base";
+import { encodeUtf8, silentLogger } from "@stratalog/base";
 import { bytes, json, type NewQueue, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -206,7 +206,7 @@ it("keeps a result while its topic is down, and does not run the job again", asy
   await expect.poll(() => placeOf(topic), PATIENT).toEqual([other]);
   await cluster.killBroker(other);
   const added = await queue.add({ value: 1 });
-  const started = deferred<number>();
+  const started = Promise.withResolvers<number>();
   await queue.work({
     handler(job) {
       started.resolve(job.token);

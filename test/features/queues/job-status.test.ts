@@ -1,5 +1,5 @@
 // get, progress and abort, from the SDK to real brokers.
-import { deferred, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import { type Job, json, type NewQueue, type Queue, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -37,7 +37,7 @@ async function leaderOf(name: string): Promise<number> {
 
 /** Starts a worker whose handlers wait for `finish`, and then throw if their signal has aborted. */
 async function hold(queue: Queue, count: number) {
-  const [jobs, gate, onError] = [[] as Job[], deferred<void>(), vi.fn<() => void>()];
+  const [jobs, gate, onError] = [[] as Job[], Promise.withResolvers<void>(), vi.fn<() => void>()];
   const handler = async (job: Job): Promise<void> => {
     jobs.push(job);
     await gate.promise;

@@ -1,5 +1,5 @@
 // The SDK's queues against real brokers, whose clock the tests move.
-import { deferred, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import { type Job, jobHeaders, json, type NewQueue, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -177,7 +177,7 @@ describe("a queue", { timeout: 60_000 }, () => {
 
   it("locks no more than its workers can begin, also in partitions that are added", async () => {
     await using queue = await newQueue({ name: "spread", partitions: 11 });
-    const gate = deferred<void>();
+    const gate = Promise.withResolvers<void>();
     const running: number[] = [];
     const handler = (job: Job): Promise<void> => (running.push(job.partition), gate.promise);
     await queue.work({ handler });
@@ -196,7 +196,7 @@ describe("a queue", { timeout: 60_000 }, () => {
   it("gets the jobs of a closed worker back, without an attempt", async () => {
     await using queue = await newQueue({ name: "closing" });
     await queue.addBatch(values(3));
-    const gate = deferred<void>();
+    const gate = Promise.withResolvers<void>();
     const signals: AbortSignal[] = [];
     const worker = await queue.work({
       concurrency: 2,
@@ -216,7 +216,7 @@ describe("a queue", { timeout: 60_000 }, () => {
   it("tells a worker whose event loop was blocked past its lock", async () => {
     await using queue = await newQueue({ name: "blocked", lockMs: 1_000, attempts: 1 });
     await queue.add({ value: 1 });
-    const told = deferred<unknown>();
+    const told = Promise.withResolvers<unknown>();
     await queue.work({
       handler: async (_job, { signal }) => {
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_100);
@@ -246,7 +246,10 @@ describe("a queue", { timeout: 60_000 }, () => {
     const { leader } = (await log.admin().describeQueue("crashes")).partitions[0]!;
     const broker = await log.connection({ brokerId: leader });
     for (const isSuspect of [false, false, true]) {
-      const [locked, answered] = [deferred<{ token: number; ranges: unknown }>(), deferred<void>()];
+      const [locked, answered] = [
+        Promise.withResolvers<{ token: number; ranges: unknown }>(),
+        Promise.withResolvers<void>(),
+      ];
       const stream = broker.open("QueueService", "work", {
         onMessage: ({ deliveries: [delivery], receipts }) => {
           if (delivery !== undefined) locked.resolve(delivery.locks[0]!);
@@ -323,7 +326,7 @@ describe("a queue", { timeout: 60_000 }, () => {
     await log.admin().createQueue({ name: "long", partitions: 3 });
     await using queue = log.queue({ name: "long", producer: { compression: "gzip" } });
     await queue.addBatch(values(300).map((job) => ({ ...job, partition: job.value % 3 })));
-    const gate = deferred<void>();
+    const gate = Promise.withResolvers<void>();
     const signals: AbortSignal[] = [];
     await queue.work({
       concurrency: 400,

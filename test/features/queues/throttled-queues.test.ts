@@ -1,5 +1,5 @@
 // Rates, maxRunning and holds against real brokers, whose clock the tests move.
-import { deferred, present, silentLogger } from "@stratalog/base";
+import { present, silentLogger } from "@stratalog/base";
 import type { NewQueue, Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -58,7 +58,7 @@ describe("a throttled queue", { timeout: 60_000 }, () => {
 
   it("locks no job ahead, and follows a change of maxRunning", async () => {
     await using queue = await backlog({ name: "few", maxRunning: 3 }, 110);
-    const finish = deferred<void>();
+    const finish = Promise.withResolvers<void>();
     let count = 0;
     const handler = () => (++count > 100 ? finish.promise : undefined);
     await queue.work({ handler });

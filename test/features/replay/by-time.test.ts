@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { deferred, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import { testRandom } from "@stratalog/base/testing";
 import { connect } from "@stratalog/client/fetch";
 import { startTestCluster } from "@stratalog/testing";
@@ -235,7 +235,7 @@ it("waits for an open transaction only if a record of its range is held up", asy
   const topic = "held-up";
   await log.admin().createTopic({ name: topic, partitions: 1 });
   const eventOf = (day: number) => ({ topic, value: "x".repeat(1_000), ...dayAt(day) });
-  const [stored, decided] = [deferred<void>(), deferred<void>()];
+  const [stored, decided] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   await log.producer().send(eventOf(1));
   const open = log.producer({ transactionTimeoutMs: 600_000 }).transaction(async (tx) => {
     await tx.send(eventOf(2));

@@ -1,6 +1,5 @@
-/// <reference lib="esnext.disposable" />
 // Replays with orderBy: "time". projection.test.ts and test/features/projections have the projections.
-import { deferred, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import { json, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { beforeAll, beforeEach, expect, it } from "vitest";
@@ -110,7 +109,7 @@ it("large batches of later partitions leave room for the one that is awaited", a
 it.for([false, true])(
   "an open transaction holds all partitions back, with follow: %s",
   async (follow) => {
-    const [opened, gate] = [deferred(), deferred()];
+    const [opened, gate] = [Promise.withResolvers(), Promise.withResolvers()];
     const aborted = log.producer().transaction(async (tx) => {
       opened.resolve(await tx.send({ topic, partition: 0, value: -1 }));
       await gate.promise;

@@ -1,7 +1,6 @@
 // Cached states and snapshots make commands cheap, and never change a result.
 import { randomUUID } from "node:crypto";
 import { deserialize, serialize } from "node:v8";
-import { deferred } from "@stratalog/base";
 import { bytes } from "@stratalog/client";
 import { crc32c } from "@stratalog/record-batch";
 import { startTestCluster } from "@stratalog/testing";
@@ -241,8 +240,8 @@ describe("a load", { timeout: 60_000 }, () => {
   it("shares its pass with concurrent ones, which get their own states and all earlier events", async () => {
     const { open, decoded, outsider } = await scene();
     await outsider.append("a", numbers(4_000));
-    const gate = deferred<void>();
-    const [reached, cancel] = [deferred<void>(), new AbortController()];
+    const gate = Promise.withResolvers<void>();
+    const [reached, cancel] = [Promise.withResolvers<void>(), new AbortController()];
     const fold = (state, event) => {
       reached.resolve();
       return event === 3_999

@@ -7,7 +7,7 @@ import {
   NodeTracerProvider,
   SimpleSpanProcessor,
 } from "@opentelemetry/sdk-trace-node";
-import { deferred, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import type { ConnectOptions, Stratalog } from "@stratalog/client";
 import { openTelemetry } from "@stratalog/client/opentelemetry";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -144,7 +144,7 @@ it("concurrent writers and handlers never see each other's context", async () =>
     ]);
   };
   await Promise.all(Array.from({ length: 5 }, () => inRequest(write)));
-  const allRun = deferred<void>();
+  const allRun = Promise.withResolvers<void>();
   const seen: unknown[][] = [];
   let runningCount = 0;
   const handler = async (record: { text(): string | null }) => {

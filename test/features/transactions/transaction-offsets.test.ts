@@ -1,5 +1,5 @@
 // Loops that commit their offsets in their own transactions: no record is skipped or doubled.
-import { CodedError, deferred, silentLogger } from "@stratalog/base";
+import { CodedError, silentLogger } from "@stratalog/base";
 import type { ConsumedRecord, Consumer, Stratalog, Transaction } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -117,7 +117,7 @@ describe("a transaction that reads a batch", { timeout: 60_000 }, () => {
       zombie = batch[Symbol.iterator]();
       zombie.next();
       stop.abort();
-      return deferred().promise;
+      return Promise.withResolvers().promise;
     };
     await expect(line.producer.transaction(hang, { signal: stop.signal })).rejects.toThrow(
       "aborted",
@@ -212,7 +212,7 @@ describe("a loop that gathers records", { timeout: 60_000 }, () => {
       }
     })();
     const flushInLoop = async () => {
-      const outcome = deferred<void>();
+      const outcome = Promise.withResolvers<void>();
       inBody = () =>
         flush(false).then(
           () => outcome.resolve(),
@@ -325,7 +325,7 @@ describe("a consumer with manual commits", { timeout: 60_000 }, () => {
   it("says so when an open transaction holds its group's offsets", async () => {
     const line = await newLine(1);
     await using stuck = await watchedClient(cluster, { requestTimeoutMs: 60_000 });
-    const [arrived, released] = [deferred<void>(), deferred<void>()];
+    const [arrived, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     stuck.intercept = async (method, pass) => {
       if (method !== "endTransaction") return await pass();
       arrived.resolve();

@@ -1,5 +1,5 @@
 // The SDK's transactions, and what its readers make of them, against real brokers.
-import { CodedError, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { json, type Stratalog, type Transaction } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -139,7 +139,7 @@ describe("a transaction", { timeout: 60_000 }, () => {
     const hang = (onStored: () => unknown) => async (tx: Transaction) => {
       await tx.send({ topic, value: "never" });
       onStored();
-      await deferred().promise;
+      await Promise.withResolvers().promise;
     };
     const producer = log.producer();
     const stop = new AbortController();
@@ -162,7 +162,7 @@ describe("a transaction", { timeout: 60_000 }, () => {
     let signal: AbortSignal | undefined;
     const hanging = (tx: Transaction) => {
       signal = tx.signal;
-      return deferred().promise;
+      return Promise.withResolvers().promise;
     };
     const error = await producer.transaction(hanging, { timeoutMs: 2_000 }).catch((each) => each);
     expect(error).toMatchObject({

@@ -1,6 +1,6 @@
 // `consumer.transform` against real brokers: each input has its output exactly once.
 import { setTimeout as sleep } from "node:timers/promises";
-import { CodedError, deferred, silentLogger } from "@stratalog/base";
+import { CodedError, silentLogger } from "@stratalog/base";
 import { type ConsumedRecord, readDeadLetter, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -273,7 +273,7 @@ describe("transform", { timeout: 90_000 }, () => {
     const line = await newPipeline(1);
     await line.feed(10);
     await using client = await watchedClient(cluster);
-    const [arrived, released] = [deferred<void>(), deferred<void>()];
+    const [arrived, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     client.intercept = async (method, pass) => {
       if (method !== "commitTransactionOffsets") return await pass();
       arrived.resolve();
@@ -321,7 +321,7 @@ describe("transform", { timeout: 90_000 }, () => {
     const line = await newPipeline(1);
     await line.feed(10);
     await using client = await watchedClient(cluster);
-    const [arrived, released] = [deferred<void>(), deferred<void>()];
+    const [arrived, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     client.intercept = async (method, pass) => {
       if (method !== "endTransaction") return await pass();
       arrived.resolve();

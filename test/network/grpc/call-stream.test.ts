@@ -1,5 +1,5 @@
 // The SDK's transport against a gRPC port whose calls end when the test says so.
-import { CodedError, deferred, machineTime, silentLogger } from "@stratalog/base";
+import { CodedError, machineTime, silentLogger } from "@stratalog/base";
 import type { CallsRequest, CallsResponse, Input } from "@stratalog/protocol";
 import type { Call } from "@stratalog/services";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -69,7 +69,7 @@ async function start(limits: Partial<ListenerLimits> = {}) {
     /** Opens a stream without the SDK's rules, and sends these messages. */
     send: (...messages: readonly Input<CallsRequest>[]) => {
       const answers: CallsResponse["answers"][number][] = [];
-      const end = deferred<CodedError>();
+      const end = Promise.withResolvers<CodedError>();
       const onMessage = (message: CallsResponse) => answers.push(...message.answers);
       const stream = channel.open({ onMessage, onEnd: (error) => end.resolve(error) });
       for (const message of messages) stream.write({ method: PATH, ...message });

@@ -1,5 +1,4 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { deferred } from "@stratalog/base";
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
@@ -94,7 +93,7 @@ describe("three brokers under load", () => {
     await client.admin().createQueue({ name, partitions: 1, lockMs: 600_000, backoffMs: 0 });
     await using queue = client.queue({ name });
     const begun: string[] = [];
-    const mayEnd = deferred<void>();
+    const mayEnd = Promise.withResolvers<void>();
     await queue.work({
       concurrency: 2 * count,
       handler(job) {

@@ -7,7 +7,6 @@ import { createServer as createTlsServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { deferred } from "@stratalog/base";
 import { bytes, type NewQueue, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { Webhook } from "standardwebhooks";
@@ -164,7 +163,7 @@ describe("an outage", { timeout: 180_000 }, () => {
   test("is not assumed for 429, which lowers the concurrency and costs no attempt", async () => {
     await queueOf("throttled", numbered(10), { retry: { attempts: 2 } });
     // The endpoint is busy with two requests until it has refused a third.
-    const refused = deferred<void>();
+    const refused = Promise.withResolvers<void>();
     const { url, pushes } = await serve(async () => {
       const { length } = pushes;
       if (length === 3) return 429;

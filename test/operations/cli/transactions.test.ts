@@ -1,5 +1,5 @@
 // `strata` in this process, on topics that end in open and in aborted transactions.
-import { deferred, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -37,7 +37,7 @@ async function topicWith(topic: string, ...values: string[]): Promise<void> {
 /** Opens a transaction under the topic's name. `commit` resolves with "OK" or its error's code. */
 async function openIn(topic: string, ...values: string[]) {
   const producer = log.producer({ transactionalId: topic, transactionTimeoutMs: 600_000 });
-  const [sent, mayEnd] = [deferred<void>(), deferred<void>()];
+  const [sent, mayEnd] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const ended = producer.transaction(async (tx) => {
     for (const value of values) await tx.send({ topic, value });
     sent.resolve();

@@ -1,5 +1,3 @@
-/// <reference lib="esnext.disposable" />
-import { deferred } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -234,7 +232,7 @@ describe.skipIf(!canUseBrowser())("the console for an operator", () => {
     await tab.sees("Queue idle has 200 waiting jobs, and no worker is running one");
     expect((await concerns(tab)).join()).toMatch(/^Topic half is not fully restored(?!.*moved)/);
 
-    const [started, released] = [deferred<void>(), deferred<void>()];
+    const [started, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     await queue.work({
       handler: () => {
         started.resolve();

@@ -1,6 +1,4 @@
-/// <reference lib="esnext.disposable" />
 // Dialogs whose subject changes while they are open, or while their request is on its way.
-import { deferred } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import type { Browser } from "playwright-core";
@@ -290,7 +288,7 @@ describe.skipIf(!canUseBrowser())("a dialog of the console", () => {
       transactionTimeoutMs: 600_000,
     });
     const begin = async () => {
-      const [sent, ending] = [deferred<void>(), deferred<void>()];
+      const [sent, ending] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
       const running = producer.transaction(async (transaction) => {
         await transaction.send({ topic: "ledger", value: "x" });
         sent.resolve();

@@ -1,5 +1,4 @@
 import { execFileSync } from "node:child_process";
-import { deferred } from "@stratalog/base";
 import { type ProducerRecord, partitionOfKey, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import type { Browser } from "playwright-core";
@@ -363,7 +362,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
       transactionalId: "month-end",
       transactionTimeoutMs: 600_000,
     });
-    const [sent, aborted] = [deferred<void>(), deferred<void>()];
+    const [sent, aborted] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     const running = producer.transaction(async (tx) => {
       await Promise.all(numbers(2_000).map(() => tx.send({ topic: "ledger", value: "undone" })));
       sent.resolve();

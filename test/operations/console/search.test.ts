@@ -1,5 +1,4 @@
 import { readFileSync, statSync } from "node:fs";
-import { deferred } from "@stratalog/base";
 import { connect, type Stratalog } from "@stratalog/client";
 import type { Browser, BrowserContextOptions } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -46,7 +45,7 @@ describe.skipIf(!canUseBrowser())("searching and saving records", () => {
   async function killLeaderMidway(tab: ConsoleTab): Promise<{ killed: Promise<number> }> {
     const { partitions } = await log.admin().describeTopic("orders");
     const { partition, leader } = partitions.find((each) => each.leader !== 1)!;
-    const killed = deferred<number>();
+    const killed = Promise.withResolvers<number>();
     let readCount = 0;
     await tab.page.route(BATCHES, async (route) => {
       if (route.request().postDataJSON().partition === partition && ++readCount === 2) {

@@ -1,5 +1,4 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { type Deferred, deferred } from "@stratalog/base";
 import { type FileSystem, FileSystemError } from "@stratalog/log-store";
 import {
   type DiskSpace,
@@ -14,7 +13,7 @@ type SyncFault =
   /** Says that it is done after this time. */
   | { readonly kind: "slow"; readonly delayMs: number }
   /** Says nothing until it is let go. */
-  | { readonly kind: "held"; readonly released: Deferred<void> }
+  | { readonly kind: "held"; readonly released: PromiseWithResolvers<void> }
   /** Fails once with EIO, then works. */
   | { readonly kind: "fails-once" };
 
@@ -50,7 +49,7 @@ export class FaultyDisk implements FileSystem {
 
   /** No sync that begins from now on is answered until `heal` or `fail`. */
   hold(): void {
-    this.#fault = { kind: "held", released: deferred() };
+    this.#fault = { kind: "held", released: Promise.withResolvers() };
   }
 
   /** The next sync fails; those that are held fail now. */

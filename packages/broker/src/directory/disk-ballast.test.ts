@@ -1,5 +1,5 @@
 import { deflateSync } from "node:zlib";
-import { deferred, type KeyValueStore, SeededRandom, silentLogger } from "@stratalog/base";
+import { type KeyValueStore, SeededRandom, silentLogger } from "@stratalog/base";
 import { ManualTime, MemoryKeyValueStore } from "@stratalog/base/testing";
 import { MemoryFileSystem } from "@stratalog/log-store/testing";
 import { describe, expect, test, vi } from "vitest";
@@ -64,7 +64,7 @@ describe("the ballast", () => {
 
   test("stays until the log store knows of the full disk", async () => {
     const { fileSystem, time, isThere, onFull } = await opened();
-    const refused = deferred<void>();
+    const refused = Promise.withResolvers<void>();
     onFull.mockReturnValue(refused.promise);
     await leave(fileSystem, 0);
     await time.advanceAsync(1_100);
@@ -156,7 +156,7 @@ describe("a key-value store on a full disk", () => {
     await ballast.reserve(10);
     const inner = new MemoryKeyValueStore();
     const { store } = guarded(ballast, inner);
-    const disk = deferred<void>();
+    const disk = Promise.withResolvers<void>();
     const write = vi.spyOn(inner, "write").mockReturnValueOnce(disk.promise);
     await leave(fileSystem, BALLAST_BYTES);
     const state = { ...put("state"), value: new Uint8Array(BALLAST_BYTES / 2) };

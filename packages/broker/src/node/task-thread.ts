@@ -1,6 +1,6 @@
 import { extname } from "node:path";
 import { Worker, type WorkerOptions } from "node:worker_threads";
-import { CodedError, type Deferred, deferred, type Logger } from "@stratalog/base";
+import { CodedError, type Logger } from "@stratalog/base";
 
 /** A task or its answer, as it passes between threads. */
 export type Numbered<T> = T & { readonly id: number };
@@ -27,7 +27,7 @@ export function threadModule(name: string): URL {
  */
 export class TaskThread<Task extends object, Answer> {
   readonly #options: TaskThreadOptions;
-  readonly #answers = new Map<number, Deferred<Answer>>();
+  readonly #answers = new Map<number, PromiseWithResolvers<Answer>>();
   #thread: Worker | undefined;
   #lastId = 0;
 
@@ -39,7 +39,7 @@ export class TaskThread<Task extends object, Answer> {
   run(task: Task, transferred: readonly ArrayBuffer[] = []): Promise<Answer> {
     this.#thread ??= this.#start();
     const id = ++this.#lastId;
-    const answer = deferred<Answer>();
+    const answer = Promise.withResolvers<Answer>();
     this.#answers.set(id, answer);
     // A stopping broker may wait for nothing but this answer.
     this.#thread.ref();

@@ -1,13 +1,6 @@
 import { constants } from "node:crypto";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
-import {
-  CodedError,
-  groupBy,
-  type Logger,
-  messageOf,
-  type Time,
-  type Timer,
-} from "@stratalog/base";
+import { CodedError, type Logger, messageOf, type Time, type Timer } from "@stratalog/base";
 import type { TlsConfig } from "../config/broker-config.ts";
 import { hasPublicAuthority } from "./authorities.ts";
 import {
@@ -118,7 +111,7 @@ export class TlsFiles {
   #byCertificate(): Iterable<readonly ListenerFiles[]> {
     const filesOf = ({ config }: ListenerFiles) =>
       JSON.stringify([config.certFile, config.keyFile]);
-    return groupBy(this.#listeners.values(), filesOf).values();
+    return Map.groupBy(this.#listeners.values(), filesOf).values();
   }
 }
 

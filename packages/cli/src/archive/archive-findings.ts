@@ -1,4 +1,4 @@
-import { formatBytes, groupBy } from "@stratalog/base";
+import { formatBytes } from "@stratalog/base";
 import type { ArchiveDescription, BrokerStore, PartitionArchive } from "@stratalog/client";
 import type { Findings } from "../shared/findings.ts";
 import { namesOf } from "../shared/findings.ts";
@@ -106,7 +106,7 @@ function overdueLines(
   isExplained: boolean,
 ): readonly string[] {
   const overdue = partitions.filter(({ isOverdue }) => isOverdue);
-  const byAdvice = groupBy(overdue, ({ trouble, overdueReason }) =>
+  const byAdvice = Map.groupBy(overdue, ({ trouble, overdueReason }) =>
     isExplained || trouble !== undefined || overdueReason === undefined
       ? "they stay on the disks"
       : overdueReason,
@@ -138,7 +138,7 @@ function brokersText(brokers: readonly BrokerStore[]): string {
 
 /** Groups the items that have a trouble by its text. */
 function byTrouble<T extends { readonly trouble?: string | undefined }>(items: readonly T[]) {
-  const groups = [...groupBy(items, ({ trouble }) => trouble)];
+  const groups = [...Map.groupBy(items, ({ trouble }) => trouble)];
   return groups.flatMap(([trouble, own]) =>
     trouble === undefined ? [] : [[trouble, own] as const],
   );

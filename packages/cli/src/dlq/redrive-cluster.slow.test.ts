@@ -1,5 +1,5 @@
 // A redrive against a real broker, with calls that fail or that another redrive overtakes.
-import { CodedError, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { Redrive, type RedriveCluster } from "@stratalog/client/internal";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -110,7 +110,7 @@ it("notices a letter that was sent on its own, which leaves the offset as it is"
 
 it("is refused while the transaction of another redrive has the same letters", async () => {
   await fail("open");
-  const [claimed, refused] = [deferred<void>(), deferred<void>()];
+  const [claimed, refused] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   let first: Promise<number> | undefined;
   const holding = interrupted(2, () => {
     claimed.resolve();

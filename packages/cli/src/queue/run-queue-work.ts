@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
-import { type Deferred, deferred, machineClock, machineTimers } from "@stratalog/base";
+import { machineClock, machineTimers } from "@stratalog/base";
 import type { Job, Queue, QueueSummary } from "@stratalog/client";
 import type { CliContext } from "../shared/cli-context.ts";
 import { useClient } from "../shared/client-command.ts";
@@ -69,7 +69,7 @@ class JobWorker {
   #startedCount = 0;
   #runningCount = 0;
   /** Resolves when the next attempt ends, or a pause does. */
-  #change: Deferred<void> | undefined;
+  #change: PromiseWithResolvers<void> | undefined;
   /** Present from the moment at which no further attempt may start. */
   #ending: Promise<void> | undefined;
   #failure: { readonly error: unknown } | undefined;
@@ -146,7 +146,7 @@ class JobWorker {
       if (waitMs === 0) return;
       const timer =
         waitMs === Infinity ? undefined : machineTimers.after(waitMs, () => this.#wake());
-      await (this.#change ??= deferred()).promise;
+      await (this.#change ??= Promise.withResolvers()).promise;
       timer?.cancel();
     }
   }
@@ -187,7 +187,7 @@ class JobWorker {
 
   async #untilRunning(countMax: number): Promise<void> {
     while (this.#runningCount > countMax) {
-      this.#change ??= deferred();
+      this.#change ??= Promise.withResolvers();
       await this.#change.promise;
     }
   }

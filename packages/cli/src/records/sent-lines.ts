@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { Producer, ProducerRecord } from "@stratalog/client";
 import { formatCount, formatCounted } from "../output/figures.ts";
 import type { LineSet } from "../shared/line-set.ts";
@@ -48,7 +48,7 @@ export class SentLines {
   #unsureCount = 0;
   #pendingCount = 0;
   /** Resolves when the next line in flight is stored or fails. */
-  #change: Deferred<void> | undefined;
+  #change: PromiseWithResolvers<void> | undefined;
   #failure: CodedError | undefined;
 
   constructor(producer: Pick<Producer, "bufferedBytes" | "enqueue">, options: SendingOptions = {}) {
@@ -190,7 +190,7 @@ export class SentLines {
 
   async #until(condition: () => boolean): Promise<void> {
     while (!condition()) {
-      this.#change ??= deferred();
+      this.#change ??= Promise.withResolvers();
       await this.#change.promise;
     }
   }

@@ -1,4 +1,3 @@
-import { groupBy } from "@stratalog/base";
 import type { TransactionDescription, TransactionSummary } from "@stratalog/client";
 import { printChange, printResult } from "../access/access-run.ts";
 import { noteLimitedList } from "../access/list-note.ts";
@@ -93,7 +92,7 @@ function descriptionLines(described: TransactionDescription): readonly string[] 
     `producer ${producerId}, epoch ${epoch}, timeout ${timeoutText(described)}, ` +
       `coordinated by broker ${described.coordinator}`,
   ];
-  const byTopic = groupBy(described.partitions, ({ topic }) => topic);
+  const byTopic = Map.groupBy(described.partitions, ({ topic }) => topic);
   const rows = [...byTopic].map(([topic, own]) => [
     topic === GROUPS_TOPIC ? `${topic} (offsets of groups)` : topic,
     own

@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, deferred, present, SUBCODE } from "@stratalog/base";
+import { CodedError, present, SUBCODE } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
 import {
   lacksEntry,
@@ -42,7 +42,7 @@ export class BrokerRoute implements Connection {
   #detour: EntryConnection | undefined;
   #route: Route = { state: "unknown" };
   /** Gives the waiting calls their connection. A failure may come before the search ends. */
-  #verdict: Deferred<Connection> | undefined;
+  #verdict: PromiseWithResolvers<Connection> | undefined;
   /** What an entry has last said when it could not relay to this broker. */
   #relayRefusal: string | undefined;
 
@@ -178,8 +178,8 @@ export class BrokerRoute implements Connection {
     }
   }
 
-  #beginSearch(): Deferred<Connection> {
-    const verdict = deferred<Connection>();
+  #beginSearch(): PromiseWithResolvers<Connection> {
+    const verdict = Promise.withResolvers<Connection>();
     this.#verdict = verdict;
     void this.#search()
       .finally(() => (this.#verdict = undefined))

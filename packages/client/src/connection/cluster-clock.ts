@@ -1,4 +1,4 @@
-import { type Clock, deferred } from "@stratalog/base";
+import type { Clock } from "@stratalog/base";
 import type { GetMetadataResponse } from "@stratalog/protocol";
 import type { ClientEnvironment } from "../ports/environment.ts";
 import type { Connection } from "../ports/transport.ts";
@@ -116,7 +116,7 @@ export class ClusterClock {
     const brokerIds = cache.brokerIds();
     const [beforeMs, endVote] = [this.offsetMs, this.#offset.beginVote()];
     const samples: ClockSample[] = [];
-    const majority = deferred<void>();
+    const majority = Promise.withResolvers<void>();
     const all = Promise.allSettled(
       brokerIds.map(async (brokerId) => {
         const sample = await this.#measure(brokerId);

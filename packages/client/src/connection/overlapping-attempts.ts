@@ -1,4 +1,4 @@
-import { deferred, type Timer, type Timers } from "@stratalog/base";
+import type { Timer, Timers } from "@stratalog/base";
 import { onAbort } from "../runtime/abort-watch.ts";
 
 const FIRST_PAUSE_MS = 1_000;
@@ -13,7 +13,7 @@ export async function overlapAttempts<T>(
   timers: Timers,
   signal: AbortSignal,
 ): Promise<T> {
-  const outcome = deferred<T>();
+  const outcome = Promise.withResolvers<T>();
   const ended = new AbortController();
   const forget = onAbort(signal, () => ended.abort());
   if (signal.aborted) ended.abort();

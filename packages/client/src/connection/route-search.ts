@@ -1,4 +1,4 @@
-import { type CodedError, deferred, type Time } from "@stratalog/base";
+import type { CodedError, Time } from "@stratalog/base";
 import { isForeign } from "./core/foreign-address.ts";
 import type { SearchFailures } from "./core/route.ts";
 import { isUnreachable } from "./core/unreachable-error.ts";
@@ -96,7 +96,7 @@ class DirectWay {
   readonly firstProbe: Promise<void>;
   readonly #plan: DirectPlan;
   readonly #scope: Scope;
-  readonly #working = deferred<undefined>();
+  readonly #working = Promise.withResolvers<undefined>();
   #known: DirectState;
 
   constructor(plan: DirectPlan, scope: Scope) {
@@ -146,7 +146,7 @@ async function tryEntries<Entry>(
   scope: Scope,
 ): Promise<{ readonly entry: Entry } | { readonly failures: readonly CodedError[] }> {
   const failures: CodedError[] = [];
-  const over = deferred<void>();
+  const over = Promise.withResolvers<void>();
   let found: Entry | undefined;
   const attempt = async (entry: Entry): Promise<void> => {
     const failure = await probeEntry(entry, scope.signal);

@@ -1,5 +1,3 @@
-import { groupBy } from "@stratalog/base";
-
 /** Identifies one partition of a topic. */
 export interface TopicPartition {
   /** The name of the topic. */
@@ -26,7 +24,7 @@ export function ungroup(
 export function groupByTopic(
   partitions: readonly TopicPartition[],
 ): readonly { readonly topic: string; readonly partitions: readonly number[] }[] {
-  const byTopic = groupBy(partitions, ({ topic }) => topic);
+  const byTopic = Map.groupBy(partitions, ({ topic }) => topic);
   return Array.from(byTopic, ([topic, own]) => ({
     topic,
     partitions: own.map(({ partition }) => partition),

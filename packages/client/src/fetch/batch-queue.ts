@@ -1,10 +1,4 @@
-import {
-  type CodedError,
-  deferred,
-  type Deferred,
-  type Timer,
-  type TimeRange,
-} from "@stratalog/base";
+import type { CodedError, Timer, TimeRange } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import { ByteCopier } from "../core/byte-copier.ts";
 import type { ConsumerSerdes, RecordOrigin } from "../core/consumed-record.ts";
@@ -67,7 +61,7 @@ export class BatchQueue<Key, Value> {
   #prefersShortRound = false;
   /** The result of `#isCrowded` for the present `take`. */
   #wasCrowded: boolean | undefined;
-  #wake: Deferred<void> | undefined;
+  #wake: PromiseWithResolvers<void> | undefined;
   #failure: CodedError | undefined;
   /** Fires when records have waited long enough for their batch to fill. */
   #fillTimer: Timer | undefined;
@@ -167,7 +161,7 @@ export class BatchQueue<Key, Value> {
 
   /** Resolves when there may be a new batch. */
   changed(): Promise<void> {
-    this.#wake ??= deferred<void>();
+    this.#wake ??= Promise.withResolvers<void>();
     return this.#wake.promise;
   }
 

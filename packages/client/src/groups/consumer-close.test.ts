@@ -1,5 +1,4 @@
 // What a close waits for. A close that waited for its own caller would end with a warning.
-import { deferred } from "@stratalog/base";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
 import type { Consumer } from "../api/consumer.ts";
@@ -64,7 +63,7 @@ describe.each(Object.entries(READERS))("a %s", (_name, read) => {
   test("that awaits its close through a callback completes its record", async () => {
     const consumer = member();
     await read(consumer, async () => {
-      const closed = deferred<void>();
+      const closed = Promise.withResolvers<void>();
       void consumer.close({ timeoutMs: 3_500 }).then(() => closed.resolve());
       await closed.promise;
     });
@@ -73,7 +72,7 @@ describe.each(Object.entries(READERS))("a %s", (_name, read) => {
   });
 
   test("holds up a close from outside, which commits and flushes at once", async () => {
-    const [begun, finish] = [deferred<void>(), deferred<void>()];
+    const [begun, finish] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     const producer = log.producer({ lingerMs: 60_000 });
     const reading = read(member(), async (offset) => {
       if (offset === 0n)
@@ -115,14 +114,14 @@ test("a handler that closes its client completes its record beside one that hang
     orderBy: "none",
     drainTimeoutMs: 2_500,
     handler: ({ offset }) =>
-      offset === 0n ? delay(50).then(() => log.close()) : deferred().promise,
+      offset === 0n ? delay(50).then(() => log.close()) : Promise.withResolvers().promise,
   });
   await log.close();
   expect([orders.storedOf(0), warnings.splice(0).length]).toEqual([1, 1]);
 });
 
 test("a close that a handler has begun and does not await waits for that handler", async () => {
-  const stored = deferred<number>();
+  const stored = Promise.withResolvers<number>();
   await member().run({
     handler: async () => {
       void log.close().then(() => stored.resolve(orders.storedOf(0)));
@@ -133,11 +132,11 @@ test("a close that a handler has begun and does not await waits for that handler
 });
 
 test("a handler that closes another consumer waits for that one's handler", async () => {
-  const [begun, other] = [deferred<void>(), member()];
+  const [begun, other] = [Promise.withResolvers<void>(), member()];
   void other.run({ handler: () => (begun.resolve(), delay(300)) });
   await begun.promise;
   const reader = log.consumer({ assign: [{ topic: "orders", partition: 0, offset: 2 }] });
-  const stored = deferred<number>();
+  const stored = Promise.withResolvers<number>();
   void reader.run({
     handler: async () => {
       await other.close();

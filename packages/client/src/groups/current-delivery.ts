@@ -1,4 +1,4 @@
-import { type Clock, deferred, type Deferred } from "@stratalog/base";
+import type { Clock } from "@stratalog/base";
 import { BatchReading, type ReadableBatch } from "./core/batch-reading.ts";
 import type { PartitionPosition } from "./core/positions.ts";
 import { partitionName } from "../core/topic-partition.ts";
@@ -31,7 +31,7 @@ export class CurrentDelivery implements PartitionReader {
   #seenCount = -1;
   #seenMs = 0;
   /** Resolves when the delivery is over, for callers that wait for that. */
-  #cleared: Deferred<void> | undefined;
+  #cleared: PromiseWithResolvers<void> | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -146,7 +146,7 @@ export class CurrentDelivery implements PartitionReader {
   /** Asks `isBusy` again whenever a delivery or the loop's body ends. */
   async waitWhile(isBusy: () => boolean): Promise<void> {
     while (isBusy()) {
-      this.#cleared ??= deferred<void>();
+      this.#cleared ??= Promise.withResolvers<void>();
       await this.#cleared.promise;
     }
   }

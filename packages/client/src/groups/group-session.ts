@@ -1,4 +1,4 @@
-import { CodedError, deferred, type Deferred, randomUuid, type Timer } from "@stratalog/base";
+import { CodedError, randomUuid, type Timer } from "@stratalog/base";
 import {
   fromWireError,
   type GroupAssign,
@@ -90,7 +90,7 @@ export class GroupSession {
   #pingTimer: Timer | undefined;
   #pingSequence = 0;
   #correlation = 0;
-  readonly #commits = new Map<number, Deferred<void>>();
+  readonly #commits = new Map<number, PromiseWithResolvers<void>>();
   readonly #running: Promise<void>;
 
   constructor(
@@ -130,7 +130,7 @@ export class GroupSession {
    */
   async caughtUp(): Promise<void> {
     if (this.#epoch === 0 || this.#nowMs() - this.#lastAnswerMs < QUIET_MS) return;
-    const answered = deferred<void>();
+    const answered = Promise.withResolvers<void>();
     this.#answerWaiters.push(() => answered.resolve());
     await this.#scope.waitFor(answered.promise, SILENT_MS);
   }
@@ -159,7 +159,7 @@ export class GroupSession {
       throw new CodedError("THROTTLED", `${COMMITS_MAX} commits are already pending: await them`);
     }
     const correlation = ++this.#correlation;
-    const done = deferred<void>();
+    const done = Promise.withResolvers<void>();
     this.#commits.set(correlation, done);
     this.#write({ commit: { correlation, memberEpoch: this.#epoch, offsets } });
     await done.promise;
@@ -235,7 +235,7 @@ export class GroupSession {
     const found = await findCoordinator(this.#cluster, this.#groupId, this.#scope.signal, note);
     const { brokerId, connection } = found;
     this.#scope.check();
-    const ended = deferred<void>();
+    const ended = Promise.withResolvers<void>();
     const stream = connection.open("GroupService", "groupSession", {
       onBetterRoute: () => (this.#hasBetterRoute = true),
       onMessage: (message) => {

@@ -1,4 +1,4 @@
-import { CodedError, deferred, type Deferred, type Timer } from "@stratalog/base";
+import { CodedError, type Timer } from "@stratalog/base";
 import { retryDelayMs } from "../handlers/core/retry-policy.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import { UnpackLimit } from "./core/unpack-limit.ts";
@@ -70,9 +70,9 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   /** Milliseconds that running handlers get, once the consumer closes. */
   #closeMs: number | undefined;
   /** Resolves when the time of a close is over. */
-  readonly #timeIsUp = deferred<void>();
+  readonly #timeIsUp = Promise.withResolvers<void>();
   /** Resolves at the end of `run`. Undefined until that has begun. */
-  #finished: Deferred<void> | undefined;
+  #finished: PromiseWithResolvers<void> | undefined;
   /**
    * Whether a handler gets its record's bytes as views. A transfer of those must not hit a record
    * that is running or done out of order, or whose bytes a dead letter or a result still needs.
@@ -82,7 +82,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   /** Repeats `#stop.signal.aborted`, whose getter is too slow to call for each record. */
   #isStopped = false;
   #isStarting = false;
-  #idle: Deferred<void> | undefined;
+  #idle: PromiseWithResolvers<void> | undefined;
   #stuckTimer: Timer | undefined;
 
   constructor(options: HandlerRunOptions<Key, Value>) {
@@ -132,7 +132,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
   /** Runs until the consumer closes, the signal aborts, or a record fails permanently. */
   async run(): Promise<void> {
     const { source, signal } = this.#options;
-    this.#finished = deferred();
+    this.#finished = Promise.withResolvers();
     this.#watchStuck();
     const onAbort = (): void => this.#stop.abort();
     signal?.addEventListener("abort", onAbort, { once: true });
@@ -257,7 +257,7 @@ export class HandlerRun<Key, Value> implements PartitionReader {
 
   async idle(): Promise<void> {
     while (this.#scheduler.running.length > 0) {
-      this.#idle ??= deferred<void>();
+      this.#idle ??= Promise.withResolvers<void>();
       await this.#idle.promise;
     }
   }

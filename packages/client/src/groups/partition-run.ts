@@ -1,4 +1,4 @@
-import { CodedError, deferred, type Deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import type { PartitionPosition } from "./core/positions.ts";
 import type { UnpackLimit } from "./core/unpack-limit.ts";
@@ -67,7 +67,7 @@ export class PartitionRun<Key, Value> {
   /** Aborts when the outcome of its handlers no longer counts. */
   readonly signal: AbortSignal = this.#controller.signal;
   readonly #unlink: () => void;
-  #idle: Deferred<void> | undefined;
+  #idle: PromiseWithResolvers<void> | undefined;
   /** Repeats `signal.aborted`, whose getter is too slow to call for each record. */
   #isAborted = false;
   /** Set by `discard`: handlers may still run, but their outcome no longer counts. */
@@ -205,7 +205,7 @@ export class PartitionRun<Key, Value> {
   /** Resolves when the window has no unfinished record, or the partition's run is discarded. */
   whenIdle(): Promise<void> {
     if (!this.isBusy) return Promise.resolve();
-    this.#idle ??= deferred<void>();
+    this.#idle ??= Promise.withResolvers<void>();
     return this.#idle.promise;
   }
 

@@ -1,5 +1,5 @@
 // Pauses and seeks across rebalances, and before the first assignment.
-import { deferred, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
 import type { Consumer } from "../api/consumer.ts";
@@ -276,7 +276,7 @@ test("a paused run that closes fills the gaps before its done records", async ()
   const records = ["a", "a", "b"].map((key, n) => ({ key, partition: 0, value: String(8 + n) }));
   await orders.log.producer().sendBatch({ topic: "orders", records });
   const consumer = member();
-  const slow = deferred<void>();
+  const slow = Promise.withResolvers<void>();
   const seen: number[] = [];
   const running = consumer.run({
     concurrency: 4,

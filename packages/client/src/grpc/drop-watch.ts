@@ -1,4 +1,4 @@
-import { type Deferred, deferred, sleep, type Time } from "@stratalog/base";
+import { sleep, type Time } from "@stratalog/base";
 import { transferMs } from "@stratalog/protocol";
 
 /** An HTTP/2 connection to watch. */
@@ -38,7 +38,7 @@ export class DropWatch {
   #arrivedCount = 0;
   #isWatching = false;
   #largeSendMs = Number.NEGATIVE_INFINITY;
-  #ping: { readonly over: Deferred<boolean>; readonly arrivesMs: number } | undefined;
+  #ping: { readonly over: PromiseWithResolvers<boolean>; readonly arrivesMs: number } | undefined;
   /** When the slowest supported link has carried the first `bytes` of the connection. */
   #backlog = { bytes: 0, untilMs: 0 };
 
@@ -130,7 +130,7 @@ export class DropWatch {
     if (this.#ping !== undefined || session.destroyed) return;
     this.#noteWritten();
     const { bytes, untilMs } = this.#backlog;
-    const over = deferred<boolean>();
+    const over = Promise.withResolvers<boolean>();
     this.#ping = { over, arrivesMs: untilMs };
     session.ping((error) => {
       this.#ping = undefined;

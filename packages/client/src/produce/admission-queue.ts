@@ -1,4 +1,4 @@
-import { CodedError, deferred, type Deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { onAbort } from "../runtime/abort-watch.ts";
 import { abortedError } from "../runtime/scope.ts";
 
@@ -10,7 +10,7 @@ export type AdmissionTask = () => void | Promise<void>;
 
 interface Waiting {
   readonly task: AdmissionTask;
-  readonly outcome: Pick<Deferred<unknown>, "reject">;
+  readonly outcome: Pick<PromiseWithResolvers<unknown>, "reject">;
   /** Resolves the outcome, unless that is left to the task. */
   readonly onDone?: () => void;
   /** Stops watching the caller's signal. */
@@ -50,7 +50,7 @@ export class AdmissionQueue {
 
   /** Runs `task` after the earlier ones of the same topic. Returns its outcome. */
   admit(topic: string, task: AdmissionTask, signal?: AbortSignal): Promise<void> {
-    const outcome = deferred<void>();
+    const outcome = Promise.withResolvers<void>();
     this.add(topic, { task, outcome, onDone: () => outcome.resolve() }, signal);
     return outcome.promise;
   }

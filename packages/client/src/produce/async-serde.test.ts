@@ -1,5 +1,4 @@
 // Serdes that answer with promises, as those of schema registries do.
-import { deferred } from "@stratalog/base";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { json } from "../core/serdes/serde.ts";
 import { FakeOrders } from "../testing/index.ts";
@@ -23,7 +22,7 @@ async function texts(): Promise<readonly unknown[]> {
 
 /** "slow" waits for the gate, "at once" needs no promise, "bad" is rejected. */
 function gated() {
-  const gate = deferred<void>();
+  const gate = Promise.withResolvers<void>();
   const serialize = (text: string): string | Promise<string> => {
     if (text === "bad") return Promise.reject(new Error("no such subject"));
     if (text === "at once") return text;

@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { RecordWaiter, StoredIn } from "./core/batch-waiters.ts";
 import type { Origin } from "../core/origin.ts";
 import { PartialBatchError, type SendOutcome } from "./core/partial-batch-error.ts";
@@ -17,7 +17,7 @@ export class BatchResults implements RecordWaiter {
   readonly #isAllOrNone: boolean;
   /** Partition and offset of each record; NaN until it is stored. */
   readonly #places: Float64Array;
-  readonly #done: Deferred<readonly SendResult[]> = deferred();
+  readonly #done: PromiseWithResolvers<readonly SendResult[]> = Promise.withResolvers();
   /** The indexes of the records whose message ids were known. */
   readonly #duplicates: number[] = [];
   #origin: Origin | undefined;

@@ -1,4 +1,4 @@
-import { CodedError, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { expect, test } from "vitest";
 import { BatchSends } from "./batch-sends.ts";
 import type { SendResult } from "../core/send-result.ts";
@@ -6,7 +6,7 @@ import type { SendResult } from "../core/send-result.ts";
 test("each send gets its own outcome, in whatever order the outcomes come", async () => {
   const sends = new BatchSends("orders");
   const forwarded = (): Promise<SendResult> => {
-    const result = deferred<SendResult>();
+    const result = Promise.withResolvers<SendResult>();
     sends.forward(result);
     return result.promise;
   };

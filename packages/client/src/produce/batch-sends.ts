@@ -1,4 +1,4 @@
-import { type CodedError, deferred, type Deferred, isError } from "@stratalog/base";
+import { type CodedError, isError } from "@stratalog/base";
 import type { RecordWaiter, StoredIn } from "./core/batch-waiters.ts";
 import type { Origin } from "../core/origin.ts";
 import { duplicateAt, type SendResult, StoredPlace } from "../core/send-result.ts";
@@ -14,7 +14,7 @@ export class BatchSends implements RecordWaiter {
   /** Number of the record that is added next. */
   tag = 0;
   readonly #topic: string;
-  readonly #settled = deferred<void>();
+  readonly #settled = Promise.withResolvers<void>();
   #partition = 0;
   #origin: Origin | undefined;
   #offsets: Float64Array | undefined;
@@ -34,7 +34,7 @@ export class BatchSends implements RecordWaiter {
   }
 
   /** For a record that has its promise already. One that adopted `promise()` would settle late. */
-  forward(result: Deferred<SendResult>): void {
+  forward(result: PromiseWithResolvers<SendResult>): void {
     this.tag++;
     void this.#settled.promise.then(() => {
       try {

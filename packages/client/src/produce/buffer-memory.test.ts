@@ -1,4 +1,4 @@
-import { CodedError, deferred, silentLogger } from "@stratalog/base";
+import { CodedError, silentLogger } from "@stratalog/base";
 import { ManualTime, settle, testRandom } from "@stratalog/base/testing";
 import { beforeEach, describe, expect, test } from "vitest";
 import { Scope } from "../runtime/scope.ts";
@@ -107,7 +107,7 @@ describe("the admission queue", () => {
     const controller = new AbortController();
     const admit = (topic: string, signal?: AbortSignal) =>
       watch(queue.admit(topic, () => void seen.push(topic), signal));
-    const gate = deferred<void>();
+    const gate = Promise.withResolvers<void>();
     void queue.admit("behind", () => gate.promise);
     const aborted = [admit("behind", controller.signal), admit("alone", controller.signal)];
     admit("behind");

@@ -1,4 +1,4 @@
-import { CodedError, deferred, type Deferred, type Timer } from "@stratalog/base";
+import { CodedError, type Timer } from "@stratalog/base";
 import { isUnreachable } from "../connection/core/unreachable-error.ts";
 import type { ClientEnvironment } from "../ports/environment.ts";
 import type { Scope } from "../runtime/scope.ts";
@@ -7,7 +7,7 @@ import type { Scope } from "../runtime/scope.ts";
 const WAITERS_MAX = 100_000;
 
 interface Waiting {
-  readonly room: Deferred<void>;
+  readonly room: PromiseWithResolvers<void>;
   /** Ends the wait. */
   readonly timer: Timer;
 }
@@ -79,7 +79,7 @@ export class BufferMemory {
     const remainingMs = dueMs - clock.monotonicMs();
     const why = `the buffer stayed full for ${this.#maxBlockMs} ms`;
     if (remainingMs <= 0) return Promise.reject(this.#full(why));
-    const room = deferred<void>();
+    const room = Promise.withResolvers<void>();
     const expire = (): void => {
       this.#waiting.delete(waiting);
       room.reject(this.#full(why));

@@ -1,4 +1,3 @@
-import { deferred } from "@stratalog/base";
 import { hasPartition, type KnownTopic } from "../connection/core/metadata-cache.ts";
 import type { PartitionQueue } from "./core/partition-queue.ts";
 import type { SendResult } from "../core/send-result.ts";
@@ -182,7 +181,7 @@ export class RecordAccumulator {
     const keyIndex = severalKeys || condition.revision !== undefined;
     const [idWindow, erasure] = [records.some(hasId), append.erases === true];
     const place = { topic, partition, idWindow, keyIndex, severalKeys, erasure, wait };
-    const outcome = deferred<readonly SendResult[]>();
+    const outcome = Promise.withResolvers<readonly SendResult[]>();
     const task = this.#taskFor(place, kept, (known, inputs) => {
       const stamped = inputs.map((input) => this.#stamped(input));
       this.#filler.appendAtomic(known, stamped, append, outcome);
@@ -218,7 +217,7 @@ export class RecordAccumulator {
   }
 
   #sendLater(place: Destination, kept: Kept): Promise<SendResult> {
-    const outcome = deferred<SendResult>();
+    const outcome = Promise.withResolvers<SendResult>();
     const task = this.#taskFor(place, kept, (known, input) => {
       this.#filler.appendSend(known, this.#stamped(input), place.partition).forward(outcome);
     });

@@ -1,4 +1,4 @@
-import { assert, CodedError, deferred, type Timer } from "@stratalog/base";
+import { assert, CodedError, type Timer } from "@stratalog/base";
 import { compressBatch } from "@stratalog/record-batch";
 import { acksToWire } from "@stratalog/protocol";
 import { isAccessError } from "../connection/core/access-errors.ts";
@@ -111,7 +111,7 @@ export class Sender implements ScheduledSender {
 
   /** Resolves when every current batch is stored or given up. Meanwhile batches do not linger. */
   async drain(): Promise<void> {
-    const done = deferred<void>();
+    const done = Promise.withResolvers<void>();
     let pendingCount = 0;
     const listener = (): void => {
       pendingCount--;

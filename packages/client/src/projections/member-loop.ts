@@ -1,4 +1,3 @@
-import { deferred } from "@stratalog/base";
 import type { RunningCode } from "../connection/await-close.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { TopicPartition } from "../core/topic-partition.ts";
@@ -21,7 +20,7 @@ const WHOLE = batchSizeOf({ max: 1, whole: true });
 
 /** Decides which of a member's partitions gets the next transaction. Only one runs at a time. */
 export class MemberLoop<Key, Value> implements ProjectionLoop {
-  readonly started = deferred<void>();
+  readonly started = Promise.withResolvers<void>();
   readonly reading: Scope;
   readonly #member: ProjectionMember<Key, Value>;
   readonly #transactions: StoreTransactions<Key, Value>;

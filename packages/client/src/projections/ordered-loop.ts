@@ -1,4 +1,4 @@
-import { CodedError, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { RunningCode } from "../connection/await-close.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import { isTemporary } from "../connection/retry-until.ts";
@@ -46,7 +46,7 @@ const STANDBY_MS = 1_000;
  * them. On a quiet topic all of them lead, and the first to get the lock for a record goes on.
  */
 export class OrderedLoop<Key, Value> implements ProjectionLoop {
-  readonly started = deferred<void>();
+  readonly started = Promise.withResolvers<void>();
   readonly reading: Scope;
   readonly #applying: Scope;
   readonly #cluster: Cluster;

@@ -1,4 +1,3 @@
-import type { Deferred } from "@stratalog/base";
 import type { RunningCode } from "../connection/await-close.ts";
 import type { ConsumerStatus } from "../groups/consumer-status.ts";
 import type { Scope } from "../runtime/scope.ts";
@@ -6,7 +5,7 @@ import type { Scope } from "../runtime/scope.ts";
 /** Reads a projection's records and applies them, as a member of its group or in time order. */
 export interface ProjectionLoop {
   /** Resolves when the group has the first stored positions, or the loop has begun to wait. */
-  readonly started: Deferred<void>;
+  readonly started: PromiseWithResolvers<void>;
   /** Closing it ends `run` after the current transaction. */
   readonly reading: Scope;
   /** The failure of a transaction that is being retried. */

@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, deferred, randomUuid } from "@stratalog/base";
+import { CodedError, randomUuid } from "@stratalog/base";
 import type { AwaitedJobs, EndedJobs, QueueDescription as WireQueue } from "@stratalog/protocol";
 import type { Cluster } from "../connection/cluster.ts";
 import { isOutage, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
@@ -21,7 +21,7 @@ const pollsByClient = new WeakMap<Cluster, Set<OutcomePoll>>();
 
 interface Wait {
   readonly offset: number;
-  readonly answer: Deferred<EndedJobs>;
+  readonly answer: PromiseWithResolvers<EndedJobs>;
 }
 
 /**
@@ -67,7 +67,7 @@ export class OutcomePoll {
 
   /** `race` rejects when the caller stops waiting. */
   async wait(offset: number, race: <T>(answer: Promise<T>) => Promise<T>): Promise<EndedJobs> {
-    const wait = { offset, answer: deferred<EndedJobs>() };
+    const wait = { offset, answer: Promise.withResolvers<EndedJobs>() };
     this.#waits.add(wait);
     this.#needsCall = true;
     this.#schedule();

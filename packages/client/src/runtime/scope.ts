@@ -1,4 +1,4 @@
-import { CodedError, deferred, type Timer, type Timers } from "@stratalog/base";
+import { CodedError, type Timer, type Timers } from "@stratalog/base";
 import { onAbort, raceAbort } from "./abort-watch.ts";
 import { WeakMembers } from "./weak-members.ts";
 
@@ -113,7 +113,7 @@ export class Scope {
     limits: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
     lateError: () => CodedError,
   ): Promise<T> {
-    const late = deferred<never>();
+    const late = Promise.withResolvers<never>();
     const timer = this.#timers.after(limits.timeoutMs, () => late.reject(lateError()));
     try {
       return await this.race(Promise.race([promise, late.promise]), limits.signal);

@@ -1,4 +1,3 @@
-import { deferred } from "@stratalog/base";
 import type { Cluster } from "../connection/cluster.ts";
 import type { Scope } from "../runtime/scope.ts";
 import { keyName, KeyedMutex } from "./keyed-mutex.ts";
@@ -42,9 +41,9 @@ export class Precedence {
     // Queueing for all entities at once keeps two commands from waiting for each other.
     this.release();
     this.#names = [...names];
-    const lock = (this.#lock = deferred<void>());
+    const lock = (this.#lock = Promise.withResolvers<void>());
     const starts = this.#names.map((name) => {
-      const start = deferred<void>();
+      const start = Promise.withResolvers<void>();
       const hold = (): Promise<void> => {
         start.resolve();
         return lock.promise;

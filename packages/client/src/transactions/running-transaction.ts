@@ -1,4 +1,4 @@
-import { CodedError, deferred, type Deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { PartitionQueue } from "../produce/core/partition-queue.ts";
 import { partitionName } from "../core/topic-partition.ts";
 import { TransactionAttempt } from "../groups/core/transaction-attempt.ts";
@@ -38,7 +38,7 @@ export class RunningTransaction {
   readonly #session: WriterSession;
   readonly #writer: RecordWriter;
   readonly #controller = new AbortController();
-  readonly #ended = deferred<void>();
+  readonly #ended = Promise.withResolvers<void>();
   /** Whether the coordinator has listed a queue's partition; false while it is being asked. */
   readonly #isListed = new Map<PartitionQueue, boolean>();
   readonly #groupIds = new Set<string>();
@@ -49,7 +49,7 @@ export class RunningTransaction {
   /** The checks that the claims must pass before their offsets are sent. */
   readonly #claimChecks: Promise<unknown>[] = [];
   #pendingCount = 0;
-  #drained: Deferred<void> | undefined;
+  #drained: PromiseWithResolvers<void> | undefined;
   #isSealed = false;
   #isPrepared = false;
   #isUsed = false;
@@ -162,7 +162,7 @@ export class RunningTransaction {
     const hasUnawaited = this.#pendingCount > 0;
     if (this.#claims.length > 0) void handled(this.#track(() => this.#commitOffsets()));
     if (this.#pendingCount > 0) {
-      this.#drained = deferred<void>();
+      this.#drained = Promise.withResolvers<void>();
       await this.#drained.promise;
       // A write that is chained to the last one must abort the transaction, not miss its commit.
       if (hasUnawaited) await this.#endOfTurn();

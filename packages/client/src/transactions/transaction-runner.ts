@@ -1,4 +1,4 @@
-import { CodedError, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { onAbort, raceAbort } from "../runtime/abort-watch.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { ProducerOptions, SendGate } from "../produce/producer-options.ts";
@@ -137,7 +137,7 @@ export class TransactionRunner {
       );
     }
     const before = this.#last;
-    const done = deferred<void>();
+    const done = Promise.withResolvers<void>();
     this.#last = before.then(() => done.promise);
     this.#waitingCount++;
     const calledMs = this.#nowMs();
@@ -237,7 +237,7 @@ export class TransactionRunner {
     signal: AbortSignal,
     hasDefaultTimeout: boolean,
   ): Promise<T> {
-    const interrupted = deferred<never>();
+    const interrupted = Promise.withResolvers<never>();
     const interrupt = (cause: unknown): void => {
       if (!open.isPrepared) interrupted.reject(open.fail(cause));
     };

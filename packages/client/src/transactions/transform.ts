@@ -1,4 +1,4 @@
-import { CodedError, deferred, type Deferred, type ErrorCode } from "@stratalog/base";
+import { CodedError, type ErrorCode } from "@stratalog/base";
 import { backoffMs, RETRY_BACKOFF } from "../connection/core/backoff.ts";
 import type { PartitionPosition } from "../groups/core/positions.ts";
 import { partitionName } from "../core/topic-partition.ts";
@@ -97,9 +97,9 @@ export class Transform implements ResultSink {
   /** Of the transaction that is ending. */
   #cut: Cut | undefined;
   /** Callers of `flush` that wait for the next cut. */
-  #flushed: Deferred<void> | undefined;
+  #flushed: PromiseWithResolvers<void> | undefined;
   /** Those that wait for the transaction that is ending. */
-  #flushing: Deferred<void> | undefined;
+  #flushing: PromiseWithResolvers<void> | undefined;
   #wake: (() => void) | undefined;
   /** Commits that handlers wait for because they have blocked the event loop. */
   #holdCount = 0;
@@ -157,7 +157,7 @@ export class Transform implements ResultSink {
   /** Resolves when all that is done now has been committed or taken back. */
   flush(): Promise<void> {
     if (this.#hasEnded) return Promise.resolve();
-    this.#flushed ??= deferred<void>();
+    this.#flushed ??= Promise.withResolvers<void>();
     this.#wake?.();
     return this.#flushed.promise;
   }

@@ -1,4 +1,4 @@
-import { CodedError, decodeUtf8Strict, deferred, messageOf } from "@stratalog/base";
+import { CodedError, decodeUtf8Strict, messageOf } from "@stratalog/base";
 import { isPromiseLike } from "../core/serdes/json-form.ts";
 import { takeOptions } from "../core/options/option-check.ts";
 import { publicResult } from "../core/public-result.ts";
@@ -257,7 +257,7 @@ export class MaterializedView<State, Key = Uint8Array, Value = Uint8Array> {
 
   async #waitUntil(goals: readonly ReadGoal[], signal: AbortSignal | undefined): Promise<void> {
     if (this.#includes(goals)) return;
-    const waiter = { goals, ...deferred<void>() };
+    const waiter = { goals, ...Promise.withResolvers<void>() };
     this.#waiters.add(waiter);
     await this.#scope.race(waiter.promise, signal).finally(() => this.#waiters.delete(waiter));
   }

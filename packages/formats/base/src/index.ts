@@ -17,7 +17,6 @@ export {
   refusalError,
   refuse,
 } from "./decision.ts";
-export { type Deferred, deferred } from "./deferred.ts";
 export { type DueEntry, DueQueue } from "./due-queue.ts";
 export { type ErrorCode, isErrorCode } from "./error-codes.ts";
 export { SUBCODE } from "./error-subcodes.ts";
@@ -38,7 +37,6 @@ export {
 } from "./amounts.ts";
 export { briefRetentionWarning, changeInWords, retentionInWords } from "./change-in-words.ts";
 export { formatBytes } from "./format-bytes.ts";
-export { groupBy } from "./group-by.ts";
 export * from "./group-lag.ts";
 export {
   decodeJson,

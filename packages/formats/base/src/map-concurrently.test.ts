@@ -1,11 +1,10 @@
 import { expect, it } from "vitest";
-import { deferred } from "./deferred.ts";
 import { type ConcurrencyOptions, mapConcurrently } from "./map-concurrently.ts";
 import { settle } from "./testing/manual-time.ts";
 
 /** Maps four items, two at a time. The test ends each call. */
 function start(options: Partial<ConcurrencyOptions> = {}) {
-  const calls = [0, 1, 2, 3].map(() => deferred<string>());
+  const calls = [0, 1, 2, 3].map(() => Promise.withResolvers<string>());
   const seen = { started: [] as number[], outcome: "pending" as unknown };
   const action = (item: number) => {
     seen.started.push(item);

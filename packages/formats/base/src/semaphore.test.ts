@@ -1,11 +1,10 @@
 import { expect, test } from "vitest";
-import { type Deferred, deferred } from "./deferred.ts";
 import { Semaphore } from "./semaphore.ts";
 
 test("a higher limit starts waiting tasks at once, in order, up to the new limit", async () => {
   const semaphore = new Semaphore(1);
   const begun: number[] = [];
-  const work = Array.from({ length: 5 }, (): Deferred<void> => deferred());
+  const work = Array.from({ length: 5 }, (): PromiseWithResolvers<void> => Promise.withResolvers());
   const done = work.map((each, at) =>
     semaphore.run(() => {
       begun.push(at);

@@ -3,7 +3,6 @@ import {
   type BrokerId,
   type Clock,
   CodedError,
-  deferred,
   type ErrorCode,
   type Logger,
   present,
@@ -131,7 +130,7 @@ export class BrokerRegistrar {
     if (isKnown()) return Promise.resolve();
     // The answer came after `stop`: the view no longer changes, so the wait would not end.
     if (!this.#isRunning) return Promise.reject(stopping());
-    const known = deferred<void>();
+    const known = Promise.withResolvers<void>();
     const stopWatching = view.onChange(() => {
       if (isKnown()) known.resolve();
     });

@@ -1,4 +1,4 @@
-import { type Deferred, deferred, shape, type Shaped, type Timers } from "@stratalog/base";
+import { shape, type Shaped, type Timers } from "@stratalog/base";
 import {
   emptyImage,
   type MetadataImage,
@@ -62,7 +62,7 @@ export class MetadataFeed {
   #changes: Change[] = [];
   /** `#changes` has everything after this index. */
   #fromIndex = 0;
-  readonly #waiters = new Set<Deferred<void>>();
+  readonly #waiters = new Set<PromiseWithResolvers<void>>();
 
   constructor(options: {
     readonly gate: FeatureLevelGate;
@@ -119,7 +119,7 @@ export class MetadataFeed {
   }
 
   async #nextChange(waitMs: number): Promise<void> {
-    const waiter = deferred<void>();
+    const waiter = Promise.withResolvers<void>();
     this.#waiters.add(waiter);
     const timer = this.#timers.after(waitMs, () => waiter.resolve());
     await waiter.promise;

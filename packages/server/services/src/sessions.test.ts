@@ -1,6 +1,6 @@
 // Sessions over partitions whose reads a test controls: order, credit, changes during a read, and
 // released resources.
-import { ByteBudget, CodedError, type Deferred, deferred } from "@stratalog/base";
+import { ByteBudget, CodedError } from "@stratalog/base";
 import { ManualTime, settle } from "@stratalog/base/testing";
 import type { FetchResult, PartitionService, ProduceResult } from "@stratalog/partition";
 import { batchTasks } from "@stratalog/record-batch";
@@ -19,7 +19,7 @@ import { FakeCluster } from "./testing/fake-cluster.ts";
 
 /** A partition of batches of 10 bytes, one record each, that answers when the test lets it. */
 class HeldPartition {
-  readonly appends: Deferred<ProduceResult>[] = [];
+  readonly appends: PromiseWithResolvers<ProduceResult>[] = [];
   readonly reads: { offset: number; answer: () => void; error: () => void }[] = [];
   readonly listeners = new Set<() => void>();
   mode: "now" | "later" = "now";
@@ -29,7 +29,7 @@ class HeldPartition {
   get service(): PartitionService {
     const fake: Pick<PartitionService, "produce" | "read" | "onAvailable"> = {
       produce: () => {
-        const append = deferred<ProduceResult>();
+        const append = Promise.withResolvers<ProduceResult>();
         this.appends.push(append);
         return append.promise;
       },

@@ -1,4 +1,4 @@
-import { deferred, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import type { ConnectOptions, Producer, ProducerRecord, Stratalog } from "@stratalog/client";
 import { expect, vi } from "vitest";
 import type { TestCluster } from "../test-cluster.ts";
@@ -71,7 +71,7 @@ export async function valuesOf(
 
 /** Stores a record in a transaction that stays open until `commit` or `abort`. */
 export async function leaveOpen(producer: Producer, record: ProducerRecord) {
-  const [stored, decided] = [deferred<void>(), deferred<void>()];
+  const [stored, decided] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const ended = producer.transaction(async (tx) => {
     await tx.send(record);
     stored.resolve();

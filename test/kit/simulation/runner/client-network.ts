@@ -1,4 +1,4 @@
-import { CodedError, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { Connection, OutgoingStream, StreamListener } from "@stratalog/client/internal";
 import type { ConsumePush, ConsumeResponse, ServiceName } from "@stratalog/protocol";
 import type { Services } from "@stratalog/services";
@@ -166,7 +166,7 @@ export class ClientNetwork {
   #call(ends: Omit<Exchange, "cut">, call: Call, signal?: AbortSignal): Promise<unknown> {
     const { caller, broker } = ends;
     const { step, timeoutMs } = call;
-    const outcome = deferred<unknown>();
+    const outcome = Promise.withResolvers<unknown>();
     const finish = (task: () => void): void => {
       signal?.removeEventListener("abort", abort);
       if (this.#open.delete(exchange)) caller.node.schedule(0, task);

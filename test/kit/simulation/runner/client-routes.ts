@@ -1,4 +1,4 @@
-import { CodedError, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { Connection } from "@stratalog/client/internal";
 import { type SimNode, Violation } from "@stratalog/simulator";
 import { NEVER_GREETED } from "../../../../packages/client/src/connection/core/unreachable-error.ts";
@@ -94,7 +94,7 @@ export class ClientRoutes {
     return {
       address,
       call: (service, method, request, { timeoutMs, signal }) => {
-        const outcome = deferred<never>();
+        const outcome = Promise.withResolvers<never>();
         const { end, pass } = this.#begin(caller, socketFor(service), (why) => outcome.reject(why));
         const abort = (): void => end(new CodedError("ABORTED", "given up").withOutcomeUnknown());
         const forget = signal && onAbort(signal, abort);

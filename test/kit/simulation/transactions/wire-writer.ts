@@ -1,4 +1,4 @@
-import { CodedError, deferred, encodeUtf8, present } from "@stratalog/base";
+import { CodedError, encodeUtf8, present } from "@stratalog/base";
 import type { Connection } from "@stratalog/client/internal";
 import { type BatchAppend, fromWireError, type TransactionWriter } from "@stratalog/protocol";
 import { BatchBuilder } from "@stratalog/record-batch";
@@ -140,7 +140,7 @@ export class WireWriter {
   }
 
   #append(to: Connection, append: Partial<BatchAppend>): Promise<number> {
-    const offset = deferred<number>();
+    const offset = Promise.withResolvers<number>();
     const stream = to.open("ProduceService", "produceStream", {
       onMessage: ({ results: [result] }) => {
         if (result === undefined) return;

@@ -1,5 +1,3 @@
-import { type Deferred, deferred } from "@stratalog/base";
-
 /** Ticks for which handlers wait for the brokers' answers after the event loop was blocked. */
 const TICKS_MAX = 10;
 
@@ -12,7 +10,7 @@ export class CatchUp {
   /** Undefined while handlers may run. */
   sinceMs: number | undefined;
   #leftTicks = 0;
-  #turn: Deferred<void> | undefined;
+  #turn: PromiseWithResolvers<void> | undefined;
 
   /** Whether a running handler may be waiting for `nextTurn`. */
   get isAwaited(): boolean {
@@ -37,7 +35,7 @@ export class CatchUp {
 
   /** Resolves at the first `endTurn` at which handlers may run. */
   nextTurn(): Promise<void> {
-    return (this.#turn ??= deferred<void>()).promise;
+    return (this.#turn ??= Promise.withResolvers<void>()).promise;
   }
 
   endTurn(): void {

@@ -1,4 +1,4 @@
-import { type CodedError, deferred, RefusalLog } from "@stratalog/base";
+import { type CodedError, RefusalLog } from "@stratalog/base";
 import type { QueueDescription } from "@stratalog/protocol";
 import { errorText } from "../../core/error-chain.ts";
 import type { Cluster } from "../../connection/cluster.ts";
@@ -33,7 +33,7 @@ export class ErrorReports {
   readonly #waiting = new Map<HeldJob, Report>();
   /** The unfinished calls of `onError` with their start, oldest first. */
   readonly #calls = new Map<Promise<void>, number>();
-  readonly #closed = deferred<void>();
+  readonly #closed = Promise.withResolvers<void>();
   #rounds: Promise<void> | undefined;
   #stopRound: AbortController | undefined;
 
@@ -93,7 +93,7 @@ export class ErrorReports {
     const { record, onReceipt } = job;
     if (record === undefined) return;
     job.record = undefined;
-    const answered = deferred<void>();
+    const answered = Promise.withResolvers<void>();
     job.onReceipt = () => {
       onReceipt?.();
       answered.resolve();

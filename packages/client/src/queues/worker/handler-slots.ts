@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, deferred, type Timer } from "@stratalog/base";
+import { CodedError, type Timer } from "@stratalog/base";
 import type { RunningCode } from "../../connection/await-close.ts";
 import { errorChain } from "../../core/error-chain.ts";
 import { isPromiseLike } from "../../core/serdes/json-form.ts";
@@ -52,7 +52,7 @@ export class HandlerSlots implements JobExecutor {
   readonly #running = new Map<HeldJob, Timer | undefined>();
   /** Undefined until a handler begins in this turn. */
   #sliceEndMs: number | undefined;
-  #idle: Deferred<void> | undefined;
+  #idle: PromiseWithResolvers<void> | undefined;
 
   constructor(fetcherOptions: JobFetcherOptions, options: SlotOptions) {
     this.#environment = fetcherOptions.cluster.environment;
@@ -131,7 +131,7 @@ export class HandlerSlots implements JobExecutor {
   /** Resolves when no handler runs. */
   idle(): Promise<void> {
     if (this.#running.size === 0) return Promise.resolve();
-    this.#idle ??= deferred<void>();
+    this.#idle ??= Promise.withResolvers<void>();
     return this.#idle.promise;
   }
 
@@ -151,7 +151,7 @@ export class HandlerSlots implements JobExecutor {
       { queue, partition, offset, attempt },
       `job ${partition}/${offset} of queue ${queue} runs alone, because a worker died with it`,
     );
-    const receipt = deferred<void>();
+    const receipt = Promise.withResolvers<void>();
     job.onReceipt = () => receipt.resolve();
     job.isStarted = true;
     this.#run(job, clock.monotonicMs());

@@ -1,11 +1,4 @@
-import {
-  CodedError,
-  type Deferred,
-  deferred,
-  type Logger,
-  SUBCODE,
-  type Timer,
-} from "@stratalog/base";
+import { CodedError, type Logger, SUBCODE, type Timer } from "@stratalog/base";
 import type { JobRange } from "@stratalog/protocol";
 import type { HeldLock } from "../core/held-lock.ts";
 import { type Outcome, JOB_DONE, JOB_RELEASED } from "../core/settlement.ts";
@@ -47,7 +40,7 @@ export class HeldJob implements JobHandle, Reported {
   settledMs = 0;
   isRepeated = false;
   /** Present when the application has settled it by hand. */
-  answer: Deferred<void> | undefined;
+  answer: PromiseWithResolvers<void> | undefined;
   onReceipt: (() => void) | undefined;
   /** Is cancelled when the job is settled. */
   timer: Timer | undefined;
@@ -55,7 +48,9 @@ export class HeldJob implements JobHandle, Reported {
   abortReason: CodedError | undefined;
   readonly #settler: Settler;
   /** Replaces any outcome that the job gets, unless the application releases it. */
-  #interruption: { readonly outcome: Outcome; readonly settled: Deferred<void> } | undefined;
+  #interruption:
+    | { readonly outcome: Outcome; readonly settled: PromiseWithResolvers<void> }
+    | undefined;
   /** Made on demand, because it costs more than a quick job. */
   #controller: AbortController | undefined;
 
@@ -145,7 +140,10 @@ export class HeldJob implements JobHandle, Reported {
 
   /** Like `takeAway`, but the application may still release the job. Resolves once it is settled. */
   interrupt(outcome: Outcome, reason: CodedError): Promise<void> {
-    const { settled } = (this.#interruption ??= { outcome, settled: deferred<void>() });
+    const { settled } = (this.#interruption ??= {
+      outcome,
+      settled: Promise.withResolvers<void>(),
+    });
     this.abort(reason);
     // An application that has never looked at the signal cannot react to it.
     if (!this.mayHaveStopped) this.settle(outcome);
@@ -155,7 +153,7 @@ export class HeldJob implements JobHandle, Reported {
   settleByHand(outcome: Outcome): Promise<void> {
     if (this.#interruption !== undefined && outcome.action !== "release") this.settle(outcome);
     if (this.isSettled) return this.#settleAgain(outcome);
-    this.answer = deferred<void>();
+    this.answer = Promise.withResolvers<void>();
     // A handler need not await the answer: the worker logs a refusal.
     this.answer.promise.catch(() => {});
     this.settle(outcome);

@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, deferred, type Logger, type Timer } from "@stratalog/base";
+import { CodedError, type Logger, type Timer } from "@stratalog/base";
 import type { LockedJobs, OwnJobs, QueueDescription } from "@stratalog/protocol";
 import type { ConsumerSerdes } from "../../core/consumed-record.ts";
 import { HeldLock } from "../core/held-lock.ts";
@@ -51,13 +51,13 @@ export class JobFetcher implements Settler {
   readonly #prefetched = new PrefetchQueue<HeldJob>();
   readonly #catchUp = new CatchUp();
   readonly #holds = new QueueHolds();
-  readonly #accepted = deferred<void>();
-  readonly #ended = deferred<CodedError | undefined>();
+  readonly #accepted = Promise.withResolvers<void>();
+  readonly #ended = Promise.withResolvers<CodedError | undefined>();
   readonly #stopWatching: () => void;
   /** "stopped": it locks no more jobs. "closing": it ends when nothing is on its way. */
   #state: "running" | "stopped" | "closing" | "ended" = "running";
   #isPaused = false;
-  #quiet: Deferred<void> | undefined;
+  #quiet: PromiseWithResolvers<void> | undefined;
   /** Jobs whose codec is being loaded. */
   #unreadCount = 0;
   #isFlushDue = false;
@@ -139,7 +139,7 @@ export class JobFetcher implements Settler {
   /** Tells a suspect's leader that it is about to run. Gives it back unless that is confirmed. */
   async announce(job: HeldJob): Promise<boolean> {
     const { lock, token, offset } = job;
-    const [answer, outcome] = [deferred<void>(), { action: "begin" } as const];
+    const [answer, outcome] = [Promise.withResolvers<void>(), { action: "begin" } as const];
     const settledMs = this.#now();
     this.#reports.add({ lock, token, offset, outcome, answer, settledMs, isRepeated: false });
     this.flushSoon();
@@ -199,7 +199,7 @@ export class JobFetcher implements Settler {
   /** Resolves when the brokers have answered all outcomes and asks, or at the end. */
   async quiet(): Promise<void> {
     this.flushSoon();
-    if (!this.hasEnded) await (this.#quiet ??= deferred<void>()).promise;
+    if (!this.hasEnded) await (this.#quiet ??= Promise.withResolvers<void>()).promise;
   }
 
   /** Lets the locks run out. */

@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { drainTimeOf } from "../../runtime/core/close-times.ts";
 import type { FunctionMark } from "../../runtime/function-marks.ts";
 import { jobErrorOf } from "../core/job-error.ts";
@@ -30,14 +30,14 @@ export class JobLoop implements JobExecutor {
   readonly #queue: string;
   readonly #timeoutMs: number | undefined;
   /** Resolves when the application has left its loop. */
-  readonly #left = deferred<void>();
+  readonly #left = Promise.withResolvers<void>();
   /** The function that contains the loop. Undefined if the program calls `next` itself. */
   readonly #mark: FunctionMark | undefined;
   /** Present from the start of a close until it no longer waits for the loop. */
-  #draining: Deferred<void> | undefined;
+  #draining: PromiseWithResolvers<void> | undefined;
   /** Jobs that the loop has got; settled ones are removed now and then. */
   #given: HeldJob[] = [];
-  #nextJob: Deferred<HeldJob | undefined> | undefined;
+  #nextJob: PromiseWithResolvers<HeldJob | undefined> | undefined;
   #isOver = false;
   #hasLeft = false;
   /** `next` has returned the end of the jobs, so the loop was not left by a `break` or a throw. */
@@ -87,7 +87,7 @@ export class JobLoop implements JobExecutor {
   async next(signal: AbortSignal | undefined): Promise<Job<unknown, unknown> | undefined> {
     let job: HeldJob | undefined;
     if (!this.#isOver) {
-      this.#nextJob = deferred();
+      this.#nextJob = Promise.withResolvers();
       const { promise } = this.#nextJob;
       this.onJobs();
       this.fetcher.flushSoon();
@@ -145,7 +145,7 @@ export class JobLoop implements JobExecutor {
   /** Ends the loop. One that was running gets the time to finish its body and to settle its jobs. */
   async drain(timeoutMs: number | undefined): Promise<void> {
     if (!this.#isOver) {
-      this.#draining = deferred();
+      this.#draining = Promise.withResolvers();
       // Without a loop, nothing tells when the code after the last outcome has ended.
       const left = this.#mark === undefined ? Promise.resolve() : this.#left.promise;
       void left.then(() => this.#allSettled()).then(() => this.#endDrain());

@@ -1,4 +1,4 @@
-import type { CodedError, Deferred } from "@stratalog/base";
+import type { CodedError } from "@stratalog/base";
 import { fromWireError, type WorkReceipt } from "@stratalog/protocol";
 import { isAccessError } from "../../connection/core/access-errors.ts";
 import type { HeldLock } from "../core/held-lock.ts";
@@ -10,7 +10,7 @@ export interface Reported extends Settling {
   readonly lock: HeldLock<unknown>;
   readonly settledMs: number;
   /** Learns whether the outcome has counted, or that no answer came in time. */
-  answer: Deferred<void> | undefined;
+  answer: PromiseWithResolvers<void> | undefined;
   /** Is called when a leader has answered, whatever it said. */
   readonly onReceipt?: (() => void) | undefined;
   readonly abortReason?: CodedError | undefined;

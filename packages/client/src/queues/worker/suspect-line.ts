@@ -1,4 +1,4 @@
-import { type Deferred, deferred, type Timer } from "@stratalog/base";
+import type { Timer } from "@stratalog/base";
 import type { Cluster } from "../../connection/cluster.ts";
 import type { HeldJob } from "./held-job.ts";
 
@@ -35,7 +35,7 @@ export class SuspectLine {
   /** Present while ordinary jobs stand back. */
   #holdTimer: Timer | undefined;
   #endedMs = Number.NEGATIVE_INFINITY;
-  #change: Deferred<void> | undefined;
+  #change: PromiseWithResolvers<void> | undefined;
 
   constructor(cluster: Cluster, host: SuspectHost) {
     this.#cluster = cluster;
@@ -70,7 +70,7 @@ export class SuspectLine {
 
   /** Resolves at the next call of `wake`. */
   nextChange(): Promise<void> {
-    return (this.#change ??= deferred<void>()).promise;
+    return (this.#change ??= Promise.withResolvers<void>()).promise;
   }
 
   /** A slot has become free. */

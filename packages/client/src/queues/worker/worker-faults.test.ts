@@ -1,5 +1,5 @@
 // A worker's jobs fail for their own reasons only, and those reasons are logged.
-import { CodedError, deferred, sleep } from "@stratalog/base";
+import { CodedError, sleep } from "@stratalog/base";
 import { describe, expect, it, vi } from "vitest";
 import { ScriptedQueue } from "../../testing/scripted-queue.ts";
 import type { Job } from "./job.ts";
@@ -13,7 +13,7 @@ async function start(options: WorkOptions, script = new ScriptedQueue()) {
 
 /** A worker with one job in hand, whose handler never ends. */
 async function holding() {
-  const got = deferred<Job>();
+  const got = Promise.withResolvers<Job>();
   const started = await start({ handler: (job) => (got.resolve(job), new Promise(() => {})) });
   started.script.add(1);
   await started.time.advanceAsync(10);

@@ -1,4 +1,4 @@
-import { CodedError, deferred, sleep } from "@stratalog/base";
+import { CodedError, sleep } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { ScriptedQueue } from "../../testing/scripted-queue.ts";
 import type { Job } from "./job.ts";
@@ -16,8 +16,8 @@ async function start(options: WorkOptions) {
 
 /** A worker with one job in hand, whose handler ends when `finish` is called. */
 async function holding(options: Partial<WorkOptions> = {}) {
-  const gate = deferred<void>();
-  const got = deferred<Job>();
+  const gate = Promise.withResolvers<void>();
+  const got = Promise.withResolvers<Job>();
   const started = await start({ ...options, handler: (job) => (got.resolve(job), gate.promise) });
   started.script.add(1);
   await started.time.advanceAsync(10);

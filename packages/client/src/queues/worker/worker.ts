@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { takeOptions } from "../../core/options/option-check.ts";
 import { drainTimeOf, MORE_TIME_ADVICE } from "../../runtime/core/close-times.ts";
 import { publicResult } from "../../core/public-result.ts";
@@ -50,7 +50,7 @@ export class Worker implements AsyncDisposable {
   readonly #options: WorkerOptions;
   #closing: Closing | undefined;
   /** Present while the worker is paused. It resolves for the callers of `pause`. */
-  #pause: Deferred<void> | undefined;
+  #pause: PromiseWithResolvers<void> | undefined;
   /** The error of the state "closed". */
   #finalError: CodedError | undefined;
 
@@ -113,7 +113,7 @@ export class Worker implements AsyncDisposable {
   async pause(options: { readonly wait?: boolean } = {}): Promise<void> {
     const { wait = true } = takeOptions(WORKER_PAUSE_OPTIONS, options);
     if (this.#pause === undefined) {
-      this.#pause = deferred<void>();
+      this.#pause = Promise.withResolvers<void>();
       this.#slots.fetcher.setPaused(true);
       void this.#resolveWhenIdle(this.#pause);
     }
@@ -167,7 +167,7 @@ export class Worker implements AsyncDisposable {
     return this.close();
   }
 
-  async #resolveWhenIdle(pause: Deferred<void>): Promise<void> {
+  async #resolveWhenIdle(pause: PromiseWithResolvers<void>): Promise<void> {
     await this.#slots.idle();
     if (this.#pause !== pause) return;
     const quiet = Promise.race([this.#slots.fetcher.quiet(), pause.promise]);

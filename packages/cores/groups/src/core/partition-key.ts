@@ -1,4 +1,4 @@
-import { assert, type Brand, groupBy, type PartitionNumber, type TopicId } from "@stratalog/base";
+import { assert, type Brand, type PartitionNumber, type TopicId } from "@stratalog/base";
 
 /** One partition as text, `<topic id>:<partition>`, so that it can be an element of a set. */
 export type PartitionKey = Brand<string, "PartitionKey">;
@@ -43,7 +43,7 @@ export function comparePartitions(
 /** Groups keys by topic, sorted. */
 export function partitionsByTopic(keys: Iterable<PartitionKey>): readonly TopicPartitionList[] {
   const sorted = Array.from(keys, parsePartitionKey).toSorted(comparePartitions);
-  const byTopic = groupBy(sorted, ({ topicId }) => topicId);
+  const byTopic = Map.groupBy(sorted, ({ topicId }) => topicId);
   return Array.from(byTopic, ([topicId, named]) => ({
     topicId,
     partitions: named.map(({ partition }) => partition),

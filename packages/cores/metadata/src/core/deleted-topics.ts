@@ -1,5 +1,5 @@
 // Which deleted topics there are, and which of them go first when room is needed.
-import { groupBy, PersistentMap, shape, type Shaped } from "@stratalog/base";
+import { PersistentMap, shape, type Shaped } from "@stratalog/base";
 import type { DeletedTopicImage, MetadataImage, TopicImage } from "./image.ts";
 import type { QueueImage } from "./queue-image.ts";
 import { isResultsTopic, resultsTopicName, resultsTopicOf } from "./results-topic.ts";
@@ -39,8 +39,8 @@ export type PurgeReason = Shaped<typeof purgeReasonShape>;
 const summariesOf = PersistentMap.summarizer((values: Iterable<DeletedTopicImage>) => {
   const topics = [...values];
   return {
-    byName: groupBy(topics, ({ name }) => name),
-    byOwner: groupBy(topics, ({ config }) => topicSetting(config, "snapshots.of")),
+    byName: Map.groupBy(topics, ({ name }) => name),
+    byOwner: Map.groupBy(topics, ({ config }) => topicSetting(config, "snapshots.of")),
     minor: topics.filter((topic) => !isResultsTopic(topic.name) && isMinor(topic)),
   };
 });

@@ -1,4 +1,4 @@
-import { groupBy, PersistentMap } from "@stratalog/base";
+import { PersistentMap } from "@stratalog/base";
 import type { MetadataImage, TopicImage } from "./image.ts";
 import type { QueueImage } from "./queue-image.ts";
 
@@ -12,7 +12,7 @@ const queuesByName = PersistentMap.summarizer((topics: Iterable<TopicImage>) => 
   const placed = [...topics].flatMap((topic) =>
     (topic.queues ?? []).map((queue): PlacedQueue => ({ topic, queue })),
   );
-  return groupBy(placed, ({ queue }) => queue.name);
+  return Map.groupBy(placed, ({ queue }) => queue.name);
 });
 
 /** The queues of a name. Only joins can give a name a second topic. */

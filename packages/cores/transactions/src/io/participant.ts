@@ -1,11 +1,4 @@
-import {
-  type Clock,
-  CodedError,
-  type Deferred,
-  deferred,
-  present,
-  refusalError,
-} from "@stratalog/base";
+import { type Clock, CodedError, present, refusalError } from "@stratalog/base";
 import { unknownId } from "../core/commands/refusals.ts";
 import type {
   Joiner,
@@ -56,7 +49,7 @@ interface Producer {
   askedAtMs: number;
   readonly held: { readonly writer: TransactionWriter; readonly proceed: Proceed }[];
   /** Callers of `endTransaction` that the query in flight is too old for. */
-  nextSettled: Deferred<void> | undefined;
+  nextSettled: PromiseWithResolvers<void> | undefined;
   /** The decision that the last `settle` brought. It may be that of an earlier transaction. */
   told: TransactionStatus | undefined;
   /** Set while an announcement may take the place of the answer in flight. */
@@ -149,7 +142,7 @@ export class Participant {
   endTransaction(producerId: number, decided?: TransactionStatus): Promise<void> {
     const producer = this.#track(producerId);
     producer.told = decided;
-    const { promise } = (producer.nextSettled ??= deferred());
+    const { promise } = (producer.nextSettled ??= Promise.withResolvers());
     void this.#askWhileNeeded(producerId, producer);
     return promise;
   }

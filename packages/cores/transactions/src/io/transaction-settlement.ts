@@ -1,7 +1,6 @@
 import {
   type Backoff,
   CodedError,
-  deferred,
   type Logger,
   retry,
   type Timer,
@@ -42,8 +41,8 @@ const FINISH_DELAY_MS = 25;
 export class TransactionSettlement {
   readonly producer: TransactionalProducer;
   readonly #options: SettlementOptions;
-  readonly #ended = deferred<void>();
-  readonly #stopped = deferred<void>();
+  readonly #ended = Promise.withResolvers<void>();
+  readonly #stopped = Promise.withResolvers<void>();
   readonly #timers = new Set<Timer>();
   #hasEnded = false;
   #isFinishDue = false;

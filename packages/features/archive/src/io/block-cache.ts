@@ -1,4 +1,4 @@
-import { type Clock, type Deferred, deferred } from "@stratalog/base";
+import type { Clock } from "@stratalog/base";
 import type { BatchRange } from "@stratalog/log-store";
 import type { ArchivedBlock } from "../core/archived-block.ts";
 
@@ -26,7 +26,7 @@ export interface BlockSource {
 
 interface Entry {
   readonly source: BlockSource;
-  readonly loaded: Deferred<ArchivedBlock | undefined>;
+  readonly loaded: PromiseWithResolvers<ArchivedBlock | undefined>;
   sizeBytes: number;
   block: ArchivedBlock | undefined;
   /** The block is not evicted before this time. */
@@ -170,7 +170,7 @@ export class BlockCache {
 }
 
 function newEntry(source: BlockSource): Entry {
-  const loaded = deferred<ArchivedBlock | undefined>();
+  const loaded = Promise.withResolvers<ArchivedBlock | undefined>();
   // A read-ahead download may fail before any reader awaits it.
   loaded.promise.catch(() => {});
   const { sizeBytes } = source;

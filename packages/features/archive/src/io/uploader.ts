@@ -1,4 +1,3 @@
-import { deferred } from "@stratalog/base";
 import type { ArchiveTip } from "../core/archive-state.ts";
 import { objectName, partitionFolder } from "../core/object-name.ts";
 import { RetriedTask } from "./retried-task.ts";
@@ -63,7 +62,7 @@ export class Uploader {
     }
     if (made === undefined) return;
     const earlier = run.proposed;
-    const own = deferred<void>();
+    const own = Promise.withResolvers<void>();
     own.promise.catch(() => {});
     Object.assign(run, { tip: made.tip, proposed: own.promise });
     this.step();

@@ -1,4 +1,4 @@
-import { decodeUtf8, deferred, encodeUtf8, SeededRandom } from "@stratalog/base";
+import { decodeUtf8, encodeUtf8, SeededRandom } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
 import { describe, expect, it, vi } from "vitest";
 import { INDEX_DIRECTORY, IndexHarness } from "../testing/index-harness.ts";
@@ -25,7 +25,7 @@ async function rest(index: IndexHarness, from?: unknown) {
 
 /** Makes the reads of runs wait until the returned function is called. */
 function holdRunReads({ fileSystem }: IndexHarness): () => void {
-  const gate = deferred<void>();
+  const gate = Promise.withResolvers<void>();
   fileSystem.observer = ({ operation, path }) =>
     operation === "read" && path.endsWith(".run") ? gate.promise : undefined;
   return () => gate.resolve();
@@ -134,7 +134,7 @@ describe("listing keys", () => {
   it("keeps the runs of a pass although a merge replaces them", async () => {
     const index = await IndexHarness.open();
     for (const name of "abc") await index.append(keyed(8, name));
-    const gate = deferred<void>();
+    const gate = Promise.withResolvers<void>();
     let isHeld = false;
     index.fileSystem.observer = ({ operation, path }) => {
       if (isHeld || operation !== "read" || !path.endsWith(".run")) return undefined;

@@ -1,4 +1,4 @@
-import { groupBy, type Random } from "@stratalog/base";
+import type { Random } from "@stratalog/base";
 import { DUE_MS_MAX } from "@stratalog/record-batch";
 import { removeAborted } from "./aborted-jobs.ts";
 import { isBlamed, isSuspect } from "./crash-blame.ts";
@@ -392,7 +392,7 @@ export class Dispatcher {
 
 /** Groups the runs that a failure treats alike. */
 function byRetryState(runs: readonly JobRun[]): Iterable<readonly JobRun[]> {
-  return groupBy(runs, ({ failedCount, retry }) =>
+  return Map.groupBy(runs, ({ failedCount, retry }) =>
     retry === undefined ? failedCount : [failedCount, ...encodeRetry(retry)].join(),
   ).values();
 }

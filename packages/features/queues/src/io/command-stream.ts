@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { Deadline, PartContext } from "@stratalog/partition";
 import { beginCommand, writeChange } from "../core/command-codec.ts";
 import type { QueueChange } from "../core/queue-change.ts";
@@ -15,7 +15,7 @@ const EMPTY_BYTES = beginCommand().length;
  * The calls of one event-loop iteration. They are answered when the log is applied up to `index`.
  */
 interface WaitingCalls {
-  readonly answer: Deferred<void>;
+  readonly answer: PromiseWithResolvers<void>;
   readonly deadline: Deadline;
   index: number;
 }
@@ -147,7 +147,11 @@ export class CommandStream {
       const message = `no majority of ${state.name} answered within ${ANSWER_MS_MAX} ms`;
       this.#fail(calls, new CodedError("REQUEST_TIMED_OUT", `${message}; send the call again`));
     });
-    const calls: WaitingCalls = { answer: deferred<void>(), deadline, index: Infinity };
+    const calls: WaitingCalls = {
+      answer: Promise.withResolvers<void>(),
+      deadline,
+      index: Infinity,
+    };
     this.#waiting.add(calls);
     return calls;
   }

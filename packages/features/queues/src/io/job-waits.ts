@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { Deadline, PartContext } from "@stratalog/partition";
 import type { EndedRange, JobRange } from "../core/job.ts";
 import { endOf } from "../core/job-run.ts";
@@ -13,7 +13,7 @@ interface OpenWait {
   readonly id: string | symbol;
   readonly queue: number;
   readonly ranges: readonly JobRange[];
-  readonly answer: Deferred<WaitAnswer>;
+  readonly answer: PromiseWithResolvers<WaitAnswer>;
   readonly deadline: Deadline;
 }
 
@@ -59,7 +59,7 @@ export class JobWaits {
     const deadline = this.#context.deadlines.add(maxWaitMs, () => {
       this.#remove(wait).resolve({ ended: [] });
     });
-    const wait: OpenWait = { id, queue, ranges, answer: deferred(), deadline };
+    const wait: OpenWait = { id, queue, ranges, answer: Promise.withResolvers(), deadline };
     this.#waits.set(id, wait);
     this.#rangeCount += ranges.length;
     return await wait.answer.promise;
@@ -117,7 +117,7 @@ export class JobWaits {
     this.#touched.set(queue, { from: Math.min(span.from, from), end: Math.max(span.end, end) });
   }
 
-  #remove({ id, ranges, deadline, answer }: OpenWait): Deferred<WaitAnswer> {
+  #remove({ id, ranges, deadline, answer }: OpenWait): PromiseWithResolvers<WaitAnswer> {
     this.#waits.delete(id);
     this.#rangeCount -= ranges.length;
     this.#context.deadlines.remove(deadline);

@@ -1,11 +1,4 @@
-import {
-  DeadlineHeap,
-  deferred,
-  isRepairableDamage,
-  type Random,
-  sleep,
-  type Timers,
-} from "@stratalog/base";
+import { DeadlineHeap, isRepairableDamage, type Random, sleep, type Timers } from "@stratalog/base";
 import type { PartContext } from "@stratalog/partition";
 import { Dispatcher, type NewLock } from "../core/dispatcher.ts";
 import { admitDue, reachedScanLimit, skipDeleted } from "../core/intake.ts";
@@ -295,7 +288,7 @@ export class LeaderQueue {
   async #commitEarlyLock(): Promise<boolean> {
     const { commands, context } = this.#leader;
     const withdrawnTo = this.#withdrawnTo;
-    const overdue = deferred<void>();
+    const overdue = Promise.withResolvers<void>();
     const deadline = context.deadlines.add(EARLY_LOCK_MS_MAX, () => {
       this.#withdrawnTo = this.draft.state.scannedTo;
       overdue.resolve();

@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { PartContext } from "@stratalog/partition";
 import { endOffsetOf } from "@stratalog/record-batch";
 import { scanPlainBatch, type ScanRequest, type ScanResult } from "../core/batch-scan.ts";
@@ -30,7 +30,7 @@ export class Scanner {
   readonly #wake: () => void;
   #isBusy = false;
   #isClosed = false;
-  #nextRound: Deferred<void> | undefined;
+  #nextRound: PromiseWithResolvers<void> | undefined;
 
   /** `wake` must schedule a call of `step` for the end of the event-loop iteration. */
   constructor(
@@ -80,7 +80,7 @@ export class Scanner {
   /** Resolves when a read has ended or failed, or none is needed. */
   nextRound(): Promise<void> {
     this.#wake();
-    return (this.#nextRound ??= deferred<void>()).promise;
+    return (this.#nextRound ??= Promise.withResolvers<void>()).promise;
   }
 
   close(): void {

@@ -1,10 +1,9 @@
-import { deferred } from "@stratalog/base";
 import { expect, it } from "vitest";
 import { CallSlots } from "./call-slots.ts";
 
 it("a call that hangs keeps its slot, and one that gave up waiting never runs", async () => {
   const slots = new CallSlots(1);
-  const hanging = deferred<void>();
+  const hanging = Promise.withResolvers<void>();
   const aborter = new AbortController();
   const ran: string[] = [];
   const first = slots.run(aborter.signal, () => hanging.promise);

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { inspect } from "node:util";
-import { decodeUtf8, deferred, encodeUtf8 } from "@stratalog/base";
+import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { expect, it, onTestFinished } from "vitest";
 import type { S3Address } from "../ports/store-address.ts";
@@ -186,7 +186,7 @@ it.each([
 it.each(["deadline", "abort"])(
   "a body that hangs ends with its connection at the %s",
   async (by) => {
-    const sent = deferred<void>();
+    const sent = Promise.withResolvers<void>();
     const { store, requests, time } = await storeThat((response) => {
       response.writeHead(200, { "content-length": 10 }).write("01234", () => sent.resolve());
     });

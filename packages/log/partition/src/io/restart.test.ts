@@ -1,4 +1,4 @@
-import { deferred, encodeJson } from "@stratalog/base";
+import { encodeJson } from "@stratalog/base";
 import { MemoryKeyValueStore } from "@stratalog/base/testing";
 import { describe, expect, it, vi } from "vitest";
 import { openLeader, openReplica, testBatch } from "../testing/index.ts";
@@ -106,7 +106,7 @@ describe("a restarted replica", () => {
     const store = new MemoryKeyValueStore();
     const snapshots = { store, key: "partition/5" };
     const before = await openLeader({ snapshots });
-    const disk = deferred<void>();
+    const disk = Promise.withResolvers<void>();
     const write = vi.spyOn(store, "write").mockReturnValueOnce(disk.promise);
     for (const offset of [1, 2, 3, 4]) {
       await produce(before, from(offset - 1));
@@ -142,7 +142,7 @@ describe("a restarted replica", () => {
     const store = new MemoryKeyValueStore();
     const { replica, time } = await openLeader({ snapshots: { store, key: "partition/5" } });
     const write = store.write.bind(store);
-    const room = deferred<void>();
+    const room = Promise.withResolvers<void>();
     vi.spyOn(store, "write").mockImplementationOnce(async (...put) => {
       await room.promise;
       return write(...put);

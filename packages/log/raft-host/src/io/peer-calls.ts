@@ -1,12 +1,4 @@
-import {
-  assert,
-  type BrokerId,
-  CodedError,
-  type Deferred,
-  deferred,
-  type Timer,
-  type Timers,
-} from "@stratalog/base";
+import { assert, type BrokerId, CodedError, type Timer, type Timers } from "@stratalog/base";
 import {
   type CallResponse,
   decodeRequest,
@@ -32,7 +24,7 @@ export interface PeerCallsOptions {
 
 interface Pending {
   readonly peer: BrokerId;
-  readonly answer: Deferred<Uint8Array>;
+  readonly answer: PromiseWithResolvers<Uint8Array>;
   readonly end: () => void;
 }
 
@@ -162,9 +154,9 @@ export class PeerCalls implements Calls {
     correlation: number,
     peer: BrokerId,
     call: CallOptions & { readonly method: string },
-  ): Deferred<Uint8Array> {
+  ): PromiseWithResolvers<Uint8Array> {
     const { method, timeoutMs, signal } = call;
-    const answer = deferred<Uint8Array>();
+    const answer = Promise.withResolvers<Uint8Array>();
     const onAbort = (): void => this.#settle(correlation, { error: aborted(method) });
     const timer: Timer = this.#options.timers.after(timeoutMs, () => {
       const message = `broker ${peer} did not answer ${method} within ${timeoutMs} ms`;

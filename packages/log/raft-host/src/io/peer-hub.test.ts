@@ -1,11 +1,4 @@
-import {
-  type BrokerId,
-  brokerId,
-  CodedError,
-  deferred,
-  present,
-  silentLogger,
-} from "@stratalog/base";
+import { type BrokerId, brokerId, CodedError, present, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { MalformedMessageError } from "../core/malformed-message.ts";
@@ -121,7 +114,7 @@ describe("PeerCalls", () => {
 
   it("ignore responses to the previous process", async () => {
     const { time, network, first, second } = await createPair();
-    const slow = deferred<Uint8Array>();
+    const slow = Promise.withResolvers<Uint8Array>();
     second.calls.handle("slow", "members", () => slow.promise);
     second.calls.handle("never", "members", () => new Promise(() => {}));
     const before = first.calls.call(SECOND, "slow", bytes(), { timeoutMs: 50 });

@@ -1,4 +1,4 @@
-import { type Deferred, deferred, groupNumber, silentLogger } from "@stratalog/base";
+import { groupNumber, silentLogger } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import type { Frame } from "../ports/frame.ts";
 import type {
@@ -22,7 +22,7 @@ class TextMachine extends RecordingListener {
   /** Number of snapshots that were created. */
   createdCount = 0;
   /** When set, a snapshot counts as stored only once this resolves. */
-  storing: Deferred<void> | undefined;
+  storing: PromiseWithResolvers<void> | undefined;
 
   override onCommitted(frames: readonly Frame[]): void {
     super.onCommitted(frames);
@@ -128,7 +128,7 @@ describe("RaftHost and snapshots", () => {
   it("keeps the log until the listener has stored the snapshot", async () => {
     const test = await withLaggard(30);
     const machine = addMachine(test, 3);
-    machine.storing = deferred();
+    machine.storing = Promise.withResolvers();
     const { cluster } = test;
     await cluster.until(() => machine.snapshots.length === 1);
     await cluster.time.advanceAsync(2000);
@@ -145,7 +145,7 @@ describe("RaftHost and snapshots", () => {
     const logger = { ...silentLogger, error: (fields: object) => void errors.push(fields) };
     const test = await withLaggard(30, 7, { logger });
     const machine = addMachine(test, 3);
-    machine.storing = deferred();
+    machine.storing = Promise.withResolvers();
     await test.cluster.until(() => machine.snapshots.length === 1);
     const stopped = test.cluster.broker(3).host.stop();
     machine.storing.reject(new Error("no room"));

@@ -1,8 +1,8 @@
-import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { ReadState } from "raft-ts";
 
 interface Confirmation {
-  readonly waiters: Deferred<number>[];
+  readonly waiters: PromiseWithResolvers<number>[];
   /** The index that must be applied first; set once the quorum has confirmed. */
   index: number | undefined;
 }
@@ -39,7 +39,7 @@ export class ReadRequests {
       this.#openContext = this.#lastContext;
       this.#confirmations.set(this.#openContext, { waiters: [], index: undefined });
     }
-    const waiter = deferred<number>();
+    const waiter = Promise.withResolvers<number>();
     this.#confirmations.get(this.#openContext)?.waiters.push(waiter);
     this.#count++;
     return waiter.promise;

@@ -1,11 +1,4 @@
-import {
-  BoundedQueue,
-  CodedError,
-  type Decision,
-  type Deferred,
-  deferred,
-  refusalError,
-} from "@stratalog/base";
+import { BoundedQueue, CodedError, type Decision, refusalError } from "@stratalog/base";
 import type { Replication } from "@stratalog/raft-host";
 import { encodeEntry } from "../core/command-entry.ts";
 import { type ParkedAnswer, ParkedAnswers, type RejectReason } from "../core/parked-answers.ts";
@@ -17,7 +10,7 @@ const READY_RETRY_MS = 5;
 /** One command and the promise of its answer. */
 interface Submission<Command, Response> {
   readonly command: Command;
-  readonly answer: Deferred<Response>;
+  readonly answer: PromiseWithResolvers<Response>;
 }
 
 /**
@@ -54,7 +47,7 @@ export class Proposer<State, Command, StateRecord, Response> {
   submit(command: Command): Promise<Response> {
     if (this.#isClosed) return Promise.reject(this.#closed());
     if (this.#group?.role !== "leader") return Promise.reject(this.#notLeader());
-    const answer = deferred<Response>();
+    const answer = Promise.withResolvers<Response>();
     const hasRoom = this.#queue.push({ command, answer });
     this.#schedule();
     return hasRoom ? answer.promise : Promise.reject(this.#queueFull());
@@ -191,7 +184,7 @@ export class Proposer<State, Command, StateRecord, Response> {
    * have changed the state, so a majority must confirm this leader.
    */
   #answerWithoutRecords(group: Replication, answers: readonly ParkedAnswer[]): void {
-    const applied = deferred<void>();
+    const applied = Promise.withResolvers<void>();
     const reject = (reason: RejectReason): void => {
       for (const answer of answers) answer.reject(reason);
     };
@@ -207,7 +200,10 @@ export class Proposer<State, Command, StateRecord, Response> {
     );
   }
 
-  #answerOf(answer: Deferred<Response>, decision: Decision<StateRecord, Response>): ParkedAnswer {
+  #answerOf(
+    answer: PromiseWithResolvers<Response>,
+    decision: Decision<StateRecord, Response>,
+  ): ParkedAnswer {
     const addsNothing = decision.ok && decision.records.length === 0;
     return {
       release: () => {

@@ -1,11 +1,4 @@
-import {
-  assert,
-  CodedError,
-  type Deferred,
-  deferred,
-  type JsonRefusal,
-  unreadable,
-} from "@stratalog/base";
+import { assert, CodedError, type JsonRefusal, unreadable } from "@stratalog/base";
 import type { Frame, GroupListener, GroupRole, Replication } from "@stratalog/raft-host";
 import { decodeEntry } from "../core/command-entry.ts";
 import { DEFAULT_LIMITS, type StateMachineLimits, type StateMachineOptions } from "./options.ts";
@@ -39,7 +32,8 @@ export class ReplicatedStateMachine<State, Command, StateRecord, Response>
   readonly #proposer: Proposer<State, Command, StateRecord, Response>;
   readonly #changeListeners = new Set<(change: AppliedChange<State, StateRecord>) => void>();
   readonly #roleListeners = new Set<(role: GroupRole) => void>();
-  readonly #waiters: { readonly index: number; readonly reached: Deferred<void> }[] = [];
+  readonly #waiters: { readonly index: number; readonly reached: PromiseWithResolvers<void> }[] =
+    [];
   #group: Replication | undefined;
   #state: State;
   #appliedIndex: number;
@@ -355,7 +349,7 @@ export class ReplicatedStateMachine<State, Command, StateRecord, Response>
 
   #reached(index: number): Promise<void> {
     if (this.#appliedIndex >= index) return Promise.resolve();
-    const reached = deferred<void>();
+    const reached = Promise.withResolvers<void>();
     this.#waiters.push({ index, reached });
     return reached.promise;
   }

@@ -2,8 +2,6 @@ import {
   type BrokerId,
   CodedError,
   DeadlineHeap,
-  type Deferred,
-  deferred,
   type GroupId,
   type Logger,
   type MemberId,
@@ -34,7 +32,7 @@ type Answer = JoinAnswer | SyncAnswer;
 interface LiveGroup {
   readonly core: ClassicGroup;
   /** JoinGroup and SyncGroup requests that wait for an answer, by the number that `core` knows. */
-  readonly tickets: Map<Ticket, Deferred<Answer>>;
+  readonly tickets: Map<Ticket, PromiseWithResolvers<Answer>>;
   /** Resolves when all records so far are committed; undefined when they are. */
   stored: Promise<void> | undefined;
   /**
@@ -64,7 +62,7 @@ export class ClassicGroups {
   /** When each group stops waiting for its members to join or sync. */
   readonly #waits: DeadlineHeap<GroupId>;
   /** Resolves when this leader has loaded its groups; undefined while the replica does not lead. */
-  #ready: Deferred<void> | undefined;
+  #ready: PromiseWithResolvers<void> | undefined;
   #isReady = false;
   #readyTimer: Timer | undefined;
   #lastTicket = 0;
@@ -92,7 +90,7 @@ export class ClassicGroups {
 
   /** This replica leads now. Groups are taken over once it has everything that was committed. */
   start(): void {
-    this.#ready = deferred();
+    this.#ready = Promise.withResolvers();
     this.#ready.promise.catch(() => {});
     this.#takeOver(this.#ready);
   }
@@ -170,7 +168,7 @@ export class ClassicGroups {
     await this.#ready.promise;
   }
 
-  #takeOver(ready: Deferred<void>): void {
+  #takeOver(ready: PromiseWithResolvers<void>): void {
     this.#replica.read().then(
       (state) => {
         if (this.#ready !== ready) return;
@@ -197,7 +195,7 @@ export class ClassicGroups {
     signal.throwIfAborted();
     this.#lastTicket += 1;
     const ticket = this.#lastTicket;
-    const answer = deferred<Answer>();
+    const answer = Promise.withResolvers<Answer>();
     this.#getOrLoad(groupId).tickets.set(ticket, answer);
     this.#onEvent(groupId, (core) => event(core, ticket));
     const onAbort = (): void => {

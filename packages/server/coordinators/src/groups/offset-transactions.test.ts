@@ -1,4 +1,4 @@
-import { CodedError, deferred, type GroupId, type MemberId } from "@stratalog/base";
+import { CodedError, type GroupId, type MemberId } from "@stratalog/base";
 import { offsetFields, replayGroups } from "@stratalog/groups";
 import type { CommitEach, CommitRequest, PendingRule } from "@stratalog/services";
 import type { TransactionPhase, TransactionStatus } from "@stratalog/transactions";
@@ -162,7 +162,7 @@ describe("the member of a transaction", () => {
   it("of the SDK cannot commit a partition that it lost during the query", async () => {
     const [one] = await members(1);
     const member = { memberId: one!.memberId, memberEpoch: one!.memberEpoch };
-    const query = deferred<TransactionStatus>();
+    const query = Promise.withResolvers<TransactionStatus>();
     answer = () => query.promise;
     const sent = [0, 1, 2, 3].map((partition) =>
       send(5, { member, offsets: [offsetOf(partition, 5)] }).then(
@@ -195,7 +195,7 @@ describe("the member of a transaction", () => {
     const one = new ClassicMember(cluster, GROUP);
     void one.run();
     await cluster.run(4_000);
-    const query = deferred<TransactionStatus>();
+    const query = Promise.withResolvers<TransactionStatus>();
     answer = () => query.promise;
     const late = sendAs(one.committer);
     void new ClassicMember(cluster, GROUP).run();

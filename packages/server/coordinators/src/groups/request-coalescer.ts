@@ -1,12 +1,4 @@
-import {
-  CodedError,
-  type Deferred,
-  deferred,
-  type GroupId,
-  present,
-  sleep,
-  type Timers,
-} from "@stratalog/base";
+import { CodedError, type GroupId, present, sleep, type Timers } from "@stratalog/base";
 
 /** The results for the first of the waiting requests, at least one. */
 interface Served<Result> {
@@ -22,7 +14,7 @@ type Serve<Request, Result> = (
 
 interface Waiting<Request, Result> {
   readonly request: Request;
-  readonly answer: Deferred<Result>;
+  readonly answer: PromiseWithResolvers<Result>;
 }
 
 const WAITING_MAX = 10_000;
@@ -47,7 +39,7 @@ export class RequestCoalescer<Request, Result> {
 
   add(groupId: GroupId, request: Request): Promise<Result> {
     const line = this.#lines.get(groupId);
-    const answer = deferred<Result>();
+    const answer = Promise.withResolvers<Result>();
     if (line === undefined) void this.#run(groupId, [{ request, answer }]);
     else if (line.length < WAITING_MAX) line.push({ request, answer });
     else {

@@ -1,4 +1,4 @@
-import { CodedError, deferred, type GroupId, type Timers } from "@stratalog/base";
+import { CodedError, type GroupId, type Timers } from "@stratalog/base";
 import { type GroupsState, type PartitionKey, pendingKeys } from "@stratalog/groups";
 import type { GroupsReplica } from "./groups-machine.ts";
 
@@ -15,7 +15,7 @@ export async function whenStable(
   groupId: GroupId,
   keys: readonly PartitionKey[],
 ): Promise<GroupsState> {
-  const stable = deferred<GroupsState>();
+  const stable = Promise.withResolvers<GroupsState>();
   let unstable = keys;
   const check = (): void => {
     const pending = pendingKeys(machine.state.groups.get(groupId));

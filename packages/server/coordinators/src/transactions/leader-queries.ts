@@ -1,8 +1,6 @@
 import {
   type BrokerId,
   CodedError,
-  type Deferred,
-  deferred,
   type GroupNumber,
   type Timers,
   withTimeout,
@@ -24,7 +22,7 @@ interface Asked<Answer> {
   readonly group: GroupNumber;
   readonly leader: BrokerId;
   readonly query: Query;
-  readonly answer: Deferred<Answer | undefined>;
+  readonly answer: PromiseWithResolvers<Answer | undefined>;
 }
 
 /** Time for one answer. Its whole list waits for it, so a stuck group must fail soon. */
@@ -65,7 +63,7 @@ export class LeaderQueries<Answer> {
       const message = `broker ${brokerId} knows no leader of Raft group ${group}`;
       return Promise.reject(new CodedError("LEADER_NOT_AVAILABLE", message));
     }
-    const asked = { group, leader, query, answer: deferred<Answer | undefined>() };
+    const asked = { group, leader, query, answer: Promise.withResolvers<Answer | undefined>() };
     this.#unanswered.add(asked);
     if (this.#unsent.size === 0) timers.endOfStep(() => this.#flush());
     const list = this.#unsent.get(leader);

@@ -1,11 +1,4 @@
-import {
-  type BrokerId,
-  CodedError,
-  groupBy,
-  type GroupId,
-  present,
-  refusalError,
-} from "@stratalog/base";
+import { type BrokerId, CodedError, type GroupId, present, refusalError } from "@stratalog/base";
 import { coordinatorPartition } from "@stratalog/groups";
 import { type MetadataImage, topicByName } from "@stratalog/metadata";
 import type {
@@ -135,7 +128,7 @@ function detailsOf(producer: TransactionalProducer, image: MetadataImage): Trans
 /** Participants by topic, sorted. Those of deleted topics are left out. */
 function namesOf(groups: Iterable<number>, image: MetadataImage): readonly NamedPartitions[] {
   const names = [...groups].flatMap((group) => partitionOfGroup(image, group) ?? []);
-  const byTopic = groupBy(names, ({ topic }) => topic);
+  const byTopic = Map.groupBy(names, ({ topic }) => topic);
   return Array.from(byTopic, ([topic, own]) => ({
     topic,
     partitions: own.map(({ partition }) => partition).toSorted((a, b) => a - b),

@@ -1,7 +1,6 @@
 import {
   type Clock,
   CodedError,
-  deferred,
   type KeyValueStore,
   type Logger,
   type Random,
@@ -70,7 +69,7 @@ export async function openLogs(
   { fileSystem, clock, timers, logger }: DiskEnvironment,
   directory: BrokerDirectory,
 ): Promise<StoppedDirectory> {
-  const failure = deferred<never>();
+  const failure = Promise.withResolvers<never>();
   // Prevents an unhandled rejection: only callers that write await `failure`.
   failure.promise.catch(() => {});
   await directory.markForLogStore();

@@ -1,6 +1,5 @@
 import {
   CONTROLLER_GROUP,
-  groupBy,
   groupNumber,
   type PartitionNumber,
   present,
@@ -66,7 +65,7 @@ export function withNewerPartitions(
   const logs = newer
     .filter(({ kind }) => kind === "partition")
     .toSorted((a, b) => a.group - b.group);
-  const byTopic = groupBy(logs, ({ topicId }) => topicId);
+  const byTopic = Map.groupBy(logs, ({ topicId }) => topicId);
   return [...byTopic.values()].reduce((before, own) => withTopicOf(before, own, surveys), image);
 }
 

@@ -7,7 +7,7 @@ import {
   readNewestIntact,
   StoredPartition,
 } from "@stratalog/archive";
-import { groupBy, present } from "@stratalog/base";
+import { present } from "@stratalog/base";
 import type { QueueImage, TopicImage } from "@stratalog/metadata";
 import { queueOffsetIn } from "./archive-survey.ts";
 import { type BackedUpTopic, backedUpTopic, type TopicChoice } from "./backed-up-topic.ts";
@@ -79,7 +79,9 @@ export async function findArchivedTopic(
     return { queue, jobs: resumed.map(({ jobs }) => jobs), pendingCount };
   });
   const inTopic = known.filter(({ offsets }) => offsets.some((one) => one.topicId === topicId));
-  const groups = [...groupBy(inTopic, ({ groupId }) => groupId).values()].map(([first]) => first);
+  const groups = [...Map.groupBy(inTopic, ({ groupId }) => groupId).values()].map(([first]) =>
+    present(first, "group"),
+  );
   const states = survey.partitions.map(({ state }) => state);
   return {
     clusterId,

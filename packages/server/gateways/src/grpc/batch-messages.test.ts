@@ -1,7 +1,6 @@
 import { once } from "node:events";
 import { connect, createServer, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
-import { deferred } from "@stratalog/base";
 import { type ConsumeResponse, MESSAGE_PREFIX_BYTES, messageCodec } from "@stratalog/protocol";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { tryWriteUncopied } from "./batch-messages.ts";
@@ -28,7 +27,7 @@ it("large batches arrive whole, although their memory is used again after the wr
   const { reader, stream } = await openStream();
   stream.respond();
   const memory = Buffer.from(LARGE);
-  const written = deferred<void>();
+  const written = Promise.withResolvers<void>();
   const response = { pushes: [{ subscription: 7, batches: [memory, Buffer.from("small")] }] };
   expect(tryWriteUncopied(stream, response, () => written.resolve())).toBe(true);
   const reading = reader.toArray();
@@ -46,7 +45,7 @@ it("the memory of a stream that breaks is not given back", async () => {
   stream.respond();
   const onWritten = vi.fn();
   tryWriteUncopied(stream, { pushes: [{ batches: [LARGE] }] }, onWritten);
-  const cancelled = deferred<void>();
+  const cancelled = Promise.withResolvers<void>();
   stream.write("after", () => cancelled.resolve());
   await once(reader, "readable");
   stream.destroy();

@@ -2,7 +2,6 @@ import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { NEEDS, type Operation } from "@stratalog/access";
-import { deferred } from "@stratalog/base";
 import type { Principal, Services } from "@stratalog/services";
 import { certificatePrincipal } from "../sockets/certificate-principal.ts";
 import { clientAddress } from "../sockets/client-address.ts";
@@ -20,7 +19,7 @@ export interface PageReader {
  * requests wait for `open`. Refusals are CodedErrors.
  */
 export class HttpAuthenticator {
-  readonly #services = deferred<Services>();
+  readonly #services = Promise.withResolvers<Services>();
   /** The principal of each connection's requests without a token. */
   readonly #socketPrincipals = new WeakMap<Socket, Principal>();
 

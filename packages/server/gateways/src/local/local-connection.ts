@@ -1,5 +1,5 @@
 import { ANONYMOUS } from "@stratalog/services";
-import { CodedError, deferred, type Timers } from "@stratalog/base";
+import { CodedError, type Timers } from "@stratalog/base";
 import type { ServiceName } from "@stratalog/protocol";
 import { type AnyMethod, localized } from "../grpc/methods/method.ts";
 import { LocalStream, type LocalStreamListener, type LocalTransport } from "./local-stream.ts";
@@ -66,7 +66,7 @@ export class LocalConnection {
     request: unknown,
     limits: LocalCallLimits,
   ): Promise<unknown> {
-    const outcome = deferred<unknown>();
+    const outcome = Promise.withResolvers<unknown>();
     const controller = new AbortController();
     const settle = (finish: () => void): void => {
       if (!this.#calls.delete(open)) return;

@@ -1,5 +1,5 @@
 import type { ProgressBackup } from "@stratalog/archive";
-import { type BrokerId, CodedError, groupBy, type GroupNumber, Semaphore } from "@stratalog/base";
+import { type BrokerId, CodedError, type GroupNumber, Semaphore } from "@stratalog/base";
 import { isArchived, topicByName, type TopicImage } from "@stratalog/metadata";
 import type { LocalBroker } from "../local-broker.ts";
 import { GROUP_PROGRESS, PARTITION_ENDS, QUEUE_PROGRESS } from "./progress-calls.ts";
@@ -47,7 +47,7 @@ export class ProgressCollector {
     const producerIds = progress.groups.flatMap((one) => one.transactions?.producerIds ?? []);
     const archived = this.#partitions(({ config }) => isArchived(config));
     const all = this.#partitions(({ kind }) => kind === "clients").map(({ group }) => group);
-    const byLeader = groupBy(all, (group) => leaders.leaderOf(group)?.leader);
+    const byLeader = Map.groupBy(all, (group) => leaders.leaderOf(group)?.leader);
     const answers = await Promise.allSettled(
       [...byLeader].flatMap(([leader, groups]) =>
         leader === undefined

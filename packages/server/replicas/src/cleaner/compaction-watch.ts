@@ -1,4 +1,4 @@
-import { type BrokerId, groupBy } from "@stratalog/base";
+import type { BrokerId } from "@stratalog/base";
 import { type MetadataImage, topicsByName } from "@stratalog/metadata";
 import type { CleanedReplica, Cleaner, CompactionHold } from "@stratalog/partition";
 
@@ -70,7 +70,7 @@ export class CompactionWatch {
     const logs = topicsByName(image).flatMap(({ name, partitions }) =>
       partitions.filter(({ group }) => reasons.has(group)).map(({ group }) => ({ name, group })),
     );
-    const byReason = [...groupBy(logs, ({ group }) => reasons.get(group))];
+    const byReason = [...Map.groupBy(logs, ({ group }) => reasons.get(group))];
     return byReason.slice(0, REASONS_MAX).map(([reason, some]) => {
       const names = [...new Set(some.map(({ name }) => name))];
       const rest = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "";

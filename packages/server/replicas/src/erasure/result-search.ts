@@ -1,4 +1,4 @@
-import { groupBy, messageOf } from "@stratalog/base";
+import { messageOf } from "@stratalog/base";
 import type { ErasedJobs } from "@stratalog/queues";
 import type { LocalResultLog } from "@stratalog/services";
 
@@ -135,7 +135,7 @@ export class ResultSearch {
     const { log } = this.#ports;
     const { entries, marks, nextPosition } = await log.scan(position);
     this.#markPosition = Math.max(this.#markPosition, marks.at(-1)?.position ?? -1);
-    for (const [partition, own] of groupBy(entries, (entry) => entry.partition)) {
+    for (const [partition, own] of Map.groupBy(entries, (entry) => entry.partition)) {
       const share = shares.get(partition);
       if (share === undefined) continue;
       const { progress, erasedOffset, fromPosition } = share;

@@ -2,7 +2,6 @@ import {
   type BrokerId,
   type Clock,
   type GroupNumber,
-  groupBy,
   shape,
   type Shaped,
   sleep,
@@ -183,7 +182,7 @@ export class UnfinishedErasures {
       return answers;
     };
     const all = [...(await askAllBrokers(this.#local, ask)).values()];
-    const byGroup = groupBy(
+    const byGroup = Map.groupBy(
       all.flatMap((answers) => (typeof answers === "string" ? [] : answers)),
       ({ group }) => group,
     );

@@ -1,4 +1,4 @@
-import { deferred, encodeJson, type GroupNumber } from "@stratalog/base";
+import { encodeJson, type GroupNumber } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { expect, it, vi } from "vitest";
 import { KnownBounds } from "./known-bounds.ts";
@@ -38,7 +38,7 @@ it("each leader is asked once, and its answer is kept through failures while it 
 
 it("a slow leader is not waited for or asked again, and its late answer counts", async () => {
   const { time, call, first, refresh } = broker();
-  const late = deferred<Uint8Array>();
+  const late = Promise.withResolvers<Uint8Array>();
   call.mockReturnValue(late.promise);
   const waiting = refresh();
   time.advance(500);

@@ -1,6 +1,5 @@
 import {
   type BrokerId,
-  groupBy,
   type GroupNumber,
   type OffsetBounds,
   shape,
@@ -62,7 +61,7 @@ export class KnownBounds {
     const { brokerId, leaders, isUp, steadyTime } = this.#local;
     for (const group of this.#reported.keys()) if (!groups.has(group)) this.#reported.delete(group);
     const answers: Promise<void>[] = [];
-    for (const [leader, ledGroups] of groupBy(
+    for (const [leader, ledGroups] of Map.groupBy(
       [...groups],
       (group) => leaders.leaderOf(group)?.leader,
     )) {

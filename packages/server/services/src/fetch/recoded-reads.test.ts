@@ -1,4 +1,4 @@
-import { CodedError, deferred, decodeUtf8 } from "@stratalog/base";
+import { CodedError, decodeUtf8 } from "@stratalog/base";
 import { openLeader, type ReplicaHarness, testBatch } from "@stratalog/partition/testing";
 import {
   batchTasks,
@@ -97,7 +97,7 @@ describe("reads for clients that do not know every codec", () => {
 
   it("take turns, also after one that failed", async () => {
     const { replica } = await foreignPartition();
-    const gate = deferred<void>();
+    const gate = Promise.withResolvers<void>();
     let running = 0;
     let runningMax = 0;
     let count = 0;

@@ -1,4 +1,4 @@
-import { CodedError, deferred, encodeUtf8 } from "@stratalog/base";
+import { CodedError, encodeUtf8 } from "@stratalog/base";
 import { openLeader, testBatch } from "@stratalog/partition/testing";
 import { BatchBuilder, batchTasks, compressBatch } from "@stratalog/record-batch";
 import { describe, expect, it } from "vitest";
@@ -32,7 +32,7 @@ describe("appends to a compacted topic", () => {
 
   it("keep their order behind a batch that is being checked", async () => {
     const { replica } = await openLeader();
-    const gate = deferred<void>();
+    const gate = Promise.withResolvers<void>();
     const appends = new CheckedAppends({
       inspectRecords: (batch, rules) =>
         gate.promise.then(() => batchTasks.inspectRecords(batch, rules)),

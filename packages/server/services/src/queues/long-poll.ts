@@ -1,7 +1,6 @@
 import {
   type Clock,
   CodedError,
-  deferred,
   isRepairableDamage,
   type Timer,
   type Timers,
@@ -55,7 +54,7 @@ export class LongPoll {
   readonly #wanted: JobsRequest | undefined;
   readonly #principal: Principal;
   readonly #startMs: number;
-  readonly #outcome = deferred<PollOutcome>();
+  readonly #outcome = Promise.withResolvers<PollOutcome>();
   readonly #places = new Map<Waiter, WorkLine>();
   readonly #taken: PartitionJobs[] = [];
   readonly #failures: SourceFailure[] = [];

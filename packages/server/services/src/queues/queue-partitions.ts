@@ -3,7 +3,6 @@ import {
   type Clock,
   CodedError,
   type ErrorCode,
-  groupBy,
   mapConcurrently,
   retry,
   type Timers,
@@ -97,7 +96,10 @@ export class QueuePartitions {
     images: readonly PartitionImage[],
     query: Query<Answer>,
   ): Promise<readonly Answer[]> {
-    const byLeader = groupBy(images, ({ group }) => this.#options.leaders.leaderOf(group)?.leader);
+    const byLeader = Map.groupBy(
+      images,
+      ({ group }) => this.#options.leaders.leaderOf(group)?.leader,
+    );
     const answers = new Map<PartitionImage, Answer | undefined>();
     const askLeader = (ledImages: readonly PartitionImage[]): Promise<unknown> =>
       mapConcurrently(ledImages.toReversed(), { concurrency: PARALLEL_MAX }, async (image) => {

@@ -1,4 +1,4 @@
-import { CodedError, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { ANONYMOUS, type Principal } from "../access/principal.ts";
 import { scriptedQueue } from "../testing/scripted-queues.ts";
@@ -70,7 +70,7 @@ describe("waiting workers", () => {
 
   it("learn how long they waited before the lock began, not before it committed", async () => {
     const { take, at, time } = await open();
-    const commit = deferred<void>();
+    const commit = Promise.withResolvers<void>();
     at(0).commit = commit.promise;
     const taking = take();
     await time.advanceAsync(700);
@@ -91,7 +91,7 @@ describe("waiting workers", () => {
 
   it("do not wait for a stalled partition, whose jobs go back", async () => {
     const { take, at, time } = await open(2);
-    const commit = deferred<void>();
+    const commit = Promise.withResolvers<void>();
     at(1).commit = commit.promise;
     for (const partition of [0, 1]) at(partition).add(1);
     const taking = take({ maxJobs: 2 });

@@ -1,4 +1,4 @@
-import { type Backoff, type Clock, CodedError, groupBy, retry, type Timers } from "@stratalog/base";
+import { type Backoff, type Clock, CodedError, retry, type Timers } from "@stratalog/base";
 import type { TopicImage } from "@stratalog/metadata";
 import type { Leaders } from "../ports/cluster.ts";
 import type { PartitionContents } from "../ports/partition-contents.ts";
@@ -23,7 +23,7 @@ export function topicHasRecords(
   const ask = async (): Promise<boolean> => {
     const timeoutMs = Math.ceil(Math.max(1, Math.min(ANSWER_MS, deadlineMs - clock.monotonicMs())));
     const groups = partitions.map(({ group }) => group);
-    const byLeader = groupBy(groups, (group) => leaders.leaderOf(group)?.leader);
+    const byLeader = Map.groupBy(groups, (group) => leaders.leaderOf(group)?.leader);
     const answers = await Promise.all(
       Array.from(byLeader, async ([leader, led]) => {
         if (leader === undefined) return undefined;

@@ -1,4 +1,3 @@
-import { groupBy } from "@stratalog/base";
 import type { TopicImage } from "@stratalog/metadata";
 import type { Leaders } from "../ports/cluster.ts";
 import type { PartitionContents } from "../ports/partition-contents.ts";
@@ -11,7 +10,7 @@ export async function topicSizeBytes(
 ): Promise<number | undefined> {
   const { leaders, contents } = sources;
   const groups = partitions.map(({ group }) => group);
-  const byLeader = groupBy(groups, (group) => leaders.leaderOf(group)?.leader);
+  const byLeader = Map.groupBy(groups, (group) => leaders.leaderOf(group)?.leader);
   const sizes = await Promise.all(
     Array.from(byLeader, async ([leader, led]) => {
       if (leader === undefined) return undefined;

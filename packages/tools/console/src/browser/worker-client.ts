@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { apiSession, errorFromJson } from "../data/api.ts";
 import type { WorkerAnswer, WorkerJob, WorkerJobs } from "../worker/main.ts";
 
@@ -9,7 +9,7 @@ const rules = { createScriptURL: (_input: string) => "worker.js" };
 const policy =
   typeof trustedTypes === "undefined" ? rules : trustedTypes.createPolicy("console-worker", rules);
 const worker = new Worker(policy.createScriptURL(""), { type: "module" });
-const pending = new Map<number, Deferred<unknown>>();
+const pending = new Map<number, PromiseWithResolvers<unknown>>();
 let nextId = 0;
 let failure: CodedError | undefined;
 
@@ -31,7 +31,7 @@ export function inWorker<Name extends keyof WorkerJobs>(
   ...inputs: Parameters<WorkerJobs[Name]>
 ): Promise<Awaited<ReturnType<WorkerJobs[Name]>>> {
   if (failure !== undefined) return Promise.reject(failure);
-  const answer = deferred<unknown>();
+  const answer = Promise.withResolvers<unknown>();
   const job: WorkerJob = { id: nextId++, name, inputs, authorization: apiSession.authorization };
   pending.set(job.id, answer);
   worker.postMessage(job);

@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, decodeUtf8, deferred } from "@stratalog/base";
+import { CodedError, decodeUtf8 } from "@stratalog/base";
 import type { Contract, FetchResponse, Input } from "@stratalog/protocol";
 import type { RegistryAnswer, SchemaQuery } from "@stratalog/schemas";
 import { browserTimers } from "../browser/browser-time.ts";
@@ -56,7 +56,7 @@ export const apiSession: {
   onRefusal: () => {},
 };
 
-const queue: { readonly call: object; readonly answer: Deferred<unknown> }[] = [];
+const queue: { readonly call: object; readonly answer: PromiseWithResolvers<unknown> }[] = [];
 
 /** Calls a method of the gRPC contract. The calls of one step leave in one request. */
 export function callApi<Name extends keyof Methods>(
@@ -64,7 +64,7 @@ export function callApi<Name extends keyof Methods>(
   request: ApiRequest<Name>,
   routing: Routing = {},
 ): Promise<ApiResponse<Name>> {
-  const answer = deferred<unknown>();
+  const answer = Promise.withResolvers<unknown>();
   if (queue.length % CALLS_PER_REQUEST === 0) browserTimers.endOfStep(() => void flush());
   queue.push({ call: { method, request, ...routing }, answer });
   // The gateway has decoded the response with this method's codec.

@@ -1,4 +1,4 @@
-import { CodedError, groupBy, present, sleep } from "@stratalog/base";
+import { CodedError, present, sleep } from "@stratalog/base";
 import { fetchApi, KAFKA_ERRORS, NO_UUID, type ResponseOf } from "@stratalog/kafka-protocol";
 import { committedBatches } from "../core/committed-batches.ts";
 import { importError } from "../core/import-error.ts";
@@ -94,7 +94,7 @@ class Round {
         return [];
       }
     });
-    const byLeader = [...groupBy(readings, ({ place }) => place.leaderId)];
+    const byLeader = [...Map.groupBy(readings, ({ place }) => place.leaderId)];
     const maxBytes = Math.max(MIB, Math.floor(ANSWERS_BYTES / byLeader.length));
     await Promise.all(
       byLeader.map(([id, ofLeader]) => this.#readLeader(id, new Set(ofLeader), maxBytes)),
@@ -256,7 +256,7 @@ function isBehind({ read }: Reading): boolean {
 }
 
 function requestFor(line: ReadonlySet<Reading>, { maxBytes, maxWaitMs }: FetchLimits) {
-  const topics = [...groupBy(line, ({ place }) => place.topic)].map(([topic, readings]) => ({
+  const topics = [...Map.groupBy(line, ({ place }) => place.topic)].map(([topic, readings]) => ({
     topic,
     topicId: readings[0]?.place.topicId ?? NO_UUID,
     partitions: readings.map(({ read, place }) => ({

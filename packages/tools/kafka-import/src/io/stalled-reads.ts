@@ -1,4 +1,4 @@
-import { type CodedError, groupBy } from "@stratalog/base";
+import { type CodedError, present } from "@stratalog/base";
 import { isDeclaredEmpty, type PartitionTail, stallError, tailText } from "../core/empty-end.ts";
 import type { ImportSession } from "./import-session.ts";
 import { inParallel } from "./in-parallel.ts";
@@ -19,9 +19,9 @@ export async function resolveStalls(
     else waiting.push(read);
   }
   if (waiting[0] === undefined) return undefined;
-  const byTopic = [...groupBy(waiting, ({ topic }) => topic).values()];
+  const byTopic = [...Map.groupBy(waiting, ({ topic }) => topic).values()];
   const compacted = await inParallel(byTopic, async (some) =>
-    (await session.isCompacted(some[0].sourceTopic)) ? some.map(tailOf) : [],
+    (await session.isCompacted(present(some[0], "read").sourceTopic)) ? some.map(tailOf) : [],
   );
   return stallError(tailOf(waiting[0]), compacted.flat());
 }

@@ -1,4 +1,3 @@
-import { groupBy } from "@stratalog/base";
 import { loadCodec } from "@stratalog/record-batch";
 import { type ComparisonOptions, RecordComparison } from "../core/record-comparison.ts";
 import { labelOf, type SourceTopic } from "../core/source-info.ts";
@@ -38,7 +37,9 @@ export class TopicVerifiers {
   async verify(copies: readonly PartitionCopy[]): Promise<void> {
     await loadCodec("zstd");
     const fresh = copies.filter((copy) => !this.#verifiers.has(labelOf(copy)));
-    await inParallel([...groupBy(fresh, (copy) => copy.topic).values()], (some) => this.#add(some));
+    await inParallel([...Map.groupBy(fresh, (copy) => copy.topic).values()], (some) =>
+      this.#add(some),
+    );
     for (const copy of copies) {
       const verifier = this.#verifiers.get(labelOf(copy));
       if (verifier === undefined) continue;
@@ -58,7 +59,7 @@ export class TopicVerifiers {
    * Returns the final result, once the source is idle and all is verified. Throws at a difference.
    */
   conclude(): readonly VerifiedTopic[] {
-    const byTopic = [...groupBy(this.#verifiers.values(), ({ topic }) => topic)];
+    const byTopic = [...Map.groupBy(this.#verifiers.values(), ({ topic }) => topic)];
     return byTopic
       .toSorted(([a], [b]) => (a < b ? -1 : 1))
       .map(([name, verifiers]) => {

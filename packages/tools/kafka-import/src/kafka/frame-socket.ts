@@ -1,6 +1,6 @@
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls, type SecureContext, TLSSocket } from "node:tls";
-import { type CodedError, type Deferred, deferred } from "@stratalog/base";
+import type { CodedError } from "@stratalog/base";
 import { importError } from "../core/import-error.ts";
 
 /** Where a broker listens. */
@@ -26,7 +26,7 @@ export class FrameSocket {
   /** "host:port". */
   readonly label: string;
   readonly #socket: Socket;
-  readonly #waiting: Deferred<Uint8Array>[] = [];
+  readonly #waiting: PromiseWithResolvers<Uint8Array>[] = [];
   readonly #length = Buffer.alloc(LENGTH_BYTES);
   /** The buffer that incoming bytes go to: `#length` or a frame. */
   #part = this.#length;
@@ -68,7 +68,7 @@ export class FrameSocket {
     const frame = Buffer.concat([Buffer.alloc(LENGTH_BYTES), ...pieces]);
     frame.writeInt32BE(frame.length - LENGTH_BYTES);
     this.#socket.write(frame);
-    const answer = deferred<Uint8Array>();
+    const answer = Promise.withResolvers<Uint8Array>();
     this.#waiting.push(answer);
     return answer.promise;
   }

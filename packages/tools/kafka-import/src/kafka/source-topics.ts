@@ -1,5 +1,5 @@
 // Requests about the source's topics. Callers are responsible for retries.
-import { CodedError, groupBy, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
+import { CodedError, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
 import {
   describeConfigsApi,
   describeLogDirsApi,
@@ -147,9 +147,9 @@ async function atLeaders(
 ): Promise<void> {
   const orphan = partitions.find(({ leaderId }) => leaderId < 0);
   if (orphan !== undefined) throw leaderless(orphan);
-  const byLeader = [...groupBy(partitions, ({ leaderId }) => leaderId)];
+  const byLeader = [...Map.groupBy(partitions, ({ leaderId }) => leaderId)];
   await Promise.all(
-    byLeader.map(([id, ofLeader]) => ask(id, [...groupBy(ofLeader, ({ topic }) => topic)])),
+    byLeader.map(([id, ofLeader]) => ask(id, [...Map.groupBy(ofLeader, ({ topic }) => topic)])),
   );
 }
 

@@ -1,4 +1,3 @@
-import { deferred } from "@stratalog/base";
 import { type KeyedRecord, keyedRecords } from "@stratalog/log-store/testing";
 import type { FetchResult } from "@stratalog/partition";
 import { splitBatches } from "@stratalog/record-batch";
@@ -104,7 +103,7 @@ export class HistoryReader {
     request: { readonly offset: number; readonly maxBytes: number },
   ): Promise<FetchResult> {
     for (;;) {
-      const announced = deferred<void>();
+      const announced = Promise.withResolvers<void>();
       const unsubscribe = replica.onAvailable(() => announced.resolve());
       try {
         const result = await replica.read(request);

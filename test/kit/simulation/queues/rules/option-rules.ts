@@ -1,4 +1,4 @@
-import { groupBy, present } from "@stratalog/base";
+import { present } from "@stratalog/base";
 import { must } from "@stratalog/simulator";
 import type { LedgerJob, LedgerQueue } from "./ledger-queue.ts";
 import type { SimJob } from "../sim-job.ts";
@@ -84,7 +84,7 @@ export class OptionRules {
   checkRunningPerKey(queue: LedgerQueue, term: number): void {
     const { maxRunningPerKey: limit, number } = queue.definition;
     if (limit === undefined) return;
-    for (const [key, locked] of groupBy(queue.inState("locked"), ({ made }) => made.key)) {
+    for (const [key, locked] of Map.groupBy(queue.inState("locked"), ({ made }) => made.key)) {
       const what = `${key} of queue ${number} runs ${locked.length} of ${limit}`;
       must(locked.length <= limit, `no key exceeds its limit: ${what}`);
       if (locked.length < limit || !queue.ready().some(({ made }) => made.key === key)) continue;

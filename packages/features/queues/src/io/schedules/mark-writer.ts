@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { PartContext, PartOwner } from "@stratalog/partition";
 import { encodeScheduleCommand, type ScheduleChange } from "../../core/schedules/schedule-codec.ts";
 import type { ScheduleMark } from "../../core/schedules/schedule-mark.ts";
@@ -14,7 +14,7 @@ export class MarkWriter {
   readonly #state: PartContext["state"];
   readonly #produce: PartOwner["produce"];
   /** By the key of a mark, or the revision of a fence. */
-  readonly #pending = new Map<string | number, Deferred<void>>();
+  readonly #pending = new Map<string | number, PromiseWithResolvers<void>>();
 
   constructor({ state }: PartContext, produce: PartOwner["produce"]) {
     this.#state = state;
@@ -35,7 +35,7 @@ export class MarkWriter {
     if (!this.#propose(change)) return false;
     this.#pending.set(
       change.type === "fence" ? change.revision : change.mark.key,
-      deferred<void>(),
+      Promise.withResolvers<void>(),
     );
     return true;
   }
@@ -55,7 +55,7 @@ export class MarkWriter {
       if (this.#propose({ type: "announce", mark, checksum: checksumOf(batch) })) return;
       throw new CodedError("LEADER_NOT_AVAILABLE", `${name} is busy, or is being handed over`);
     };
-    this.#pending.set(key, deferred<void>());
+    this.#pending.set(key, Promise.withResolvers<void>());
     try {
       // Without an acknowledgement to wait for, the call cannot fail after the proposal.
       await this.#produce({ batch, acks: "none", timeoutMs: APPEND_TIMEOUT_MS, beforeProposal });

@@ -1,4 +1,4 @@
-import { agreedWallMs, CodedError, type Deferred, deferred, PersistentMap } from "@stratalog/base";
+import { agreedWallMs, CodedError, PersistentMap } from "@stratalog/base";
 import type { Deadline, PartContext } from "@stratalog/partition";
 import type { PartitionSchedules } from "../../core/schedules/schedule.ts";
 import type { ScheduleMark } from "../../core/schedules/schedule-mark.ts";
@@ -29,7 +29,7 @@ export class ScheduleLeaderState implements ScheduleTools {
   #revision = 0;
   /** The newest revision in the log, including this leader's own uncommitted fences. */
   #fencedRevision: number;
-  #nextRound: Deferred<void> | undefined;
+  #nextRound: PromiseWithResolvers<void> | undefined;
   #isRunning = false;
   #timer: Deadline | undefined;
   #isClosed = false;
@@ -72,7 +72,7 @@ export class ScheduleLeaderState implements ScheduleTools {
 
   /** Makes sure that a round begins after this call. */
   wake(): void {
-    this.#nextRound ??= deferred<void>();
+    this.#nextRound ??= Promise.withResolvers<void>();
     if (this.#isRunning) return;
     this.#isRunning = true;
     this.options.timers.endOfTurn(() => this.#continue(this.#rounds()));

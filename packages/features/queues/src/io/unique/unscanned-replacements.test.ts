@@ -1,4 +1,4 @@
-import { CodedError, deferred } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { describe, expect, it, vi } from "vitest";
 import { jobBatch, offsetsOf, recordOffsets } from "../../testing/queue-harness.ts";
 import { drain, keyed, openUnique } from "../../testing/unique-queue.ts";
@@ -71,7 +71,7 @@ describe("a replacement that is not scanned yet", () => {
     await queue.addIn(0, keyed("c"));
     await queue.add(keyed("a"));
     const { state } = queue.context;
-    const repaired = deferred<void>();
+    const repaired = Promise.withResolvers<void>();
     vi.spyOn(state, "readBatches").mockImplementationOnce(async (range) => {
       if (fault === "fails") throw new CodedError("STORAGE_DAMAGED", "no object");
       await repaired.promise;

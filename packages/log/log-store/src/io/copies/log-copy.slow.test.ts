@@ -1,4 +1,4 @@
-import { deferred, groupNumber, present } from "@stratalog/base";
+import { groupNumber, present } from "@stratalog/base";
 import { settle } from "@stratalog/base/testing";
 import { expect, test } from "vitest";
 import { FileSystemError } from "../../ports/file-system.ts";
@@ -177,7 +177,7 @@ test("a failed sync of a copy fails the store", async () => {
 test("a copy's sync waits for that of a producer, and a producer's never for that of a copy", async () => {
   const { log, target } = await setUp();
   const other = await target.group(2);
-  const [walSync, copySync] = [deferred<void>(), deferred<void>()];
+  const [walSync, copySync] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   let copySyncs = 0;
   target.fileSystem.observer = ({ operation, path }) => {
     if (operation !== "dataSync") return undefined;

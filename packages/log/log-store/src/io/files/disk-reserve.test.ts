@@ -1,4 +1,4 @@
-import { deferred, silentLogger } from "@stratalog/base";
+import { silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { expect, test, vi } from "vitest";
 import { MemoryFileSystem } from "../../testing/memory-file-system.ts";
@@ -42,7 +42,7 @@ test("a claim counts until its bytes are written, however often the disk is chec
 
 test("a claim during a check is not forgotten with its answer", async () => {
   const { timers, space, reserve } = await start(2_000);
-  const answer = deferred<{ freeBytes: number; totalBytes: number }>();
+  const answer = Promise.withResolvers<{ freeBytes: number; totalBytes: number }>();
   space.mockReturnValue(answer.promise);
   await timers.advanceAsync(250);
   reserve.claim(1_600);

@@ -1,4 +1,4 @@
-import { type Deferred, deferred, encodeUtf8, Semaphore } from "@stratalog/base";
+import { encodeUtf8, Semaphore } from "@stratalog/base";
 import type { GroupCheckpoint } from "../../core/checkpoint-format.ts";
 import type { GroupDescriptor } from "../../core/group-descriptor.ts";
 import { INITIAL_HARD_STATE } from "../../core/hard-state.ts";
@@ -12,7 +12,7 @@ const CONCURRENCY = 32;
 
 interface Request {
   readonly descriptor: GroupDescriptor;
-  readonly created: Deferred<GroupCheckpoint>;
+  readonly created: PromiseWithResolvers<GroupCheckpoint>;
 }
 
 /**
@@ -32,7 +32,7 @@ export class GroupCreator {
 
   /** Resolves with the group's first checkpoint once it is durable. */
   create(descriptor: GroupDescriptor): Promise<GroupCheckpoint> {
-    const created = deferred<GroupCheckpoint>();
+    const created = Promise.withResolvers<GroupCheckpoint>();
     this.#waiting.push({ descriptor, created });
     if (!this.#isRunning) {
       this.#isRunning = true;

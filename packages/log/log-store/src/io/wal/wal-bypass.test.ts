@@ -1,4 +1,4 @@
-import { deferred, groupNumber, SeededRandom } from "@stratalog/base";
+import { groupNumber, SeededRandom } from "@stratalog/base";
 import { describe, expect, test } from "vitest";
 import { FileSystemError } from "../../ports/file-system.ts";
 import { dataFrame, nextPlace } from "../../testing/frames.ts";
@@ -79,11 +79,11 @@ describe("a large append", () => {
 
   test("does not count before its WAL batch is durable, also not in a checkpoint", async () => {
     const fixture = await open();
-    const reached = deferred<void>();
+    const reached = Promise.withResolvers<void>();
     fixture.fileSystem.observer = ({ operation, path }) => {
       if (operation !== "write" || !path.endsWith("1.wal")) return undefined;
       reached.resolve();
-      return deferred<void>().promise;
+      return Promise.withResolvers<void>().promise;
     };
     void fixture.write([uncommitted(fixture)]);
     await reached.promise;
@@ -186,7 +186,7 @@ describe("a large append", () => {
     const frames = [dataFrame(nextPlace(fixture.store.view(GROUP), 1), Uint8Array.of(1), [1])];
     await fixture.write([uncommitted(fixture)]);
     fixture.fileSystem.observer = ({ operation }) =>
-      operation === "truncate" ? deferred<void>().promise : undefined;
+      operation === "truncate" ? Promise.withResolvers<void>().promise : undefined;
     await fixture.write([{ group: GROUP, truncateFrom: 2, frames }]);
     await fixture.time.advanceAsync(2_000);
     await expect(fixture.write([uncommitted(fixture)])).resolves.toBeUndefined();

@@ -1,4 +1,3 @@
-import { deferred } from "@stratalog/base";
 import { settle } from "@stratalog/base/testing";
 import { expect, it } from "vitest";
 import { decodePartitionSnapshot } from "../../core/partition-snapshot.ts";
@@ -37,7 +36,7 @@ it("a replica leads its parts through their lifetime, in the order of their defi
 });
 
 it("a closing replica refuses calls at once, and waits for its parts", async () => {
-  const closed = deferred<void>();
+  const closed = Promise.withResolvers<void>();
   const { replica } = await openLeader(
     {},
     { slow: partWith("slow", { close: () => closed.promise }) },

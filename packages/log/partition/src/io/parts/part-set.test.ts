@@ -1,4 +1,4 @@
-import { decodeUtf8, deferred, present } from "@stratalog/base";
+import { decodeUtf8, present } from "@stratalog/base";
 import { describe, expect, it, vi } from "vitest";
 import { PARTITION_CONFIG_DEFAULTS } from "../../partition-config.ts";
 import { COUNT, CountingPart } from "../../testing/counting-part.ts";
@@ -107,7 +107,7 @@ describe("the log", () => {
     const { log, raft, store, time } = replica;
     raft.receive(COUNT);
     raft.commit();
-    const disk = deferred<void>();
+    const disk = Promise.withResolvers<void>();
     vi.spyOn(store, "write").mockReturnValueOnce(disk.promise);
     // The stored snapshot covers all records: only the command calls for another.
     replica.replica.forgetBelow(3);

@@ -1,4 +1,4 @@
-import { CodedError, deferred, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
+import { CodedError, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
 import { baseOffsetOf } from "@stratalog/record-batch";
 import type { Joiner, TransactionOutcome, TransactionStatus } from "@stratalog/transactions";
 import { describe, expect, it } from "vitest";
@@ -69,7 +69,7 @@ async function setUp(options: HarnessOptions = {}) {
     return batches.map((batch) => baseOffsetOf(batch, 0));
   };
   const delayAnswers = () => {
-    const gate = deferred<void>();
+    const gate = Promise.withResolvers<void>();
     coordinator.gate = gate.promise;
     return gate;
   };

@@ -1,4 +1,4 @@
-import { CodedError, type Deferred, deferred, laterRelease, present } from "@stratalog/base";
+import { CodedError, laterRelease, present } from "@stratalog/base";
 import type { Frame, ProposalResult } from "@stratalog/raft-host";
 import {
   type BatchHeader,
@@ -37,7 +37,7 @@ export class Transactions implements KeyedPart {
   readonly #table: TransactionTable;
   readonly #participant: Participant;
   /** Ends that this leader has proposed, by producer. */
-  readonly #ending = new Map<number, Deferred<void>>();
+  readonly #ending = new Map<number, PromiseWithResolvers<void>>();
   #proposedBegin: PlacedBegin | undefined;
   #oldestOpen: OpenTransaction | undefined;
 
@@ -231,7 +231,7 @@ export class Transactions implements KeyedPart {
         `${name} cannot accept a command at the moment; retry`,
       );
     }
-    const ended = deferred<void>();
+    const ended = Promise.withResolvers<void>();
     this.#ending.set(producerId, ended);
     return ended.promise;
   }

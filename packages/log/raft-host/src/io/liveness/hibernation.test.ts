@@ -1,4 +1,4 @@
-import { brokerId, deferred, groupNumber } from "@stratalog/base";
+import { brokerId, groupNumber } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { HostCluster, testReplica } from "../../testing/host-cluster.ts";
 
@@ -263,7 +263,7 @@ describe("idle groups", () => {
     const view = storage.view(groupNumber(1));
     storage.view = () => view;
     const stored = view.fetchFrames(1, 3, 1_000);
-    const disk = deferred<void>();
+    const disk = Promise.withResolvers<void>();
     view.frames = () => "pending";
     view.fetchFrames = () => disk.promise.then(() => stored);
     cluster.addGroupAt(3, 1, {});

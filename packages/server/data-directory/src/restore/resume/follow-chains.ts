@@ -1,5 +1,4 @@
 import type { BackedUpGroup, ProgressBackup } from "@stratalog/archive";
-import { groupBy } from "@stratalog/base";
 import { type MetadataImage, topicsByName } from "@stratalog/metadata";
 import { inputsOf } from "./resume-group.ts";
 import type { Resumed } from "./resumption.ts";
@@ -21,7 +20,7 @@ export function followChains(
   const { image, groups } = pipeline;
   const outputs = outputsByGroup(pipeline);
   const inputs = new Map(groups.map((group) => [group.groupId, inputsOf(group)]));
-  const readers = groupBy(
+  const readers = Map.groupBy(
     consumers.flatMap((reader) => {
       const { name, topic } = reader;
       const topicIds =
@@ -63,7 +62,7 @@ function outputsByGroup({ image, backups }: Pipeline): ReadonlyMap<string, Reado
   );
   const outputs = new Map<string, ReadonlySet<string>>();
   for (const { groups, ends } of backups) {
-    const writes = groupBy(
+    const writes = Map.groupBy(
       ends.flatMap(({ group, producers }) =>
         producers.map(({ producerId }) => ({ producerId, group })),
       ),

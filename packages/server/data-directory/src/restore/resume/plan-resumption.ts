@@ -4,7 +4,7 @@ import {
   type ProgressBackup,
   readBackup,
 } from "@stratalog/archive";
-import { groupBy, type GroupId, present } from "@stratalog/base";
+import { type GroupId, present } from "@stratalog/base";
 import { groupsBackupShape, progressInBackup } from "@stratalog/coordinators";
 import { coordinatorPartition, GROUPS_TOPIC } from "@stratalog/groups";
 import { type MetadataImage, topicByName, topicsByName } from "@stratalog/metadata";
@@ -103,7 +103,7 @@ function planGroups(newest: readonly BackedUpGroup[], evidence: Evidence) {
     resumedGroups.push({ kind: "group", name, from, ...work, ...transactional });
     return group;
   });
-  const placed = groupBy(chosen, ({ groupId }) =>
+  const placed = Map.groupBy(chosen, ({ groupId }) =>
     coordinatorPartition(groupId as GroupId, coordinators.length),
   );
   const groups = coordinators.flatMap(({ partition }) => {
@@ -127,7 +127,7 @@ function planQueues(evidence: Evidence) {
     ...archived,
     resumedQueues: queuePlans.map(({ queue, jobs }) => ({ queue: queue.number, jobs })),
   }));
-  const byQueue = groupBy(
+  const byQueue = Map.groupBy(
     planned.flatMap(({ queuePlans }) => queuePlans),
     ({ queue }) => queue,
   );

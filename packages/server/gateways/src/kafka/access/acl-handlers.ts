@@ -1,5 +1,5 @@
 import type { Grant } from "@stratalog/access";
-import { CodedError, groupBy } from "@stratalog/base";
+import { CodedError, present } from "@stratalog/base";
 import { createAclsApi, deleteAclsApi, describeAclsApi } from "@stratalog/kafka-protocol";
 import { DONE, failure, outcomeOf, type PartOutcome } from "../admin/resource-calls.ts";
 import { type KafkaCall, kafkaHandler, type KafkaHandler } from "../handler.ts";
@@ -26,8 +26,8 @@ interface HeldGrant {
 const describeHandler = kafkaHandler(describeAclsApi, "manageAccess", (filter, call) => {
   try {
     const selected = heldAcls(call).filter((acl) => selectsAcl(filter, acl));
-    const resources = [...groupBy(selected, resourceKey).values()].map((acls) => {
-      const [{ resourceType, resourceName, patternType }] = acls;
+    const resources = [...Map.groupBy(selected, resourceKey).values()].map((acls) => {
+      const { resourceType, resourceName, patternType } = present(acls[0], "ACL");
       return { resourceType, resourceName, patternType, acls };
     });
     return { ...DONE, resources };
@@ -41,8 +41,8 @@ const createHandler = kafkaHandler(createAclsApi, "manageAccess", async ({ creat
   try {
     const known = new Set([...heldAcls(call), ...wanted].map(aclKey));
     const outcomes = new Map<string, PartOutcome>();
-    for (const [principal, acls] of groupBy(wanted, (acl) => acl.principal)) {
-      outcomes.set(principal, await outcomeOf(grantAll(acls, known, call), call));
+    for (const [principal, acls] of Map.groupBy(wanted, (acl) => acl.principal)) {
+      outcomes.set(principal, await outcomeOf(grantAll(principal, acls, known, call), call));
     }
     return { results: wanted.flatMap(({ principal }) => outcomes.get(principal) ?? []) };
   } catch (error) {
@@ -58,14 +58,14 @@ const deleteHandler = kafkaHandler(deleteAclsApi, "manageAccess", async ({ filte
       users.flatMap(({ name, grants }) => removalsOf(name, grants)),
     );
     const outcomes = new Map<string, PartOutcome>();
-    for (const [name, held] of groupBy(selections.flat(), ({ user }) => user)) {
+    for (const [name, held] of Map.groupBy(selections.flat(), ({ user }) => user)) {
       // An empty `givenAs` spares the same right where another ACL has given it.
       const revoked = held.map(({ grant }) => ({ givenAs: "", ...grant }));
       const change = { type: "change-user", name, expected: "existing", revoked } as const;
       outcomes.set(name, await outcomeOf(call.services.users.change(change, call), call));
     }
     const toWire = (held: readonly HeldGrant[]) =>
-      [...groupBy(held, ({ user }) => user)].flatMap(([user, own]) => {
+      [...Map.groupBy(held, ({ user }) => user)].flatMap(([user, own]) => {
         const acls = aclsOf(
           user,
           own.map(({ grant }) => grant),
@@ -93,11 +93,12 @@ function heldAcls(call: KafkaCall): readonly Acl[] {
  * was meant. `known` has the keys of the stored ACLs and of those in the request.
  */
 async function grantAll(
-  acls: readonly [Acl, ...Acl[]],
+  principal: string,
+  acls: readonly Acl[],
   known: ReadonlySet<string>,
   call: KafkaCall,
 ): Promise<void> {
-  const name = userOfPrincipal(acls[0].principal);
+  const name = userOfPrincipal(principal);
   const granted = acls.flatMap((acl) =>
     grantsOfAcl(acl, (operation) => known.has(aclKey({ ...acl, operation }))),
   );

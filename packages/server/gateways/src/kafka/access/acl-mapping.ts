@@ -9,7 +9,7 @@ import {
   type Right,
   RIGHTS_ON,
 } from "@stratalog/access";
-import { CodedError, groupBy } from "@stratalog/base";
+import { CodedError, present } from "@stratalog/base";
 import type { describeAclsApi, RequestOf } from "@stratalog/kafka-protocol";
 import { ACL_ALLOW, ACL_ANY, ACL_OPERATION, ACL_PATTERN, ACL_RESOURCE } from "./acl-codes.ts";
 import { userNameFromWire, userNameToWire } from "./user-names.ts";
@@ -66,13 +66,14 @@ const ADVICE: Readonly<Record<Resource, string>> = {
  * others are listed as All where they are every right on their pattern, else as their operations.
  */
 export function aclsOf(user: string, grants: readonly Grant[]): readonly Acl[] {
-  return [...groupBy(grants, patternKey).values()].flatMap((onPattern) => {
+  return [...Map.groupBy(grants, patternKey).values()].flatMap((onPattern) => {
     const operations = onPattern.flatMap((grant) => {
       const given = operationGiven(grant);
       if (given !== undefined && given !== All) return [given];
       return isPartOfAll(grant, onPattern) ? [All] : operationsOf(grant);
     });
-    return [...new Set(operations)].map((operation) => aclOn(user, onPattern[0], operation));
+    const first = present(onPattern[0], "grant");
+    return [...new Set(operations)].map((operation) => aclOn(user, first, operation));
   });
 }
 
@@ -84,7 +85,7 @@ export function removalsOf(
   user: string,
   grants: readonly Grant[],
 ): readonly { readonly user: string; readonly grant: Grant; readonly acls: readonly Acl[] }[] {
-  return [...groupBy(grants, patternKey).values()].flatMap((onPattern) =>
+  return [...Map.groupBy(grants, patternKey).values()].flatMap((onPattern) =>
     onPattern.map((grant) => {
       const acls = removingOperations(grant, onPattern).map((one) => aclOn(user, grant, one));
       return { user, grant, acls };

@@ -6,7 +6,6 @@ import {
   type Verifier,
   verifierOfSalted,
 } from "@stratalog/access";
-import { groupBy } from "@stratalog/base";
 import {
   alterUserScramCredentialsApi,
   describeUserScramCredentialsApi,
@@ -57,7 +56,7 @@ const alterHandler = kafkaHandler(
   "ownAccess",
   async ({ deletions, upsertions }, call) => {
     const results = [];
-    for (const [user, edits] of groupBy<Edit, string>(
+    for (const [user, edits] of Map.groupBy<string, Edit>(
       [...deletions, ...upsertions],
       ({ name }) => name,
     )) {

@@ -1,4 +1,4 @@
-import { CodedError, type ErrorCode, groupBy, mapConcurrently } from "@stratalog/base";
+import { CodedError, type ErrorCode, mapConcurrently, present } from "@stratalog/base";
 import { KAFKA_ERRORS } from "@stratalog/kafka-protocol";
 import { administrationErrorOf } from "../error-codes.ts";
 import type { KafkaCall } from "../handler.ts";
@@ -61,10 +61,15 @@ export async function answerEach<Item, Answer>(
   },
 ): Promise<readonly Answer[]> {
   const limits = { concurrency: PARALLEL_MAX, afterFailure: "continue" } as const;
-  return await mapConcurrently([...groupBy(items, options.key)], limits, async ([key, named]) =>
-    named.length > 1
-      ? options.refuse(named[0], new CodedError("INVALID_REQUEST", `${key} is named twice`))
-      : await options.answer(named[0]),
+  return await mapConcurrently(
+    [...Map.groupBy(items, options.key)],
+    limits,
+    async ([key, named]) => {
+      const item = present(named[0], "item");
+      return named.length > 1
+        ? options.refuse(item, new CodedError("INVALID_REQUEST", `${key} is named twice`))
+        : await options.answer(item);
+    },
   );
 }
 

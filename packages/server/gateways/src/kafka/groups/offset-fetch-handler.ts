@@ -1,4 +1,4 @@
-import { groupBy, type MemberId } from "@stratalog/base";
+import type { MemberId } from "@stratalog/base";
 import {
   KAFKA_ERRORS,
   offsetFetchApi,
@@ -99,7 +99,7 @@ function partitionsOf(topics: NonNullable<Topics>) {
 }
 
 function topicsToWire(offsets: readonly GroupOffset[]): FetchedTopics {
-  const byTopic = groupBy(offsets, ({ topic }) => topic);
+  const byTopic = Map.groupBy(offsets, ({ topic }) => topic);
   return Array.from(byTopic, ([name, own]) => ({
     name,
     partitions: own.map(({ partition, offset, leaderEpoch = -1, metadata, isPending }) => ({

@@ -1,4 +1,4 @@
-import { CodedError, groupBy, sleep } from "@stratalog/base";
+import { CodedError, present, sleep } from "@stratalog/base";
 import { KAFKA_ERRORS, type RequestOf, type shareFetchApi } from "@stratalog/kafka-protocol";
 import { type RefusedRange, WORKER_BYTES_MAX } from "@stratalog/queues";
 import { checkShareMemberId, type JobSource, type QueueInfo } from "@stratalog/services";
@@ -41,9 +41,9 @@ export class ShareWorker implements SessionOwner {
     const named = topics.flatMap(({ topicId, partitions }) => {
       return partitions.map((partition) => ({ topicId, ...partition }));
     });
-    const byPlace = groupBy(named, (each) => `${each.topicId}/${each.partitionIndex}`);
+    const byPlace = Map.groupBy(named, (each) => `${each.topicId}/${each.partitionIndex}`);
     const settled = [...byPlace.values()].map(async (entries) => {
-      const [{ topicId, partitionIndex: partition }] = entries;
+      const { topicId, partitionIndex: partition } = present(entries[0], "entry");
       const batches = entries.flatMap(({ acknowledgementBatches }) => acknowledgementBatches);
       const place = { topicId, partition };
       const acknowledged = batches.length === 0 ? SUCCESS : await this.#settle(place, batches);

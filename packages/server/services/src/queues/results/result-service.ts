@@ -1,11 +1,4 @@
-import {
-  type Clock,
-  CodedError,
-  groupBy,
-  mapConcurrently,
-  present,
-  slowestWallMs,
-} from "@stratalog/base";
+import { type Clock, CodedError, mapConcurrently, present, slowestWallMs } from "@stratalog/base";
 import { resultsTopicOf } from "@stratalog/metadata";
 import type { Call } from "../../call.ts";
 import { checkCurrent } from "../../cluster/metadata-wait.ts";
@@ -81,7 +74,7 @@ export class ResultService {
       isKept: ({ finishedMs }: Pick<ResultEntry, "finishedMs">) => finishedMs >= oldestMs,
       doneAmong: async <Job extends JobAddress>(jobs: readonly Job[]): Promise<readonly Job[]> => {
         const done = new Set<Job>();
-        const byPartition = [...groupBy(jobs, ({ partition }) => topic.partitions[partition])];
+        const byPartition = [...Map.groupBy(jobs, ({ partition }) => topic.partitions[partition])];
         await mapConcurrently(byPartition, PARALLEL_LOOKUPS, async ([image, asked]) => {
           if (image === undefined) return;
           const offsets = [...new Set(asked.map(({ offset }) => offset))].toSorted((a, b) => a - b);

@@ -1,4 +1,4 @@
-import { ByteBudget, deferred } from "@stratalog/base";
+import { ByteBudget } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { expect, it } from "vitest";
 import { ProduceBackpressure } from "../../produce/produce-backpressure.ts";
@@ -11,7 +11,7 @@ const result = { value: new Uint8Array(MIB / 2) };
 function openWriter() {
   const time = new ManualTime();
   const backpressure = new ProduceBackpressure(new ByteBudget(64 * MIB), time);
-  const slowAppends = deferred();
+  const slowAppends = Promise.withResolvers();
   const names = ["quick", "slow"];
   const image = {
     topicIds: new Map(names.map((name) => [`__stratalog_results.${name}.id`, name])),

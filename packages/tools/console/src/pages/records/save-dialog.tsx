@@ -1,4 +1,4 @@
-import { deferred, formatBytes } from "@stratalog/base";
+import { formatBytes } from "@stratalog/base";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { pauseInView } from "../../browser/loading.ts";
 import { saveFile } from "../../browser/take-out.ts";
@@ -25,7 +25,7 @@ function isComplete({ isDone, cutAtMs, scan }: SavingProgress): boolean {
 export function SaveDialog({ query, listed }: { query: RecordQuery; listed: ScanProgress }) {
   const [format, setFormat] = useState<ExportFormat>("JSON lines");
   const [progress, setProgress] = useState<SavingProgress>();
-  const [user] = useState(() => ({ hasClosed: false, takesPart: deferred<true>() }));
+  const [user] = useState(() => ({ hasClosed: false, takesPart: Promise.withResolvers<true>() }));
   useLayoutEffect(() => () => void (user.hasClosed = true), []);
 
   const collect = async (id: number): Promise<SavingProgress> => {
