@@ -29,7 +29,7 @@ import { addTopicCommand } from "./topic/topic-command.ts";
 import { addTransactionCommand } from "./transaction/transaction-command.ts";
 import { addUserCommand } from "./access/user-command.ts";
 
-const VERSION = "0.11.0";
+const VERSION = "0.12.0";
 
 /** The commands in the order of the help, under its headings. */
 const COMMAND_GROUPS = {
