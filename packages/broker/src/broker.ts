@@ -274,20 +274,25 @@ class RunningBroker implements Broker {
     const { featureLevels, clock, steadyTime, logger } = this.#environment;
     const isBelow = (): boolean => metadata.image.featureLevel < featureLevels.min;
     if (!isBelow()) return;
+    const hasOlderMetadata = metadata.image.clusterId !== undefined;
     this.#status.enter(cluster.featureLevel < featureLevels.min ? "migrating" : "registering");
     while (isBelow()) {
       await sleep(steadyTime.timers, ADMISSION_POLL_MS);
       this.#refuseAfterStop();
     }
     const migratedMs = new RetentionGrace(metadata, clock).recentMigrationMs();
-    if (migratedMs === undefined) return;
+    const message = "the cluster has migrated from an earlier release";
+    if (migratedMs === undefined) {
+      if (hasOlderMetadata) logger.warn({ featureLevel: featureLevels.min }, message);
+      return;
+    }
     logger.warn(
       {
         featureLevel: featureLevels.min,
         migratedAt: new Date(migratedMs).toISOString(),
         topicsWithRetention: topicsWithRetention(metadata.image, this.#config.topicDefaults),
       },
-      `the cluster has migrated from an earlier release: ${GRACE_NOTICE}`,
+      `${message}: ${GRACE_NOTICE}`,
     );
   }
 

@@ -249,7 +249,8 @@ export class Peers {
       this.hub.isRejected(brokerId(seed.brokerId)),
     );
     const seeds = refusing.map((seed) => `seed ${seed.brokerId} and this broker refuse each other`);
-    return [...this.hub.rejections().map(explainRefusal), ...seeds, ...this.waits];
+    const rejections = this.hub.rejections().map((text) => explainRefusal(text, this.#image));
+    return [...new Set(rejections), ...seeds, ...this.waits];
   }
 
   isUp(broker: BrokerId): boolean {

@@ -8,10 +8,10 @@ export interface FeatureLevels {
 }
 
 /**
- * The lowest level at which a cluster serves clients, that of release 0.10.0. Running code assumes
+ * The lowest level at which a cluster serves clients, that of release 0.11.0. Running code assumes
  * it. A cluster whose data is older migrates to it at its start.
  */
-export const BASE_LEVEL = 10;
+export const BASE_LEVEL = 11;
 
 /** The levels of a build that reports none. The migration refuses such a broker. */
 export const FIRST_FEATURE_LEVELS: FeatureLevels = { min: 1, max: 1 };

@@ -65,10 +65,12 @@ export const STORED_LEVEL = {
   relay: 6,
   /** The last level that changed what the log store writes while it opens. */
   logStore: 6,
+  /** From here on retention also deletes the records of a partition's newest segment. */
+  fullRetention: 10,
 } as const;
 
 /** The release that introduced each level, beginning with the base level. */
-const RELEASES: readonly string[] = ["0.10.0", "0.11.0"];
+const RELEASES: readonly string[] = ["0.11.0", "0.12.0"];
 
 /** The levels at which this build serves clients. It migrates a cluster that is below them. */
 export const BUILD_FEATURE_LEVELS: FeatureLevels = {

@@ -3,19 +3,16 @@ import { refuseBuild } from "./feature-level.ts";
 import type { MetadataImage } from "./image.ts";
 import type { MetadataRecord } from "./records.ts";
 
-/**
- * The time of the migration is stored as the setting of a broker that cannot exist. Brokers of
- * 0.10.0 keep such a record without using it, and would refuse one of a new type.
- */
+/** The time of the migration is stored as the setting of a broker that cannot exist. */
 const NOTE = { owner: "broker", name: "migration" } as const;
 const TIME_SETTING = "migrated.ms";
 
-/** The record of when the cluster migrated to the base level. */
+/** The record of when the cluster migrated from below `STORED_LEVEL.fullRetention`. */
 export function migrationRecord(migratedMs: number): MetadataRecord {
   return { type: "settings-changed", ...NOTE, settings: { [TIME_SETTING]: String(migratedMs) } };
 }
 
-/** When the cluster migrated to the base level; undefined if it never had to. */
+/** When the cluster migrated from below `STORED_LEVEL.fullRetention`; undefined if it never did. */
 export function migratedMsOf(image: MetadataImage): number | undefined {
   const text = image.settings[NOTE.owner].get(NOTE.name)?.[TIME_SETTING];
   return text === undefined ? undefined : Number(text);
@@ -32,26 +29,29 @@ export function refusePeer(
 ): string | undefined {
   const { brokerId, build } = peer;
   if (build.max < own.min && build.max < BASE_LEVEL) {
-    const step =
-      image.featureLevel >= own.min
-        ? "the cluster has migrated, so start the new release on it"
-        : "stop all brokers and start the new release on each, or upgrade all to 0.10.0 first " +
-          "and run `strata cluster upgrade finish`";
-    return `broker ${brokerId} runs a release before 0.10.0, which cannot run beside the new one: ${step}`;
+    return `broker ${brokerId} runs a release before 0.11.0, which cannot run beside the new one: ${stepFor(image)}`;
   }
   if (image.clusterId === undefined) return undefined;
   return refuseBuild(brokerId, build, Math.max(image.featureLevel, own.min));
 }
 
-/** How brokers of 0.10.0 refuse this build while their cluster is below the base level. */
-const BELOW_BASE = new RegExp(`feature level (\\d), and broker \\d+ .* needs ${BASE_LEVEL}: `);
+/** How brokers of earlier releases refuse this build while their metadata is below the base level. */
+const BELOW_BASE = new RegExp(`feature level (\\d+), and broker \\d+ .* needs ${BASE_LEVEL}: `);
 
-/** Corrects the advice in a peer's refusal of this broker: 0.10.0 asks for a release that it runs. */
-export function explainRefusal(refusal: string): string {
+/**
+ * Corrects the advice in a peer's refusal of this broker. The peer may ask for the release that it
+ * already runs, and does not know whether the other brokers have migrated without it.
+ */
+export function explainRefusal(refusal: string, image: MetadataImage): string {
   const level = BELOW_BASE.exec(refusal)?.[1];
   if (level === undefined) return refusal;
-  return (
-    `the brokers of 0.10.0 are at feature level ${level}, and this release needs ${BASE_LEVEL}: ` +
-    "run `strata cluster upgrade finish` against one of them"
-  );
+  return `another broker is at feature level ${level}, and this release needs ${BASE_LEVEL}: ${stepFor(image)}`;
+}
+
+/** What an operator does about brokers that are below the base level. */
+function stepFor({ featureLevel }: MetadataImage): string {
+  return featureLevel >= BASE_LEVEL
+    ? "the cluster has migrated, so start the new release on every broker"
+    : "stop all brokers and start the new release on each, or run 0.11.0 on all of them and " +
+        "`strata cluster upgrade finish` first";
 }

@@ -8,8 +8,8 @@ const CLOCK_MARGIN_MS = 60_000;
 
 /**
  * Whether the log still has a segment that was its newest at the migration, and then held records
- * beyond their retention. Below the base level retention never deleted the newest segment, so users
- * may rely on such records without knowing it. Older segments expired as they do today.
+ * beyond their retention. Earlier releases never deleted the newest segment, so users may rely on
+ * such records without knowing it. Older segments expired as they do today.
  */
 export function hasOverdueRecords(
   log: { readonly segments: readonly RetentionSegment[]; readonly startOffset: number },

@@ -17,7 +17,7 @@ type Migrate = Shaped<typeof migrateShape>;
 /**
  * Migrates in one entry, which a crash cannot tear. No broker has to report that it is ready: a
  * majority that supports the level has elected the controller, and refuses every other broker.
- * Repeating the command changes nothing.
+ * Repeating the command changes nothing. `withResultsTopics` adds the results' erasure to the entry.
  */
 export function handleMigrate(
   image: MetadataImage,
@@ -26,7 +26,10 @@ export function handleMigrate(
   const { featureLevel } = image;
   if (level <= featureLevel) return accept([], { featureLevel });
   const marks = featureLevel < STORED_LEVEL.replicaChanges ? markGrowingTopics(image) : [];
-  return accept([{ type: "feature-level-raised", level }, ...marks, migrationRecord(nowMs)], {
+  // The time starts a day's pause of retention. A cluster whose retention does not change needs no
+  // pause, and keeps the time of its earlier migration, whose day may not be over.
+  const pause = featureLevel < STORED_LEVEL.fullRetention ? [migrationRecord(nowMs)] : [];
+  return accept([{ type: "feature-level-raised", level }, ...marks, ...pause], {
     featureLevel: level,
   });
 }
