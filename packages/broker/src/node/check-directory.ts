@@ -1,12 +1,15 @@
 import { BASE_LEVEL, type KeyValueStore, messageOf } from "@stratalog/base";
 import { CONTROLLER_PREFIX, loadImage, STORED_METADATA_PREFIX } from "@stratalog/controller";
 import { BrokerDirectory } from "@stratalog/data-directory";
-import { NodeFileSystem } from "@stratalog/log-store";
+import { NodeFileSystem, readLogStarts } from "@stratalog/log-store";
 import {
   BUILD_FEATURE_LEVELS,
   hasCleanupPolicy,
+  hasLostEvents,
   isProtected,
   type MetadataImage,
+  STORED_LEVEL,
+  topicsByName,
   wantsKeyIndex,
 } from "@stratalog/metadata";
 import { StateSnapshotStore } from "@stratalog/state-machine";
@@ -35,23 +38,26 @@ export async function checkDirectory(
   );
   const meta = await metaOf(config);
   if (meta === undefined) return start.checkStored(undefined) ? [] : [undecided];
-  const warnings =
-    meta !== "unreadable" && meta.featureLevel < BASE_LEVEL ? migrationTexts(config) : [];
-  const image = await withStoreCopy(config.dataDir, "unlocked", newestImage).catch(
+  const stored = await withStoreCopy(config.dataDir, "unlocked", readStore).catch(
     (error: unknown) => messageOf(error),
   );
   // A directory that cannot be read says nothing about the settings. The start reports it.
-  if (meta === "unreadable" || typeof image === "string") {
-    const why = typeof image === "string" ? `: ${image}` : "";
+  if (meta === "unreadable" || typeof stored === "string") {
+    const why = typeof stored === "string" ? `: ${stored}` : "";
     return [
-      ...warnings,
+      ...(meta === "unreadable" ? [] : migrationTexts(meta.featureLevel, config)),
       `the metadata in ${config.dataDir} cannot be read, and was not checked${why}`,
     ];
   }
+  const { image, logStarts } = stored;
+  // A recovery or a restore marks a directory with the base level before its metadata migrates.
+  const level = image.clusterId === undefined ? meta.featureLevel : image.featureLevel;
+  const warnings = migrationTexts(level, config);
   if (!start.checkStored({ ...meta, image })) warnings.push(undecided);
-  if (meta.featureLevel < BASE_LEVEL) warnings.push(retentionText(image, config));
-  if (meta.featureLevel < BUILD_FEATURE_LEVELS.max)
-    warnings.push(...eventStoreTexts(image, config));
+  if (level < STORED_LEVEL.fullRetention) warnings.push(retentionText(image, config));
+  if (level < BASE_LEVEL) {
+    warnings.push(...eventStoreTexts(image, config), ...lostEventTexts(image, logStarts));
+  }
   return warnings;
 }
 
@@ -70,12 +76,13 @@ function metaOf({ dataDir }: BrokerConfig) {
   return BrokerDirectory.metaAt(new NodeFileSystem(), dataDir).catch(() => "unreadable" as const);
 }
 
-function migrationTexts({ dataDir }: BrokerConfig): string[] {
+function migrationTexts(level: number, { dataDir }: BrokerConfig): string[] {
+  if (level >= BASE_LEVEL) return [];
   return [
-    `${dataDir} is below feature level ${BASE_LEVEL}. If the brokers run 0.10.0, run ` +
-      "`strata cluster upgrade finish` first. Otherwise stop all brokers and start this release " +
-      "on each: the cluster then migrates, and cannot go back",
-    GRACE_NOTICE,
+    `${dataDir} is below feature level ${BASE_LEVEL}. To upgrade broker by broker, run 0.11.0 on ` +
+      "all brokers and `strata cluster upgrade finish` first. Otherwise stop all brokers and " +
+      "start this release on each: the cluster then migrates, and cannot go back",
+    ...(level < STORED_LEVEL.fullRetention ? [GRACE_NOTICE] : []),
   ];
 }
 
@@ -125,11 +132,40 @@ function eventStoreTexts(image: MetadataImage, { topicDefaults }: BrokerConfig):
   });
 }
 
+/**
+ * Names the event stores that are served now and refused after the migration. Only the partitions
+ * that have a replica in this directory can be judged.
+ */
+function lostEventTexts(
+  image: MetadataImage,
+  logStarts: ReadonlyMap<number, number>,
+): readonly string[] {
+  return topicsByName(image)
+    .filter(({ config, partitions }) =>
+      partitions.some(({ group, partition }) =>
+        hasLostEvents(config, { partition, startOffset: logStarts.get(group) ?? 0 }),
+      ),
+    )
+    .map(
+      ({ name }) =>
+        `topic ${name} has a key index and has lost its first records, so its entities may lack ` +
+        "events. After the migration it refuses reads by key and conditional appends. If its " +
+        "events should expire, give it its own retention.ms first. Otherwise run " +
+        `\`strata stream accept-loss ${name}\` right after the migration`,
+    );
+}
+
 function namesOf(topics: readonly { readonly name: string }[]): string {
   return topics
     .map(({ name }) => name)
     .toSorted()
     .join(", ");
+}
+
+async function readStore(store: KeyValueStore) {
+  const image = await newestImage(store);
+  const isOlder = image.featureLevel < BASE_LEVEL;
+  return { image, logStarts: isOlder ? await readLogStarts(store) : new Map<number, number>() };
 }
 
 /** At the first level only voters have the metadata, in the controller's snapshot. */

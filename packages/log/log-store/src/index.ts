@@ -60,3 +60,4 @@ export type { LentFrames, RangeRequest } from "./core/range-repair/patch.ts";
 export type { LogRepairer, RangeRepairResult } from "./io/range-repair/log-repairer.ts";
 export { describeRange } from "./io/range-repair/salvage-index.ts";
 export type { RangeSource } from "./ports/range-source.ts";
+export { readLogStarts } from "./io/recovery/log-inspector.ts";

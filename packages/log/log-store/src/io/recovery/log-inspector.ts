@@ -36,6 +36,12 @@ export interface InspectOptions {
   readonly onFrame?: (frame: Frame, group: GroupDescriptor) => void;
 }
 
+/** The first offset of each group's log, by the group's number, as of its last checkpoint. */
+export async function readLogStarts(keyValue: KeyValueStore): Promise<ReadonlyMap<number, number>> {
+  const { groups } = await readCheckpoints(keyValue);
+  return new Map([...groups].map(([group, { logStartOffset }]) => [group, logStartOffset]));
+}
+
 /**
  * Verifies every checksum and invariant of a log store's directory. No broker may have it open.
  * Bytes of a segment above its synced size are skipped: a start takes them from the WAL.
