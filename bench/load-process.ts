@@ -14,8 +14,8 @@ export class LoadProcess<Role> implements AsyncDisposable {
   readonly #ended: Promise<unknown[]>;
 
   private constructor(command: readonly string[], env: NodeJS.ProcessEnv) {
-    // The packages as they are built, like in a user's program: only this folder is translated.
-    this.#child = spawn(process.execPath, ["--import", "tsx", ...command], {
+    // The packages as they are built, like in a user's program.
+    this.#child = spawn(process.execPath, command, {
       stdio: ["ignore", "inherit", "inherit", "ipc"],
       env: { ...process.env, ...env },
     });

@@ -5,14 +5,13 @@ import { join } from "node:path";
 import process from "node:process";
 import { root } from "./tools.mjs";
 
-// The test kit is TypeScript, so tsx must be installed first.
+// The test kit imports our packages, so they must be built first.
 const setup = spawnSync(process.execPath, [join(root, "scripts", "setup.mjs")]);
 if (setup.status !== 0) {
   process.stdout.write("`npm run setup` fails\n");
   process.exit(1);
 }
-const { tsImport } = await import("tsx/esm/api");
-const load = (name) => tsImport(`../test/kit/outside/kafka/${name}.ts`, import.meta.url);
+const load = (name) => import(`../test/kit/outside/kafka/${name}.ts`);
 const { pythonWithClients, builtGoClients, builtRustClient } = await load("installed-clients");
 const { kafkaJars } = await load("kafka-jars");
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { packArchives } from "./packaging/pack-archives.mjs";
 import { isVersion, mayHoldVersion, withVersion } from "./packaging/version-places.mjs";
-import { root, toolPath } from "./tools.mjs";
+import { root } from "./tools.mjs";
 
 const HELP = `npm run release -- VERSION
 
@@ -67,7 +67,6 @@ if (words.includes("--help") || words.includes("-h")) {
   setVersion(versionOf(words));
   runStep("The build", ["scripts/setup.mjs"]);
   const archives = packArchives(join(root, "archives"));
-  const check = [toolPath("tsx/dist/cli.mjs"), "scripts/packaging/check-archives.ts"];
-  runStep("A check of the archives", [...check, ...archives]);
+  runStep("A check of the archives", ["scripts/packaging/check-archives.ts", ...archives]);
   say("The packages in archives/ are ready. Nothing was published.");
 }

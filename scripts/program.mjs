@@ -90,18 +90,11 @@ const scratch = folder === "bench" ? mkdtempSync(join(tmpdir(), "stratalog-bench
 // PostgreSQL refuses to run as root, so another user may need to enter the folder.
 if (scratch !== undefined) chmodSync(scratch, 0o711);
 const env = { UV_THREADPOOL_SIZE: "16", ...process.env, ...(scratch && { TMPDIR: scratch }) };
-const child = spawn(
-  process.execPath,
-  [
-    // The `tsx` command would kill a program that is too busy to confirm Ctrl-C within some
-    // milliseconds, and the processes that the program has started would stay.
-    `--import=${import.meta.resolve("tsx")}`,
-    ...flags,
-    path,
-    ...words.slice(hasName ? 1 : 0),
-  ],
-  { cwd: root, stdio: "inherit", env },
-);
+const child = spawn(process.execPath, [...flags, path, ...words.slice(hasName ? 1 : 0)], {
+  cwd: root,
+  stdio: "inherit",
+  env,
+});
 // The program gets the terminal's signals itself; this process waits for its end.
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => {});
 child.on("close", (code, signal) => {

@@ -56,9 +56,7 @@ export class BareCluster {
     for (let node = 0; node < NODES; node++) {
       const own = join(directory, String(node));
       await mkdir(own);
-      const child = fork(PROGRAM, [own, storage, String(workUs)], {
-        execArgv: ["--import", "tsx"],
-      });
+      const child = fork(PROGRAM, [own, storage, String(workUs)], { execArgv: [] });
       processes.push(child);
       const [address] = (await once(child, "message")) as [{ readonly port: number }];
       ports.push(address.port);

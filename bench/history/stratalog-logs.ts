@@ -38,10 +38,8 @@ export async function stratalogLogs(
       await write(client, topic, events);
       if (topic === "compressed") await compress(client, topic);
       const { storedBytes } = await sizeOnce(client, topic, () => true);
-      const program = ["--import", "tsx", join(import.meta.dirname, "sdk-reader.ts")];
-      const reader = running.use(
-        new LoadClient(process.execPath, [...program, ...cluster.addresses]),
-      );
+      const program = join(import.meta.dirname, "sdk-reader.ts");
+      const reader = running.use(new LoadClient(process.execPath, [program, ...cluster.addresses]));
       logs.push({ name: `Stratalog, ${topic}`, target, topic, storedBytes, reader });
     }
   }

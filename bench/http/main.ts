@@ -65,7 +65,7 @@ await log.admin().createTopic({ name: TOPIC, partitions: 6 });
 const producer = log.producer();
 const gateway = startStrata(["http", "--port", "0", "--brokers", brokers.join()]);
 const bareProgram = join(import.meta.dirname, "bare-server.ts");
-const bare = new RunningProgram(process.execPath, ["--import", "tsx", bareProgram]);
+const bare = new RunningProgram(process.execPath, [bareProgram]);
 const sides = [
   { target: "gateway", send: await sendsTo(gateway), server: gateway },
   { target: "node:http", send: await sendsTo(bare), server: bare },

@@ -82,5 +82,5 @@ export function startClient(name: string, jars = "", heapMiB = 0): LoadClient {
   const here = import.meta.dirname;
   return name === "java"
     ? startJavaClient(jars, join(here, "JavaLoad.java"), `${heapMiB}`)
-    : new LoadClient(process.execPath, ["--import", "tsx", join(here, "node-load.ts"), name]);
+    : new LoadClient(process.execPath, [join(here, "node-load.ts"), name]);
 }

@@ -95,7 +95,7 @@ async function startStratalog(): Promise<System> {
     await ProcessCluster.start({ brokers: 1, servesKafka: true, settings: STRATALOG_SETTINGS }),
   );
   const target = present(targetsOf(cluster, undefined)[0], "Stratalog");
-  const program = ["--expose-gc", "--import", "tsx", join(import.meta.dirname, "sdk-load.ts")];
+  const program = ["--expose-gc", join(import.meta.dirname, "sdk-load.ts")];
   const newClient = () => new LoadClient(process.execPath, [...program, ...cluster.addresses]);
   return { name: "Stratalog", target, client: running.use(newClient()), newClient };
 }

@@ -33,7 +33,7 @@ const settings = STRATALOG_SETTINGS;
 await using stratalog = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
 
 const here = import.meta.dirname;
-const sdkArgs = ["--import", "tsx", join(here, "sdk-load.ts"), ...stratalog.addresses];
+const sdkArgs = [join(here, "sdk-load.ts"), ...stratalog.addresses];
 using sdk = new LoadClient(process.execPath, sdkArgs);
 using java = startJavaClient(jars, join(here, "JavaTransactions.java"));
 

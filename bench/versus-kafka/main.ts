@@ -86,7 +86,7 @@ const [ours, synced, notSynced] = targetsOf(stratalog, kafka);
 function startProcess(client: Column["client"], heapMiB: number): LoadClient {
   if (client !== "sdk") return startClient(client, jars, heapMiB);
   const load = [join(import.meta.dirname, "sdk-load.ts"), `${heapMiB}`, ...stratalog.addresses];
-  return new LoadClient(process.execPath, ["--import", "tsx", ...load]);
+  return new LoadClient(process.execPath, load);
 }
 
 const clients = new Map<Column["client"], ClientProcesses>();

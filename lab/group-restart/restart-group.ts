@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import type { Consumer, Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { repositoryRoot } from "../../test/kit/skips.ts";
@@ -148,9 +148,9 @@ class GroupUnderLoad {
     readonly pauses: Pauses;
     readonly mayRepeatFrom: Map<number, number>;
   }> {
-    const script = fileURLToPath(new URL("crashing-member.ts", import.meta.url));
+    const script = join(import.meta.dirname, "crashing-member.ts");
     const address = this.#cluster.addresses[0] ?? "";
-    const flags = ["--import", "tsx", "-C", "@stratalog/source", script];
+    const flags = ["-C", "@stratalog/source", script];
     const child = spawn(
       process.execPath,
       [...flags, address, GROUP, TOPIC, `${SESSION_TIMEOUT_MS}`],

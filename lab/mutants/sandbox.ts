@@ -62,7 +62,8 @@ export class Sandbox {
   run(command: readonly string[], timeoutMs: number): Promise<"passed" | "failed" | "hung"> {
     return new Promise((resolve, reject) => {
       const [file = "", ...args] = command;
-      const child = spawn(join(this.#folder, "node_modules", ".bin", file), args, {
+      const tool = join(this.#folder, "node_modules", ".bin", file);
+      const child = spawn(file === "node" ? process.execPath : tool, args, {
         cwd: this.#folder,
         stdio: "ignore",
         detached: true,

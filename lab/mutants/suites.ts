@@ -25,7 +25,7 @@ import { PLANTED_TOGETHER } from "./planted/together.ts";
 import { PLANTED_IN_TRANSACTIONS, type TransactionMutant } from "./planted/transactions.ts";
 
 const TEST_FILES = testFiles();
-const COMPACTION_CHECK = ["tsx", "-C", "@stratalog/source", "lab/mutants/compaction-check.ts"];
+const COMPACTION_CHECK = ["node", "-C", "@stratalog/source", "lab/mutants/compaction-check.ts"];
 
 /** A run of one package's tests in one thread, which starts in half the time. */
 function check(...folders: readonly string[]): readonly string[] {
@@ -45,7 +45,7 @@ function check(...folders: readonly string[]): readonly string[] {
 
 /** The first seeds of a simulation of whole brokers. */
 function seeds(preset: string, count: number): readonly string[] {
-  return ["tsx", "-C", "@stratalog/source", "lab/mutants/preset-check.ts", preset, String(count)];
+  return ["node", "-C", "@stratalog/source", "lab/mutants/preset-check.ts", preset, String(count)];
 }
 
 function packages(...names: readonly string[]): readonly string[] {
@@ -147,7 +147,7 @@ export const SUITES: readonly MutantSuite[] = [
     name: "archive",
     planted: PLANTED_IN_ARCHIVE,
     dependsOn: [...packages("partition", "object-store", "archive", "simulator"), "lab/mutants"],
-    checks: [["tsx", "-C", "@stratalog/source", "lab/mutants/archive-check.ts"]],
+    checks: [["node", "-C", "@stratalog/source", "lab/mutants/archive-check.ts"]],
   },
   {
     name: "transactions",
@@ -225,7 +225,7 @@ export const SUITES: readonly MutantSuite[] = [
       "lab/mutants",
     ],
     checks: [
-      ["tsx", "-C", "@stratalog/source", "lab/rolled-back-disks/main.ts", "--seeds=60", "--fresh"],
+      ["node", "-C", "@stratalog/source", "lab/rolled-back-disks/main.ts", "--seeds=60", "--fresh"],
     ],
   },
   {

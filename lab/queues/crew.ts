@@ -79,7 +79,7 @@ export class Crew implements AsyncDisposable {
     const plan: WorkerPlan = { ...this.#plan, name, brokers, certainMs, journalPath };
     const log = openSync(logPath, "w");
     // The SDK as it is built, like in a user's program.
-    const args = ["--import", "tsx", PROGRAM, JSON.stringify(plan)];
+    const args = [PROGRAM, JSON.stringify(plan)];
     const child = spawn(process.execPath, args, { stdio: ["ignore", log, log, "ipc"] });
     closeSync(log);
     const ended = once(child, "exit");

@@ -45,7 +45,7 @@ export class Writers<Event> {
     const shared = { seed: this.#seed, startMs: this.#startMs, writerCount: WRITERS_PER_PROCESS };
     const plan: WritersPlan = { ...shared, name, work: this.#work, brokers, journalPath };
     // The SDK as it is built, like in a user's program.
-    const child = fork(PROGRAM, [JSON.stringify(plan)], { execArgv: ["--import", "tsx"] });
+    const child = fork(PROGRAM, [JSON.stringify(plan)], { execArgv: [] });
     const ended = once(child, "exit");
     this.#running.push({ child, ended });
     await Promise.race([once(child, "message"), ended]);

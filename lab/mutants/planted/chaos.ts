@@ -1,6 +1,6 @@
 import type { Mutant } from "../mutant.ts";
 
-const CHAOS = "tsx -C @stratalog/source lab/chaos/main.ts --source --from 1 --patience 45".split(
+const CHAOS = "node -C @stratalog/source lab/chaos/main.ts --source --from 1 --patience 45".split(
   " ",
 );
 

@@ -1,6 +1,6 @@
 /**
  * A counter on three replicas in one process: the leader stops, and nothing that was counted is
- * lost. `npx tsx -C @stratalog/source packages/raft-ts/examples/counter.ts`
+ * lost. `node -C @stratalog/source packages/raft-ts/examples/counter.ts`
  */
 import { pathToFileURL } from "node:url";
 import { MemoryStorage, type Message, RaftNode } from "raft-ts";

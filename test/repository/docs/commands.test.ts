@@ -42,11 +42,10 @@ function problemOf({ page, command, where }: ToldCommand): string | undefined {
   const words = command.replace(/^(?:[A-Z_]+=\S+ )+/, "").split(" ");
   const [program = "", ...rest] = words;
   if (program === "npm") return problemOfScript(rest);
-  if (program === "node") return missing(rest[0]);
+  if (program === "node") return missing(rest[rest[0] === "-C" ? 2 : 0]);
   if (program === "strata") return undefined;
   if (program !== "npx") return "an unknown program";
   if (rest[0] === "vitest") return missing(rest[2]);
-  if (rest[0] === "tsx") return missing(rest.find((word) => word.endsWith(".ts")));
   return rest[0] === "stratalog" ? undefined : "an unknown program";
 }
 

@@ -106,10 +106,9 @@ async function makeProject(name: string): Promise<string> {
 /** Runs tsc with the options that the installation page asks for, and expects no complaint. */
 async function compile(project: string, args: readonly string[]): Promise<void> {
   const tsc = join(repositoryRoot, "scripts/node_modules/typescript/bin/tsc");
-  const flags = ["--strict", "--target", "es2022", "--module", "nodenext", "--skipLibCheck"];
-  const compiling = run(process.execPath, [tsc, ...flags, "--lib", "esnext,dom", ...args], {
-    cwd: project,
-  });
+  const flags = ["--strict", "--module", "nodenext", "--skipLibCheck"];
+  const asked = ["--lib", "esnext,dom", "--rewriteRelativeImportExtensions"];
+  const compiling = run(process.execPath, [tsc, ...flags, ...asked, ...args], { cwd: project });
   await compiling.catch((error: { stdout?: string }) => expect(error.stdout).toBe(""));
 }
 

@@ -11,7 +11,7 @@ export const TUTORIAL = "docs/getting-started/tutorial.md";
 /** The first blocks build and install the packages. */
 const INSTALLING_BLOCKS = 2;
 /** The programs that the reader stops with Ctrl-C once they have printed their lines. */
-const UNTIL_CTRL_C = /^npx tsx (?:billing|send-receipts)\.ts$/m;
+const UNTIL_CTRL_C = /^node (?:billing|send-receipts)\.ts$/m;
 
 /** Runs commands in a process group of their own, as a terminal does. */
 function inTerminal(commands: string, cwd: string): RunningProgram {
@@ -33,9 +33,7 @@ function linesOf(text: string): readonly string[] {
 
 async function runStep(commands: string, shown: string, project: string): Promise<void> {
   if (UNTIL_CTRL_C.test(commands)) {
-    // The command tsx kills a program that does not confirm a signal within 60 ms, so on a busy
-    // machine the consumer would stay in its group.
-    const program = inTerminal(commands.replace("npx tsx", "node --import tsx"), project);
+    const program = inTerminal(commands, project);
     try {
       await expect.poll(() => linesOf(program.stdout)).toEqual(linesOf(shown));
     } finally {

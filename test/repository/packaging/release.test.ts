@@ -6,7 +6,6 @@ import { afterAll, describe, expect, it } from "vitest";
 import { packArchives } from "../../../scripts/packaging/pack-archives.mjs";
 import { publishedPage } from "../../../scripts/packaging/published-form.mjs";
 import { withVersion } from "../../../scripts/packaging/version-places.mjs";
-import { toolPath } from "../../../scripts/tools.mjs";
 import { readSourceTree } from "../../kit/repository/source-tree.ts";
 import { repositoryRoot } from "../../kit/skips.ts";
 
@@ -15,8 +14,7 @@ afterAll(() => rmSync(scratch, { recursive: true }));
 
 const node = (...args: string[]) =>
   spawnSync(process.execPath, args, { cwd: repositoryRoot, encoding: "utf8" });
-const check = (archives: string[]) =>
-  node(toolPath("tsx/dist/cli.mjs"), "scripts/packaging/check-archives.ts", ...archives);
+const check = (archives: string[]) => node("scripts/packaging/check-archives.ts", ...archives);
 
 describe("the version", () => {
   const { version } = JSON.parse(readFileSync(join(repositoryRoot, "package.json"), "utf8"));

@@ -32,9 +32,8 @@ it("every tool begins with a comment that shows how to run it", () => {
 });
 
 function runTool(...args: readonly string[]): ReturnType<typeof spawnSync> {
-  const tsx = join(repositoryRoot, "node_modules/tsx/dist/cli.mjs");
   const tool = join(repositoryRoot, "test/kit/repository/sample-tool.ts");
-  const flags = [tsx, "-C", "@stratalog/source", tool, ...args];
+  const flags = ["-C", "@stratalog/source", tool, ...args];
   return spawnSync(process.execPath, flags, { encoding: "utf8" });
 }
 

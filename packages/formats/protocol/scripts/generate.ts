@@ -1,6 +1,6 @@
 /**
  * Writes src/gen from proto/stratalog/v1: types for the compiler, and the declarations for the
- * runtime, so that the built package needs no .proto file. Run with `npx tsx scripts/generate.ts`;
+ * runtime, so that the built package needs no .proto file. Run with `node scripts/generate.ts`;
  * a test checks the output.
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -60,6 +60,6 @@ function renderDeclarations(names: readonly string[]): string {
   ].join("\n");
 }
 
-if (import.meta.filename === process.argv[1]) {
+if (import.meta.main) {
   for (const [name, text] of generate()) writeFileSync(join(OUTPUT_DIRECTORY, name), text);
 }
