@@ -27,7 +27,6 @@ jobs:
       matrix:
         include:
           - part: quick
-          - part: node-20
           - { part: system, shard: 1/3 }
           - { part: system, shard: 2/3 }
           - { part: system, shard: 3/3 }
@@ -41,9 +40,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          # .ci/run installs the oldest supported version itself.
           node-version-file: .node-version
-      - name: Install micromamba, which installs Node 20, PostgreSQL and the S3 server
+      - name: Install micromamba, which installs PostgreSQL and the S3 server
         uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           init-shell: none
@@ -51,7 +49,7 @@ jobs:
         # Shorter than the job's limit, so that the log of a run that hangs is uploaded too.
         timeout-minutes: 50
         env:
-          STRATALOG_REQUIRE: browser,s3,postgres,node-20,release
+          STRATALOG_REQUIRE: browser,s3,postgres,release
           PART: ${{ matrix.part }}
           SHARD: ${{ matrix.shard }}
         run: .ci/run "$PART" ${SHARD:+"--shard=$SHARD"} 2>&1 | tee "$RUNNER_TEMP/ci.log"

@@ -1,4 +1,4 @@
-# The opt-in stages of `npm run test:all` and an hour of `chaos`, side by side.
+# The opt-in stages of `npm run test:all`, the newest Node and an hour of `chaos`, side by side.
 name: Nightly
 
 on:
@@ -91,6 +91,26 @@ jobs:
           name: ${{ matrix.stage }}-log-${{ github.run_attempt }}
           path: test-results/test-all
           retention-days: 14
+
+  # Even a minor release of Node can change an option or a private interface that brokers use.
+  newest-node:
+    name: Node ${{ matrix.node }}
+    strategy:
+      fail-fast: false
+      matrix:
+        node: ["26", latest]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: ${{ matrix.node }}
+          check-latest: true
+      - name: Run the smoke test and the fast unit tests
+        run: npm test -- --no-static
 
   chaos:
     runs-on: ubuntu-24.04

@@ -16,8 +16,6 @@ export const NEEDS = /** @type {const} */ ([
   "karapace",
   "kubernetes",
   "minio",
-  // Only .ci/run reads this one.
-  "node-20",
   "openssl",
   "postgres",
   "promtool",

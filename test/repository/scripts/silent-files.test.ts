@@ -74,7 +74,7 @@ it("watches a shared process for its present file only, from that file's last st
 
 it.each([
   [undefined, 10],
-  ["browser,s3,postgres,node-20,release", 10],
+  ["browser,s3,postgres,release", 10],
   ["docker,compose-plugin", 40],
 ])("with STRATALOG_REQUIRE=%s, a file may be silent for %i minutes", (needs, minutes) => {
   expect(silenceLimitMs({ STRATALOG_REQUIRE: needs })).toBe(minutes * MINUTE_MS);

@@ -41,17 +41,15 @@ function run(program: string, args: readonly string[], options: object = {}) {
   return { status: result.status, output: result.stdout + result.stderr };
 }
 
-it("CI requires the browser, the S3 server, Node 20 and the releases", () => {
+it("CI requires the browser, the S3 server and the releases", () => {
   const required = stepWith("ci.yml", ".ci/run").env?.["STRATALOG_REQUIRE"];
   expect(unknownNeedError(required)).toBeUndefined();
-  expect(requiredNeeds(required)).toEqual(
-    expect.arrayContaining(["browser", "s3", "node-20", "release"]),
-  );
+  expect(requiredNeeds(required)).toEqual(expect.arrayContaining(["browser", "s3", "release"]));
 });
 
 it("CI runs each part of .ci/run, and each shard of the system tier", () => {
-  const [quick, oldest, ...shards] = jobsOf("ci.yml").test.strategy.matrix.include;
-  expect([quick, oldest]).toEqual([{ part: "quick" }, { part: "node-20" }]);
+  const [quick, ...shards] = jobsOf("ci.yml").test.strategy.matrix.include;
+  expect(quick).toEqual({ part: "quick" });
   expect(shards).toEqual([1, 2, 3].map((index) => ({ part: "system", shard: `${index}/3` })));
 });
 
