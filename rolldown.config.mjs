@@ -56,6 +56,12 @@ const THREADS = {
   "store-thread": "../../broker/dist/node/store-thread",
 };
 
+/**
+ * The bundles have no `using`. With it, an older Node would report a syntax error instead of the version that it needs, and
+ * some browsers could not load the HTTP client.
+ */
+const SYNTAX = "es2024";
+
 /** `entries` are modules of the package's `dist`, by the names that they get in `lib`. */
 function bundle({ name, entries, format, below = "", plugins = [] }) {
   const folder = `${import.meta.dirname}/packages/${name}`;
@@ -80,7 +86,12 @@ function bundle({ name, entries, format, below = "", plugins = [] }) {
     chunkFileNames: `[name].${ending}`,
   });
   return [
-    { ...from("js"), output: { ...to(code), format, comments: false, cleanDir: true }, plugins },
+    {
+      ...from("js"),
+      transform: { target: SYNTAX },
+      output: { ...to(code), format, comments: false, cleanDir: true },
+      plugins,
+    },
     {
       ...from("d.ts"),
       output: to(types),

@@ -7,8 +7,9 @@ import process from "node:process";
 import { root } from "./tools.mjs";
 
 const STEP_MS_MAX = 10 * 60_000;
-const NODE_MAJORS = ["22", "24"];
-const FROM_NPM = { bun: "1.5.0", deno: "2.9.10", jest: "30.5.2", pnpm: "12.32.0" };
+/** The packages must refuse these with a clear message. */
+const NODE_MAJORS = ["20", "22", "24"];
+const FROM_NPM = { bun: "1.5.0", deno: "2.9.11", jest: "30.5.2", pnpm: "12.32.0" };
 const folder = join(root, "test-results", "runtimes");
 
 function run(program, ...args) {

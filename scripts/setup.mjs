@@ -1,5 +1,6 @@
 // Makes a fresh clone ready: dependencies exactly as locked, then the build. A second run finds the stamp and does
-// nothing, unless `--build` asks for the build.
+// nothing, unless `--build` asks for the build. An older Node must get as far as `checkNode`, so this file and its
+// imports use no new syntax.
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
@@ -22,7 +23,7 @@ const modules = join(root, "node_modules");
 const STAMP = ".stratalog-setup.json";
 const stampPath = join(modules, STAMP);
 const PNPM = "pnpm@12.32.0";
-const NODE_MIN = [20, 19];
+const NODE_MAJOR_MIN = 26;
 /** All packages, then what users install. */
 const BUILD = [
   ["typescript/bin/tsc", "-b"],
@@ -37,9 +38,8 @@ const POLL_MS = 250;
 const say = (message) => process.stderr.write(`setup: ${message}\n`);
 
 function checkNode() {
-  const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-  if (major > NODE_MIN[0] || (major === NODE_MIN[0] && minor >= NODE_MIN[1])) return;
-  fail(`Stratalog needs Node ${NODE_MIN.join(".")} or newer; this is ${process.version}.`);
+  if (Number.parseInt(process.versions.node, 10) >= NODE_MAJOR_MIN) return;
+  fail(`Stratalog needs Node ${NODE_MAJOR_MIN} or newer; this is ${process.version}`);
 }
 
 function fail(message, output = "") {

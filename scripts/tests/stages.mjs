@@ -55,7 +55,7 @@ export function allStages() {
     optIn("long", "slow", "long installations and waits", long),
     optIn("grpc", "grpc-tools", "grpcurl, and generated gRPC stubs in Python and Go"),
     optIn("openapi", "schemathesis", "a fuzzer that is driven by the HTTP API's OpenAPI document"),
-    optIn("runtimes", "runtimes", "the archives on Node 22 and 24, Bun, Deno, Jest and pnpm"),
+    optIn("runtimes", "runtimes", "the archives on Bun, Deno, Jest, pnpm and older Nodes"),
     optIn("kafka-clients", "kafka-clients", "Kafka's clients in other languages", clients),
     optIn("kafka-tools", "kafka-clients", "Apache Kafka's tools and share consumers", tools),
     optIn("kafka-import", "kafka-clients", "an import from Apache Kafka", imports),

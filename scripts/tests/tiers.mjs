@@ -36,6 +36,7 @@ const QUICK = [
   "packages/",
   "bench/",
   "test/smoke/",
+  "test/repository/packaging/older-node.test.ts",
   "test/operations/metrics/metrics.test.ts",
   "test/features/archive/tiered-option.test.ts",
   "test/features/produce/class-records.test.ts",

@@ -7,13 +7,14 @@ const path = require("node:path");
 const process = require("node:process");
 const { pathToFileURL } = require("node:url");
 
-require("./tune-process.js");
-
-const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-if (major < 20 || (major === 20 && minor < 19)) {
-  process.stderr.write(`strata needs Node 20.19 or newer; this is ${process.version}\n`);
+// An older Node would print errors about the flags of tune-process.js.
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  process.stderr.write(`strata needs Node 26 or newer; this is ${process.version}\n`);
   process.exit(1);
 }
+
+require("./tune-process.js");
+
 const program = path.join(__dirname, "../lib/strata/main.js");
 if (!existsSync(program)) {
   process.stderr.write("strata is not built yet; run `npm run setup` in the repository first\n");

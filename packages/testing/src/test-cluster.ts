@@ -3,7 +3,14 @@ import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { CodedError, type Logger, machineTime, silentLogger, type Time } from "@stratalog/base";
+import {
+  CodedError,
+  checkNodeVersion,
+  type Logger,
+  machineTime,
+  silentLogger,
+  type Time,
+} from "@stratalog/base";
 import {
   type Broker,
   type BrokerConfig,
@@ -299,6 +306,7 @@ async function stop({ broker, run }: RunningBroker): Promise<void> {
  * ```
  */
 export async function startTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  checkNodeVersion();
   checkClusterOptions(options);
   for (let attempt = 1; ; attempt++) {
     try {

@@ -70,7 +70,8 @@ export function consoleBuilds([dir, ...others]) {
     resolve: { conditionNames: ["@stratalog/source", "browser", "import", "default"] },
     treeshake: { moduleSideEffects: (id) => id.includes("preact") },
     tsconfig: false,
-    transform: { jsx: { runtime: "automatic", importSource: "preact" } },
+    // Some browsers cannot parse `using`.
+    transform: { target: "es2024", jsx: { runtime: "automatic", importSource: "preact" } },
     plugins: [browserOnly, ...plugins],
     output: { dir, minify: true, paths: { [SCRAM]: "./scram-client.js" } },
   });

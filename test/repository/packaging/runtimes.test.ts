@@ -1,6 +1,6 @@
 // The archives, installed outside the clone, work with the runtimes and tools that the installation
 // page names.
-import { execFile } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -11,6 +11,7 @@ import { packArchives } from "../../../scripts/packaging/pack-archives.mjs";
 import { COMPRESSED_REPLAY } from "../../kit/repository/compressed-replay.ts";
 import { codeOf } from "../../kit/repository/told-commands.ts";
 import { canRun, isRequired, repositoryRoot } from "../../kit/skips.ts";
+import { expectRefusals } from "./older-node.ts";
 
 const PAGE = "docs/getting-started/installation.md";
 const PROGRAMS = join(repositoryRoot, "test-results/runtimes/programs.json");
@@ -128,9 +129,9 @@ describe.skipIf(!hasRuntimes)("the installed archives", () => {
   let home: string;
   let programs: Record<string, string>;
 
-  /** Runs a program in a project, with Node 24 as the `node` of the tools. */
+  /** Runs a program in a project, with this Node as the `node` of the tools. */
   function run(project: string, program: string, ...args: string[]) {
-    const folders = [programs.node24, programs.pnpm].map((path) => dirname(path));
+    const folders = [programs.node, programs.pnpm].map((path) => dirname(path));
     const PATH = [...folders, process.env.PATH].join(delimiter);
     return promisify(execFile)(programs[program] ?? program, args, {
       cwd: join(home, project),
@@ -156,14 +157,20 @@ describe.skipIf(!hasRuntimes)("the installed archives", () => {
 
   beforeAll(async () => {
     home = await mkdtemp(join(tmpdir(), "stratalog-runtimes-"));
-    programs = JSON.parse(await readFile(PROGRAMS, "utf8"));
+    programs = { ...JSON.parse(await readFile(PROGRAMS, "utf8")), node: process.execPath };
     packArchives(join(home, "stratalog/archives"));
     await install("npm");
   });
   afterAll(() => rm(home, { recursive: true }));
 
+  it.each(["node20", "node22", "node24"])("name the Node that they need on %s", (name) => {
+    const options = { cwd: join(home, "npm"), encoding: "utf8", timeout: COMMAND_MS_MAX } as const;
+    const node = (...args: string[]) => spawnSync(programs[name], args, options);
+    expectRefusals(node, node("--version").stdout.trim(), join(repositoryRoot, "scripts"));
+  });
+
   describe.each(["memory", "directory"])("with storage %s", (storage) => {
-    it.each(["node22", "node24", "bun"])("survive a failover on %s", async (runtime) => {
+    it.each(["node", "bun"])("survive a failover on %s", async (runtime) => {
       const { stdout } = await run("npm", runtime, "main.mjs", storage, "3");
       expect(JSON.parse(stdout)).toEqual(EXPECTED);
     });
@@ -180,7 +187,7 @@ describe.skipIf(!hasRuntimes)("the installed archives", () => {
     });
   });
 
-  it.each([["node24"], ["bun"], ["deno", "run", "--allow-all"]])(
+  it.each([["node"], ["bun"], ["deno", "run", "--allow-all"]])(
     "decode malformed text as the standard says on %s",
     async (...command) => {
       const { stdout } = await run("npm", ...command, "texts.mjs");
@@ -188,7 +195,7 @@ describe.skipIf(!hasRuntimes)("the installed archives", () => {
     },
   );
 
-  it.each([["node22"], ["node24"], ["bun"], ["deno", "run", "--allow-all"]])(
+  it.each([["node"], ["bun"], ["deno", "run", "--allow-all"]])(
     "replay compressed history on %s",
     async (...command) => {
       const { stdout } = await run("npm", ...command, "history.mjs");
@@ -201,7 +208,7 @@ describe.skipIf(!hasRuntimes)("the installed archives", () => {
     expect(JSON.parse(stdout)).toMatchObject({ success: true, numPassedTests: 1 });
   });
 
-  it.each([["node24"], ["bun"], ["deno", "run", "--allow-all"]])(
+  it.each([["node"], ["bun"], ["deno", "run", "--allow-all"]])(
     "send a write without an id only once on %s",
     async (...command) => {
       const { stdout } = await run("npm", ...command, "lost-answers.mjs");
@@ -214,7 +221,7 @@ describe.skipIf(!hasRuntimes)("the installed archives", () => {
     await install("pnpm", { "pnpm-workspace.yaml": codeOf(PAGE, "yaml")[0] });
     await rm(join(home, "pnpm/node_modules"), { recursive: true });
     await run("pnpm", "pnpm", "install", "--frozen-lockfile");
-    const { stdout } = await run("pnpm", "node24", "main.mjs", "directory", "1");
+    const { stdout } = await run("pnpm", "node", "main.mjs", "directory", "1");
     expect(JSON.parse(stdout)).toEqual(EXPECTED);
     const version = await run("pnpm", "pnpm", "exec", "strata", "--version");
     expect(version.stdout).toMatch(/^\d+\.\d+\.\d+/m);

@@ -17,7 +17,7 @@ it("refuses Cloudflare Workers at once, and names the HTTP API", () => {
   );
 });
 
-it.each([undefined, "Node.js/24", "Bun/1.5.0", "Deno/2.9.6"])("accepts %s", async (userAgent) => {
+it.each([undefined, "Node.js/26", "Bun/1.5.0", "Deno/2.9.6"])("accepts %s", async (userAgent) => {
   vi.stubGlobal("navigator", userAgent && { userAgent });
   await expect(connect({ brokers }).close()).resolves.toBeUndefined();
 });

@@ -1,11 +1,17 @@
-import { CodedError, SUBCODE } from "@stratalog/base";
+import { CodedError, checkNodeVersion, SUBCODE } from "@stratalog/base";
+
+/** Throws INVALID_CONFIG in a runtime in which the SDK cannot work. */
+export function checkRuntime(): void {
+  refuseWorkers();
+  checkNodeVersion();
+}
 
 /**
- * Throws in Cloudflare's workerd, where every call would fail as if the brokers were down. The
- * runtime is recognised by its name, because it has stubs in place of the missing functions, and
- * allows generated code while a Worker starts.
+ * In Cloudflare's workerd, every call would fail as if the brokers were down. The runtime is
+ * recognised by its name, because it has stubs in place of the missing functions, and allows
+ * generated code while a Worker starts.
  */
-export function checkRuntime(): void {
+function refuseWorkers(): void {
   const { navigator } = globalThis as { navigator?: { userAgent?: unknown } };
   if (navigator?.userAgent !== "Cloudflare-Workers") return;
   throw new CodedError(

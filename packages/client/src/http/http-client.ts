@@ -1,4 +1,4 @@
-import { present } from "@stratalog/base";
+import { CodedError, present, SUBCODE } from "@stratalog/base";
 import { aText, checkedLater, flag } from "../core/options/option-kind.ts";
 import { takeOptions } from "../core/options/option-check.ts";
 import { fieldsToWrite } from "../core/read-record.ts";
@@ -31,6 +31,7 @@ const RECORD_FIELDS = callRules("send", { topic: TOPIC, ...RECORD_RULES });
  * `@stratalog/client/fetch`. It makes no request until you call it.
  */
 export function connect(options: HttpConnectOptions): HttpClient {
+  checkBuiltIns();
   const gateway = new GatewayConnection(options);
   return {
     producer(unwanted?: object) {
@@ -41,6 +42,16 @@ export function connect(options: HttpConnectOptions): HttpClient {
     stream: (stream) => httpStream(gateway, stream),
     queue: (queue) => httpQueue(gateway, queue),
   };
+}
+
+/** This client also runs outside Node, so it looks for a built-in instead of a version. */
+function checkBuiltIns(): void {
+  if ("fromBase64" in Uint8Array) return;
+  throw new CodedError(
+    "INVALID_CONFIG",
+    "Stratalog needs Node 26 or newer, or another runtime that has Uint8Array.fromBase64",
+    { details: { subcode: SUBCODE.unsupportedRuntime } },
+  );
 }
 
 function httpProducer(gateway: GatewayConnection): HttpProducer {

@@ -52,6 +52,7 @@ export {
 export { isLoopback, isLoopbackUrl } from "./loopback.ts";
 export { makeRoom } from "./make-room.ts";
 export { mapConcurrently } from "./map-concurrently.ts";
+export { checkNodeVersion } from "./node/check-node-version.ts";
 export { machineClock } from "./node/machine-clock.ts";
 export { machineRandom } from "./node/machine-random.ts";
 export { machineTime } from "./node/machine-time.ts";
