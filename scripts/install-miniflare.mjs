@@ -7,8 +7,7 @@ import process from "node:process";
 import { root } from "./tools.mjs";
 
 const INSTALL_MS_MAX = 10 * 60_000;
-/** Later versions need Node 22. */
-const VERSION = "4.20260426.0";
+const VERSION = "5.20261225.2";
 const folder = join(root, "node_modules", ".cache", "miniflare");
 
 mkdirSync(folder, { recursive: true });

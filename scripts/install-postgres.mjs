@@ -4,7 +4,7 @@ import process from "node:process";
 import { condaPackage } from "./install-from-conda.mjs";
 import { findPostgres, POSTGRES_OWNER } from "./tests/postgres-programs.mjs";
 
-if (!findPostgres()) condaPackage({ name: "PostgreSQL", program: "initdb", spec: "postgresql=17" });
+if (!findPostgres()) condaPackage({ name: "PostgreSQL", program: "initdb", spec: "postgresql=18" });
 // The server's user cannot reach programs in root's home, so root may need Debian's package.
 if (!findPostgres() && POSTGRES_OWNER !== undefined) {
   process.stderr.write("Installing PostgreSQL with apt-get.\n");

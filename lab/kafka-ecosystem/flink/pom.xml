@@ -10,22 +10,22 @@
   </parent>
   <artifactId>flink</artifactId>
   <packaging>pom</packaging>
-  <!-- Flink stays at 2.2, the newest release for which the connector is built. -->
+  <!-- Flink stays at 2.3, the newest release for which the connector is built. -->
   <dependencies>
     <dependency>
       <groupId>org.apache.flink</groupId>
       <artifactId>flink-clients</artifactId>
-      <version>2.2.1</version>
+      <version>2.3.1</version>
     </dependency>
     <dependency>
       <groupId>org.apache.flink</groupId>
       <artifactId>flink-connector-base</artifactId>
-      <version>2.2.1</version>
+      <version>2.3.1</version>
     </dependency>
     <dependency>
       <groupId>org.apache.flink</groupId>
       <artifactId>flink-connector-kafka</artifactId>
-      <version>5.0.0-2.2</version>
+      <version>5.1.0-2.3</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
