@@ -11,7 +11,7 @@
  *   --minutes 9        no run begins that would end later; the first of each table always does
  *   --warm-seconds 180 the limit of a side's warm-up, which ends once its CPU time is steady
  */
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
@@ -102,8 +102,7 @@ async function startStratalog(): Promise<System> {
 
 async function startKafkaStreams(): Promise<System> {
   const jars = await comparedKafkaJars();
-  const directory = await mkdtemp(join(tmpdir(), "kafka-streams-"));
-  running.use({ [Symbol.asyncDispose]: () => rm(directory, { recursive: true }) });
+  const directory = running.use(await mkdtempDisposable(join(tmpdir(), "kafka-streams-"))).path;
   const { bootstrap, brokers } = running.use(await startKafka(jars, 1));
   const name = "Kafka Streams";
   const target = { name, bootstrap, meter: new CpuMeter(brokers), topicSettings: {} };

@@ -14,7 +14,7 @@
  * The exit code is 1 when a claim does not hold; the logs are then in test-results/archive.
  */
 import { execFile } from "node:child_process";
-import { cp, mkdtemp, rm } from "node:fs/promises";
+import { cp, mkdtempDisposable, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -212,9 +212,5 @@ async function main(directory: string): Promise<void> {
 
 const obstacle = whyNoSmallDisk();
 must(obstacle === undefined, `no small disk can be made: ${obstacle}`);
-const directory = await mkdtemp(join(tmpdir(), "stratalog-archive-"));
-try {
-  await main(directory);
-} finally {
-  await rm(directory, { recursive: true, force: true });
-}
+await using directory = await mkdtempDisposable(join(tmpdir(), "stratalog-archive-"));
+await main(directory.path);

@@ -12,7 +12,7 @@
  * What is done at the same sources stands in test-results/bit-flips.jsonl, and a run that was
  * stopped goes on after it. Exit code 1 when anything was wrong.
  */
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { packageFolder } from "../../scripts/packages.mjs";
@@ -108,36 +108,32 @@ async function main(): Promise<void> {
   const commit = sourcesState([...SOURCES, "lab/bit-flips"]);
   const ledger = new RunLedger<Entry>(join(repositoryRoot, "test-results", "bit-flips.jsonl"));
   const known = ledger.read().filter((entry) => entry.commit === commit && entry.stride === stride);
-  const scratch = mkdtempSync(join(SCRATCH, "stratalog-flips-"));
+  using scratch = mkdtempDisposableSync(join(SCRATCH, "stratalog-flips-"));
   const entries: Entry[] = [];
   const kinds = KINDS.filter((kind) => only === undefined || only === kind);
   const endings = ENDINGS.filter((each) => ending === undefined || ending === each);
-  try {
-    for (const kind of kinds) {
-      for (const ending of endings) {
-        const files = await (kind === "index"
-          ? flippableRuns(ending)
-          : flippableFiles(kind, ending, scratch));
-        const bytes = [...files.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-        console.log(`${kind} ${ending}: ${files.size} files, ${bytes} bytes at ${commit}`);
-        if (bytes > DIRECTORY_BYTES_MAX) throw new Error(`the directory has ${bytes} bytes`);
-        for (const [file, { sizeBytes, flip }] of files) {
-          const isThis = (entry: Entry): boolean =>
-            entry.kind === kind && entry.ending === ending && entry.file === file;
-          let entry = known.find(isThis);
-          if (entry === undefined) {
-            const startMs = performance.now();
-            const counts = await flipFile(flip, sizeBytes, stride);
-            const seconds = Math.round((performance.now() - startMs) / 100) / 10;
-            entry = { commit, kind, ending, file, stride, seconds, ...counts };
-            ledger.append(entry);
-          }
-          entries.push(entry);
+  for (const kind of kinds) {
+    for (const ending of endings) {
+      const files = await (kind === "index"
+        ? flippableRuns(ending)
+        : flippableFiles(kind, ending, scratch.path));
+      const bytes = [...files.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+      console.log(`${kind} ${ending}: ${files.size} files, ${bytes} bytes at ${commit}`);
+      if (bytes > DIRECTORY_BYTES_MAX) throw new Error(`the directory has ${bytes} bytes`);
+      for (const [file, { sizeBytes, flip }] of files) {
+        const isThis = (entry: Entry): boolean =>
+          entry.kind === kind && entry.ending === ending && entry.file === file;
+        let entry = known.find(isThis);
+        if (entry === undefined) {
+          const startMs = performance.now();
+          const counts = await flipFile(flip, sizeBytes, stride);
+          const seconds = Math.round((performance.now() - startMs) / 100) / 10;
+          entry = { commit, kind, ending, file, stride, seconds, ...counts };
+          ledger.append(entry);
         }
+        entries.push(entry);
       }
     }
-  } finally {
-    rmSync(scratch, { recursive: true, force: true });
   }
   process.exitCode = conclude(entries) ? 0 : 1;
 }

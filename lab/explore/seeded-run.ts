@@ -66,5 +66,5 @@ export async function runSeeded(run: SeededRun): Promise<SeededOutcome> {
 
 /** Vitest prints " > " between a suite and its test, but matches names that have a space there. */
 function patternOf(testName: string): string {
-  return testName.replaceAll(/[\\^$.*+?()[\]{}|]/g, "\\$&").replaceAll(" > ", " (?:> )?");
+  return testName.split(" > ").map(RegExp.escape).join(" (?:> )?");
 }

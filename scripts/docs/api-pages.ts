@@ -1,6 +1,6 @@
 // docs/reference/api: typedoc's Markdown for the public packages, with one page for each subject.
 import { readFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import {
@@ -75,24 +75,21 @@ const OPTIONS: TypeDocOptions & PluginOptions = {
 /** The texts of the pages by their file names. */
 export async function apiPages(root: string): Promise<Record<string, string>> {
   const packages = join(root, "packages");
-  const out = await mkdtemp(join(tmpdir(), "stratalog-api-"));
-  try {
-    const entryPoints = ENTRY_POINTS.map((path) => join(packages, path));
-    const app = await Application.bootstrapWithPlugins({ ...OPTIONS, entryPoints, out });
-    // The high priority runs it before typedoc resolves links and groups the declarations.
-    app.converter.on(
-      Converter.EVENT_RESOLVE_BEGIN,
-      ({ project }) => sortBySubject(project, packages),
-      1000,
-    );
-    const project = await app.convert();
-    if (project === undefined) throw new Error("typedoc could not read the SDK");
-    linkComments(project);
-    await app.generateOutputs(project);
-    return finishPages(({ name }) => readFileSync(join(out, `${name}.md`), "utf8"));
-  } finally {
-    await rm(out, { recursive: true, force: true });
-  }
+  await using scratch = await mkdtempDisposable(join(tmpdir(), "stratalog-api-"));
+  const out = scratch.path;
+  const entryPoints = ENTRY_POINTS.map((path) => join(packages, path));
+  const app = await Application.bootstrapWithPlugins({ ...OPTIONS, entryPoints, out });
+  // The high priority runs it before typedoc resolves links and groups the declarations.
+  app.converter.on(
+    Converter.EVENT_RESOLVE_BEGIN,
+    ({ project }) => sortBySubject(project, packages),
+    1000,
+  );
+  const project = await app.convert();
+  if (project === undefined) throw new Error("typedoc could not read the SDK");
+  linkComments(project);
+  await app.generateOutputs(project);
+  return finishPages(({ name }) => readFileSync(join(out, `${name}.md`), "utf8"));
 }
 
 /** Replaces the modules of the entry points by one module for each subject. */

@@ -1,7 +1,7 @@
 // Checks the archives that its arguments name, prints a line for each check, and exits with 1 if
 // one fails.
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempDisposableSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import process from "node:process";
@@ -31,17 +31,13 @@ function typeProblems(archive: string): readonly string[] {
 }
 
 function linkProblems(archive: string): readonly string[] {
-  const folder = mkdtempSync(join(tmpdir(), "stratalog-archive-"));
-  try {
-    execFileSync("tar", ["-xzf", "-"], { cwd: folder, input: readFileSync(archive) });
-    const isPacked = (path: string): boolean =>
-      path.startsWith("package/") && existsSync(join(folder, path));
-    return checkLinks(readSourceTree(folder), isPacked).map(
-      ({ path, problem }) => `${path}: ${problem}`,
-    );
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  using folder = mkdtempDisposableSync(join(tmpdir(), "stratalog-archive-"));
+  execFileSync("tar", ["-xzf", "-"], { cwd: folder.path, input: readFileSync(archive) });
+  const isPacked = (path: string): boolean =>
+    path.startsWith("package/") && existsSync(join(folder.path, path));
+  return checkLinks(readSourceTree(folder.path), isPacked).map(
+    ({ path, problem }) => `${path}: ${problem}`,
+  );
 }
 
 const CHECKS = { publint: manifestProblems, types: typeProblems, links: linkProblems };

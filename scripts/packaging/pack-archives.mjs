@@ -1,5 +1,5 @@
 import { execSync } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "../tools.mjs";
@@ -14,19 +14,15 @@ const FOLDERS = ["packages/client", "packages/testing", "packages/cli"];
  * @returns {string[]}
  */
 export function packArchives(destination) {
-  const copy = mkdtempSync(join(tmpdir(), "stratalog-pack-"));
-  try {
-    for (const [index, { files }] of npmPack(root, "--dry-run").entries()) {
-      const paths = files.map(({ path }) => path);
-      copyPackage(FOLDERS[index], paths, copy);
-    }
-    return npmPack(copy).map(({ filename }) => {
-      cpSync(join(copy, filename), join(destination, filename));
-      return join(destination, filename);
-    });
-  } finally {
-    rmSync(copy, { recursive: true });
+  using copy = mkdtempDisposableSync(join(tmpdir(), "stratalog-pack-"));
+  for (const [index, { files }] of npmPack(root, "--dry-run").entries()) {
+    const paths = files.map(({ path }) => path);
+    copyPackage(FOLDERS[index], paths, copy.path);
   }
+  return npmPack(copy.path).map(({ filename }) => {
+    cpSync(join(copy.path, filename), join(destination, filename));
+    return join(destination, filename);
+  });
 }
 
 function copyPackage(folder, files, copy) {

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -50,23 +50,20 @@ function sign(
   { name = "broker", by, key, days = [-1, 364] }: CertificateOptions,
   extensions: string,
 ): Issued {
-  const cwd = mkdtempSync(join(tmpdir(), "stratalog-authority-"));
+  using folder = mkdtempDisposableSync(join(tmpdir(), "stratalog-authority-"));
+  const cwd = folder.path;
   const openssl = (line: string) =>
     execFileSync("openssl", line.split(" "), { cwd, stdio: "pipe" });
   const [from, to] = days.map((each) =>
     new Date(Date.now() + each * DAY_MS).toISOString().replaceAll(/\D/g, "").slice(2, 14),
   );
-  try {
-    const files = { cnf: CONFIG, index: "", ext: extensions, key, by: by && by.cert + by.key };
-    for (const [file, text = ""] of Object.entries(files)) writeFileSync(join(cwd, file), text);
-    const fresh = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key";
-    openssl(`req -new ${key === undefined ? fresh : "-key key"} -subj /CN=${name} -out csr`);
-    const signer = by === undefined ? "-selfsign -keyfile key" : "-cert by -keyfile by";
-    const rest = `-in csr -extfile ext -startdate ${from}Z -enddate ${to}Z -out cert`;
-    openssl(`ca -batch -notext -create_serial -config cnf ${signer} ${rest}`);
-    const read = (file: string): string => readFileSync(join(cwd, file), "utf8");
-    return { cert: read("cert"), key: read("key") };
-  } finally {
-    rmSync(cwd, { recursive: true });
-  }
+  const files = { cnf: CONFIG, index: "", ext: extensions, key, by: by && by.cert + by.key };
+  for (const [file, text = ""] of Object.entries(files)) writeFileSync(join(cwd, file), text);
+  const fresh = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key";
+  openssl(`req -new ${key === undefined ? fresh : "-key key"} -subj /CN=${name} -out csr`);
+  const signer = by === undefined ? "-selfsign -keyfile key" : "-cert by -keyfile by";
+  const rest = `-in csr -extfile ext -startdate ${from}Z -enddate ${to}Z -out cert`;
+  openssl(`ca -batch -notext -create_serial -config cnf ${signer} ${rest}`);
+  const read = (file: string): string => readFileSync(join(cwd, file), "utf8");
+  return { cert: read("cert"), key: read("key") };
 }
