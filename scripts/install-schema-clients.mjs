@@ -26,6 +26,5 @@ mkdirSync(folder, { recursive: true });
 writeFileSync(join(folder, "package.json"), '{ "private": true }\n');
 run("python3", "-m", "venv", "python");
 run(join(folder, "python", "bin", "pip"), "install", "--quiet", "--no-compile", "-r", requirements);
-// `npm run` passes our `engine-strict` on. KafkaJS's client asks for Node 22, but runs on Node 20.
-const flags = ["--no-engine-strict", "--ignore-scripts", "--no-audit", "--no-fund"];
+const flags = ["--ignore-scripts", "--no-audit", "--no-fund"];
 run("npm", "install", ...flags, ...NPM_CLIENTS);

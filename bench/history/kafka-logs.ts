@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rm, stat, writeFile } from "node:fs/promises";
+import { mkdtempDisposable, readdir, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startJavaClient, startKafka } from "../kafka/clusters.ts";
@@ -18,8 +18,7 @@ export async function kafkaLogs(
   { events, jars }: { readonly events: readonly HistoryEvent[]; readonly jars: string },
   running: AsyncDisposableStack,
 ): Promise<StoredLog[]> {
-  const directory = await mkdtemp(join(tmpdir(), "history-bench-"));
-  running.use({ [Symbol.asyncDispose]: () => rm(directory, { recursive: true }) });
+  const directory = running.use(await mkdtempDisposable(join(tmpdir(), "history-bench-"))).path;
   const [file, data] = [join(directory, "events"), join(directory, "data")];
   const lines = events.map(({ timestamp, key, value }) => `${timestamp}\t${key}\t${value}\n`);
   await writeFile(file, lines.join(""));
@@ -31,8 +30,7 @@ export async function kafkaLogs(
     const { name: topic } = running.use(await temporaryTopic(target));
     const reader = running.use(startJavaClient(jars, program, bootstrap));
     await reader.ask("write", topic, file);
-    // The client that counts has no zstd on Node 20. Kafka keeps the batches when it compresses.
-    if (kind === "kafka") await checkSingleBatches(target, topic, events.length);
+    await checkSingleBatches(target, topic, events.length);
     const storedBytes = await segmentBytes(data, topic);
     logs.push({ name: target.name, target, topic, storedBytes, reader });
   }

@@ -1,4 +1,3 @@
-import zlib from "node:zlib";
 import type { Step } from "../kafka/step.ts";
 import { LIBRARY_ROWS, ROW_NAMES, type RowName } from "./rows.ts";
 
@@ -43,8 +42,7 @@ export const COLUMNS = {
     ...NODE,
     name: "Kafka, @platformatic/kafka",
     client: "platformatic",
-    // It takes zstd from Node, which has it from version 22 on.
-    rows: LIBRARY_ROWS.filter((row) => !row.startsWith("zstd") || "zstdCompressSync" in zlib),
+    rows: LIBRARY_ROWS,
   },
   kafkajs: { ...NODE, name: "Kafka, kafkajs", client: "kafkajs", rows: BASIC_ROWS },
 } satisfies Record<string, Column>;

@@ -15,7 +15,6 @@ export async function bundleSources(): Promise<string> {
     platform: "node",
     external: (id) => !/^(?:[./]|@stratalog\/|@oxc-project\/|raft-ts)/.test(id),
     resolve: { conditionNames: ["@stratalog/source", "node", "import"] },
-    transform: { target: "node20" },
     // In a mutant's copy of the sources, only the links of the package `testing` stay in that copy.
     plugins: {
       name: "own-packages",

@@ -21,8 +21,8 @@ function privateDirectory(uid) {
   return isOurs && (found.mode & WRITABLE_BY_OTHERS) === 0 ? directory : undefined;
 }
 
-// Node has the cache from 22.8 on. Windows has no user ids to check.
-if (enableCompileCache && process.geteuid && !process.env.NODE_DISABLE_COMPILE_CACHE) {
+// Windows has no user ids to check.
+if (process.geteuid && !process.env.NODE_DISABLE_COMPILE_CACHE) {
   try {
     const directory = privateDirectory(process.geteuid());
     if (directory !== undefined) enableCompileCache(directory);

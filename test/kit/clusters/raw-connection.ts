@@ -6,7 +6,6 @@ import {
   type IncomingHttpHeaders,
   type SecureClientSessionOptions,
 } from "node:http2";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import {
   messageCodec,
   type ServiceName,
@@ -24,11 +23,7 @@ export class RawConnection {
   constructor(port: number, options: SecureClientSessionOptions & { localAddress?: string } = {}) {
     const scheme = options.ca === undefined ? "http" : "https";
     this.session = connect(`${scheme}://127.0.0.1:${port}`, options).on("error", () => {});
-    onTestFinished(async () => {
-      // Node 20 can corrupt its memory if a session is destroyed while it reports a stream's end.
-      await nextTurn();
-      this.session.destroy();
-    });
+    onTestFinished(() => this.session.destroy());
   }
 
   /** Opens a stream, and writes the requests. */

@@ -1,5 +1,5 @@
 // Loads a large CommonJS file with the code that V8 has compiled for it in an earlier process.
-// Node 20 has no such cache of its own.
+// Node's own cache applies to a whole process, and so would also take the modules that vitest loads.
 const { existsSync, readFileSync, renameSync, writeFileSync } = require("node:fs");
 const { createRequire } = require("node:module");
 const process = require("node:process");

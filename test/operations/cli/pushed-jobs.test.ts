@@ -457,7 +457,6 @@ describe("a request", { timeout: 180_000 }, () => {
 });
 
 describe("NODE_USE_ENV_PROXY", { timeout: 180_000 }, () => {
-  const hasProxies = process.allowedNodeEnvironmentFlags.has("--use-env-proxy");
   /** A name of this machine that the worker does not take for loopback. */
   const HOST = "app.localhost";
   const through = (host: string) => ({
@@ -468,23 +467,18 @@ describe("NODE_USE_ENV_PROXY", { timeout: 180_000 }, () => {
     NO_PROXY: "",
   });
 
-  test("is followed or warned of, and does not apply to a loopback URL", async () => {
+  test("is followed, but does not apply to a loopback URL", async () => {
     await queueOf("via", ["a", "b"]);
     const [proxy, endpoint] = [await serve(() => 200), await serve(() => 200)];
     await work(`via --url ${endpoint.url} --max 1`, SECRET, through(proxy.host)).finished;
     expect([proxy.pushes.length, endpoint.pushes.length]).toEqual([0, 1]);
 
     const url = endpoint.url.replace("127.0.0.1", HOST);
-    const { stderr } = await work(
-      `via --url ${url} --insecure --max 1`,
-      SECRET,
-      through(proxy.host),
-    ).finished;
-    expect(proxy.pushes.map((push) => push.url)).toEqual(hasProxies ? [url] : []);
-    expect(stderr.includes("ignores NODE_USE_ENV_PROXY")).toBe(!hasProxies);
+    await work(`via --url ${url} --insecure --max 1`, SECRET, through(proxy.host)).finished;
+    expect(proxy.pushes.map((push) => push.url)).toEqual([url]);
   });
 
-  test.runIf(hasProxies && canMakeCertificates("pushing jobs through a tunnel"))(
+  test.runIf(canMakeCertificates("pushing jobs through a tunnel"))(
     "counts a request as sent only once its tunnel is open",
     async () => {
       await queueOf("tunnel", ["a"], { retry: { attempts: 1 } });
@@ -522,7 +516,7 @@ describe("NODE_USE_ENV_PROXY", { timeout: 180_000 }, () => {
     },
   );
 
-  test.runIf(hasProxies).each([
+  test.each([
     { queue: "silent", response: "HTTP/1.1 200 OK\r\n\r\n" },
     { queue: "denied", response: "HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n" },
   ])("closes a $queue tunnel when its request ends", async ({ queue, response }) => {

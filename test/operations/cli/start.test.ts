@@ -2,7 +2,6 @@
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
-import module from "node:module";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,12 +9,11 @@ import { beforeEach, expect, it, onTestFinished } from "vitest";
 import { canRun } from "../../kit/skips.ts";
 import { INSTALLED_STRATA } from "../../kit/strata/strata-program.ts";
 
-/** Also stands in for the cache on Node 20, which has none. */
 const OBSERVER = `
 const modules = require("node:module");
 const { enableCompileCache } = modules;
 let directory;
-modules.enableCompileCache = (path) => ((directory = path), enableCompileCache?.(path));
+modules.enableCompileCache = (path) => ((directory = path), enableCompileCache(path));
 process.on("exit", () => console.error(JSON.stringify({ directory, loaded: process.moduleLoadList })));`;
 
 const isRoot = canRun({
@@ -45,8 +43,7 @@ function start(command = "topic", variables = {}) {
 it("keeps compiled code in a directory that only its user can open", () => {
   expect([start().directory, start().directory]).toEqual([cache, cache]);
   expect(fs.statSync(cache).mode & 0o777).toBe(0o700);
-  const hasFiles = fs.readdirSync(cache, { recursive: true }).length > 1;
-  expect(hasFiles).toBe("enableCompileCache" in module);
+  expect(fs.readdirSync(cache, { recursive: true }).length).toBeGreaterThan(1);
 });
 
 it.each([

@@ -99,10 +99,7 @@ describe.skipIf(engine === undefined)("docker run", { timeout: 5 * MINUTES_MS },
   it.for([
     ["512m", true],
     ["2g", false],
-  ])("with --memory=%s, has malloc give memory back: %s", async ([limit, isThrifty], { skip }) => {
-    const node = ["run", "--rm", "--network=none", "--entrypoint=node", image];
-    const execve = await docker(...node, "--print", "typeof process.execve");
-    skip(execve === "undefined", "the image is built on a Node before 22.15");
+  ])("with --memory=%s, has malloc give memory back: %s", async ([limit, isThrifty]) => {
     const flags = ["-d", "--network=none", `--memory=${limit}`, INSECURE];
     const id = await healthy(await docker("run", ...flags, image));
     const variables = await docker("exec", id, "cat", "/proc/1/environ");

@@ -1,12 +1,11 @@
 // The keys of an OAuth issuer whose certificate comes from a private authority.
-import { generateKeyPair, sign } from "node:crypto";
+import { generateKeyPairSync, sign } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { present, silentLogger } from "@stratalog/base";
 import { loadBrokerConfig, nodeEnvironment } from "@stratalog/broker";
 import { expect, it, onTestFinished } from "vitest";
@@ -19,8 +18,7 @@ it.skipIf(!canMakeCertificates("an issuer with a private authority"))(
     onTestFinished(() => rm(folder, { recursive: true }));
     const [ours, theirs] = [join(folder, "ours"), join(folder, "theirs")];
     for (const directory of [ours, theirs]) makeCertificates(directory);
-    // Node 20 can deadlock when it exports a key of `generateKeyPairSync` as a JWK.
-    const { publicKey, privateKey } = await promisify(generateKeyPair)("ed25519");
+    const { publicKey, privateKey } = generateKeyPairSync("ed25519");
     const server = createServer(
       { cert: pemOf(ours, "broker.crt"), key: pemOf(ours, "broker.key") },
       (_, response) =>

@@ -1,18 +1,9 @@
-import { createRequire } from "node:module";
 import { getHeapSpaceStatistics } from "node:v8";
 import { machineTimers } from "@stratalog/base";
 import { CHECK_MS, MemoryKeeper, type MemoryStep, type ResourceUse } from "./memory-keeper.ts";
 
 /** V8 starts a full collection when buffers have grown by more than 64 MiB since the last one. */
 const TRIGGER_BYTES = 65 * 1024 * 1024;
-
-/** `node:ffi` is new in Node 26, and this code is compiled with the types of Node 20. */
-interface Ffi {
-  dlopen(
-    library: string,
-    signatures: object,
-  ): { readonly functions: { malloc_trim(padBytes: bigint): number } };
-}
 
 let mallocTrim: (() => void) | undefined;
 
@@ -65,11 +56,11 @@ function loadMallocTrim(): () => void {
   const emitWarning: unknown = Reflect.get(process, "emitWarning");
   process.emitWarning = () => {};
   try {
-    const ffi = createRequire(import.meta.url)("node:ffi") as Ffi;
+    const ffi = process.getBuiltinModule("node:ffi");
     const libc = ffi.dlopen("libc.so.6", { malloc_trim: { arguments: ["u64"], return: "i32" } });
     return () => void libc.functions.malloc_trim(0n);
   } catch {
-    // This is an older Node, or another C library.
+    // This Node runs without `node:ffi`, or with another C library.
     return () => {};
   } finally {
     Reflect.set(process, "emitWarning", emitWarning);

@@ -183,7 +183,7 @@ export function hasErrno(error: unknown, errno: string): boolean {
 }
 
 /**
- * Creates a directory and its parents one by one: the recursive `mkdir` of Node 20 never returns on
+ * Creates a directory and its parents one by one: the recursive `mkdir` of Node 26.10 never returns on
  * a file system that always answers ENOENT, as /proc does.
  */
 async function makeDirectory(path: string): Promise<void> {

@@ -1,5 +1,3 @@
-import type * as Http from "node:http";
-import { createRequire } from "node:module";
 import { LOOPBACK } from "./dev-directory.ts";
 
 const PROBE_MS_MAX = 1000;
@@ -13,8 +11,8 @@ export interface HttpAnswer {
 
 /** Sends a GET on loopback; undefined when there is no response within a second. */
 export function httpGet(port: number, path: string): Promise<HttpAnswer | undefined> {
-  // An import reads every export, and so makes Node 22 and later load their WebSocket client.
-  const { get } = createRequire(import.meta.url)("node:http") as typeof Http;
+  // An import reads every export, and so makes Node load its WebSocket client.
+  const { get } = process.getBuiltinModule("node:http");
   return new Promise((resolve) => {
     const request = get({ host: LOOPBACK, port, path, timeout: PROBE_MS_MAX }, (response) => {
       let body = "";

@@ -42,11 +42,10 @@ const RESPONSE_RESULT: Serde<unknown> = {
 /** Makes a signed POST for each job. Errors: INVALID_CONFIG. */
 export async function pushRunner(
   options: PushOptions & { readonly concurrency: number },
-  output: Output,
 ): Promise<JobRunner> {
   const target = await readPushTarget(options, process.env);
   const pace = new EndpointPace(options.concurrency);
-  return new PushRunner(target, pushAgent(target.url, output), pace);
+  return new PushRunner(target, pushAgent(target.url), pace);
 }
 
 class PushRunner implements JobRunner {

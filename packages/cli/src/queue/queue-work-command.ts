@@ -104,7 +104,7 @@ export function addQueueWork(queue: Command, context: CliContext): void {
       const runner =
         given.url === undefined
           ? (await import("./command-runner.ts")).commandRunner(command)
-          : await (await import("./push-runner.ts")).pushRunner(given, context.output);
+          : await (await import("./push-runner.ts")).pushRunner(given);
       const { runQueueWork } = await import("./run-queue-work.ts");
       context.setExitCode(await runQueueWork({ name, runner, options }, context));
     });
