@@ -1,4 +1,4 @@
-// Runs `strata` of a release: `node scripts/release.mjs 0.10.0 broker --config FILE`. With the
+// Runs `strata` of a release: `node scripts/release.mjs 0.11.0 broker --config FILE`. With the
 // version alone it prints where that program is. The first call makes, installs and builds it.
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import {
@@ -39,10 +39,6 @@ function setUp(place) {
   if (status !== 0) fail(`the release cannot be built\n${stderr}`);
 }
 
-function edit(path, before, after) {
-  writeFileSync(path, readFileSync(path, "utf8").replace(before, after));
-}
-
 /** The built release, whole or not there at all: several tests may ask for it at the same time. */
 function make() {
   const git = ["-C", root];
@@ -56,12 +52,8 @@ function make() {
   execFileSync("tar", ["-xf", archive, "-C", half]);
   rmSync(archive);
   // The types of a release have been checked, and that is half of the compiler's work.
-  edit(join(half, "tsconfig.base.json"), '"strict"', '"noCheck": true, $&');
-  if (version === "0.10.0") {
-    // Its followers read their sockets into shared memory, at which Node 26.15 crashes.
-    const memory = join(half, "packages/log/raft-host/src/node/uncounted-memory.ts");
-    edit(memory, "new SharedArrayBuffer(", "new ArrayBuffer(");
-  }
+  const config = join(half, "tsconfig.base.json");
+  writeFileSync(config, readFileSync(config, "utf8").replace('"strict"', '"noCheck": true, $&'));
   setUp(half);
   try {
     renameSync(half, folder);
