@@ -458,7 +458,7 @@ export interface ReplicaSize {
   readonly compressionBacklogBytes: number;
   /** True while segments are due for compression and none can be begun. */
   readonly isCompressionPaused: boolean;
-  /** The cause of that pause, such as "a segment is damaged". Empty before release 0.11.0. */
+  /** The cause of that pause, such as "a segment is damaged". */
   readonly compressionPauseReason: string;
 }
 
@@ -471,7 +471,7 @@ export interface AddPartitionsRequest {
    * INVALID_PARTITIONS.
    */
   readonly partitionCount: number;
-  /** As in DeleteTopicRequest. Brokers before 0.11.0 ignore it. */
+  /** As in DeleteTopicRequest. */
   readonly topicId: string;
 }
 
@@ -496,7 +496,6 @@ export interface AlterTopicConfigRequest {
   /**
    * What the caller last saw of the topic's own settings, with an empty value for one that it has not
    * set. STATE_CHANGED when one of them differs, unless the request changes nothing. At most 64.
-   * Brokers before 0.11.0 ignore it.
    */
   readonly expectedConfig: readonly ConfigEntry[];
 }

@@ -302,7 +302,7 @@ export interface ConsumePush {
   readonly plainBytes: number;
   /**
    * With blocks: the CRC-32C of all their bytes, in order. Unlike the checksum of a batch, it also
-   * covers the offsets. A reader that verifies it need not verify the batches. Since 0.11.0.
+   * covers the offsets. A reader that verifies it need not verify the batches.
    */
   readonly blocksCrc?: number;
 }
@@ -474,7 +474,7 @@ export interface OffsetAnswer {
   readonly index: IndexStatus | null;
   /** Present when the topic is archived. */
   readonly archive: PartitionArchive | null;
-  /** The query had misses_none, and the broker knows that field. Those before 0.11.0 do not. */
+  /** As in the query. */
   readonly missesNone: boolean;
   /**
    * For earliest: ranges that contain the timestamps of deleted records. Each is a pair of its first

@@ -325,7 +325,7 @@ export interface CommitOffsetsRequest {
    * What the caller last saw of the group's offsets, with -1 for none. STATE_CHANGED when one of them
    * differs. Outside a transaction, the commit also succeeds if the group has all of `offsets`
    * already. In a transaction, the metadata must be equal too, and no other open transaction may
-   * have these partitions' offsets. At most 10,000. Brokers before 0.11.0 ignore it.
+   * have these partitions' offsets. At most 10,000.
    */
   readonly expectedOffsets: readonly PartitionOffset[];
 }

@@ -63,7 +63,7 @@ export interface GetMetadataResponse {
   readonly relayObstacle: string;
   /**
    * The answering broker's clock, in milliseconds since 1970. A writer can check its own clock by it.
-   * Absent with identity_only, and from brokers before 0.11.0.
+   * Absent with identity_only.
    */
   readonly timeMs?: number;
 }

@@ -95,8 +95,8 @@ export interface BatchAppend {
   readonly expectedRevision: ExpectedRevision | null;
   /**
    * Refuses the batch with MESSAGE_ID_CONFLICT when the header `message.id` of one of its records
-   * is in the topic's window under the same key, or in the batch twice under one key. Below feature
-   * level 11, any key counts. Without it the ids only count for later batches.
+   * is in the topic's window under the same key, or in the batch twice under one key. Without it the
+   * ids only count for later batches.
    */
   readonly checkMessageIds: boolean;
   /**
@@ -106,9 +106,8 @@ export interface BatchAppend {
    */
   readonly conditions: readonly KeyCondition[];
   /**
-   * Set it with check_message_ids: the client knows that the same id under another key is another
-   * message. Without it, a batch that such a client could misjudge is refused without known_ids,
-   * and must be sent in smaller parts.
+   * Set it with check_message_ids. Without it, a broker of 0.11.0 may refuse a batch that has one id
+   * under several keys without known_ids.
    */
   readonly idsByKey: boolean;
   /**
@@ -195,7 +194,9 @@ export interface AppendResult {
    * A single expected revision counts as the first.
    */
   readonly failedConditions: readonly FailedCondition[];
-  /** True when has_other_key is reliable for all known_ids. A broker of 0.10.0 does not set it. */
+  /**
+   * Always true with known_ids: each of those ids is stored under its record's key, or in its scope.
+   */
   readonly keysCompared: boolean;
 }
 
@@ -213,10 +214,7 @@ export interface KnownId {
   readonly recordIndex: number;
   /** Offset of the first record with that id. */
   readonly offset: number;
-  /**
-   * True when the id was stored under another key, so the record is no duplicate. It cannot be
-   * stored with this id. Never true from feature level 11.
-   */
+  /** Never true. */
   readonly hasOtherKey: boolean;
 }
 
@@ -279,8 +277,8 @@ export interface ImportBatchesRequest {
   /** Where the partition ends afterwards. */
   readonly nextOffset: number;
   /**
-   * Queues of the topic that begin again with these jobs, once the range is stored. Needs feature
-   * level 11, and the permission to manage the queues.
+   * Queues of the topic that begin again with these jobs, once the range is stored. Needs the
+   * permission to manage the queues.
    */
   readonly queues: readonly ImportedQueue[];
 }

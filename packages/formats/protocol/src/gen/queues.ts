@@ -613,7 +613,7 @@ export interface AlterQueueRequest {
   readonly settings: QueueChanges | null;
   /**
    * The id from QueueDescription; QUEUE_NOT_FOUND when the queue of that name has another. Empty: not
-   * checked. Brokers before 0.11.0 ignore it.
+   * checked.
    */
   readonly queueId: string;
 }

@@ -40,9 +40,7 @@ export interface SetScheduleRequest {
 export interface SetScheduleResponse {
   /** The schedule as it is now. */
   readonly schedule: Schedule | null;
-  /**
-   * Only from brokers of 0.10.0, which store a misleading pattern or time zone that later ones refuse.
-   */
+  /** Always empty. */
   readonly warnings: readonly string[];
 }
 

@@ -220,7 +220,7 @@ export interface AbortTransactionRequest {
   readonly transactionalId: string;
   /**
    * Aborts only the transaction with this opened_at_ms of TransactionSummary, and no later one.
-   * Absent: whichever is open. Brokers before 0.11.0 ignore it.
+   * Absent: whichever is open.
    */
   readonly openedAtMs?: number;
 }
