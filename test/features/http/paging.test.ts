@@ -63,9 +63,6 @@ async function allPages(topic: string, query = "") {
 describe.each(["plain", "compressed"])("the brokers send a %s topic about once", (topic) => {
   const replayed = async (client) =>
     (await readAll(client.replay({ topic }))).map((record) => record.json());
-  /** Like a gateway of 0.10.0, it refuses long pages. */
-  const olderFetch = (url: string, init: RequestInit) =>
-    fetch(url.replace("max=10000", "max=10001"), init);
   const sentBytes = async () => {
     const { body } = await cluster.broker(1).get("/metrics");
     return Number(/^stratalog_fetch_bytes_total\S* (\S+)$/m.exec(body)?.[1] ?? 0);
@@ -80,8 +77,6 @@ describe.each(["plain", "compressed"])("the brokers send a %s topic about once",
   it.each(
     Object.entries({
       "the fetch client": () => replayed(connectHttp({ url: `http://127.0.0.1:${gateway.port}` })),
-      "the fetch client without long pages": () =>
-        replayed(connectHttp({ url: `http://127.0.0.1:${gateway.port}`, fetch: olderFetch })),
       "plain pages": () => allPages(topic),
       "plain pages of 400": () => allPages(topic, "max=400"),
     }),

@@ -55,7 +55,7 @@ export function archiveFindings(
 /** Why records may have no backup, where that makes no restart unsafe. A line each. */
 export function backupDangers(described: ArchiveDescription): readonly string[] {
   const { brokers, silentBrokers } = described;
-  // Brokers of the last release never ask for the default, so a rolling upgrade is not held up.
+  // The setting reaches the brokers one restart at a time, and must not hold those restarts up.
   const isUndecided = silentBrokers.length === 0 && brokers.every((one) => one.needsDefault);
   return [
     ...(isUndecided ? [UNDECIDED] : []),

@@ -133,11 +133,3 @@ it.each([
   expect(await sendAll(topic)).toBe(KEYS.length);
   expect(await arrived(topic)).toEqual(KEYS);
 });
-
-it("refuses brokers that would ignore its condition", async () => {
-  await fail("old");
-  const call = async (service, method, request) =>
-    method === "getMetadata" ? { featureLevel: 10 } : await direct.call(service, method, request);
-  await expect(sendAll("old", { ...direct, call })).rejects.toThrow("finish the cluster's upgrade");
-  expect(await arrived("old")).toEqual([]);
-});

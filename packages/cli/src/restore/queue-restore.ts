@@ -108,7 +108,7 @@ export class QueueRestore {
     } catch (error) {
       const { code, message } = CodedError.from(error);
       if (code !== "INVALID_REQUEST") throw error;
-      // 0.10.0 accepted timings that are refused now, and those must not keep the topic closed.
+      // An old backup may have timings that are refused now, and those must not keep the topic closed.
       const schedule = `schedule ${name} of queue ${queue.name}`;
       this.#target.note(
         `warning: set ${schedule} again yourself, because it is refused: ${message}`,

@@ -179,7 +179,7 @@ it("produce does not take an import for a missing setting", async () => {
   expect(stderr).not.toContain("topic alter");
 });
 
-it("a profile of 0.10.0 with `confirm` works, and keeps that field for that release", async () => {
+it("a profile with another release's field works, and keeps that field", async () => {
   const home = join(folder, "other");
   const path = join(home, "stratalog", "profiles.json");
   const old = { brokers: production.addresses[0], confirm: true };

@@ -88,7 +88,7 @@ export interface TopicSummary {
 export interface TopicDeletion {
   /**
    * Until when `undeleteTopic` can bring the topic back. It is undefined if the deletion is final,
-   * as it is with `now`, and before a cluster has finished its upgrade to 0.11.0.
+   * as it is with `now`.
    */
   readonly restorableUntil: Date | undefined;
 }

@@ -27,7 +27,7 @@ export async function listTopics(
   throw new CodedError("INTERNAL", `the list of topics does not end after ${PAGES_MAX} pages`);
 }
 
-/** Lists the deleted topics that can be restored. A broker of 0.10.0 keeps none. */
+/** Lists the deleted topics that can be restored. */
 export async function listDeletedTopics(
   cluster: Cluster,
   prefix: string | undefined,
@@ -37,17 +37,12 @@ export async function listDeletedTopics(
   const call = { service: "AdminService", method: "listDeletedTopics", effect: "read" } as const;
   let pageToken = "";
   for (let page = 0; page < PAGES_MAX; page++) {
-    const response = await cluster
-      .callAny({ ...call, request: { prefix, pageToken }, signal })
-      .catch((error: unknown) => {
-        if (CodedError.is(error) && error.code === "UNSUPPORTED_VERSION") return undefined;
-        throw error;
-      });
-    for (const { deletedAtMs, restorableUntilMs, sizeBytes, ...topic } of response?.topics ?? []) {
+    const response = await cluster.callAny({ ...call, request: { prefix, pageToken }, signal });
+    for (const { deletedAtMs, restorableUntilMs, sizeBytes, ...topic } of response.topics) {
       const [deletedAt, restorableUntil] = [new Date(deletedAtMs), new Date(restorableUntilMs)];
       topics.push({ ...topic, deletedAt, restorableUntil, sizeBytes });
     }
-    pageToken = response?.nextPageToken ?? "";
+    pageToken = response.nextPageToken;
     if (pageToken === "") return topics;
   }
   throw new CodedError("INTERNAL", `the list of topics does not end after ${PAGES_MAX} pages`);

@@ -56,6 +56,6 @@ export interface TopicSizeOnBroker {
   readonly compressionBacklogBytes: number;
   /** True if it cannot compress one of them at present. */
   readonly isCompressionPaused?: true;
-  /** The cause of that pause, such as "a segment is damaged". Brokers before 0.11.0 give none. */
+  /** The cause of that pause, such as "a segment is damaged". */
   readonly compressionPauseReason?: string;
 }

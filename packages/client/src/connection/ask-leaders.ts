@@ -23,7 +23,6 @@ export interface FoundOffset
     | "stableOffset"
     | "openTransaction"
     | "abortedTransactionCount"
-    | "missesNone"
     | "deletedTimes"
     | "knowsDeletedTimes"
   > {

@@ -84,7 +84,8 @@ export class ClusterClock {
   onMetadata(response: GetMetadataResponse, askedMs: number): void {
     if (this.#isChosen) return;
     this.#noteJump(this.#clock.wallMs(), this.#clock.monotonicMs());
-    this.#offset.onSample(this.#sampleOf(response, askedMs));
+    const sample = this.#sampleOf(response, askedMs);
+    if (sample !== undefined) this.#offset.onSample(sample);
   }
 
   #noteJump(wallMs: number, monotonicMs: number): void {

@@ -22,7 +22,7 @@ const blocks = plain.map((batches) => codec.compress(batches));
 const all = Buffer.concat(plain);
 
 /** For each flipped bit that a reader does not notice, the bytes that it gets. */
-function unnoticedFlips(blocksCrc: number | undefined): Buffer[] {
+function unnoticedFlips(blocksCrc: number): Buffer[] {
   const unnoticed: Buffer[] = [];
   for (const [index, block] of blocks.entries()) {
     for (let bit = 0; bit < 8 * block.length; bit++) {
@@ -37,7 +37,8 @@ function unnoticedFlips(blocksCrc: number | undefined): Buffer[] {
   return unnoticed;
 }
 
-test.each([crcOfBlocks(blocks), undefined])("opens blocks whose checksum is %s", (blocksCrc) => {
+test("opens blocks whose checksum is right", () => {
+  const blocksCrc = crcOfBlocks(blocks);
   const opened = batchesInBlocks({ blocks, plainBytes: all.length, blocksCrc }, codec);
   expect(Buffer.concat(opened.map(({ bytes }) => bytes))).toEqual(all);
   expect(opened.at(-1)).toMatchObject({ isDamaged: false, endOffset: 1_006 });
@@ -47,10 +48,6 @@ test("no flipped bit passes the checksum of the blocks", () => {
   expect(unnoticedFlips(crcOfBlocks(blocks))).toEqual([]);
 });
 
-test("the checksums of the batches alone let wrong bytes pass", () => {
-  expect(unnoticedFlips(undefined).some((bytes) => !bytes.equals(all))).toBe(true);
-});
-
-test("a checksum of 0 is compared like any other", () => {
-  expect(batchesInBlocks({ blocks, plainBytes: all.length, blocksCrc: 0 }, codec)).toBeUndefined();
+test.each([0, undefined])("refuses blocks whose checksum is %s", (blocksCrc) => {
+  expect(batchesInBlocks({ blocks, plainBytes: all.length, blocksCrc }, codec)).toBeUndefined();
 });

@@ -10,9 +10,7 @@ export function batchesInBlocks(
 ): JoinedBatches[] | undefined {
   // A few bytes can stand for a whole block, so the size of the message bounds nothing.
   if (plainBytes > MESSAGE_BYTES) return undefined;
-  // Brokers of 0.10.0 send no checksum of the blocks, so those of the batches must do.
-  const hasCrc = blocksCrc !== undefined;
-  if (hasCrc && blocksCrc !== crcOfBlocks(blocks)) return undefined;
+  if (blocksCrc !== crcOfBlocks(blocks)) return undefined;
   const opened = openBlocks(codec, blocks, plainBytes);
-  return opened?.map((bytes) => new JoinedBatches(asBuffer(bytes), hasCrc));
+  return opened?.map((bytes) => new JoinedBatches(asBuffer(bytes), true));
 }

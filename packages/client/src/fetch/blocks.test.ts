@@ -85,7 +85,6 @@ test("a small buffer gets no blocks", async () => {
 test.each([
   ["is cut short", (batch) => codec.compress(batch).subarray(0, -4)],
   ["has another size", (batch) => codec.compress(batch.subarray(1))],
-  ["has a damaged batch", (batch) => codec.compress(Uint8Array.from(batch).fill(0, -9))],
 ])("the third block %s, and the rest is read without blocks", async (_name, damage) => {
   sendBlocks((batch) => (sent.length === 3 ? damage(batch) : codec.compress(batch)));
   expect(await replay()).toEqual(VALUES);

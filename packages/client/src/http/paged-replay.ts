@@ -23,8 +23,6 @@ export class PagedReplay {
   #starting: Promise<string> | undefined;
   /** A proxy refuses the end's cursor if it makes the URL too long. */
   #sendsEnd: boolean;
-  /** A gateway of 0.10.0 refuses long pages. */
-  #asksForLongPages = true;
 
   constructor(gateway: GatewayConnection, options: HttpReplayOptions) {
     this.#gateway = gateway;
@@ -91,7 +89,7 @@ export class PagedReplay {
         key,
         format: "text",
         ...place,
-        max: this.#asksForLongPages ? LONG_PAGE_RECORDS : undefined,
+        max: LONG_PAGE_RECORDS,
         to: this.#sendsEnd ? end : to && timeQueryOf(to),
       };
       const request = { path: this.#path, query, signal };
@@ -99,10 +97,6 @@ export class PagedReplay {
       const page = answer instanceof Failure ? answer : unlessStuck(answer, place);
       if (!(page instanceof Failure)) return page;
       if (signal?.aborted) break;
-      if (this.#asksForLongPages && page.error.message.includes("the parameter max")) {
-        this.#asksForLongPages = false;
-        continue;
-      }
       if (this.#sendsEnd && ["INVALID_REQUEST", "INVALID_CONFIG"].includes(page.error.code)) {
         this.#sendsEnd = false;
         continue;

@@ -12,7 +12,6 @@ import type { Scope } from "../runtime/scope.ts";
 import { type ScheduledSender, DispatchScheduler } from "./dispatch-scheduler.ts";
 import { IdentitySource } from "./identity-source.ts";
 import { LeaderSearch } from "./leader-search.ts";
-import { OriginalKeys } from "./original-keys.ts";
 import { oldestBatchFailure, overdueError, unansweredReason } from "./overdue.ts";
 import {
   MESSAGE_BYTES,
@@ -51,7 +50,6 @@ export class Sender implements ScheduledSender {
   readonly #alarms: QueueAlarms;
   readonly #search: LeaderSearch;
   readonly #stalled: StalledBatches;
-  readonly #originalKeys: OriginalKeys;
   readonly #streams = new Map<number, ProducerStream>();
   readonly #streamListener: Omit<ProducerStreamListener, "onEnd">;
   /** Target size of messages; lowered when a broker reports a smaller limit. */
@@ -77,15 +75,9 @@ export class Sender implements ScheduledSender {
     this.#alarms = new QueueAlarms(cluster.environment, (queue) => this.markDirty(queue));
     this.#search = new LeaderSearch(cluster, this.#alarms);
     this.#stalled = new StalledBatches(cluster, options.settings.deliveryTimeoutMs);
-    this.#originalKeys = new OriginalKeys(cluster);
     this.#streamListener = {
       onStored: (sent, baseOffset) => this.#onStored(sent, baseOffset),
-      onRefused: (sent, error, objections) => {
-        // Every broker compares the key of an append with an expected revision.
-        if (objections?.mayHaveOtherKeys && sent.batch.condition?.revision === undefined) {
-          void this.#compareKeys(sent, error, objections);
-        } else this.#onRefused(sent, error, objections);
-      },
+      onRefused: (sent, error, objections) => this.#onRefused(sent, error, objections),
       onUnanswered: (sent, error) => this.#onUnanswered(sent, error),
       onDrain: () => {
         for (const queue of this.#busy) this.markDirty(queue);
@@ -309,17 +301,6 @@ export class Sender implements ScheduledSender {
     this.#search.end(queue);
     this.#listener.onStored(queue, batch, baseOffset);
     this.markDirty(queue);
-  }
-
-  /** The batch counts as in flight until the keys of its originals are known. */
-  async #compareKeys(sent: SentBatch, refusal: CodedError, objections: Objections): Promise<void> {
-    const others = await this.#originalKeys
-      .findOthers(sent, objections.known)
-      .catch((error: unknown) => CodedError.from(error));
-    if (this.#scope.isClosed) return;
-    if (CodedError.is(others)) return this.#onRefused(sent, others, undefined);
-    const ofOtherKeys = new Set([...objections.ofOtherKeys, ...others]);
-    this.#onRefused(sent, refusal, { ...objections, ofOtherKeys });
   }
 
   #onRefused(sent: SentBatch, error: CodedError, objections: Objections | undefined): void {

@@ -39,14 +39,11 @@ export function idCheckToWire({ appends = [] }: ProduceBatch): Input<BatchAppend
 export function objectionsOf({
   error,
   knownIds,
-  keysCompared,
   failedConditions,
 }: AppendResult): Objections | undefined {
   if (error?.code !== "MESSAGE_ID_CONFLICT" && failedConditions.length === 0) return undefined;
   return {
     known: new Map(knownIds.map((one) => [one.recordIndex, one.offset])),
-    ofOtherKeys: new Set(knownIds.filter((one) => one.hasOtherKey).map((one) => one.recordIndex)),
-    mayHaveOtherKeys: knownIds.length > 0 && !keysCompared,
     failed: new Map(
       failedConditions.map((one) => [one.conditionIndex, one.actualRevision ?? "none"]),
     ),

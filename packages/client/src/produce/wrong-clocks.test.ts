@@ -25,9 +25,9 @@ afterEach(async () => {
   await cluster.stop();
 });
 
-function setBrokers(...hours: (number | undefined)[]): void {
+function setBrokers(...hours: number[]): void {
   for (const [at, broker] of cluster.brokers.entries()) {
-    broker.clockAheadMs = hours[at] === undefined ? undefined : hours[at] * HOUR_MS;
+    broker.clockAheadMs = hours[at] * HOUR_MS;
   }
 }
 
@@ -60,8 +60,6 @@ test.for(Object.entries(WRITES))(
 );
 
 test.for([
-  { what: "no broker tells its time", brokers: [], writer: 2, stamped: 2 },
-  { what: "only one of three tells it", brokers: [0], writer: 2, stamped: 2 },
   { what: "the first broker is wrong", brokers: [7, 0, 0], writer: 0, stamped: 0 },
   { what: "two are wrong in opposite ways", brokers: [7, -7, 0], writer: 0, stamped: 0 },
   { what: "a broker and the writer are wrong", brokers: [-7, 0, 0], writer: 2, stamped: 0 },

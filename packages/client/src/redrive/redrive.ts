@@ -18,8 +18,6 @@ import {
 import type { LetterSpan, RedriveCluster } from "./redrive-cluster.ts";
 import { RedriveWriter } from "./redrive-writer.ts";
 
-/** Brokers below this feature level ignore the condition on the progress. */
-const FEATURE_LEVEL = 11;
 const CHUNK_RECORDS_MAX = 1_000;
 const RETRY_MS = 200;
 /** Longer than an election, and than the transaction of a redrive that has crashed. */
@@ -56,7 +54,6 @@ export class Redrive {
   readonly #options: RedriveOptions;
   readonly #writer: RedriveWriter;
   readonly #origins = new Map<string, OriginRules>();
-  #hasCheckedLevel = false;
   /** Shrinks with each failure, so that a slow link or a quota lets a transaction end in time. */
   #chunkRecords = CHUNK_RECORDS_MAX;
   /** The progress that was read last, and since when it has not changed. */
@@ -190,20 +187,10 @@ export class Redrive {
     stored: StoredProgress,
     progress: RedriveProgress,
   ): Promise<void> {
-    await this.#demandFeatureLevel();
     const { topic } = this.#options;
     const before = { topic, partition, ...stored };
     const after = { topic, partition, ...storeProgress(progress) };
     await this.#writer.deliver({ copies, groupId: redriveGroupOf(topic), before, after });
-  }
-
-  async #demandFeatureLevel(): Promise<void> {
-    if (this.#hasCheckedLevel) return;
-    const { featureLevel } = await this.#cluster.call("MetadataService", "getMetadata", {});
-    this.#hasCheckedLevel = featureLevel >= FEATURE_LEVEL;
-    if (this.#hasCheckedLevel) return;
-    const message = `a redrive needs feature level ${FEATURE_LEVEL}: finish the cluster's upgrade`;
-    throw new CodedError("INVALID_REQUEST", message);
   }
 
   /** Repeats a task until it succeeds, for as long as any redrive makes progress. */

@@ -9,7 +9,7 @@ import { listOffsets, offsetSpecOf, type OffsetSpec } from "../connection/list-o
 import { streamKey } from "../fetch/read-key.ts";
 import { wholeTopic } from "./newest-topic.ts";
 import { cursorIn, REPLAY_END, type ReplayEnd, type ReplayOptions } from "./replay-options.ts";
-import { checkNoneDeleted, firstOffsetsOf } from "./time-selection.ts";
+import { checkNoneDeleted } from "./time-selection.ts";
 
 type RangeOptions = Pick<
   ReplayOptions,
@@ -61,15 +61,15 @@ export async function resolveBounds(
   // A late record can be anywhere. An end skips nothing, so the cursor of any replay may be one.
   const wantedEnd =
     toMs < Infinity ? latest : await resolvePoint(to, { ...place, named: latest, toMs: -Infinity });
-  const lookUp = { ask, nowMs: cluster.environment.clock.wallMs() };
   const selects = times !== undefined && times.fromMs >= 0 && isTime(from);
   // This comes before the partitions' starts, so that no deletion can pass between the two unseen.
-  const firstOffsets = selects ? await firstOffsetsOf(times, partitions, lookUp) : undefined;
+  const firsts = selects ? await ask({ timestampMs: times.fromMs, missesNone: true }) : undefined;
+  const firstOffsets = firsts?.map(({ offset }) => offset);
   const starts = await ask("earliest");
   const homes = homesOf(known, options.keys);
   if (selects) {
     const read = starts.filter(({ partition }) => homes?.has(partition) !== false);
-    await checkNoneDeleted(times, read, lookUp);
+    await checkNoneDeleted(times, read, { ask, nowMs: cluster.environment.clock.wallMs() });
   }
   const earliest = starts.map(({ offset }) => offset);
   // A start by time may find a record that was appended after `latest` was looked up. Clamping

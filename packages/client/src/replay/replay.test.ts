@@ -107,7 +107,7 @@ describe("a replay", () => {
     ]);
   });
 
-  test("selects by time although its brokers skip nothing, as those of 0.10.0", async () => {
+  test("selects by time among the records that its brokers have not skipped", async () => {
     const records = [2, 1, 9, 3, 4].map((index) => ({ value: { index }, timestamp: index }));
     await log.producer().sendBatch({ topic: "orders", partition: 0, records });
     expect(await collect({ from: { timestamp: 2 }, to: { timestamp: 4 } })).toEqual([

@@ -11,9 +11,6 @@ export type AskOffsets = (
   partitions: readonly number[],
 ) => Promise<readonly FoundOffset[]>;
 
-/** A time this far ahead of the client's clock is taken to be in a broker's future too. */
-const CLOCKS_APART_MS = 1_000;
-
 /**
  * The timestamps that a replay returns, or undefined if it has no time. An open side is infinite.
  * Throws INVALID_REQUEST.
@@ -34,20 +31,6 @@ function timeIn(point: ReplayOptions["from" | "to"], name: string): number | und
   if ("offset" in point || "offsets" in point) return undefined;
   const timeMs = Math.ceil(fromPublicTime(point.timestamp, `${name}.timestamp`));
   return Math.min(Math.max(timeMs, 0), Number.MAX_SAFE_INTEGER);
-}
-
-/** For each partition, an offset before which no record is in the range. */
-export async function firstOffsetsOf(
-  { fromMs, toMs }: TimeRange,
-  partitions: readonly number[],
-  { ask, nowMs }: { readonly ask: AskOffsets; readonly nowMs: number },
-): Promise<readonly number[]> {
-  const found = await ask({ timestampMs: fromMs, missesNone: true }, partitions);
-  const timestampMs = Math.ceil(nowMs) + CLOCKS_APART_MS;
-  // A broker of 0.10.0 passes records that are dated in the future, except in a search for those.
-  const mayMiss = fromMs < timestampMs && toMs > timestampMs && found.some((it) => !it.missesNone);
-  const future = mayMiss ? await ask({ timestampMs }, partitions) : [];
-  return found.map(({ offset }, at) => Math.min(offset, future[at]?.offset ?? Infinity));
 }
 
 /** Throws OFFSET_OUT_OF_RANGE if records of the range may be deleted. `starts` are for "earliest". */

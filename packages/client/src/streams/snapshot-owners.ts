@@ -1,5 +1,5 @@
 // Which event topic a snapshot topic belongs to. Its setting `snapshots.of` says so. A topic from
-// before feature level 11 has none, and is recognized by its first snapshots.
+// before 0.11.0 may have none, and is recognized by its first snapshots.
 import { CodedError, type ErrorCode } from "@stratalog/base";
 import { askForTopic } from "../admin/topic-changes.ts";
 import type { Cluster } from "../connection/cluster.ts";
@@ -22,15 +22,14 @@ interface Search {
   readonly sources: Map<string, Promise<ReadonlySet<string> | undefined>>;
 }
 
-const OWNERS_LEVEL = 11;
 const SAMPLE = { count: 200, bytes: 4 * 1024 * 1024, bufferBytes: 256 * 1024 };
 const OUT_OF_SIGHT: readonly ErrorCode[] = ["ACCESS_DENIED", "UNKNOWN_TOPIC_OR_PARTITION"];
 
 const searches = new WeakMap<Cluster, Search>();
 
-/** Whether the cluster can store an owner for a topic, and the topic has none. */
+/** Whether a topic has no owner. */
 export function lacksOwner({ cache }: Cluster, topic: string): boolean {
-  return cache.featureLevel >= OWNERS_LEVEL && cache.topic(topic)?.snapshotsOf === undefined;
+  return cache.topic(topic)?.snapshotsOf === undefined;
 }
 
 /** Makes `owner` the owner of a topic without one, unless it has snapshots of other event topics. */

@@ -27,8 +27,6 @@ export type DraftOutcome =
 
 type Records = EncodedEvents<unknown>["records"];
 
-/** Below this feature level, brokers refuse a batch that has one id under several keys. */
-const KEYED_IDS_LEVEL = 11;
 const NOTHING: DraftOutcome = { written: [], duplicate: false };
 const SERDES = { key: bytes, value: bytes };
 
@@ -117,8 +115,7 @@ class TransactionEnding {
   async #store(): Promise<DraftOutcome> {
     const { calls, topic: readIn } = this.#draft;
     const given = calls.flatMap((call) => call.records);
-    const hasKeyedIds = this.#stream.cluster.cache.featureLevel >= KEYED_IDS_LEVEL;
-    const records = withEachIdOnce(given, this.#firstId, hasKeyedIds);
+    const records = withEachIdOnce(given, this.#firstId);
     const conditions = this.#conditions();
     const { appender, topic } = this.#stream;
     const erased = this.#erased;
@@ -263,17 +260,17 @@ class TransactionEnding {
 }
 
 /**
- * An id stands for the whole transaction, so several calls may name it. Where ids count under their
- * keys, each of those keys stores it, because a repeat may share only one of them. If the calls
- * with ids have no events, another event carries the first id, or a repeat would be stored again.
+ * An id stands for the whole transaction, so several calls may name it. Each of their keys stores
+ * it, because a repeat may share only one of them. If the calls with ids have no events, another
+ * event carries the first id, or a repeat would be stored again.
  */
-function withEachIdOnce(records: Records, firstId: string | undefined, isByKey: boolean): Records {
+function withEachIdOnce(records: Records, firstId: string | undefined): Records {
   if (firstId === undefined) return records;
   const seen = new Set<unknown>();
   const once = records.map((record) => {
     const { id, ...rest } = record;
     if (id === undefined) return rest;
-    const name = isByKey ? JSON.stringify([keyName(present(record.key, "a key")), id]) : id;
+    const name = JSON.stringify([keyName(present(record.key, "a key")), id]);
     if (seen.has(name)) return rest;
     seen.add(name);
     return record;

@@ -64,8 +64,8 @@ export class FakeBroker {
   isMute = false;
   /** Requests for metadata that came here. */
   metadataCount = 0;
-  /** How far its clock is ahead. By default it does not tell its time, like a broker of 0.10.0. */
-  clockAheadMs: number | undefined;
+  /** How far its clock is ahead. */
+  clockAheadMs = 0;
   /** Services that tests add, by name. */
   readonly extra = new Map<ServiceName, Readonly<Record<string, Unary>>>();
   /** The group session handler, when a test has one. */
@@ -198,7 +198,7 @@ export class FakeBroker {
       featureLevel: this.#cluster.featureLevel,
       brokerId: this.id,
       controllerId: 1,
-      ...(this.clockAheadMs !== undefined && { timeMs: Date.now() + this.clockAheadMs }),
+      timeMs: Date.now() + this.clockAheadMs,
       version,
       brokers: brokers.map(({ id, port }) => ({ brokerId: id, host: "127.0.0.1", port })),
       topics: request.topics.map((name) => {

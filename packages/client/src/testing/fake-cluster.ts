@@ -19,7 +19,7 @@ export class FakeCluster implements SharedByBrokers {
   fateOf: (append: PendingAppend) => AppendFate = () => "store";
   /** Chooses the block that is pushed in place of a batch. Default: none. */
   blockOf: SharedByBrokers["blockOf"] = () => undefined;
-  /** Chooses the checksum that is sent with a batch's block. Default: none. */
+  /** Chooses the checksum that is sent with a batch's block. Default: the right one. */
   blocksCrcOf: SharedByBrokers["blocksCrcOf"] = () => undefined;
   nextProducerId = 1;
   clusterId = "fake";

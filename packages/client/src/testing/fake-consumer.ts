@@ -6,7 +6,7 @@ import {
   type Input,
   toWireError,
 } from "@stratalog/protocol";
-import { endOffsetOf } from "@stratalog/record-batch";
+import { crcOfBlocks, endOffsetOf } from "@stratalog/record-batch";
 import type { FakePartition } from "./fake-partition.ts";
 
 interface Subscription {
@@ -94,8 +94,9 @@ export class FakeConsumer {
       subscription.isNew = false;
       const nextOffset = subscription.offset;
       const block = this.#cluster.blockOf(batch, subscription.readsBlocks);
+      const blocksCrc = block && (this.#cluster.blocksCrcOf(batch) ?? crcOfBlocks([block]));
       const content = block
-        ? { blocks: [block], plainBytes: batch.length, blocksCrc: this.#cluster.blocksCrcOf(batch) }
+        ? { blocks: [block], plainBytes: batch.length, blocksCrc }
         : { batches: [batch] };
       this.#call.write({ pushes: [{ subscription: id, ...content, nextOffset, ...logState }] });
     }

@@ -56,8 +56,8 @@ const MISMATCH: Record<Mismatch, string> = {
   restored: "is from before a restore, recovery or import",
   "changed-by-serde": "has states that their serde does not restore",
   "lost-links":
-    "may have lost shared references or -0, because its store has changed white space or release " +
-    "0.6.0 saved it",
+    "may have lost shared references or -0, because its store has changed white space or an " +
+    "early release saved it",
 };
 
 /**

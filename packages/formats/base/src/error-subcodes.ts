@@ -58,10 +58,6 @@ export const SUBCODE = {
   jobNotFound: "job-not-found",
   /** A running job was cancelled with `abort`. */
   jobCancelled: "job-cancelled",
-  /** QUEUE_FULL on a produce stream, which brokers of 0.10.0 send under another code. */
-  queueFull: "queue-full",
-  /** WRONG_PARTITION on a produce stream, for the same reason. */
-  wrongPartition: "wrong-partition",
   /** The topic's settings, as the leader knows them, do not allow this append. */
   settingMissing: "setting-missing",
   /** The call would lose records of a topic that has `deletion.protection`. */

@@ -28,8 +28,6 @@ export const GRPC_MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
  * Channel options for connections to brokers. Each replaces a default of grpc-js that does not fit.
  */
 const CLIENT_CHANNEL_OPTIONS: ChannelOptions = {
-  // Brokers of 0.10.0 treat a client differently if it has grpc-js's own name and the window below.
-  "grpc.primary_user_agent": "stratalog",
   // Retries copy messages into a buffer and hide back-pressure. The client retries itself, where it
   // knows what is safe.
   "grpc.enable_retries": 0,

@@ -44,13 +44,6 @@ describe("status mapping", () => {
     }
   });
 
-  it("restores QUEUE_FULL from the form in which brokers of 0.10.0 send it", () => {
-    const details = { subcode: "queue-full", offset: 7 };
-    const sent = new CodedError("INVALID_REQUEST", "the job at offset 7", { details });
-    const wire = codec.decode(codec.encode(toWireError(sent)));
-    expect(fromWireError(wire)).toMatchObject({ code: "QUEUE_FULL", details: { offset: 7 } });
-  });
-
   it("carries details of every kind, exact up to 2^53", () => {
     const details = { logEndOffset: Number.MAX_SAFE_INTEGER, host: "a", internal: false, low: -1 };
     const error = new CodedError("OFFSET_OUT_OF_RANGE", "m", { details });

@@ -7,7 +7,6 @@ import {
   type ErrorDetails,
   isError,
   isErrorCode,
-  SUBCODE,
 } from "@stratalog/base";
 import { messageCodec } from "./definitions.ts";
 import { failureDetails, failureText } from "./failure-text.ts";
@@ -137,12 +136,6 @@ export function toWireError(error: unknown): Input<WireError> {
   return { code: error.code, message, details, leader };
 }
 
-/** Refusals of appends that brokers of 0.10.0 send as INVALID_REQUEST, each with its subcode. */
-const DISGUISED: readonly (readonly [ErrorCode, string])[] = [
-  ["QUEUE_FULL", SUBCODE.queueFull],
-  ["WRONG_PARTITION", SUBCODE.wrongPartition],
-];
-
 /** Decodes an error. A code from a later release becomes INTERNAL and is named in the message. */
 export function fromWireError(wire: WireError): CodedError {
   const details: Record<string, string | number | boolean> = {};
@@ -154,8 +147,7 @@ export function fromWireError(wire: WireError): CodedError {
   if (!isErrorCode(wire.code)) {
     return new CodedError("INTERNAL", `unknown error ${wire.code}: ${wire.message}`, { details });
   }
-  const code = DISGUISED.find(([, subcode]) => subcode === details["subcode"])?.[0] ?? wire.code;
-  return new CodedError(code, wire.message, { details });
+  return new CodedError(wire.code, wire.message, { details });
 }
 
 /** The status with which to end a call. */

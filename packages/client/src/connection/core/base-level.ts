@@ -13,8 +13,8 @@ export function belowBaseLevel(): CodedError {
   return new CodedError(
     "UNSUPPORTED_VERSION",
     `the cluster is below feature level ${BASE_LEVEL}, which this client needs. If all brokers run ` +
-      "release 0.10.0, run `strata cluster upgrade finish`. Otherwise stop them all, and start " +
-      "the current release on each",
+      "release 0.11.0, run `strata cluster upgrade finish`. Otherwise upgrade the cluster first, " +
+      "and keep the earlier client until then",
     { details: { baseLevel: BASE_LEVEL } },
   );
 }

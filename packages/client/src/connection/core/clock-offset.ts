@@ -36,8 +36,6 @@ export function allows({ leastMs, mostMs }: ClockSample, offsetMs: number): bool
 export class ClockOffset {
   #state: "unmeasured" | "contradicted" | "doubted" | "trusted" = "unmeasured";
   #offsetMs = 0;
-  /** Brokers of 0.10.0 do not tell their time, so no record may wait for it. */
-  #isTold = false;
   /** The wall clock minus the monotonic clock, which changes when the wall clock is set. */
   #baseMs = Number.NaN;
   #jumpCount = 0;
@@ -83,16 +81,11 @@ export class ClockOffset {
     this.#jumpCount++;
     this.#latestWallMs = wallMs;
     this.#catchUpMs = Number.NEGATIVE_INFINITY;
-    if (this.#isTold) this.#state = "unmeasured";
+    this.#state = "unmeasured";
   }
 
-  /** Takes one broker's sample, which is undefined if the broker does not tell its time. */
-  onSample(sample: ClockSample | undefined): void {
-    if (sample === undefined) {
-      if (!this.#isTold) this.#settle(0, "trusted");
-      return;
-    }
-    this.#isTold = true;
+  /** Takes one broker's sample. */
+  onSample(sample: ClockSample): void {
     if (this.#state === "unmeasured") {
       if (allows(sample, 0)) this.#settle(0, "trusted");
       else this.#state = "contradicted";
@@ -106,10 +99,9 @@ export class ClockOffset {
     const jumpCount = this.#jumpCount;
     const presentMs = this.isChecked ? this.#offsetMs : 0;
     return (samples, brokerCount) => {
-      this.#isTold ||= samples.length > 0;
       const votedMs = votedOffsetMs(samples, (brokerCount >> 1) + 1, presentMs);
-      const state = votedMs === undefined && this.#isTold ? "doubted" : "trusted";
-      const isOutdated = this.#isTold && jumpCount !== this.#jumpCount;
+      const state = votedMs === undefined ? "doubted" : "trusted";
+      const isOutdated = jumpCount !== this.#jumpCount;
       this.#settle(votedMs ?? presentMs, isOutdated ? "unmeasured" : state);
     };
   }

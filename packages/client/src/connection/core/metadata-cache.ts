@@ -82,8 +82,6 @@ export class MetadataCache {
   #version = -1;
   #racks: readonly string[] = [];
   clusterId: string | undefined;
-  /** 0 before the first answer. */
-  featureLevel = 0;
   /** From the last answer, even a stale one. */
   controllerId: number | undefined;
 
@@ -105,7 +103,6 @@ export class MetadataCache {
     const isStale = response.version < this.#version;
     if (!isStale) {
       this.#version = response.version;
-      this.featureLevel = response.featureLevel;
       this.#brokers.clear();
       this.#racks = response.brokers.map(({ rack }) => rack);
     }

@@ -50,7 +50,7 @@ export function isOverConnectionLimit(error: CodedError | undefined): boolean {
   return error?.details["subcode"] === SUBCODE.tooManyConnections;
 }
 
-/** Brokers of 0.10.0 tell this from other quotas only by the message. */
+/** Whether a user's quota of connections is used up. Only the message tells it from other quotas. */
 export function isOverQuotaOfConnections({ code, message }: CodedError): boolean {
   return code === "THROTTLED" && /quota of \d+ connections/.test(message);
 }

@@ -135,7 +135,7 @@ export function serializePlain(value: unknown): Uint8Array | string | null {
   return bufferBytes(value) ?? jsonForm(value, "as text");
 }
 
-/** Refuses a bigint key without a serde. Its digits alone would move the keys of 0.10.0 and before. */
+/** Refuses a bigint key without a serde. Its digits alone would differ from stored keys, which have quotes. */
 export function checkKey(key: unknown, serde?: object): void {
   if (typeof key !== "bigint" || serde !== undefined) return;
   throw new CodedError(

@@ -1,14 +1,10 @@
-import { CodedError, decodeUtf8, idOfOtherKey } from "@stratalog/base";
+import { CodedError, decodeUtf8 } from "@stratalog/base";
 import type { KeyAppend, ExpectedKey } from "./key-append.ts";
 import type { KnownIds } from "./known-ids.ts";
 
 /** What a broker names when it refuses a batch for message ids or conditions. */
 export interface Objections {
   readonly known: KnownIds;
-  /** The places of the records whose id was stored under another key. */
-  readonly ofOtherKeys: ReadonlySet<number>;
-  /** The broker has not compared all keys, so `ofOtherKeys` may be incomplete. */
-  readonly mayHaveOtherKeys?: boolean;
   /** The key's revision, by the place of each condition that does not hold. */
   readonly failed: ReadonlyMap<number, number | "none">;
 }
@@ -56,18 +52,12 @@ export function judgeTopic({ options }: KeyAppend, origin: string): AppendVerdic
   return { error: new CodedError("WRONG_EXPECTED_REVISION", message, { details: { topic } }) };
 }
 
-function judgeIds(
-  append: KeyAppend,
-  first: number,
-  { known, ofOtherKeys }: Objections,
-): AppendVerdict {
+function judgeIds(append: KeyAppend, first: number, { known }: Objections): AppendVerdict {
   const { idIndexes, recordCount: length, options } = append;
   const found = idIndexes.filter((at) => known.has(first + at));
   const [firstFound] = found;
   if (firstFound === undefined) return undefined;
   const offsetOf = (at: number): number => known.get(first + at) as number;
-  const foreign = found.find((at) => ofOtherKeys.has(first + at));
-  if (foreign !== undefined) return { error: idOfOtherKey(options.topic, offsetOf(foreign)) };
   if (options.hasSeveralKeys) {
     // The repeat may have decided on other records, so only offsets that are known to exist are named.
     const highest = Math.max(...found.map(offsetOf));

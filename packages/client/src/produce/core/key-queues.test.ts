@@ -8,7 +8,7 @@ import { KeyQueue } from "./key-queue.ts";
 
 const keysOf = ({ bytes }) => Array.from(decodeBatch(bytes), ({ key }) => decodeUtf8(key)).join("");
 const objections = (failed = [], known = []) => {
-  return { failed: new Map(failed), known: new Map(known), ofOtherKeys: new Set<number>() };
+  return { failed: new Map(failed), known: new Map(known) };
 };
 
 function keyQueues() {

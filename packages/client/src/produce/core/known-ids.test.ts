@@ -20,18 +20,11 @@ function sort(ids: string, known: Record<number, number>, more = {}, unawaited =
     return { key, value: null, timestampMs: 1, headers };
   });
   const offsets = new Map(Object.entries(known).map(([at, offset]) => [Number(at), offset]));
-  const sorted = sortByKnownIds(
-    { waiters, ...more } as ProduceBatch,
-    records,
-    offsets,
-    new Set(more.ofOtherKeys),
-  );
+  const sorted = sortByKnownIds({ waiters, ...more } as ProduceBatch, records, offsets);
   const duplicates = sorted?.duplicates.map(({ tag, offset }) => [tag, offset]);
-  const foreign = sorted?.foreign.map(({ tag }) => tag);
   return {
     heard,
     duplicates,
-    foreign,
     rest: sorted?.rest,
     tags: sorted?.rest.map(({ tag }) => tag),
   };
@@ -58,13 +51,7 @@ describe("a batch that was refused for its ids", () => {
   });
 
   it("keeps a record whose id another key repeats", () => {
-    expect(sort("aAbaA", { 2: 7 })).toMatchObject({ tags: [0, 1], foreign: [] });
-  });
-
-  it("fails the records that a cluster below level 11 cannot tell apart, and no others", () => {
-    expect(sort("a-Ab", {})).toMatchObject({ tags: [0, 1, 3], foreign: [2] });
-    const sorted = sort("abc", { 0: 5, 1: 6 }, { ofOtherKeys: [1] });
-    expect(sorted).toMatchObject({ duplicates: [[0, 5]], foreign: [1], tags: [2] });
+    expect(sort("aAbaA", { 2: 7 })).toMatchObject({ tags: [0, 1] });
   });
 
   it("remembers that nobody waits for one of the repeats", () => {
@@ -73,7 +60,7 @@ describe("a batch that was refused for its ids", () => {
   });
 
   it("is not sent again as it was", () => {
-    expect(sort("ab--", {}).rest).toBeUndefined();
+    expect(sort("aAb--", {}).rest).toBeUndefined();
   });
 
   it("is never cut when it is an append", () => {

@@ -18,61 +18,45 @@ export interface KnownRecord extends Omit<WaitingRecord, "record"> {
   readonly offset: number;
 }
 
-/** A record whose id belongs to another key: to the record at `offset`, or else to one of its batch. */
-interface ForeignRecord extends Omit<WaitingRecord, "record"> {
-  readonly offset?: number;
-}
-
 /** The records of a batch that was refused for its message ids. */
 export interface SortedRecords {
   readonly duplicates: readonly KnownRecord[];
-  /** Only a cluster below feature level 11 has such records, and it cannot store them. */
-  readonly foreign: readonly ForeignRecord[];
   /** What is still to be sent. The waiter of a message that was repeated answers its repeats too. */
   readonly rest: readonly WaitingRecord[];
 }
 
-/** Sorts a refused batch's records. Undefined for an append that is neither all known nor all new. */
+/** Sorts a refused batch's records. Undefined if none can go, or for an append that is partly known. */
 export function sortByKnownIds(
   batch: ProduceBatch,
   records: Iterable<RecordInput>,
   known: KnownIds,
-  ofOtherKeys: ReadonlySet<number>,
 ): SortedRecords | undefined {
   const waiters = [...batch.waiters];
   const all = Array.from(records, (record, at): WaitingRecord => {
     return { record, waiter: waiters[at]?.waiter, tag: waiters[at]?.tag ?? 0 };
   });
-  if (batch.condition !== undefined)
-    return ofOtherKeys.size > 0 ? undefined : asOneAppend(all, known);
+  if (batch.condition !== undefined) return asOneAppend(all, known);
   const duplicates: KnownRecord[] = [];
-  const foreign: ForeignRecord[] = [];
   const unknown: WaitingRecord[] = [];
   for (const [at, one] of all.entries()) {
     const offset = known.get(at);
     if (offset === undefined) unknown.push(one);
-    else (ofOtherKeys.has(at) ? foreign : duplicates).push({ ...one, offset });
+    else duplicates.push({ ...one, offset });
   }
-  const messages = firstOfEach(unknown, messageOf);
-  if (messages.size < all.length) {
-    const rest = Array.from(messages, ([first, repeats]) => withRepeats(first, repeats));
-    return { duplicates, foreign, rest };
-  }
-  // No record is known or repeated, so the broker has objected to one id under several keys.
-  const ids = firstOfEach(all, idOf);
-  if (ids.size === all.length) return undefined;
-  return { duplicates, foreign: [...ids.values()].flat(), rest: [...ids.keys()] };
+  const messages = firstOfEachMessage(unknown);
+  if (messages.size === all.length) return undefined;
+  const rest = Array.from(messages, ([first, repeats]) => withRepeats(first, repeats));
+  return { duplicates, rest };
 }
 
-/** Maps the first record with each name to the later ones. Each record without a name is a first. */
-function firstOfEach(
+/** Maps the first record of each message to its repeats. Each record without an id is a first. */
+function firstOfEachMessage(
   records: readonly WaitingRecord[],
-  nameOf: (record: RecordInput) => string | undefined,
 ): ReadonlyMap<WaitingRecord, readonly WaitingRecord[]> {
   const byFirst = new Map<WaitingRecord, WaitingRecord[]>();
   const byName = new Map<string | undefined, WaitingRecord[]>();
   for (const one of records) {
-    const name = nameOf(one.record);
+    const name = messageOf(one.record);
     const later = byName.get(name) ?? [];
     if (byName.has(name)) later.push(one);
     else byFirst.set(one, later);
@@ -89,7 +73,7 @@ function asOneAppend(all: readonly WaitingRecord[], known: KnownIds): SortedReco
   const baseOffset = first[1] - first[0];
   const offsetAt = (at: number): number => known.get(at) ?? Math.max(0, baseOffset + at);
   const duplicates = all.map((one, at) => ({ ...one, offset: offsetAt(at) }));
-  return { duplicates, foreign: [], rest: [] };
+  return { duplicates, rest: [] };
 }
 
 function withRepeats(first: WaitingRecord, repeats: readonly WaitingRecord[]): WaitingRecord {

@@ -90,7 +90,6 @@ test("the rest of a batch with a known id takes the number of a send that may st
   queue.dropRefused(withId, {
     known: new Map([[0, 7]]),
     failed: new Map(),
-    ofOtherKeys: new Set(),
   });
   const outOfOrder = new CodedError("OUT_OF_ORDER_SEQUENCE", "", { details: { expected: 1 } });
   sequencer.onRefused(later, outOfOrder);

@@ -1,4 +1,4 @@
-import { type CodedError, type ErrorCode, idOfOtherKey } from "@stratalog/base";
+import type { CodedError, ErrorCode } from "@stratalog/base";
 import { decodeBatch, type RecordInput } from "@stratalog/record-batch";
 import type { Objections } from "./append-verdicts.ts";
 import type { BatchBuffers } from "./batch-buffers.ts";
@@ -229,8 +229,8 @@ export class PartitionQueue {
    * Takes the records with known or repeated message ids out of a refused batch. Returns the known
    * ones, and the batch that takes its place. Undefined when the batch cannot be cut.
    */
-  dropRefused(batch: ProduceBatch, { known, ofOtherKeys }: Objections): Cut | undefined {
-    const sorted = sortByKnownIds(batch, decodeBatch(batch.bytes), known, ofOtherKeys);
+  dropRefused(batch: ProduceBatch, { known }: Objections): Cut | undefined {
+    const sorted = sortByKnownIds(batch, decodeBatch(batch.bytes), known);
     if (sorted === undefined) return undefined;
     let rest: ProduceBatch | undefined;
     if (sorted.rest.length > 0) {
@@ -246,20 +246,11 @@ export class PartitionQueue {
       open.settledListeners.push(...batch.settledListeners.splice(0));
       rest = open.seal({ sequence: -1, identity: undefined });
     }
-    const failures = sorted.foreign.map(({ waiter, tag, offset }) => {
-      const error = idOfOtherKey(this.topic, offset);
-      return {
-        waiter,
-        tag,
-        recordCount: 1,
-        error: isInDoubt(batch) ? error.withOutcomeUnknown() : error,
-      };
-    });
     // An earlier send can still arrive, and would pass if its ids have left their window by then.
     this.sequencer.shrink(batch, rest, isInDoubt(batch));
     return {
       duplicates: [...sorted.duplicates],
-      failures,
+      failures: [],
       rest: rest === undefined ? [] : [rest],
     };
   }

@@ -5,7 +5,6 @@ import { takeChange } from "../../admin/admin-call.ts";
 import type { AdminCallOptions, AdminChangeOptions } from "../../admin/admin-types.ts";
 import type { Cluster } from "../../connection/cluster.ts";
 import { encodeHeaders } from "../../produce/producer-record.ts";
-import { warnOnce } from "../../runtime/warn-once.ts";
 import { locateQueue } from "../job-origin.ts";
 import type { JobSender } from "../job-sender.ts";
 import { recordOf } from "../new-job.ts";
@@ -40,10 +39,6 @@ export class QueueSchedules {
     const job = await cluster.scope.race(this.#serializedJob(schedule), signal);
     const request = { ...nameFields(this.#queue), name, cron, timeZone, everyMs, job, dryRun };
     const response = await callQueue(cluster, "setSchedule", request, signal);
-    // A broker of 0.10.0 has stored a timing that later ones refuse.
-    for (const warning of response.warnings) {
-      warnOnce(cluster.environment.logger, { queue: request.queue, schedule: name }, warning);
-    }
     return scheduleSummaryOf(requiredPart(response.schedule));
   }
 

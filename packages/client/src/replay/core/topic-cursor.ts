@@ -1,6 +1,6 @@
 // A cursor is "c1.TOPIC.OFFSET.OFFSET….CHECKSUM", with numbers in base 36. TOPIC is a hash of the
 // topic's origin. Applications store cursors, so those that have a hash of its id stay readable.
-// A replay by time writes "TOPIC_FROM_TO". Fetch clients of 0.10.0 rebuild cursors, and keep that.
+// A replay by time writes "TOPIC_FROM_TO".
 import { CodedError, encodeUtf8, isoTextOf, SUBCODE, type TimeRange } from "@stratalog/base";
 import { murmur2 } from "@stratalog/record-batch";
 import type { KnownTopic } from "../../connection/core/metadata-cache.ts";

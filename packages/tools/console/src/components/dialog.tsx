@@ -62,7 +62,7 @@ export interface Subject<T> {
  * once the subject is gone. `basisOf` gives the part of the state that the change is planned from.
  *
  * The request should carry that part as a condition, because only the broker can exclude a race.
- * `confirm` covers changes that have no condition, and brokers of an earlier release, which ignore it.
+ * `confirm` covers changes that have no condition.
  */
 export function useSubject<T>(
   opened: T,
