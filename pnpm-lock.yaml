@@ -189,9 +189,6 @@ catalogs:
     '@biomejs/biome':
       specifier: 2.6.13
       version: 2.6.13
-    '@bokuweb/zstd-wasm':
-      specifier: 0.0.27
-      version: 0.0.27
     '@bufbuild/buf':
       specifier: 1.76.0
       version: 1.76.0
@@ -394,9 +391,6 @@ importers:
 
   .:
     dependencies:
-      '@bokuweb/zstd-wasm':
-        specifier: 0.0.27
-        version: 0.0.27
       '@bomb.sh/tab':
         specifier: 0.0.24
         version: 0.0.24(commander@15.1.0)
@@ -744,9 +738,6 @@ importers:
 
   packages/cli:
     dependencies:
-      '@bokuweb/zstd-wasm':
-        specifier: 0.0.27
-        version: 0.0.27
       '@bomb.sh/tab':
         specifier: 0.0.24
         version: 0.0.24(commander@15.1.0)
@@ -834,9 +825,6 @@ importers:
         specifier: 4.1.5
         version: 4.1.5
     optionalDependencies:
-      '@bokuweb/zstd-wasm':
-        specifier: 0.0.27
-        version: 0.0.27
       '@node-rs/crc32':
         specifier: 1.10.8
         version: 1.10.8
@@ -963,9 +951,6 @@ importers:
         specifier: 'catalog:'
         version: 2.10.0
     optionalDependencies:
-      '@bokuweb/zstd-wasm':
-        specifier: 'catalog:'
-        version: 0.0.27
       '@node-rs/crc32':
         specifier: 'catalog:'
         version: 1.10.8
@@ -1269,9 +1254,6 @@ importers:
 
   packages/testing:
     dependencies:
-      '@bokuweb/zstd-wasm':
-        specifier: 0.0.27
-        version: 0.0.27
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
@@ -1507,9 +1489,6 @@ importers:
 
   test:
     dependencies:
-      '@bokuweb/zstd-wasm':
-        specifier: 'catalog:'
-        version: 0.0.27
       '@bufbuild/buf':
         specifier: 'catalog:'
         version: 1.76.0
@@ -1852,9 +1831,6 @@ packages:
     engines: {node: '>=14.21.3'}
     cpu: [x64]
     os: [win32]
-
-  '@bokuweb/zstd-wasm@0.0.27':
-    resolution: {integrity: sha512-GDm2uOTK3ESjnYmSeLQifJnBsRCWajKLvN32D2ZcQaaCIJI/Hse9s74f7APXjHit95S10UImsRGkTsbwHmrtmg==}
 
   '@bomb.sh/tab@0.0.24':
     resolution: {integrity: sha512-H8u9G+1PcrTHs8pkbx9oXKrTcuDFWP9rHqan4WZkCzB5tEod94gggDrJoJpWBaJY7Wc+W9tJtgGfSvLZpv9gHQ==}
@@ -4828,8 +4804,6 @@ snapshots:
 
   '@biomejs/cli-win32-x64@2.6.13':
     optional: true
-
-  '@bokuweb/zstd-wasm@0.0.27': {}
 
   '@bomb.sh/tab@0.0.24(commander@15.1.0)':
     optionalDependencies:

@@ -57,7 +57,6 @@ catalog:
   "@types/pg": 8.23.1
   "@types/pg-copy-streams": 1.2.5
   "@vitest/coverage-v8": 5.1.2
-  "@bokuweb/zstd-wasm": 0.0.27
   "@bomb.sh/tab": 0.0.24
   "@bufbuild/buf": 1.76.0
   "@bufbuild/protobuf": 2.17.0

@@ -3,7 +3,6 @@ import {
   BatchBuilder,
   compressBatch,
   crc32c,
-  loadCodec,
   openBatch,
   validateBatch,
 } from "@stratalog/record-batch";
@@ -31,7 +30,6 @@ const FAILURES: ReadonlySet<string> = new Set([
 
 /** Record batches as a producer sends them: validation, then reading as a consumer does. */
 export async function batchTarget(): Promise<FuzzTarget> {
-  await loadCodec("zstd");
   const samples = await sampleBatches();
   return {
     name: "record batches",

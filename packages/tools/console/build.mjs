@@ -66,7 +66,7 @@ export function consoleBuilds([dir, ...others]) {
   const script = (name, path, ...plugins) => ({
     input: { [name]: `${source}/${path}` },
     platform: "browser",
-    external: [/^node:/, /^@(?:grpc|node-rs|bokuweb)\//, "@stratalog/protocol", SCRAM],
+    external: [/^node:/, /^@(?:grpc|node-rs)\//, "@stratalog/protocol", SCRAM],
     resolve: { conditionNames: ["@stratalog/source", "browser", "import", "default"] },
     treeshake: { moduleSideEffects: (id) => id.includes("preact") },
     tsconfig: false,

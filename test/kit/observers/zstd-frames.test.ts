@@ -1,12 +1,12 @@
-import { loadBlockCodec } from "@stratalog/record-batch";
+import { blockCodec } from "@stratalog/record-batch";
 import { expect, test } from "vitest";
 import { hasText, zstdFramesIn } from "./zstd-frames.ts";
 
-const codec = await loadBlockCodec();
 const TEXT = "a secret, a secret, a secret of ann";
 const FILLER = "the events of others, ".repeat(50);
 
-const frameOf = (content: string | Uint8Array) => Buffer.from(codec.compress(Buffer.from(content)));
+const frameOf = (content: string | Uint8Array) =>
+  Buffer.from(blockCodec.compress(Buffer.from(content)));
 const fileOf = (...parts: Uint8Array[]) =>
   Buffer.concat(parts.flatMap((part) => [Buffer.from("header"), part]));
 

@@ -1,7 +1,6 @@
 // Finds zstd frames by their magic number (RFC 8878, 3.1.1) and knows no format of ours, so it also
 // opens blocks that no table or checkpoint leads to any more.
-import { present } from "@stratalog/base";
-import { loadWasmZstd } from "../../../packages/formats/record-batch/src/node/zstd.ts";
+import { zstdCodec } from "../../../packages/formats/record-batch/src/node/zstd.ts";
 
 const MAGIC = Buffer.from([0x28, 0xb5, 0x2f, 0xfd]);
 const BLOCK_HEADER_BYTES = 3;
@@ -10,8 +9,6 @@ const RUN_BLOCK = 1;
 /** At most so many bytes lie between two slices of a record. */
 const HEADERS_BYTES_MAX = 64;
 const CONTENT_BYTES_MAX = 64 * 1024 * 1024;
-
-const zstd = present(await loadWasmZstd(), "zstd");
 
 /** A frame, which is in the bytes [position, endPosition). */
 export interface ZstdFrame {
@@ -25,7 +22,7 @@ export function zstdFramesIn(all: Uint8Array): readonly ZstdFrame[] {
   const [bytes, frames] = [bufferOf(all), [] as ZstdFrame[]];
   for (let position = bytes.indexOf(MAGIC); position >= 0;) {
     const endPosition = endOfFrame(bytes, position);
-    const opened = zstd.decompress(bytes.subarray(position, endPosition), CONTENT_BYTES_MAX);
+    const opened = zstdCodec.decompress(bytes.subarray(position, endPosition), CONTENT_BYTES_MAX);
     if (opened.ok) frames.push({ position, endPosition, content: bufferOf(opened.bytes) });
     position = bytes.indexOf(MAGIC, opened.ok ? endPosition : position + 1);
   }

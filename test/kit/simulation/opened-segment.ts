@@ -1,6 +1,5 @@
-import { present } from "@stratalog/base";
 import type { SegmentInfo } from "@stratalog/log-store";
-import { loadedBlockCodec } from "@stratalog/record-batch";
+import { blockCodec } from "@stratalog/record-batch";
 import { openBlock } from "../../../packages/log/log-store/src/core/compression/block-format.ts";
 import {
   BlockTable,
@@ -22,13 +21,13 @@ export function openedSegment(group: number, segment: SegmentInfo, file: Uint8Ar
     stored.subarray(-tableBytesOf(blockCount)),
   );
   if (table === undefined) return plain;
-  const codec = present(loadedBlockCodec(), "zstd");
+  const opening = { group, codec: blockCodec };
   const blocks = table.decodeBlocks(
     { from: 0, to: blockCount },
     stored.subarray(SEGMENT_HEADER_BYTES),
   );
   for (const [at, block] of blocks.entries()) {
-    if (block !== undefined) openBlock(block, { group, codec }, plain, table.plainPosition(at));
+    if (block !== undefined) openBlock(block, opening, plain, table.plainPosition(at));
   }
   return plain;
 }

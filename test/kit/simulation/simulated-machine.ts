@@ -18,12 +18,9 @@ import { compactionFilterOn } from "@stratalog/log-store";
 import { redactQueueCommand } from "@stratalog/queues";
 import type { MemoryFileSystem } from "@stratalog/log-store/testing";
 import { type ObjectStore, RetryingObjectStore } from "@stratalog/object-store";
-import { batchTasks, loadBlockCodec } from "@stratalog/record-batch";
+import { batchTasks } from "@stratalog/record-batch";
 import type { Services } from "@stratalog/services";
 import { type SimKernel, type SimNetwork, SimNode, SimPeerLink } from "@stratalog/simulator";
-
-// Node 20 loads zstd with real I/O. During a run, that would end at a moment that no seed decides.
-await loadBlockCodec();
 
 /** Where a broker of a simulation keeps its data. */
 export const DATA_DIRECTORY = "/data";

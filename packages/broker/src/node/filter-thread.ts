@@ -9,7 +9,6 @@ import {
   type CompactionFilterOptions,
 } from "@stratalog/log-store";
 import { redactQueueCommand } from "@stratalog/queues";
-import { boundZstdMemory } from "@stratalog/record-batch";
 import type { Numbered } from "./task-thread.ts";
 import type { CompactionFilterAnswer, CompactionFilterTask } from "./threaded-filter.ts";
 
@@ -35,7 +34,7 @@ async function execute(task: CompactionFilterTask): Promise<CompactionFilterAnsw
   try {
     if (task.method === "apply") return { filtered: await filter.apply(task.blocks) };
     if (task.method === "end") return { outcome: await filter.end() };
-    if (task.method === "compress") return { compressed: await compressFrames(task.task) };
+    if (task.method === "compress") return { compressed: compressFrames(task.task) };
     await filter.begin(task.rules);
     return {};
   } catch (error) {
@@ -45,7 +44,6 @@ async function execute(task: CompactionFilterTask): Promise<CompactionFilterAnsw
 }
 
 lowerPriority();
-void boundZstdMemory();
 port.on("message", (task: Numbered<CompactionFilterTask>) => {
   void execute(task).then((answer) => port.postMessage({ ...answer, id: task.id }));
 });

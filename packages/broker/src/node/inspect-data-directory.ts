@@ -15,7 +15,7 @@ import {
 } from "@stratalog/log-store";
 import { shownTopicName, storedTopic } from "@stratalog/metadata";
 import { TransactionScan } from "@stratalog/partition";
-import { decodeBatch, loadCodec } from "@stratalog/record-batch";
+import { decodeBatch } from "@stratalog/record-batch";
 import { StateSnapshotStore } from "@stratalog/state-machine";
 import { exportSetAside, type OldFilesReport } from "./export-set-aside.ts";
 
@@ -124,7 +124,6 @@ export async function exportDataDirectory(
   onRecord: (record: StoredRecord) => void,
   options: ExportOptions = {},
 ): Promise<ExportReport> {
-  for (const compression of ["gzip", "zstd"] as const) await loadCodec(compression);
   const scans = new Map<string, { log: PartitionLog; scan: TransactionScan }>();
   const scanOf = (log: PartitionLog): TransactionScan => {
     const key = keyOf(log);

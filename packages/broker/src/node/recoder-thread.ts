@@ -1,7 +1,7 @@
 // The thread of `ThreadedRecoder`. An exception ends it, which fails its tasks.
 import { parentPort } from "node:worker_threads";
 import { present } from "@stratalog/base";
-import { batchTasks, boundZstdMemory } from "@stratalog/record-batch";
+import { batchTasks } from "@stratalog/record-batch";
 import type { Numbered } from "./task-thread.ts";
 import type { RecoderAnswer, RecoderTask } from "./threaded-recoder.ts";
 
@@ -23,5 +23,4 @@ async function answer({ id, batch, work }: Numbered<RecoderTask>): Promise<void>
   }
 }
 
-void boundZstdMemory();
 port.on("message", (task: Numbered<RecoderTask>) => void answer(task));

@@ -3,7 +3,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { isError, machineRandom, machineTime, present } from "@stratalog/base";
 import { RetryingObjectStore, type StoreAddress, StoreFailure } from "@stratalog/object-store";
 import { DirectoryObjectStore, S3ObjectStore } from "@stratalog/object-store/adapters";
-import { blockTasks, boundZstdMemory } from "@stratalog/record-batch";
+import { blockTasks } from "@stratalog/record-batch";
 import type { Numbered } from "./task-thread.ts";
 import type { StoreAnswer, StoreCall, StoreTask } from "./threaded-object-store.ts";
 
@@ -52,7 +52,6 @@ async function execute({ callId, call }: StoreTask): Promise<StoreAnswer> {
   }
 }
 
-void boundZstdMemory();
 port.on("message", (task: Numbered<StoreTask>) => {
   void execute(task).then((answer) => {
     // The cast is safe: both adapters read into a plain buffer of its own.

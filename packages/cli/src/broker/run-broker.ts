@@ -15,7 +15,6 @@ import {
   readMemoryLimit,
   startBroker,
 } from "@stratalog/broker";
-import { boundZstdMemory } from "@stratalog/record-batch";
 import type { CliContext } from "../shared/cli-context.ts";
 import { whenStopAsked } from "../shared/when-aborted.ts";
 import { clientWarnings } from "../output/client-warnings.ts";
@@ -67,7 +66,6 @@ export async function runBroker(
   const stopAsked = whenStopAsked(context);
   const environment = nodeEnvironment(config);
   for (const warning of config.warnings) environment.logger.warn({}, warning);
-  await boundZstdMemory();
   await checkUpgrade(environment, config);
   const starting = startBroker(environment, config);
   let broker: Broker | undefined;

@@ -2,15 +2,11 @@
 import { CodedError, SeededRandom, silentLogger } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
 import { messageCodec } from "@stratalog/protocol";
-import { loadCodec } from "@stratalog/record-batch";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Cluster } from "../connection/cluster.ts";
 import { ClientCallStream } from "../grpc/client-call-stream.ts";
 import { WorkLink } from "../queues/worker/work-link.ts";
 import { Stratalog } from "./stratalog.ts";
-
-// Node 20 loads zstd with real I/O, which manual time does not wait for.
-await loadCodec("zstd");
 
 function decoded(name: string, message: object) {
   const codec = messageCodec(name);

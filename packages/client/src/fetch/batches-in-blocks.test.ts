@@ -1,13 +1,6 @@
-import {
-  BatchBuilder,
-  crcOfBlocks,
-  loadBlockCodec,
-  patchBaseOffset,
-} from "@stratalog/record-batch";
+import { BatchBuilder, crcOfBlocks, blockCodec, patchBaseOffset } from "@stratalog/record-batch";
 import { expect, test } from "vitest";
 import { batchesInBlocks } from "./batches-in-blocks.ts";
-
-const codec = await loadBlockCodec();
 
 function batchAt(offset: number): Uint8Array {
   const builder = new BatchBuilder();
@@ -18,7 +11,7 @@ function batchAt(offset: number): Uint8Array {
 }
 
 const plain = [1_000, 1_003].map((from) => Buffer.concat([from, from + 1, from + 2].map(batchAt)));
-const blocks = plain.map((batches) => codec.compress(batches));
+const blocks = plain.map((batches) => blockCodec.compress(batches));
 const all = Buffer.concat(plain);
 
 /** For each flipped bit that a reader does not notice, the bytes that it gets. */
@@ -29,7 +22,7 @@ function unnoticedFlips(blocksCrc: number): Buffer[] {
       const damaged = Uint8Array.from(block);
       damaged[bit >> 3] ^= 1 << (bit & 7);
       const push = { blocks: blocks.with(index, damaged), plainBytes: all.length, blocksCrc };
-      const opened = batchesInBlocks(push, codec);
+      const opened = batchesInBlocks(push);
       if (opened === undefined || opened.some(({ isDamaged }) => isDamaged)) continue;
       unnoticed.push(Buffer.concat(opened.map(({ bytes }) => bytes)));
     }
@@ -39,7 +32,7 @@ function unnoticedFlips(blocksCrc: number): Buffer[] {
 
 test("opens blocks whose checksum is right", () => {
   const blocksCrc = crcOfBlocks(blocks);
-  const opened = batchesInBlocks({ blocks, plainBytes: all.length, blocksCrc }, codec);
+  const opened = batchesInBlocks({ blocks, plainBytes: all.length, blocksCrc });
   expect(Buffer.concat(opened.map(({ bytes }) => bytes))).toEqual(all);
   expect(opened.at(-1)).toMatchObject({ isDamaged: false, endOffset: 1_006 });
 });
@@ -49,5 +42,5 @@ test("no flipped bit passes the checksum of the blocks", () => {
 });
 
 test.each([0, undefined])("refuses blocks whose checksum is %s", (blocksCrc) => {
-  expect(batchesInBlocks({ blocks, plainBytes: all.length, blocksCrc }, codec)).toBeUndefined();
+  expect(batchesInBlocks({ blocks, plainBytes: all.length, blocksCrc })).toBeUndefined();
 });

@@ -1,14 +1,11 @@
 // Replays of blocks from brokers that speak real gRPC on loopback.
-import * as batches from "@stratalog/record-batch";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { blockCodec, crcOfBlocks, patchBaseOffset } from "@stratalog/record-batch";
+import { afterEach, beforeEach, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
 import type { Stratalog } from "../api/stratalog.ts";
 import { FakeCluster } from "../testing/index.ts";
 
-vi.mock("@stratalog/record-batch", async (original) => ({ ...(await original<object>()) }));
-
 const VALUES = Array.from({ length: 6 }, (_, index) => `${index}`.repeat(2_000));
-const codec = await batches.loadBlockCodec();
 let cluster: FakeCluster;
 let log: Stratalog;
 /** The form of each batch that the broker has pushed. */
@@ -21,11 +18,10 @@ beforeEach(async () => {
   const producer = log.producer({ compression: "none" });
   for (const value of VALUES) await producer.send({ topic: "orders", value });
   sent = [];
-  sendBlocks((batch) => codec.compress(batch));
+  sendBlocks((batch) => blockCodec.compress(batch));
 });
 
 afterEach(async () => {
-  vi.restoreAllMocks();
   await log.close();
   await cluster.stop();
 });
@@ -44,17 +40,6 @@ async function replay(options = {}): Promise<string[]> {
   return values;
 }
 
-/** Makes zstd absent until `load` has said that it is there, as on Node 20. */
-function withoutZstd(load: () => Promise<boolean>): void {
-  vi.spyOn(batches, "isCodecLoaded").mockReturnValue(false);
-  const loaded = vi.spyOn(batches, "loadedBlockCodec").mockReturnValue(undefined);
-  vi.spyOn(batches, "loadCodec").mockImplementation(async () => {
-    const isThere = await load();
-    if (isThere) loaded.mockReturnValue(codec);
-    return isThere;
-  });
-}
-
 test("a replay gets the records in blocks", async () => {
   expect(await replay()).toEqual(VALUES);
   expect(sent).toEqual(VALUES.map(() => "block"));
@@ -69,7 +54,7 @@ test("credit returns for the plain size of blocks", async () => {
 });
 
 test("credit returns for the plain size of blocks, also of those that are dropped", async () => {
-  sendBlocks((batch) => codec.compress(batch.subarray(1)));
+  sendBlocks((batch) => blockCodec.compress(batch.subarray(1)));
   const producer = log.producer({ compression: "none" });
   const large = "x".repeat(60_000);
   for (let count = 0; count < 12; count++) await producer.send({ topic: "orders", value: large });
@@ -83,35 +68,23 @@ test("a small buffer gets no blocks", async () => {
 });
 
 test.each([
-  ["is cut short", (batch) => codec.compress(batch).subarray(0, -4)],
-  ["has another size", (batch) => codec.compress(batch.subarray(1))],
+  ["is cut short", (batch) => blockCodec.compress(batch).subarray(0, -4)],
+  ["has another size", (batch) => blockCodec.compress(batch.subarray(1))],
 ])("the third block %s, and the rest is read without blocks", async (_name, damage) => {
-  sendBlocks((batch) => (sent.length === 3 ? damage(batch) : codec.compress(batch)));
+  sendBlocks((batch) => (sent.length === 3 ? damage(batch) : blockCodec.compress(batch)));
   expect(await replay()).toEqual(VALUES);
   expect(sent.filter((form) => form === "plain")).toHaveLength(VALUES.length - 2);
 });
 
 test("a block with a changed offset fails its checksum, and is read again", async () => {
-  cluster.blocksCrcOf = (batch) => batches.crcOfBlocks([codec.compress(batch)]);
+  cluster.blocksCrcOf = (batch) => crcOfBlocks([blockCodec.compress(batch)]);
   sendBlocks((batch) => {
     const copy = Uint8Array.from(batch);
-    if (sent.length === 3) batches.patchBaseOffset(copy, 0, 4);
-    return codec.compress(copy);
+    if (sent.length === 3) patchBaseOffset(copy, 0, 4);
+    return blockCodec.compress(copy);
   });
   expect(await replay()).toEqual(VALUES);
   expect(sent.filter((form) => form === "plain")).toHaveLength(VALUES.length - 2);
-});
-
-test("a reader waits for zstd, and then gets each block once", async () => {
-  withoutZstd(() => new Promise((resolve) => setTimeout(resolve, 100, true)));
-  expect(await replay()).toEqual(VALUES);
-  expect(sent).toEqual(VALUES.map(() => "block"));
-});
-
-test("a reader without zstd gets plain batches", async () => {
-  withoutZstd(async () => false);
-  expect(await replay()).toEqual(VALUES);
-  expect(sent).toEqual(VALUES.map(() => "plain"));
 });
 
 test("blocks that were not asked for end the replay", async () => {

@@ -117,10 +117,10 @@ export class FetchStream {
   }
 
   /** A feed that has met damage gets no blocks, so that the broker opens and verifies them. */
-  subscribe(wanted: readonly FeedSubscription[], opensBlocks: boolean): void {
+  subscribe(wanted: readonly FeedSubscription[]): void {
     const shares = this.buffer.add(
       wanted.map(({ subscription }) => subscription),
-      (at) => opensBlocks && wanted[at]?.readerChecks === true,
+      (at) => wanted[at]?.readerChecks === true,
     );
     const partitions = wanted.map((each, at) => ({
       ...each,

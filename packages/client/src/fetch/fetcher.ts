@@ -1,6 +1,6 @@
 import type { CodedError, TimeRange } from "@stratalog/base";
 import { type ConsumePush, fromWireError } from "@stratalog/protocol";
-import { isCodecLoaded, JoinedBatches, loadCodec, loadedBlockCodec } from "@stratalog/record-batch";
+import { JoinedBatches } from "@stratalog/record-batch";
 import { asBuffer } from "../runtime/as-buffer.ts";
 import { backoffMs, LEADER_BACKOFF, waitAfter } from "../connection/core/backoff.ts";
 import type { Cluster } from "../connection/cluster.ts";
@@ -64,8 +64,6 @@ export class Fetcher {
   readonly #streams = new Map<number, FetchStream>();
   #lastSubscription = 0;
   #isScheduled = false;
-  /** Node 20 loads zstd asynchronously. Subscriptions wait for that, so that no push has to. */
-  #awaitsZstd = !isCodecLoaded("zstd");
   readonly #silence: SilenceWatch;
   readonly #backlogs: BacklogWatch | undefined;
   readonly #followers: FollowerRoutes | undefined;
@@ -74,7 +72,6 @@ export class Fetcher {
     this.#options = options;
     this.#cluster = options.cluster;
     this.#scope = options.scope;
-    if (this.#awaitsZstd) void this.#loadZstd();
     const onRefreshed = (feeds: readonly Feed[]): void => this.#rerouteIfLeaderMoved(feeds);
     this.#silence = new SilenceWatch({ ...options, feeds: this.#feeds, onRefreshed });
     if (options.sharing === "paced") {
@@ -175,13 +172,6 @@ export class Fetcher {
     return withHold(error, this.#feeds);
   }
 
-  /** Without zstd, the fetcher asks for no blocks, and a batch that needs it fails when it is read. */
-  async #loadZstd(): Promise<void> {
-    await loadCodec("zstd");
-    this.#awaitsZstd = false;
-    this.#scheduleRoute();
-  }
-
   #start(feed: Feed): void {
     this.#feeds.add(feed);
     this.#scheduleRoute();
@@ -220,7 +210,7 @@ export class Fetcher {
   /** Subscribes every unrouted feed at its leader or follower, one message per broker. */
   #route(): void {
     this.#isScheduled = false;
-    if (this.#scope.isClosed || this.#awaitsZstd) return;
+    if (this.#scope.isClosed) return;
     const nowMs = this.#nowMs();
     const groups = new Map<FetchStream, Feed[]>();
     const leaderless = new Set<string>();
@@ -258,7 +248,7 @@ export class Fetcher {
       const wanted = feeds.map((feed) =>
         subscriptionOf(feed, this.#followers?.rackFor(feed), times),
       );
-      stream.subscribe(wanted, loadedBlockCodec() !== undefined);
+      stream.subscribe(wanted);
     }
     if (leaderless.size > 0) this.#findLeaders([...leaderless]);
   }
@@ -338,13 +328,12 @@ export class Fetcher {
   #batchesOf(feed: Feed, push: ConsumePush, share: Share): readonly JoinedBatches[] {
     const { batches, blocks } = push;
     if (blocks.length === 0) return batches.map((bytes) => new JoinedBatches(asBuffer(bytes)));
-    const codec = loadedBlockCodec();
-    if (!share.readsBlocks || codec === undefined) {
+    if (!share.readsBlocks) {
       // Another subscription would meet the same blocks, and so on for ever.
       this.#fail(feed, unaskedBlocks(feed));
       return [];
     }
-    const opened = batchesInBlocks(push, codec);
+    const opened = batchesInBlocks(push);
     if (opened !== undefined) return opened;
     feed.isSuspect = true;
     this.#reroute(feed);

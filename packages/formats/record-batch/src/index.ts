@@ -89,19 +89,11 @@ export { BatchCutter } from "./node/batch-cutter.ts";
 export { BatchFilter, emptiedBatch, type FilteredRecord } from "./node/batch-filter.ts";
 export { OPENED_BLOCK_BYTES_MAX, type BlockCodec } from "./core/codec.ts";
 export {
+  blockCodec,
   crcOfBlocks,
-  loadBlockCodec,
-  loadedBlockCodec,
   openBlocks,
 } from "./node/block-codec.ts";
-export {
-  boundZstdMemory,
-  compressBatch,
-  decodeBatch,
-  isCodecLoaded,
-  loadCodec,
-  openBatch,
-} from "./node/codecs.ts";
+export { compressBatch, decodeBatch, openBatch } from "./node/codecs.ts";
 export { batchTasks } from "./node/batch-tasks.ts";
 export { type BlockTasks, blockTasks } from "./node/block-tasks.ts";
 export type { DenseBatches, DenseRange } from "./node/dense-batches.ts";

@@ -1,5 +1,6 @@
-// kafkajs has gzip; packages bring the other codecs, once for a process.
-import { compress, decompress, init } from "@bokuweb/zstd-wasm";
+// kafkajs has gzip; zlib and packages bring the other codecs, once for a process.
+import { promisify } from "node:util";
+import zlib from "node:zlib";
 import kafkajs from "kafkajs";
 import snappy from "kafkajs-snappy";
 import { compressFrame, decompressFrame } from "lz4-napi";
@@ -13,8 +14,7 @@ CompressionCodecs[CompressionTypes.LZ4] = () => ({
   decompress: (buffer) => decompressFrame(buffer),
 });
 
-await init();
 CompressionCodecs[CompressionTypes.ZSTD] = () => ({
-  compress: async (encoder) => Buffer.from(compress(encoder.buffer)),
-  decompress: async (buffer) => Buffer.from(decompress(buffer)),
+  compress: (encoder) => promisify(zlib.zstdCompress)(encoder.buffer),
+  decompress: (buffer) => promisify(zlib.zstdDecompress)(buffer),
 });

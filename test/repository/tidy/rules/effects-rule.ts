@@ -53,7 +53,6 @@ const EFFECTS: readonly Effect[] = [
       "packages/broker/src/config/",
       "packages/broker/src/node/",
       "packages/formats/protocol/src/",
-      "packages/formats/record-batch/src/node/require-privately.ts",
       "packages/tools/cluster-file/src/io/load-file.ts",
       "packages/cli/",
     ],

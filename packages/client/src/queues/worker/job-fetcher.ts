@@ -14,7 +14,7 @@ import type { JobExecutor } from "./job-executor.ts";
 import { LeaderLinks } from "./leader-links.ts";
 import { LockWatch, TICK_MS } from "./lock-watch.ts";
 import { ProgressReports } from "./progress-reports.ts";
-import { emptyJob, loadCodecsOf, readJobs } from "./read-jobs.ts";
+import { emptyJob, readJobs } from "./read-jobs.ts";
 import { QueueHolds } from "./queue-holds.ts";
 import { ReportBox, type Reported } from "./report-box.ts";
 import { doneWith } from "../result-value.ts";
@@ -58,8 +58,6 @@ export class JobFetcher implements Settler {
   #state: "running" | "stopped" | "closing" | "ended" = "running";
   #isPaused = false;
   #quiet: PromiseWithResolvers<void> | undefined;
-  /** Jobs whose codec is being loaded. */
-  #unreadCount = 0;
   #isFlushDue = false;
   #tickCount = 0;
   #timer: Timer;
@@ -253,18 +251,7 @@ export class JobFetcher implements Settler {
     }
     if (start === "JOB_START_AHEAD") this.#asks.screenPrefetched(jobs, arrival.nowMs);
     if (isOld) this.#renewFirst([lock], arrival.nowMs);
-    const loading = loadCodecsOf(locked.batches);
-    if (loading === undefined) this.#read(jobs, locked);
-    else void this.#readAfter(loading, jobs, locked);
-  }
-
-  async #readAfter(loading: Promise<unknown>, jobs: HeldJob[], locked: LockedJobs): Promise<void> {
-    this.#unreadCount += jobs.length;
-    // Without the codec, reading fails and says why.
-    await loading.catch(() => {});
-    this.#unreadCount -= jobs.length;
     this.#read(jobs, locked);
-    this.#onChange();
   }
 
   #read(jobs: readonly HeldJob[], { partition, batches }: LockedJobs): void {
@@ -335,7 +322,7 @@ export class JobFetcher implements Settler {
     for (const report of this.#progress.take(nowMs)) this.#reports.add(report);
     this.#reports.send((partition) => links.linkOf(partition), nowMs);
     const isTaking = this.#acceptsJobs && !this.#reports.isFull;
-    this.#asks.send(isTaking, this.#prefetched.size + this.#unreadCount, nowMs);
+    this.#asks.send(isTaking, this.#prefetched.size, nowMs);
     let isIdle = this.#reports.outcomeCount === 0;
     for (const link of links.all) {
       link.flush();

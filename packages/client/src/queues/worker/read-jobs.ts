@@ -1,10 +1,4 @@
-import {
-  compressionTypeOf,
-  isCodecLoaded,
-  loadCodec,
-  openBatch,
-  validateBatch,
-} from "@stratalog/record-batch";
+import { openBatch, validateBatch } from "@stratalog/record-batch";
 import { asBuffer } from "../../runtime/as-buffer.ts";
 import type { RecordOrigin } from "../../core/consumed-record.ts";
 import type { HeldJob } from "./held-job.ts";
@@ -15,14 +9,6 @@ const ANY_BATCH = {
   controlBatches: "accept",
   sparseBatches: "accept",
 } as const;
-
-/** Loads the codecs that batches need. Undefined when all are loaded. */
-export function loadCodecsOf(batches: readonly Uint8Array[]): Promise<unknown> | undefined {
-  const missing = batches
-    .flatMap((batch) => compressionTypeOf(batch, 0) ?? [])
-    .filter((compression) => !isCodecLoaded(compression));
-  return missing.length === 0 ? undefined : Promise.all(missing.map((each) => loadCodec(each)));
-}
 
 /**
  * Gives jobs, which are sorted by offset, their records. Returns the reason for those that are left

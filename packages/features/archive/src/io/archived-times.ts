@@ -1,10 +1,5 @@
 import { newestRecordMs, recordOfTime, type TimedOffset } from "@stratalog/log-store";
-import {
-  compressionTypeOf,
-  lacksMaxTimestamp,
-  loadCodec,
-  maxTimestampOf,
-} from "@stratalog/record-batch";
+import { lacksMaxTimestamp, maxTimestampOf } from "@stratalog/record-batch";
 import { type ArchiveState, clusterPrefixesOf, remainingAhead } from "../core/archive-state.ts";
 import { partitionFolder } from "../core/object-name.ts";
 import { folderRangeAt } from "../core/restore-points.ts";
@@ -36,7 +31,7 @@ export async function findArchivedTime(
     if (read.kind !== "batches") continue;
     for (const batch of read.batches) {
       if (!lacksMaxTimestamp(batch) && maxTimestampOf(batch, 0) < timestampMs) continue;
-      const found = await recordOfTime(batch, query, range);
+      const found = recordOfTime(batch, query, range);
       if (found !== undefined) return found;
     }
     offset = read.nextOffset;
@@ -86,12 +81,11 @@ export async function objectBelow(
 }
 
 /** Returns the largest timestamp in the batches, or 0 if there is none. */
-export async function newestTimeIn(batches: readonly Uint8Array[]): Promise<number> {
+export function newestTimeIn(batches: readonly Uint8Array[]): number {
   let newestMs = 0;
   for (const batch of batches) {
     // Earlier releases stored batches whose headers lack the time.
     const lacksTime = lacksMaxTimestamp(batch);
-    if (lacksTime) await loadCodec(compressionTypeOf(batch, 0) ?? "none");
     newestMs = Math.max(newestMs, lacksTime ? newestRecordMs(batch, 0) : maxTimestampOf(batch, 0));
   }
   return Math.min(newestMs, Number.MAX_SAFE_INTEGER);

@@ -1,9 +1,7 @@
 import { randomBytes } from "node:crypto";
-import { blockTasks, loadBlockCodec, readUint32 } from "@stratalog/record-batch";
+import { blockTasks, readUint32 } from "@stratalog/record-batch";
 import { expect, test, vi } from "vitest";
 import { ArchiveHarness } from "../testing/archive-harness.ts";
-
-await loadBlockCodec();
 
 const range = (from, end) => Array.from({ length: end - from }, (_, at) => from + at);
 /** An object takes 40 batches. Compressed, it is smaller than one of its two blocks was. */

@@ -51,7 +51,7 @@ export async function makeObject(
     );
     endOffset = read.nextOffset;
     lastCrc = crcEndingAt(read.batches, endOffset);
-    const newestMs = await newestTimeIn(settled);
+    const newestMs = newestTimeIn(settled);
     const nowMs = clock.wallMs();
     const isAhead = newestMs > nowMs + AHEAD_MS_MAX && replica.storesTimes();
     if (isAhead) aheadMs = Math.max(aheadMs ?? 0, newestMs);

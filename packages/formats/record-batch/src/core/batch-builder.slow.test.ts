@@ -1,7 +1,7 @@
 import { encodeUtf8 } from "@stratalog/base";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { decodeBatch, loadCodec, openBatch, compressBatch } from "../node/codecs.ts";
+import { decodeBatch, openBatch, compressBatch } from "../node/codecs.ts";
 import { BatchBuilder, patchProducer } from "./batch-builder.ts";
 import { validateBatch } from "./batch-validation.ts";
 import { patchBaseOffset, patchLeaderEpoch, readBatchHeader } from "./header.ts";
@@ -102,7 +102,6 @@ describe("a record batch", () => {
   });
 
   test.each(["gzip", "zstd"] as const)("comes back from %s", async (compression) => {
-    expect(await loadCodec(compression)).toBe(true);
     await fc.assert(
       fc.asyncProperty(
         fc.array(recordArbitrary, { minLength: 1, maxLength: 20 }),

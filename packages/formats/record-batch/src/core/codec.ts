@@ -16,7 +16,7 @@ import { writeInt16, writeInt32 } from "./integers.ts";
 import { type BatchFailure, batchFailure } from "./record.ts";
 import { plainSection, RecordCursor, recordSection, recordsStart } from "./record-cursor.ts";
 
-/** Decompresses the records of a batch synchronously. Loading it may be asynchronous. */
+/** Decompresses the records of a batch. */
 export interface Decoder {
   readonly compression: Compression;
   /**
@@ -44,7 +44,7 @@ export interface BlockCodec {
 /** The result of decompressing. */
 export type Decompressed = { readonly ok: true; readonly bytes: Uint8Array } | BatchFailure;
 
-/** Finds a decoder; undefined when it is unknown or not loaded. */
+/** Finds a decoder; undefined when there is none. */
 export type DecoderLookup = (compression: Compression) => Decoder | undefined;
 
 /**

@@ -1,61 +1,79 @@
-// Reads the header of a zstd frame (RFC 8878, 3.1.1.1) before decompression, because a decoder that
-// trusts the declared content size would allocate that much for a malicious frame.
+// Reads the headers of zstd frames and their blocks (RFC 8878, 3.1) before decompression. A decoder
+// that trusts a declared size would allocate that much for a malicious frame, and the decoders of
+// some runtimes take a frame that is cut short for an empty one.
 
 /**
- * The declared content size of a frame; "unknown" when it declares none, "invalid" when the bytes
- * are not a frame.
+ * The content size that frames declare together; "unknown" when one declares none, "invalid" when
+ * the bytes are not whole frames.
  */
 export type ZstdContentSize =
   | { readonly kind: "known"; readonly bytes: number }
   | { readonly kind: "unknown" }
   | { readonly kind: "invalid" };
 
-const FRAME_MAGIC = [0x28, 0xb5, 0x2f, 0xfd];
-/** A skippable frame begins with a byte from 50 to 5F, then these. */
-const SKIPPABLE_MAGIC = [0x2a, 0x4d, 0x18];
-/** The magic number, then the size of the frame's data: 4 bytes each, little-endian. */
+const INVALID: ZstdContentSize = { kind: "invalid" };
+const MAGIC_BYTES = 4;
+const FRAME_MAGIC = 0xfd2fb528;
+/** Skippable frames have data of an encoder's own. Their magic number may end in any four bits. */
+const SKIPPABLE_MAGIC = 0x184d2a5;
+/** The magic number, then the size of the frame's data. */
 const SKIPPABLE_HEADER_BYTES = 8;
 /** Size of the dictionary id, by the low two bits of the header's descriptor byte. */
 const DICTIONARY_ID_BYTES = [0, 1, 2, 4];
 const SINGLE_SEGMENT_BIT = 0x20;
+const CHECKSUM_BIT = 0x04;
+const CHECKSUM_BYTES = 4;
+const BLOCK_HEADER_BYTES = 3;
+const LAST_BLOCK_BIT = 1;
+/** A block of this type has one byte, and its size says how often to repeat that. */
+const RUN_BLOCK = 1;
 
-/**
- * The bytes from the first frame with content. Encoders may write skippable frames before it, with
- * data of their own (RFC 8878, 3.1.2).
- */
-export function withoutSkippableFrames(bytes: Uint8Array): Uint8Array {
-  let start = 0;
-  while (
-    ((bytes[start] ?? 0) & 0xf0) === 0x50 &&
-    SKIPPABLE_MAGIC.every((byte, index) => bytes[start + 1 + index] === byte) &&
-    start + SKIPPABLE_HEADER_BYTES <= bytes.length
-  ) {
-    let sizeBytes = 0;
-    for (let at = 7; at >= 4; at--) sizeBytes = sizeBytes * 256 + (bytes[start + at] ?? 0);
-    start += SKIPPABLE_HEADER_BYTES + sizeBytes;
+/** Adds up the content sizes of all frames in `bytes`, which must have at least one. */
+export function zstdContentSize(bytes: Uint8Array): ZstdContentSize {
+  let totalBytes = 0;
+  let isKnown = true;
+  let hasFrame = false;
+  let position = 0;
+  while (position < bytes.length) {
+    const magic = littleEndian(bytes, position, MAGIC_BYTES);
+    if (magic >>> 4 === SKIPPABLE_MAGIC) {
+      position += SKIPPABLE_HEADER_BYTES + littleEndian(bytes, position + MAGIC_BYTES, 4);
+      continue;
+    }
+    if (magic !== FRAME_MAGIC) return INVALID;
+    hasFrame = true;
+    const descriptor = bytes[position + MAGIC_BYTES] ?? 0;
+    const isSingleSegment = (descriptor & SINGLE_SEGMENT_BIT) !== 0;
+    const dictionaryBytes = DICTIONARY_ID_BYTES[descriptor & 3] ?? 0;
+    // Before the content size come the magic number, the descriptor (1 byte), the window size
+    // (1, absent in a single segment) and the dictionary id.
+    position += MAGIC_BYTES + 1 + (isSingleSegment ? 0 : 1) + dictionaryBytes;
+    const sizeFlag = descriptor >>> 6;
+    const fieldBytes = sizeFlag === 0 ? (isSingleSegment ? 1 : 0) : 2 ** sizeFlag;
+    isKnown &&= fieldBytes > 0;
+    // A field of two bytes holds the size minus 256.
+    totalBytes += littleEndian(bytes, position, fieldBytes) + (fieldBytes === 2 ? 256 : 0);
+    position = endOfBlocks(bytes, position + fieldBytes);
+    if ((descriptor & CHECKSUM_BIT) !== 0) position += CHECKSUM_BYTES;
   }
-  return bytes.subarray(start);
+  if (!hasFrame || position !== bytes.length) return INVALID;
+  return isKnown ? { kind: "known", bytes: totalBytes } : { kind: "unknown" };
 }
 
-/** Reads the content size of the first frame in `bytes`. */
-export function zstdContentSize(bytes: Uint8Array): ZstdContentSize {
-  const descriptor = bytes[4];
-  if (descriptor === undefined || FRAME_MAGIC.some((byte, index) => bytes[index] !== byte)) {
-    return { kind: "invalid" };
+/** The position after a frame's last block; beyond the bytes if they end earlier. */
+function endOfBlocks(bytes: Uint8Array, start: number): number {
+  for (let position = start; position < bytes.length;) {
+    const header = littleEndian(bytes, position, BLOCK_HEADER_BYTES);
+    position += BLOCK_HEADER_BYTES + (((header >> 1) & 3) === RUN_BLOCK ? 1 : header >> 3);
+    if ((header & LAST_BLOCK_BIT) !== 0) return position;
   }
-  const isSingleSegment = (descriptor & SINGLE_SEGMENT_BIT) !== 0;
-  const dictionaryBytes = DICTIONARY_ID_BYTES[descriptor & 3] ?? 0;
-  // Before the content size come the magic number (4 bytes), the descriptor (1), the window size
-  // (1, absent in a single segment) and the dictionary id.
-  const position = 5 + (isSingleSegment ? 0 : 1) + dictionaryBytes;
-  const sizeFlag = descriptor >>> 6;
-  const fieldBytes = sizeFlag === 0 ? (isSingleSegment ? 1 : 0) : 2 ** sizeFlag;
-  if (position + fieldBytes > bytes.length) return { kind: "invalid" };
-  if (fieldBytes === 0) return { kind: "unknown" };
-  let size = 0;
-  for (let index = fieldBytes - 1; index >= 0; index--) {
-    size = size * 256 + (bytes[position + index] ?? 0);
+  return Infinity;
+}
+
+function littleEndian(bytes: Uint8Array, position: number, sizeBytes: number): number {
+  let value = 0;
+  for (let at = position + sizeBytes - 1; at >= position; at--) {
+    value = value * 256 + (bytes[at] ?? 0);
   }
-  // A field of two bytes holds the size minus 256.
-  return { kind: "known", bytes: fieldBytes === 2 ? size + 256 : size };
+  return value;
 }

@@ -1,15 +1,15 @@
-import { expect, test, vi } from "vitest";
+import zlib from "node:zlib";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { OPENED_BLOCK_BYTES_MAX } from "../core/codec.ts";
-import { loadBlockCodec, openBlocks } from "./block-codec.ts";
+import { blockCodec, openBlocks } from "./block-codec.ts";
 
-const codec = await loadBlockCodec();
 const filled = (sizeBytes: number) => new Uint8Array(sizeBytes).fill(sizeBytes % 251);
-const blockOf = (sizeBytes: number) => codec.compress(filled(sizeBytes));
+const blockOf = (sizeBytes: number) => blockCodec.compress(filled(sizeBytes));
 
 test("blocks come back as they were", () => {
   const sizes = [OPENED_BLOCK_BYTES_MAX, 0, 300];
-  const opened = openBlocks(codec, sizes.map(blockOf), OPENED_BLOCK_BYTES_MAX + 300);
-  expect(Buffer.concat(opened ?? []).equals(Buffer.concat(sizes.map(filled)))).toBe(true);
+  const opened = openBlocks(sizes.map(blockOf), OPENED_BLOCK_BYTES_MAX + 300);
+  expect(Buffer.from(opened ?? []).equals(Buffer.concat(sizes.map(filled)))).toBe(true);
 });
 
 test.each([
@@ -18,8 +18,9 @@ test.each([
   ["blocks below the stated total", [blockOf(300)], 301],
   ["bytes that are no frame", [filled(300)], 300],
 ])("refuses %s unopened", (_name, blocks, plainBytes) => {
-  const decompress = vi.fn((block, sizeBytes) => codec.decompress(block, sizeBytes));
-  expect(openBlocks({ ...codec, decompress }, blocks, plainBytes)).toBeUndefined();
+  const decompress = vi.spyOn(zlib, "zstdDecompressSync");
+  onTestFinished(() => decompress.mockRestore());
+  expect(openBlocks(blocks, plainBytes)).toBeUndefined();
   expect(decompress).not.toHaveBeenCalled();
 });
 
@@ -27,20 +28,17 @@ test("a frame is not opened beyond the size that it states", () => {
   const block = blockOf(60_000);
   // The content size follows the magic number and the descriptor, and is stored less 256.
   new DataView(block.buffer, block.byteOffset).setUint16(5, 300 - 256, true);
-  expect(openBlocks(codec, [block], 300)).toBeUndefined();
+  expect(openBlocks([block], 300)).toBeUndefined();
 });
 
 test.each([
   ["is cut short", blockOf(300).subarray(0, -2)],
   ["has a second frame", Buffer.concat([blockOf(300), blockOf(7)])],
-])("a block that %s gives no other bytes", (_name, damaged) => {
+])("a block that %s is refused", (_name, damaged) => {
   for (const blocks of [
     [damaged, blockOf(300)],
     [blockOf(300), damaged],
   ]) {
-    const opened = openBlocks(codec, blocks, 600);
-    // Some versions of Node ignore what follows a frame.
-    const expected = Buffer.concat([filled(300), filled(300)]);
-    expect(opened === undefined || Buffer.concat(opened).equals(expected)).toBe(true);
+    expect(openBlocks(blocks, 600)).toBeUndefined();
   }
 });

@@ -1,4 +1,4 @@
-import { loadBlockCodec } from "./block-codec.ts";
+import { blockCodec } from "./block-codec.ts";
 
 /** A block that keeps more than this share of its size is not worth opening at every read. */
 const COMPRESSED_SHARE_MAX = 2 / 3;
@@ -13,16 +13,15 @@ export interface BlockTasks {
 
 /** Does the work in the calling thread. */
 export const blockTasks: BlockTasks = {
-  async compress(parts) {
-    const codec = await loadBlockCodec();
-    const bytes = parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);
-    const block = codec.compress(bytes);
-    if (block.length > bytes.length * COMPRESSED_SHARE_MAX) return undefined;
-    // The block may become the only copy of its records, so the codec is not taken at its word.
-    const opened = codec.decompress(block, bytes.length);
-    return opened !== undefined && Buffer.compare(opened, bytes) === 0 ? block : undefined;
-  },
-  async decompress(block, sizeBytes) {
-    return (await loadBlockCodec()).decompress(block, sizeBytes);
-  },
+  compress: (parts) => Promise.try(compressParts, parts),
+  decompress: (block, sizeBytes) => Promise.resolve(blockCodec.decompress(block, sizeBytes)),
 };
+
+function compressParts(parts: readonly Uint8Array[]): Uint8Array | undefined {
+  const bytes = parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);
+  const block = blockCodec.compress(bytes);
+  if (block.length > bytes.length * COMPRESSED_SHARE_MAX) return undefined;
+  // The block may become the only copy of its records, so the codec is not taken at its word.
+  const opened = blockCodec.decompress(block, bytes.length);
+  return opened !== undefined && Buffer.compare(opened, bytes) === 0 ? block : undefined;
+}

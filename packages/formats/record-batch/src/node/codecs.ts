@@ -11,7 +11,7 @@ import { BATCH_HEADER_BYTES } from "../core/header.ts";
 import { lz4Codec, snappyDecoder } from "../core/lz-decoders.ts";
 import type { RecordView } from "../core/record.ts";
 import { gzipCodec, gzipInBackground } from "./gzip.ts";
-import { builtInZstd, keepsZstdContexts, loadWasmZstd } from "./zstd.ts";
+import { zstdCodec } from "./zstd.ts";
 
 /**
  * Default limit of one batch's decompressed records. It bounds the memory that a decompression bomb
@@ -26,44 +26,10 @@ const codecs = new Map<Compression, Decoder | Codec>([
   ["gzip", gzipCodec],
   ["snappy", snappyDecoder],
   ["lz4", lz4Codec],
+  ["zstd", zstdCodec],
 ]);
-const builtIn = builtInZstd();
-if (builtIn !== undefined) codecs.set("zstd", builtIn);
 
-let wasmZstd: Promise<Codec | undefined> | undefined;
-
-/** Whether batches of this codec can be decoded synchronously now. */
-export function isCodecLoaded(compression: Compression): boolean {
-  return compression === "none" || codecs.has(compression);
-}
-
-/**
- * Loads a codec; false when it is not available in this installation. Asynchronous only for zstd on
- * Node < 22.15.
- */
-export async function loadCodec(compression: Compression): Promise<boolean> {
-  if (isCodecLoaded(compression)) return true;
-  return compression === "zstd" && useWasmZstd();
-}
-
-/**
- * Makes this thread use WebAssembly for zstd if its zlib piles up contexts. That takes about half
- * as much CPU time again, so it is for processes with a memory limit to keep. Zlib works meanwhile,
- * and stays if WebAssembly cannot start.
- */
-export async function boundZstdMemory(): Promise<void> {
-  if (builtIn !== undefined && keepsZstdContexts(process.versions.node)) await useWasmZstd();
-}
-
-async function useWasmZstd(): Promise<boolean> {
-  wasmZstd ??= loadWasmZstd();
-  const codec = await wasmZstd;
-  if (codec === undefined) return false;
-  codecs.set("zstd", codec);
-  return true;
-}
-
-/** A loaded codec that can compress. */
+/** Undefined for a compression that this package cannot write. */
 export function encoderOf(compression: Compression): Codec | undefined {
   const codec = codecs.get(compression);
   return codec !== undefined && "compress" in codec ? codec : undefined;
@@ -72,19 +38,18 @@ export function encoderOf(compression: Compression): Codec | undefined {
 /**
  * Compresses a batch from `BatchBuilder.build`; returns it unchanged when compression does not make
  * it smaller. Rejects with UNSUPPORTED_COMPRESSION for snappy, which this package can only
- * decompress, and when the codec cannot be loaded.
+ * decompress.
  */
 export async function compressBatch(
   batch: Uint8Array,
   compression: Compression,
 ): Promise<Uint8Array> {
   if (compression === "none") return batch;
-  await loadCodec(compression);
   const codec = encoderOf(compression);
   if (codec === undefined) {
     throw new CodedError(
       "UNSUPPORTED_COMPRESSION",
-      `${compression} cannot be written here; use gzip, or Node 22.15 or later for zstd`,
+      `${compression} cannot be written here; use gzip, lz4 or zstd`,
     );
   }
   const records = batch.subarray(BATCH_HEADER_BYTES);
@@ -105,8 +70,8 @@ export interface OpenOptions {
 }
 
 /**
- * Opens a batch with a loaded codec; call `loadCodec` first when it may use zstd. Returns failures
- * instead of throwing. Does not verify the checksum; `validateBatch` does.
+ * Opens a batch, and returns failures instead of throwing. Does not verify the checksum;
+ * `validateBatch` does.
  */
 export function openBatch(bytes: Uint8Array, options: OpenOptions = {}): OpenedBatch {
   return openBatchWith(bytes, {

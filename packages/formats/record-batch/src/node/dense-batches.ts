@@ -21,9 +21,9 @@ interface Run {
 }
 
 /**
- * The records of a sparse batch in one batch for each run of consecutive offsets. The first
- * release's SDK takes a sparse batch for damaged. The batch's codec must be loaded. An unreadable
- * batch is returned as it is, for the reader to report.
+ * The records of a sparse batch in one batch for each run of consecutive offsets, for code that
+ * takes a sparse batch for damaged. An unreadable batch is returned as it is, for the reader to
+ * report.
  */
 export async function denseBatches(batch: Uint8Array, range: DenseRange): Promise<DenseBatches> {
   const found = runsOf(batch, range);

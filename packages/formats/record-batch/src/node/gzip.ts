@@ -2,7 +2,7 @@ import { promisify } from "node:util";
 import zlib from "node:zlib";
 import { isError } from "@stratalog/base";
 import type { Codec } from "../core/codec.ts";
-import { batchFailure } from "../core/record.ts";
+import { type BatchFailure, batchFailure } from "../core/record.ts";
 
 /** Level 1: for JSON three times as fast as level 6, with a sixth more bytes. */
 const LEVEL = 1;
@@ -35,11 +35,13 @@ export function plainBytes(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
+export function tooLarge(maxBytes: number): BatchFailure {
+  return batchFailure("MESSAGE_TOO_LARGE", `the records decompress to over ${maxBytes} bytes`);
+}
+
 /** Maps an error of zlib: the output limit was exceeded, or the input is damaged. */
-export function zlibFailure(error: unknown, maxBytes: number): ReturnType<typeof batchFailure> {
+export function zlibFailure(error: unknown, maxBytes: number): BatchFailure {
   const code = isError(error) && "code" in error ? String(error.code) : "";
-  if (code === "ERR_BUFFER_TOO_LARGE") {
-    return batchFailure("MESSAGE_TOO_LARGE", `the records decompress to over ${maxBytes} bytes`);
-  }
+  if (code === "ERR_BUFFER_TOO_LARGE") return tooLarge(maxBytes);
   return batchFailure("CORRUPT_BATCH", `the compressed records are damaged (${String(error)})`);
 }

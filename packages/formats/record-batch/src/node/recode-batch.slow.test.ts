@@ -11,7 +11,7 @@ describe.each(FOREIGN_BATCHES)("$name", ({ bytes }) => {
     ["uncompressed", "none", 1 << 20],
     ["in gzip when it is large", "gzip", 50],
   ])("has the same records %s", async (_name, compression, plainBytesMax) => {
-    const recoded = await recodeBatch(bytes, plainBytesMax);
+    const recoded = recodeBatch(bytes, plainBytesMax);
     expect(compressionTypeOf(recoded, 0)).toBe(compression);
     expect(validateBatch(recoded, { maxBytes: 1 << 20 })).toMatchObject({ ok: true });
     expect([...decodeBatch(recoded)]).toEqual([...decodeBatch(bytes)]);
@@ -20,7 +20,7 @@ describe.each(FOREIGN_BATCHES)("$name", ({ bytes }) => {
   test("is as unreadable as before when it is damaged", async () => {
     const compression = compressionTypeOf(bytes, 0) ?? "none";
     const torn = replaceRecords(bytes, compression, bytes.subarray(61, -1));
-    const recoded = await recodeBatch(torn, 1 << 20);
+    const recoded = recodeBatch(torn, 1 << 20);
     expect(validateBatch(recoded, { maxBytes: 1 << 20 })).toMatchObject({ ok: true });
     expect(openBatch(recoded)).toMatchObject({ code: "CORRUPT_BATCH" });
   });
@@ -34,7 +34,7 @@ test("a batch that is too large once decompressed stays too large", async () => 
   const frame = [0x04, 0x22, 0x4d, 0x18, 0x40, 0x70, 0xdf, ...size, ...block, 0, 0, 0, 0];
   const batch = replaceRecords(FOREIGN_BATCHES[0]!.bytes, "lz4", new Uint8Array(frame));
   expect(openBatch(batch)).toMatchObject({ code: "MESSAGE_TOO_LARGE" });
-  const recoded = await recodeBatch(batch, 1 << 20);
+  const recoded = recodeBatch(batch, 1 << 20);
   expect(openBatch(recoded)).toMatchObject({ code: "MESSAGE_TOO_LARGE" });
   expect(recoded.length).toBeLessThan(1 << 20);
 });

@@ -1,6 +1,6 @@
 import { replaceRecords } from "../core/codec.ts";
 import { compressionTypeOf } from "../core/header.ts";
-import { DECOMPRESSED_BYTES_MAX, loadCodec, openBatch } from "./codecs.ts";
+import { DECOMPRESSED_BYTES_MAX, openBatch } from "./codecs.ts";
 import { gzipCodec } from "./gzip.ts";
 
 const NO_BYTES = new Uint8Array(0);
@@ -13,10 +13,9 @@ const NO_BYTES = new Uint8Array(0);
  * A batch that is corrupt or decompresses to too many bytes becomes a gzip batch with the same
  * fault. So the consumer reads all earlier batches and then reports the usual error.
  */
-export async function recodeBatch(batch: Uint8Array, plainBytesMax: number): Promise<Uint8Array> {
+export function recodeBatch(batch: Uint8Array, plainBytesMax: number): Uint8Array {
   const compression = compressionTypeOf(batch, 0);
   if (compression === undefined || compression === "none") return batch;
-  await loadCodec(compression);
   const opened = openBatch(batch);
   if (opened.ok) {
     const { bytes } = opened.cursor;

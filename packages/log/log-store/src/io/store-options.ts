@@ -96,7 +96,7 @@ const MIB = 1024 * KIB;
 /** Fills in the defaults of the options. */
 export function logStoreSettings(options: LogStoreOptions): LogStoreSettings {
   return {
-    compress: compressFrames,
+    compress: (task) => Promise.try(compressFrames, task),
     walFileBytes: 64 * MIB,
     walFilesMax: 4,
     walBypassBytes: 48 * KIB,

@@ -7,7 +7,7 @@ import {
   silentLogger,
 } from "@stratalog/base";
 import { ManualTime } from "@stratalog/base/testing";
-import { loadBlockCodec } from "@stratalog/record-batch";
+import { blockCodec } from "@stratalog/record-batch";
 import type { Frame } from "../core/frame.ts";
 import type { GroupLog } from "../io/groups/group-log.ts";
 import { LogStore } from "../io/log-store.ts";
@@ -88,14 +88,15 @@ async function addCompressedGroup(store: LogStore): Promise<void> {
 
 /** The batches that a client gets which opens blocks itself, and does not verify them. */
 async function describeBatches(log: GroupLog): Promise<string> {
-  const codec = await loadBlockCodec();
   let text = "";
   for (let fromOffset = 0; fromOffset < log.nextOffset;) {
     const range = { fromOffset, endOffset: log.nextOffset, maxBytes: 1, readerChecks: true };
     const read = await log.readBatches({ ...range, compressedBelow: Infinity });
     if (read.kind !== "batches" || read.bytes === 0) throw new Error(`nothing at ${fromOffset}`);
     const [block] = read.compressed?.blocks ?? [];
-    text += hexOf(present(block ? codec.decompress(block, read.bytes) : read.batches[0], "bytes"));
+    text += hexOf(
+      present(block ? blockCodec.decompress(block, read.bytes) : read.batches[0], "bytes"),
+    );
     fromOffset = read.nextOffset;
   }
   return text;

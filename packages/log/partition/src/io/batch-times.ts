@@ -1,11 +1,5 @@
 import { joinTimeSpans, type TimeSpans } from "@stratalog/base";
-import {
-  compressionTypeOf,
-  endOffsetOf,
-  isCodecLoaded,
-  loadCodec,
-  openBatch,
-} from "@stratalog/record-batch";
+import { endOffsetOf, openBatch } from "@stratalog/record-batch";
 import { type TimeZone, ZONE_BYTES_MIN } from "../core/time-map.ts";
 
 /** The bytes that are read and decoded at once. Decoding them occupies the event loop. */
@@ -13,13 +7,6 @@ export const DECODED_BYTES = 256 * 1024;
 const TIMESTAMP_MAX = Number.MAX_SAFE_INTEGER - 1;
 /** Timestamps that lie this close count as one span at once, which keeps records in order cheap. */
 const NEAR_MS = 1_000;
-
-/** Loads the codecs of the batches, which `timesOfBatches` needs. */
-export async function loadBatchCodecs(batches: readonly Uint8Array[]): Promise<void> {
-  for (const codec of new Set(batches.map((batch) => compressionTypeOf(batch, 0) ?? "none"))) {
-    if (!isCodecLoaded(codec)) await loadCodec(codec);
-  }
-}
 
 /**
  * The times of the records below `endOffset`. A header has no smallest timestamp, so the records are

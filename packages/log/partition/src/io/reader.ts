@@ -22,7 +22,7 @@ import type {
   PartitionReadRequest,
 } from "../ports/partition-service.ts";
 import type { RackRoutes } from "../ports/rack-routes.ts";
-import { DECODED_BYTES, loadBatchCodecs, timesOfBatches, zonesOfRead } from "./batch-times.ts";
+import { DECODED_BYTES, timesOfBatches, zonesOfRead } from "./batch-times.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { FetchWaiters } from "./fetch-waiters.ts";
 import { findByTime } from "./find-by-time.ts";
@@ -158,7 +158,6 @@ export class Reader {
   /** Without a look at each batch, a reader would wait for a transaction that has none of its times. */
   async #passUnstable(request: PartitionReadRequest, times: TimeRange): Promise<FetchResult> {
     const read = await this.#readRouted({ ...request, ...ALL_BATCHES, maxBytes: ZONE_BYTES_MIN });
-    await loadBatchCodecs(read.batches);
     const wanted = read.batches.find((batch) => overlapsTimes(timesOfBatches([batch]), times));
     const endOffset = wanted === undefined ? read.nextOffset : baseOffsetOf(wanted, 0);
     read.release?.();
@@ -175,7 +174,6 @@ export class Reader {
     const { offset } = request;
     const read = await this.#readRouted({ ...request, ...ALL_BATCHES, maxBytes: DECODED_BYTES });
     if (read.nextOffset === offset) return read;
-    await loadBatchCodecs(read.batches);
     for (const zone of zonesOfRead(offset, read)) this.#state.timeMap.add(zone);
     read.release?.();
     const isKnown = this.#state.timeMap.stepAt(offset, times, 1).kind !== "unknown";

@@ -1,6 +1,6 @@
 import type { Clock, TimeSpans } from "@stratalog/base";
 import { withPastJoined } from "../core/deleted-times.ts";
-import { DECODED_BYTES, loadBatchCodecs, timesOfBatches } from "./batch-times.ts";
+import { DECODED_BYTES, timesOfBatches } from "./batch-times.ts";
 import type { ReplicaProgress } from "./replica-progress.ts";
 
 /**
@@ -60,7 +60,6 @@ async function remainingTimes(
     const range = { fromOffset: offset, endOffset: state.highWatermark, maxBytes: DECODED_BYTES };
     const read = await state.readBatches(range);
     if (read.kind !== "batches" || read.nextOffset <= offset) return undefined;
-    await loadBatchCodecs(read.batches);
     // Batch by batch, so that joining spans cannot close the gap between the past and the future.
     const found = read.batches.flatMap((batch) => timesOfBatches([batch], endOffset));
     pass(read.nextOffset, found);

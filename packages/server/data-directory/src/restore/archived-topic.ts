@@ -113,7 +113,7 @@ async function* readBatches(
   for await (const { object, block, fromOffset } of downloadObjects(stored, state, topic.name)) {
     for (let offset = fromOffset; offset < block.endOffset;) {
       const { batches, nextOffset } = block.read(offset, PIECE);
-      if (endsAtIds(object) && (await hasMessageIds(batches))) return;
+      if (endsAtIds(object) && hasMessageIds(batches)) return;
       yield* batches;
       offset = nextOffset;
     }

@@ -6,7 +6,7 @@ import {
   type StoredPartition,
 } from "@stratalog/archive";
 import { idWindowMsOf, type TopicImage } from "@stratalog/metadata";
-import { loadCodec, MESSAGE_ID_HEADER, openBatch, someBatch } from "@stratalog/record-batch";
+import { MESSAGE_ID_HEADER, openBatch, someBatch } from "@stratalog/record-batch";
 
 const ID_NAME = new TextEncoder().encode(MESSAGE_ID_HEADER);
 
@@ -49,8 +49,7 @@ export async function idWindowIn(
 }
 
 /** A batch that cannot be decompressed counts as having ids. */
-export async function hasMessageIds(batches: readonly Uint8Array[]): Promise<boolean> {
-  await loadCodec("zstd");
+export function hasMessageIds(batches: readonly Uint8Array[]): boolean {
   return someBatch(batches, (bytes, position) => {
     const opened = openBatch(bytes, { position });
     while (opened.ok && opened.cursor.next()) if (opened.cursor.header(ID_NAME)) return true;

@@ -3,7 +3,6 @@ import type { FetchResult, PartitionBounds, PartitionService } from "@stratalog/
 import {
   endOffsetOf,
   FIRST_COMPRESSIONS,
-  loadCodec,
   openBatch,
   type RecordView,
 } from "@stratalog/record-batch";
@@ -103,10 +102,7 @@ export class FetchService {
         compressions: FIRST_COMPRESSIONS,
         plainBytesMax: DECOMPRESSED_BYTES_MAX,
       });
-      const shown = this.#handOver(request, result, principal);
-      // Loads the codec only once, and only on a Node version without built-in zstd.
-      await loadCodec("zstd");
-      return recordsOf(shown, request);
+      return recordsOf(this.#handOver(request, result, principal), request);
     } catch (error) {
       this.#metrics.fetchFailed(CodedError.from(error).code);
       throw error;

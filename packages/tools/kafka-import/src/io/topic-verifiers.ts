@@ -1,4 +1,3 @@
-import { loadCodec } from "@stratalog/record-batch";
 import { type ComparisonOptions, RecordComparison } from "../core/record-comparison.ts";
 import { labelOf, type SourceTopic } from "../core/source-info.ts";
 import { settingIn } from "../core/topic-state.ts";
@@ -35,7 +34,6 @@ export class TopicVerifiers {
 
   /** Verifies everything that the copies have stored. Rejects at the first difference. */
   async verify(copies: readonly PartitionCopy[]): Promise<void> {
-    await loadCodec("zstd");
     const fresh = copies.filter((copy) => !this.#verifiers.has(labelOf(copy)));
     await inParallel([...Map.groupBy(fresh, (copy) => copy.topic).values()], (some) =>
       this.#add(some),

@@ -1,4 +1,3 @@
-import { loadBlockCodec } from "@stratalog/record-batch";
 import { SimKernel } from "../kernel/sim-kernel.ts";
 import { MemberChanges } from "../members/member-changes.ts";
 import { StoragePressure } from "../partition/storage-pressure.ts";
@@ -36,8 +35,6 @@ const EVENTS_MAX = 300_000;
  * else. Throws {@link SimulationFailure}.
  */
 export async function runArchiveSimulation(seed: number): Promise<ArchiveSimulationReport> {
-  // Node 20 loads zstd with real I/O, which a closed world does not wait for.
-  await loadBlockCodec();
   const kernel = new SimKernel(seed, "closed");
   try {
     return await simulate(kernel);

@@ -2,11 +2,8 @@ import { CodedError, present } from "@stratalog/base";
 import {
   BatchFilter,
   belongsToTransaction,
-  compressionTypeOf,
   emptiedBatch,
   type FilteredRecord,
-  isCodecLoaded,
-  loadCodec,
   withoutTransaction,
 } from "@stratalog/record-batch";
 import { Arena } from "../../core/compaction/arena.ts";
@@ -79,7 +76,7 @@ export class FrameFilter implements CompactionFilter {
       if (bytes.length < block.endPosition - block.position) {
         throw new CodedError("STORAGE_DAMAGED", "the file ends too early");
       }
-      return await present(this.#round, "round").apply(bytes, this.#results);
+      return present(this.#round, "round").apply(bytes, this.#results);
     } catch (error) {
       throw asDamage(error, block);
     }
@@ -139,9 +136,8 @@ class CompactionFilterRound implements RoundOutcome {
     this.coveredFrom = rules.keysFrom;
   }
 
-  async apply(block: Uint8Array, results: Arena): Promise<FilteredBlock> {
+  apply(block: Uint8Array, results: Arena): FilteredBlock {
     const frames = decodeBlock(this.#rules.group, block);
-    await loadCodecs(frames);
     this.#batches.clear();
     const rests = frames.toReversed().map((frame) => this.#restOf(frame));
     const kept: Frame[] = [];
@@ -227,14 +223,4 @@ class CompactionFilterRound implements RoundOutcome {
 function pinnedHeader(batch: Uint8Array): Uint8Array {
   const header = emptiedBatch(batch);
   return belongsToTransaction(header, 0) ? withoutTransaction(header) : header;
-}
-
-/** A batch that stayed unread for want of a codec would outlive the tombstones of its keys. */
-async function loadCodecs(frames: readonly Frame[]): Promise<void> {
-  for (const { kind, payload } of frames) {
-    const codec = kind === "data" ? compressionTypeOf(payload, 0) : undefined;
-    if (codec === undefined || isCodecLoaded(codec) || (await loadCodec(codec))) continue;
-    const message = `${codec} cannot be read here; install the optional dependencies`;
-    throw new CodedError("UNSUPPORTED_COMPRESSION", message);
-  }
 }

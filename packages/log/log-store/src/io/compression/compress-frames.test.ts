@@ -53,7 +53,7 @@ function framesOf(specs) {
 
 async function fileOf(frames) {
   const task = { owner, frames, position: 64, firstIndex: owner.baseIndex };
-  const { blocks, nextIndex } = await compressFrames(task);
+  const { blocks, nextIndex } = compressFrames(task);
   const headers = [];
   for (let at = 0; at < blocks.length; at += headers.at(-1).storedBytes) {
     headers.push(blockHeaderOf(blocks.subarray(at)));
@@ -227,9 +227,11 @@ test("a damaged or misplaced frame is not compressed", async () => {
   const { frames } = framesOf(SMALL);
   const task = { owner, frames, position: 64, firstIndex: owner.baseIndex };
   const refusal = { code: "STORAGE_DAMAGED" };
-  await expect(compressFrames({ ...task, firstIndex: 1 })).rejects.toMatchObject(refusal);
+  expect(() => compressFrames({ ...task, firstIndex: 1 })).toThrow(
+    expect.objectContaining(refusal),
+  );
   frames[30_000] ^= 1;
-  await expect(compressFrames(task)).rejects.toMatchObject(refusal);
+  expect(() => compressFrames(task)).toThrow(expect.objectContaining(refusal));
 });
 
 test("the block and the table that 0.10.0 wrote for three frames can be read", async () => {

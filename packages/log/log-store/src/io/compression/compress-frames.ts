@@ -1,5 +1,5 @@
 import { assert, CodedError, laterRelease } from "@stratalog/base";
-import { loadBlockCodec } from "@stratalog/record-batch";
+import { blockCodec } from "@stratalog/record-batch";
 import {
   BLOCK_PLAIN_BYTES_MAX,
   decodeBlock,
@@ -10,21 +10,21 @@ import { BlockBuilder } from "../../core/compression/split-frames.ts";
 import { FrameCursor, hasRecords } from "../../core/frame-cursor.ts";
 import type { CompressedFrames, CompressionTask } from "../../ports/frame-compressor.ts";
 
-/** The `FrameCompressor` in the caller's thread. It opens each block again, and compares. */
-export async function compressFrames(task: CompressionTask): Promise<CompressedFrames> {
+/** Does the work of a `FrameCompressor`. It opens each block again, and compares. */
+export function compressFrames(task: CompressionTask): CompressedFrames {
   const { owner, frames } = task;
-  const codec = await loadBlockCodec();
   const builder = new BlockBuilder(BLOCK_PLAIN_BYTES_MAX);
   const opened = new Uint8Array(BLOCK_PLAIN_BYTES_MAX);
+  const opening = { group: owner.group, codec: blockCodec };
   const blocks: Uint8Array[] = [];
   let doneBytes = 0;
   const endBlock = (): void => {
     if (builder.plainBytes === 0) return;
     const position = task.position + doneBytes;
     const plain = frames.subarray(doneBytes, (doneBytes += builder.plainBytes));
-    const block = encodeBlock(builder.take(), { owner, position }, codec);
+    const block = encodeBlock(builder.take(), { owner, position }, blockCodec);
     const stored = decodeBlock(block, owner, position);
-    const isOpened = stored !== undefined && openBlock(stored, { ...owner, codec }, opened, 0);
+    const isOpened = stored !== undefined && openBlock(stored, opening, opened, 0);
     assert(
       isOpened && Buffer.compare(opened.subarray(0, plain.length), plain) === 0,
       () => `the block for byte ${position} does not give its frames back`,

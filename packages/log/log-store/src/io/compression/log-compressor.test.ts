@@ -1,5 +1,5 @@
 import { SeededRandom } from "@stratalog/base";
-import { loadBlockCodec, splitBatches } from "@stratalog/record-batch";
+import { blockCodec, splitBatches } from "@stratalog/record-batch";
 import { beforeAll, describe, expect, it } from "vitest";
 import { compressLog } from "../../testing/compress-log.ts";
 import { describeFrames } from "../../testing/copy-crash-run.ts";
@@ -47,9 +47,8 @@ describe("a compressed log", () => {
   });
 
   it("gives the same batches for any range, whether or not the reader takes blocks", async () => {
-    const codec = await loadBlockCodec();
     // Each block is one segment of zstd, whose content size less 256 is in two bytes.
-    const zstd = (block) => codec.decompress(block, 256 + block[5] + 256 * block[6]);
+    const zstd = (block) => blockCodec.decompress(block, 256 + block[5] + 256 * block[6]);
     const random = new SeededRandom(3);
     let blockCount = 0;
     const readAll = async ({ log }, request) => {

@@ -1,10 +1,9 @@
 import {
   ATTRIBUTES_POSITION,
-  type BlockCodec,
+  blockCodec,
   crc32c,
   crcOf,
   endOffsetOf,
-  loadBlockCodec,
   totalBytesOf,
 } from "@stratalog/record-batch";
 import type { StoredBlock } from "../../core/compression/block-format.ts";
@@ -23,7 +22,7 @@ export async function readCompressedBatches(
   request: BatchRange,
   buffers: BufferPool,
 ): Promise<BatchRead | undefined> {
-  const [table, codec] = [await file.table(), await loadBlockCodec()];
+  const table = await file.table();
   const plan = planRead(table, request);
   if (plan === undefined) return undefined;
   const sizeBytes = table.storedBytes(plan);
@@ -47,7 +46,7 @@ export async function readCompressedBatches(
       release,
     };
   }
-  const read = isIntact ? openBatches(blocks, request, codec) : undefined;
+  const read = isIntact ? openBatches(blocks, request) : undefined;
   release();
   return read;
 }
@@ -84,14 +83,13 @@ function planRead(
 function openBatches(
   blocks: readonly StoredBlock[],
   { fromOffset, endOffset, maxBytes, readerChecks, mayJoin }: BatchRange,
-  codec: BlockCodec,
 ): BatchRead | undefined {
   const batches: Uint8Array[] = [];
   let [bytes, nextOffset] = [0, fromOffset];
   for (const block of blocks) {
     // The next read would have to open a block again that this one cuts.
     if (bytes + block.batchBytes > maxBytes && 2 * bytes >= maxBytes) break;
-    const opened = codec.decompress(block.batches, block.batchBytes);
+    const opened = blockCodec.decompress(block.batches, block.batchBytes);
     if (opened === undefined) return undefined;
     let start = 0;
     while (start < opened.length && endOffsetOf(opened, start) <= fromOffset) {

@@ -1,5 +1,5 @@
 // Reads compressed segments through any function that reads their files.
-import { loadBlockCodec, readUint32 } from "@stratalog/record-batch";
+import { blockCodec, readUint32 } from "@stratalog/record-batch";
 import {
   BLOCK_PLAIN_BYTES_MAX,
   type BlockOwner,
@@ -90,7 +90,7 @@ export async function readPlainBytes(
   target: Uint8Array,
   position: number,
 ): Promise<number | undefined> {
-  const opening = { group: table.owner.group, codec: await loadBlockCodec() };
+  const opening = { group: table.owner.group, codec: blockCodec };
   const range = table.blocksAt(position, position + target.length);
   const stored = await read(table.filePosition(range.from), table.storedBytes(range));
   let lostPosition: number | undefined;

@@ -1,12 +1,6 @@
-import { compressionTypeOf, loadCodec } from "@stratalog/record-batch";
 import type { Frame } from "../../core/frame.ts";
 import type { GroupState } from "../../core/group-state.ts";
-import {
-  loadCodecsOfTail,
-  newestRecordMs,
-  newestTimeOf,
-  timesOf,
-} from "../segments/record-times.ts";
+import { newestRecordMs, newestTimeOf, timesOf } from "../segments/record-times.ts";
 import type { Segment } from "../segments/segment.ts";
 import type { SegmentSet } from "../segments/segment-set.ts";
 
@@ -21,7 +15,6 @@ export async function largestTimestamp(
   log: { readonly state: GroupState; readonly segments: SegmentSet },
   endOffset: number,
 ): Promise<number> {
-  await loadCodecsOfTail(log.state);
   const { flushedIndex, shape, tail, logStartOffset } = log.state;
   let largestMs = -1;
   let splitBatch: Uint8Array | undefined;
@@ -64,6 +57,5 @@ export async function largestTimestamp(
     });
   }
   if (splitBatch === undefined) return largestMs;
-  await loadCodec(compressionTypeOf(splitBatch, 0) ?? "none");
   return Math.max(largestMs, newestRecordMs(splitBatch, logStartOffset));
 }

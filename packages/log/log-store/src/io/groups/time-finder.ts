@@ -1,12 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import {
-  baseOffsetOf,
-  compressionTypeOf,
-  decodeBatch,
-  endOffsetOf,
-  loadCodec,
-  maxTimestampOf,
-} from "@stratalog/record-batch";
+import { baseOffsetOf, decodeBatch, endOffsetOf, maxTimestampOf } from "@stratalog/record-batch";
 import type { Frame } from "../../core/frame.ts";
 import type { GroupState } from "../../core/group-state.ts";
 import { type TimeQuery, TimeSearch } from "../../core/time-search.ts";
@@ -14,7 +7,7 @@ import { hasRecords } from "../../core/frame-cursor.ts";
 import type { BatchRange } from "./batch-collector.ts";
 import type { GroupReader } from "./group-reader.ts";
 import { largestTimestamp } from "./largest-timestamp.ts";
-import { loadCodecsOfTail, newestTimeOf, timesOf } from "../segments/record-times.ts";
+import { newestTimeOf, timesOf } from "../segments/record-times.ts";
 import type { SegmentSet } from "../segments/segment-set.ts";
 
 const SCAN_BLOCK_BYTES = 512 * 1024;
@@ -62,7 +55,7 @@ export class TimeFinder {
       if (batch === undefined) return await this.#findBefore(query, range);
       // Too early an answer repeats records. Too late a one skips them, or has them deleted.
       if (missCount === MISSES_MAX) return startOf(batch, range);
-      const found = await recordOfTime(batch, query, range);
+      const found = recordOfTime(batch, query, range);
       const before = { ...range, endOffset: baseOffsetOf(batch, 0) };
       if (found !== undefined) return (await this.#findBefore(query, before)) ?? found;
       // The header's time is too high, or is that of a record below the log start.
@@ -89,7 +82,7 @@ export class TimeFinder {
     for (let step = 0; step < STEPS_BACK_MAX && endOffset > range.fromOffset; step++) {
       const batch = await this.#batchBefore(endOffset);
       if (batch === undefined || maxTimestampOf(batch, 0) >= timestampMs) break;
-      const found = await recordOfTime(batch, query, range);
+      const found = recordOfTime(batch, query, range);
       if (found === undefined || found.timestampMs < timestampMs) break;
       // As in `TimeSearch`, a time ahead of the clock does not show when a record was written.
       if (found.timestampMs > nowMs && timestampMs <= nowMs) break;
@@ -114,7 +107,6 @@ export class TimeFinder {
     query: TimeQuery,
     { fromOffset, endOffset: end }: OffsetRange,
   ): Promise<Uint8Array | undefined> {
-    await loadCodecsOfTail(this.#state);
     const { flushedIndex, shape, tail } = this.#state;
     const { timestampMs } = query;
     const search = new TimeSearch<Uint8Array>(query);
@@ -156,12 +148,11 @@ export class TimeFinder {
 }
 
 /** The first record of a batch that is in the offset range and at or after the timestamp. */
-export async function recordOfTime(
+export function recordOfTime(
   batch: Uint8Array,
   { timestampMs }: TimeQuery,
   range: OffsetRange,
-): Promise<TimedOffset | undefined> {
-  await loadCodec(compressionTypeOf(batch, 0) ?? "none");
+): TimedOffset | undefined {
   try {
     for (const record of decodeBatch(batch)) {
       if (record.offset >= range.endOffset) return undefined;

@@ -1,14 +1,6 @@
-import {
-  baseTimestampOf,
-  type Compression,
-  compressionTypeOf,
-  isCodecLoaded,
-  loadCodec,
-  openBatch,
-} from "@stratalog/record-batch";
+import { baseTimestampOf, openBatch } from "@stratalog/record-batch";
 import type { Frame } from "../../core/frame.ts";
 import { lastIndexOf } from "../../core/gap-frame.ts";
-import type { GroupState } from "../../core/group-state.ts";
 import { type SearchKey, SparseIndex } from "../../core/sparse-index.ts";
 import type { Segment } from "./segment.ts";
 import { frameTimestamp, lacksTime } from "./segment-scan.ts";
@@ -79,41 +71,14 @@ export async function timesOf(
   const times =
     known !== undefined && known.lastIndex <= lastIndex ? known : new ScannedTimes(segment);
   scanned.set(segment, times);
-  if (times.lastIndex < lastIndex) await scanRest(segment, times, []);
-  return times;
-}
-
-/** Stops for each codec that has to be loaded. `tried` has those that may be missing for good. */
-async function scanRest(
-  segment: Segment,
-  times: ScannedTimes,
-  tried: readonly Compression[],
-): Promise<void> {
-  let missing: Compression | undefined;
-  const key = { by: "index", index: times.lastIndex + 1 } as const;
-  await segment.scanFrom(key, { blockBytes: INTERVAL_BYTES }, (frame, position) => {
-    const codec = missingCodecOf(frame);
-    if (codec === undefined || tried.includes(codec)) times.add(frame, position);
-    else missing = codec;
-    return missing === undefined;
-  });
-  if (missing === undefined) return;
-  await loadCodec(missing);
-  await scanRest(segment, times, [...tried, missing]);
-}
-
-/** Loads what `newestTimeOf` needs for the frames that no segment has yet. */
-export async function loadCodecsOfTail({ flushedIndex, shape, tail }: GroupState): Promise<void> {
-  for (let index = flushedIndex + 1; index <= shape.lastIndex; index++) {
-    const frame = tail.at(index);
-    const codec = frame && missingCodecOf(frame);
-    if (codec !== undefined) await loadCodec(codec);
+  if (times.lastIndex < lastIndex) {
+    const key = { by: "index", index: times.lastIndex + 1 } as const;
+    await segment.scanFrom(key, { blockBytes: INTERVAL_BYTES }, (frame, position) => {
+      times.add(frame, position);
+      return true;
+    });
   }
-}
-
-function missingCodecOf(frame: Frame): Compression | undefined {
-  const codec = lacksTime(frame) ? compressionTypeOf(frame.payload, 0) : undefined;
-  return codec === undefined || isCodecLoaded(codec) ? undefined : codec;
+  return times;
 }
 
 /**
@@ -126,7 +91,7 @@ export function newestTimeOf(frame: Frame): number {
   return newestMs >= 0 ? newestMs : Math.max(-1, baseTimestampOf(frame.payload, 0));
 }
 
-/** The largest timestamp of a batch's readable records from an offset on, with its codec loaded. */
+/** The largest timestamp of a batch's readable records from an offset on. */
 export function newestRecordMs(batch: Uint8Array, fromOffset: number): number {
   const opened = openBatch(batch);
   let newestMs = -1;

@@ -8,7 +8,7 @@ import {
 } from "@stratalog/kafka-protocol";
 import { topicByName } from "@stratalog/metadata";
 import { testBatch } from "@stratalog/partition/testing";
-import { compressBatch, countBatches, loadCodec } from "@stratalog/record-batch";
+import { compressBatch, countBatches } from "@stratalog/record-batch";
 import { describe, expect, it, vi } from "vitest";
 import {
   BEFORE_TIMEOUTS,
@@ -51,7 +51,6 @@ describe("Fetch", () => {
     const { replica, log } = port.cluster.harness("orders", 0);
     log.readMode = "later";
     await append(port, 0);
-    await loadCodec("zstd");
     const batch = await compressBatch(testBatch({ values: ["z".repeat(1_000)] }), "zstd");
     await replica.produce({ batch, acks: "all", timeoutMs: 1_000 });
     const fetched = vi.spyOn(port.services.metrics, "fetched");
