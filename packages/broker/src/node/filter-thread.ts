@@ -1,7 +1,7 @@
 // The thread of `ThreadedFilter`.
 import { constants, getPriority, setPriority } from "node:os";
-import { parentPort, workerData } from "node:worker_threads";
-import { CodedError, present } from "@stratalog/base";
+import { workerData } from "node:worker_threads";
+import { CodedError } from "@stratalog/base";
 import {
   BlockingReader,
   compressFrames,
@@ -9,10 +9,9 @@ import {
   type CompactionFilterOptions,
 } from "@stratalog/log-store";
 import { redactQueueCommand } from "@stratalog/queues";
-import type { Numbered } from "./task-thread.ts";
+import { serveTasks } from "./serve-tasks.ts";
 import type { CompactionFilterAnswer, CompactionFilterTask } from "./threaded-filter.ts";
 
-const port = present(parentPort, "this module is the start of a thread");
 const reader = new BlockingReader();
 // The cast is safe: `ThreadedFilter` passes these options.
 const filter = new FrameFilter(
@@ -44,6 +43,4 @@ async function execute(task: CompactionFilterTask): Promise<CompactionFilterAnsw
 }
 
 lowerPriority();
-port.on("message", (task: Numbered<CompactionFilterTask>) => {
-  void execute(task).then((answer) => port.postMessage({ ...answer, id: task.id }));
-});
+serveTasks(execute);

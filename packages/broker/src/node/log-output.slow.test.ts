@@ -81,7 +81,7 @@ describe("the output of a log", () => {
       process.stderr.write("dropped " + (output.droppedLineCount > 0));
       process.exit(3);
     `;
-    const args = ["--conditions=@stratalog/source", "--import=tsx", "--input-type=module", "-e"];
+    const args = ["--conditions=@stratalog/source", "--input-type=module", "-e"];
     const child = spawn(process.execPath, [...args, program]);
     let said = "";
     child.stderr.on("data", (text: Buffer) => (said += text.toString()));

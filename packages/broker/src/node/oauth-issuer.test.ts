@@ -17,7 +17,6 @@ const ADM = { user: "adm", expiresMs: EXPIRY_SECONDS * 1_000 };
 const RETRIABLE = { code: "BROKER_NOT_AVAILABLE", retriable: true };
 
 async function keyOf(kid: string | undefined, alg = "ES256") {
-  // Node 20 can deadlock when it exports a key of `generateKeyPairSync` as a JWK.
   const pair = await generateKeyPair(alg);
   return {
     published: { ...(await exportJWK(pair.publicKey)), kid },

@@ -1,12 +1,10 @@
 // The thread of `threadedRunMaker`.
-import { parentPort } from "node:worker_threads";
-import { CodedError, present } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import { findRevisions, IndexDamage, makeRun } from "@stratalog/key-index";
 import { NodeFileSystem } from "@stratalog/log-store";
-import type { Numbered } from "./task-thread.ts";
+import { serveTasks } from "./serve-tasks.ts";
 import type { RunAnswer, RunTask } from "./threaded-run-maker.ts";
 
-const port = present(parentPort, "this module is the start of a thread");
 const fileSystem = new NodeFileSystem();
 
 function failed(error: unknown): RunAnswer {
@@ -20,10 +18,6 @@ async function carryOut(task: RunTask): Promise<RunAnswer> {
   return {};
 }
 
-port.on("message", ({ id, ...task }: Numbered<RunTask>) => {
-  void carryOut(task)
-    .catch(failed)
-    .then((answer) => {
-      port.postMessage({ ...answer, id }, answer.revisions ? [answer.revisions.buffer] : []);
-    });
+serveTasks((task: RunTask) => carryOut(task).catch(failed), {
+  transferredOf: ({ revisions }) => (revisions ? [revisions.buffer] : []),
 });

@@ -1,13 +1,12 @@
 // The thread of `openThreadedStore`.
-import { parentPort, workerData } from "node:worker_threads";
-import { isError, machineRandom, machineTime, present } from "@stratalog/base";
+import { workerData } from "node:worker_threads";
+import { isError, machineRandom, machineTime } from "@stratalog/base";
 import { RetryingObjectStore, type StoreAddress, StoreFailure } from "@stratalog/object-store";
 import { DirectoryObjectStore, S3ObjectStore } from "@stratalog/object-store/adapters";
 import { blockTasks } from "@stratalog/record-batch";
-import type { Numbered } from "./task-thread.ts";
+import { serveTasks } from "./serve-tasks.ts";
 import type { StoreAnswer, StoreCall, StoreTask } from "./threaded-object-store.ts";
 
-const port = present(parentPort, "this module is the start of a thread");
 // The cast is safe: `ThreadedObjectStore` passes the address.
 const address = workerData as StoreAddress;
 const ports = { ...machineTime, random: machineRandom };
@@ -52,10 +51,9 @@ async function execute({ callId, call }: StoreTask): Promise<StoreAnswer> {
   }
 }
 
-port.on("message", (task: Numbered<StoreTask>) => {
-  void execute(task).then((answer) => {
-    // The cast is safe: both adapters read into a plain buffer of its own.
-    const transferred = answer.bytes ? [answer.bytes.buffer as ArrayBuffer] : [];
-    port.postMessage({ ...answer, id: task.id }, transferred);
-  });
+serveTasks(execute, {
+  // The cast is safe: both adapters read into a plain buffer of its own.
+  transferredOf: ({ bytes }) => (bytes ? [bytes.buffer as ArrayBuffer] : []),
+  // A store that is down would hold up the stop with its retries.
+  onStop: () => running.forEach((aborter) => aborter.abort()),
 });

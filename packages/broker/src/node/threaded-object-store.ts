@@ -119,7 +119,7 @@ class ThreadedObjectStore implements ArchiveStore {
     await this.#call({ method: "delete", name }, signal);
   }
 
-  /** Calls that run, and later ones, fail. */
+  /** Aborts the requests that run. Later calls fail. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#thread.stop();

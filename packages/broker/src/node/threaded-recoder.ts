@@ -1,4 +1,3 @@
-import type { WorkerOptions } from "node:worker_threads";
 import type { Logger } from "@stratalog/base";
 import type { DenseBatches, DenseRange, RecordCheck, RecordRules } from "@stratalog/record-batch";
 import type { BatchRecoder } from "@stratalog/services";
@@ -25,15 +24,13 @@ export interface RecoderAnswer {
 export class ThreadedRecoder implements BatchRecoder {
   readonly #thread: TaskThread<RecoderTask, RecoderAnswer>;
 
-  /** Tests run another module, which loads the thread from source. */
-  constructor(
-    logger: Logger,
-    module: URL = threadModule("recoder-thread"),
-    options: WorkerOptions = {},
-  ) {
-    const what = "the thread that decompresses batches";
-    const worker = { name: "recoder", ...options };
-    this.#thread = new TaskThread({ module, worker, what, logger });
+  constructor(logger: Logger) {
+    this.#thread = new TaskThread({
+      module: threadModule("recoder-thread"),
+      worker: { name: "recoder" },
+      what: "the thread that decompresses batches",
+      logger,
+    });
   }
 
   recode(batch: Uint8Array, plainBytesMax: number): Promise<Uint8Array> {
