@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "@stratalog/client";
 import { expect, it, onTestFinished } from "vitest";
@@ -8,25 +8,23 @@ import { canRun, isRequired, repositoryRoot } from "../../kit/skips.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 
 const MIB = 1024 * 1024;
-const PROGRAMS = join(repositoryRoot, "test-results/runtimes/programs.json");
 const TEXT = readFileSync(join(repositoryRoot, "ARCHITECTURE.md"));
 const SETTINGS = { "log.cleaner.backoff.ms": 50, "tail.cache.bytes": 8 * MIB };
 
-const hasNode = canRun({
-  need: "runtimes",
-  isMet: isRequired("runtimes") && existsSync(PROGRAMS),
-  name: "the memory of compression on Node 22",
-  reason: "`npm run test:all -- runtimes` installs that version and tries it",
+const canBeSlow = canRun({
+  need: "slow",
+  isMet: isRequired("slow"),
+  name: "the memory of compression",
+  reason: "it writes 150 MB: `npm run test:all -- long` runs it",
 });
 
-it.runIf(hasNode)(
-  "a broker on Node 22 compresses its history in little memory",
+it.runIf(canBeSlow)(
+  "a broker compresses its history in little memory",
   { timeout: 600_000 },
   async () => {
     const cluster = await ProcessCluster.create({ brokers: 1, settings: SETTINGS });
     onTestFinished(() => cluster[Symbol.asyncDispose]());
     const broker = cluster.broker(1);
-    broker.node = JSON.parse(readFileSync(PROGRAMS, "utf8")).node22;
     broker.optimize();
     await broker.start();
     const log = connect({ brokers: cluster.addresses });
@@ -49,7 +47,7 @@ it.runIf(hasNode)(
       async () => (await admin.describeTopicSizes()).topics[0].storedBytes < 40 * MIB,
       { waitMs: 450_000, pollMs: 500 },
     );
-    // The thread takes about 25 MiB, and the contexts of zlib would take 55 more.
+    // The thread takes about 25 MiB, and zstd contexts that zlib did not free would take 55 more.
     expect(residentMemoryOf(broker.pid).peakMib - before.peakMib).toBeLessThan(55);
   },
 );

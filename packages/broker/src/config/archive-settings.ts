@@ -43,7 +43,7 @@ export const archiveSettings = {
     .optional()
     .describe(
       "The CA certificates that verify the endpoint, as a PEM file. Defaults to those that " +
-        "Node trusts, including NODE_EXTRA_CA_CERTS, and from Node 22.15 on also the system's.",
+        "Node trusts, including NODE_EXTRA_CA_CERTS, and the system's.",
     ),
   "remote.storage.keys.file": nonEmptyText()
     .optional()

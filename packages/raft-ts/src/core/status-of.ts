@@ -19,12 +19,12 @@ export function basicStatusOf(state: ReplicaState): BasicStatus {
 
 /** The whole state of a replica, as a copy. */
 export function statusOf(state: ReplicaState): Status {
-  // On Node 20, adding fields to a spread copy costs several microseconds for each call.
-  return Object.assign(basicStatusOf(state), {
+  return {
+    ...basicStatusOf(state),
     lastIndex: state.log.lastIndex,
     confState: state.confState,
     progress: state.role.name === "leader" ? state.role.progress.items.map(progressStatusOf) : [],
-  });
+  };
 }
 
 function progressStatusOf(progress: Progress): ProgressStatus {

@@ -5,7 +5,6 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import tls from "node:tls";
 import { expect, it, onTestFinished, vi } from "vitest";
 import {
   canMakeCertificates,
@@ -15,7 +14,7 @@ import {
 import { configuredStore } from "../../../kit/outside/configured-store.ts";
 
 it.runIf(process.platform === "linux" && canMakeCertificates("the system's CAs"))(
-  "trusts a store by the system's CAs, where Node can read them",
+  "trusts a store by the system's CAs",
   async () => {
     const directory = await mkdtemp(join(tmpdir(), "stratalog-system-ca-"));
     makeCertificates(directory);
@@ -36,6 +35,6 @@ it.runIf(process.platform === "linux" && canMakeCertificates("the system's CAs")
       await rm(directory, { recursive: true });
     });
     const outcome = await store.get("a").then(() => "trusted", String);
-    expect(outcome).toContain("getCACertificates" in tls ? "trusted" : "check its certificate");
+    expect(outcome).toContain("trusted");
   },
 );

@@ -5,10 +5,10 @@ const TRANSFER_BYTES_MIN = 1024 * 1024;
 const USUAL_BLOCK_BYTES = 4096;
 
 /**
- * The unit in which a file system counts its blocks: `f_frsize` (POSIX, sys/statvfs.h). Older
- * versions of Node report only `f_bsize`. Both are equal, except that FUSE may report the best
- * transfer size as `f_bsize`, as Docker Desktop does with directories of its host. Free space would
- * then look hundreds of times too large.
+ * The unit in which a file system counts its blocks: `f_frsize` (POSIX, sys/statvfs.h). Some
+ * runtimes report only `f_bsize`. Both are equal, except that FUSE may report the best transfer
+ * size as `f_bsize`, as Docker Desktop does with directories of its host. Free space would then
+ * look hundreds of times too large.
  */
 export function blockBytesOf(stats: {
   readonly type: number;

@@ -99,7 +99,7 @@ function headersOfBody(body: readonly Uint8Array[]): Record<string, string> {
 function agentOf({ endpoint, caFile }: S3Address): Agent {
   const options = { keepAlive: true, timeout: IDLE_MS, maxSockets: SOCKETS_MAX };
   if (endpoint.startsWith("http:")) return new Agent(options);
-  if (caFile === undefined) return new TlsAgent({ ...options, ...systemTrust() });
+  if (caFile === undefined) return new TlsAgent({ ...options, secureContext: systemTrust() });
   try {
     return new TlsAgent({ ...options, ca: readFileSync(caFile) });
   } catch (error) {
@@ -107,11 +107,8 @@ function agentOf({ endpoint, caFile }: S3Address): Agent {
   }
 }
 
-/** Adds the operating system's CAs to Node's own. Before 22.15, Node cannot read them. */
-function systemTrust(): { readonly secureContext?: tls.SecureContext } {
-  // The types are those of Node 20.
-  const { getCACertificates: read } = tls as { getCACertificates?: (kind: string) => string[] };
-  if (read === undefined) return {};
-  const ca = [...new Set([...read("default"), ...read("system")])];
-  return { secureContext: tls.createSecureContext({ ca }) };
+/** Adds the operating system's CAs to Node's own. */
+function systemTrust(): tls.SecureContext {
+  const ca = new Set([...tls.getCACertificates("default"), ...tls.getCACertificates("system")]);
+  return tls.createSecureContext({ ca: [...ca] });
 }

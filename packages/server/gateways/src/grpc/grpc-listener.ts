@@ -216,7 +216,7 @@ export class GrpcListener implements ClientPort {
     await new Promise<void>((resolve) => {
       this.#server.tryShutdown(() => resolve());
     });
-    // On Node 24 `tryShutdown` calls back while closing connections still have running calls.
+    // `tryShutdown` may call back while closing connections still have running calls.
     await this.#sessions.closed();
     timer.cancel();
     this.#forceClose();

@@ -59,7 +59,7 @@ function parseCron(pattern: string, timezone: string): Cron {
 function checkTimeZone(timeZone: string): void {
   try {
     new Date(0).toLocaleString("en-US", { timeZone });
-    // Only some versions of Node take an offset such as +01:00, and any broker may have to fire.
+    // A schedule needs a named zone. An offset such as +01:00 would ignore daylight saving time.
     if (/^[a-z]/i.test(timeZone)) return;
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
