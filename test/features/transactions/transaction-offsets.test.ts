@@ -1,4 +1,5 @@
 // Loops that commit their offsets in their own transactions: no record is skipped or doubled.
+import { AsyncLocalStorage } from "node:async_hooks";
 import { CodedError, silentLogger } from "@stratalog/base";
 import type { ConsumedRecord, Consumer, Stratalog, Transaction } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
@@ -61,6 +62,7 @@ describe("a transaction that reads a batch", { timeout: 60_000 }, () => {
   it.each([
     ["at once, and failed in the middle", false, 2],
     ["at once, and failed at the end", false, 5],
+    ["after an await, and failed in the middle", true, 2],
     ["after an await, and failed after commitOffsets", true, 5],
   ])("gets it again when it read %s", async (_name, isLate, failAt) => {
     const line = await newLine(5);
@@ -82,24 +84,39 @@ describe("a transaction that reads a batch", { timeout: 60_000 }, () => {
     expect([await line.outputs(), await line.committed()]).toEqual([[0, 1, 2, 3, 4], 5n]);
   });
 
-  it("is aborted once when the failed reader can only be guessed", async () => {
-    const line = await newLine(5);
-    const consumer = log.consumer(line.reading);
-    const batch = await firstBatch(consumer);
-    const run = (fails: boolean) =>
-      line.producer.transaction(async (tx) => {
-        await Promise.resolve();
-        for (const record of batch) {
-          await line.copy(tx, record);
-          if (fails) throw new Error("failed");
-        }
-        await tx.commitOffsets(consumer);
-      });
-    await expect(run(true)).rejects.toThrow("failed");
-    await expect(run(false)).rejects.toThrow("read the batch before the transaction");
-    await run(false);
-    expect([await line.outputs(), await line.committed()]).toEqual([[0, 1, 2, 3, 4], 5n]);
-  });
+  it.each(["no transaction", "another transaction"])(
+    "is aborted once, and loses nothing, when a pool ran its reads in the context of %s",
+    async (place) => {
+      const line = await newLine(5);
+      const consumer = log.consumer(line.reading);
+      const batch = await firstBatch(consumer);
+      const contexts = Promise.withResolvers<ReturnType<typeof AsyncLocalStorage.snapshot>>();
+      const done = Promise.withResolvers<void>();
+      const lendContext = () => {
+        contexts.resolve(AsyncLocalStorage.snapshot());
+        return done.promise;
+      };
+      const lending =
+        place === "no transaction" ? lendContext() : log.producer().transaction(lendContext);
+      const inPool = await contexts.promise;
+      const run = (fails: boolean) =>
+        line.producer.transaction(async (tx) => {
+          await inPool(async () => {
+            for (const record of batch) {
+              await line.copy(tx, record);
+              if (fails) throw new Error("failed");
+            }
+          });
+          await tx.commitOffsets(consumer);
+        });
+      await expect(run(true)).rejects.toThrow("failed");
+      await expect(run(false)).rejects.toThrow("read the batch before the transaction");
+      await run(false);
+      done.resolve();
+      await lending;
+      expect([await line.outputs(), await line.committed()]).toEqual([[0, 1, 2, 3, 4], 5n]);
+    },
+  );
 
   it("keeps the parts that committed, and loses none to a function that still runs", async () => {
     const line = await newLine(6);

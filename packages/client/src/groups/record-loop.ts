@@ -3,6 +3,7 @@ import { ConsumedBatch } from "../fetch/core/consumed-batch.ts";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import type { BatchSize } from "../fetch/core/batch-size.ts";
 import { abortedError } from "../runtime/scope.ts";
+import { attemptInContext } from "./attempt-context.ts";
 import type { BatchSource, OwnedBatch } from "./batch-source.ts";
 import type { CurrentDelivery } from "./current-delivery.ts";
 import type { PartitionTable } from "./partition-table.ts";
@@ -65,7 +66,7 @@ export class RecordLoop<Key, Value> {
         const reading = this.#delivery.read(batch);
         if (size.isWhole) reading.keepTo(end);
         const next = (): ConsumedRecord<Key, Value> | undefined => reading.next();
-        const beginPass = (): typeof next => reading.beginPass();
+        const beginPass = (): typeof next => reading.beginPass(attemptInContext());
         yield new ConsumedBatch({
           topic,
           partition,

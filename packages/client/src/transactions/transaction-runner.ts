@@ -3,6 +3,7 @@ import { onAbort, raceAbort } from "../runtime/abort-watch.ts";
 import type { Cluster } from "../connection/cluster.ts";
 import type { ProducerOptions, SendGate } from "../produce/producer-options.ts";
 import { abortedError, Scope } from "../runtime/scope.ts";
+import { runAttempt } from "../groups/attempt-context.ts";
 import { closeWhenDropped } from "./dropped-sessions.ts";
 import { abortedBy, isUnanswered, timedOut, TIMEOUT_HINTS } from "./endings.ts";
 import { RunningTransaction, type RecordWriter } from "./running-transaction.ts";
@@ -247,12 +248,7 @@ export class TransactionRunner {
     const timer = hasDefaultTimeout ? timers.after(this.#timeoutMs, onTimeout) : undefined;
     const unlink = onAbort(signal, () => interrupt(signal.reason));
     const prepared = async (): Promise<T> => {
-      let value: T;
-      try {
-        value = await open.attempt.call(() => work(open));
-      } finally {
-        open.attempt.onReturned();
-      }
+      const value = await runAttempt(open.attempt, () => work(open));
       await open.prepare();
       return value;
     };

@@ -24,10 +24,13 @@ interface Pass {
   readonly from: number;
   /** The number of records before `from`. */
   readonly readCount: number;
-  /** The transaction that is known to have made the pass. */
+  /** The transaction in whose context the pass began, or which has claimed it since. */
   owner: TransactionAttempt | undefined;
-  /** The transactions that may have made it, because their functions were running at its start. */
-  readonly candidates: readonly TransactionAttempt[];
+  /**
+   * The transactions whose functions were running at its start, until one claims it. The context
+   * alone would lose records: a pool may run one transaction's callback in any other context.
+   */
+  candidates: readonly TransactionAttempt[];
 }
 
 /**
@@ -82,12 +85,16 @@ export class BatchReading<Read extends { readonly position: number }> {
     this.#isKept = isKept;
   }
 
-  /** Starts a pass, and returns the function that reads its records. */
-  beginPass(): () => Read | undefined {
+  /**
+   * Starts a pass, and returns the function that reads its records. `attemptNumber` names the
+   * transaction in whose context the caller runs.
+   */
+  beginPass(attemptNumber: number | undefined): () => Read | undefined {
     this.#undoFailedPasses();
     if (this.#passes.at(-1)?.from === this.to) this.#passes.pop();
-    const owner = TransactionAttempt.current;
-    const candidates = owner ? [] : TransactionAttempt.activeAfter(this.#attemptsBefore);
+    const active = TransactionAttempt.activeAfter(this.#attemptsBefore);
+    const owner = active.find(({ number }) => number === attemptNumber);
+    const candidates = active.filter((each) => owner === undefined || !each.hasFailed);
     this.#passes.push({ from: this.to, readCount: this.#readCount, owner, candidates });
     const reader = this.#reader;
     // The function of a transaction that has timed out may still run, and must not take records
@@ -118,20 +125,16 @@ export class BatchReading<Read extends { readonly position: number }> {
    */
   claimFor(attempt: TransactionAttempt): void {
     const passes = this.#passes;
-    const isOwn = ({ owner, candidates }: Pass): boolean =>
-      owner === undefined ? candidates.includes(attempt) : owner === attempt;
-    const isSpoilt = (pass: Pass): boolean =>
-      pass.from < this.to && (pass.owner ? [pass.owner] : pass.candidates).some(hasFailed);
-    const own = passes.filter(isOwn);
-    const spoilt = passes.filter((pass) => isSpoilt(pass) && own.some((each) => each !== pass));
-    for (const pass of own) pass.owner = attempt;
+    const own = passes.filter(
+      ({ owner, candidates }) => owner === attempt || candidates.includes(attempt),
+    );
+    const spoilt = passes.filter(
+      (pass) => pass.from < this.to && isSpoilt(pass, attempt) && own.some((each) => each !== pass),
+    );
+    for (const pass of own) Object.assign(pass, { owner: attempt, candidates: [] });
     if (spoilt.length === 0) return;
-    // A failed transaction of the same producer is taken for an earlier try, so the next one works.
-    for (const pass of spoilt) {
-      pass.owner ??= pass.candidates.find(
-        (each) => each.hasFailed && each.producer === attempt.producer,
-      );
-    }
+    // The spoilt passes get their failed owners, so that the next try reads their records again.
+    for (const pass of spoilt) pass.owner = earlierTry(pass, attempt) ?? pass.owner;
     throw new CodedError(
       "INVALID_TRANSACTION_STATE",
       "a transaction that failed has already read records of this batch, so this one would commit " +
@@ -167,6 +170,13 @@ export class BatchReading<Read extends { readonly position: number }> {
   }
 }
 
-function hasFailed(attempt: TransactionAttempt): boolean {
-  return attempt.hasFailed;
+/** Whether a failed transaction may have made the pass. */
+function isSpoilt(pass: Pass, claimant: TransactionAttempt): boolean {
+  if (pass.owner === undefined) return pass.candidates.some(({ hasFailed }) => hasFailed);
+  return pass.owner.hasFailed || earlierTry(pass, claimant) !== undefined;
+}
+
+/** A failed transaction of the claimant's producer that was running when the pass began. */
+function earlierTry(pass: Pass, claimant: TransactionAttempt): TransactionAttempt | undefined {
+  return pass.candidates.find((each) => each.hasFailed && each.producer === claimant.producer);
 }
