@@ -13,10 +13,8 @@ const PROGRAM = `
   }));
   storage.run("caller", () => console.log(call("first"), call("second"), storage.getStore()));
 `;
-const OLD_STORAGE = "--no-async-context-frame";
-const FLAGS = process.allowedNodeEnvironmentFlags.has(OLD_STORAGE) ? [[], [OLD_STORAGE]] : [[]];
 
-test.for(FLAGS.map((flags) => ({ flags })))(
+test.for([{ flags: [] }, { flags: ["--no-async-context-frame"] }])(
   "enterWith stays in its call, with $flags",
   ({ flags }) => {
     const args = [...flags, "--input-type=module", "--eval", PROGRAM];

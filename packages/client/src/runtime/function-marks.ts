@@ -1,7 +1,7 @@
 /**
  * A mark identifies some functions in V8's asynchronous stack traces, which list the functions that
- * call or await the current one. They cost nothing until one is taken, while `AsyncLocalStorage`
- * slows every promise of the process before Node 24.
+ * call or await the current one. `AsyncLocalStorage` cannot replace them, because the body of a loop
+ * inherits no context from its iterator.
  */
 export type FunctionMark = readonly string[];
 

@@ -1,7 +1,3 @@
-/**
- * The SDK's only registry, which is never collected. If V8 in Node 20 to 24 collects a registry that
- * has a callback pending, no finalizer in the process runs again, not even the application's.
- */
 const REGISTRY = new FinalizationRegistry<WeakRef<() => void>>((callback) => callback.deref()?.());
 
 /**
