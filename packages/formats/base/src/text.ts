@@ -5,8 +5,6 @@ declare const TextDecoder: new (
   label: string,
   options: { fatal: boolean; ignoreBOM: boolean },
 ) => { decode(bytes: Uint8Array): string };
-declare const atob: (base64: string) => string;
-declare const btoa: (binary: string) => string;
 
 const encoder = new TextEncoder();
 // `ignoreBOM: true` keeps a leading byte order mark in the text; the default would strip it.
@@ -56,23 +54,15 @@ export function decodeUtf8Strict(bytes: Uint8Array): string | undefined {
 
 /** Encodes bytes as base64, also where there is no Buffer. */
 export function encodeBase64(bytes: Uint8Array): string {
-  let binary = "";
-  // One call for many bytes is far faster than one each, and the stack bounds its arguments.
-  for (let at = 0; at < bytes.length; at += 8_192) {
-    binary += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + 8_192));
-  }
-  return btoa(binary);
+  return bytes.toBase64();
 }
 
 /** Decodes base64; undefined when it is malformed. */
 export function decodeBase64(text: string): Uint8Array<ArrayBuffer> | undefined {
   try {
-    const binary = atob(text);
-    const bytes = new Uint8Array(binary.length);
-    for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);
-    return bytes;
+    return Uint8Array.fromBase64(text);
   } catch {
-    // `atob` throws only for malformed text.
+    // `fromBase64` throws only for malformed text.
     return undefined;
   }
 }

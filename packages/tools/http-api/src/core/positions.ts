@@ -1,6 +1,5 @@
 // A restore uses offsets again. So the revisions and the jobs that the API hands out end with their
 // origin, as "17.ORIGIN" and "0.17.ORIGIN". Callers store them, so these forms must not change.
-import { decodeBase64, encodeBase64 } from "@stratalog/base";
 
 /** An offset, and the ids of the cluster and the topic that it belongs to if they are known. */
 export interface OffsetInHistory {
@@ -47,12 +46,11 @@ export function parseJob(text: string): OffsetInHistory & { readonly partition: 
 function originSuffix(origin: string | undefined): string {
   const pairs = origin?.match(/[\da-f]{2}/g);
   if (pairs?.length !== 32) return "";
-  const base64 = encodeBase64(Uint8Array.from(pairs, (pair) => Number.parseInt(pair, 16)));
-  return `.${base64.slice(0, 43).replaceAll("+", "-").replaceAll("/", "_")}`;
+  const bytes = Uint8Array.fromHex(pairs.join(""));
+  return `.${bytes.toBase64({ alphabet: "base64url", omitPadding: true })}`;
 }
 
 function parseOrigin(text: string): string {
-  const bytes = decodeBase64(text.replaceAll("-", "+").replaceAll("_", "/")) ?? [];
-  const hex = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  const hex = Uint8Array.fromBase64(text, { alphabet: "base64url" }).toHex();
   return Array.from(hex.matchAll(UUID_PARTS), (uuid) => uuid.slice(1).join("-")).join("/");
 }
