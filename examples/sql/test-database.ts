@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import sqlite, { type JSValue } from "node-sqlite3-wasm";
+import { DatabaseSync, type SQLInputValue } from "node:sqlite";
 import pg from "pg";
 import { type Database, postgres, type Query } from "./database.ts";
 
@@ -26,12 +26,13 @@ async function openPostgres(connectionString: string): Promise<TestDatabase> {
 }
 
 function openSqlite(): TestDatabase {
-  const connection = new sqlite.Database();
+  const connection = new DatabaseSync(":memory:");
   const query: Query = async <Row>(sql: string, parameters: readonly unknown[] = []) => {
     const translated = sql
       .replaceAll(/\$(\d+)/g, "?$1")
       .replace("bigserial PRIMARY KEY", "integer PRIMARY KEY AUTOINCREMENT");
-    return connection.all(translated, parameters as JSValue[]) as Row[];
+    const rows = connection.prepare(translated).all(...(parameters as SQLInputValue[]));
+    return rows.map((row) => ({ ...row }) as Row);
   };
   // There is only one connection, so each transaction or single statement waits for the last.
   let last: Promise<unknown> = Promise.resolve();
@@ -50,7 +51,7 @@ function openSqlite(): TestDatabase {
           connection.exec("COMMIT");
           return result;
         } finally {
-          if (connection.inTransaction) connection.exec("ROLLBACK");
+          if (connection.isTransaction) connection.exec("ROLLBACK");
         }
       }),
     [Symbol.asyncDispose]: () => afterLast(async () => connection.close()),

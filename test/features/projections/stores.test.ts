@@ -1,11 +1,11 @@
 // postgresOffsets, and the stores and SQL of docs/recipes/sql-read-model.md.
 import { readFileSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import { silentLogger } from "@stratalog/base";
 import { connect, json, type Stratalog } from "@stratalog/client";
 import { postgresOffsets } from "@stratalog/client/postgres";
 import { startTestCluster } from "@stratalog/testing";
-import sqlite from "node-sqlite3-wasm";
 import pg from "pg";
 import { beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { drizzleOn, kyselyOn } from "../../../examples/sql/query-builders.ts";
@@ -62,12 +62,12 @@ it.for(["partition", "time"])(
   "the store for SQLite rolls back and continues, by %s",
   async (orderBy) => {
     await using log = await newClient();
-    const db = new sqlite.Database();
+    const db = new DatabaseSync(":memory:");
     onTestFinished(() => db.close());
     db.exec(MIGRATION + TOTALS);
-    const insert = (tx, cents) => tx.run("INSERT INTO totals VALUES (?)", cents);
+    const insert = (tx, cents) => tx.prepare("INSERT INTO totals VALUES (?)").run(cents);
     await payTwice(log, { store: sqliteOffsets(db), insert, orderBy });
-    expect(db.get(SUM)).toEqual({ sum: 11 });
+    expect(db.prepare(SUM).get()).toEqual({ sum: 11 });
   },
 );
 
