@@ -25,7 +25,8 @@ export const API_SUBJECTS: readonly ApiSubject[] = [
     title: "Producing",
     summary: "Producers, the records that they send, and their results.",
     guide: "guides/producing.md",
-    declarations: /\/produce\/(?!core\/)|#Producer$|\/send-result|^formats\/record-batch\/|#Acks$/,
+    declarations:
+      /\/produce\/(?!core\/)|#Producer$|\/send-result|\/public-time|^formats\/record-batch\/|#Acks$/,
   },
   {
     name: "consuming",

@@ -1,4 +1,5 @@
-import { nearestName, parseIsoTime } from "@stratalog/base";
+import { exactTimeMs, nearestName, parseIsoTime } from "@stratalog/base";
+import type { Time } from "@stratalog/client";
 
 /** The options of {@link startTestCluster}. */
 export interface TestClusterOptions {
@@ -17,10 +18,10 @@ export interface TestClusterOptions {
    */
   readonly clock?: "real" | "virtual";
   /**
-   * The time at which the virtual clock starts: a Date, milliseconds since 1970, or an ISO 8601
-   * string. It may be in the past, and needs `clock: "virtual"`. Default: now.
+   * The time at which the virtual clock starts. It may be in the past, and needs
+   * `clock: "virtual"`. Default: now.
    */
-  readonly startAt?: Date | number | string;
+  readonly startAt?: Time;
   /**
    * A directory for tiered storage and every topic's backup. It is created if necessary, and is
    * kept when the cluster stops.
@@ -83,13 +84,18 @@ export function checkClusterOptions(options: TestClusterOptions): void {
 export function startTimeOf({ startAt, clock }: TestClusterOptions): number | undefined {
   if (startAt === undefined || startAt === null) return undefined;
   if (clock !== "virtual") throw new RangeError('startAt needs `clock: "virtual"`');
-  const isReadable = typeof startAt !== "string" || parseIsoTime(startAt, "UTC") !== undefined;
-  const startMs = isReadable ? new Date(startAt).getTime() : Number.NaN;
+  const startMs = millisecondsOf(startAt);
   if (startMs >= START_MS.min && startMs < START_MS.end) return startMs;
   throw new RangeError(
-    `startAt is ${String(startAt)}; it must be a Date, milliseconds since 1970, or ISO 8601, ` +
-      "in the years 1971 to 2399",
+    `startAt is ${String(startAt)}; it must be a Date, a Temporal.Instant or ZonedDateTime, ` +
+      "milliseconds since 1970, or ISO 8601, in the years 1971 to 2399",
   );
+}
+
+function millisecondsOf(time: Time): number {
+  if (typeof time === "object") return exactTimeMs(time) ?? Number.NaN;
+  const isReadable = typeof time !== "string" || parseIsoTime(time, "UTC") !== undefined;
+  return isReadable ? new Date(time).getTime() : Number.NaN;
 }
 
 function adviceFor(name: string): string {

@@ -1,4 +1,5 @@
 import type { DryRunOptions } from "../core/options/dry-run.ts";
+import type { Time } from "../core/public-time.ts";
 import type { MachineRisk, RackRisk } from "./risk-types.ts";
 
 export type * from "./maintenance-types.ts";
@@ -221,7 +222,7 @@ export interface OffsetLookup {
    * The start, the end, or the first record at or after a time. If no record is that recent, a time
    * gives the end.
    */
-  readonly at: "earliest" | "latest" | { readonly timestamp: number | Date | string };
+  readonly at: "earliest" | "latest" | { readonly timestamp: Time };
 }
 
 /** Which records of a topic to delete. */
@@ -230,10 +231,7 @@ export interface DeleteRecordsOptions extends AdminChangeOptions {
    * What to delete: all current records ("latest"), the records below an offset, or those before
    * the first record at or after a time.
    */
-  readonly before:
-    | "latest"
-    | { readonly offset: bigint | number }
-    | { readonly timestamp: number | Date | string };
+  readonly before: "latest" | { readonly offset: bigint | number } | { readonly timestamp: Time };
   /** The partitions to delete records from. Default: all. */
   readonly partitions?: readonly number[];
   /** A single partition, instead of `partitions`. */
@@ -394,7 +392,7 @@ export type ResetPoint =
   | "earliest"
   | "latest"
   | { readonly offset: bigint | number }
-  | { readonly timestamp: number | Date | string }
+  | { readonly timestamp: Time }
   | { readonly shift: number };
 
 /** Which offsets of a group to reset, and where to. */

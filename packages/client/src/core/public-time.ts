@@ -1,7 +1,17 @@
-import { CodedError, looksLikeSeconds, parseIsoTime } from "@stratalog/base";
+import { CodedError, exactTimeMs, looksLikeSeconds, parseIsoTime } from "@stratalog/base";
+
+/**
+ * A `Date`, a `Temporal.Instant` or a `Temporal.ZonedDateTime`. Fractions of a millisecond are
+ * dropped.
+ */
+export type ExactTime = Date | { readonly epochMilliseconds: number };
+
+/** A point in time: an {@link ExactTime}, milliseconds since 1970, or ISO 8601 with a zone. */
+export type Time = ExactTime | number | string;
 
 /** The forms of a time, for messages. */
-export const TIME_FORMS = "a Date, milliseconds since 1970, or ISO 8601 with a zone";
+export const TIME_FORMS =
+  "a Date, a Temporal.Instant or ZonedDateTime, milliseconds since 1970, or ISO 8601 with a zone";
 
 /**
  * The milliseconds since 1970 of a time from the application. `name` is its option, for the error.
@@ -28,6 +38,12 @@ function millisecondsOf(time: unknown): number {
   if (typeof time === "string") {
     return /^\s*-?\d+(?:\.\d+)?\s*$/.test(time) ? Number(time) : (parseIsoTime(time) ?? Number.NaN);
   }
-  const isObject = typeof time === "object" && time !== null && !Array.isArray(time);
-  return isObject || typeof time === "bigint" ? Number(time) : Number.NaN;
+  if (typeof time === "bigint") return Number(time);
+  if (typeof time !== "object" || time === null || Array.isArray(time)) return Number.NaN;
+  try {
+    return exactTimeMs(time) ?? Number(time);
+  } catch {
+    // Temporal's times without a zone throw when they are converted to a number.
+    return Number.NaN;
+  }
 }

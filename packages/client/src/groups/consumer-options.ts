@@ -1,5 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { NO_KEY_FILTER } from "../core/options/call-options.ts";
+import type { Time } from "../core/public-time.ts";
 import { builtInClassOf } from "../core/serdes/json-form.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import {
@@ -32,8 +33,8 @@ export interface AssignedPartition extends TopicPartition {
 
 /** A position in a partition, given as a time. */
 export interface SeekTime {
-  /** The time, as a Date or in milliseconds since 1970. */
-  readonly timestamp: number | Date | string;
+  /** The time to go to. */
+  readonly timestamp: Time;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { builtInClassOf } from "../core/serdes/json-form.ts";
+import { exactTimeMs } from "@stratalog/base";
 import { type OptionKind, orForms } from "../core/options/option-kind.ts";
 import { REPLAY_START, type ReplayPoint } from "../replay/replay-options.ts";
 
@@ -18,5 +18,5 @@ const PLACE = orForms(
 export const START_POINT: OptionKind = {
   ...PLACE,
   convert: (value) =>
-    builtInClassOf(value) === "Date" ? { timestamp: value } : PLACE.convert?.(value),
+    exactTimeMs(value) === undefined ? PLACE.convert?.(value) : { timestamp: value },
 };

@@ -12,7 +12,7 @@ import { withBufferValues } from "../runtime/as-buffer.ts";
 import { hidesContent } from "../core/serdes/json-form.ts";
 import { isReadMark, noteReadMark } from "../core/read-marks.ts";
 import { isReadRecord } from "../core/read-record.ts";
-import { fromPublicTime, invalidTime } from "../core/public-time.ts";
+import { fromPublicTime, invalidTime, type Time } from "../core/public-time.ts";
 import { checkKey, type Serializer } from "../core/serdes/serde.ts";
 import { isPerRecord, serdeFor } from "../core/serdes/per-record.ts";
 import { bytesOrNull, type EncodedField, encodeField, handled } from "./field-encoding.ts";
@@ -36,10 +36,10 @@ export interface RecordContent<Key = unknown, Value = unknown> {
   /** Metadata that reaches readers unchanged, such as trace headers. Default: none. */
   readonly headers?: HeadersInput;
   /**
-   * The record's time: a Date, milliseconds since 1970, or ISO 8601 with a zone. A number that looks
-   * like seconds is refused, except in a copy with `keepIdHeader`. Default: now.
+   * The record's time. A number that looks like seconds is refused, except in a copy with
+   * `keepIdHeader`. Default: now.
    */
-  readonly timestamp?: number | Date | string;
+  readonly timestamp?: Time;
   /**
    * A message id for deduplication, of at most 1,024 bytes. Within the topic's
    * `message.id.window.ms`, a second record with the same key and id is not stored.

@@ -2,6 +2,7 @@ import { CodedError } from "@stratalog/base";
 import { CONDITION_NAMES, type Mistakes, sameAdvice } from "../core/options/mistakes.ts";
 import { checkUnknownName, type OptionSet, takeOptions } from "../core/options/option-check.ts";
 import { aText, checkedLater, flag } from "../core/options/option-kind.ts";
+import { TIME_FORMS } from "../core/public-time.ts";
 import { isReadRecord, PLACE_FIELDS } from "../core/read-record.ts";
 
 type Fields = Readonly<Partial<Record<"topic" | "value" | "keepIdHeader", unknown>>>;
@@ -24,7 +25,7 @@ const RECORD_FIELDS: OptionSet = {
     key: { kind: checkedLater("anything") },
     value: { kind: checkedLater("anything") },
     headers: { kind: checkedLater("an object or a list") },
-    timestamp: { kind: checkedLater("milliseconds or a Date") },
+    timestamp: { kind: checkedLater(TIME_FORMS) },
     id: { kind: checkedLater("a string") },
     partition: { kind: checkedLater("a number") },
     // A record is sent as it was given, so none of its values can be converted.

@@ -2,6 +2,7 @@ import { inTransaction, signalOptions } from "../core/options/call-options.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import { checkedLater } from "../core/options/option-kind.ts";
 import { CONDITION_NAMES, ID_NAMES, type Mistakes, sameAdvice } from "../core/options/mistakes.ts";
+import { TIME_FORMS } from "../core/public-time.ts";
 import type { WaitOptions } from "../produce/producer-requests.ts";
 import { type JobTiming, RETRY_HINTS } from "./job-timing.ts";
 
@@ -22,7 +23,7 @@ const NO_SIGNAL: WaitOptions = {};
 /** `timingHeaders` checks these values. */
 const TIMING_RULES = {
   delayMs: { kind: checkedLater("a number of at least 0") },
-  at: { kind: checkedLater("a Date, milliseconds since 1970, or ISO 8601") },
+  at: { kind: checkedLater(TIME_FORMS) },
   priority: { kind: checkedLater("an integer from 0 to 9") },
   attempts: { kind: checkedLater("an integer from 1 to 10,000") },
   backoffMs: { kind: checkedLater("a number of at least 0") },

@@ -37,7 +37,7 @@ export function appendOf<Value, Written>(
 function timestampOf<Value>(value: Value, given: AppendOptions<Value>["timestamp"]) {
   const timestamp = typeof given === "function" ? given(value) : given;
   if (timestamp !== undefined && timestamp !== null) return timestamp;
-  const advice = "return a Date or milliseconds since 1970 for each event";
+  const advice = "return a time, such as a Date, for each event";
   throw new CodedError("INVALID_REQUEST", `timestamp returned ${String(timestamp)}: ${advice}`);
 }
 

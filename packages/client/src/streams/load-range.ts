@@ -1,5 +1,4 @@
-import { CodedError } from "@stratalog/base";
-import { builtInClassOf } from "../core/serdes/json-form.ts";
+import { CodedError, exactTimeMs } from "@stratalog/base";
 import { fromPublicOffset } from "../core/public-offset.ts";
 import type { DatedLoadOptions } from "./stream-types.ts";
 
@@ -19,11 +18,12 @@ export interface LoadRange {
 export function loadRangeOf({ to, signal }: DatedLoadOptions): LoadRange {
   if (to === undefined) return { signal };
   if (to === "none") return { to: -1, signal };
-  if (!isDate(to)) return { to: fromPublicOffset(to, "to", DATE_ADVICE), signal };
-  if (!Number.isNaN(to.getTime())) return { to: Infinity, toMs: to.getTime(), signal };
-  throw new CodedError("INVALID_REQUEST", "load: to is an invalid Date");
-}
-
-function isDate(value: unknown): value is Date {
-  return typeof value === "object" && value !== null && builtInClassOf(value) === "Date";
+  if (typeof to !== "object") return { to: fromPublicOffset(to, "to", DATE_ADVICE), signal };
+  const toMs = exactTimeMs(to);
+  if (toMs !== undefined && !Number.isNaN(toMs)) return { to: Infinity, toMs, signal };
+  const problem =
+    toMs === undefined
+      ? "must be a revision, a Date, or a Temporal.Instant or ZonedDateTime"
+      : "is an invalid Date";
+  throw new CodedError("INVALID_REQUEST", `load: to ${problem}`);
 }

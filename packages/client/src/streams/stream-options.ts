@@ -88,7 +88,10 @@ export const FOLDED_STREAM_OPTIONS: OptionSetOf<StreamOptions & StateOptions<unk
 export const LOAD_OPTIONS: OptionSetOf<DatedLoadOptions> = {
   owner: "load",
   code: "INVALID_REQUEST",
-  rules: { to: { kind: checkedLater("a revision or a Date") }, signal: { kind: signal } },
+  rules: {
+    to: { kind: checkedLater("a revision, a Date or a Temporal.Instant") },
+    signal: { kind: signal },
+  },
 };
 
 /** The rules of `read`. */
@@ -125,7 +128,7 @@ export const APPEND_OPTIONS: OptionSetOf<AppendOptions<unknown>> = {
     expected: { kind: checkedLater('a revision, "none", "some" or "any"'), restricts: true },
     expectedOrigin: { kind: aText },
     ids: { kind: listOf(checkedLater("a string"), "a list of strings") },
-    timestamp: { kind: checkedLater("milliseconds, a Date, or a function") },
+    timestamp: { kind: checkedLater("a time, or a function") },
     ...WRITE_RULES,
   },
 };

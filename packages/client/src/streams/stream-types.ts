@@ -1,5 +1,6 @@
 import type { RecordHeader } from "@stratalog/record-batch";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
+import type { ExactTime, Time } from "../core/public-time.ts";
 import type { Serde, Serializer } from "../core/serdes/serde.ts";
 import type { ProducerOptions } from "../produce/producer-options.ts";
 import type { HeadersInput } from "../produce/producer-record.ts";
@@ -191,15 +192,10 @@ export interface AppendOptions<Event> extends WriteOptions<Event> {
    */
   readonly ids?: readonly string[] | undefined;
   /**
-   * The time of every event, as a Date or in milliseconds since 1970, or a function that returns
-   * the time of one event. Use it to import history. Retention by age counts from it. Default: now.
+   * The time of every event, or a function that returns the time of one event. Use it to import
+   * history. Retention by age counts from it. Default: now.
    */
-  readonly timestamp?:
-    | number
-    | Date
-    | string
-    | ((event: Event) => number | Date | string)
-    | undefined;
+  readonly timestamp?: Time | ((event: Event) => Time) | undefined;
 }
 
 /** Options of `delete`. */
@@ -261,10 +257,10 @@ export interface LoadOptions extends WaitOptions {
 /** Options of `load` in which `to` may also be a time. */
 export interface DatedLoadOptions extends WaitOptions {
   /**
-   * For a state of the past: the last revision to include, or a Date, which stops before the first
+   * For a state of the past: the last revision to include, or a time, which stops before the first
    * event with a later timestamp. A number is a revision. Default: the current revision.
    */
-  readonly to?: Revision | number | Date | undefined;
+  readonly to?: Revision | number | ExactTime | undefined;
 }
 
 /** The result of `load`. The state is your own copy. */

@@ -33,3 +33,15 @@ export function isoTextOf(timeMs: number): string {
   const text: string | null = new Date(timeMs).toJSON();
   return text ?? String(timeMs);
 }
+
+/**
+ * The milliseconds since 1970 of a Date, a `Temporal.Instant` or a `Temporal.ZonedDateTime`;
+ * undefined for any other value. `instanceof` would miss those of other realms and of polyfills,
+ * and some builds of Node have no `Temporal`.
+ */
+export function exactTimeMs(value: unknown): number | undefined {
+  if (typeof value !== "object" || value === null) return undefined;
+  if (Object.prototype.toString.call(value) === "[object Date]") return Number(value);
+  const timeMs = "epochMilliseconds" in value ? value.epochMilliseconds : undefined;
+  return typeof timeMs === "number" ? timeMs : undefined;
+}
