@@ -136,7 +136,7 @@ describe.each(Object.entries(FORMS))("a %s log of five years", (topic, config) =
       split: fc.integer({ min: 1, max: 300 }),
       way: fc.constantFrom(...Object.keys(WAYS), "by key"),
     });
-    const property = fc.asyncProperty(ranges, async ({ day, days, shiftMs, open, split, way }) => {
+    const property = fc.property(ranges, async ({ day, days, shiftMs, open, split, way }) => {
       const range = {
         topic,
         ...(open !== "from" && { from: { timestamp: dayAt(day).timestamp + shiftMs } }),

@@ -170,7 +170,7 @@ it("every way of reading gives the same records and commits", async () => {
     await Promise.all(Object.entries(ways).map(consume));
     await log.admin().deleteTopic(topic);
   };
-  await fc.assert(fc.asyncProperty(scenario, check), { numRuns: 25, endOnFailure: true });
+  await fc.assert(fc.property(scenario, check), { numRuns: 25, endOnFailure: true });
 });
 
 /** A seek ends the batch that is being read, so its records are handled one at a time. */

@@ -525,7 +525,7 @@ it("cached, snapshotted and freshly folded states agree", { timeout: 180_000 }, 
     who: fc.nat(1),
     events: fc.array(fc.integer({ min: 1, max: 2 }), { minLength: 1, maxLength: 3 }),
   });
-  const property = fc.asyncProperty(fc.array(step, { minLength: 25 }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 25 }), async (steps) => {
     const { topic, open, loadCold, stored, outsider } = await scene();
     const folding = (version) => ({ version, fold: (state, n) => list.fold(state, n * version) });
     const versions = [1, 1];

@@ -41,8 +41,8 @@ describe("OrderGenerator", () => {
 });
 
 describe("OrderFold", () => {
-  it("agrees with the generator's own state, through bytes and any interleaving of keys", () => {
-    fc.assert(
+  it("agrees with the generator's own state, through bytes and any interleaving of keys", async () => {
+    await fc.assert(
       fc.property(
         fc.nat(),
         fc.integer({ min: 1, max: 3000 }),

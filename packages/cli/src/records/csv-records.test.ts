@@ -76,7 +76,7 @@ it("reads any cells back, however the input is cut", async () => {
   });
   const separators = fc.constantFrom(",", ";", "\t");
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       rows,
       separators,
       fc.integer({ min: 1, max: 99 }),

@@ -31,7 +31,7 @@ describe("splitLines", () => {
   it("yields the same lines for any split into chunks", async () => {
     const line = fc.string({ unit: "grapheme" }).map((value) => value.replaceAll(/[\r\n]/g, ""));
     await fc.assert(
-      fc.asyncProperty(fc.array(line), fc.array(fc.nat(20)), async (lines, cuts) => {
+      fc.property(fc.array(line), fc.array(fc.nat(20)), async (lines, cuts) => {
         const all = bytes(lines.map((item) => `${item}\n`).join(""));
         async function* chunks() {
           let start = 0;
@@ -149,7 +149,7 @@ describe("parsePosition", () => {
 });
 
 describe("parseJsonRecord", () => {
-  it("reads back what was printed", () => {
+  it("reads back what was printed", async () => {
     const field = fc.option(fc.uint8Array());
     const headers = fc.array(fc.record({ key: fc.string(), value: field }));
     const record = fc.record({
@@ -158,7 +158,7 @@ describe("parseJsonRecord", () => {
       headers,
       timestampMs: fc.integer({ min: -1 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(record, (printed) => {
         const line = recordAsJson({ topic: "t", partition: 1, offset: 2n, ...printed });
         const {

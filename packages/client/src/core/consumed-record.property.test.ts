@@ -18,7 +18,7 @@ const textOf = (bytes) => bytes && new TextDecoder("utf-8", { ignoreBOM: true })
 
 test.each([Buffer, Uint8Array])(
   "kept records decode as TextDecoder does, from a $name",
-  (Bytes) => {
+  async (Bytes) => {
     const origin = { topic: "t", partition: 0, serdes: { key: undefined, value: string } };
     const property = fc.property(fc.array(input, { minLength: 1 }), (inputs) => {
       const builder = new BatchBuilder();
@@ -41,6 +41,6 @@ test.each([Buffer, Uint8Array])(
         expect(record.headers).toBe(record.headers);
       }
     });
-    fc.assert(property);
+    await fc.assert(property);
   },
 );

@@ -31,7 +31,7 @@ const batch = (partition: number, offset: number, hours: number): Batch => ({
   timeMs: NOW_MS + hours * HOUR_MS,
 });
 
-test("writes that are stored within a producer's longest delay cause no warning", () => {
+test("writes that are stored within a producer's longest delay cause no warning", async () => {
   const delayMs = fc.constantFrom(0, 1, 5_000, WRITE_DELAY_MAX_MS);
   const write = fc.tuple(fc.nat(2), fc.constantFrom(0, 1, 2_000, HOUR_MS), delayMs, delayMs);
   const property = fc.property(fc.array(write, { maxLength: 50 }), (writes) => {
@@ -43,7 +43,7 @@ test("writes that are stored within a producer's longest delay cause no warning"
     });
     expect(warningsOf(batches)).toEqual([]);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test("each partition whose time goes back is named once, with both offsets and times", () => {

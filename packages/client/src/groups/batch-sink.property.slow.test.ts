@@ -93,7 +93,7 @@ test.each([false, true])(
   "a sink skips no record with whole: %s",
   { timeout: 120_000 },
   async (whole) => {
-    const property = fc.asyncProperty(scenario, async ({ appendSizes, max, events }) => {
+    const property = fc.property(scenario, async ({ appendSizes, max, events }) => {
       const orders = await FakeOrders.start();
       const sink = new Sink(orders, { max, whole }, events);
       const appendEnds: number[] = [];

@@ -11,9 +11,9 @@ describe("BoundedQueue", () => {
     expect([queue.peek(), queue.length]).toEqual([2, 2]);
   });
 
-  it("behaves like an array that is pushed and shifted", () => {
+  it("behaves like an array that is pushed and shifted", async () => {
     const step = fc.oneof(fc.constant("shift" as const), fc.integer());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step), fc.integer({ min: 1, max: 8 }), (steps, limit) => {
         const queue = new BoundedQueue<number>(limit);
         const model: number[] = [];

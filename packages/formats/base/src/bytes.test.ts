@@ -3,9 +3,9 @@ import { describe, expect, it } from "vitest";
 import { ByteReader, ByteWriter } from "./bytes.ts";
 
 describe("ByteReader", () => {
-  it("reads back every safe whole number and every block that a ByteWriter wrote", () => {
+  it("reads back every safe whole number and every block that a ByteWriter wrote", async () => {
     const numbers = fc.array(fc.maxSafeNat());
-    fc.assert(
+    await fc.assert(
       fc.property(numbers, fc.uint8Array({ maxLength: 600 }), (values, block) => {
         const writer = new ByteWriter(1);
         for (const value of values) writer.varint(value);
@@ -17,8 +17,8 @@ describe("ByteReader", () => {
     );
   });
 
-  it("never throws nor reads past the end of arbitrary bytes", () => {
-    fc.assert(
+  it("never throws nor reads past the end of arbitrary bytes", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const reader = new ByteReader(bytes);
         for (let i = 0; i < 10; i++) {

@@ -10,8 +10,8 @@ const step = fc.oneof(
 );
 
 describe("DeadlineHeap", () => {
-  it("calls back once per key, at its last set time, after any changes", () => {
-    fc.assert(
+  it("calls back once per key, at its last set time, after any changes", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: "max" }), (steps) => {
         const time = new ManualTime();
         const due: string[] = [];

@@ -13,8 +13,8 @@ function inOrder(held: Set<DueEntry<number>>): DueEntry<number>[] {
 }
 
 describe("DueQueue", () => {
-  it("holds exactly what was not removed, by due time and then by arrival", () => {
-    fc.assert(
+  it("holds exactly what was not removed, by due time and then by arrival", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80, size: "max" }), (steps) => {
         const queue = new DueQueue<number>();
         const added: DueEntry<number>[] = [];

@@ -3,8 +3,8 @@ import { expect, it } from "vitest";
 import { compactJson, jsonMembers, parseExactly } from "./exact-json.ts";
 import { splitJson } from "./walk-json.ts";
 
-it("removes the white space that JSON.stringify adds", () => {
-  fc.assert(
+it("removes the white space that JSON.stringify adds", async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.constantFrom("", " ", "\r\t"), (value, indent) => {
       const json = ` ${JSON.stringify(value, null, indent)}\n`;
       expect(compactJson(json)).toBe(JSON.stringify(value));
@@ -13,8 +13,8 @@ it("removes the white space that JSON.stringify adds", () => {
   );
 });
 
-it("finds the members that JSON.parse finds", () => {
-  fc.assert(
+it("finds the members that JSON.parse finds", async () => {
+  await fc.assert(
     fc.property(fc.json(), (json) => {
       const value: unknown = JSON.parse(json);
       const entries = typeof value === "object" ? Object.entries(value ?? {}) : [];

@@ -4,10 +4,10 @@ import { brokerId, groupNumber, type ReplicaEpoch, replicaIdentity, replicaNumbe
 import { offset } from "./offsets.ts";
 
 describe("ids", () => {
-  it("turn a replica's identity into one safe number and back", () => {
+  it("turn a replica's identity into one safe number and back", async () => {
     const brokers = fc.integer({ min: 1, max: 0xffff });
     const epochs = fc.integer({ min: 0, max: 0xffff_ffff });
-    fc.assert(
+    await fc.assert(
       fc.property(brokers, epochs, (broker, epoch) => {
         const identity = { brokerId: brokerId(broker), replicaEpoch: epoch as ReplicaEpoch };
         const number = replicaNumber(identity);

@@ -8,8 +8,8 @@ const step = fc.record({
 });
 
 describe("PersistentMap", () => {
-  it("answers like a Map after any history, and old versions keep their answers", () => {
-    fc.assert(
+  it("answers like a Map after any history, and old versions keep their answers", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         let map = PersistentMap.empty<string, number>();
         const model = new Map<string, number>();
@@ -33,9 +33,9 @@ describe("PersistentMap", () => {
     );
   });
 
-  it("adds several entries as it adds them one by one, and leaves the old version alone", () => {
+  it("adds several entries as it adds them one by one, and leaves the old version alone", async () => {
     const entries = fc.array(step.map(({ key, value }) => [key, value] as const));
-    fc.assert(
+    await fc.assert(
       fc.property(entries, entries, (first, second) => {
         const before = PersistentMap.of(first);
         const [after, model] = [before.withAll(second), new Map([...first, ...second])];
@@ -47,8 +47,8 @@ describe("PersistentMap", () => {
     );
   });
 
-  it("tells what changed since any earlier version", () => {
-    fc.assert(
+  it("tells what changed since any earlier version", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 100 }), fc.nat(100), (steps, at) => {
         let map = PersistentMap.empty<string, number>();
         let earlier = map;

@@ -13,8 +13,8 @@ describe("SeededRandom", () => {
     expect(draw(7)).not.toEqual(draw(8));
   });
 
-  it("keeps every draw below its bound and reaches both ends", () => {
-    fc.assert(
+  it("keeps every draw below its bound and reaches both ends", async () => {
+    await fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 1, max: 50 }), (seed, bound) => {
         const random = new SeededRandom(seed);
         const seen = new Set<number>();

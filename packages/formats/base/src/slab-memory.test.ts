@@ -2,8 +2,8 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { SlabMemory } from "./slab-memory.ts";
 
-test("a message keeps its bytes while later ones arrive", () => {
-  fc.assert(
+test("a message keeps its bytes while later ones arrive", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(3_000), { minLength: 60 }), (sizes) => {
       const memory = new SlabMemory();
       const messages = sizes.map((sizeBytes, at) => memory.take(sizeBytes).fill(at));

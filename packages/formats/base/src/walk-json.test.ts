@@ -14,7 +14,7 @@ function parses(text: string): boolean {
 const CHARACTERS = '{}[],:"\\ \n\t\r\u0001\u00a0\ud800é-+.019eEu/x'.split("");
 const PIECES = [...CHARACTERS, '"a"', '"a":', "true", "nul", "null", "\\u00e9", "[]", "{}"];
 
-it("agrees with JSON.parse on what JSON is", () => {
+it("agrees with JSON.parse on what JSON is", async () => {
   const pieces = (maxLength: number) =>
     fc.array(fc.constantFrom(...PIECES), { maxLength }).map((list) => list.join(""));
   const changed = fc
@@ -24,7 +24,7 @@ it("agrees with JSON.parse on what JSON is", () => {
       return json.slice(0, at) + added + json.slice(at + cutCount);
     });
   const agrees = (text: string) => walkJson(text, () => {}) === parses(text);
-  fc.assert(fc.property(fc.oneof(pieces(8), changed), agrees), { numRuns: 5_000 });
+  await fc.assert(fc.property(fc.oneof(pieces(8), changed), agrees), { numRuns: 5_000 });
 });
 
 it("finds and counts the outermost members", () => {

@@ -14,8 +14,8 @@ it("counts each field of an inner message, and never looks into a value", () => 
   expect(count(produce, produce.requestSerialize({ records, acks: -1 }))).toBe(2 * 5 + 2 * 2);
 });
 
-it("counts packed and unpacked numbers, skips unknown fields, and stops above the bound", () => {
-  fc.assert(
+it("counts packed and unpacked numbers, skips unknown fields, and stops above the bound", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.maxSafeInteger()), fc.nat(12), (tokens, max) => {
       const [unknown, unpacked] = [Buffer.from("7a0220017d20012001", "hex"), Buffer.of(0x20, 1)];
       const bytes = Buffer.concat([unknown, renew.requestSerialize({ tokens }), unpacked]);

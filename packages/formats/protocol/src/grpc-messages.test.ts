@@ -10,13 +10,13 @@ function framed(message: Uint8Array): Buffer {
 
 test.each(["whole", "in-blocks"] as const)(
   "%s: messages arrive wherever their bytes are cut",
-  (way) => {
+  async (way) => {
     // Empty and small messages, and those that end around the border of a block.
     const sizes = fc.array(fc.tuple(fc.constantFrom(0, 16_375, 32_759), fc.nat(9)), {
       maxLength: 5,
     });
     const pieces = fc.oneof(fc.integer({ min: 1, max: 60 }), fc.integer({ min: 1, max: 70_000 }));
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, pieces, (pairs, pieceBytes) => {
         const sent = pairs.map(([base, more], at) =>
           framed(Buffer.alloc(base + more, `message ${at}`)),

@@ -9,7 +9,7 @@ import { encodeConsumeParts, encodeProduceParts, writeMessage } from "./message-
 const codec = messageCodec<ProduceStreamRequest>("ProduceStreamRequest");
 
 describe("encodeProduceParts", () => {
-  it("encodes any appends like the codec", () => {
+  it("encodes any appends like the codec", async () => {
     const append = fc.record(
       {
         correlation: fc.nat(),
@@ -23,7 +23,7 @@ describe("encodeProduceParts", () => {
       },
       { requiredKeys: ["correlation", "batch"] },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(append, { maxLength: 4 }), (appends) => {
         const decoded = codec.decode(Buffer.concat(encodeProduceParts({ appends })));
         expect(decoded).toEqual(codec.decode(codec.encode({ appends })));
@@ -42,7 +42,7 @@ describe("encodeProduceParts", () => {
 describe("encodeConsumeParts", () => {
   const pushCodec = messageCodec<ConsumeResponse>("ConsumeResponse");
 
-  it("encodes any pushes like the codec, and leaves their batches where they are", () => {
+  it("encodes any pushes like the codec, and leaves their batches where they are", async () => {
     const batch = fc.uint8Array({ maxLength: 400, size: "max" }).map((bytes) => Buffer.from(bytes));
     const push = fc.record(
       {
@@ -55,7 +55,7 @@ describe("encodeConsumeParts", () => {
       },
       { requiredKeys: [] },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(push, { maxLength: 4 }), (pushes) => {
         const parts = encodeConsumeParts({ pushes });
         const decoded = pushCodec.decode(Buffer.concat(parts));

@@ -120,12 +120,12 @@ describe("status mapping", () => {
     expect(fromCallError(error).code).toBe("REQUEST_TIMED_OUT");
   });
 
-  it("makes a status that the library can send, within bounds, of any text", () => {
+  it("makes a status that the library can send, within bounds, of any text", async () => {
     const text = fc.string({ unit: "binary", maxLength: 3_000 });
     const details = fc.dictionary(text, fc.oneof(text, fc.double(), fc.boolean()), {
       maxKeys: 40,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(text, details, (message, given) => {
         const error = new CodedError("INVALID_REQUEST", `${message}\ud800`, { details: given });
         const status = toCallStatus(error);

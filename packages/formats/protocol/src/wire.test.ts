@@ -35,8 +35,8 @@ describe("messages", () => {
     expect(zero.expectedOffset).toBe(0);
   });
 
-  it("carry every safe integer exactly", () => {
-    fc.assert(
+  it("carry every safe integer exactly", async () => {
+    await fc.assert(
       fc.property(fc.maxSafeNat(), (correlation) => {
         const back = appendCodec.decode(appendCodec.encode({ correlation }));
         expect(back.correlation).toBe(correlation);
@@ -44,8 +44,8 @@ describe("messages", () => {
     );
   });
 
-  it("never make a safe integer of one that is not", () => {
-    fc.assert(
+  it("never make a safe integer of one that is not", async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: 2n ** 53n, max: 2n ** 63n - 1n }), (value) => {
         const bytes: number[] = [0x30];
         let rest = value;
@@ -57,12 +57,12 @@ describe("messages", () => {
     );
   });
 
-  it("that are not protobuf are invalid requests on the server, whatever the bytes", () => {
+  it("that are not protobuf are invalid requests on the server, whatever the bytes", async () => {
     const plain = serviceDefinition("ProduceService")["ProduceStream"];
     const guarded = (bytes) => codeOf(() => decodeGrpcRequest(plain.path, Buffer.from(bytes)));
     expect(() => plain?.requestDeserialize(Buffer.from([0x0a, 0xff]))).toThrow();
     expect(guarded([0x0a, 0xff])).toBe("INVALID_REQUEST");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         expect([guarded([]), "INVALID_REQUEST"]).toContain(guarded(bytes));
       }),
@@ -106,8 +106,8 @@ describe("records", () => {
     headers: fc.array(header, { maxLength: 5 }),
   });
 
-  it("survive the wire: null stays null, empty stays empty", () => {
-    fc.assert(
+  it("survive the wire: null stays null, empty stays empty", async () => {
+    await fc.assert(
       fc.property(record, (original) => {
         const wire = recordCodec.decode(recordCodec.encode(recordToWire(original)));
         const decoded = { ...recordFromWire(wire, 0), offset: wire.offset };

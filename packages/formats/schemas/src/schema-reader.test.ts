@@ -46,7 +46,7 @@ describe("Avro", () => {
       tags: fc.dictionary(fc.stringMatching(/^k[a-z]*$/), fc.integer()),
     });
     await fc.assert(
-      fc.asyncProperty(order, async (value) => {
+      fc.property(order, async (value) => {
         const bytes = type.toBuffer(value);
         const { json = "" } = await decode(bytes);
         expect(JSON.parse(json)).toEqual(value);

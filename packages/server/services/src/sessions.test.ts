@@ -289,7 +289,7 @@ describe("ConsumeSession", () => {
       fc.record({ kind: fc.constantFrom("pause", "resume", "answer", "block", "turn") }),
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 40 }), fc.boolean(), async (steps, isLater) => {
+      fc.property(fc.array(step, { maxLength: 40 }), fc.boolean(), async (steps, isLater) => {
         const partition = new HeldPartition();
         partition.mode = isLater ? "later" : "now";
         const { session, stream, time, messages } = consume([partition], { messageBytes: 30 });

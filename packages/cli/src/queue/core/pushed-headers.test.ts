@@ -10,7 +10,7 @@ const decoded = (text: string): Uint8Array =>
     part.length === 1 ? part.charCodeAt(0) : Number.parseInt(part.slice(1), 16),
   );
 
-it("any name and any bytes survive HTTP, which folds names and trims values", () => {
+it("any name and any bytes survive HTTP, which folds names and trims values", async () => {
   const name = fc.string({ unit: "binary" });
   const property = fc.property(name, fc.uint8Array(), (key, value) => {
     const headers = pushedHeaders({ ...JOB, keyBytes: value, headers: [{ key, value }] }, "q");
@@ -21,7 +21,7 @@ it("any name and any bytes survive HTTP, which folds names and trims values", ()
     expect(decoded(sentValue.trim())).toEqual(value);
     expect(headers["stratalog-key"]).toBe(sentValue);
   });
-  fc.assert(property, { examples: [["A%", Uint8Array.of(32, 37, 52, 49, 32)]] });
+  await fc.assert(property, { examples: [["A%", Uint8Array.of(32, 37, 52, 49, 32)]] });
 });
 
 it("the values of a repeated name can be told apart", () => {

@@ -33,8 +33,8 @@ function bytesOf(serialized: Uint8Array | string | null): Uint8Array {
 }
 
 describe("serdes", () => {
-  test("restore the value", () => {
-    fc.assert(
+  test("restore the value", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "grapheme" }), fc.jsonValue(), (text, value) => {
         expect(string.deserialize(bytesOf(string.serialize(text)))).toBe(text);
         const serde = json();

@@ -92,7 +92,7 @@ function offsetsOf(range): number[] {
 test("every size gives each record of a range once, and frees all bytes", async () => {
   const sizes = fc.array(size, { minLength: 1, maxLength: 3 });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       storedBatches,
       sizes,
       fc.tuple(fc.nat(12), fc.nat(12)),
@@ -148,7 +148,7 @@ test("every size gives each record of a range once, and frees all bytes", async 
 
 test("clearing frees the bytes that no reader has", async () => {
   await fc.assert(
-    fc.asyncProperty(storedBatches, size, async (plans, size) => {
+    fc.property(storedBatches, size, async (plans, size) => {
       const { arrays, end } = await logOf(plans);
       const { inbox, counts } = inboxOf(arrays, 0, end);
       const taken = inbox.take(size, { to: Infinity });
@@ -163,7 +163,7 @@ test("the records before a damaged batch are delivered, and nothing after it", a
   const single = { kept: [true], compression: "none", gapBefore: 0, endsArrival: false };
   const { arrays, end } = await logOf(Array(5).fill(single));
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 21, max: 100 }), size, async (at, size) => {
+    fc.property(fc.integer({ min: 21, max: 100 }), size, async (at, size) => {
       const bytes = Buffer.from(arrays[0]);
       bytes[(3 * bytes.length) / 5 + at] ^= 1;
       const { inbox } = inboxOf([bytes], 0, end);

@@ -20,7 +20,7 @@ class Partition {
   }
 }
 
-test("a chain of writes comes out in order, however pushes and answers are delayed", () => {
+test("a chain of writes comes out in order, however pushes and answers are delayed", async () => {
   const step = fc.tuple(fc.constantFrom("write", "push", "take", "ask", "answer"), fc.nat(2));
   const property = fc.property(fc.array(step, { maxLength: 200, size: "max" }), (steps) => {
     const [merge, feeds] = [new FeedMerge(), [0, 1, 2].map(() => new Partition())];
@@ -46,7 +46,7 @@ test("a chain of writes comes out in order, however pushes and answers are delay
     expect(taken).toEqual(written);
     expect([merge.awaited, round]).toEqual([undefined, undefined]);
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });
 
 test("a round does not count for a partition that was added while it ran", () => {

@@ -66,9 +66,9 @@ test("a buffer that is not shared is open to one partition", () => {
   expect([push(0), push(1), buffer.isFull(1)]).toEqual([SIZE, 0, true]);
 });
 
-test("the buffer never overflows, and every partition continues once it is read", () => {
+test("the buffer never overflows, and every partition continues once it is read", async () => {
   const step = fc.tuple(fc.constantFrom("push", "read", "tick"), fc.nat(3), fc.nat(SIZE));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), fc.boolean(), (steps, isShared) => {
       const { buffer, held, push, read } = streamOf(4, isShared);
       for (const [what, id, bytes] of steps) {

@@ -34,8 +34,8 @@ test("a dead letter of an erasure mark erases nothing, nor does its redrive", ()
 });
 
 describe("a dead letter", () => {
-  test("has its origin, and the record's own headers", () => {
-    fc.assert(
+  test("has its origin, and the record's own headers", async () => {
+    await fc.assert(
       fc.property(headerLists, letters, letters, (headers, first, second) => {
         const once = withDeadLetterHeaders(headers, first);
         expect(readDeadLetter(once)).toEqual(first);

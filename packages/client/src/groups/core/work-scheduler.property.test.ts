@@ -149,8 +149,8 @@ function run(setting: Setting, onDone: (models: readonly Model[]) => void): void
 }
 
 describe("the scheduler", () => {
-  test("keeps each key in order, its bounds, and never counts a record as done that is not", () => {
-    fc.assert(
+  test("keeps each key in order, its bounds, and never counts a record as done that is not", async () => {
+    await fc.assert(
       fc.property(settings, (setting) => {
         run(setting, (models) => {
           for (const { window, added, done, isClosed, next } of models) {
@@ -164,8 +164,8 @@ describe("the scheduler", () => {
     );
   });
 
-  test("finishes the records up to the last started one when a partition is revoked", () => {
-    fc.assert(
+  test("finishes the records up to the last started one when a partition is revoked", async () => {
+    await fc.assert(
       fc.property(settings, (setting) => {
         run(setting, (models) => {
           for (const { window, added, begun, done, isClosed } of models) {

@@ -290,9 +290,9 @@ function check(plan: Plan): { readonly stored: readonly number[]; readonly world
 }
 
 describe("a partition's records", () => {
-  test("are all stored once and in order, however streams end and answers are lost", () => {
+  test("are all stored once and in order, however streams end and answers are lost", async () => {
     const troubles = { streamEnds: 30, answerLate: 20, busy: 30 };
-    fc.assert(
+    await fc.assert(
       fc.property(plans(troubles), (plan) => {
         const { stored } = check(plan);
         expect(stored).toEqual(Array.from({ length: plan.recordCount }, (_, record) => record));
@@ -301,8 +301,8 @@ describe("a partition's records", () => {
     );
   });
 
-  test("get a correct outcome, whatever happens", () => {
-    fc.assert(
+  test("get a correct outcome, whatever happens", async () => {
+    await fc.assert(
       fc.property(plans(ALL), (plan) => {
         const { world } = check(plan);
         expect(world.told.size).toBe(plan.recordCount);
@@ -311,9 +311,9 @@ describe("a partition's records", () => {
     );
   });
 
-  test("are stored once although batches time out and arrive late", () => {
+  test("are stored once although batches time out and arrive late", async () => {
     const troubles = { ...NONE, streamEnds: 10, tooOld: 25, slow: 60 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         check({ seed, recordCount: 80, isClosed: false, troubles });
       }),
@@ -321,9 +321,9 @@ describe("a partition's records", () => {
     );
   });
 
-  test("get a correct outcome when their producer is closed", () => {
+  test("get a correct outcome when their producer is closed", async () => {
     const closed = plans(ALL).map((plan) => ({ ...plan, isClosed: true }));
-    fc.assert(
+    await fc.assert(
       fc.property(closed, (plan) => {
         check(plan);
       }),
@@ -331,8 +331,8 @@ describe("a partition's records", () => {
     );
   });
 
-  test("fail alone when one is too large for the topic", () => {
-    fc.assert(
+  test("fail alone when one is too large for the topic", async () => {
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         const plan = { seed, recordCount: 60, isClosed: false, troubles: NONE };
         const world = new World(plan);

@@ -41,10 +41,10 @@ describe("the plan of a worker's asks", () => {
     expect(plan(2, waiting(3))).toEqual(["recall 0"]);
   });
 
-  it("never asks for more than the room, and always for something", () => {
+  it("never asks for more than the room, and always for something", async () => {
     const source = fc.record({ hasJobs: fc.boolean(), askedCount: fc.nat(20) });
     const brokers = fc.array(source, { minLength: 1, maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(brokers, fc.nat(100), (given, room) => {
         const sources = given.map((one) => ({
           ...IDLE,

@@ -11,9 +11,9 @@ import {
 
 const OFFSETS = Array.from({ length: 20 }, (_, offset) => offset);
 
-it("remembers exactly what was sent, singly or up to an offset", () => {
+it("remembers exactly what was sent, singly or up to an offset", async () => {
   const steps = fc.array(fc.tuple(fc.boolean(), fc.integer({ min: 0, max: 19 })));
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (list) => {
       const done = new Set<number>();
       let progress = readProgress(undefined, 0);

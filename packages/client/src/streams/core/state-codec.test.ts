@@ -19,9 +19,9 @@ const { state } = fc.letrec((tie) => ({
   ),
 }));
 
-it("restores undefined fields in their places, and tells them from null", () => {
+it("restores undefined fields in their places, and tells them from null", async () => {
   const shown = (value) => JSON.stringify(value, (_key, one) => (one === undefined ? "?" : one));
-  fc.assert(
+  await fc.assert(
     fc.property(state, (given) => {
       const { packed } = packState(given, undefined);
       for (const form of [packed, bytesOfState(packed)]) {

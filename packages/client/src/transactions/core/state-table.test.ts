@@ -19,14 +19,14 @@ function restarted(table: StateTable): StateTable {
   return loaded;
 }
 
-it("has the same states as a table that loads what it has written", () => {
+it("has the same states as a table that loads what it has written", async () => {
   const step = fc.record({
     key: fc.constantFrom(...KEYS),
     timeMs: fc.integer({ min: 0, max: 5_000 }),
     changes: fc.dictionary(fc.constantFrom("x", "y", "z"), fc.constantFrom("", "1", "2", null)),
     commits: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), fc.boolean(), (steps, expires) => {
       const [table, loaded] = [new StateTable(expires ? IDLE : undefined), new StateTable()];
       const commit = () => table.takeChanges().forEach((record) => loaded.load(record));

@@ -169,7 +169,7 @@ describe("a user", () => {
   });
 });
 
-it("any history keeps an administrator, and its snapshot gives the same state", () => {
+it("any history keeps an administrator, and its snapshot gives the same state", async () => {
   const name = fc.constantFrom("admin", "billing", "mail");
   const grants = fc.subarray([ADMINISTRATION, reading]);
   const fields = fc.record(
@@ -202,5 +202,5 @@ it("any history keeps an administrator, and its snapshot gives the same state", 
       users: new Map(state.users),
     });
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

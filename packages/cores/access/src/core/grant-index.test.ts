@@ -12,7 +12,7 @@ const grant = fc.record({
   pattern: fc.oneof(name, fc.stringMatching(/^[ab]{0,2}\*$/)),
 });
 
-test("an index allows what one of its grants says, and nothing else", () => {
+test("an index allows what one of its grants says, and nothing else", async () => {
   const property = fc.property(
     fc.array(grant, { maxLength: 10 }),
     fc.record({ right, resource, name }),
@@ -29,7 +29,7 @@ test("an index allows what one of its grants says, and nothing else", () => {
       ).toBe(true);
     },
   );
-  fc.assert(property, { numRuns: 1_000 });
+  await fc.assert(property, { numRuns: 1_000 });
 });
 
 test.each([

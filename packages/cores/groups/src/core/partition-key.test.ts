@@ -5,9 +5,9 @@ import { coordinatorPartition } from "./coordinator-partition.ts";
 import { keysOf, parsePartitionKey, toPartitionKey, partitionsByTopic } from "./partition-key.ts";
 
 describe("partition keys", () => {
-  it("come back from their lists, whatever the topics' ids", () => {
+  it("come back from their lists, whatever the topics' ids", async () => {
     const pair = fc.tuple(fc.string({ minLength: 1 }), fc.nat(2_000));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(pair), (pairs) => {
         const keys = new Set(
           pairs.map(([id, partition]) => toPartitionKey(id as TopicId, partition)),

@@ -116,10 +116,10 @@ class ClassicWorld {
   }
 }
 
-it("a classic group comes to rest with one reader of every partition", () => {
+it("a classic group comes to rest with one reader of every partition", async () => {
   let settled = 0;
   const histories = fc.array(happening, { minLength: 10, maxLength: 120, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(histories, fc.constantFrom(0, 3_000), (history, initialDelayMs) => {
       const world = new ClassicWorld(initialDelayMs);
       for (const { what, member, durationMs } of history) world.perform(what, member, durationMs);

@@ -40,16 +40,19 @@ describe.each(["uniform", "range"] as const)("a group with the %s assignor", (as
   it.each([
     ["both kinds of members", HAPPENINGS],
     ["members that poll", { ...POLLER_HAPPENINGS, ...CLUSTER_HAPPENINGS }],
-  ])("and %s never has two readers of a partition, and ends with one of each", (_, weights) => {
-    let settledMembers = 0;
-    fc.assert(
-      fc.property(historyOf(weights), (history) => {
-        settledMembers += runHistory(assignor, history).settledMembers;
-      }),
-      { numRuns: HISTORIES },
-    );
-    expect(settledMembers).toBeGreaterThan(HISTORIES / 2);
-  });
+  ])(
+    "and %s never has two readers of a partition, and ends with one of each",
+    async (_, weights) => {
+      let settledMembers = 0;
+      await fc.assert(
+        fc.property(historyOf(weights), (history) => {
+          settledMembers += runHistory(assignor, history).settledMembers;
+        }),
+        { numRuns: HISTORIES },
+      );
+      expect(settledMembers).toBeGreaterThan(HISTORIES / 2);
+    },
+  );
 });
 
 describe("histories drawn from seeds", () => {

@@ -122,9 +122,9 @@ function checkInvariants(image: MetadataImage): void {
 }
 
 describe("any history of commands", () => {
-  it("replays to the live image, from the log's bytes and from a snapshot", () => {
+  it("replays to the live image, from the log's bytes and from a snapshot", async () => {
     let topicsSeen = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(command, { minLength: 20, maxLength: 60 }),
         fc.nat(),

@@ -52,13 +52,13 @@ describe("a broker's machine", () => {
 });
 
 describe("replicas are on different machines", () => {
-  it("whatever the racks, through added partitions, factors, a loss, a decommission and growth", () => {
+  it("whatever the racks, through added partitions, factors, a loss, a decommission and growth", async () => {
     const machine = fc.record({
       size: fc.integer({ min: 1, max: 4 }),
       rack: fc.constantFrom("x", "y"),
     });
     const machines = fc.array(machine, { minLength: 5, maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(machines, fc.boolean(), fc.nat(), (all, hasRacks, seed) => {
         const hosts = all.map(({ size }, at) => "abcdef".charAt(at).repeat(size)).join("");
         const racks = hasRacks ? all.map(({ size, rack }) => rack.repeat(size)).join("") : "";
@@ -130,8 +130,8 @@ describe("replicas are on different machines", () => {
   });
 });
 
-it("brokers on one machine get the replicas that they would get on a machine each", () => {
-  fc.assert(
+it("brokers on one machine get the replicas that they would get on a machine each", async () => {
+  await fc.assert(
     fc.property(fc.constantFrom("", "xxyyz", "xxxxy"), fc.nat(), (racks, seed) => {
       const [together, apart] = ["aaaaa", "abcde"].map((hosts) => {
         const model = clusterOn(hosts, racks, seed);

@@ -38,8 +38,8 @@ const layouts = fc.record({
 });
 
 describe("placePartitions", () => {
-  it("spreads leaders evenly, replicas over distinct brokers, and over as many racks as it can", () => {
-    fc.assert(
+  it("spreads leaders evenly, replicas over distinct brokers, and over as many racks as it can", async () => {
+    await fc.assert(
       fc.property(layouts, ({ racks, partitionCount, replicationFactor, seed }) => {
         const brokers = racks.flatMap((size, rack) =>
           Array.from({ length: size }, (_, i) => broker(rack * 10 + i + 1, `rack ${rack}`)),
@@ -69,8 +69,8 @@ describe("placePartitions", () => {
     );
   });
 
-  it("keeps replicas of brokers without racks even", () => {
-    fc.assert(
+  it("keeps replicas of brokers without racks even", async () => {
+    await fc.assert(
       fc.property(layouts, ({ partitionCount, replicationFactor, seed }) => {
         const brokers = Array.from({ length: 5 }, (_, i) => broker(i + 1));
         const placed = placePartitions({

@@ -160,7 +160,7 @@ function plain({ producers, ids, ...counts }: TransactionsState) {
   return [[...producers], [...ids], counts];
 }
 
-it("a coordinator keeps its promises, however requests are delayed and repeated", () => {
+it("a coordinator keeps its promises, however requests are delayed and repeated", async () => {
   const weights = {
     start: 1,
     init: 2,
@@ -175,7 +175,7 @@ it("a coordinator keeps its promises, however requests are delayed and repeated"
     ...Object.entries(weights).map(([name, weight]) => ({ arbitrary: fc.constant(name), weight })),
   );
   const history = fc.array(fc.tuple(action, fc.nat(10_000)), { maxLength: 250, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(history, (steps) => {
       const world = new World();
       world.step("init", 3);

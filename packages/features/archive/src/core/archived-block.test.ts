@@ -6,7 +6,7 @@ import { ArchivedBlock } from "./archived-block.ts";
 
 const END_OFFSET = 50;
 
-it("reads the batches that fit from an offset on, separate or as one element", () => {
+it("reads the batches that fit from an offset on, separate or as one element", async () => {
   const sizes = fc.array(fc.nat(100), { maxLength: 10 });
   const property = fc.property(sizes, fc.nat(32), fc.nat(600), (valueSizes, from, maxBytes) => {
     // Each batch has two offsets, and a hole of one after it.
@@ -28,5 +28,5 @@ it("reads the batches that fit from an offset on, separate or as one element", (
       batches: last === undefined ? [] : [joined],
     });
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

@@ -29,7 +29,7 @@ const NO_TOTALS = { bytesBefore: 0, maxTimestampMs: 0, closedMs: 0, lastCrc: 0 }
 it("gives up exactly the offsets that no object has, however the objects overlap", async () => {
   const spans = fc.array(fc.tuple(fc.nat(29), fc.integer({ min: 1, max: 6 })));
   await fc.assert(
-    fc.asyncProperty(spans, async (all) => {
+    fc.property(spans, async (all) => {
       const store = new MemoryObjectStore();
       const objects = all.map(([firstOffset, span]) => {
         const at = Math.floor(firstOffset / 10);

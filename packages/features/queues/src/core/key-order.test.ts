@@ -30,10 +30,10 @@ function parked(state: "delayed" | "dead", runs: readonly { keyHash: number; cou
 
 it.each(["delayed", "dead"] as const)(
   "the index keeps to the look-ahead when many %s jobs begin to wait, and keys keep their order",
-  (state) => {
+  async (state) => {
     const run = fc.record({ keyHash: fc.nat(30), count: fc.constantFrom(1, 1, 3, 25) });
     const runs = fc.array(run, { minLength: 20, maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(runs, fc.boolean(), fc.boolean(), (given, isReversed, hasNewLeader) => {
         const { queue, scanned, endOffset } = parked(state, given);
         let order = new KeyOrder(queue.jobs, LOOK_AHEAD);

@@ -270,8 +270,8 @@ class ModelRun {
 }
 
 describe.each([false, true])("a queue (ordered by key: %s)", (isOrderedByKey) => {
-  it("is a plain map of jobs, which its commands and snapshots rebuild, and writes only changes", () => {
-    fc.assert(
+  it("is a plain map of jobs, which its commands and snapshots rebuild, and writes only changes", async () => {
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 40, size: "max" }),
         fc.constantFrom(1, 2, 4),

@@ -26,8 +26,9 @@ it.each(["random", "-1", "1.5", "1e3", "0x10", " 7", "2147483648"])(
   },
 );
 
-it("property tests get the seed without asking for it", () => {
-  expect(fc.check(fc.property(fc.nat(), () => true)).seed).toBe(testSeed());
+it("property tests get the seed without asking for it", async () => {
+  const failing = fc.property(fc.nat(), () => false);
+  await expect(fc.assert(failing)).rejects.toThrow(`seed: ${testSeed()},`);
 });
 
 it("consecutive seeds, labelled seeds and the shared generator all follow TEST_SEED", () => {

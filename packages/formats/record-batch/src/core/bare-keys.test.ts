@@ -39,8 +39,8 @@ function byCursor(batch: Uint8Array): unknown {
   return cursor.isCorrupt ? undefined : found;
 }
 
-it("finds what a cursor finds in records without headers", () => {
-  fc.assert(
+it("finds what a cursor finds in records without headers", async () => {
+  await fc.assert(
     fc.property(records.map(batchOf), (batch) => {
       expect(scanned(batch)).toEqual(byCursor(batch));
     }),

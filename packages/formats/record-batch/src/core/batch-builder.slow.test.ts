@@ -80,8 +80,8 @@ describe("a record batch", () => {
     );
   });
 
-  test("comes back as it went in, whatever the records", () => {
-    fc.assert(
+  test("comes back as it went in, whatever the records", async () => {
+    await fc.assert(
       fc.property(fc.array(recordArbitrary, { minLength: 1, maxLength: 20 }), (records) => {
         const batch = batchOf(records);
         expect(validateBatch(batch, RULES)).toMatchObject({ ok: true });
@@ -103,16 +103,13 @@ describe("a record batch", () => {
 
   test.each(["gzip", "zstd"] as const)("comes back from %s", async (compression) => {
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(recordArbitrary, { minLength: 1, maxLength: 20 }),
-        async (records) => {
-          const plain = batchOf(records);
-          const batch = await compressBatch(plain, compression);
-          expect(batch.length).toBeLessThanOrEqual(plain.length);
-          expect(validateBatch(batch, RULES)).toMatchObject({ ok: true });
-          expect([...decodeBatch(batch)]).toEqual([...decodeBatch(plain)]);
-        },
-      ),
+      fc.property(fc.array(recordArbitrary, { minLength: 1, maxLength: 20 }), async (records) => {
+        const plain = batchOf(records);
+        const batch = await compressBatch(plain, compression);
+        expect(batch.length).toBeLessThanOrEqual(plain.length);
+        expect(validateBatch(batch, RULES)).toMatchObject({ ok: true });
+        expect([...decodeBatch(batch)]).toEqual([...decodeBatch(plain)]);
+      }),
       { numRuns: 40 },
     );
   });
@@ -218,12 +215,12 @@ describe("a record batch", () => {
 });
 
 describe("openBatch", () => {
-  test("never throws and never reads past the batch, whatever the bytes", () => {
+  test("never throws and never reads past the batch, whatever the bytes", async () => {
     const plain = batchOf([
       { key: encodeUtf8("k"), value: encodeUtf8("value"), timestampMs: 5 },
       { key: null, value: null, headers: [{ key: "a", value: null }], timestampMs: 6 },
     ]);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.nat(plain.length - 1), fc.nat(255)), { minLength: 1, maxLength: 6 }),
         fc.nat(plain.length),

@@ -134,9 +134,9 @@ describe("validateBatch", () => {
     expect(validateBatch(stamped, { ...RULES, controlBatches: "accept" }).ok).toBe(true);
   });
 
-  test("sees every flipped bit of what the checksum covers, and of magic and length", () => {
+  test("sees every flipped bit of what the checksum covers, and of magic and length", async () => {
     const good = batch({ producerId: 4, producerEpoch: 1, baseSequence: 2 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 8, max: good.length - 1 }), fc.nat(7), (at, bit) => {
         if (at >= 12 && at < 16) return; // The leader epoch is the broker's to patch.
         const bytes = good.slice();
@@ -146,8 +146,8 @@ describe("validateBatch", () => {
     );
   });
 
-  test("never throws, whatever the bytes", () => {
-    fc.assert(
+  test("never throws, whatever the bytes", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(typeof validateBatch(bytes, RULES).ok).toBe("boolean");
       }),

@@ -32,8 +32,8 @@ describe("crc32c", () => {
     expect(asked).toEqual([600, 256]);
   });
 
-  test("continues from the checksum of the preceding bytes", () => {
-    fc.assert(
+  test("continues from the checksum of the preceding bytes", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 2000 }), fc.nat(2000), (bytes, cut) => {
         const middle = Math.min(cut, bytes.length);
         const front = crc32c(bytes, 0, middle);
@@ -50,14 +50,14 @@ describe("crc32c", () => {
     },
   );
 
-  test("native and portable code agree on every range", () => {
+  test("native and portable code agree on every range", async () => {
     const native = loadNativeCrc32c();
     if (native === undefined) {
       // Without the native binary there is nothing to compare; the known results above still apply.
       expect(crc32c(encodeUtf8("123456789"))).toBe(0xe3069283);
       return;
     }
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 1, maxLength: 1500 }),
         fc.nat(1500),

@@ -46,7 +46,7 @@ function recordsOf(cursor: RecordCursor) {
   return records;
 }
 
-test("one cursor over joined batches reads what a cursor for each does, up to a flipped bit", () => {
+test("one cursor over joined batches reads what a cursor for each does, up to a flipped bit", async () => {
   const time = fc.integer({ min: 0, max: 2 ** 42 });
   const record = fc.record({
     key: fc.option(fc.uint8Array()),
@@ -75,5 +75,5 @@ test("one cursor over joined batches reads what a cursor for each does, up to a 
     );
     expect(recordsOf(joined.cursorOver(0, joined.intactBytes))).toEqual(separate);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

@@ -26,7 +26,7 @@ describe("codecs", () => {
     "damaged %s is a value, not a crash",
     async (compression) => {
       const good = await compressBatch(zeros(5000), compression);
-      fc.assert(
+      await fc.assert(
         fc.property(fc.integer({ min: 61, max: good.length - 1 }), fc.nat(255), (at, byte) => {
           const bytes = good.slice();
           bytes[at] = byte;

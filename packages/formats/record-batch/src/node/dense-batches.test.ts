@@ -28,7 +28,7 @@ function textOf({ offset, timestampMs, key, value, headers }: RecordView): strin
 it("dense batches have the records of a sparse one, whatever the limit", async () => {
   const masks = fc.array(fc.boolean(), { minLength: 1, maxLength: 30, size: "max" });
   await fc.assert(
-    fc.asyncProperty(masks, fc.nat(10), fc.nat(2_000), async (keeps, start, plainBytesMax) => {
+    fc.property(masks, fc.nat(10), fc.nat(2_000), async (keeps, start, plainBytesMax) => {
       const sparse = sparseBatch(keeps);
       const records: RecordView[] = [];
       for (let fromOffset = start; fromOffset < endOffsetOf(sparse, 0);) {

@@ -69,10 +69,10 @@ describe.each(FOREIGN_BATCHES)("$name", ({ bytes, compression, records }) => {
     expect(() => [...decodeBatch(longer)]).toThrow(expect.objectContaining(damaged));
   });
 
-  test("never makes more than the limit, whatever byte is changed", () => {
+  test("never makes more than the limit, whatever byte is changed", async () => {
     const body = bodyOf(bytes);
     const decoder = compression === "lz4" ? lz4Decoder : snappyDecoder;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(body.length - 1), fc.nat(255), (at, byte) => {
         const changed = body.slice();
         changed[at] = byte;
@@ -92,7 +92,7 @@ function decodedBytes(batch: Uint8Array): number {
 
 test("whatever kafkajs-snappy writes is read", async () => {
   await fc.assert(
-    fc.asyncProperty(contentArbitrary, async (content) => {
+    fc.property(contentArbitrary, async (content) => {
       const result = snappyDecoder.decompress(await snappy.compress({ buffer: content }), 1 << 26);
       expect(result.ok && Buffer.compare(result.bytes, content)).toBe(0);
     }),
@@ -100,8 +100,8 @@ test("whatever kafkajs-snappy writes is read", async () => {
   );
 });
 
-test("whatever lz4-napi writes is read", () => {
-  fc.assert(
+test("whatever lz4-napi writes is read", async () => {
+  await fc.assert(
     fc.property(contentArbitrary, fc.boolean(), fc.boolean(), (content, ofContent, ofBlocks) => {
       const options = { contentChecksum: ofContent, blockChecksums: ofBlocks };
       const result = lz4Decoder.decompress(lz4.compressFrameSync(content, options), 1 << 26);
@@ -120,8 +120,8 @@ function writtenBytes(content: Buffer): number {
   return frame.length;
 }
 
-test("lz4-napi reads whatever we write", () => {
-  fc.assert(
+test("lz4-napi reads whatever we write", async () => {
+  await fc.assert(
     fc.property(contentArbitrary, (content) => void writtenBytes(content)),
     { numRuns: 150 },
   );

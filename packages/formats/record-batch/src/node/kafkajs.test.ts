@@ -44,7 +44,7 @@ const batchArbitrary = fc.array(recordArbitrary, { minLength: 1, maxLength: 15 }
 describe.each(["none", "gzip"] as const)("with compression %s", (compression) => {
   test("kafkajs reads what we write", async () => {
     await fc.assert(
-      fc.asyncProperty(batchArbitrary, async (records) => {
+      fc.property(batchArbitrary, async (records) => {
         const builder = new BatchBuilder({ producerId: 77, producerEpoch: 1, baseSequence: 0 });
         for (const { key, value, header, delta } of records) {
           const headers = [{ key: "name", value: header }];
@@ -70,7 +70,7 @@ describe.each(["none", "gzip"] as const)("with compression %s", (compression) =>
 
   test("we read what kafkajs writes, and accept it as a broker", async () => {
     await fc.assert(
-      fc.asyncProperty(batchArbitrary, async (records) => {
+      fc.property(batchArbitrary, async (records) => {
         const encoded = records.map(({ key, value, header, delta }, index) =>
           encodeRecord({
             offsetDelta: index,

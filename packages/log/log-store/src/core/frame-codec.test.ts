@@ -136,8 +136,8 @@ describe("a frame", () => {
     }
   });
 
-  test("reading arbitrary bytes never throws and never reads past the end", () => {
-    fc.assert(
+  test("reading arbitrary bytes never throws and never reads past the end", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(220), (bytes, position) => {
         const decoded = decodeFrame(1, bytes, position);
         return !decoded.ok || decoded.endPosition <= bytes.length;

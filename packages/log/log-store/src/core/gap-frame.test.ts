@@ -12,7 +12,7 @@ function entries(spans: readonly number[], termLength = Infinity): readonly Fram
   });
 }
 
-test("gaps give back the term and the offsets of each entry, however they are merged and cut", () => {
+test("gaps give back the term and the offsets of each entry, however they are merged and cut", async () => {
   const spans = fc.array(fc.constantFrom(1, 1, 1, 64, 50_000, 2 ** 30), { minLength: 20 });
   const property = fc.property(spans, fc.nat(19), fc.nat(19), (drawn, split, from) => {
     const all = entries(drawn, 13);
@@ -21,7 +21,7 @@ test("gaps give back the term and the offsets of each entry, however they are me
       expect(each.flatMap((gap) => [...entriesOf(gap, from)])).toEqual(all.slice(from));
     }
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test("the stored form of a gap stays as it is", () => {

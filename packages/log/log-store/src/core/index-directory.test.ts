@@ -34,12 +34,12 @@ function directoryOf(file: Uint8Array, pieceBytes: number) {
   return { directory, page };
 }
 
-test("a page has the row that all rows give and the next one, however the file is divided", () => {
+test("a page has the row that all rows give and the next one, however the file is divided", async () => {
   const rowCount = fc.oneof(fc.constantFrom(0, 1, PAGE_ROWS), fc.nat(600));
   const blocks = fc.array(rowCount, { maxLength: 6 });
   const pieceBytes = fc.integer({ min: 36, max: 20_000 });
   const rowNumber = fc.oneof(fc.constantFrom(-1, 255, 256, 512), fc.nat(1500));
-  fc.assert(
+  await fc.assert(
     fc.property(blocks, pieceBytes, rowNumber, (blockRows, piece, n) => {
       const { all, file } = indexFile([...blockRows, 1, ...blockRows.slice(0, 1)]);
       const { directory, page } = directoryOf(file, piece);

@@ -76,7 +76,7 @@ test.each([false, true])("agrees on each flipped bit, with readerChecks: %s", (r
   }
 });
 
-test("agrees on any frames, limits, end of the block and damage", () => {
+test("agrees on any frames, limits, end of the block and damage", async () => {
   const entry = fc.oneof({ weight: 9, arbitrary: fc.nat(200) }, fc.constantFrom("noop", 9_000));
   const beyond = (first, max) =>
     fc.option(
@@ -100,5 +100,5 @@ test("agrees on any frames, limits, end of the block and damage", () => {
     for (const bit of flips) block[start + (bit >> 3)] ^= 1 << (bit & 7);
     expectAgreement(block, readerChecks, limit);
   });
-  fc.assert(property, { numRuns: 1_000 });
+  await fc.assert(property, { numRuns: 1_000 });
 });

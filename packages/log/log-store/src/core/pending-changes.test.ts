@@ -49,8 +49,8 @@ const steps = fc.array(
   { maxLength: 14 },
 );
 
-test("one net change leaves the segments as all changes one by one would", () => {
-  fc.assert(
+test("one net change leaves the segments as all changes one by one would", async () => {
+  await fc.assert(
     fc.property(steps, (list) => {
       const start: Log = {
         first: FIRST,

@@ -52,8 +52,8 @@ function scan(
   return rows.find((row) => row.position >= (from?.position ?? 0) && isWanted(row));
 }
 
-test("a scan from the found row reaches the same frame as a search of all frames", () => {
-  fc.assert(
+test("a scan from the found row reaches the same frame as a search of all frames", async () => {
+  await fc.assert(
     fc.property(frames, fc.integer({ min: 64, max: 2000 }), fc.nat(130), (list, interval, n) => {
       const { rows, index } = build(list, interval);
       const hasIndex = (row: Row): boolean => row.index === 1000 + n;
@@ -68,8 +68,8 @@ test("a scan from the found row reaches the same frame as a search of all frames
   );
 });
 
-test("an index file returns its rows up to the first invalid block", () => {
-  fc.assert(
+test("an index file returns its rows up to the first invalid block", async () => {
+  await fc.assert(
     fc.property(frames, fc.nat(), (list, flip) => {
       const { index } = build(list, 300);
       const owner = { identity: 77, baseIndex: 1000, baseOffset: 5000 };

@@ -64,8 +64,8 @@ function compare(tail: FrameTail, list: readonly Frame[], first: number): void {
 }
 
 describe("the tail of a log", () => {
-  test("answers as a list of its frames, whatever is appended and removed", () => {
-    fc.assert(
+  test("answers as a list of its frames, whatever is appended and removed", async () => {
+    await fc.assert(
       fc.property(steps, (list) => {
         const tail = new FrameTail(1);
         let frames: Frame[] = [];

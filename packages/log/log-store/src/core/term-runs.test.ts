@@ -12,8 +12,8 @@ const steps = fc.array(
   { maxLength: 80 },
 );
 
-test("terms by index are those of a plain list, whatever is appended and removed", () => {
-  fc.assert(
+test("terms by index are those of a plain list, whatever is appended and removed", async () => {
+  await fc.assert(
     fc.property(steps, (list) => {
       const runs = new TermRuns({ runs: [], firstIndex: 1, lastIndex: 0, termBefore: 0 });
       let first = 1;

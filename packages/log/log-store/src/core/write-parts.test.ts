@@ -7,8 +7,8 @@ const parts = fc.array(
   fc.record({ length: fc.constantFrom(0, 1, 40, 2047, 2048, 5000), isReserved: fc.boolean() }),
 );
 
-test("a write keeps the bytes and their order, does not copy large parts and merges small neighbours", () => {
-  fc.assert(
+test("a write keeps the bytes and their order, does not copy large parts and merges small neighbours", async () => {
+  await fc.assert(
     fc.property(parts, (wanted) => {
       const bytes = wanted.map(({ length }, at) => new Uint8Array(length).fill(at + 1));
       const isCopied = (at: number): boolean =>

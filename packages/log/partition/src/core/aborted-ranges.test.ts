@@ -59,7 +59,7 @@ it("moves each remaining range at most once when it forgets many", () => {
   expect(movedCount).toBeLessThan(10_000);
 });
 
-it("finds the first aborted offset among overlapping ranges, also after forgetting and a restore", () => {
+it("finds the first aborted offset among overlapping ranges, also after forgetting and a restore", async () => {
   const shape = fc.record({ step: fc.nat(9), length: fc.integer({ min: 1, max: 12 }) });
   const shapes = fc.array(shape, { minLength: 1, maxLength: 12 });
   const property = fc.property(shapes, fc.nat(6_000), (pattern, forgotten) => {
@@ -83,5 +83,5 @@ it("finds the first aborted offset among overlapping ranges, also after forgetti
       expect(offsets.map((from) => each.firstOffsetFrom(from))).toEqual(expected);
     }
   });
-  fc.assert(property, { numRuns: 20 });
+  await fc.assert(property, { numRuns: 20 });
 });

@@ -106,9 +106,9 @@ describe("the queue of proposals", () => {
     expect(told.slice(5)).toEqual(["w9 stored 9", "w10 stored 10"]);
   });
 
-  it("keeps its state, whatever the order of commits, acknowledgements and syncs", () => {
+  it("keeps its state, whatever the order of commits, acknowledgements and syncs", async () => {
     const news = fc.tuple(fc.constantFrom("commit", "acknowledge", "durable", "push"), fc.nat(60));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(news, { maxLength: 100 }), (steps) => {
         const queue = new AppendQueue();
         const high = { commit: 0, acknowledge: 0, durable: 0, push: 0 };

@@ -38,7 +38,7 @@ describe("partition snapshots and commands", () => {
     });
   });
 
-  it("of another shape are undefined, of a later release say so, and no bytes throw", () => {
+  it("of another shape are undefined, of a later release say so, and no bytes throw", async () => {
     const text = new TextDecoder().decode(encodePartitionSnapshot(snapshot));
     const batch = '{"firstSequence":0,"lastSequence":4,"baseOffset":35}';
     for (const [from, to] of [
@@ -52,7 +52,7 @@ describe("partition snapshots and commands", () => {
     }
     const later = encodeUtf8(text.replace('"version":1', '"version":2'));
     expect(decodePartitionSnapshot(later)).toBe("later");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(decodePartitionSnapshot(bytes)).toBeUndefined();
         expect(decodePartitionCommand(bytes).ok).toBe(false);

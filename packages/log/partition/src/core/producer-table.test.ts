@@ -126,14 +126,14 @@ describe("ProducerTable", () => {
     expect([...table.entries()].map(([id]) => id)).toEqual([3]);
   });
 
-  it("stores every batch once, whatever the order of retries, commits and lost leaderships", () => {
+  it("stores every batch once, whatever the order of retries, commits and lost leaderships", async () => {
     const step = fc.oneof(
       fc.constant("send" as const),
       fc.constant("retry" as const),
       fc.constant("commit" as const),
       fc.constant("lose" as const),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const table = new ProducerTable(4);
         const stored: number[] = [];

@@ -93,8 +93,8 @@ describe("retentionStart", () => {
     expect(retentionStart(segments(3, 2, 1), { ...keep, retentionBytes: 0 }, now)).toBe(200);
   });
 
-  it("by size leaves at least the size asked for, and less than a segment more", () => {
-    fc.assert(
+  it("by size leaves at least the size asked for, and less than a segment more", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 12_000 }), (retentionBytes) => {
         const all = segments(9, 8, 7, 6, 5, 4, 3, 2, 1, 0);
         const start = retentionStart(all, { ...keep, retentionBytes }, now) ?? 0;

@@ -15,7 +15,7 @@ function aborting(isAborted: (number: number) => boolean) {
   return { isAborted: (bytes: Uint8Array, at = 0) => isAborted(baseOffsetOf(bytes, at) / 2) };
 }
 
-it("leaves out exactly the aborted batches, however the batches are joined", () => {
+it("leaves out exactly the aborted batches, however the batches are joined", async () => {
   const plans = fc.array(fc.record({ isAborted: fc.boolean(), isJoined: fc.boolean() }));
   const property = fc.property(plans, (plan) => {
     const elements: Uint8Array[] = [];
@@ -30,7 +30,7 @@ it("leaves out exactly the aborted batches, however the batches are joined", () 
     expect(result.bytes).toBe(Buffer.concat(kept).length);
     expect(result.abortedCount).toBe(2 * (plan.length - kept.length));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 it("reports consecutive aborted batches as one span, from the offset that was asked for", () => {

@@ -127,8 +127,8 @@ describe("the peer handshake", () => {
     expect(decoding).toMatchObject({ handshake: { type: "refusal", hello: longest } });
   });
 
-  it("never throws on arbitrary bytes behind its magic", () => {
-    fc.assert(
+  it("never throws on arbitrary bytes behind its magic", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         const decoding = decodeHandshake(new Uint8Array([0x53, 0x54, 0x4c, 0x50, ...bytes]));
         expect(decoding.kind).not.toBe("handshake");

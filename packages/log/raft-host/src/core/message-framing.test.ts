@@ -43,11 +43,11 @@ function concat(chunks: readonly Uint8Array[]): Uint8Array {
 }
 
 describe("MessageAssembler and MessageBatch", () => {
-  it("carry messages of any size over any cut of the stream", () => {
+  it("carry messages of any size over any cut of the stream", async () => {
     const part = fc.uint8Array({ maxLength: 30 });
     const message = fc.tuple(fc.integer({ min: 0, max: 255 }), fc.array(part, { maxLength: 3 }));
     const sizes = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(message), sizes, (messages, chunkSizes) => {
         const batch = new MessageBatch();
         const expected: Received[] = [];

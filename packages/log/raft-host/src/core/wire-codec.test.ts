@@ -128,7 +128,7 @@ describe("the codec of Raft batches", () => {
     }
   });
 
-  it("throws only MalformedMessageError on changed or arbitrary bytes", () => {
+  it("throws only MalformedMessageError on changed or arbitrary bytes", async () => {
     const bytes = encode(samples);
     const position = fc.integer({ min: 0, max: bytes.length - 1 });
     const decodes = (input: Uint8Array): boolean => {
@@ -139,7 +139,7 @@ describe("the codec of Raft batches", () => {
         return error instanceof MalformedMessageError;
       }
     };
-    fc.assert(
+    await fc.assert(
       fc.property(position, fc.integer({ min: 0, max: 255 }), (at, byte) => {
         const changed = new Uint8Array(bytes);
         changed[at] = byte;
@@ -147,7 +147,7 @@ describe("the codec of Raft batches", () => {
       }),
       { numRuns: 500 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (rest) =>
         decodes(new Uint8Array([1, ...rest])),
       ),

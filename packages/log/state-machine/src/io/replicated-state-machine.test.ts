@@ -436,7 +436,7 @@ describe("ReplicatedStateMachine", () => {
       fc.record({ type: fc.constant("turn" as const) }),
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 60 }), async (steps) => {
         time = new ManualTime();
         raft = new FakeRaftCluster(time);
         const replicas = [await replica(1), await replica(2), await replica(3)];

@@ -23,8 +23,8 @@ export function stateMachineContract<State, Command, StateRecord, Response>(
   const { definition, commands, plain } = contract;
 
   describe(`${definition.name} as a state machine`, () => {
-    it("makes the same state from its log's bytes, live and from a snapshot at any point", () => {
-      fc.assert(
+    it("makes the same state from its log's bytes, live and from a snapshot at any point", async () => {
+      await fc.assert(
         fc.property(commands, fc.nat(), (history, seed) => {
           const random = new SeededRandom(seed);
           let live = definition.initialState();

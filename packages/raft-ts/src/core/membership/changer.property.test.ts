@@ -27,8 +27,8 @@ const settled: fc.Arbitrary<ConfState> = fc
   );
 
 describe("a configuration change", () => {
-  it("has the same result in one step and through a joint configuration", () => {
-    fc.assert(
+  it("has the same result in one step and through a joint configuration", async () => {
+    await fc.assert(
       fc.property(settled, fc.array(step, { maxLength: 5 }), (start, steps) => {
         let simple = start;
         for (const one of steps) {
@@ -47,8 +47,8 @@ describe("a configuration change", () => {
     );
   });
 
-  it("lists exactly the new replicas", () => {
-    fc.assert(
+  it("lists exactly the new replicas", async () => {
+    await fc.assert(
       fc.property(settled, fc.array(step, { minLength: 1, maxLength: 5 }), (start, steps) => {
         const joint = enterJoint(start, true, steps);
         fc.pre(joint.ok);

@@ -19,8 +19,8 @@ function naiveCommitted(voters: readonly number[], indexes: Readonly<Record<stri
 }
 
 describe("majorityCommitted", () => {
-  it("is the highest index that more than half of the voters have", () => {
-    fc.assert(
+  it("is the highest index that more than half of the voters have", async () => {
+    await fc.assert(
       fc.property(ids, acked, (voters, indexes) => {
         const lookup = { ackedIndex: (id: number) => indexes[id] };
         expect(majorityCommitted(voters, lookup)).toBe(naiveCommitted(voters, indexes));
@@ -29,8 +29,8 @@ describe("majorityCommitted", () => {
     );
   });
 
-  it("never falls when a voter acknowledges more", () => {
-    fc.assert(
+  it("never falls when a voter acknowledges more", async () => {
+    await fc.assert(
       fc.property(ids, acked, fc.nat({ max: 6 }), (voters, indexes, position) => {
         const before = majorityCommitted(voters, { ackedIndex: (id) => indexes[id] });
         const more: Record<number, number> = { ...indexes, [voters[position] ?? 0]: 20 };
@@ -42,8 +42,8 @@ describe("majorityCommitted", () => {
 });
 
 describe("jointCommitted", () => {
-  it("is committed in both halves, in either order", () => {
-    fc.assert(
+  it("is committed in both halves, in either order", async () => {
+    await fc.assert(
       fc.property(ids, ids, acked, (voters, votersOutgoing, indexes) => {
         const lookup = { ackedIndex: (id: number) => indexes[id] };
         const index = jointCommitted({ voters, votersOutgoing }, lookup);
@@ -58,8 +58,8 @@ describe("jointCommitted", () => {
 });
 
 describe("votes", () => {
-  it("are won, lost or pending, depending on the missing votes", () => {
-    fc.assert(
+  it("are won, lost or pending, depending on the missing votes", async () => {
+    await fc.assert(
       fc.property(ids, votes, (voters, cast) => {
         const result = majorityVote(voters, { voteOf: (id) => cast[id] });
         const ifAll = (vote: boolean) =>
@@ -69,8 +69,8 @@ describe("votes", () => {
     );
   });
 
-  it("need both halves of a joint configuration", () => {
-    fc.assert(
+  it("need both halves of a joint configuration", async () => {
+    await fc.assert(
       fc.property(ids, ids, votes, (voters, votersOutgoing, cast) => {
         const lookup = { voteOf: (id: number) => cast[id] };
         const halves = [majorityVote(voters, lookup), majorityVote(votersOutgoing, lookup)];

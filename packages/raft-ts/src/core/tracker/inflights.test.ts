@@ -42,12 +42,12 @@ describe("the window of messages in flight", () => {
     expect(window.isFull).toBe(true);
   });
 
-  it("behaves like a list, however often its ring wraps around", () => {
+  it("behaves like a list, however often its ring wraps around", async () => {
     const command = fc.oneof(
       fc.record({ add: fc.integer({ min: 1, max: 3 }), bytes: fc.nat({ max: 40 }) }),
       fc.record({ free: fc.nat({ max: 6 }) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 200 }), (commands) => {
         const window = new Inflights(7, 100);
         let model: { index: number; bytes: number }[] = [];

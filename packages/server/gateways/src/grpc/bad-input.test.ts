@@ -115,14 +115,10 @@ describe("every method", () => {
         }),
       );
       await fc.assert(
-        fc.asyncProperty(
-          path,
-          fc.array(fc.oneof(framed, chunk), { maxLength: 4 }),
-          async (p, c) => {
-            const ending = await call(session, p, Buffer.concat(c), { "grpc-timeout": "300m" });
-            expect(ending.grpcStatus !== undefined || ending.resetCode !== 0).toBe(true);
-          },
-        ),
+        fc.property(path, fc.array(fc.oneof(framed, chunk), { maxLength: 4 }), async (p, c) => {
+          const ending = await call(session, p, Buffer.concat(c), { "grpc-timeout": "300m" });
+          expect(ending.grpcStatus !== undefined || ending.resetCode !== 0).toBe(true);
+        }),
         { numRuns: 150 },
       );
     });

@@ -88,8 +88,8 @@ describe("messages with led groups", () => {
     expect(decodeLedGroups(encodeLedGroups([]))).toEqual([]);
   });
 
-  it("of foreign bytes are refused without a throw", () => {
-    fc.assert(
+  it("of foreign bytes are refused without a throw", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const groups = decodeLedGroups(bytes);
         if (groups !== undefined) expect(groups.length * 12).toBe(bytes.byteLength);

@@ -263,9 +263,9 @@ describe("an exported schedule", () => {
   const bytes = fc.option(fc.oneof(text.map(encodeUtf8), fc.uint8Array()));
   const headers = fc.array(fc.record({ key: text, value: bytes }), { maxLength: 3 });
 
-  it("is read back with the same bytes, and means the same in YAML 1.1", () => {
+  it("is read back with the same bytes, and means the same in YAML 1.1", async () => {
     const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.record({ key: bytes, value: bytes, headers }), (job) => {
         const schedule = { name: "s", ...scheduleOptions({ name: "s", everyMs: 1_000, job }) };
         const content = { queues: [{ name: "q", schedules: [schedule] }] };

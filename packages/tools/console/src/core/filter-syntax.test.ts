@@ -87,9 +87,9 @@ describe("the syntax of filters", () => {
     ["2026-01-04 12:00:00.000", "time = 2026-01-04 12:00:00.000"],
   ])("%j is refused by name", (filter, advice) => expect(finds(filter)).toContain(advice));
 
-  it("finds a binary key by what the list shows of it", () => {
+  it("finds a binary key by what the list shows of it", async () => {
     const bytes = fc.array(fc.constantFrom(0, 0, 1, 0xff), { maxLength: 100, size: "max" });
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, (start) => {
         const key = Uint8Array.of(...start, 0xff);
         const { text, schemaId } = recordRow(3, { ...RECORD, key }).key;
@@ -113,9 +113,9 @@ describe("the syntax of filters", () => {
     }
   });
 
-  it("drops nothing of any text", () => {
+  it("drops nothing of any text", async () => {
     const pieces = fc.constantFrom(..."key time . : = < \" ' \\ hex 00 2026-01-04".split(" "), " ");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: pieces }), (text) => {
         const joined = filterParts(text).map(({ whole }) => whole);
         expect(joined.join("").replaceAll(" ", "")).toBe(text.replaceAll(" ", ""));

@@ -79,8 +79,8 @@ describe("a filter", () => {
     expect(finds("failed", "k", avro)).toBe(true);
   });
 
-  it("compares whole numbers of any size as BigInt does", () => {
-    fc.assert(
+  it("compares whole numbers of any size as BigInt does", async () => {
+    await fc.assert(
       fc.property(fc.bigInt(), fc.bigInt(-1n, 1n), (a, step) => {
         const b = a + step;
         const twin = {
@@ -98,8 +98,8 @@ describe("a filter", () => {
     );
   });
 
-  it("can name any key exactly", () => {
-    fc.assert(
+  it("can name any key exactly", async () => {
+    await fc.assert(
       fc.property(
         fc.string(),
         (key) =>

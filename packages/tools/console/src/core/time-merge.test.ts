@@ -2,9 +2,9 @@ import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { TimeMerge } from "./time-merge.ts";
 
-it("merges filtered partitions as sorting them would, in steps of any size", () => {
+it("merges filtered partitions as sorting them would, in steps of any size", async () => {
   const orders = fc.constantFrom("newest" as const, "oldest" as const);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.array(fc.nat(50))),
       fc.integer({ min: 1, max: 4 }),

@@ -21,10 +21,10 @@ it("takes the same bytes for text as a strict decoder does", () => {
   expect(inputs.map(quoted)).toEqual(inputs.map((each) => JSON.stringify(decodeUtf8Strict(each))));
 });
 
-it("writes what JSON.stringify writes, also while its buffer grows", () => {
+it("writes what JSON.stringify writes, also while its buffer grows", async () => {
   const piece = fc.oneof(fc.string({ unit: "binary" }), fc.constantFrom("\0", '"', "\n\\", "é"));
   const text = fc.tuple(piece, fc.nat(400), piece).map(([a, count, b]) => a.repeat(count) + b);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(text), (texts) => {
       const writer = new JsonWriter();
       for (const each of texts) {

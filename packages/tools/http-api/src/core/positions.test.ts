@@ -12,8 +12,8 @@ import {
 const origin = fc.tuple(fc.uuid(), fc.uuid()).map((ids) => ids.join("/"));
 const offset = fc.bigInt(0n, 10n ** 15n - 1n);
 
-it("gives back the offset and the origin of a revision and of a job", () => {
-  fc.assert(
+it("gives back the offset and the origin of a revision and of a job", async () => {
+  await fc.assert(
     fc.property(fc.record({ partition: fc.nat(), offset, origin }), (place) => {
       const [revision, job] = [revisionText(place.offset, place.origin), jobText(place)];
       expect([REVISION_TEXT.test(revision), JOB_TEXT.test(job)]).toEqual([

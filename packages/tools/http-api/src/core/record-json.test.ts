@@ -15,8 +15,8 @@ const place = { partition: 0, position: 1, timestamp: 2 };
 const bytesOf = (text?: string, base64?: string) =>
   text === undefined ? Buffer.from(base64, "base64") : Buffer.from(text);
 
-it("keeps every key, header and value exact, in one line of an event", () => {
-  fc.assert(
+it("keeps every key, header and value exact, in one line of an event", async () => {
+  await fc.assert(
     fc.property(anyBytes, anyBytes, texts, (keyBytes, valueBytes, name) => {
       const headers = [{ key: name, value: keyBytes }];
       const record = { ...place, keyBytes, valueBytes, headers };

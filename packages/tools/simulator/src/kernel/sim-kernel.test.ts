@@ -5,9 +5,9 @@ import { SimKernel } from "./sim-kernel.ts";
 import { SimNode } from "./sim-node.ts";
 
 describe("EventHeap", () => {
-  it("hands out events by time, then tie-break, then order of scheduling", () => {
+  it("hands out events by time, then tie-break, then order of scheduling", async () => {
     const small = fc.integer({ min: 0, max: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(small, small)), (keys) => {
         const heap = new EventHeap();
         const events = keys.map(([timeMs, tieBreak], sequence) => {

@@ -19,8 +19,8 @@ const change: fc.Arbitrary<ConfChange> = fc.oneof(
 );
 
 describe("the rules' own model of configurations", () => {
-  it("agrees with the core for any sequence of changes", () => {
-    fc.assert(
+  it("agrees with the core for any sequence of changes", async () => {
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 12 }), (changes) => {
         const storage = MemoryStorage.withVoters([1, 2, 3]);
         const raft = new RaftNode({ id: 1, storage, random: () => 0 });

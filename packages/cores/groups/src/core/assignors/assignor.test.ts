@@ -40,8 +40,8 @@ function sizesOf(targets: Targets): number[] {
 }
 
 describe.each(["uniform", "range"] as const)("the %s assignor", (name) => {
-  it("gives every subscribed partition to exactly one subscribed member, deterministically", () => {
-    fc.assert(
+  it("gives every subscribed partition to exactly one subscribed member, deterministically", async () => {
+    await fc.assert(
       fc.property(counts, subscriptions, (partitionCounts, memberSubscriptions) => {
         const topics = topicsOf(partitionCounts);
         const members = memberSubscriptions.map((names, index) => member(index, names));
@@ -68,8 +68,8 @@ describe.each(["uniform", "range"] as const)("the %s assignor", (name) => {
 });
 
 describe("the uniform assignor", () => {
-  it("is even, and moves no more partitions than an even share needs", () => {
-    fc.assert(
+  it("is even, and moves no more partitions than an even share needs", async () => {
+    await fc.assert(
       fc.property(
         counts,
         fc.integer({ min: 1, max: 8 }),
@@ -99,8 +99,8 @@ describe("the uniform assignor", () => {
     );
   });
 
-  it("stays even enough when members want different topics: no single move would help", () => {
-    fc.assert(
+  it("stays even enough when members want different topics: no single move would help", async () => {
+    await fc.assert(
       fc.property(counts, subscriptions, (partitionCounts, memberSubscriptions) => {
         const topics = topicsOf(partitionCounts);
         const members = memberSubscriptions.map((names, index) => member(index, names));

@@ -149,8 +149,8 @@ it("places new partitions on a heavy disk only if the racks require it", () => {
   }
 });
 
-it("never returns to an earlier placement, while sizes saw-tooth and reports go missing", () => {
-  fc.assert(
+it("never returns to an earlier placement, while sizes saw-tooth and reports go missing", async () => {
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       const model = new SizedCluster(["a", "b", "a", "c", "b"], { seed });
       const below = (limit: number) => model.random.below(limit);

@@ -202,8 +202,8 @@ it("an operator's move is refused for a broker that cannot take it, and during a
   expect(move(1, 3, 4)).toMatchObject({ code: "REASSIGNMENT_IN_PROGRESS" });
 });
 
-it("after any history no change gives up a good copy, and all changes end", () => {
-  fc.assert(
+it("after any history no change gives up a good copy, and all changes end", async () => {
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       const model = new ModelCluster(["a", "b", "a", "c"], { seed });
       const pick = <T>(items: readonly T[]): T => items[model.random.below(items.length)]!;

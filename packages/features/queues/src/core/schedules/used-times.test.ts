@@ -6,8 +6,8 @@ const HOUR_MS = 3_600_000;
 const usedBy = (times: readonly number[]) =>
   times.reduce<UsedTimes>((used, timeMs) => withUsedTime(used, timeMs), []);
 
-it("keeps every used time in a few ranges, in whatever order the times come", () => {
-  fc.assert(
+it("keeps every used time in a few ranges, in whatever order the times come", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(HOUR_MS), { maxLength: 40, size: "max" }), (times) => {
       const used = usedBy(times);
       expect(used.length).toBeLessThanOrEqual(8);

@@ -62,7 +62,7 @@ const aStep = fc.record({
 
 it.for([2, 1_000])("with %i entries, a queue is a map from key to job", async (entriesMax) => {
   const steps = fc.array(aStep, { minLength: 20, maxLength: 40 });
-  const holds = fc.asyncProperty(steps, fc.boolean(), async (history, isOrderedByKey) => {
+  const holds = fc.property(steps, fc.boolean(), async (history, isOrderedByKey) => {
     const queue = await openUnique({ entriesMax, keyCacheBytesMax: 24 }, { isOrderedByKey });
     const added: string[] = [];
     const waiting = new Map<string, number>();

@@ -49,8 +49,8 @@ describe.skipIf(!isRunnable)("against Kafka's definitions", () => {
         }
       });
 
-      it("has the defined fields and bytes", () => {
-        for (const version of versionsOf(api)) checkDrawn(message, version);
+      it("has the defined fields and bytes", async () => {
+        for (const version of versionsOf(api)) await checkDrawn(message, version);
       });
 
       it("has the defined defaults", () => {
@@ -79,7 +79,7 @@ function versionsOf({ versions: [first, last] }: Api): readonly number[] {
 }
 
 /** Any message: our reader understands the defined bytes, our writer makes the same. */
-function checkDrawn({ name, api, direction }: Message, version: number): void {
+async function checkDrawn({ name, api, direction }: Message, version: number): Promise<void> {
   const definition = readDefinition(root, name);
   const { fields } = definition;
   const [first, last] = api.versions;
@@ -94,10 +94,10 @@ function checkDrawn({ name, api, direction }: Message, version: number): void {
     if (hasStrangers) return;
     expect(writtenHex({ api, direction }, version, message)).toBe(bytes.toString("hex"));
   };
-  fc.assert(fc.property(drawnMessage(fields, version), fc.boolean(), check), {
+  await fc.assert(fc.property(drawnMessage(fields, version), fc.boolean(), check), {
     numRuns: 30,
     // Bounds the search for a smaller message that fails.
-    interruptAfterTimeLimit: 10_000,
+    plugins: [fc.interruptAfterTimeLimit(10_000)],
   });
 }
 

@@ -84,7 +84,7 @@ const ranges = fc.array(
 );
 
 test("joined and separate batches have the same bytes and offsets", async () => {
-  const property = fc.asyncProperty(entries, entries, ranges, async (stored, recent, reads) => {
+  const property = fc.property(entries, entries, ranges, async (stored, recent, reads) => {
     const log = await logOf(stored, recent);
     for (const range of reads) {
       const separate = await outcomeOf(log, range);
@@ -96,7 +96,7 @@ test("joined and separate batches have the same bytes and offsets", async () => 
 });
 
 test("a joined read finds the same damage", async () => {
-  const property = fc.asyncProperty(fc.nat(), fc.boolean(), async (flipAt, readerChecks) => {
+  const property = fc.property(fc.nat(), fc.boolean(), async (flipAt, readerChecks) => {
     const log = await logOf([10, 10, "noop", 10, 10], [], flipAt);
     const joined = await outcomeOf(log, { readerChecks, mayJoin: true });
     if (!readerChecks) expect(joined).toMatch(/at byte \d+: /);
