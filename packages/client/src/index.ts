@@ -83,7 +83,7 @@ export {
 } from "./views/snapshot-store.ts";
 export { Producer } from "./api/producer.ts";
 export type { AppendRequest, SendBatch, WaitOptions } from "./produce/producer-requests.ts";
-export type { ExactTime, Time } from "./core/public-time.ts";
+export type { ExactTime, PointInTime } from "./core/public-time.ts";
 export type { SendResult } from "./core/send-result.ts";
 export { PartialBatchError, type SendOutcome } from "./produce/core/partial-batch-error.ts";
 export type { ProducerOptions } from "./produce/producer-options.ts";

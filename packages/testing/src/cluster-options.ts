@@ -1,5 +1,5 @@
 import { exactTimeMs, nearestName, parseIsoTime } from "@stratalog/base";
-import type { Time } from "@stratalog/client";
+import type { PointInTime } from "@stratalog/client";
 
 /** The options of {@link startTestCluster}. */
 export interface TestClusterOptions {
@@ -21,7 +21,7 @@ export interface TestClusterOptions {
    * The time at which the virtual clock starts. It may be in the past, and needs
    * `clock: "virtual"`. Default: now.
    */
-  readonly startAt?: Time;
+  readonly startAt?: PointInTime;
   /**
    * A directory for tiered storage and every topic's backup. It is created if necessary, and is
    * kept when the cluster stops.
@@ -92,7 +92,7 @@ export function startTimeOf({ startAt, clock }: TestClusterOptions): number | un
   );
 }
 
-function millisecondsOf(time: Time): number {
+function millisecondsOf(time: PointInTime): number {
   if (typeof time === "object") return exactTimeMs(time) ?? Number.NaN;
   const isReadable = typeof time !== "string" || parseIsoTime(time, "UTC") !== undefined;
   return isReadable ? new Date(time).getTime() : Number.NaN;

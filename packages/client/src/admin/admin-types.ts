@@ -1,5 +1,5 @@
 import type { DryRunOptions } from "../core/options/dry-run.ts";
-import type { Time } from "../core/public-time.ts";
+import type { PointInTime } from "../core/public-time.ts";
 import type { MachineRisk, RackRisk } from "./risk-types.ts";
 
 export type * from "./maintenance-types.ts";
@@ -222,7 +222,7 @@ export interface OffsetLookup {
    * The start, the end, or the first record at or after a time. If no record is that recent, a time
    * gives the end.
    */
-  readonly at: "earliest" | "latest" | { readonly timestamp: Time };
+  readonly at: "earliest" | "latest" | { readonly timestamp: PointInTime };
 }
 
 /** Which records of a topic to delete. */
@@ -231,7 +231,10 @@ export interface DeleteRecordsOptions extends AdminChangeOptions {
    * What to delete: all current records ("latest"), the records below an offset, or those before
    * the first record at or after a time.
    */
-  readonly before: "latest" | { readonly offset: bigint | number } | { readonly timestamp: Time };
+  readonly before:
+    | "latest"
+    | { readonly offset: bigint | number }
+    | { readonly timestamp: PointInTime };
   /** The partitions to delete records from. Default: all. */
   readonly partitions?: readonly number[];
   /** A single partition, instead of `partitions`. */
@@ -392,7 +395,7 @@ export type ResetPoint =
   | "earliest"
   | "latest"
   | { readonly offset: bigint | number }
-  | { readonly timestamp: Time }
+  | { readonly timestamp: PointInTime }
   | { readonly shift: number };
 
 /** Which offsets of a group to reset, and where to. */

@@ -7,7 +7,7 @@ import { CodedError, exactTimeMs, looksLikeSeconds, parseIsoTime } from "@strata
 export type ExactTime = Date | { readonly epochMilliseconds: number };
 
 /** A point in time: an {@link ExactTime}, milliseconds since 1970, or ISO 8601 with a zone. */
-export type Time = ExactTime | number | string;
+export type PointInTime = ExactTime | number | string;
 
 /** The forms of a time, for messages. */
 export const TIME_FORMS =

@@ -1,6 +1,6 @@
 import { CodedError } from "@stratalog/base";
 import { NO_KEY_FILTER } from "../core/options/call-options.ts";
-import type { Time } from "../core/public-time.ts";
+import type { PointInTime } from "../core/public-time.ts";
 import { builtInClassOf } from "../core/serdes/json-form.ts";
 import type { OptionSetOf } from "../core/options/option-check.ts";
 import {
@@ -34,7 +34,7 @@ export interface AssignedPartition extends TopicPartition {
 /** A position in a partition, given as a time. */
 export interface SeekTime {
   /** The time to go to. */
-  readonly timestamp: Time;
+  readonly timestamp: PointInTime;
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { Time } from "../core/public-time.ts";
+import type { PointInTime } from "../core/public-time.ts";
 import type { HttpRecord } from "./core/http-record.ts";
 
 /** The options of `connect`. Every call of this client refuses options that it does not know. */
@@ -72,7 +72,7 @@ export interface HttpContent<Value> {
 /** A record to send. The value `null` makes it a tombstone. */
 export interface HttpNewRecord extends HttpContent<unknown> {
   /** The record's time. Default: now. */
-  readonly timestamp?: Time | undefined;
+  readonly timestamp?: PointInTime | undefined;
 }
 
 /** Where a record was stored. `JSON.stringify` writes the offset as a string. */
@@ -112,7 +112,7 @@ export interface HttpFollowOptions extends HttpCallOptions {
     | "earliest"
     | "latest"
     | { readonly cursor: string }
-    | { readonly timestamp: Time }
+    | { readonly timestamp: PointInTime }
     | undefined;
 }
 
@@ -124,7 +124,7 @@ export interface HttpReplayOptions extends HttpFollowOptions {
    * Returns only the records before this time, as a time in `from` returns only those from then on.
    * Pass it again with a cursor. Default: all records up to the present end.
    */
-  readonly to?: { readonly timestamp: Time } | undefined;
+  readonly to?: { readonly timestamp: PointInTime } | undefined;
   /** Goes on with new records, and once it has started, outlasts any outage. Default: false. */
   readonly follow?: boolean | undefined;
 }
@@ -226,7 +226,7 @@ export interface HttpNewJob<Value> extends HttpContent<Value> {
   /** Delays the job by this many milliseconds. */
   readonly delayMs?: number | undefined;
   /** Delays the job until this time. */
-  readonly at?: Time | undefined;
+  readonly at?: PointInTime | undefined;
   /** An integer from 0 to 9. Jobs with a higher priority run first. Default: 4. */
   readonly priority?: number | undefined;
   /** The number of attempts, including the first. Default: the queue's. */

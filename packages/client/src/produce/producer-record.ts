@@ -12,7 +12,7 @@ import { withBufferValues } from "../runtime/as-buffer.ts";
 import { hidesContent } from "../core/serdes/json-form.ts";
 import { isReadMark, noteReadMark } from "../core/read-marks.ts";
 import { isReadRecord } from "../core/read-record.ts";
-import { fromPublicTime, invalidTime, type Time } from "../core/public-time.ts";
+import { fromPublicTime, invalidTime, type PointInTime } from "../core/public-time.ts";
 import { checkKey, type Serializer } from "../core/serdes/serde.ts";
 import { isPerRecord, serdeFor } from "../core/serdes/per-record.ts";
 import { bytesOrNull, type EncodedField, encodeField, handled } from "./field-encoding.ts";
@@ -39,7 +39,7 @@ export interface RecordContent<Key = unknown, Value = unknown> {
    * The record's time. A number that looks like seconds is refused, except in a copy with
    * `keepIdHeader`. Default: now.
    */
-  readonly timestamp?: Time;
+  readonly timestamp?: PointInTime;
   /**
    * A message id for deduplication, of at most 1,024 bytes. Within the topic's
    * `message.id.window.ms`, a second record with the same key and id is not stored.

@@ -13,7 +13,7 @@ import {
   wholeNumberFrom,
 } from "../core/options/option-kind.ts";
 import { fromPublicOffset } from "../core/public-offset.ts";
-import { fromPublicTime, invalidTime, type Time } from "../core/public-time.ts";
+import { fromPublicTime, invalidTime, type PointInTime } from "../core/public-time.ts";
 import type { JobPlace, JobState } from "./queue-types.ts";
 
 /** Selects jobs. A job must match every field that is present. */
@@ -29,9 +29,9 @@ export interface JobFilter {
   /** Selects jobs whose last error has this code. */
   readonly code?: string;
   /** Selects jobs whose `timeMs` is at or after this time. */
-  readonly since?: Time;
+  readonly since?: PointInTime;
   /** Selects jobs whose `timeMs` is before this time. */
-  readonly until?: Time;
+  readonly until?: PointInTime;
   /** Aborting this signal makes the call reject with ABORTED. */
   readonly signal?: AbortSignal | undefined;
 }

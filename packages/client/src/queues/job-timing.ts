@@ -10,14 +10,14 @@ import {
   PRIORITY_HEADER,
   PRIORITY_MAX,
 } from "@stratalog/record-batch";
-import { fromPublicTime, invalidTime, type Time } from "../core/public-time.ts";
+import { fromPublicTime, invalidTime, type PointInTime } from "../core/public-time.ts";
 
 /** When a job becomes due, its priority, and how it is retried. */
 export interface JobTiming {
   /** Delays the job by this many milliseconds. */
   readonly delayMs?: number | undefined;
   /** Delays the job until this time. */
-  readonly at?: Time | undefined;
+  readonly at?: PointInTime | undefined;
   /** An integer from 0 to 9. Jobs with a higher priority run first. Default: 4. */
   readonly priority?: number | undefined;
   /** The number of attempts, including the first, from 1 to 10,000. Default: the queue's. */
@@ -99,7 +99,7 @@ function dueAfter(delayMs: number, nowMs: number): number {
   );
 }
 
-function dueAt(at: Time): number {
+function dueAt(at: PointInTime): number {
   const dueMs = fromPublicTime(at, "a job: at");
   if (dueMs >= 0 && dueMs <= DUE_MS_MAX) return Math.ceil(dueMs);
   throw invalidTime("a job: at", at, "it must lie between 1970 and the year 2500");

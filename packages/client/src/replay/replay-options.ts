@@ -10,7 +10,7 @@ import {
   signal,
   aText,
 } from "../core/options/option-kind.ts";
-import type { Time } from "../core/public-time.ts";
+import type { PointInTime } from "../core/public-time.ts";
 import type { Deserializer } from "../core/serdes/serde.ts";
 import { BUFFER_BYTES } from "../fetch/buffer-bytes.ts";
 import { READ_ORDER } from "../fetch/time-order.ts";
@@ -27,7 +27,7 @@ import type { ReplayProgress } from "./replay-progress.ts";
 export type ReplayPoint =
   | { readonly offset: bigint | number }
   | { readonly offsets: Readonly<Record<number, bigint | number>> }
-  | { readonly timestamp: Time }
+  | { readonly timestamp: PointInTime }
   | { readonly cursor: string };
 
 /** The cursor that a position consists of, if any. Each other field of a position overrides it. */

@@ -1,6 +1,6 @@
 import type { RecordHeader } from "@stratalog/record-batch";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
-import type { ExactTime, Time } from "../core/public-time.ts";
+import type { ExactTime, PointInTime } from "../core/public-time.ts";
 import type { Serde, Serializer } from "../core/serdes/serde.ts";
 import type { ProducerOptions } from "../produce/producer-options.ts";
 import type { HeadersInput } from "../produce/producer-record.ts";
@@ -195,7 +195,7 @@ export interface AppendOptions<Event> extends WriteOptions<Event> {
    * The time of every event, or a function that returns the time of one event. Use it to import
    * history. Retention by age counts from it. Default: now.
    */
-  readonly timestamp?: Time | ((event: Event) => Time) | undefined;
+  readonly timestamp?: PointInTime | ((event: Event) => PointInTime) | undefined;
 }
 
 /** Options of `delete`. */
