@@ -306,9 +306,6 @@ catalogs:
     lz4-napi:
       specifier: 2.10.0
       version: 2.10.0
-    node-sqlite3-wasm:
-      specifier: 0.8.62
-      version: 0.8.62
     oxlint:
       specifier: 1.101.0
       version: 1.101.0
@@ -551,9 +548,6 @@ importers:
       kysely:
         specifier: 'catalog:'
         version: 0.29.10
-      node-sqlite3-wasm:
-        specifier: 'catalog:'
-        version: 0.8.62
       pg:
         specifier: 'catalog:'
         version: 8.23.1
@@ -1594,9 +1588,6 @@ importers:
       lz4-napi:
         specifier: 'catalog:'
         version: 2.10.0
-      node-sqlite3-wasm:
-        specifier: 'catalog:'
-        version: 0.8.62
       pg:
         specifier: 'catalog:'
         version: 8.23.1
@@ -4026,9 +4017,6 @@ packages:
   node-gyp-build@4.8.4:
     resolution: {integrity: sha512-LA4ZjwlnUblHVgq0oBF3Jl/6h/Nvs5fzBLwdEF4nuxnFdsfajde4WfxtJr3CaiH+F6ewcIB/q4jQ4UzPyid+CQ==}
     hasBin: true
-
-  node-sqlite3-wasm@0.8.62:
-    resolution: {integrity: sha512-oAJjfAnllhH55zDrT/wtjG+iX/zAROWwAQWlNSYPWbBYVmzLM6cvhG9A2cyIQ66PqjSZKTfl7h7VejERfoXQSg==}
 
   object-assign@4.1.1:
     resolution: {integrity: sha512-rJgTQnkUnH1sFw8yT6VSU3zD3sWmu6sZhIseY8VX+GRu3P6F7Fu+JNDoXfklElbLJSnc3FUQHVe4cU5hj+BcUg==}
@@ -6498,8 +6486,6 @@ snapshots:
     optional: true
 
   node-gyp-build@4.8.4: {}
-
-  node-sqlite3-wasm@0.8.62: {}
 
   object-assign@4.1.1: {}
 

@@ -85,7 +85,6 @@ catalog:
   level: 10.0.0
   lz4-napi: 2.10.0
   knip: 6.63.0
-  node-sqlite3-wasm: 0.8.62
   oxlint: 1.101.0
   oxlint-tsgolint: 7.1.2003
   pg: 8.23.1
