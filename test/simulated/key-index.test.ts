@@ -115,7 +115,7 @@ describe("a key index", () => {
     expect(await entities.append("a", {}, 30)).toMatchObject({ revision: 40 });
   });
 
-  it("knows the message ids of both feature levels under every leader", async () => {
+  it("knows message ids under every leader, through a rolling upgrade", async () => {
     using cluster = new OperatedCluster({ seed: testSeed(), founders: 3 });
     const entities = new Entities(cluster);
     for (const one of cluster.machines) one.featureLevels = { min: BASE_LEVEL, max: BASE_LEVEL };
@@ -136,7 +136,6 @@ describe("a key index", () => {
       }
     };
     for (const id of [1, 2, 3]) await restart(id);
-    await expect(entities.append("early", { id: "1" })).rejects.toThrow("feature level 11");
     await cluster.pass(5_000);
     await cluster.settled(cluster.services.cluster.changeUpgrade("finish", CALL));
     await cluster.pass(1_000);

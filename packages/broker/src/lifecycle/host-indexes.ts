@@ -1,5 +1,4 @@
 import type { IndexStatus } from "@stratalog/key-index";
-import { LEVEL } from "@stratalog/metadata";
 import { ReplicaIndexes } from "@stratalog/replicas";
 import type { JoinedDependencies } from "./broker-dependencies.ts";
 
@@ -20,7 +19,6 @@ export function hostIndexes(deps: JoinedDependencies): ReplicaIndexes {
     limits: { cacheBytes: config.buffers.keyIndexBlockBytes, ...runs.limits },
     rowsMax: config.buffers.keyIndexRows,
     inflate: (batch) => recoder.recode(batch, Infinity),
-    hasKeyedIds: () => controller.node.view.image.featureLevel >= LEVEL.keyedIds,
     timers: environment.steadyTime.timers,
     random: environment.random.fork("indexes"),
     controller: controller.node.client,

@@ -152,7 +152,6 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
     queues: shared,
     indexes: new ReplicaIndexes({
       rowsMax: Infinity,
-      hasKeyedIds: () => true,
       ...shared,
       fileSystem,
       dataDirectory: directory,

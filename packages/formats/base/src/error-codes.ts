@@ -126,7 +126,7 @@ export const ERROR_CODES = {
   WRONG_PARTITION: no("The topic has a key index, and the key belongs to another partition."),
   INDEX_NOT_READY: again("The partition's index is still being built or catching up."),
   MESSAGE_ID_CONFLICT: no(
-    "Only some of an append's message ids are duplicates, the append repeats an id, or another key has the id in a cluster below feature level 11.",
+    "Only some of an append's message ids are duplicates, or the append repeats an id.",
   ),
   // Queues
   QUEUE_NOT_FOUND: no("The queue does not exist."),

@@ -61,8 +61,6 @@ export interface ScanRules {
   readonly hasher: KeyHasher;
   /** Skips the check that each key belongs in this partition. */
   readonly skipsPartitionCheck?: boolean;
-  /** Files each message id under its key. Otherwise ids are filed bare. */
-  readonly filesIdsByKey?: boolean;
   readonly listsMessages?: boolean;
 }
 
@@ -146,7 +144,7 @@ class BatchScan {
   }
 
   #takeId(bytes: Uint8Array, { keyStart, keyLength }: RecordCursor, recordIndex: number): void {
-    const { hasher, filesIdsByKey, listsMessages } = this.#rules;
+    const { hasher, listsMessages } = this.#rules;
     const start = bytes.byteOffset - this.#bytes.byteOffset;
     const id = ID_HASH;
     id.set(hasher.hashPart("id", this.#view, start, start + bytes.length));
@@ -157,7 +155,7 @@ class BatchScan {
     const { found } = this;
     if (listsMessages) found.messages.push({ recordIndex, id: id.slice(), key: key.slice() });
     const posting = postingOf(recordIndex, this.#batch.isInTransaction);
-    found.add(filesIdsByKey ? idUnderKey(id, key, id) : id, posting);
+    found.add(idUnderKey(id, key, id), posting);
   }
 
   #takeKey(start: number, end: number, posting: Posting): void {

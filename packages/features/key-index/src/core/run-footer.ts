@@ -51,7 +51,7 @@ const infoShape = shape.object({
 });
 
 export function encodeRunFooter({ info, fences, filter }: RunFooter): Uint8Array {
-  // A release that knows only bare ids would miss the others, so it must not accept their run.
+  // Only a merge of runs with bare ids still gives a run of version 1.
   const json = encodeJson({ version: info.keyedIdsOffset === undefined ? 1 : 2, ...info });
   const trailerAt = fences.byteLength + filter.length + json.length;
   const bytes = new Uint8Array(trailerAt + RUN_TRAILER_BYTES);

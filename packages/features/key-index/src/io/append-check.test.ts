@@ -22,11 +22,8 @@ describe("a batch with a list of conditions", () => {
     expect(await index.append([a, b], expecting({ a: 0, b: 21, c: "none", k0: "some" }))).toBe(22);
   });
 
-  it("learns of known ids, ids of other keys at level 10, and conflicts in one refusal", async () => {
-    const index = await IndexHarness.open({
-      settings: { idWindowMs: 60_000 },
-      hasKeyedIds: () => false,
-    });
+  it("learns of known ids and conflicts in one refusal", async () => {
+    const index = await IndexHarness.open({ settings: { idWindowMs: 60_000 } });
     await index.append([
       { ...a, id: "x" },
       { ...a, id: "y" },
@@ -38,8 +35,8 @@ describe("a batch with a list of conditions", () => {
       ],
       expecting({ a: 1, b: 7 }),
     );
-    expect([...refusal.offsets.values()]).toEqual([0, 1]);
-    expect([[...refusal.ofOtherKeys], [...refusal.failed.keys()]]).toEqual([[1], [1]]);
+    expect([...refusal.offsets.values()]).toEqual([0]);
+    expect([...refusal.failed.keys()]).toEqual([1]);
   });
 
   it("is not refused before the records of all losers have committed", async () => {

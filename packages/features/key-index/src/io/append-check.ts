@@ -1,7 +1,7 @@
-import { CodedError, idOfOtherKey } from "@stratalog/base";
+import { CodedError } from "@stratalog/base";
 import type { PartContext } from "@stratalog/partition";
 import { partitionOfKey, recordCountOf } from "@stratalog/record-batch";
-import type { BatchMessage, BatchPostings } from "../core/batch-postings.ts";
+import type { BatchPostings } from "../core/batch-postings.ts";
 import { compareHashes, isOfKey, type KeyHash, MARKS_HASH } from "../core/key-hash.ts";
 import { isFlagged, offsetOfPosting, type Posting } from "../core/posting.ts";
 import type { KeyCondition, KeyedRequest, KeyRevision } from "../ports/partition-keys.ts";
@@ -70,7 +70,6 @@ export class AppendCheck {
       this.#ids = new IdCheck({ ...replica, batch, messages, scopes: this.#scopeKeys() });
     }
     if (this.#ids?.hasRepeat === true) {
-      this.#refuseMixedIds(messages);
       throw new CodedError(
         "MESSAGE_ID_CONFLICT",
         "two records of a batch have the same message id",
@@ -105,71 +104,26 @@ export class AppendCheck {
   }
 
   /**
-   * Completes a refusal once its originals have committed. Throws another error where the writer
+   * Confirms a refusal once its originals have committed. Throws another error where the writer
    * would otherwise take a record for stored that is not.
    */
   async confirmKnownIds(refusal: KnownMessageIds): Promise<void> {
-    const { name } = this.#state;
-    const { expected, idScopes } = this.#request;
-    const originals = (await orNotReady(name, this.#ids?.confirm(this.#originals))) ?? [];
+    await orNotReady(this.#state.name, this.#ids?.confirm(this.#originals));
     await this.#checkSameErasure(refusal);
-    for (const { message, posting, match } of originals) {
-      if (match === "scope" && idScopes === undefined) {
-        const why = `another key of this batch has used one of its message ids in ${name}`;
-        throw new CodedError("MESSAGE_ID_CONFLICT", `${why}; nothing was stored`);
-      }
-      if (match !== "other") continue;
-      if (expected !== undefined) throw idOfOtherKey(name, offsetOfPosting(posting));
-      refusal.ofOtherKeys.add(message.recordIndex);
-    }
-    const { messages } = this.#postings;
-    this.#refuseMixedIds(messages.filter(({ recordIndex }) => !refusal.offsets.has(recordIndex)));
   }
 
   #scopeKeys(): ScopeKeys {
     const { hasher } = this.#index.rules;
-    const named = this.#request.idScopes?.map(({ recordIndexes, keys }) => {
-      return { recordIndexes, hashes: keys.map((key) => hasher.hash("key", key).slice()) };
-    });
     const byRecord = new Map<number, readonly KeyHash[]>();
     let pairCount = 0;
-    for (const { recordIndexes, hashes } of named ?? this.#assumedScopes()) {
+    for (const { recordIndexes, keys } of this.#request.idScopes ?? []) {
+      const hashes = keys.map((key) => hasher.hash("key", key).slice());
       for (const recordIndex of recordIndexes) {
         if (pairCount < SCOPE_PAIRS_MAX) byRecord.set(recordIndex, hashes);
         pairCount += hashes.length;
       }
     }
     return byRecord;
-  }
-
-  /**
-   * The SDK of 0.10.0 names no scopes, though a batch with a list of conditions may hold a write to
-   * several keys. The whole batch then counts as one scope, and a match is refused without naming a
-   * record. That SDK halves the batch until each write is alone, and then asks if it is a repeat.
-   */
-  #assumedScopes() {
-    const { settings, filesIdsByKey } = this.#index.rules;
-    const isListed = this.#request.conditions !== undefined;
-    if (!isListed || settings.partitionCount > 1 || !filesIdsByKey) return [];
-    const all = [...this.#recordKeys(), ...this.#conditions.map(({ hash }) => hash)];
-    const hashes = [...new Map(all.map((hash) => [hash.join(), hash])).values()];
-    return [{ recordIndexes: this.#postings.messages.map((one) => one.recordIndex), hashes }];
-  }
-
-  /**
-   * After a refusal for ids, the SDK of 0.10.0 sends only the first record with each id again, and
-   * would lose those of other keys. This error makes it split the batch instead.
-   */
-  #refuseMixedIds(unknown: readonly BatchMessage[]): void {
-    const { idScopes, expectedOffset } = this.#request;
-    const isAppend = this.#conditions.length > 0 || expectedOffset !== undefined;
-    if (idScopes !== undefined || isAppend || !this.#index.rules.filesIdsByKey) return;
-    const keys = new Map(unknown.map(({ id, key }) => [id.join(), key.join()]));
-    if (unknown.every(({ id, key }) => keys.get(id.join()) === key.join())) return;
-    const message =
-      "this batch has a duplicate, and also one message id under several keys: " +
-      "send it in smaller batches, or set ids_by_key";
-    throw new CodedError("MESSAGE_TOO_LARGE", message);
   }
 
   #recordKeys(): readonly KeyHash[] {

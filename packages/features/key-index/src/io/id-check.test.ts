@@ -1,8 +1,15 @@
 import { encodeUtf8 } from "@stratalog/base";
+import { MemoryFileSystem } from "@stratalog/log-store/testing";
 import { describe, expect, it } from "vitest";
-import { IndexHarness } from "../testing/index-harness.ts";
+import { BatchPostings } from "../core/batch-postings.ts";
+import { KeyHasher } from "../core/key-hash.ts";
+import { postingOf } from "../core/posting.ts";
+import { INDEX_DIRECTORY, IndexHarness } from "../testing/index-harness.ts";
+import { makeRun } from "./make-run.ts";
+import { PostingStore } from "./posting-store.ts";
 
 const settings = { idWindowMs: 60_000 };
+const IDS_ONLY = { ...settings, keys: "off" };
 const CHECKED = { checksIds: true };
 
 /** Records such as "ann:1", in which an empty key stands for none. */
@@ -21,16 +28,36 @@ function shown(outcome) {
 const append = async (index: IndexHarness, text: string, request = {}) =>
   shown(await index.append(records(text), { ...CHECKED, ...request }));
 
-/** An index at feature level 10, and a function that raises the level. */
-async function beforeUpgrade() {
-  let isRaised = false;
-  const index = await IndexHarness.open({ settings, hasKeyedIds: () => isRaised });
-  const raise = async () => {
-    isRaised = true;
-    index.keys.maintain();
-    await index.settle();
-  };
-  return { index, raise };
+/** An index that begins with a run of an earlier release, which has filed these ids bare. */
+async function withBareIds(text: string): Promise<IndexHarness> {
+  const unindexed = await IndexHarness.open({ settings: { keys: "off" } });
+  await unindexed.append(records(text));
+  const { log, time } = unindexed.partition;
+  const fileSystem = new MemoryFileSystem();
+  const store = await PostingStore.open(
+    { fileSystem, directory: INDEX_DIRECTORY, makeRun: makeRun.bind(undefined, fileSystem) },
+    { firstOffset: 0, leastEndOffset: 0 },
+  );
+  const seed = [1, 2];
+  const postings = new BatchPostings(1);
+  for (const [offset, { id }] of records(text).entries()) {
+    postings.add(new KeyHasher(seed).hash("id", encodeUtf8(id)), postingOf(offset, false));
+  }
+  const span = { fromOffset: 0, endOffset: log.nextOffset };
+  store.add(postings, span);
+  await store.flush(span.endOffset, () => ({
+    origin: { ...span, seed, lastEpoch: log.epochOf(0), keyBuild: -1, hasIds: true, marks: [] },
+    obsolete: {
+      logStartOffset: 0,
+      windowStartOffset: 0,
+      cleanOffset: 0,
+      tombstonesRemovedBelow: 0,
+    },
+  }));
+  const index = await IndexHarness.open({ settings: IDS_ONLY, log, time, fileSystem });
+  // A rebuilt index would have no bare ids.
+  expect(index.keys.status).toMatchObject({ rowCount: 0, diskBytes: store.runs[0].sizeBytes });
+  return index;
 }
 
 describe("a message id", () => {
@@ -63,31 +90,22 @@ describe("a message id", () => {
   });
 });
 
-describe("an id from feature level 10", () => {
-  it("is refused under another key until the level rises, even if its original is only proposed", async () => {
-    const { index, raise } = await beforeUpgrade();
-    void index.send(records("ann:1 :2"), CHECKED);
-    const refusal = await index.append(records("bob:1 :2"), CHECKED);
-    expect([shown(refusal), [...refusal.ofOtherKeys]]).toEqual([{ 0: 0, 1: 1 }, [0]]);
-    expect(await append(index, "bob:1", { expected: "none" })).toBe("MESSAGE_ID_CONFLICT");
-    await raise();
+describe("a bare id of an earlier release", () => {
+  it("counts only under its record's key", async () => {
+    const index = await withBareIds("ann:1 :2");
+    expect(await append(index, "bob:1 ann:1 :2")).toEqual({ 1: 0, 2: 1 });
     expect(await append(index, "bob:1 bob:2")).toBe(2);
   });
 
-  it("catches its repeat after merges, a restart at the old level, and a rebuild", async () => {
-    const { index, raise } = await beforeUpgrade();
+  it("catches its repeat after merges, a kill, and a rebuild", async () => {
     const shared = Array.from({ length: 100 }, (_, at) => `k${at}:1`).join(" ");
-    await index.append(records(`ann:1 :2 ${shared}`));
-    const runs = [...index.fileSystem.files().keys()];
-    await raise();
-    expect([...index.fileSystem.files().keys()]).toEqual(expect.arrayContaining(runs));
+    const index = await withBareIds(`ann:1 :2 ${shared}`);
     for (let id = 1; id < 60; id++) await append(index, `bob:${id}`);
     const again = ["ann:1 :2 bob:1 cy:1 :1", { 0: 0, 1: 1, 2: 102 }] as const;
     expect(await append(index, again[0])).toEqual(again[1]);
     const { log, time } = index.partition;
-    const fileSystem = index.fileSystem.afterKill();
-    for (const files of [{ fileSystem, hasKeyedIds: () => false }, {}]) {
-      const reopened = await IndexHarness.open({ settings, log, time, ...files });
+    for (const files of [{ fileSystem: index.fileSystem.afterKill() }, {}]) {
+      const reopened = await IndexHarness.open({ settings: IDS_ONLY, log, time, ...files });
       expect(await append(reopened, again[0])).toEqual(again[1]);
     }
   });

@@ -42,7 +42,7 @@ interface IdCheckOptions extends Pick<IndexOptions, "inflate"> {
 
 /**
  * Finds the originals of a batch's messages. A posting of an id under its key proves a repeat by
- * itself. A bare id, from before the cluster compared keys, tells only where to read the key.
+ * itself. A bare id, which an earlier release has filed, tells only where to read the key.
  */
 export class IdCheck {
   /** Whether two records of the batch count as the same message. Nothing is looked up then. */
@@ -65,14 +65,12 @@ export class IdCheck {
     const { index, messages } = options;
     const { store, bareIdSpan } = index;
     const [keyed, bare] = [new DistinctHashes(), new DistinctHashes()];
-    const { filesIdsByKey } = index.rules;
     const hasBareIds = bareIdSpan.fromOffset < bareIdSpan.endOffset;
     if (hasBareIds) this.#barePlaces = messages.map(({ id }) => bare.placeOf(id));
-    if (filesIdsByKey) for (const { id, key } of messages) keyed.placeOf(idUnderKey(id, key));
-    this.hasRepeat = (filesIdsByKey ? keyed : bare).all.length < messages.length;
+    for (const { id, key } of messages) keyed.placeOf(idUnderKey(id, key));
+    this.hasRepeat = keyed.all.length < messages.length;
     if (this.hasRepeat) return;
     if (hasBareIds) this.#bare = store.lookUpAll(bare.all, bareIdSpan, BARE_POSTINGS_MAX);
-    if (!filesIdsByKey) return;
     for (const [at, { id, recordIndex }] of messages.entries()) {
       const keys = options.scopes.get(recordIndex);
       const places = keys?.map((key) => keyed.placeOf(idUnderKey(id, key)));
@@ -97,7 +95,7 @@ export class IdCheck {
       const candidates = this.#candidatesOf(at).sort(
         (a, b) => MATCHES.indexOf(a.match) - MATCHES.indexOf(b.match) || a.posting - b.posting,
       );
-      return candidates.find((one) => this.#counts(one) && this.#isInForce(one.posting)) ?? [];
+      return candidates.find((one) => counts(one) && this.#isInForce(one.posting)) ?? [];
     });
   }
 
@@ -105,18 +103,13 @@ export class IdCheck {
    * Reads the unread originals, which must have committed by now. If one turns out to be none, the
    * batch was refused needlessly, and the error tells its writer to send it again.
    */
-  async confirm(originals: readonly Original[]): Promise<readonly Original[]> {
+  async confirm(originals: readonly Original[]): Promise<void> {
     await this.#readKeys(originals);
     const read = originals.map((one) =>
       one.match === "unread" ? this.#byRecord(one.message, one.posting) : one,
     );
-    if (read.every((one) => one.match !== "unread" && this.#counts(one))) return read;
+    if (read.every((one) => one.match !== "unread" && counts(one))) return;
     throw indexNotReady(this.#options.state.name);
-  }
-
-  /** While ids are bare, one under another key is refused, as brokers of 0.10.0 would not store it. */
-  #counts({ match }: Original): boolean {
-    return match !== "removed" && (match !== "other" || this.#keyed === undefined);
   }
 
   #candidatesOf(at: number): Original[] {
@@ -202,6 +195,11 @@ export class IdCheck {
     const message = `an open transaction in ${name} has a message id of this batch; retry`;
     throw new CodedError("CONCURRENT_TRANSACTIONS", message);
   }
+}
+
+/** Whether the earlier record is the same message, or may turn out to be. */
+function counts({ match }: Original): boolean {
+  return match !== "removed" && match !== "other";
 }
 
 /** A list for `lookUpAll`, which takes each hash only once. */

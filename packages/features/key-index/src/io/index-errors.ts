@@ -14,8 +14,6 @@ export class KnownMessageIds extends CodedError {
   readonly offsets: ReadonlyMap<number, number>;
   /** The conditions that fail too, so that one refusal tells the writer everything. */
   readonly failed: ActualRevisions;
-  /** The indexes of those whose original has another key. Always empty from feature level 11. */
-  readonly ofOtherKeys = new Set<number>();
 
   constructor(name: string, offsets: ReadonlyMap<number, number>, failed: ActualRevisions) {
     super("MESSAGE_ID_CONFLICT", `${name} has ${offsets.size} of these message ids already`);

@@ -37,8 +37,6 @@ export interface IndexOptions extends RunLocation {
   readonly random: Random;
   /** Decompresses a batch. If the result is still compressed, the batch is unreadable. */
   readonly inflate: (batch: Uint8Array) => Promise<Uint8Array>;
-  /** Whether the cluster's feature level lets an id under another key be another message. */
-  readonly hasKeyedIds: () => boolean;
   /** Shared by all indexes of a broker. */
   readonly readScheduler: ReadScheduler;
   /** Also shared by all indexes of a broker. */

@@ -129,7 +129,6 @@ export class IndexPart implements KeyedPart, PartitionKeys {
   }
 
   maintain(): void {
-    this.#followFeatureLevel();
     if (isIndexed(this.#settings) && this.#reopening === undefined) {
       if (this.#index === undefined || this.#index.store.broken !== undefined) this.#reopen();
       else this.#index.maintain();
@@ -145,7 +144,6 @@ export class IndexPart implements KeyedPart, PartitionKeys {
       });
     }
     if (this.#appends !== undefined) {
-      this.#followFeatureLevel();
       return this.#appends.produce(request, this.#reopening ?? this.#index);
     }
     if (!needsAppendCheck(request)) return replica.produce(request);
@@ -228,21 +226,10 @@ export class IndexPart implements KeyedPart, PartitionKeys {
     throw indexNotReady(this.#context.state.name);
   }
 
-  /**
-   * Begins to file ids under their keys once the cluster allows it. The earlier postings stay,
-   * since rebuilding all indexes of a cluster at the same moment would stop its writers.
-   */
-  #followFeatureLevel(): void {
-    const hasBareIds = this.#index?.rules.filesIdsByKey === false && this.#settings.idWindowMs > 0;
-    if (hasBareIds && this.#reopening === undefined && this.#options.hasKeyedIds()) {
-      this.#reopen("flush");
-    }
-  }
-
-  #reopen(table: "flush" | "drop" = "drop"): void {
+  #reopen(): void {
     const { state, logger } = this.#context;
     const reopening: Promise<ReplicaIndex | undefined> = Promise.resolve(this.#reopening)
-      .then(() => this.#closeIndex(table))
+      .then(() => this.#closeIndex("drop"))
       .then(() => this.#open())
       .catch((error: unknown) => {
         const fields = { partition: state.name, reason: CodedError.from(error).message };

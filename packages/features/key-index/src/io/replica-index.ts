@@ -34,8 +34,7 @@ type Task = "read" | "flush" | "clean-up";
 
 /**
  * The open index of one replica, and its background work: reading the log, writing tables, merging
- * runs. It lasts until its settings or the feature level change what is indexed, or a run is found
- * damaged.
+ * runs. It lasts until its settings change what is indexed, or a run is found damaged.
  */
 export class ReplicaIndex implements FollowerHost {
   readonly store: PostingStore;
@@ -67,13 +66,10 @@ export class ReplicaIndex implements FollowerHost {
     this.store = store;
     this.tombstones = new TombstoneFinder(store);
     this.#seed = store.seed ?? [options.random.below(2 ** 32), options.random.below(2 ** 32)];
-    // The runs decide, because after a crash the broker may see an older feature level at first.
-    this.#keyedIdsOffset =
-      store.runs.at(-1)?.info.keyedIdsOffset ??
-      (options.hasKeyedIds() ? store.endOffset : Infinity);
-    const filesIdsByKey = this.#keyedIdsOffset < Infinity;
+    // Runs that name no such offset are from an earlier release, and have only bare ids.
+    this.#keyedIdsOffset = store.runs.at(-1)?.info.keyedIdsOffset ?? store.endOffset;
     const hasher = new KeyHasher(this.#seed);
-    this.rules = { settings, partition: state.partition, hasher, filesIdsByKey };
+    this.rules = { settings, partition: state.partition, hasher };
     this.#marks = store.runs.at(-1)?.info.marks ?? [];
     this.follower = new LogFollower(context, options, store, this);
   }
@@ -221,7 +217,7 @@ export class ReplicaIndex implements FollowerHost {
         lastEpoch: log.epochOf(span.endOffset - 1),
         ...runContentOf(this.rules.settings),
         marks: hasIds ? marksOfRun(this.#marks, { endOffset: span.endOffset, wallMs }) : [],
-        ...(this.rules.filesIdsByKey && { keyedIdsOffset: this.#keyedIdsOffset }),
+        keyedIdsOffset: this.#keyedIdsOffset,
       },
       obsolete: { ...this.#obsolete, tombstonesRemovedBelow: 0 },
     }));

@@ -32,10 +32,7 @@ export interface KeyedRequest extends ProduceRequest {
    * under the same key. Otherwise the ids are only indexed.
    */
   readonly checksIds?: boolean | undefined;
-  /**
-   * One for each write to several keys. Undefined for a writer that follows the contract of 0.10.0,
-   * and so takes records with the same id for one message.
-   */
+  /** One for each write to several keys. */
   readonly idScopes?: readonly IdScope[] | undefined;
   /**
    * Called if the batch has an erasure mark, and throws to refuse it. Without this function every

@@ -47,7 +47,6 @@ interface IndexHarnessOptions extends HarnessOptions {
   readonly fileSystem?: MemoryFileSystem;
   readonly settings?: Partial<IndexSettings>;
   readonly tableRows?: number;
-  readonly hasKeyedIds?: () => boolean;
 }
 
 /** The leader of a partition with an index in memory. Its Raft group commits when a call waits. */
@@ -78,7 +77,6 @@ export class IndexHarness {
       timers: time,
       random: new SeededRandom(time.monotonicMs()),
       inflate: (batch: Uint8Array) => batchTasks.recode(batch, Infinity),
-      hasKeyedIds: options.hasKeyedIds ?? (() => true),
       // So few, that a listing needs several passes.
       limits: { tableRows, listedOffsets: 7 },
     };
@@ -108,7 +106,7 @@ export class IndexHarness {
   /** Starts a call. It ends with the base offset, or with the refusal. */
   send(batch: Uint8Array | readonly TestEvent[], request: Partial<KeyedRequest> = {}) {
     const bytes = batch instanceof Uint8Array ? batch : eventBatch(batch);
-    const defaults = { acks: "all", timeoutMs: 60_000, idScopes: [] } as const;
+    const defaults = { acks: "all", timeoutMs: 60_000 } as const;
     return this.keys.produce({ batch: bytes, ...defaults, ...request }).then(
       ({ baseOffset }) => baseOffset,
       (error: unknown) => error,

@@ -33,14 +33,7 @@ const SUBMIT_TIMEOUT_MS = 5_000;
 export interface ReplicaIndexesOptions
   extends Pick<
     IndexOptions,
-    | "fileSystem"
-    | "makeRun"
-    | "findRevisions"
-    | "limits"
-    | "timers"
-    | "random"
-    | "inflate"
-    | "hasKeyedIds"
+    "fileSystem" | "makeRun" | "findRevisions" | "limits" | "timers" | "random" | "inflate"
   > {
   readonly dataDirectory: string;
   /** Postings in the tables of all indexes, 32 bytes each, above which tables are written early. */
@@ -95,7 +88,6 @@ export class ReplicaIndexes {
         readScheduler: this.#readScheduler,
         findRevisions: this.#options.findRevisions,
         revisionLists: this.#revisionLists,
-        hasKeyedIds: this.#options.hasKeyedIds,
         isShortOfMemory,
         onMaintained: () => this.#onMaintained(part, topic(), context.state.partition),
         onClosing: () => this.#count(part, undefined),

@@ -1,4 +1,4 @@
-import { CodedError, encodeUtf8, idOfOtherKey, present } from "@stratalog/base";
+import { CodedError, encodeUtf8, present } from "@stratalog/base";
 import {
   FailedConditions,
   type KeyReadRequest,
@@ -6,7 +6,6 @@ import {
   KnownMessageIds,
   shownKey,
 } from "@stratalog/key-index";
-import { LEVEL } from "@stratalog/metadata";
 import {
   batchOfRecords,
   decodeBatch,
@@ -92,8 +91,7 @@ export class StreamService {
     access.demand(principal, "fetch", topic.name);
     // Records may also have been removed during the read.
     const startOffset = replica.bounds.logStartOffset;
-    // A loss cannot be accepted below its feature level, so a refusal would lock the store out.
-    if (finder.featureLevel >= LEVEL.acceptedStarts && !isRangeFrom(startOffset, request)) {
+    if (!isRangeFrom(startOffset, request)) {
       const loss = refuseLostEvents(topic, { partition, startOffset });
       if (loss !== undefined) throw loss;
     }
@@ -117,19 +115,12 @@ export class StreamService {
     const batch = batchOfRecords(recordsOf(request));
     const lastIndex = events.length - 1;
     const idIndexes = events.flatMap(({ id }, index) => (id ? index : []));
-    const append = {
-      ...options,
-      partition,
-      batch,
-      checksIds: idIndexes.length > 0,
-      idScopes: [],
-    };
+    const append = { ...options, partition, batch, checksIds: idIndexes.length > 0 };
     try {
       const { baseOffset } = await produce.appendWhenRoom({ ...append, acks: "all" }, principal);
       return { partition, revision: baseOffset + lastIndex, duplicate: false };
     } catch (error) {
       if (!(error instanceof KnownMessageIds)) throw error;
-      checkOwnIds(topic.name, error);
       const known = error.offsets;
       if (!idIndexes.every((index) => known.has(index))) throw partlyKnown(known.size, idIndexes);
       const index = idIndexes.at(-1) ?? 0;
@@ -168,7 +159,7 @@ export class StreamService {
       );
       return { revisions, offset, duplicate: false };
     } catch (error) {
-      if (error instanceof KnownMessageIds) return asDuplicate(topic.name, error);
+      if (error instanceof KnownMessageIds) return asDuplicate(error);
       if (!(error instanceof FailedConditions)) throw error;
       const losers = conditions.filter((_condition, at) => error.failed.has(at));
       const key = shownKey(present(losers[0], "a failed condition").key);
@@ -208,13 +199,7 @@ function checkWrites(streams: readonly StreamWrite[]): void {
   }
 }
 
-function checkOwnIds(topic: string, { offsets, ofOtherKeys }: KnownMessageIds): void {
-  const [foreign] = ofOtherKeys;
-  if (foreign !== undefined) throw idOfOtherKey(topic, present(offsets.get(foreign), "an offset"));
-}
-
-function asDuplicate(topic: string, known: KnownMessageIds): ManyAppended {
-  checkOwnIds(topic, known);
+function asDuplicate(known: KnownMessageIds): ManyAppended {
   return { revisions: [], offset: Math.max(...known.offsets.values()), duplicate: true };
 }
 

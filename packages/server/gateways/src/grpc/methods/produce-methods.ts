@@ -171,9 +171,8 @@ function pushInto(session: ProduceSession, append: BatchAppend): void {
   }
 }
 
-function idScopesOf({ idsByKey, idScopes }: BatchAppend): ProduceOptions["idScopes"] {
-  if (idScopes.length === 0) return idsByKey ? idScopes : undefined;
-  if (!idsByKey) throw invalidRequest("id_scopes need ids_by_key");
+function idScopesOf({ idScopes }: BatchAppend): ProduceOptions["idScopes"] {
+  if (idScopes.length === 0) return undefined;
   checkCount(
     idScopes.flatMap(({ recordIndexes }) => recordIndexes),
     SCOPED_RECORDS,
@@ -219,9 +218,11 @@ function resultOf(environment: MethodEnvironment, outcome: AppendOutcome): Input
     correlation,
     baseOffset: -1,
     error: toWireError(localized(environment, error)),
-    knownIds: Array.from(known?.offsets ?? [], ([recordIndex, offset]) => {
-      return { recordIndex, offset, hasOtherKey: known?.ofOtherKeys.has(recordIndex) || undefined };
-    }),
+    knownIds: Array.from(known?.offsets ?? [], ([recordIndex, offset]) => ({
+      recordIndex,
+      offset,
+    })),
+    // Without it, the SDK of 0.11.0 reads the originals to compare their keys itself.
     keysCompared: known && true,
     failedConditions: Array.from(failed ?? [], ([conditionIndex, actual]) => {
       return { conditionIndex, actualRevision: actual === "none" ? undefined : actual };
