@@ -8,7 +8,7 @@ import type { OpenController } from "@stratalog/controller";
 import type { GroupCoordinators, TransactionCoordinators } from "@stratalog/coordinators";
 import { forgetState } from "@stratalog/data-directory";
 import type { LogStore } from "@stratalog/log-store";
-import { LEVEL, restoreWarnings, sharedAddressWarnings } from "@stratalog/metadata";
+import { restoreWarnings, sharedAddressWarnings } from "@stratalog/metadata";
 import { Deadlines, type RackRoutes, type StoragePressure } from "@stratalog/partition";
 import {
   type ErasureCheck,
@@ -27,7 +27,6 @@ import {
   replicaCleaning,
   ReplicaHealth,
   ReplicaRegistry,
-  serveCutEventStores,
   type UnfinishedErasures,
 } from "@stratalog/replicas";
 import {
@@ -105,7 +104,6 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
     defaults: config.topicDefaults,
     pressure: (all) => (fullDisks.leaveNoMajority(all) ? "full" : pressureOf(storage.logs)),
     recentMigrationMs: () => grace.recentMigrationMs(),
-    storesTimes: () => view.image.featureLevel >= LEVEL.recordTimes,
     queues: queues.options,
     askCoordinator: (group) => (producerId, joiner) => link.ask(group, producerId, joiner),
     indexes: hostIndexes(deps),
@@ -162,7 +160,6 @@ function watchHealth(
 ): ReplicaHealth {
   const { brokerId, config, storage, controller, stops } = deps;
   const ofErasures = watchErasures(deps, eraser, replicas);
-  const ofEvents = serveCutEventStores(localBrokerOf(deps), replicas);
   const health = new ReplicaHealth(localBrokerOf(deps), replicas, cleaner, {
     ownStore: () => ownStoreOf(archive, config.archive),
     dangers: () => [
@@ -179,7 +176,6 @@ function watchHealth(
       ...stalls.warnings(controller.node.view.image, brokerId),
       ...configWarnings(deps),
       ...grace.warnings(replicas),
-      ...ofEvents(),
     ],
   });
   health.start();

@@ -6,7 +6,6 @@ import {
   type FormedCluster,
   startUpgrade,
 } from "@stratalog/controller";
-import { findCutEventStores } from "@stratalog/replicas";
 import type { ClusterUpgrade } from "@stratalog/services";
 import type { BrokerDependencies } from "./broker-dependencies.ts";
 
@@ -44,7 +43,6 @@ export async function openUpgrade(
     store: storage.directory.keyValue,
     calls: peers.hub.calls,
     claims: () => peers.claims,
-    findObstacles: () => findCutEventStores({ calls: peers.hub.calls, view: node.view }),
     clock: environment.clock,
     timers: environment.steadyTime.timers,
     logger: environment.logger.child({ part: "upgrade" }),

@@ -2,8 +2,8 @@ import type { FeatureLevels } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { type ControllerBroker, ControllerCluster } from "./testing/controller-cluster.ts";
 
-const OLD: FeatureLevels = { min: 10, max: 10 };
-const NEW: FeatureLevels = { min: 10, max: 11 };
+const OLD: FeatureLevels = { min: 11, max: 11 };
+const NEW: FeatureLevels = { min: 11, max: 12 };
 /** More than a registration and a command take. */
 const SOON_MS = 3_000;
 
@@ -41,7 +41,7 @@ describe("the cluster's feature level", () => {
       });
     }
     await raise(cluster, brokers);
-    expect(brokers.map(shown)).toEqual([11, 11, 11]);
+    expect(brokers.map(shown)).toEqual([12, 12, 12]);
     expect(early).toEqual([]);
   });
 
@@ -52,11 +52,11 @@ describe("the cluster's feature level", () => {
     const late = await cluster.start(3);
     const refused = expect(cluster.register(late)).rejects.toMatchObject({
       code: "UNSUPPORTED_VERSION",
-      message: expect.stringMatching(/level 11.*: start /),
+      message: expect.stringMatching(/level 12.*: start /),
     });
     await cluster.time.advanceAsync(SOON_MS);
     await refused;
     expect(cluster.fatal[0]).toMatchObject({ code: "UNSUPPORTED_VERSION" });
-    expect(shown(late)).toBeLessThan(11);
+    expect(shown(late)).toBeLessThan(12);
   });
 });

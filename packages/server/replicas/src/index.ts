@@ -17,7 +17,6 @@ export { ReplicaHealth } from "./health/replica-health.ts";
 export { FullDisks } from "./hosting/full-disks.ts";
 export type { RunningReplica } from "./hosting/hosting.ts";
 export type { LogCopier } from "./hosting/incoming-copies.ts";
-export { findCutEventStores, serveCutEventStores } from "./health/cut-event-stores.ts";
 export { KnownBounds } from "./health/known-bounds.ts";
 export { partitionContents } from "./health/partition-contents.ts";
 export { LeaderGossip } from "./hosting/leader-gossip.ts";

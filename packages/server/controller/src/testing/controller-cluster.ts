@@ -127,7 +127,6 @@ export class ControllerCluster {
       store,
       calls,
       claims: () => this.#claims,
-      findObstacles: () => Promise.resolve([]),
       clock,
       timers: time,
       logger: this.logger,

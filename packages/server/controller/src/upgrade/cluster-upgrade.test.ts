@@ -2,9 +2,9 @@ import { brokerId, type FeatureLevels } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { type ControllerBroker, ControllerCluster } from "../testing/controller-cluster.ts";
 
-const OLD: FeatureLevels = { min: 10, max: 10 };
-const NEW: FeatureLevels = { min: 10, max: 11 };
-const NEWER: FeatureLevels = { min: 10, max: 12 };
+const OLD: FeatureLevels = { min: 11, max: 11 };
+const NEW: FeatureLevels = { min: 11, max: 12 };
+const NEWER: FeatureLevels = { min: 11, max: 13 };
 /** Several checks of the voters, and of calls that get no answer. */
 const SOON_MS = 8_000;
 const HOUR_MS = 3_600_000;
@@ -49,15 +49,15 @@ describe("the feature level rises by itself", () => {
   it("a day after the last broker supports the next one, and says so before", async () => {
     const { cluster, brokers } = await clusterOf(NEW, NEW, OLD);
     await pass(cluster, 48 * HOUR_MS);
-    expect([brokers.map(level), cluster.warnings]).toEqual([[10, 10, 10], []]);
+    expect([brokers.map(level), cluster.warnings]).toEqual([[11, 11, 11], []]);
     brokers[2] = await cluster.restart(brokers[2]!, NEW, 2);
     await pass(cluster, 23 * HOUR_MS);
-    expect(brokers.map(level)).toEqual([10, 10, 10]);
+    expect(brokers.map(level)).toEqual([11, 11, 11]);
     expect(new Set(cluster.warnings)).toEqual(
       new Set([expect.stringContaining("takes effect automatically in a day")]),
     );
     await pass(cluster, LAST_HOUR_MS);
-    expect(brokers.map(level)).toEqual([11, 11, 11]);
+    expect(brokers.map(level)).toEqual([12, 12, 12]);
     expect(cluster.warnings.at(-1)).toContain("has risen");
   });
 
@@ -69,9 +69,9 @@ describe("the feature level rises by itself", () => {
       cluster.elect(brokers[(at + 1) % 3]!);
     }
     await pass(cluster, 2 * HOUR_MS);
-    expect(brokers.map(level)).toEqual([10, 10, 10]);
-    await pass(cluster, LAST_HOUR_MS);
     expect(brokers.map(level)).toEqual([11, 11, 11]);
+    await pass(cluster, LAST_HOUR_MS);
+    expect(brokers.map(level)).toEqual([12, 12, 12]);
   });
 
   it("a whole day after a way back, though the controller was away meanwhile", async () => {
@@ -86,9 +86,9 @@ describe("the feature level rises by itself", () => {
     brokers[0] = await cluster.restart(brokers[0]!, NEW, 2);
     cluster.elect(brokers[0]);
     await pass(cluster, 22 * HOUR_MS);
-    expect(brokers.map(level)).toEqual([10, 10, 10]);
-    await pass(cluster, LAST_HOUR_MS);
     expect(brokers.map(level)).toEqual([11, 11, 11]);
+    await pass(cluster, LAST_HOUR_MS);
+    expect(brokers.map(level)).toEqual([12, 12, 12]);
   });
 
   it("a whole day after the only broker went back and forth", async () => {
@@ -100,16 +100,16 @@ describe("the feature level rises by itself", () => {
     const forth = await cluster.restart(back, NEW, 3);
     cluster.elect(forth);
     await pass(cluster, 23 * HOUR_MS);
-    expect(level(forth)).toBe(10);
-    await pass(cluster, LAST_HOUR_MS);
     expect(level(forth)).toBe(11);
+    await pass(cluster, LAST_HOUR_MS);
+    expect(level(forth)).toBe(12);
   });
 
   it("not later when a clock was set back", async () => {
     const { cluster, brokers } = await clusterOf(NEW);
     cluster.aheadMs -= 1_000 * HOUR_MS;
     await pass(cluster, 25 * HOUR_MS);
-    expect(level(brokers[0]!)).toBe(11);
+    expect(level(brokers[0]!)).toBe(12);
   });
 });
 
@@ -117,8 +117,8 @@ describe("an operator", () => {
   it("sees what each broker supports, and until when the level waits", async () => {
     const { cluster, brokers } = await clusterOf(NEW, NEW, OLD);
     const mixed = await done(cluster, brokers[1]?.upgrade.describe());
-    expect(mixed).toMatchObject({ featureLevel: 10, risesAtMs: undefined, silentVoters: [] });
-    expect(mixed.brokers.map(({ featureLevels }) => featureLevels?.max)).toEqual([11, 11, 10]);
+    expect(mixed).toMatchObject({ featureLevel: 11, risesAtMs: undefined, silentVoters: [] });
+    expect(mixed.brokers.map(({ featureLevels }) => featureLevels?.max)).toEqual([12, 12, 11]);
     brokers[2] = await cluster.restart(brokers[2]!, NEW, 2);
     await cluster.time.advanceAsync(SOON_MS);
     const { risesAtMs = 0 } = await done(cluster, brokers[1]?.upgrade.describe());
@@ -143,11 +143,11 @@ describe("an operator", () => {
     brokers[1] = await cluster.restart(brokers[1]!, NEW, 2);
     await cluster.stop(brokers[0]!);
     await pass(cluster, 48 * HOUR_MS);
-    expect(brokers.slice(1).map(level)).toEqual([10, 10]);
+    expect(brokers.slice(1).map(level)).toEqual([11, 11]);
     const free = await done(cluster, brokers[1]?.upgrade.change("resume", timeout));
     expect(free.isHeld).toBe(false);
     await cluster.time.advanceAsync(SOON_MS);
-    expect(brokers.slice(1).map(level)).toEqual([11, 11]);
+    expect(brokers.slice(1).map(level)).toEqual([12, 12]);
   });
 
   it("finishes at once, also a held upgrade, and with a voter away", async () => {
@@ -155,9 +155,9 @@ describe("an operator", () => {
     await done(cluster, brokers[0]?.upgrade.change("hold", timeout));
     cluster.network.take(brokerId(3));
     const finished = await done(cluster, brokers[1]?.upgrade.change("finish", timeout));
-    expect(finished).toMatchObject({ featureLevel: 11, isHeld: false });
+    expect(finished).toMatchObject({ featureLevel: 12, isHeld: false });
     const again = await done(cluster, brokers[1]?.upgrade.change("finish", timeout));
-    expect(again.featureLevel).toBe(11);
+    expect(again.featureLevel).toBe(12);
   });
 
   it("is told which broker does not support what is asked for", async () => {
@@ -169,13 +169,13 @@ describe("an operator", () => {
     await expect(finish).rejects.toMatchObject({
       code: "UNSUPPORTED_VERSION",
       message: expect.stringMatching(
-        /broker 1 runs a release that knows level 10: start the new one/,
+        /broker 1 runs a release that knows level 11: start the new one/,
       ),
     });
     for (const voter of brokers) await cluster.stop(voter);
     const hold = done(cluster, follower.upgrade.change("hold", timeout));
     await expect(hold).rejects.toThrow(/brokers 1, 2, 3.* start one of them/);
-    expect(level(brokers[0]!)).toBe(10);
+    expect(level(brokers[0]!)).toBe(11);
   });
 });
 
@@ -183,9 +183,9 @@ describe("an upgrade over two levels", () => {
   it("takes one day", async () => {
     const { cluster, brokers } = await clusterOf(NEWER, NEWER, NEWER);
     await pass(cluster, 23 * HOUR_MS);
-    expect(brokers.map(level)).toEqual([10, 10, 10]);
+    expect(brokers.map(level)).toEqual([11, 11, 11]);
     await pass(cluster, LAST_HOUR_MS);
-    expect(brokers.map(level)).toEqual([12, 12, 12]);
+    expect(brokers.map(level)).toEqual([13, 13, 13]);
   });
 
   it("leaves a whole day for the way back to the release in between", async () => {
@@ -193,18 +193,18 @@ describe("an upgrade over two levels", () => {
     await pass(cluster, 23 * HOUR_MS);
     brokers[2] = await cluster.restart(brokers[2]!, NEWER, 2);
     await pass(cluster, 23 * HOUR_MS);
-    expect(brokers.map(level)).toEqual([10, 10, 10]);
+    expect(brokers.map(level)).toEqual([11, 11, 11]);
     await pass(cluster, LAST_HOUR_MS);
-    expect(brokers.map(level)).toEqual([12, 12, 12]);
+    expect(brokers.map(level)).toEqual([13, 13, 13]);
   });
 
   it("takes one finish, which raises nothing while a broker lacks the last level", async () => {
     const { cluster, brokers } = await clusterOf(NEWER, NEWER, NEW);
     const finish = () => done(cluster, brokers[0]!.upgrade.change("finish", timeout));
-    await expect(finish()).rejects.toThrow("broker 3 runs a release that knows level 11");
-    expect(brokers.map(level)).toEqual([10, 10, 10]);
+    await expect(finish()).rejects.toThrow("broker 3 runs a release that knows level 12");
+    expect(brokers.map(level)).toEqual([11, 11, 11]);
     brokers[2] = await cluster.restart(brokers[2]!, NEWER, 2);
     await cluster.time.advanceAsync(SOON_MS);
-    expect(await finish()).toMatchObject({ featureLevel: 12 });
+    expect(await finish()).toMatchObject({ featureLevel: 13 });
   });
 });

@@ -33,8 +33,6 @@ export interface BrokerUpgradeOptions {
   /** Voters of the controller. */
   readonly voters: () => readonly BrokerId[];
   readonly builds: KnownBuilds;
-  /** Why the next level must not begin by itself. Called only once every broker supports it. */
-  readonly findObstacles: () => Promise<readonly string[]>;
   /** Dates an operator's decisions, and the time at which the level will rise. */
   readonly clock: Clock;
   readonly timers: Timers;
@@ -143,20 +141,18 @@ export class BrokerUpgrade implements ClusterUpgrade {
     );
   }
 
-  async #viewOf({ hold, leftMs, silent }: VoterNotes): Promise<UpgradeView> {
-    const { view, clock, findObstacles } = this.#options;
+  #viewOf({ hold, leftMs, silent }: VoterNotes): UpgradeView {
+    const { view, clock } = this.#options;
     const { nextLevel, state, brokers } = this.#options.builds.readiness();
     const isHeld = hold?.isHeld === true && hold.level === nextLevel;
     const isReady = state === "ready";
-    const obstacles = isReady ? await findObstacles() : [];
-    const isDecided = isReady && !isHeld && silent.length === 0 && obstacles.length === 0;
+    const isDecided = isReady && !isHeld && silent.length === 0;
     return {
       featureLevel: view.image.featureLevel,
       brokers,
       isHeld,
       risesAtMs: isDecided && leftMs !== undefined ? clock.wallMs() + leftMs : undefined,
       silentVoters: isReady ? silent : [],
-      obstacles,
     };
   }
 }

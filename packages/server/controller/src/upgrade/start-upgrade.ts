@@ -2,7 +2,7 @@ import type { BrokerId, Clock, KeyValueStore, Logger, Timers } from "@stratalog/
 import type { BuildClaim, ClusterView } from "@stratalog/metadata";
 import type { Calls } from "@stratalog/raft-host";
 import type { ControllerNode } from "../controller-node.ts";
-import { BrokerUpgrade, type BrokerUpgradeOptions } from "./cluster-upgrade.ts";
+import { BrokerUpgrade } from "./cluster-upgrade.ts";
 import { FeatureLevelRaiser } from "./feature-level-raiser.ts";
 import { KnownBuilds } from "./known-builds.ts";
 import { UpgradeNote } from "./upgrade-note.ts";
@@ -15,7 +15,6 @@ export interface UpgradeOptions {
   readonly calls: Calls;
   /** The feature levels that each broker reported in its latest handshake. */
   readonly claims: () => ReadonlyMap<BrokerId, BuildClaim>;
-  readonly findObstacles: BrokerUpgradeOptions["findObstacles"];
   /** Measures the day before a rise. */
   readonly clock: Clock;
   readonly timers: Timers;
@@ -30,7 +29,7 @@ export interface UpgradeOptions {
 export async function startUpgrade(
   options: UpgradeOptions,
 ): Promise<{ readonly upgrade: BrokerUpgrade; readonly stop: () => void }> {
-  const { node, store, calls, claims, findObstacles, clock, timers, logger } = options;
+  const { node, store, calls, claims, clock, timers, logger } = options;
   const { view, client } = node;
   const builds = new KnownBuilds(view, claims);
   const upgrade = new BrokerUpgrade({
@@ -39,7 +38,6 @@ export async function startUpgrade(
     calls,
     voters: () => node.voters,
     builds,
-    findObstacles,
     clock,
     timers,
     logger,

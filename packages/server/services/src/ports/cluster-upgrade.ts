@@ -13,7 +13,7 @@ export interface UpgradeView {
   readonly isHeld: boolean;
   /**
    * When the level rises by itself, in milliseconds since 1970. Undefined while it is held, or
-   * waits for a broker, or has obstacles.
+   * waits for a broker.
    */
   readonly risesAtMs: number | undefined;
   /**
@@ -21,8 +21,6 @@ export interface UpgradeView {
    * a majority has confirmed. Also empty while some broker lacks support for that level.
    */
   readonly silentVoters: readonly BrokerId[];
-  /** Why the next level does not begin by itself although every broker supports it. */
-  readonly obstacles: readonly string[];
 }
 
 /**

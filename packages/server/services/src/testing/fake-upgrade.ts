@@ -13,7 +13,6 @@ export class FakeUpgrade implements ClusterUpgrade {
     isHeld: false,
     risesAtMs: undefined,
     silentVoters: [],
-    obstacles: [],
   };
 
   describe(): Promise<UpgradeView> {

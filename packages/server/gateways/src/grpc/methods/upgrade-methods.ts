@@ -40,7 +40,6 @@ function upgradeToWire(view: UpgradeView): Input<UpgradeDescription> {
     held,
     ...(risesAtMs !== undefined && { risesAtMs }),
     silentVoterIds,
-    obstacles: view.obstacles,
     brokers: brokers.map(({ brokerId, featureLevels }) => ({
       brokerId,
       featureLevelMin: featureLevels?.min ?? 0,
