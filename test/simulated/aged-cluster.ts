@@ -1,4 +1,4 @@
-import { BASE_LEVEL, encodeUtf8 } from "@stratalog/base";
+import { encodeUtf8 } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
 import { MemoryObjectStore } from "@stratalog/object-store";
 import { BatchBuilder } from "@stratalog/record-batch";
@@ -13,7 +13,6 @@ export const AGED_VALUES = Array.from({ length: 30 }, (_, at) => String(at).padE
 export async function agedCluster(
   options: {
     readonly founders?: number;
-    readonly levelMax?: number;
     readonly config?: Record<string, string>;
     readonly values?: readonly string[];
     readonly settingsOf?: (id: number) => readonly string[];
@@ -21,7 +20,7 @@ export async function agedCluster(
     readonly keepsSmallSegments?: boolean;
   } = {},
 ) {
-  const { founders = 3, levelMax, config, values = AGED_VALUES, settingsOf } = options;
+  const { founders = 3, config, values = AGED_VALUES, settingsOf } = options;
   const cluster = new AgingCluster({ seed: testSeed(), founders, joiners: 1 });
   onTestFailed(() => console.log(cluster.lines.slice(-25).join("\n")));
   const store = new MemoryObjectStore();
@@ -31,7 +30,6 @@ export async function agedCluster(
     if (options.keepsSmallSegments === true) {
       machine.storageLimits = { ...machine.storageLimits, segmentBytesMin: 1024 * 1024 };
     }
-    if (levelMax !== undefined) machine.featureLevels = { min: BASE_LEVEL, max: levelMax };
   }
   await cluster.start(...cluster.machines.slice(0, founders).map(({ id }) => id));
   await cluster.createTopic(config);

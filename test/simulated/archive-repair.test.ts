@@ -23,7 +23,7 @@ const VALUES = [...EARLY, "committed", ...LATE];
 /** Positions in the file of the first block's parts. */
 const PARTS = { header: 64 + 9, notes: 64 + 36 + 20, batches: -100 };
 
-function archivedCluster(founders: number, options: { levelMax?: number; config?: object } = {}) {
+function archivedCluster(founders: number, options: { config?: object } = {}) {
   return agedCluster({
     ...options,
     founders,
@@ -283,16 +283,4 @@ test("records that are not archived yet do not become a gap", async () => {
   damage(cluster, [1]);
   await cluster.scrubAll();
   expect(await warningsOf(cluster)).toContain("the archive does not have offset 3");
-});
-
-test("no entry is given up below feature level 11", async () => {
-  using cluster = await simpleHistory(1, { levelMax: 10 });
-  damage(cluster, [1]);
-  await cluster.scrubAll();
-  expect(await warningsOf(cluster)).toContain("needs feature level 11");
-  cluster.machine(1).featureLevels = { min: 10, max: 11 };
-  await cluster.crashAndRestart();
-  await cluster.settled(cluster.services.cluster.changeUpgrade("finish", CALL));
-  await cluster.repaired(1);
-  expect(await eventsOf(cluster)).toEqual(VALUES);
 });

@@ -13,7 +13,7 @@ const IDS = [1, 2, 3];
 const WHILE_MS = 10_000;
 
 /** Three brokers with a topic `orders` that makes no choice about its backup. */
-async function found(settings: string[], { level = BUILD_FEATURE_LEVELS.max } = {}) {
+async function found(settings: string[], featureLevels = BUILD_FEATURE_LEVELS) {
   const seed = testSeed();
   const store = new MemoryObjectStore();
   const cluster = new ChangingCluster({ seed, founders: 3, joiners: 0 });
@@ -21,7 +21,6 @@ async function found(settings: string[], { level = BUILD_FEATURE_LEVELS.max } = 
   onTestFinished(() => cluster[Symbol.dispose]());
   const usual = cluster.machine(1).settings;
   for (const machine of cluster.machines) {
-    const featureLevels = { min: BASE_LEVEL, max: level };
     Object.assign(machine, { store, featureLevels, settings: [...usual, ...settings] });
   }
   await cluster.start(...IDS);
@@ -36,8 +35,7 @@ async function found(settings: string[], { level = BUILD_FEATURE_LEVELS.max } = 
     async restart(ids: number[], own: string[]) {
       for (const id of ids) {
         cluster.crash(id);
-        const changes = { featureLevels: BUILD_FEATURE_LEVELS, settings: [...usual, ...own] };
-        Object.assign(cluster.machine(id), changes);
+        cluster.machine(id).settings = [...usual, ...own];
         await cluster.start(id);
         await cluster.pass(WHILE_MS);
       }
@@ -47,10 +45,17 @@ async function found(settings: string[], { level = BUILD_FEATURE_LEVELS.max } = 
       await cluster.settled(cluster.services.topicConfig.change(change, CALL));
       await cluster.pass(WHILE_MS);
     },
-    async finishUpgrade() {
-      for (const machine of cluster.machines) machine.aheadMs += 86_400_000;
-      await cluster.reach(() => (cluster.image.featureLevel > BASE_LEVEL ? [] : ["the old level"]));
+    async migrate(own: string[]) {
+      for (const id of IDS) cluster.crash(id);
+      for (const machine of cluster.machines) {
+        Object.assign(machine, {
+          featureLevels: BUILD_FEATURE_LEVELS,
+          settings: [...usual, ...own],
+        });
+      }
+      await cluster.start(...IDS);
       await cluster.pass(WHILE_MS);
+      expect(cluster.image.featureLevel).toBe(BASE_LEVEL);
     },
     hasBase: () => [...store.objects.keys()].some((name) => name.includes("/whole/")),
     isArchived: () => isArchived(topicByName(cluster.image, "orders").config),
@@ -123,14 +128,13 @@ it("retention reaches the base of a topic that was compacted before it became ti
   expect([rig.hasBase(), rig.isUploaded()]).toEqual([false, false]);
 });
 
-it("an older store gets no further topic until the default is set and the upgrade is finished", async () => {
-  const rig = await found([STORE, "remote.storage.default=false"], { level: BASE_LEVEL });
+it("a migration uploads no topic to an older store, until the default is set", async () => {
+  const rig = await found([STORE, "remote.storage.default=false"], { min: 1, max: 10 });
   await rig.fill();
-  await rig.restart(IDS, [STORE]);
+  await rig.migrate([STORE]);
   expect([rig.isArchived(), ...rig.needsDefault()]).toEqual([false, true, true, true]);
   await rig.restart(IDS, [STORE, "remote.storage.default=true"]);
-  expect([rig.isArchived(), ...rig.needsDefault()]).toEqual([false, false, false, false]);
-  await rig.finishUpgrade();
+  expect([rig.isArchived(), ...rig.needsDefault()]).toEqual([true, false, false, false]);
   expect(rig.isUploaded()).toBe(true);
   expect(rig.cluster.image.archive.isDefault).toBe(true);
 });

@@ -1,5 +1,5 @@
 // What a partition remembers of the timestamps of its deleted records.
-import { BASE_LEVEL, encodeUtf8, mayLackTimes, present } from "@stratalog/base";
+import { encodeUtf8, mayLackTimes, present } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
 import { restoreCluster } from "@stratalog/broker";
 import { MemoryObjectStore } from "@stratalog/object-store";
@@ -14,7 +14,7 @@ const FUTURE_MS = Date.UTC(2300, 0, 1);
 /** The fourth is the newest of the first ten. */
 const TIMES_MS = Array.from({ length: 30 }, (_, at) => (at === 3 ? 5_500 : 100 * (at + 1)));
 
-async function filled(founders: number, config = {}, { timesMs = TIMES_MS, levelMax = 0 } = {}) {
+async function filled(founders: number, config = {}, { timesMs = TIMES_MS } = {}) {
   const cluster = new AgingCluster({
     seed: testSeed(),
     founders,
@@ -23,10 +23,7 @@ async function filled(founders: number, config = {}, { timesMs = TIMES_MS, level
   });
   onTestFailed(() => console.log(cluster.lines.slice(-30).join("\n")));
   const store = new MemoryObjectStore();
-  for (const machine of cluster.machines) {
-    machine.store = store;
-    if (levelMax > 0) machine.featureLevels = { min: BASE_LEVEL, max: levelMax };
-  }
+  for (const machine of cluster.machines) machine.store = store;
   await cluster.start(...cluster.machines.slice(0, founders).map(({ id }) => id));
   await cluster.createTopic(config);
   for (const timestampMs of timesMs) {
@@ -97,11 +94,14 @@ it.each([
   ]);
 });
 
-it("is not stored below its feature level, where an emptied partition goes by the clock", async () => {
-  using cluster = await filled(1, {}, { levelMax: BASE_LEVEL });
-  await cluster.deleteBefore(10);
+it("is unknown for records that an earlier release has deleted, until the partition is empty", async () => {
+  using cluster = await filled(1);
+  // This proposal has no times.
+  cluster.replica(1).hosted.service.proposeLogStart(10);
+  await cluster.pass(1_000);
   expect(await cluster.earliest()).toMatchObject({ deletedTimes: [], knowsDeletedTimes: false });
-  await cluster.deleteBefore("end");
+  cluster.replica(1).hosted.service.proposeLogStart(TIMES_MS.length);
+  await cluster.pass(1_000);
   const emptied = await cluster.earliest();
   expect(emptied).toMatchObject({
     deletedTimes: [-1, expect.any(Number)],

@@ -1,5 +1,4 @@
 // What brokers go on doing for a deleted topic, and when they purge it.
-import { BASE_LEVEL } from "@stratalog/base";
 import { testSeed } from "@stratalog/base/testing";
 import { findArchivedTopic, recoverCluster, restoreCluster } from "@stratalog/broker";
 import { MemoryObjectStore } from "@stratalog/object-store";
@@ -114,14 +113,6 @@ it("gives way before a disk is full, and takes no small topic with it", async ()
   expect(logged(cluster, "orders early: a broker needs the disk space")).toHaveLength(1);
   await remove(cluster, "orders", { isFinal: true });
   expect(await restoredValues(cluster)).toEqual(["a", "b"]);
-});
-
-it("is final at feature level 10, and the answer says so", async () => {
-  const featureLevels = { min: BASE_LEVEL, max: BASE_LEVEL };
-  const cluster = await found({ prepare: (machine) => (machine.featureLevels = featureLevels) });
-  expect((await remove(cluster)).restorableUntilMs).toBeUndefined();
-  await expect(restoredValues(cluster)).rejects.toThrow("there is no deleted topic");
-  await cluster.healed();
 });
 
 it("is still uploaded after a deletion while the store was unreachable", async () => {

@@ -9,6 +9,8 @@ import { CALL, ChangingCluster } from "../kit/simulation/changing-cluster.ts";
 const ALL = [1, 2, 3];
 const VALUES = ["a", "b", "c"];
 const HOUR_MS = 3_600_000;
+/** The levels of 0.11.0. */
+const PREVIOUS = { min: 10, max: 11 };
 
 /** Three brokers at a level below the base, with records in `orders/0`. */
 async function oldCluster(level: number): Promise<ChangingCluster> {
@@ -46,14 +48,39 @@ async function readiness(cluster: ChangingCluster, id: number): Promise<string> 
   return JSON.stringify(await cluster.machine(id).pages["/readyz"](new URLSearchParams()));
 }
 
-it.each([0, 3, 10, 30])("a power cut %i ms into the migration loses nothing", async (ms) => {
-  using cluster = await oldCluster(2);
+function skip(cluster: ChangingCluster, hours: number): Promise<boolean> {
+  for (const machine of cluster.machines) machine.aheadMs += hours * HOUR_MS;
+  return cluster.pass(5_000);
+}
+
+/** This build would delete the records at any level, so the retention begins with the migration. */
+async function migrated(level: number): Promise<ChangingCluster> {
+  const cluster = await oldCluster(level);
+  await cluster.createTopic({}, "empty");
+  await skip(cluster, 2);
+  for (const machine of cluster.machines) {
+    await cluster.settled(machine.stop());
+    machine.settings = [...machine.settings, "retention.ms=60000"];
+  }
+  relaunch(cluster, ALL);
+  await allReady(cluster);
+  await cluster.pass(5_000);
+  return cluster;
+}
+
+it.each([
+  [0, 2],
+  [3, 10],
+  [10, 2],
+  [30, 10],
+])("a power cut %i ms into the migration from level %i loses nothing", async (ms, level) => {
+  using cluster = await oldCluster(level);
   // The first cut comes while the brokers mark their directories and open their logs.
   relaunch(cluster, ALL);
   await cluster.pass(ms);
   let isProposed = false;
   cluster.network.tap = (_from, _to, _kind, payload) => {
-    isProposed ||= Buffer.from(payload).includes("migrated.ms");
+    isProposed ||= Buffer.from(payload).includes(`"level":${BASE_LEVEL}`);
   };
   relaunch(cluster, ALL);
   expect(await cluster.until(() => isProposed)).toBe(true);
@@ -66,64 +93,60 @@ it.each([0, 3, 10, 30])("a power cut %i ms into the migration loses nothing", as
 });
 
 it("a new broker among old ones names them, stops when asked, and can go back", async () => {
-  using cluster = await oldCluster(9);
+  using cluster = await oldCluster(10);
   relaunch(cluster, [3]);
-  expect(await readiness(cluster, 3)).toMatch(/broker 1 runs a release before 0.10.0.*stop all/);
-  expect(await readiness(cluster, 3)).toContain("broker 2 runs a release before 0.10.0");
+  expect(await readiness(cluster, 3)).toMatch(/stop all brokers.* run 0.11.0 on all/);
   await cluster.settled(cluster.machine(3).stop());
-  relaunch(cluster, [3], { min: 1, max: 9 });
+  relaunch(cluster, [3], { min: 1, max: 10 });
   await allReady(cluster);
-  expect(cluster.image.featureLevel).toBe(9);
+  expect(cluster.image.featureLevel).toBe(10);
 });
 
-it("a new majority migrates, and the old broker joins once it is upgraded", async () => {
-  using cluster = await oldCluster(9);
-  relaunch(cluster, [1, 2]);
-  await cluster.until(() => cluster.serving.length === 3);
-  expect(cluster.machine(3).services.metadata.image.featureLevel).toBe(9);
-  relaunch(cluster, [3]);
-  await allReady(cluster);
-  expect(cluster.machine(3).services.metadata.image.featureLevel).toBe(BASE_LEVEL);
-  expect(await cluster.read(0)).toEqual(VALUES);
-});
+it.each([{ min: 1, max: 10 }, PREVIOUS])(
+  "a new majority migrates, and a broker of %j joins once it is upgraded",
+  async (levels) => {
+    using cluster = await oldCluster(10);
+    relaunch(cluster, [3], levels);
+    await allReady(cluster);
+    relaunch(cluster, [1, 2]);
+    await cluster.reach(() => (cluster.machine(1).isReady ? [] : ["1 waits"]));
+    expect(cluster.machine(1).services.metadata.image.featureLevel).toBe(BASE_LEVEL);
+    expect(cluster.machine(3).services.metadata.image.featureLevel).toBe(10);
+    relaunch(cluster, [3]);
+    await allReady(cluster);
+    expect(cluster.machine(3).services.metadata.image.featureLevel).toBe(BASE_LEVEL);
+    expect(await cluster.read(0)).toEqual(VALUES);
+  },
+);
 
-it("beside 0.10.0 below the base level, a new broker joins after `upgrade finish`", async () => {
-  using cluster = await oldCluster(9);
-  relaunch(cluster, ALL, { min: 1, max: BASE_LEVEL });
+it("beside 0.11.0 at level 10, a new broker migrates nothing, and joins after `upgrade finish`", async () => {
+  using cluster = await oldCluster(10);
+  relaunch(cluster, ALL, PREVIOUS);
   await allReady(cluster);
   await cluster.pass(1_000);
   relaunch(cluster, [3]);
-  expect(await readiness(cluster, 3)).toContain("run `strata cluster upgrade finish`");
+  expect(await readiness(cluster, 3)).toMatch(/level 10.*`strata cluster upgrade finish`/);
+  expect(cluster.image.featureLevel).toBe(10);
   await cluster.settled(cluster.services.cluster.changeUpgrade("finish", CALL));
   await allReady(cluster);
 });
 
+it("retention goes on after a migration from level 10, which leaves a day to go back to 0.11.0", async () => {
+  using cluster = await migrated(10);
+  expect(cluster.lines.join()).toContain("the cluster has migrated");
+  for (let hour = 0; hour < 3; hour++) await skip(cluster, 1);
+  expect(await cluster.read(0)).toEqual([]);
+  relaunch(cluster, ALL, PREVIOUS);
+  await allReady(cluster);
+  expect(cluster.image.featureLevel).toBe(BASE_LEVEL);
+});
+
 describe("records that an earlier release kept beyond their retention", () => {
-  function skip(cluster: ChangingCluster, hours: number): Promise<boolean> {
-    for (const machine of cluster.machines) machine.aheadMs += hours * HOUR_MS;
-    return cluster.pass(5_000);
-  }
-
-  /** This build would delete the records at any level, so the retention begins with the migration. */
-  async function migrated(): Promise<ChangingCluster> {
-    const cluster = await oldCluster(9);
-    await cluster.createTopic({}, "empty");
-    await skip(cluster, 2);
-    for (const machine of cluster.machines) {
-      await cluster.settled(machine.stop());
-      machine.settings = [...machine.settings, "retention.ms=60000"];
-    }
-    relaunch(cluster, ALL);
-    await allReady(cluster);
-    await cluster.pass(5_000);
-    return cluster;
-  }
-
   const warningsOf = (cluster: ChangingCluster): string =>
     cluster.services.cluster.replication(CALL).warnings.join("\n");
 
   it("stay for a day, through restarts, while health names their topics", async () => {
-    using cluster = await migrated();
+    using cluster = await migrated(9);
     expect(cluster.lines.join()).toContain("the cluster has migrated");
     await skip(cluster, 12);
     await cluster.crashAndRestart();
@@ -136,7 +159,7 @@ describe("records that an earlier release kept beyond their retention", () => {
   });
 
   it("hold later records back only until a user deletes them", async () => {
-    using cluster = await migrated();
+    using cluster = await migrated(9);
     await cluster.produce(0, ["later"]);
     await cluster.retried(0, (leader) => leader.deleteRecords({ before: 3, timeoutMs: 5_000 }));
     for (let hour = 0; hour < 3; hour++) await skip(cluster, 1);

@@ -139,11 +139,10 @@ describe("a range with a good copy", () => {
   });
 });
 
-describe("a hole with a record and the note of an upload, below feature level 11", () => {
+describe("a hole with a record and the note of an upload", () => {
   async function tieredCluster(founders: number, values: readonly string[]) {
     const cluster = await agedCluster({
       founders,
-      levelMax: 10,
       config: {
         "remote.storage.enable": "true",
         "remote.upload.interval.ms": "1000",

@@ -4,7 +4,6 @@ import { connect, type Stratalog, string } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
-import { releasedProgram } from "../../kit/repository/releases.ts";
 
 const DAY_MS = 86_400_000;
 const WEEKLY = { partitions: 1, keyIndex: true, erasure: { withinMs: 7 * DAY_MS } };
@@ -374,7 +373,7 @@ describe("snapshots", { timeout: 90_000 }, () => {
     const options = await withSnapshots(topic);
     for (const key of ["ann", "bob", "eve"]) await storeSnapshot(options, key);
     expect(await ownerOf(topic)).toBe(topic);
-    // That leaves the topic as release 0.10.0 did.
+    // That leaves the topic as earlier releases did.
     if (topic === "unowned")
       await log.admin().alterConfig(`${topic}-states`, { reset: ["snapshots.of"] });
     await using plain = log.stream({ topic });
@@ -386,26 +385,6 @@ describe("snapshots", { timeout: 90_000 }, () => {
     await using reader = log.stream(options);
     await reader.load("eve");
     await expect.poll(() => ownerOf(topic), WITHIN).toBe(topic);
-  });
-
-  const program = releasedProgram("0.10.0", "erasing snapshots below feature level 11");
-  it.skipIf(!program)("are found on a broker of 0.10.0, which stores no owner", async () => {
-    await using released = await ProcessCluster.create({ brokers: 1 });
-    released.broker(1).program = program;
-    await released.startAll();
-    const warn = vi.fn();
-    await using old = connect({ brokers: released.addresses, logger: { ...silentLogger, warn } });
-    const config = { "cleanup.policy": "compact" };
-    await old.admin().createTopic({ name: "bank", ...WEEKLY });
-    await old.admin().createTopic({ name: "states", ...WEEKLY, config });
-    const snapshots = { topic: "states" };
-    const stream = old.stream({ topic: "bank", ...SUM, snapshots, snapshotEvery: 1 });
-    await stream.update("ann", { decide: () => [7] });
-    await stream.close();
-    const written = await old.stream({ topic: "bank" }).delete("ann", { erase: true });
-    const { waitsFor } = await old.admin().describeErasure(written);
-    expect(waitsFor.map(({ topic }) => topic)).toEqual(["bank", "states"]);
-    expect(warn.mock.calls.join()).not.toContain("snapshot");
   });
 
   it("keep a bare mark from being confirmed, unless its entity has none", async () => {

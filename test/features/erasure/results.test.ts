@@ -1,13 +1,10 @@
 // What workers have stored about an erased entity's jobs, on three broker processes and an archive.
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { releasedClient, releasedProgram } from "../../kit/repository/releases.ts";
-import { STRATA } from "../../kit/strata/strata-program.ts";
 import { ErasingCluster, LATE, QUICK } from "./erasing-cluster.ts";
 
 /** Three brokers and the archive. */
 const EVERYWHERE = 4;
 const DAY_MS = 86_400_000;
-const OLD = releasedProgram("0.10.0", "the erasure of results that it has stored") ?? "";
 
 let cluster: ErasingCluster;
 beforeAll(async () => void (cluster = await ErasingCluster.start(3)));
@@ -89,49 +86,3 @@ test("the results of a deleted topic are erased while it can be restored", async
   await cluster.spread(secret, 0);
   expect(await admin.listDeletedTopics()).toMatchObject([{ name: topic }]);
 }, 240_000);
-
-test.skipIf(OLD === "")(
-  "the results that an erasure of 0.10.0 has left go when the level rises",
-  async () => {
-    const [topic, secret] = ["letters", "the address of ann"];
-    await using old = await ErasingCluster.start(1, undefined, async (processes) => {
-      processes.broker(1).program = OLD;
-    });
-    const { log, processes } = old;
-    await using released = releasedClient(OLD, processes.addresses);
-    await released.admin().createTopic({
-      name: topic,
-      keyIndex: true,
-      tieredStorage: true,
-      config: { ...LATE, ...QUICK },
-    });
-    await released.admin().createQueue({ name: topic, topic, keepResultsMs: DAY_MS });
-    const queue = released.queue({ name: topic });
-    await using worker = await queue.work({
-      handler: (job) => job.value && `the address of ${job.keyText()}`,
-    });
-    const [ann, bob] = [
-      await queue.add({ key: "ann", value: 1 }),
-      await queue.add({ key: "bob", value: 1 }),
-    ];
-    await Promise.all([queue.wait(ann), queue.wait(bob)]);
-    await old.spread(secret, 2);
-    const written = await released.stream({ topic }).delete("ann", { erase: true });
-    await old.waitFor(written, "the erasure by 0.10.0", (waits) => waits.length === 0);
-    await worker.close();
-
-    await processes.broker(1).stop();
-    processes.broker(1).program = STRATA;
-    await processes.broker(1).start();
-    await old.waitFor(written, "the level", (waits) =>
-      waits.join().includes("from feature level 11"),
-    );
-    expect(await queue.result(ann)).toBe(secret);
-    await expect
-      .poll(() => log.admin().changeUpgrade("finish").catch(String), { timeout: 30_000 })
-      .toMatchObject({ featureLevel: 11 });
-    await old.expectErased(written, [secret]);
-    expect(await queue.result(bob)).toBe("the address of bob");
-  },
-  240_000,
-);

@@ -1,7 +1,7 @@
 import { type AccessState, OPEN_ACCESS } from "@stratalog/access";
 import { brokerId, CodedError } from "@stratalog/base";
 import type { BrokerIdentity } from "@stratalog/controller";
-import { LEVEL, type MetadataImage, STORED_LEVEL } from "@stratalog/metadata";
+import { BASE_LEVEL, type MetadataImage, STORED_LEVEL } from "@stratalog/metadata";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import type { Environment } from "../environment.ts";
 import type { AdminFile } from "./admin-file.ts";
@@ -61,8 +61,9 @@ export class StartCheck {
     if (access === undefined)
       return this.adminFile !== undefined || this.openListeners.length === 0;
     if (this.adminFile === undefined) this.checkMode(access);
+    // Only a cluster that has yet to migrate can have ignored the file.
     const level = stored?.image.featureLevel ?? Infinity;
-    const wasIgnored = access.mode === "open" && access.revision > 0 && level < LEVEL.adminFiles;
+    const wasIgnored = access.mode === "open" && access.revision > 0 && level < BASE_LEVEL;
     if (!wasIgnored || this.adminFile?.mode !== "enforce") return true;
     throw new CodedError(
       "INVALID_CONFIG",

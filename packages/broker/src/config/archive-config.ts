@@ -165,7 +165,7 @@ function placeOf(
     REGION.test(name ?? ""),
   );
   if (region !== undefined || ofMachine === undefined) return atAmazon(region ?? DEFAULT_REGION);
-  // AWS sets these variables to the machine's region. Releases before 0.6.0 ignored them, so a
+  // AWS sets these variables to the machine's region. Earlier releases ignored them, so a
   // working broker may have its bucket in the default region.
   return { ...atAmazon(ofMachine), fallback: atAmazon(DEFAULT_REGION) };
 }

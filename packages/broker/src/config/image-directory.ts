@@ -5,7 +5,7 @@ import type { GivenValue } from "./config-sources.ts";
 const ADVICE = 'see "Moving data out of the image\'s directory" in docs/operations/containers.md';
 
 /**
- * Images before 0.6.0 overrode the file's `data.dir`, so a broker's data may be in the image's
+ * Earlier images overrode the file's `data.dir`, so a broker's data may be in the image's
  * directory. If it is, this returns the value to use, and a warning.
  */
 export function dataInImageDirectory(

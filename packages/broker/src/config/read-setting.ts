@@ -34,7 +34,7 @@ export function readSetting(
     return { problem: holdsVariable ? `${rule}; ${advice}` : rule };
   }
   const isPath = /\.(?:dir|file)$/.test(key);
-  // Release 0.2.0 read `data.dir: 01` as the folder 1, which may hold the records.
+  // An earlier release read `data.dir: 01` as the folder 1, which may hold the records.
   const asNumber = typeof given.value === "number" ? String(given.value) : undefined;
   if (isPath && asNumber !== undefined && asNumber !== value && exists(asNumber)) {
     const warning = `${subject}, but "${asNumber}" exists and stays in use: write the name in quotes`;

@@ -103,20 +103,20 @@ describe("Peers", () => {
   });
 
   it("keep out a build that cannot run at the cluster's level, with what to start", async () => {
-    const { peers, network } = createPeers([], { min: 10, max: 12 });
+    const { peers, network } = createPeers([], { min: 11, max: 13 });
     await peers.start(IDENTITY);
     const handler = network.node(SELF)?.handler;
-    const hello = { ...testHello(OTHER), featureLevels: { min: 1, max: 10 } };
+    const hello = { ...testHello(OTHER), featureLevels: { min: 10, max: 11 } };
     // The hello of the first release has no levels.
-    expect(handler?.checkHello(testHello(OTHER))).toContain("before 0.10.0");
+    expect(handler?.checkHello(testHello(OTHER))).toContain("before 0.11.0");
     // Without the cluster's metadata there is no reason to refuse.
     expect(handler?.checkHello(hello)).toBeUndefined();
-    peers.follow({ ...emptyImage(), clusterId: "blue" as ClusterId, featureLevel: 11 });
-    expect(handler?.checkHello(hello)).toMatch(/level 11, and broker 2 .* knows 10: start /);
+    peers.follow({ ...emptyImage(), clusterId: "blue" as ClusterId, featureLevel: 12 });
+    expect(handler?.checkHello(hello)).toMatch(/level 12, and broker 2 .* knows 11: start /);
     for (const [min, max, isWelcome] of [
-      [10, 11, true],
       [11, 12, true],
-      [12, 13, false],
+      [12, 13, true],
+      [13, 14, false],
     ] as const) {
       const refusal = handler?.checkHello({ ...hello, featureLevels: { min, max } });
       expect(refusal === undefined).toBe(isWelcome);

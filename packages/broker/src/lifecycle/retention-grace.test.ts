@@ -18,7 +18,7 @@ it.each([
     monotonicMs: () => time.passedMs,
     wallMs: () => time.startMs + time.passedMs,
   });
-  const command = { type: "migrate", level: 10, nowMs } as const;
+  const command = { type: "migrate", level: 11, nowMs } as const;
   const { records } = handleControllerCommand(emptyImage(), command, {
     random: new SeededRandom(1),
   });

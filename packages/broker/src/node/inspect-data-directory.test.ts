@@ -7,7 +7,7 @@ import { STORED_METADATA_PREFIX } from "@stratalog/controller";
 import { LevelKeyValueStore } from "@stratalog/level-store";
 import { type Frame, LogStore, NodeFileSystem } from "@stratalog/log-store";
 import { createFrame } from "@stratalog/log-store/testing";
-import { LEVEL, metadataFormat, topicByName } from "@stratalog/metadata";
+import { metadataFormat, topicByName } from "@stratalog/metadata";
 import { ModelCluster } from "@stratalog/metadata/testing";
 import { encodeTransactionEnd, testBatch } from "@stratalog/partition/testing";
 import { patchBaseOffset, patchLeaderEpoch } from "@stratalog/record-batch";
@@ -198,7 +198,7 @@ it("exports the kept files of a topic that the cluster has lost, also while the 
 });
 
 it("keeps deleted and renamed topics apart from the topic that has their name now", async () => {
-  const cluster = new ModelCluster([undefined], { featureLevel: LEVEL.deletedTopics });
+  const cluster = new ModelCluster([undefined]);
   for (const [at, value] of ["x", "y"].entries()) {
     cluster.createTopic("orders", 3);
     const { topicId } = topicByName(cluster.image, "orders")!;

@@ -28,7 +28,6 @@ export class QueueRestore {
     const { name: topic, queues } = this.#plan;
     if (queues.length === 0) return;
     const alternative = "restore only the records with --as";
-    await this.#target.checkJobImport(alternative);
     const names = queues.flatMap(({ queue }) => (queue.origin === "created" ? queue.name : []));
     const all = await retrier.retry(() => admin.listQueues(call));
     const taken = all.find((one) => one.topic !== topic && names.includes(one.name));

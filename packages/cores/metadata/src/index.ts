@@ -31,7 +31,6 @@ export {
   BASE_LEVEL,
   BUILD_FEATURE_LEVELS,
   foundingLevel,
-  LEVEL,
   refuseBuild,
   STORED_LEVEL,
 } from "./core/feature-level.ts";
@@ -42,7 +41,6 @@ export {
   compactsEvents,
   hasLostEvents,
   inheritedSettings,
-  keepsEveryEvent,
 } from "./core/event-store.ts";
 export * from "./core/image.ts";
 export {

@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok } from "node:assert";
-import { BASE_LEVEL, present } from "@stratalog/base";
+import { present } from "@stratalog/base";
 import { topicByName } from "@stratalog/metadata";
 import { CALL, ChangingCluster, type Disk } from "../changing-cluster.ts";
 import { leftovers } from "../leftovers.ts";
@@ -67,10 +67,10 @@ class RollbackRun {
 
   async tell(story: Story): Promise<string> {
     const cluster = this.#cluster;
-    // Stored marks would expose this copy. The base level has none, so the log must show it.
+    // Stored marks would expose this copy. A copy from before the migration has none, so the
+    // log must show it.
     if (story === "no witness runs, and tombstones are gone") {
-      for (const machine of cluster.machines)
-        machine.featureLevels = { min: BASE_LEVEL, max: BASE_LEVEL };
+      for (const machine of cluster.machines) machine.featureLevels = { min: 10, max: 10 };
     }
     await cluster.start(1, 2, 3);
     const isCompacted = story !== "no witness runs, and the logs fork" || this.#chance(2);

@@ -1,4 +1,3 @@
-import { LEVEL } from "./feature-level.ts";
 import { LONG_MAX, type TopicSettingRule } from "./topic-setting-rule.ts";
 
 const YEARS_100_MS = 3_155_760_000_000;
@@ -183,7 +182,6 @@ export const TOPIC_CONFIG = {
     type: "list",
     default: "",
     isUnlisted: true,
-    level: LEVEL.acceptedStarts,
     meaning:
       "Set by `strata stream accept-loss`. A topic with a key index serves its entities although " +
       "the records before these offsets are gone. The setting deletes nothing.",
@@ -255,7 +253,6 @@ export const TOPIC_CONFIG = {
     type: "text",
     default: "",
     isUnlisted: true,
-    level: LEVEL.snapshotOwners,
     meaning:
       "The event topic whose snapshots this topic holds, so that its erasures reach them. " +
       "The first stream that uses the topic sets it.",

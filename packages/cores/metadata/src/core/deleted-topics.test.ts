@@ -4,7 +4,6 @@ import { ModelCluster } from "../testing/model-cluster.ts";
 import { PARTITIONS_MAX, PARTITIONS_PER_TOPIC_MAX } from "./commands/create-topic.ts";
 import { purgeCommand } from "./commands/purge-topics.ts";
 import { DELETED_TOPIC_LIMITS, deletedTopicsNamed, restorableTopics } from "./deleted-topics.ts";
-import { BASE_LEVEL, LEVEL } from "./feature-level.ts";
 import { topicByName } from "./image.ts";
 import { metadataFormat, recordsOf } from "./snapshot.ts";
 
@@ -13,8 +12,8 @@ const DAY_MS = 86_400_000;
 class Cluster extends ModelCluster {
   nowMs = 1_700_000_000_000;
 
-  constructor(featureLevel: number = LEVEL.deletedTopics, brokerCount = 1) {
-    super(Array(brokerCount).fill(undefined), { featureLevel });
+  constructor(brokerCount = 1) {
+    super(Array(brokerCount).fill(undefined));
   }
 
   get deleted(): string[] {
@@ -34,14 +33,6 @@ class Cluster extends ModelCluster {
     this.run({ type: "delete-topic", name, sizeBytes });
   }
 }
-
-it("deletes for good below the feature level, and stores nothing new there", () => {
-  const cluster = new Cluster(BASE_LEVEL);
-  cluster.createTopic("kept", 1);
-  cluster.churn("orders");
-  expect(cluster.deleted).toEqual([]);
-  expect(topicByName(cluster.image, "kept")).not.toHaveProperty("createdMs");
-});
 
 it("keeps deleted topics of one name, and their successor, in a snapshot", () => {
   const cluster = new Cluster();
@@ -149,7 +140,7 @@ it("purges deleted snapshots when a topic with erasure takes the name of their e
 });
 
 it("lets a cluster shrink below the replication factor of a deleted topic", () => {
-  const cluster = new Cluster(LEVEL.deletedTopics, 3);
+  const cluster = new Cluster(3);
   cluster.churn("orders");
   cluster.run({ type: "decommission-brokers", brokerIds: [brokerId(3)], isLeaving: true });
   expect(restorableTopics(cluster.image)).toMatchObject([{ replicationFactor: 2 }]);

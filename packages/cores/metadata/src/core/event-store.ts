@@ -25,7 +25,7 @@ export function inheritedSettings(
 }
 
 /** Whether a topic has a key index, and no setting of its own that asks to forget old events. */
-export function keepsEveryEvent(own: TopicConfigOverrides): boolean {
+function keepsEveryEvent(own: TopicConfigOverrides): boolean {
   if (!wantsKeyIndex(own) || hasCleanupPolicy(own, "compact")) return false;
   const { retentionMs, retentionBytes } = resolveTopicConfig(own);
   // Kafka's tools write the largest number for "no limit".

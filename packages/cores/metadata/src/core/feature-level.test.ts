@@ -1,7 +1,7 @@
 import { brokerId, type FeatureLevels, SeededRandom } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import { type ControllerCommand, handleControllerCommand } from "./controller-command.ts";
-import { foundingLevel, LEVEL, refuseBuild } from "./feature-level.ts";
+import { foundingLevel, refuseBuild } from "./feature-level.ts";
 import { emptyImage, type MetadataImage } from "./image.ts";
 import { replayMetadata } from "./replay.ts";
 import { metadataFormat, recordsOf } from "./snapshot.ts";
@@ -140,8 +140,4 @@ describe("the feature level", () => {
     const loaded = decodeSnapshot(encodeSnapshot(second));
     expect(loaded).toMatchObject({ ok: true, value: { featureLevel: 2 } });
   });
-});
-
-it("level 11 is released, and so gains and loses no feature", () => {
-  expect(Object.values(LEVEL).filter((level) => level === 11)).toHaveLength(17);
 });

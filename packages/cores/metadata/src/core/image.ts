@@ -107,7 +107,7 @@ export interface TopicImage {
   readonly archiveGeneration?: number;
   /** The archives with a lower `archiveGeneration` were in a store that is lost. */
   readonly firstArchiveGeneration?: number;
-  /** By the controller's clock. Absent for a topic that is older than feature level 11. */
+  /** By the controller's clock. Absent for a topic that is older than the base level. */
   readonly createdMs?: number;
   /** Present exactly for the topics in `deletedTopics`. */
   readonly deletion?: DeletionImage;
@@ -153,7 +153,7 @@ export interface MetadataImage {
   readonly nextGroup: number;
   readonly nextEpoch: number;
   readonly nextProducerId: number;
-  /** The feature level of the cluster; see `LEVEL`. */
+  /** The feature level of the cluster; see feature-level.ts. */
   readonly featureLevel: number;
   /**
    * The feature level that the cluster began at; absent below level 6. A default that would

@@ -1,10 +1,12 @@
-import { brokerId, SeededRandom } from "@stratalog/base";
+import { brokerId, randomUuid, SeededRandom } from "@stratalog/base";
 import { expect, it } from "vitest";
+import { ModelCluster } from "../testing/model-cluster.ts";
 import { type ControllerCommand, handleControllerCommand } from "./controller-command.ts";
 import { BASE_LEVEL, BUILD_FEATURE_LEVELS, refuseBuild } from "./feature-level.ts";
 import { emptyImage, type MetadataImage } from "./image.ts";
-import { explainRefusal, migratedMsOf, refusePeer } from "./migration.ts";
+import { explainRefusal, migratedMsOf, migrationRecord, refusePeer } from "./migration.ts";
 import { replayMetadata } from "./replay.ts";
+import { isResultsTopic } from "./results-topic.ts";
 import { metadataFormat } from "./snapshot.ts";
 
 const ID = "00000000-0000-4000-8000-0000000000c1" as never;
@@ -40,6 +42,7 @@ it.each([
   { level: 2, grows: undefined, formedAtLevel: undefined },
   { level: 5, grows: undefined, formedAtLevel: undefined },
   { level: 6, grows: undefined, formedAtLevel: 6 },
+  { level: 10, grows: undefined, formedAtLevel: 10 },
 ])("a cluster of level $level migrates in one step", ({ level, grows, formedAtLevel }) => {
   const image = run(formedAt(level), MIGRATE);
   expect(image.featureLevel).toBe(BASE_LEVEL);
@@ -54,23 +57,52 @@ it("the time of the migration is stored once, and survives a snapshot", () => {
   expect(migratedMsOf(run(formedAt(BASE_LEVEL), MIGRATE))).toBeUndefined();
 });
 
+it("a migration from level 10 starts no pause of retention, and changes no earlier one", () => {
+  expect(migratedMsOf(run(formedAt(10), MIGRATE))).toBeUndefined();
+  const migratedBefore = replayMetadata(formedAt(10), migrationRecord(1_000));
+  expect(migratedMsOf(run(migratedBefore, MIGRATE))).toBe(1_000);
+});
+
+it("results get the erasure of their jobs, even while no broker is registered", () => {
+  const model = new ModelCluster([undefined]);
+  const erasing = { "index.keys": "true", "erasure.ms": "600000", "deletion.protection": "true" };
+  for (const [name, config] of Object.entries({ letters: erasing, plain: {} })) {
+    model.run({ type: "create-topic", topicId: randomUuid(model.random), name, config });
+    const fixed = { origin: "created", from: "latest", isOrderedByKey: false };
+    const names = { queueId: randomUuid(model.random), name, topic: name };
+    model.run({ type: "create-queue", ...names, ...fixed, changes: { keepResultsMs: 60_000 } });
+  }
+  const results = [...model.image.topics.values()].filter(({ name }) => isResultsTopic(name));
+  const erased = results.filter(({ config }) => config["erasure.ms"] === "300000");
+  expect([results.length, erased.length]).toEqual([2, 1]);
+  const [{ topicId, config }] = erased;
+  const { "erasure.ms": _erasureMs, ...unerased } = config;
+  const older = replayMetadata(
+    { ...model.image, featureLevel: 10, brokers: new Map() },
+    { type: "topic-config-changed", topicId, config: unerased },
+  );
+  expect([...run(older, MIGRATE).topics.values()]).toEqual([...model.image.topics.values()]);
+});
+
 it("only peers that support the base level are admitted, with or without metadata", () => {
   const refusal = (min: number, max: number, image: MetadataImage) =>
     refusePeer({ brokerId: brokerId(2), build: { min, max } }, BUILD_FEATURE_LEVELS, image);
-  for (const image of [emptyImage(), formedAt(9)]) {
-    expect(refusal(1, 9, image)).toMatch(/broker 2 .* stop all brokers .* 0.10.0 first/);
-    expect([refusal(1, 10, image), refusal(10, 11, image)]).toEqual([undefined, undefined]);
+  for (const image of [emptyImage(), formedAt(9), formedAt(10)]) {
+    expect(refusal(1, 10, image)).toMatch(/broker 2 .* stop all brokers .* run 0.11.0 on all/);
+    expect([refusal(10, 11, image), refusal(11, 12, image)]).toEqual([undefined, undefined]);
   }
-  expect(refusal(1, 9, formedAt(10))).toContain("start the new release on it");
-  expect(refusal(1, 10, formedAt(10))).toBeUndefined();
-  expect(refusal(1, 10, formedAt(11))).toContain("start release 0.11.0");
+  expect(refusal(1, 10, formedAt(11))).toContain("the cluster has migrated");
+  expect(refusal(10, 11, formedAt(11))).toBeUndefined();
+  expect(refusal(10, 11, formedAt(12))).toContain("start release 0.12.0");
 });
 
-it("only the refusal by 0.10.0 below the base level gets other advice", () => {
+it("only a refusal from below the base level gets other advice", () => {
+  // The words of 0.11.0.
   const given =
-    "the cluster is at feature level 9, and broker 3 runs a release that needs 10: start release " +
-    "0.10.0 on all brokers first";
-  expect(explainRefusal(given)).toMatch(/level 9.* `strata cluster upgrade finish`/);
+    "the cluster is at feature level 10, and broker 3 runs a release that needs 11: start release " +
+    "0.11.0 on all brokers first";
+  expect(explainRefusal(given, formedAt(10))).toMatch(/level 10.*`strata cluster upgrade finish`/);
+  expect(explainRefusal(given, formedAt(11))).toContain("start the new release on every broker");
   const other = refuseBuild(brokerId(3), { min: 12, max: 13 }, 11) ?? "";
-  expect(explainRefusal(other)).toBe(other);
+  expect(explainRefusal(other, formedAt(11))).toBe(other);
 });

@@ -9,9 +9,9 @@ import {
 } from "./topic-config.ts";
 
 describe("topic configuration", () => {
-  it("names a feature level for each setting that 0.10.0 does not have", () => {
+  it("names a feature level for each setting that 0.11.0 does not have", () => {
     const known = ALL_TOPIC_SETTINGS.filter((name) => topicSettingRule(name).level === undefined);
-    expect(known).toHaveLength(48);
+    expect(known).toHaveLength(50);
   });
 
   it.each(["index.keys", "erasure.ms", "remote.storage.enable"])(

@@ -39,7 +39,7 @@ describe("uploads", () => {
   });
 
   test("of records from the future write no name twice, and keep the restore point current", async () => {
-    const harness = await archived(0, { storesTimes: () => true });
+    const harness = await archived(0);
     const written = [];
     const put = harness.objects.put.bind(harness.objects);
     harness.objects.put = (name, ...rest) => (written.push(name), put(name, ...rest));

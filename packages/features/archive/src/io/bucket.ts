@@ -37,8 +37,6 @@ export interface BucketOptions {
   readonly isSoleWriter?: () => boolean;
   /** How far back in time a restore can go. Default: 0. */
   readonly backupRetentionMs?: number;
-  /** Whether the feature level allows erasure notes. Default: it does not. */
-  readonly notesErasures?: () => boolean;
   /** Default: the work is done in the calling thread. */
   readonly blockTasks?: BlockTasks | undefined;
   readonly limits?: Partial<ArchiveLimits> | undefined;

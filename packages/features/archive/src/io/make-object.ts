@@ -53,8 +53,7 @@ export async function makeObject(
     lastCrc = crcEndingAt(read.batches, endOffset);
     const newestMs = newestTimeIn(settled);
     const nowMs = clock.wallMs();
-    const isAhead = newestMs > nowMs + AHEAD_MS_MAX && replica.storesTimes();
-    if (isAhead) aheadMs = Math.max(aheadMs ?? 0, newestMs);
+    if (newestMs > nowMs + AHEAD_MS_MAX) aheadMs = Math.max(aheadMs ?? 0, newestMs);
     builder.add(settled, endOffset, Math.min(newestMs, nowMs));
     read.release?.();
   }

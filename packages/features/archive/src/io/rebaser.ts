@@ -108,7 +108,7 @@ export class Rebaser {
     const erasedOffset = Math.min(log.erasedOffset ?? 0, endOffset);
     this.#open = { folder, erasedOffset, setbacks };
     // Without the note, the old versions of this base would hold up the erasures that it contains.
-    if (erasedOffset > 0 && bucket.mayKeepVersions && bucket.options.notesErasures?.() === true) {
+    if (erasedOffset > 0 && bucket.mayKeepVersions) {
       await bucket.put(erasureNoteName(folder, erasedOffset), [], signal);
     }
     Object.assign(this.#context.made, { plainBytes: 0, storedBytes: 0 });

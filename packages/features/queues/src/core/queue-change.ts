@@ -73,7 +73,7 @@ export type QueueChange = { readonly queue: number } & (
       readonly type: "open";
       readonly offset: number;
       readonly isOrderedByKey: boolean;
-      /** The jobs below `offset` that the queue begins with. Feature level 11. */
+      /** The jobs below `offset` that the queue begins with. */
       readonly jobs?: EarlierJobs | undefined;
     }
   | { readonly type: "drop" }

@@ -91,7 +91,7 @@ export interface PartitionQueues {
   endHold(queue: number): Promise<void>;
   /**
    * Drops all jobs and locks, and restarts the queue at an offset within the partition. `jobs` are
-   * those that it has below that offset, and need feature level 11.
+   * those that it has below that offset.
    */
   reset(queue: number, offset: number, jobs?: EarlierJobs): Promise<void>;
 }

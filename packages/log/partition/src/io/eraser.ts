@@ -46,8 +46,6 @@ export interface EraserOptions extends RoundTools {
   checkpoint(): Promise<void>;
   /** Whether the write-ahead log may have records of a topic with erasure that has left this broker. */
   isWalStale(): boolean;
-  /** Whether the feature level does not allow a pass to change commands yet. */
-  keepsCommands?(): boolean;
   /** Tells of a replica that has closed. */
   onClosed?(group: number): void;
   readonly time: Time;
@@ -209,11 +207,7 @@ export class Eraser {
       // The reset of a queue moves its hold back.
       if (offset < (mark.cut?.offset ?? Infinity)) delete mark.cut;
       if (offset <= dueOffset) return;
-      mark.cut ??= {
-        offset,
-        index: erasureHold.index,
-        keepsCommands: this.#options.keepsCommands?.(),
-      };
+      mark.cut ??= { offset, index: erasureHold.index };
     }
     if (await log.seal(dueOffset, mark.cut)) return;
     const isFiltered = await this.#options.semaphore.run(() => {

@@ -99,9 +99,11 @@ describe("retention", () => {
     const { time, replica } = harness;
     harness.log.files = segmentsOf2011(time.wallMs(), time.wallMs(), time.wallMs());
     replica.maintain(false);
+    await time.advanceAsync(0);
     harness.raft.commit();
     expect(replica.logStartOffset).toBe(0);
     replica.maintain();
+    await time.advanceAsync(0);
     harness.raft.commit();
     expect(replica.logStartOffset).toBe(1);
   });

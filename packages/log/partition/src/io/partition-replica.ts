@@ -101,7 +101,6 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
       log,
       appliedIndex: Math.max(snapshot?.index ?? 0, log.firstIndex - 1),
       appliedEndOffset: snapshot?.nextOffset ?? log.logStartOffset,
-      storesTimes: options.storesTimes,
     });
     const limits = { ...PARTITION_LIMITS, ...options.limits };
     const shared = { clock, deadlines, limits, logger, state: this.#state };

@@ -19,8 +19,6 @@ export class ReplicaProgress {
   readonly log: ReplicaLog;
   readonly transactions = new TransactionTable();
   readonly timeMap = new TimeMap();
-  /** Whether the cluster's feature level allows storing the times of records. */
-  readonly storesTimes: () => boolean;
   /** Set by the log start. */
   deleted: DeletedTimes | undefined;
   /** Set by the log start: a time by which the log had its present start. */
@@ -51,9 +49,7 @@ export class ReplicaProgress {
     readonly log: ReplicaLog;
     readonly appliedIndex: number;
     readonly appliedEndOffset: number;
-    readonly storesTimes?: (() => boolean) | undefined;
   }) {
-    this.storesTimes = options.storesTimes ?? (() => false);
     this.topic = options.topic;
     this.partition = options.partition;
     this.log = options.log;

@@ -34,7 +34,6 @@ export interface HarnessOptions {
   readonly snapshots?: SnapshotPlace;
   readonly askCoordinator?: AskCoordinator;
   readonly closesSegments?: () => boolean;
-  readonly storesTimes?: () => boolean;
   readonly racks?: RackRoutes;
   readonly limits?: Partial<PartitionLimits>;
   readonly producerBudget?: ProducerBudget;
@@ -62,7 +61,6 @@ export async function openReplica<Definitions extends PartDefinitions>(
     producerBudget: options.producerBudget,
     askCoordinator: options.askCoordinator,
     closesSegments: options.closesSegments,
-    storesTimes: options.storesTimes,
     ...(options.limits === undefined ? {} : { limits: options.limits }),
     ...(options.pressure === undefined ? {} : { pressure: options.pressure }),
     ...(options.snapshots === undefined ? {} : { snapshots: options.snapshots }),

@@ -6,7 +6,7 @@ import {
   type Timer,
   type Timers,
 } from "@stratalog/base";
-import { LEVEL, type MetadataImage } from "@stratalog/metadata";
+import { BASE_LEVEL, type MetadataImage } from "@stratalog/metadata";
 import type { PeerHub } from "@stratalog/raft-host";
 import type { Confirmation } from "./confirmation.ts";
 import { type PeerRun, saveWitnessRecord, type WitnessRecord } from "./witness-record.ts";
@@ -70,7 +70,8 @@ export class WitnessKeeper {
   /** Stores the record if it has changed, and returns whether it has. */
   save(): boolean {
     const { clusterId, featureLevel } = this.#options.image();
-    if (clusterId === undefined || featureLevel < LEVEL.witnessRecords) return false;
+    // Until the migration, a release that would let the record grow stale may take the directory back.
+    if (clusterId === undefined || featureLevel < BASE_LEVEL) return false;
     if (this.#state === "stopped") return false;
     this.#updateWitnesses();
     const record = { witnesses: this.#witnesses, marks: this.#options.marks() };

@@ -76,7 +76,7 @@ const surveyShape = shape.exact({
   directoryId: shape.text,
   /** The directory counts the broker's starts. This is the number that the next one would get. */
   startNumber: count,
-  /** The broker's wall clock when it last ran. Absent below `LEVEL.deletedTopics`. */
+  /** The broker's wall clock when it last ran. Absent if it has stored none. */
   lastWallMs: shape.optional(shape.integer()),
   /** The newest metadata that the directory knows to be committed. */
   committed: imageShape,

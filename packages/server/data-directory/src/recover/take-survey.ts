@@ -6,7 +6,7 @@ import {
   STORED_METADATA_PREFIX,
 } from "@stratalog/controller";
 import type { RecoveredGroup } from "@stratalog/log-store";
-import { LEVEL, recordsOf } from "@stratalog/metadata";
+import { recordsOf } from "@stratalog/metadata";
 import { replayWholeLog, StateSnapshotStore } from "@stratalog/state-machine";
 import { SAVED_CLOCK_KEY, savedClockShape } from "../directory/saved-clock.ts";
 import { nextStartNumber } from "../directory/start-count.ts";
@@ -45,8 +45,7 @@ export async function takeSurvey(stopped: StoppedDirectory): Promise<DirectorySu
     logs.push({ ...found.descriptor, ...(content && { content }) });
   }
   const setAside = await surveySetAside(stopped, image);
-  const saved =
-    image.featureLevel >= LEVEL.deletedTopics ? await keyValue.get(SAVED_CLOCK_KEY) : undefined;
+  const saved = await keyValue.get(SAVED_CLOCK_KEY);
   const clock = saved && decodeJson(saved, savedClockShape);
   return {
     version: 1,

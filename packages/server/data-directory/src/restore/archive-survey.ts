@@ -26,7 +26,7 @@ const partitionShape = shape.exact({
   /** The records from here on go onto the disk. The others are read from the store. */
   localOffset: count,
   downloadBytes: count,
-  /** About what the download takes once it is opened, if it is compressed. Feature level 10. */
+  /** About what the download takes once it is opened, if it is compressed. */
   plainBytes: shape.optional(count),
   /** The time of the newest record. */
   upToMs: shape.optional(count),

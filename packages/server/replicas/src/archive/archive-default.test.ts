@@ -1,11 +1,10 @@
-import { LEVEL } from "@stratalog/metadata";
 import { ModelCluster } from "@stratalog/metadata/testing";
 import { expect, it } from "vitest";
 import { ArchiveDefault } from "./archive-default.ts";
 
 /** A cluster with one topic from before its store. `stored` is the default in its metadata. */
 function defaultOf(stored: boolean, isDefault: boolean | undefined) {
-  const model = new ModelCluster([undefined], { featureLevel: LEVEL.defaultBackups });
+  const model = new ModelCluster([undefined]);
   model.createTopic("older", 1);
   model.run({ type: "change-archive", isConfigured: true, isDefault: stored });
   return new ArchiveDefault({ view: model, calls: { handle: () => {} } }, { isDefault });
@@ -23,7 +22,7 @@ it.each([
   expect(change).toBeUndefined();
 });
 
-it("a topic that the last release's default left out is named", () => {
+it("a topic that an earlier release's default left out is named", () => {
   expect(defaultOf(true, true).warnings).toEqual([expect.stringContaining("no backup of older")]);
   expect(defaultOf(false, false).warnings).toEqual([]);
 });

@@ -1,5 +1,5 @@
 import { shape } from "@stratalog/base";
-import { lacksDefaultBackup, LEVEL, type MetadataImage } from "@stratalog/metadata";
+import { lacksDefaultBackup, type MetadataImage } from "@stratalog/metadata";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
 import { askAllBrokers } from "../erasure/ask-all-brokers.ts";
 import type { LocalBroker } from "../local-broker.ts";
@@ -59,7 +59,7 @@ export class ArchiveDefault {
   }
 
   get hasDueTopics(): boolean {
-    return this.#hasLevel && this.#dueTopics.length > 0;
+    return this.#dueTopics.length > 0;
   }
 
   /** Names the topics that have no backup although the default is on. */
@@ -68,12 +68,10 @@ export class ArchiveDefault {
     if (topics.length === 0 || this.hasDueTopics) return [];
     const names = topics.slice(0, NAMES_MAX).map(({ name }) => name);
     const more = topics.length > NAMES_MAX ? ` and ${topics.length - NAMES_MAX} more` : "";
-    const advice =
-      this.#dueTopics.length > 0
-        ? "it begins when the upgrade is finished (see `strata cluster upgrade`)"
-        : "remove remote.storage.default=true from the brokers to back up older topics too, or " +
-          "set remote.storage.enable=false on each";
-    return [`there is no backup of ${names.join(", ")}${more}: ${advice}`];
+    return [
+      `there is no backup of ${names.join(", ")}${more}: remove remote.storage.default=true from ` +
+        "the brokers to back up older topics too, or set remote.storage.enable=false on each",
+    ];
   }
 
   /**
@@ -93,10 +91,6 @@ export class ArchiveDefault {
     const due = this.#dueTopics;
     const backsUp = due.slice(0, TOPICS_PER_CHANGE_MAX).map(({ topicId }) => topicId);
     return { backsUp, ...(backsUp.length === due.length && { isDefault: true }) };
-  }
-
-  get #hasLevel(): boolean {
-    return this.#local.view.image.featureLevel >= LEVEL.defaultBackups;
   }
 
   get #isOn(): boolean {

@@ -9,7 +9,7 @@ import {
   type TopicId,
 } from "@stratalog/base";
 import type { FileSystem } from "@stratalog/log-store";
-import { type ControllerCommand, LEVEL, storedTopic } from "@stratalog/metadata";
+import { type ControllerCommand, storedTopic } from "@stratalog/metadata";
 import type { ObjectStore } from "@stratalog/object-store";
 import type { BlockTasks } from "@stratalog/record-batch";
 import type { Controller } from "@stratalog/services";
@@ -93,11 +93,10 @@ export class BrokerArchive implements ReplicaArchives {
         .filter((one) => one.isTakenOver)
         .map((one) => one.clusterId);
     const storeId = () => local.view.image.archive?.storeId;
-    const notesErasures = () => local.view.image.featureLevel >= LEVEL.erasureNotes;
     const { configured } = options;
     const blockTasks = configured?.store.blockTasks;
     const isSoleWriter = (): boolean => this.#signs?.isSoleWriter === true;
-    const ofCluster = { takenOverIds, storeId, notesErasures, isSoleWriter };
+    const ofCluster = { takenOverIds, storeId, isSoleWriter };
     this.bucket = configured && new Bucket({ ...options, ...configured, ...ofCluster, blockTasks });
     this.default = new ArchiveDefault(local, configured);
     serveProgress(local.calls, options.progress);

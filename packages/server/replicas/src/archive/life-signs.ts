@@ -7,7 +7,7 @@ import {
   type WriterStanding,
 } from "@stratalog/archive";
 import { type BrokerId, messageOf } from "@stratalog/base";
-import { LEVEL, type MetadataImage } from "@stratalog/metadata";
+import type { MetadataImage } from "@stratalog/metadata";
 import type { LocalBroker } from "../local-broker.ts";
 
 const INTERVAL_MS = { min: 2_000, max: 10_000 };
@@ -159,7 +159,6 @@ export class LifeSigns {
   get #mayWrite(): boolean {
     const { brokerId, view } = this.#local;
     return (
-      view.image.featureLevel >= LEVEL.lifeSigns &&
       view.image.brokers.get(brokerId)?.incarnation === this.#options.incarnation &&
       this.#bucket.isIdentified
     );

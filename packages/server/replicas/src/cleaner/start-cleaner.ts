@@ -7,7 +7,6 @@ import {
   shape,
 } from "@stratalog/base";
 import type { CompactionFilter } from "@stratalog/log-store";
-import { LEVEL } from "@stratalog/metadata";
 import { Cleaner, Eraser, type EraserOptions } from "@stratalog/partition";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
 import { LoadWatch } from "../copy/load-watch.ts";
@@ -86,7 +85,6 @@ export function startCleaner(
     purgeSnapshots: () => keyValue.purge(SNAPSHOT_KEYS),
     checkpoint: () => logs.checkpoint(),
     isWalStale: () => staleWal.check(),
-    keepsCommands: () => local.view.image.featureLevel < LEVEL.erasedErrors,
     onClosed: (group) => staleWal.add(groupNumber(group)),
   });
   eraser.start();

@@ -12,7 +12,6 @@ import {
 import {
   erasureMsOf,
   groupShape as group,
-  LEVEL,
   type MetadataImage,
   type PlacedQueue,
   storedResultsOf,
@@ -149,10 +148,6 @@ export class ResultEraser {
     partition: number,
     offset: number,
   ): Promise<{ readonly reason?: string; readonly position?: number }> {
-    if (this.#local.view.image.featureLevel < LEVEL.erasedResults) {
-      const level = `feature level ${LEVEL.erasedResults}`;
-      return { reason: `are erased from ${level} on: see \`strata cluster upgrade\`` };
-    }
     return await this.#askResults({ group, partition, offset }).catch((error: unknown) => ({
       reason: `cannot be searched right now: ${messageOf(error)}`,
     }));
@@ -198,8 +193,7 @@ export class ResultEraser {
     const running = this.#options.runningReplica(results);
     if (running?.group.isLeaderReady !== true) return undefined;
     const { service, keys } = running.replica;
-    const isAllowed = this.#local.view.image.featureLevel >= LEVEL.erasedResults;
-    if (service === undefined || keys === undefined || !isAllowed) return undefined;
+    if (service === undefined || keys === undefined) return undefined;
     const { term } = running.group;
     const known = this.#led.get(running.replica);
     if (known?.term === term) return known;

@@ -12,7 +12,6 @@ import {
   erasureMsOf,
   groupShape,
   isArchived,
-  LEVEL,
   storedResultsOf,
   type TopicImage,
 } from "@stratalog/metadata";
@@ -42,7 +41,7 @@ const answerShape = shape.object({
 });
 type Answer = Shaped<typeof answerShape>;
 
-/** Asks a broker's replicas for the erasures that their archives owe. It needs `LEVEL.deletedTopics`. */
+/** Asks a broker's replicas for the erasures that their archives owe. */
 const UNFINISHED = declareCall({
   method: "erasure.unfinished",
   callers: "members",
@@ -96,8 +95,7 @@ export class UnfinishedErasures {
   async debtOf(topic: TopicImage, timeoutMs: number): Promise<ArchiveDebt> {
     const { image } = this.#local.view;
     const withinMs = erasureMsOf(topic.config);
-    const isKnown = image.featureLevel >= LEVEL.deletedTopics;
-    if (withinMs === undefined || !isArchived(topic.config) || !isKnown) {
+    if (withinMs === undefined || !isArchived(topic.config)) {
       return { dueMs: undefined, isSure: true };
     }
     const results = (topic.queues ?? []).flatMap((queue) => storedResultsOf(image, queue) ?? []);

@@ -4,7 +4,8 @@ import { expect, it, vi } from "vitest";
 import { KnownBounds } from "./known-bounds.ts";
 
 const GROUPS = Array.from({ length: 3_000 }, (_, group) => group as GroupNumber);
-const endsAt = (offset: number) => encodeJson({ offsets: Array(1_000).fill(offset) });
+const endsAt = (offset: number) =>
+  encodeJson({ offsets: Array(1_000).fill(offset), starts: Array(1_000).fill(0) });
 
 /** Broker 1 of three that lead in turn. It has replicas of the first two groups, which end at 5. */
 function broker() {

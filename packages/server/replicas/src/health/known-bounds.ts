@@ -5,7 +5,7 @@ import {
   shape,
   withTimeout,
 } from "@stratalog/base";
-import { groupShape, LEVEL } from "@stratalog/metadata";
+import { groupShape } from "@stratalog/metadata";
 import { declareCall, jsonBody } from "@stratalog/raft-host";
 import type { ReplicaRegistry } from "../hosting/replica-registry.ts";
 import type { LocalBroker } from "../local-broker.ts";
@@ -19,7 +19,7 @@ export const BOUNDS = declareCall({
   answer: jsonBody(
     shape.object({
       offsets: shape.list(shape.integer(0)),
-      starts: shape.optional(shape.list(shape.integer(0))),
+      starts: shape.list(shape.integer(0)),
     }),
   ),
 });
@@ -42,7 +42,6 @@ export class KnownBounds {
     BOUNDS.serve(local.calls, ({ groups }) => {
       const own = groups.map((group) => this.#ownBounds(group));
       const offsets = own.map((bounds) => bounds?.end ?? 0);
-      if (local.view.image.featureLevel < LEVEL.partitionStarts) return { offsets };
       return { offsets, starts: own.map((bounds) => bounds?.start ?? 0) };
     });
   }
@@ -76,7 +75,7 @@ export class KnownBounds {
     try {
       const { offsets, starts } = await BOUNDS.ask(this.#local.calls, leader, { groups }, CALL);
       for (const [at, group] of groups.entries()) {
-        const bounds = { start: starts?.[at] ?? 0, end: offsets[at] ?? 0 };
+        const bounds = { start: starts[at] ?? 0, end: offsets[at] ?? 0 };
         // A broker that has just started or been elected may not know the latest bounds yet.
         this.#reported.set(group, latestOf(bounds, this.#reported.get(group)));
       }

@@ -6,7 +6,7 @@ import { PARTITION_ENDS, throwNotLeader } from "../archive/progress-calls.ts";
 import type { LocalBroker } from "../local-broker.ts";
 import { BOUNDS } from "./known-bounds.ts";
 
-/** The plain size of a broker's logs of some groups, added up. It needs `LEVEL.deletedTopics`. */
+/** The plain size of a broker's logs of some groups, added up. */
 const SIZE = declareCall({
   method: "replicas.size",
   callers: "members",
@@ -27,14 +27,13 @@ export function partitionContents({
     async sizeBytes(leader, groups, options) {
       return (await SIZE.ask(calls, leader, { groups }, options)).sizeBytes;
     },
-    // Uses two calls of feature level 10: only one tells who leads, and only the other the starts.
+    // Uses two calls: only one tells who leads, and only the other the starts.
     async hasRecords(leader, groups, options) {
       const request = { groups, producerIds: [] };
       const { partitions } = await PARTITION_ENDS.ask(calls, leader, request, options);
       if (partitions.length < groups.length) throwNotLeader();
-      // Below level 11 the starts are missing, so records that were deleted still count.
       const { starts } = await BOUNDS.ask(calls, leader, { groups }, options);
-      return partitions.some(({ end }, at) => end.endOffset > (starts?.[at] ?? 0));
+      return partitions.some(({ end }, at) => end.endOffset > (starts[at] ?? 0));
     },
   };
 }

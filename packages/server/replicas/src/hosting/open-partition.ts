@@ -58,7 +58,6 @@ export interface PartitionOpenerOptions {
   /** Whether the disks of these replicas can take more records, or are busy or full. */
   readonly pressure: (replicas: readonly ReplicaIdentity[]) => StoragePressure;
   readonly recentMigrationMs?: PartitionReplicaOptions["recentMigrationMs"];
-  readonly storesTimes?: PartitionReplicaOptions["storesTimes"];
   readonly queues: QueueOptions & SharedScheduleOptions;
   readonly indexes: ReplicaIndexes;
   readonly archives: ReplicaArchives;
@@ -165,7 +164,6 @@ function fixedOptions(
     limits,
     askCoordinator: options.askCoordinator?.(group),
     recentMigrationMs: options.recentMigrationMs,
-    storesTimes: options.storesTimes,
     racks: options.racks?.(group),
     snapshots: { store: keyValue, key: snapshotKey(group) },
   };

@@ -1,9 +1,8 @@
-import { LEVEL, type ReplicaSet } from "@stratalog/metadata";
+import type { ReplicaSet } from "@stratalog/metadata";
 import type { PeerSource } from "./range-sources.ts";
 
 /** A replica during an attempt in which no other one has supplied a range. */
 export interface LosingReplica {
-  readonly featureLevel: number;
   /** Whether its stored state covers the range. */
   readonly isSaved: boolean;
   readonly isLeader: boolean;
@@ -17,9 +16,6 @@ export interface LosingReplica {
  * originals, and the others then borrow them.
  */
 export function obstacleToLoss(replica: LosingReplica): string | undefined {
-  if (replica.featureLevel < LEVEL.lostEntries) {
-    return `a repair without those needs feature level ${LEVEL.lostEntries} (see \`strata cluster upgrade\`)`;
-  }
   if (!replica.isSaved) return "the replica could not store the state that they led to";
   if (!replica.isLeader) return "the partition's leader has to be repaired first";
   // A new replica cannot join before the repair, and until then a dead one cannot leave.

@@ -214,7 +214,6 @@ export class RangeRepairer {
       compactedOffset: replica.isCompacted?.() === true ? Infinity : log.tombstonesRemovedBelow,
       obstacleToLoss: () =>
         obstacleToLoss({
-          featureLevel: view.image.featureLevel,
           isSaved: patient.isSaved,
           isLeader: group.role === "leader",
           set: wanted.partition,

@@ -8,7 +8,6 @@ import {
 } from "@stratalog/base";
 import type { KeyedRequest } from "@stratalog/key-index";
 import {
-  LEVEL,
   resolveTopicConfig,
   type TopicConfig,
   type TopicConfigOverrides,
@@ -188,7 +187,7 @@ export class ProduceService {
       const message = `topic ${topic} does not accept an import: it lacks the setting import.source`;
       throw new CodedError("INVALID_REQUEST", message, { details: { topic } });
     }
-    const numbers = queues.map(({ name }) => this.#queueToImport(topic, name, principal));
+    const numbers = queues.map(({ name }) => this.#finder.queueNumber({ topic, name }, principal));
     const bytes = batches.reduce((sum, { length }) => sum + length, 0);
     const startMs = this.#clock.monotonicMs();
     this.quotas.charge(principal, "produce", bytes);
@@ -202,14 +201,6 @@ export class ProduceService {
       }
       await parts.queues.reset(number, scannedTo, jobs);
     }
-  }
-
-  #queueToImport(topic: string, name: string, principal: Principal): number | undefined {
-    if (this.#finder.featureLevel < LEVEL.importedJobs) {
-      const message = `jobs can be imported from feature level ${LEVEL.importedJobs}: finish the cluster's upgrade`;
-      throw new CodedError("INVALID_REQUEST", message);
-    }
-    return this.#finder.queueNumber({ topic, name }, principal);
   }
 
   /** A batch names no transactional id, so the right is checked once its partition knows it. */
@@ -250,7 +241,7 @@ export class ProduceService {
     if (refusal !== undefined) {
       return { ...request, expected: undefined, conditions: undefined, checksIds: false, refusal };
     }
-    if (!isConditional || this.#finder.featureLevel < LEVEL.acceptedStarts) return request;
+    if (!isConditional) return request;
     const checkHistory = (): void => {
       const start = { partition: request.partition, startOffset: replica.bounds.logStartOffset };
       const loss = refuseLostEvents(topic, start);

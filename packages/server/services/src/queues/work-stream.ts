@@ -16,7 +16,7 @@ export interface QueueLayout {
    * After a crash, the leader would not know whether they have used their only attempt.
    */
   readonly forbidsPrefetch: boolean;
-  /** Always true. Without it, the SDK of 0.10.0 ignores `holdQueue`. */
+  /** Always true. The gRPC contract lets clients check it before they use `holdQueue`. */
   readonly supportsHold: boolean;
 }
 

@@ -57,10 +57,6 @@ export class PartitionFinder {
     return this.#metadata.image.clusterId;
   }
 
-  get featureLevel(): number {
-    return this.#metadata.image.featureLevel;
-  }
-
   /**
    * The replica on this broker. A replica that does not lead refuses requests itself. Throws a
    * CodedError.

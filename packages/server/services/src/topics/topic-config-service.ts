@@ -22,7 +22,7 @@ import { existingTopic } from "./partition-finder.ts";
 import { topicHasRecords } from "./topic-has-records.ts";
 import type { TopicRefusals } from "./topic-refusals.ts";
 import { topicSettings, type TopicSettingDetails } from "./topic-settings.ts";
-import { type TopicConditions, withConditions } from "./with-conditions.ts";
+import type { TopicConditions } from "./topic-conditions.ts";
 
 /** Largest number of settings in one request. */
 export const TOPIC_SETTINGS_MAX = 64;
@@ -178,11 +178,7 @@ export class TopicConfigService {
     if (both !== undefined) {
       throw new CodedError("INVALID_REQUEST", `${both} is both set and reset`);
     }
-    const command = withConditions(
-      this.#options,
-      changeCommand(change, this.#options),
-      change.conditions,
-    );
+    const command = { ...changeCommand(change, this.#options), ...change.conditions };
     await this.#refuseCompactedEvents(command, call);
     if (isDryRun) return void dryRun(this.#options, command);
     const shown = (): TopicConfigOverrides => topicByName(metadata.image, name)?.config ?? {};

@@ -15,7 +15,6 @@ import {
   idWindowMsOf,
   isProtected,
   keyBoundFeature,
-  LEVEL,
   type MetadataImage,
   type PartitionImage,
   pinnedDefaults,
@@ -57,7 +56,7 @@ import type { TopicRefusals } from "./topic-refusals.ts";
 import { topicSettings, type TopicSettingDetails } from "./topic-settings.ts";
 import { topicSizeBytes } from "./topic-size.ts";
 import { describeTopic, isInternal, type TopicDetails } from "./topic-view.ts";
-import { type TopicConditions, withConditions } from "./with-conditions.ts";
+import type { TopicConditions } from "./topic-conditions.ts";
 
 /** A deletion waits this long for its topic's size and for its erasures, and then goes ahead. */
 const ANSWER_WAIT_MS = 2_000;
@@ -259,11 +258,10 @@ export class TopicService {
     // A refusal needs no upload. The controller decides, because the protection may just have ended.
     if (isProtected(topic?.config ?? {}))
       await checkUnprotected(this.#options, name, "it cannot be deleted", call);
-    const isMeasured = !isFinal && metadata.image.featureLevel >= LEVEL.deletedTopics;
     const waitMs = Math.ceil(Math.min(ANSWER_WAIT_MS, call.timeoutMs / 4));
     const [backupMs = 0, sizeBytes] = await Promise.all([
       topic && backups.backUp({ topic: name, spentMs }, call),
-      topic && isMeasured ? topicSizeBytes(this.#options, topic, waitMs) : undefined,
+      topic && !isFinal ? topicSizeBytes(this.#options, topic, waitMs) : undefined,
     ]);
     // This comes last, so that it also finds the erasures that were made during the upload.
     const { dueMs: erasureDueMs } = (topic && (await backups.debtOf(topic, waitMs))) ?? {};
@@ -296,8 +294,7 @@ export class TopicService {
     }
     this.#refuseHiddenTwin(newName, call);
     const command = { type: "undelete-topic", ...wanted } as const;
-    // Below the level no deleted topic exists, and the controller may not know the command.
-    if (isDryRun || metadata.image.featureLevel < LEVEL.deletedTopics) {
+    if (isDryRun) {
       const { response, image } = dryRun(this.#options, command);
       return { topic: this.#preview(newName, { image }), renamedQueues: response.renamedQueues };
     }
@@ -370,11 +367,8 @@ export class TopicService {
     checkFormed(metadata);
     access.demand(call.principal, "alterTopic", name);
     const deadlineMs = this.#deadlineMs(call);
-    const command = withConditions(
-      this.#options,
-      { type: "add-partitions", name, partitionCount, ...(placement && { placement }) } as const,
-      conditions,
-    );
+    const growth = { name, partitionCount, ...(placement && { placement }) };
+    const command = { type: "add-partitions", ...growth, ...conditions } as const;
     await this.#refuseMovedKeys(command, deadlineMs);
     if (isDryRun) {
       const { response, image } = dryRun(this.#options, command);

@@ -92,9 +92,6 @@ async function verifyAndOpen(
   if (options.allowsHiddenGroups !== true && (await session.acls()) === undefined) {
     throw importError("ACCESS_DENIED", HIDDEN_GROUPS);
   }
-  if ((await session.queuesOf(closed())).some(({ isExcluded }) => !isExcluded)) {
-    await session.checkJobImport("leave the queues behind with --exclude-groups");
-  }
   const copies = new TopicCopies(session);
   const verifiers = new TopicVerifiers(session);
   const pass = async (ranges?: SourceSnapshot["ranges"]): Promise<void> => {

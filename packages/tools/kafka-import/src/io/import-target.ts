@@ -1,7 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { CodedError, machineTime, type Time } from "@stratalog/base";
 import type { Admin, Stratalog, TopicDescription } from "@stratalog/client";
-import { LEVEL } from "@stratalog/metadata";
 import { importError } from "../core/import-error.ts";
 import { SOURCE_SETTING } from "../core/kept-settings.ts";
 import type { SourceGroup } from "../core/source-info.ts";
@@ -108,19 +107,6 @@ export class ImportTarget {
   async #leaderOf(topic: string, partition: number): Promise<number | undefined> {
     const { partitions } = await this.admin.describeTopic(topic, this.call);
     return partitions[partition]?.leader;
-  }
-
-  /** Throws unless every broker knows `importJobs`. One of 0.10.0 would ignore the jobs. */
-  async checkJobImport(alternative: string): Promise<void> {
-    const { featureLevel } = await this.request((connection, limits) =>
-      connection.call("MetadataService", "getMetadata", {}, limits),
-    );
-    if (featureLevel >= LEVEL.importedJobs) return;
-    const problem = `queues are copied only from feature level ${LEVEL.importedJobs} on`;
-    throw importError(
-      "INVALID_REQUEST",
-      `${problem}: finish the cluster's upgrade, or ${alternative}`,
-    );
   }
 
   /** Creates a queue unless its topic has it, and resolves to whether it is new. */

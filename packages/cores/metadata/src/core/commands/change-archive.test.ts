@@ -2,7 +2,6 @@ import { randomUuid } from "@stratalog/base";
 import { expect, test } from "vitest";
 import { ModelCluster } from "../../testing/model-cluster.ts";
 import { hasDefaultBackup, isArchived } from "../archive-topic-config.ts";
-import { LEVEL } from "../feature-level.ts";
 import { topicByName } from "../image.ts";
 import { RESTORE_SOURCE } from "../restored-topics.ts";
 import { metadataFormat } from "../snapshot.ts";
@@ -10,11 +9,10 @@ import { staysWhole } from "./change-archive.ts";
 
 const ON = { "remote.storage.enable": "true" };
 const OFF = { "remote.storage.enable": "false", "remote.log.delete.on.disable": "true" };
-const UPGRADED = { featureLevel: LEVEL.defaultBackups };
 const ENABLE = "remote.storage.enable";
 
-function clusterWith(archive, options) {
-  const cluster = new ModelCluster([undefined], options);
+function clusterWith(archive) {
+  const cluster = new ModelCluster([undefined]);
   if (archive) cluster.run({ type: "change-archive", isConfigured: true, ...archive });
   cluster.createTopic("orders", 1);
   const alter = (set, reset = []) =>
@@ -27,13 +25,9 @@ test("a topic is archived only in a cluster with a store", () => {
   expect(() => alter(ON)).toThrow("set remote.storage.url");
 });
 
-test("before the upgrade is finished, the default is written into new topics", () => {
-  expect(clusterWith({ isDefault: true }).orders().config).toEqual(ON);
-  expect(clusterWith({ isDefault: false }).orders().config).toEqual({});
-});
-
 test("turning it off needs consent, and begins a generation that a snapshot keeps", () => {
-  const { cluster, alter, orders } = clusterWith({ isDefault: true });
+  const { cluster, alter, orders } = clusterWith({ isDefault: false });
+  alter(ON);
   expect(() => alter({ "remote.storage.enable": "false" })).toThrow("deletes all its archived");
   alter(OFF);
   alter(OFF);
@@ -46,7 +40,8 @@ test("turning it off needs consent, and begins a generation that a snapshot keep
 });
 
 test("an archived topic gets no setting that needs its records on the disks", () => {
-  const { alter } = clusterWith({ isDefault: true });
+  const { alter } = clusterWith({ isDefault: false });
+  alter(ON);
   expect(() => alter({ "cleanup.policy": "compact" })).toThrow("compaction cannot");
   expect(() => alter({ "index.keys": "true" })).toThrow("before archiving");
 });
@@ -56,7 +51,8 @@ test("only a deleted topic that was archived leaves a record, until its folders 
   const { topicId } = orders();
   alter(ON);
   cluster.createTopic("plain", 1);
-  for (const name of ["orders", "plain"]) cluster.run({ type: "delete-topic", name });
+  for (const name of ["orders", "plain"])
+    cluster.run({ type: "delete-topic", name, isFinal: true });
   for (const deletedMs of [5, 9]) cluster.run({ type: "change-archive", deletedMs });
   const { value } = metadataFormat.decodeSnapshot(metadataFormat.encodeSnapshot(cluster.image));
   expect([...value.deletedArchives.values()]).toEqual([{ topicId, name: "orders", sinceMs: 5 }]);
@@ -72,7 +68,7 @@ test("only a new store is the default without being asked", () => {
 });
 
 test("a default backup allows an index and compaction, and outlasts a reset and the default", () => {
-  const { cluster, alter, orders } = clusterWith({}, UPGRADED);
+  const { cluster, alter, orders } = clusterWith({});
   cluster.run({ type: "change-archive", isDefault: false });
   for (const policy of ["compact", "delete"]) alter({ "cleanup.policy": policy });
   alter({ "index.keys": "true" });
@@ -84,7 +80,7 @@ test("a default backup allows an index and compaction, and outlasts a reset and 
 
 test("a restored topic gets its default backup again, wherever there is a store", () => {
   const restoredIn = (archive, source = `${RESTORE_SOURCE}of orders`) => {
-    const { cluster } = clusterWith(archive, UPGRADED);
+    const { cluster } = clusterWith(archive);
     const topic = { topicId: randomUuid(cluster.random), name: "back", partitionCount: 1 };
     cluster.run({ type: "create-topic", ...topic, config: { "import.source": source } });
     cluster.run({ type: "alter-topic-config", name: "back", set: {}, reset: ["import.source"] });
@@ -96,7 +92,7 @@ test("a restored topic gets its default backup again, wherever there is a store"
 });
 
 test("a default backup ends without consent, and begins again when the opt-out is reset", () => {
-  const { alter, orders } = clusterWith({}, UPGRADED);
+  const { alter, orders } = clusterWith({});
   alter({ [ENABLE]: "false" });
   expect(orders()).toMatchObject({ config: { [ENABLE]: "false" }, archiveGeneration: 1 });
   alter({}, [ENABLE]);
@@ -104,7 +100,7 @@ test("a default backup ends without consent, and begins again when the opt-out i
 });
 
 test("a local retention turns a default backup into tiered storage for good", () => {
-  const { alter, orders } = clusterWith({}, UPGRADED);
+  const { alter, orders } = clusterWith({});
   alter({ "local.retention.ms": "1000" });
   alter({}, ["local.retention.ms"]);
   expect(orders().config).toEqual(ON);
@@ -113,7 +109,7 @@ test("a local retention turns a default backup into tiered storage for good", ()
 });
 
 test("older topics get a default backup, unless they have opted out", () => {
-  const { cluster, alter, orders } = clusterWith(undefined, UPGRADED);
+  const { cluster, alter, orders } = clusterWith(undefined);
   alter({ [ENABLE]: "false" });
   cluster.createTopic("older", 1);
   const backsUp = [...cluster.image.topics.keys()];

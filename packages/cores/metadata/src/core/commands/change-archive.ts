@@ -6,7 +6,6 @@ import {
   hasDefaultBackup,
   isArchived,
 } from "../archive-topic-config.ts";
-import { LEVEL } from "../feature-level.ts";
 import { topicIdShape } from "../fields.ts";
 import type { MetadataImage, TopicImage } from "../image.ts";
 import type { MetadataRecord } from "../records.ts";
@@ -81,7 +80,7 @@ export function noteDeletedArchive(
  * `before` has the stored settings of an existing topic.
  */
 export function withArchiveDefault(
-  { archive, featureLevel }: MetadataImage,
+  { archive }: MetadataImage,
   own: TopicConfigOverrides,
   before?: TopicConfigOverrides,
 ): TopicConfigOverrides {
@@ -90,7 +89,6 @@ export function withArchiveDefault(
   // A restored topic without a value of its own had a default backup, and that backup goes on.
   const isRestored = before === undefined && isRestoring(own) && archive?.isConfigured === true;
   if (archive?.isDefault !== true && !isRestored) return own;
-  if (featureLevel < LEVEL.defaultBackups) return before ? own : { [ENABLE]: "true", ...own };
   const endsOptOut = before?.[ENABLE] !== undefined && !isArchived(before);
   return before === undefined || endsOptOut ? backedUp(own) : own;
 }

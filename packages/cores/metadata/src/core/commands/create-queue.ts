@@ -43,7 +43,7 @@ export const createQueueShape = shape.object({
   origin: queueOriginShape,
   from: queueStartShape,
   ...optionalSettingShapes(FIXED_QUEUE_SETTINGS),
-  /** A controller of 0.10.0 requires this one. */
+  /** A controller of 0.11.0 requires this one. */
   isOrderedByKey: shape.flag,
   /** What differs from the defaults of the origin. */
   changes: queueChangesShape,

@@ -1,6 +1,5 @@
 import { accept, type Refusal, refuse, shape, type Shaped } from "@stratalog/base";
 import { expectedBrokerCount, stayingBrokers } from "../broker-state.ts";
-import { LEVEL } from "../feature-level.ts";
 import { textMapShape, topicIdShape } from "../fields.ts";
 import { type MetadataImage, storedTopic, topicByName } from "../image.ts";
 import { placePartitions } from "../placement.ts";
@@ -14,7 +13,7 @@ import { checkClientTopicName, checkTopicName } from "../topic-name.ts";
 import { metricsTwinOf, partitionTotal } from "../topic-totals.ts";
 import { refuseNewArchive, withArchiveDefault } from "./change-archive.ts";
 import type { ControllerContext, CommandResult } from "./command-result.ts";
-import { refuseEarlyErasure, refuseErasureConfig } from "./erasure-rules.ts";
+import { refuseErasureConfig } from "./erasure-rules.ts";
 import { namedReplicas, placementShape } from "./named-replicas.ts";
 import { partitionImages } from "./partition-images.ts";
 
@@ -107,8 +106,7 @@ export function handleCreateTopic(
   if (placed === undefined) return refuseNoLeader();
   const isPinned = named !== undefined;
   const partitions = partitionImages({ image, placed, firstPartition: 0, isPinned });
-  const isDated = nowMs !== undefined && image.featureLevel >= LEVEL.deletedTopics;
-  const created = isDated && { createdMs: Math.floor(nowMs) };
+  const created = nowMs !== undefined && { createdMs: Math.floor(nowMs) };
   const topic = { topicId, name, kind, replicationFactor, config, partitions, ...created };
   // A factor of 1 that is only the default of a small cluster is raised to 3 with the third broker.
   const growsWithCluster = chosenFactor === undefined && replicationFactor === 1;
@@ -206,7 +204,7 @@ export function refuseEarlySetting(
       "finish its upgrade first";
     return refuse("UNSUPPORTED_VERSION", message, { name });
   }
-  return refuseEarlyErasure(featureLevel, config);
+  return undefined;
 }
 
 /** An import can have a key index only if the importer asked for one when it created the topic. */

@@ -1,6 +1,5 @@
 import { accept, type Done, shape, type Shaped } from "@stratalog/base";
 import { DELETED_TOPIC_LIMITS, deletedTopicsNamed } from "../deleted-topics.ts";
-import { LEVEL } from "../feature-level.ts";
 import { counterShape, topicIdShape } from "../fields.ts";
 import {
   type DeletedTopicImage,
@@ -103,7 +102,7 @@ function deletedTopicsMeant(
 }
 
 function canBeKept(image: MetadataImage, topic: TopicImage): boolean {
-  if (image.featureLevel < LEVEL.deletedTopics || isResultsTopic(topic.name)) return false;
+  if (isResultsTopic(topic.name)) return false;
   // Later erasures of events would not reach their snapshots, which a restore would bring back.
   const name = topicSetting(topic.config, "snapshots.of");
   const owners = [topicByName(image, name) ?? [], deletedTopicsNamed(image, name)].flat();

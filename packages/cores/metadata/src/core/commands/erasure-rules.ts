@@ -1,13 +1,10 @@
 import { type Refusal, refuse } from "@stratalog/base";
-import { LEVEL } from "../feature-level.ts";
 import { type MetadataImage, storedTopic, type TopicImage } from "../image.ts";
 import { keyIndexState } from "../key-index-build.ts";
 import type { MetadataRecord } from "../records.ts";
 import { replayMetadata } from "../replay.ts";
 import {
-  erasesInWindow,
   erasureMsOf,
-  idWindowMsOf,
   type TopicConfigOverrides,
   topicSetting,
   wantsKeyIndex,
@@ -19,15 +16,6 @@ const NAME = "erasure.ms";
 export function refuseErasureConfig(config: TopicConfigOverrides) {
   if (erasureMsOf(config) === undefined || wantsKeyIndex(config)) return undefined;
   return refused("a topic with erasure needs a key index: set index.keys=true", "index.keys");
-}
-
-/** Brokers of 0.10.0 wait for the deduplication window, and would miss a deadline that is too short. */
-export function refuseEarlyErasure(featureLevel: number, config: TopicConfigOverrides) {
-  if (!erasesInWindow(config) || featureLevel >= LEVEL.erasureInWindow) return undefined;
-  return refused(
-    `erasure.ms must be at least twice message.id.window.ms (${idWindowMsOf(config)}) until the ` +
-      `cluster has reached feature level ${LEVEL.erasureInWindow}: finish its upgrade first`,
-  );
 }
 
 /** Refuses to turn erasure or its index off, and to turn erasure on before the index is ready. */

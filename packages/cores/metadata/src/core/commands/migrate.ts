@@ -3,8 +3,11 @@ import { STORED_LEVEL } from "../feature-level.ts";
 import type { MetadataImage } from "../image.ts";
 import { migrationRecord } from "../migration.ts";
 import type { MetadataRecord } from "../records.ts";
+import { resultsTopicOf } from "../results-topic.ts";
+import { erasureMsOf } from "../topic-config.ts";
 import type { CommandResult } from "./command-result.ts";
 import { defaultReplicationFactor } from "./create-topic.ts";
+import { erasureOfResults } from "./results-topics.ts";
 
 /** Takes a cluster with older data to the lowest level of the controller's build. */
 export const migrateShape = shape.object({
@@ -17,7 +20,8 @@ type Migrate = Shaped<typeof migrateShape>;
 /**
  * Migrates in one entry, which a crash cannot tear. No broker has to report that it is ready: a
  * majority that supports the level has elected the controller, and refuses every other broker.
- * Repeating the command changes nothing. `withResultsTopics` adds the results' erasure to the entry.
+ * Repeating the command changes nothing. It is never refused, because no broker registers or serves
+ * an operator before it.
  */
 export function handleMigrate(
   image: MetadataImage,
@@ -29,8 +33,24 @@ export function handleMigrate(
   // The time starts a day's pause of retention. A cluster whose retention does not change needs no
   // pause, and keeps the time of its earlier migration, whose day may not be over.
   const pause = featureLevel < STORED_LEVEL.fullRetention ? [migrationRecord(nowMs)] : [];
-  return accept([{ type: "feature-level-raised", level }, ...marks, ...pause], {
-    featureLevel: level,
+  const records = [...marks, ...eraseResults(image), ...pause];
+  return accept([{ type: "feature-level-raised", level }, ...records], { featureLevel: level });
+}
+
+/** Gives the results of queues the erasure of their jobs' topic, or they would outlive erased jobs. */
+function eraseResults(image: MetadataImage): readonly MetadataRecord[] {
+  return [...image.topics.values()].flatMap((jobs) => {
+    if (erasureMsOf(jobs.config) === undefined) return [];
+    const resultsTopics = (jobs.queues ?? []).flatMap(
+      (queue) => resultsTopicOf(image, queue) ?? [],
+    );
+    return resultsTopics.map(({ topicId, config }): MetadataRecord => {
+      return {
+        type: "topic-config-changed",
+        topicId,
+        config: { ...config, ...erasureOfResults(jobs) },
+      };
+    });
   });
 }
 

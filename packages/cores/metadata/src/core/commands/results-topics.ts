@@ -1,7 +1,6 @@
 import { randomUuid, type Refusal, type TopicId } from "@stratalog/base";
 import { isArchived, withoutDefaultBackup } from "../archive-topic-config.ts";
 import { stayingBrokers } from "../broker-state.ts";
-import { LEVEL } from "../feature-level.ts";
 import type { MetadataImage, TopicImage } from "../image.ts";
 import type { QueueImage } from "../queue-image.ts";
 import type { MetadataRecord } from "../records.ts";
@@ -27,7 +26,7 @@ export function withResultsTopics<Response>(
   context: ControllerContext,
 ): CommandResult<Response> {
   if (!result.ok) return result;
-  const topicIds = new Set(result.records.flatMap((record) => changedTopicsOf(before, record)));
+  const topicIds = new Set(result.records.flatMap(changedTopicsOf));
   if (topicIds.size === 0) return result;
   const records = [...result.records];
   let image = records.reduce(replayMetadata, before);
@@ -54,12 +53,8 @@ export function withResultsTopics<Response>(
   return { ...result, records };
 }
 
-function changedTopicsOf({ topics }: MetadataImage, record: MetadataRecord): readonly TopicId[] {
+function changedTopicsOf(record: MetadataRecord): readonly TopicId[] {
   const { type } = record;
-  if (type === "feature-level-raised" && record.level >= LEVEL.erasedResults) {
-    const erasing = [...topics.values()].filter(({ config }) => erasureMsOf(config) !== undefined);
-    return erasing.map(({ topicId }) => topicId);
-  }
   if (type === "replication-factor-changed") return record.topicIds;
   const isChange =
     type === "queues-changed" || type === "topic-config-changed" || type === "topic-deleted";
@@ -75,7 +70,7 @@ function follow(
 ): readonly MetadataRecord[] | Refusal {
   const { replicationFactor, growsWithCluster = false } = jobs;
   const results = resultsTopicOf(image, queue);
-  const config = { ...configOf(jobs, queue), ...erasureOf(image, jobs) };
+  const config = { ...configOf(jobs, queue), ...erasureOfResults(jobs) };
   if (results === undefined) {
     const topicId = randomUuid(context.random) as TopicId;
     const possible = Math.min(replicationFactor, stayingBrokers(image).length);
@@ -116,9 +111,9 @@ function configOf(jobs: TopicImage, { keepResultsMs = 0 }: QueueImage): TopicCon
 }
 
 /** The results get their marks after the pass of the jobs' topic, which uses half of the deadline. */
-function erasureOf({ featureLevel }: MetadataImage, jobs: TopicImage): TopicConfigOverrides {
+export function erasureOfResults(jobs: TopicImage): TopicConfigOverrides {
   const withinMs = erasureMsOf(jobs.config);
-  if (withinMs === undefined || featureLevel < LEVEL.erasedResults) return {};
+  if (withinMs === undefined) return {};
   const halfMs = Math.max(TOPIC_CONFIG["erasure.ms"].min, Math.floor(withinMs / 2));
   return { "erasure.ms": String(halfMs) };
 }

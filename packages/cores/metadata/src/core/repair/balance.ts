@@ -95,7 +95,7 @@ function spread(loads: BrokerLoads, placed: PlacedGroup): ReplicaChange | undefi
   if (from === undefined || to === undefined || isSuspect(loads, to)) return undefined;
   const after = brokers.with(brokers.indexOf(from), to);
   if (loads.crowding(to, after) >= loads.crowding(from, brokers)) return undefined;
-  // Machines have no reason of their own: brokers and command lines of 0.10.0 know only this one.
+  // Machines have no reason of their own: brokers and command lines of 0.11.0 know only this one.
   return { placed, reason: "rack", brokers: after, renewed: [] };
 }
 

@@ -31,8 +31,6 @@ export interface PlannedLog {
 export interface RoundPlan {
   /** Whether only erasure marks remove earlier records, instead of every record with a key. */
   readonly isErasure: boolean;
-  /** Set if an erasure must leave the commands as they are. */
-  readonly keepsCommands?: boolean | undefined;
   /** Consecutive, oldest first. */
   readonly segments: readonly SegmentInfo[];
   /** The records in [keysFrom, keysTo) remove earlier ones of their keys. */
@@ -56,7 +54,7 @@ export interface RoundPlan {
  * For a log whose commands may quote records: no entry after `index` is about a record below
  * `offset`. An erasure takes only the marks below that offset, and reads on to that index.
  */
-export interface ErasureCut extends Pick<RoundPlan, "keepsCommands"> {
+export interface ErasureCut {
   readonly offset: number;
   readonly index: number;
 }

@@ -129,7 +129,7 @@ class CompactionFilterRound implements RoundOutcome {
 
   constructor(rules: CompactionFilterRules, { keyBytes, seed, redact }: CompactionFilterOptions) {
     this.#rules = rules;
-    this.#redact = rules.isErasure && rules.keepsCommands !== true ? redact : undefined;
+    this.#redact = rules.isErasure ? redact : undefined;
     this.#keys = new KeySet(keyBytes, seed);
     this.#pinned = new Set(rules.pinnedOffsets);
     this.#outcomes = unpackOutcomes(rules.abortedRanges);

@@ -216,8 +216,7 @@ export class LogCleaner {
     const { state } = this.#entry;
     const planUpTo = (keysTo: number, commitIndex: number): RoundPlan | undefined => {
       const log = this.#planned(request.stableOffset, commitIndex);
-      const plan = log && planErasure(log, { keysFrom: state.filteredOffset, keysTo }, cut?.index);
-      return plan && { ...plan, keepsCommands: cut?.keepsCommands };
+      return log && planErasure(log, { keysFrom: state.filteredOffset, keysTo }, cut?.index);
     };
     const wanted = planUpTo(cut?.offset ?? Infinity, state.hardState.commit);
     if (wanted === undefined || wanted.keysTo <= dueOffset) return false;

@@ -15,8 +15,9 @@ async function leaderWithRecords(): Promise<ReplicaHarness> {
 
 describe("deleting records", () => {
   it("resolves once the command is committed, also for the middle of a batch", async () => {
-    const { replica, raft } = await leaderWithRecords();
+    const { replica, raft, time } = await leaderWithRecords();
     const call = replica.deleteRecords({ before: 3, timeoutMs: 1_000 });
+    await time.advanceAsync(0);
     expect(replica.logStartOffset).toBe(0);
     raft.commit();
     expect(await call).toBe(3);
@@ -42,8 +43,9 @@ describe("deleting records", () => {
   it.each(["end", 7] as const)(
     "before %s fails on a deposed leader, whose successor may have more records",
     async (before) => {
-      const { replica, raft } = await leaderWithRecords();
+      const { replica, raft, time } = await leaderWithRecords();
       const emptied = replica.deleteRecords({ before: 6, timeoutMs: 1_000 });
+      await time.advanceAsync(0);
       raft.commit();
       await emptied;
       raft.quorum = "denies";
@@ -68,9 +70,11 @@ describe("deleting records", () => {
     const { replica, raft, time } = await leaderWithRecords();
     const late = replica.deleteRecords({ before: 1, timeoutMs: 1_000 });
     const isLate = expect(late).rejects.toMatchObject({ code: "REQUEST_TIMED_OUT" });
+    await time.advanceAsync(0);
     await time.advanceAsync(1_100);
     await isLate;
     const lost = replica.deleteRecords({ before: 2, timeoutMs: 1_000 });
+    await time.advanceAsync(0);
     raft.becomeFollower({ leader: 2, truncate: true });
     await expect(lost).rejects.toMatchObject({ code: "NOT_LEADER", outcomeUnknown: true });
     await expect(lost).rejects.not.toHaveProperty("details.leaderId");

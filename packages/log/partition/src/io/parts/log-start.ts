@@ -142,12 +142,8 @@ export class LogStart implements Part<number> {
     if (offset > state.startOffset) {
       let times: TimeSpans | undefined;
       if (offset <= this.#others.firstNeededOffset()) {
-        if (state.storesTimes()) {
-          times = await timesBelow(state, offset, {
-            clock: this.#clock,
-            dueMs: dueMs - timeoutMs / 2,
-          });
-        }
+        const limits = { clock: this.#clock, dueMs: dueMs - timeoutMs / 2 };
+        times = await timesBelow(state, offset, limits);
         if (prepare !== undefined) await prepare(offset);
         checkLeader(state, undefined);
       }
@@ -191,8 +187,7 @@ export class LogStart implements Part<number> {
       this.#logger.warn({ partition: name, clockMovedMs }, message);
     }
     if (start === undefined || start <= Math.max(this.#expiredOffset, startOffset)) return;
-    if (this.#state.storesTimes()) void this.#findTimes(start, config);
-    else this.#proposeExpired(start, undefined);
+    void this.#findTimes(start, config);
   }
 
   /** Once per offset: a lost proposal is repeated by the next leader or for the next segment. */

@@ -136,18 +136,19 @@ describe("records that a part needs", () => {
   }
 
   it("outlast their retention", async () => {
-    const { replica, raft, log, part } = await leaderThatNeeds(1);
+    const { replica, raft, log, part, time } = await leaderThatNeeds(1);
     const file = { sizeBytes: 1, maxTimestampMs: 0, createdMs: 0 };
     log.files = [0, 1, 2].map((at) => ({ ...file, baseOffset: at, nextOffset: at + 1 }));
     replica.updateConfig({ ...PARTITION_CONFIG_DEFAULTS, retentionBytes: 0 });
-    const startAfterRetention = (): number => {
+    const startAfterRetention = async (): Promise<number> => {
       replica.maintain();
+      await time.advanceAsync(0);
       raft.commit();
       return replica.logStartOffset;
     };
-    expect(startAfterRetention()).toBe(1);
+    expect(await startAfterRetention()).toBe(1);
     part.firstNeededOffset = undefined;
-    expect(startAfterRetention()).toBe(2);
+    expect(await startAfterRetention()).toBe(2);
   });
 
   it("do not keep the records before them from a part's deletion", async () => {

@@ -305,11 +305,11 @@ export class PartSet {
 
   /** A zone beyond the snapshot's end would be wrong after a recovery that gives up its records. */
   #timesUpTo(endOffset: number): Pick<PartitionSnapshot, "deleted" | "timeZones"> {
-    const { deleted, timeMap, startOffset, storesTimes } = this.#state;
+    const { deleted, timeMap, startOffset } = this.#state;
     const timeZones = timeMap.zonesIn(startOffset, endOffset);
     return {
       ...(deleted && { deleted }),
-      ...(timeZones.length > 0 && storesTimes() && { timeZones }),
+      ...(timeZones.length > 0 && { timeZones }),
     };
   }
 

@@ -140,6 +140,6 @@ export class Relay {
     const setting = `listeners.${listener}.relay`;
     if (isEnabled === false) return `${setting} is false on broker ${services.brokerId}`;
     if (isEnabled || formedAtLevel >= STORED_LEVEL.relay) return undefined;
-    return `a cluster from before 0.6.0 relays calls only after you set ${setting} to true on every broker`;
+    return `this cluster is older than relaying, so it relays calls only after you set ${setting} to true on every broker`;
   }
 }

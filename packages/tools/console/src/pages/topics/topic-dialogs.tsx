@@ -1,8 +1,7 @@
 import { CodedError } from "@stratalog/base";
-import { isProtected, LEVEL } from "@stratalog/metadata";
+import { isProtected } from "@stratalog/metadata";
 import type { TopicDescription } from "@stratalog/protocol";
 import { useState } from "preact/hooks";
-import { useLoaded } from "../../browser/loading.ts";
 import { linkTo, navigate } from "../../browser/route.ts";
 import { settingsByName } from "../../core/topic-settings.ts";
 import { callApi } from "../../data/api.ts";
@@ -87,10 +86,7 @@ export function GrowTopicDialog({ topic }: { topic: TopicDescription }) {
 export function DeleteTopicDialog({ topic }: { topic: TopicDescription }) {
   const subject = useTopicSubject(topic);
   const { name, topicId } = topic;
-  const level = useLoaded(() => callApi("getMetadata", { identityOnly: true }), []).data
-    ?.featureLevel;
-  // A cluster that has not finished its upgrade deletes for good.
-  const undo = (level ?? 0) >= LEVEL.deletedTopics && (
+  const undo = (
     <p>
       For a day, you can restore it from the list of deleted topics, unless the cluster needs the
       room earlier.
