@@ -13,18 +13,34 @@ import {
   readTopics,
   writeOn,
 } from "./feature-checks.ts";
-import { allFixtures, bucketOf, dataOf, ENDINGS, OPENED_AT_MS, unpack } from "./fixture.ts";
+import {
+  allFixtures,
+  bucketOf,
+  dataOf,
+  ENDINGS,
+  OPENED_AT_MS,
+  readFixture,
+  unpack,
+} from "./fixture.ts";
 
 // This build opens what a single broker of each release has stored, and what its SDK gave to users.
 
 const { setClock } = createRequire(import.meta.url)("./shifted-clock.cjs");
-const FIXTURES = allFixtures().filter(({ brokers }) => brokers === 1);
+const FIXTURES = allFixtures().filter(({ name, version }) => name === version);
 
 beforeEach(() => void setClock(OPENED_AT_MS));
 
 it("has a fixture for each released feature level", () => {
   const levels = Array.from({ length: RELEASES.at(-1).level }, (_, index) => index + 1);
   expect([...new Set(FIXTURES.map(({ level }) => level))]).toEqual(levels);
+});
+
+it("three killed brokers of 0.11.0, which have witnessed each other, start with everything", async () => {
+  const fixture = readFixture("0.11.0-cluster");
+  await using cluster = await unpack(fixture, "killed");
+  await cluster.startAll();
+  await expectWhole(fixture, cluster.addresses);
+  await writeOn(fixture, cluster.addresses);
 });
 
 describe.for(FIXTURES)("release $version", (fixture) => {

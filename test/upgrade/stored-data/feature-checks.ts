@@ -3,7 +3,7 @@ import { connect, type Stratalog } from "@stratalog/client";
 import { expect, vi } from "vitest";
 import { replayAll } from "../../kit/loads/acknowledged-load.ts";
 import { contentsOf, type Fixture, PASSWORD } from "./fixture.ts";
-import { offsetStoreOn, snapshotStoreOn } from "./user-stores.ts";
+import { countWords, offsetStoreOn, snapshotStoreOn } from "./user-stores.ts";
 
 // What this build must find of each feature in feature-writers.ts.
 
@@ -19,7 +19,7 @@ interface FeatureCheck {
   readonly isInBucket?: boolean;
 }
 
-async function valuesOf(log: Stratalog, topic: string, options = {}): Promise<unknown[]> {
+export async function valuesOf(log: Stratalog, topic: string, options = {}): Promise<unknown[]> {
   const values = [];
   for await (const record of log.replay({ topic, ...options })) values.push(record.text());
   return values;
@@ -33,6 +33,13 @@ async function expectRuns(log: Stratalog, name: string, schedules: readonly stri
     (await queue.schedules()).filter(({ runCount }, at) => runCount > before[at].runCount);
   await expect.poll(advanced).toMatchObject(schedules.map((each) => ({ name: each })));
   await worker.close();
+}
+
+/** Waits until only the second of the jobs from `eraseAfterJobs` has a result. */
+export async function expectErasedResult(log: Stratalog, name: string, [ofAnn, ofBob]) {
+  const resultOf = (job) => log.queue({ name }).result(job);
+  await expect.poll(() => resultOf(ofAnn).catch(({ code }) => code)).toBe("RESULT_NOT_AVAILABLE");
+  expect(await resultOf(ofBob)).toBe("to bob");
 }
 
 const FEATURE_CHECKS: Readonly<Record<string, FeatureCheck>> = {
@@ -208,9 +215,12 @@ const FEATURE_CHECKS: Readonly<Record<string, FeatureCheck>> = {
   streamSnapshots: {
     async find(log) {
       const countFolds = async () => {
+        // A snapshot knows its fold by the source text, which a spy and the compiler would change.
+        const initial = Object.assign(() => 0, { toString: () => "() => 0" });
         const fold = vi.fn((sum, cents) => sum + cents);
+        fold.toString = () => "(sum, cents) => sum + cents";
         const snapshots = { topic: "snapshots" };
-        await using accounts = log.stream({ topic: "bank", initial: () => 0, fold, snapshots });
+        await using accounts = log.stream({ topic: "bank", initial, fold, snapshots });
         expect(await accounts.load("ann")).toMatchObject({ state: 295, count: 3 });
         return fold.mock.calls.length;
       };
@@ -264,6 +274,76 @@ const FEATURE_CHECKS: Readonly<Record<string, FeatureCheck>> = {
     isInBucket: true,
     async find(log) {
       expect((await log.stream({ topic: "compressed" }).read("key-1")).events).toHaveLength(6);
+    },
+  },
+
+  keyedIds: {
+    isInBucket: true,
+    async find(log) {
+      const again = await log.producer().send({ topic: "usage", key: "bob", value: 1, id: "1" });
+      expect(again).toMatchObject({ offset: 1n, duplicate: true });
+    },
+    async use(log) {
+      const other = await log.producer().send({ topic: "usage", key: "cem", value: 1, id: "1" });
+      expect(other.offset).toBe(2n);
+    },
+  },
+
+  deletedTopics: {
+    async find(log) {
+      const deleted = await log.admin().listDeletedTopics();
+      expect(deleted.map(({ name }) => name)).toEqual(["deleted", "restorable"]);
+    },
+    async use(log) {
+      await log.admin().undeleteTopic({ name: "restorable" });
+      expect(await valuesOf(log, "restorable")).toEqual(["a", "b"]);
+      expect(await log.admin().groupLag("restorers")).toMatchObject([{ committed: 1n }]);
+    },
+  },
+
+  defaultBackups: {
+    isInBucket: true,
+    async find(log) {
+      const archives = await log.admin().describeTopicArchive("backed-up");
+      expect(archives).toMatchObject([{ endOffset: 2n, isWhole: true }]);
+    },
+  },
+
+  states: {
+    async use(log) {
+      const { consumer, running } = countWords(log);
+      const counted = expect.poll(() => valuesOf(log, "counts")).toEqual(["1", "1", "2", "3"]);
+      await Promise.race([counted, running]);
+      await consumer.close();
+    },
+  },
+
+  timeCursors: {
+    async find(log, { cursor, to }) {
+      expect(await valuesOf(log, "readings", { from: { cursor }, to })).toEqual(["3", "4"]);
+    },
+  },
+
+  deletedTimes: {
+    async find(log, timestamp) {
+      const from = (timeMs: number) => valuesOf(log, "emptied", { from: { timestamp: timeMs } });
+      await expect(from(timestamp)).rejects.toMatchObject({ code: "OFFSET_OUT_OF_RANGE" });
+      expect(await from(timestamp + 86_400_000)).toEqual([]);
+    },
+  },
+
+  acceptedStarts: {
+    async find(log) {
+      expect((await log.stream({ topic: "parcels" }).read("parcel")).events).toEqual(["left"]);
+    },
+  },
+
+  erasedResults: { find: (log, jobs) => expectErasedResult(log, "letters", jobs) },
+
+  importedJobs: {
+    async find(log) {
+      const jobs = await log.queue({ name: "moved" }).peek();
+      expect(jobs.map((job) => job.record?.text())).toEqual(["open", "new"]);
     },
   },
 };

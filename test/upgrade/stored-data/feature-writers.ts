@@ -1,7 +1,8 @@
 import type { Stratalog } from "@stratalog/client";
+import { BatchBuilder } from "@stratalog/record-batch";
 import { eventually } from "../../kit/waits/eventually.ts";
 import { contentsOf, PASSWORD } from "./fixture.ts";
-import { offsetStoreOn, snapshotStoreOn } from "./user-stores.ts";
+import { countWords, offsetStoreOn, snapshotStoreOn } from "./user-stores.ts";
 
 // What a release's SDK stores in a fixture. feature-checks.ts has a check of the same name for each
 // feature. Existing fixtures are never made again, so add a feature instead of changing one.
@@ -17,6 +18,8 @@ interface Writing {
     config?: Record<string, string>,
     partitions?: number,
   ) => Promise<void>;
+  /** Creates a topic that says nothing about the archive. */
+  readonly createPlain: (name: string) => Promise<void>;
   /** Creates a topic that is not archived. */
   readonly createLocal: (name: string, config?: Record<string, string>) => Promise<void>;
   /** Whether a segment on disk is compressed. */
@@ -31,8 +34,9 @@ interface FeatureWriter {
 }
 
 const HOUR_MS = 3_600_000;
-const KEY_INDEX = { "index.keys": "true" };
-const MESSAGE_IDS = { "message.id.window.ms": `${HOUR_MS}` };
+export const KEY_INDEX = { "index.keys": "true" };
+export const MESSAGE_IDS = { "message.id.window.ms": `${HOUR_MS}` };
+export const ERASURE = { ...KEY_INDEX, "erasure.ms": "1000" };
 
 /** Fills more than two of the smallest segments that the release allows. */
 async function fillSegments({ log, level }: Writing, topic: string): Promise<void> {
@@ -50,6 +54,19 @@ const smallSegments = (level: number) => ({ "segment.bytes": `${segmentBytes(lev
 async function sendAll(log: Stratalog, topic: string, values: readonly string[]): Promise<void> {
   const producer = log.producer();
   for (const value of values) await producer.send({ topic, key: value[0], value });
+}
+
+/** Runs a job of ann and one of bob, and then erases ann. Returns the two jobs. */
+export async function eraseAfterJobs(log: Stratalog, topic: string): Promise<unknown[]> {
+  await log.admin().createQueue({ name: topic, topic, keepResultsMs: HOUR_MS });
+  const queue = log.queue({ name: topic });
+  const worker = await queue.work({ handler: (job) => job.value && `to ${job.keyText()}` });
+  const jobs = await queue.addBatch(["ann", "bob"].map((key) => ({ key, value: 1 })));
+  for (const job of jobs) await queue.wait(job);
+  const mark = await log.stream({ topic }).delete("ann", { erase: true });
+  await eventually("the erasure", async () => (await log.admin().describeErasure(mark)).isErased);
+  await worker.close();
+  return jobs;
 }
 
 export const FEATURE_WRITERS: Readonly<Record<string, FeatureWriter>> = {
@@ -309,7 +326,7 @@ export const FEATURE_WRITERS: Readonly<Record<string, FeatureWriter>> = {
     fromLevel: 6,
     async write({ log, createLocal }) {
       const topic = "people";
-      await createLocal(topic, { ...KEY_INDEX, "erasure.ms": "1000" });
+      await createLocal(topic, ERASURE);
       const people = log.stream({ topic });
       for (const key of ["ann", "bob", "ann"]) await people.append(key, [`secret of ${key}`]);
       const { partition, offset } = await people.delete("ann", { erase: true });
@@ -364,6 +381,113 @@ export const FEATURE_WRITERS: Readonly<Record<string, FeatureWriter>> = {
       await writing.create("compressed", { ...config, ...KEY_INDEX });
       await fillSegments(writing, "compressed");
       await eventually("compression", () => writing.hasCompressedSegment("compressed"));
+    },
+  },
+
+  keyedIds: {
+    fromLevel: 11,
+    async write({ log, create }) {
+      await create("usage", { ...KEY_INDEX, ...MESSAGE_IDS });
+      for (const key of ["ann", "bob"])
+        await log.producer().send({ topic: "usage", key, value: 1, id: "1" });
+    },
+  },
+
+  deletedTopics: {
+    fromLevel: 11,
+    async write({ log }) {
+      const topic = "restorable";
+      await log.admin().createTopic({ name: topic, partitions: 1 });
+      await sendAll(log, topic, ["a", "b"]);
+      await log.admin().commitOffsets("restorers", [{ topic, partition: 0, offset: 1n }]);
+      await log.admin().deleteTopic(topic);
+      await log.admin().createTopic({ name: "purged", partitions: 1 });
+      await log.admin().deleteTopic("purged");
+      await log.admin().deleteTopic("purged", { now: true });
+    },
+  },
+
+  defaultBackups: {
+    fromLevel: 11,
+    async write({ log, createPlain }) {
+      await createPlain("backed-up");
+      await sendAll(log, "backed-up", ["a", "b"]);
+    },
+  },
+
+  states: {
+    fromLevel: 11,
+    async write({ log, createLocal }) {
+      for (const topic of ["words", "counts"]) await createLocal(topic);
+      await sendAll(log, "words", ["a", "b", "a"]);
+      const { consumer, running } = countWords(log);
+      await eventually("the counts", async () => {
+        return (await contentsOf(log, "counts")).recordCount === 3;
+      });
+      await consumer.close();
+      await running;
+      await sendAll(log, "words", ["a"]);
+    },
+  },
+
+  timeCursors: {
+    fromLevel: 11,
+    async write({ log, create }) {
+      const [topic, nowMs] = ["readings", Date.now()];
+      await create(topic);
+      for (const value of [2, 0, 9, 3, 1, 4])
+        await log.producer().send({ topic, value, timestamp: nowMs - 100 + value });
+      const [from, to] = [2, 5].map((value) => ({ timestamp: nowMs - 100 + value }));
+      const replay = log.replay({ topic, from, to });
+      for await (const _ of replay) break;
+      return { cursor: replay.cursor, to };
+    },
+  },
+
+  deletedTimes: {
+    fromLevel: 11,
+    async write({ log, createLocal }) {
+      const [topic, timestamp] = ["emptied", Date.now() - 1_000 * HOUR_MS];
+      await createLocal(topic);
+      await log.producer().send({ topic, value: "gone", timestamp });
+      await log.admin().deleteRecords(topic, { before: "latest" });
+      return timestamp;
+    },
+  },
+
+  acceptedStarts: {
+    fromLevel: 11,
+    async write({ log, createLocal }) {
+      await createLocal("parcels", { ...KEY_INDEX, "accepted.start.offsets": "0:1" });
+      for (const event of ["gone", "left"])
+        await log.stream({ topic: "parcels" }).append("parcel", [event]);
+      await log.admin().deleteRecords("parcels", { before: { offset: 1n } });
+    },
+  },
+
+  erasedResults: {
+    fromLevel: 11,
+    async write({ log, createLocal }) {
+      await createLocal("letters", ERASURE);
+      return await eraseAfterJobs(log, "letters");
+    },
+  },
+
+  importedJobs: {
+    fromLevel: 11,
+    async write({ log, createLocal }) {
+      const topic = "moved";
+      await createLocal(topic, { "import.source": "another cluster" });
+      await log.admin().createQueue({ name: topic, from: "earliest" });
+      const builder = new BatchBuilder();
+      for (const value of ["done", "open", "done", "new"])
+        builder.append({ key: null, value: Buffer.from(value), timestampMs: Date.now() });
+      const queues = [{ queue: topic, scannedTo: 3, jobs: [{ offset: 1, count: 1 }] }];
+      const request = { topic, batches: [builder.build()], nextOffset: 4, queues };
+      const [{ leader }] = (await log.admin().describeTopic(topic)).partitions;
+      const connection = await log.connection({ brokerId: leader });
+      await connection.call("ProduceService", "importBatches", request, { timeoutMs: 30_000 });
+      await log.admin().alterConfig(topic, { reset: ["import.source"] });
     },
   },
 };

@@ -83,7 +83,7 @@ export async function planCluster({ brokers, level }: Pick<Fixture, "brokers" | 
   const cluster = await ProcessCluster.create({ brokers, settings });
   const archive = level >= 3 && {
     "remote.storage.url": pathToFileURL(bucketOf(cluster)).href,
-    "remote.storage.default": "false",
+    ...(level < 11 && { "remote.storage.default": "false" }),
   };
   for (const { plan } of cluster.brokers) Object.assign(plan.settings, archive);
   return cluster;

@@ -1,6 +1,7 @@
 // Makes the fixture of a release with that release's own brokers and SDK:
-//   npx tsx test/upgrade/stored-data/make-fixture.ts STRATA VERSION LEVEL [BROKERS]
+//   node test/upgrade/stored-data/make-fixture.ts STRATA VERSION LEVEL [cluster | defaults]
 // STRATA is packages/cli/bin/strata.js in a built clone of the release, and LEVEL its feature level.
+// "cluster" takes three brokers instead of one, and "defaults" stores only earlier-defaults.ts.
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -13,6 +14,7 @@ import type { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { segmentsWith } from "../../kit/observers/segment-files.ts";
 import { RunningProgram } from "../../kit/strata/strata-process.ts";
 import { COMMAND_POLL_MS, eventually } from "../../kit/waits/eventually.ts";
+import { writeEarlierDefaults } from "./earlier-defaults.ts";
 import { FEATURE_WRITERS } from "./feature-writers.ts";
 import {
   bucketOf,
@@ -25,15 +27,16 @@ import {
 } from "./fixture.ts";
 import { encodeImage, type ImageEntry, readFolder } from "./folder-image.ts";
 
-const ARCHIVED = { "remote.storage.enable": "true", "remote.upload.interval.ms": "1000" };
+const UPLOADS_SOON = { "remote.upload.interval.ms": "1000" };
+const ARCHIVED = { "remote.storage.enable": "true", ...UPLOADS_SOON };
 /** LevelDB's diagnostic logs, and the random bytes that reserve room on the disk. */
 const LEFT_OUT = /(?:^|\/)(?:LOG|LOG\.old|ballast)$/;
 const IMAGE_BYTES_MAX = 150 * 1024;
 
-const [given = "", version, ...numbers] = process.argv.slice(2);
-const [level, brokers = 1] = numbers.map(Number);
+const [given = "", version, levelText, kind] = process.argv.slice(2);
+const [level, brokers] = [Number(levelText), kind === "cluster" ? 3 : 1];
 const program = resolve(given);
-assert(level >= 1 && (brokers === 1 || brokers === 3), "usage: STRATA VERSION LEVEL [1 or 3]");
+assert(level >= 1, "usage: STRATA VERSION LEVEL [cluster | defaults]");
 const sdkFolder = join(program, "../../../client");
 const require = createRequire(import.meta.url);
 const shiftMs = require("./shifted-clock.cjs").setClock(MADE_AT_MS);
@@ -80,8 +83,13 @@ async function writeFeatures(cluster: ProcessCluster) {
         .admin()
         .createTopic({ name, partitions, config: { ...(level >= 3 && ARCHIVED), ...config } });
     },
-    async createLocal(name: string, config = {}) {
+    async createPlain(name: string) {
+      archived.push(name);
+      await log.admin().createTopic({ name, partitions: 1, config: UPLOADS_SOON });
+    },
+    async createLocal(name: string, own = {}) {
       local.push(name);
+      const config = { ...(level >= 11 && { "remote.storage.enable": "false" }), ...own };
       await log.admin().createTopic({ name, partitions: 1, config });
     },
     hasCompressedSegment: async (topic: string) =>
@@ -107,7 +115,7 @@ async function writeFeatures(cluster: ProcessCluster) {
   for (const size of [10, 100_000, 10])
     await producer.send({ topic: "newest", value: "x".repeat(size) });
   topics["newest"] = { ...(await contentsOf(log, "newest")), isArchived: false };
-  return { version, level, brokers, features, topics };
+  return { features, topics };
 }
 
 async function imageOf(cluster: ProcessCluster, ending: string): Promise<ImageEntry[]> {
@@ -137,7 +145,11 @@ try {
   mkdirSync(bucketOf(cluster));
   for (const broker of cluster.brokers) broker.program = program;
   await cluster.startAll();
-  const description = await writeFeatures(cluster);
+  const written =
+    kind === "defaults"
+      ? await writeEarlierDefaults(cluster, (options) => connectReleased(cluster, options))
+      : await writeFeatures(cluster);
+  const description = { version, level, brokers, ...written };
   // A frozen broker's files are what a kill at that moment would leave.
   for (const broker of cluster.brokers) broker.signal("SIGSTOP");
   await delay(500);
@@ -150,7 +162,7 @@ try {
   checkAnonymous(entries);
   const image = encodeImage(entries);
   assert(image.length <= IMAGE_BYTES_MAX, `the fixture has ${image.length} bytes`);
-  const name = join(FIXTURES_FOLDER, brokers === 1 ? version : `${version}-cluster`);
+  const name = join(FIXTURES_FOLDER, kind === undefined ? version : `${version}-${kind}`);
   writeFileSync(`${name}.br`, image);
   writeFileSync(`${name}.json`, `${JSON.stringify(description, undefined, 2)}\n`);
   console.log(`${name}.br has ${image.length} bytes`);

@@ -1,4 +1,4 @@
-import type { OffsetStore, SnapshotStore } from "@stratalog/client";
+import type { OffsetStore, SnapshotStore, Stratalog } from "@stratalog/client";
 
 // The stores in which users keep the SDK's state, on plain objects that fit into a description.
 
@@ -26,6 +26,20 @@ export function snapshotStoreOn(snapshots: Snapshots): SnapshotStore {
       delete snapshots[name];
     },
   };
+}
+
+/** Starts a transform that counts the records of each key in a topic of states. */
+export function countWords(log: Stratalog) {
+  const consumer = log.consumer({ group: "counter", topics: ["words"] });
+  const running = consumer.transform({
+    states: { topic: "word-states" },
+    handler({ key }, { states }) {
+      const value = (states.get("count") ?? 0) + 1;
+      states.set("count", value);
+      return [{ topic: "counts", key, value }];
+    },
+  });
+  return { consumer, running };
 }
 
 export function offsetStoreOn(positions: Positions): OffsetStore<undefined> {
