@@ -1,13 +1,11 @@
-// Message ids on one real broker that goes from 0.10.0 to this build, back, and on to level 11.
+// Message ids from both SDKs, on one real broker that goes from the last release to this build.
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
-import { releasedClient, releasedProgram } from "../kit/repository/releases.ts";
+import { LAST_RELEASE, releasedClient, releasedProgram } from "../kit/repository/releases.ts";
 import { STRATA } from "../kit/strata/strata-program.ts";
 
-const OLD = releasedProgram("0.10.0", "message ids during an upgrade") ?? "";
-const CONFLICT = "MESSAGE_ID_CONFLICT";
-const DAY_MS = 86_400_000;
+const OLD = releasedProgram(LAST_RELEASE.version, "message ids during an upgrade") ?? "";
 
 describe.skipIf(OLD === "")("message ids", () => {
   let cluster: ProcessCluster;
@@ -62,14 +60,6 @@ describe.skipIf(OLD === "")("message ids", () => {
     }
   }
 
-  const createErasable = () =>
-    clients.new.admin().createTopic({
-      name: "patients",
-      keyIndex: true,
-      erasure: { withinMs: 30 * DAY_MS },
-      deduplication: { windowMs: 32 * DAY_MS },
-    });
-
   beforeAll(async () => {
     cluster = await ProcessCluster.create({ brokers: 1 });
     cluster.broker(1).program = OLD;
@@ -88,42 +78,13 @@ describe.skipIf(OLD === "")("message ids", () => {
     await cluster[Symbol.asyncDispose]();
   });
 
-  it.each([
-    ["0.10.0", undefined],
-    ["this build", STRATA],
-    ["0.10.0 again", OLD],
-  ])("of another key are refused and not lost at level 10, on %s", async (name, program) => {
-    if (program !== undefined) await restart(program, "stop");
+  it("catch their repeats before and after the broker's upgrade", async () => {
     await expectRepeatsCaught();
-    const id = name.replaceAll(" ", "-");
-    const log = clients.new;
-    expect(await send(log, "bob:1 ann:2")).toEqual([CONFLICT, CONFLICT]);
-    const mixed = `ann:${id} bob:${id} ann:${id} ann:1 bob:${id}-own`;
-    expect(await send(log, mixed)).toEqual([
-      "stored",
-      CONFLICT,
-      "duplicate",
-      "duplicate",
-      "stored",
-    ]);
-    expect(await append(log, "bob:1 ann:1")).toEqual([CONFLICT, "duplicate"]);
-    const together = await append(log, `cy:${id} di:${id}`);
-    expect(new Set(together)).toEqual(new Set([CONFLICT, "stored"]));
-    await expect(createErasable()).rejects.toThrow("twice");
-  });
-
-  it("keep catching their repeats when the level rises", async () => {
     await restart(STRATA, "kill");
-    const admin = clients.new.admin();
-    await expect
-      .poll(() => admin.changeUpgrade("finish").catch(String), { timeout: 30_000 })
-      .toMatchObject({ featureLevel: 11 });
     await expectRepeatsCaught();
-    expect(await send(clients.new, "ann:this-build")).toEqual(["duplicate"]);
-    await createErasable();
   });
 
-  it.each(["new", "old"])("then count under their key, for the %s SDK", async (name) => {
+  it.each(["new", "old"])("count under their key, for the %s SDK", async (name) => {
     const log = clients[name];
     const [a, b, c, d] = ["a", "b", "c", "d"].map((key) => `${name}-${key}`);
     expect(await send(log, `${a}:1 ${b}:1 ${a}:2`)).toEqual(["stored", "stored", "stored"]);
@@ -136,7 +97,7 @@ describe.skipIf(OLD === "")("message ids", () => {
     expect([await pay(log, a, []), await pay(log, a, [1])]).toEqual(["stored", "duplicate"]);
   });
 
-  it.each(["stop", "kill"] as const)("of both levels are known after a %s", async (how) => {
+  it.each(["stop", "kill"] as const)("of both releases are known after a %s", async (how) => {
     await restart(STRATA, how);
     await expectRepeatsCaught();
     const outcomes = await send(clients.new, `new-d:1 old-d:1 ${how}:1`);

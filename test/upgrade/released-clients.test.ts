@@ -76,7 +76,7 @@ describe.for(PAIRS)("$name", ({ old, isBrokerOld }) => {
       });
     });
 
-    // A released broker ignores fields that it does not know, and would make the change.
+    // A released broker would make the change if it ignored a field that is new.
     if (isBrokerOld)
       it("ask for dry runs, which change nothing", async () => {
         const [admin, name, dry] = [log.admin(), "kept", { dryRun: true }];

@@ -6,7 +6,7 @@ import type { Release } from "../kit/repository/releases.ts";
 
 /** A program on a page of a release. */
 export interface GuideProgram {
-  /** Such as `0.10.0/docs-guides-queues-2.js`, for the second program of that page. */
+  /** Such as `0.11.0/docs-guides-queues-2.js`, for the second program of that page. */
   readonly path: string;
   readonly code: string;
 }

@@ -10,7 +10,12 @@ import {
   guideProgramsOf,
   isInHistory,
 } from "./released-guides.ts";
-import { isReleaseTested, RELEASES } from "../kit/repository/releases.ts";
+import {
+  isReleaseTested,
+  LAST_RELEASE,
+  RELEASES,
+  releasedProgram,
+} from "../kit/repository/releases.ts";
 import { UserProject } from "./user-project.ts";
 
 // The examples and the programs in the guides of every release, taken from the history, are
@@ -28,13 +33,7 @@ const NOT_RUN: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** The breaks that the changelog lists under "To upgrade", each with the step that it asks for. */
-const LISTED_BREAKS: readonly (readonly [RegExp, string])[] = [
-  [/\bconnectExtended\b/g, "connect"],
-  [
-    /DROP TABLE IF EXISTS customers, sales, stratalog_offsets.*\n/g,
-    '$&if (run === "rebuild") await log.admin().deleteGroup("sales");\n',
-  ],
-];
+const LISTED_BREAKS: readonly (readonly [RegExp, string])[] = [];
 
 /** What else the test changes in a program, apart from which it runs as it was printed. */
 const EDITS: readonly (readonly [RegExp, string])[] = [
@@ -97,9 +96,10 @@ function expectedOutput(code: string): readonly string[] {
 }
 
 const hasHistory = RELEASES.every((release) => isInHistory(release, "released programs"));
+const OLD = releasedProgram(LAST_RELEASE.version, "released programs");
 
 /** Each test runs dozens of programs. `UserProject.run` ends one that hangs long before this. */
-const PATIENT = { skip: !hasHistory, timeout: 900_000 };
+const PATIENT = { skip: !hasHistory || OLD === undefined, timeout: 900_000 };
 
 describe("the examples and guide programs of the releases", PATIENT, () => {
   let project: UserProject;
@@ -107,7 +107,7 @@ describe("the examples and guide programs of the releases", PATIENT, () => {
   let compileErrors: readonly string[];
 
   beforeAll(async () => {
-    project = await UserProject.create();
+    project = await UserProject.create(join(OLD, "../../../.."));
     programs = distinctPrograms();
     for (const { path, code } of programs) {
       await project.write(path, `export {};\n${edited(code, [...LISTED_BREAKS, ...EDITS])}`);
@@ -115,6 +115,9 @@ describe("the examples and guide programs of the releases", PATIENT, () => {
     for (const release of TESTED) {
       for (const [path, text] of filesOf(release, /^examples\/.*\.ts$/)) {
         await project.write(join(release.version, path), edited(text, LISTED_BREAKS));
+      }
+      for (const [path, text] of filesOf(release, /^examples\/.*\.yaml$/)) {
+        await project.write(join("out", release.version, path), text);
       }
       for (const { path, code } of fragmentsOf(release)) {
         await project.write(path, edited(code, LISTED_BREAKS));

@@ -13,24 +13,23 @@ const DEPENDENCIES: Readonly<Record<string, string>> = {
   arktype: "test/node_modules/arktype",
   valibot: "test/node_modules/valibot",
   zod: "test/node_modules/zod",
-  // The libraries that the manual and the examples use.
-  ...Object.fromEntries(
-    [
-      "@electric-sql",
-      "@nestjs",
-      "@opentelemetry",
-      "@types/express",
-      "@types/pg",
-      "drizzle-orm",
-      "express",
-      "kysely",
-      "node-sqlite3-wasm",
-      "pg",
-      "reflect-metadata",
-      "standardwebhooks",
-    ].map((name) => [name, `examples/node_modules/${name}`]),
-  ),
 };
+
+/** The libraries of the manual and the examples. A user keeps the versions that the release named. */
+const LIBRARIES = [
+  "@electric-sql",
+  "@nestjs",
+  "@opentelemetry",
+  "@types/express",
+  "@types/pg",
+  "drizzle-orm",
+  "express",
+  "kysely",
+  "node-sqlite3-wasm",
+  "pg",
+  "reflect-metadata",
+  "standardwebhooks",
+];
 
 /** A program that prints nothing for this long hangs. One that is only slow goes on printing. */
 const SILENCE_MS_MAX = 240_000;
@@ -41,9 +40,8 @@ const COMPILER_OPTIONS = {
   noUncheckedIndexedAccess: true,
   skipLibCheck: true,
   module: "nodenext",
-  // Node 20 cannot run `await using` itself.
-  target: "es2022",
-  lib: ["es2023", "esnext.disposable"],
+  target: "es2026",
+  lib: ["es2026", "esnext.disposable"],
   types: ["node"],
   rewriteRelativeImportExtensions: true,
 };
@@ -56,13 +54,18 @@ export class UserProject implements AsyncDisposable {
     this.folder = folder;
   }
 
-  static async create(): Promise<UserProject> {
+  /** `release` is the folder of a release's build. */
+  static async create(release: string): Promise<UserProject> {
     const project = new UserProject(await mkdtemp(join(tmpdir(), "stratalog-user-")));
     await project.write("package.json", '{ "type": "module" }');
-    for (const [name, source] of Object.entries(DEPENDENCIES)) {
+    const sources = [
+      ...Object.entries(DEPENDENCIES).map(([name, path]) => [name, join(repositoryRoot, path)]),
+      ...LIBRARIES.map((name) => [name, join(release, "examples/node_modules", name)]),
+    ];
+    for (const [name, source] of sources) {
       const link = join(project.folder, "node_modules", name);
       await mkdir(dirname(link), { recursive: true });
-      await symlink(join(repositoryRoot, source), link, "junction");
+      await symlink(source, link, "junction");
     }
     return project;
   }
