@@ -96,6 +96,5 @@ export { withTimeout } from "./with-timeout.ts";
 export { SlabMemory } from "./slab-memory.ts";
 export { Semaphore } from "./semaphore.ts";
 export { protectionRefusal } from "./protection-refusal.ts";
-export { idOfOtherKey } from "./id-of-other-key.ts";
 export { idWindowError } from "./id-window-error.ts";
 export { checkZeroRetention } from "./zero-retention.ts";
