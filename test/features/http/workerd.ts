@@ -30,13 +30,21 @@ export async function startWorker(options: {
   readonly sessions: Record<string, string>;
 }): Promise<() => Promise<void>> {
   const { Miniflare } = createRequire(import.meta.url)(MINIFLARE);
-  const worker = new Miniflare({
-    modules: [{ type: "ESModule", path: "worker.js", contents: options.script }],
+  const variables = Object.entries(options.variables).map(([name, value]) => [
+    name,
+    { type: "text", value },
+  ]);
+  const modules = { "worker.js": { type: "esm", contents: options.script } };
+  const config = {
+    name: "shop",
     compatibilityDate: "2026-04-01",
+    manifest: { mainModule: "worker.js", modules },
+    env: { ...Object.fromEntries(variables), SESSIONS: { type: "kv", id: "SESSIONS" } },
+  };
+  const worker = new Miniflare({
+    workers: [{ config }],
     host: "127.0.0.1",
     port: options.port,
-    bindings: options.variables,
-    kvNamespaces: ["SESSIONS"],
     // Otherwise Miniflare downloads the data of `request.cf`.
     cf: false,
   });
