@@ -22,7 +22,6 @@ publicHoistPattern:
   - oxlint-tsgolint
   - rolldown
   - rolldown-plugin-dts
-  - tsx
   - vitest
 
 # No dependency may run code at install time: everything we use ships its binaries inside its package.
@@ -100,7 +99,6 @@ catalog:
   rolldown-plugin-dts: 0.31.3
   rxjs: 7.8.2
   standardwebhooks: 1.4.2
-  tsx: 4.23.18
   typedoc: 0.28.20
   typedoc-plugin-markdown: 4.14.2
   typescript: 7.1.2

@@ -39,8 +39,6 @@ export class BrokerProcess {
   readonly plan: BrokerPlan;
   /** The `strata` that it is started with from now on. */
   program: string = STRATA;
-  /** The Node that runs that program. */
-  node: string = process.execPath;
   readonly #log: FileLog;
   #isOptimized = process.env["VITEST"] === undefined;
   #child: ChildProcess | undefined;
@@ -92,7 +90,7 @@ export class BrokerProcess {
     // The quick program sets the flag itself, after it has loaded Node's modules.
     const flags = this.#isOptimized || this.program === QUICK_STRATA ? [] : ["--no-opt"];
     const args = [...flags, this.program, "broker", "--config", config];
-    const child = spawnServer(this.node, args, {
+    const child = spawnServer(process.execPath, args, {
       name: `Stratalog's broker ${id}`,
       logPath: this.logPath,
       env: { UV_THREADPOOL_SIZE: "8", ...localEnvironment() },

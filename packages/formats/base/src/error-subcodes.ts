@@ -22,7 +22,7 @@ export const SUBCODE = {
   notRelayed: "not-relayed",
   /** A client has as many streams of one kind to a broker as it may open. */
   tooManyStreams: "too-many-streams",
-  /** The JavaScript runtime lacks what the SDK needs for gRPC. */
+  /** The JavaScript runtime is too old, or lacks what the SDK needs for gRPC. */
   unsupportedRuntime: "unsupported-runtime",
   /** The client refuses to send its token without TLS. */
   unencryptedLogIn: "unencrypted-log-in",
