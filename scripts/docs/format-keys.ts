@@ -51,7 +51,9 @@ export function formatKeys(root: string): string {
 /** Leaves out third-party and generated code, which takes long to read and has no shapes. */
 function compile(root: string, paths: readonly string[]): ts.Program {
   const config = JSON.parse(readFileSync(join(root, "tsconfig.base.json"), "utf8"));
-  const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, root);
+  // This older TypeScript does not know the project's target, and would load no library for it.
+  const newest = { ...config.compilerOptions, target: "esnext", lib: ["esnext"] };
+  const { options } = ts.convertCompilerOptionsFromJson(newest, root);
   const host = ts.createCompilerHost(options);
   const cache = ts.createModuleResolutionCache(root, (path) => path, options);
   host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone;
