@@ -139,7 +139,7 @@ describe("a range with a good copy", () => {
   });
 });
 
-describe("a hole with a record and the note of an upload", () => {
+describe("a hole with a record and the note of an upload, while no entry may be given up", () => {
   async function tieredCluster(founders: number, values: readonly string[]) {
     const cluster = await agedCluster({
       founders,
@@ -159,6 +159,7 @@ describe("a hole with a record and the note of an upload", () => {
     }
     await cluster.age();
     for (const id of cluster.replicas.keys()) {
+      cluster.replica(id).hosted.service.saveSnapshot = () => Promise.resolve(false);
       const frames = cluster.frames(id);
       const at = frames.findLastIndex(({ frame }) => frame.baseOffset === 7);
       const { path, endPosition } = present(frames[at], "a frame");
@@ -178,6 +179,7 @@ describe("a hole with a record and the note of an upload", () => {
     await cluster.scrubAll();
     expect(await cluster.read(0)).toEqual(values);
     expect(await warningsOf(cluster)).not.toContain("damaged");
+    expect(cluster.replica(1).log.logStartOffset).toBeGreaterThan(7);
     expect(cluster.replica(1).log.logStartOffset).toBeLessThan(40);
     await cluster.crashAndRestart();
     await cluster.repaired(...cluster.replicas.keys());
