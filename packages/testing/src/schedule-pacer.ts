@@ -79,7 +79,7 @@ export class SchedulePacer {
   /** A job's own time is in the future while it waits for a retry. */
   #nextStop({ id, nextMs = Infinity, job }: ScheduleProbe, nowMs: number): number {
     const stopMs = Math.min(...[nextMs, job?.timeMs ?? Infinity].filter((ms) => ms > nowMs));
-    this.#stops.set(id, (this.#stops.get(id) ?? new Set<number>()).add(stopMs));
+    this.#stops.getOrInsert(id, new Set()).add(stopMs);
     return stopMs;
   }
 }

@@ -272,11 +272,9 @@ export class TestCluster implements AsyncDisposable {
   }
 
   #diskOf(id: number, real: ConstructorParameters<typeof DirectoryDisk>[0]): TestDisk {
-    const known = this.#disks.get(id);
-    if (known !== undefined) return known;
-    const disk = this.#storage === "memory" ? new MemoryDisk() : new DirectoryDisk(real);
-    this.#disks.set(id, disk);
-    return disk;
+    return this.#disks.getOrInsertComputed(id, () =>
+      this.#storage === "memory" ? new MemoryDisk() : new DirectoryDisk(real),
+    );
   }
 }
 

@@ -189,9 +189,7 @@ export class ClusterGate {
 
   #applied(access: AccessState): AccessState {
     if (this.#enforced === undefined || access.mode !== "open") return access;
-    const enforced: AccessState = this.#enforced.get(access) ?? { ...access, mode: "enforce" };
-    this.#enforced.set(access, enforced);
-    return enforced;
+    return this.#enforced.getOrInsertComputed(access, () => ({ ...access, mode: "enforce" }));
   }
 
   #notify(): void {

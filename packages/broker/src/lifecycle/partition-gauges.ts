@@ -150,11 +150,7 @@ function commitsOf(group: Group): readonly TopicCommits[] {
   group.offsets.forEach(({ topic, offset }, key) => {
     if (offset < 0) return;
     const { topicId, partition } = parsePartitionKey(key);
-    let commits = byTopic.get(topicId);
-    if (commits === undefined) {
-      commits = { topicId, topic, partitions: [], offsets: [] };
-      byTopic.set(topicId, commits);
-    }
+    const commits = byTopic.getOrInsert(topicId, { topicId, topic, partitions: [], offsets: [] });
     commits.partitions.push(partition);
     commits.offsets.push(offset);
   });
@@ -171,8 +167,7 @@ async function boundsOf(
   const byTopic = new Map<TopicId, (GroupNumber | undefined)[]>();
   for (const { topicId, partitions } of all) {
     const existing = view.image.topics.get(topicId)?.partitions ?? [];
-    const raftGroups = byTopic.get(topicId) ?? existing.map(() => undefined);
-    byTopic.set(topicId, raftGroups);
+    const raftGroups = byTopic.getOrInsertComputed(topicId, () => existing.map(() => undefined));
     for (const partition of partitions) {
       if (partition < existing.length) raftGroups[partition] = existing[partition]?.group;
     }

@@ -127,9 +127,7 @@ export async function exportDataDirectory(
   const scans = new Map<string, { log: PartitionLog; scan: TransactionScan }>();
   const scanOf = (log: PartitionLog): TransactionScan => {
     const key = keyOf(log);
-    const known = scans.get(key) ?? { log, scan: new TransactionScan() };
-    scans.set(key, known);
-    return known.scan;
+    return scans.getOrInsertComputed(key, () => ({ log, scan: new TransactionScan() })).scan;
   };
   const exportBy = async (read: (take: FrameHandler) => Promise<ReadReport>) => {
     // An outcome follows its records in the log, at any distance, so the files are read twice.

@@ -123,9 +123,8 @@ function mostPressing(ledQueues: Iterable<LeaderQueueStatus>) {
   >();
   for (const { status, ...labels } of ledQueues) {
     const key = `${labels.topic}/${labels.queue}`;
-    const entry = queues.get(key) ?? { labels, all: [] };
+    const entry = queues.getOrInsert(key, { labels, all: [] });
     entry.all.push(status);
-    queues.set(key, entry);
   }
   const sums = Array.from(queues.values(), ({ labels, all }) => ({
     labels,

@@ -20,9 +20,7 @@ export class ReplicaCensus {
       const { service } = replica;
       if (service === undefined || wanted.topic.deletion !== undefined) continue;
       this.partitions.push(service);
-      const ofTopic = this.byTopic.get(wanted.topic.name) ?? [];
-      ofTopic.push(service);
-      this.byTopic.set(wanted.topic.name, ofTopic);
+      this.byTopic.getOrInsert(wanted.topic.name, []).push(service);
       this.logEndSum += service.logEndOffset;
       this.highWatermarkSum += service.highWatermark;
       if (wanted.topic.queues !== undefined) this.withQueues.push(running);

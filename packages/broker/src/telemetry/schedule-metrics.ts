@@ -15,9 +15,8 @@ export class ScheduleMetrics {
 
   count(queue: string, outcome: ScheduleOutcome, count: number): void {
     const name = this.#times.has(queue) || this.#times.size < QUEUES_MAX ? queue : OTHERS;
-    const counts = this.#times.get(name) ?? { added: 0, skipped: 0, missed: 0 };
+    const counts = this.#times.getOrInsert(name, { added: 0, skipped: 0, missed: 0 });
     counts[outcome] += count;
-    this.#times.set(name, counts);
   }
 
   /** Adds the metrics, which are read at each scrape. */

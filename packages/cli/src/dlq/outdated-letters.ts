@@ -29,9 +29,8 @@ export async function refuseOutdatedLetters(
     const newest = new Map<string, Newest>();
     for await (const record of client.replay({ topic, keys: own.map(({ key }) => key), signal })) {
       const name = nameOf(record.keyBytes);
-      const found = newest.get(name) ?? { event: -1, deletion: -1 };
+      const found = newest.getOrInsert(name, { event: -1, deletion: -1 });
       found[record.valueBytes === null ? "deletion" : "event"] = record.position;
-      newest.set(name, found);
     }
     for (const { key, value, offset } of own) {
       const { event = -1, deletion = -1 } = newest.get(nameOf(key)) ?? {};

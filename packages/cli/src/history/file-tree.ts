@@ -57,8 +57,8 @@ export function treeDifferences(expected: string, actual: string): string[] {
   if (expected === actual) return [];
   const left = new Set(expected.split("\n"));
   const right = new Set(actual.split("\n"));
-  const missing = [...left].filter((line) => !right.has(line)).map((line) => `- ${line}`);
-  const extra = [...right].filter((line) => !left.has(line)).map((line) => `+ ${line}`);
+  const missing = [...left.difference(right)].map((line) => `- ${line}`);
+  const extra = [...right.difference(left)].map((line) => `+ ${line}`);
   const all = [...missing, ...extra];
   return all.length === 0 ? ["the same lines in another order"] : all.slice(0, 10);
 }

@@ -79,7 +79,7 @@ function differenceLines(topics: readonly TopicPlan[]): readonly string[] {
   for (const topic of topics) {
     for (const { name, value, reason } of topic.differences) {
       const text = `${name}=${value}: ${reason}`;
-      names.set(text, [...(names.get(text) ?? []), topic.name]);
+      names.getOrInsert(text, []).push(topic.name);
     }
   }
   return [...names].map(([text, some]) => {

@@ -72,8 +72,7 @@ export async function askLeaders<Query extends LeaderQuery>(
       cluster.scope.check(signal);
       const { topic, partition } = each.query;
       const leader = await cluster.leader(topic, partition, { leftMs, signal });
-      if (!groups.has(leader)) groups.set(leader, []);
-      groups.get(leader)?.push(each);
+      groups.getOrInsert(leader, []).push(each);
     }
     const failures: Failure<Query>[] = [];
     await Promise.all(

@@ -66,8 +66,7 @@ async function waitUnlessOwn(cluster: Cluster, closing: RunsCode, call: CloseCal
     drainShareOf(drainTimeOf(timeoutMs, drainTimeoutMs));
   let isOver = false;
   const over = Promise.allSettled([closed]).then(() => (isOver = true));
-  const waiters = blocked.get(cluster) ?? new Set();
-  blocked.set(cluster, waiters);
+  const waiters = blocked.getOrInsert(cluster, new Set());
   let self: StackFunctions | undefined;
   try {
     for (;;) {

@@ -32,12 +32,11 @@ export class LostStreams {
   check(brokerId: number, silentMs: number): boolean {
     if (silentMs < ASK_AFTER_MS || !this.#cluster.usesEntry(brokerId)) return false;
     const nowMs = this.#cluster.environment.clock.monotonicMs();
-    const inquiry = this.#byBroker.get(brokerId) ?? {
+    const inquiry = this.#byBroker.getOrInsertComputed(brokerId, () => ({
       isAsking: false,
       answeredMs: -Infinity,
       lossesMs: [],
-    };
-    this.#byBroker.set(brokerId, inquiry);
+    }));
     if (inquiry.answeredMs < nowMs - silentMs + PROBE_AFTER_MS) {
       if (!inquiry.isAsking) void this.#ask(brokerId, inquiry);
       return false;

@@ -51,8 +51,7 @@ export class BacklogWatch {
       const isStale = feed.state === "paused" || lacksRoom(feed);
       if (!isStale || nowMs - feed.lastPushMs < TICK_MS / 2 || this.#asked.has(feed)) continue;
       const brokerId = cluster.cache.leader(feed.topic, feed.partition)?.brokerId ?? -1;
-      if (!byLeader.has(brokerId)) byLeader.set(brokerId, []);
-      byLeader.get(brokerId)?.push(feed);
+      byLeader.getOrInsert(brokerId, []).push(feed);
       this.#nextQueryMs = Math.max(this.#nextQueryMs, nowMs) + MS_PER_QUERY;
     }
     for (const some of byLeader.values()) void this.#askForEnds(some, nowMs);

@@ -240,8 +240,7 @@ export class Fetcher {
       feed.stream = stream;
       feed.subscription = ++this.#lastSubscription;
       this.#bySubscription.set(feed.subscription, feed);
-      if (!groups.has(stream)) groups.set(stream, []);
-      groups.get(stream)?.push(feed);
+      groups.getOrInsert(stream, []).push(feed);
     }
     for (const [stream, feeds] of groups) {
       const { times } = this.#options;

@@ -56,11 +56,9 @@ function leaderOf({ cache }: Cluster, { topic, key }: Page): number | undefined 
 }
 
 function queueAt(cluster: Cluster, brokerId: number): Queue {
-  const byBroker = queues.get(cluster) ?? new Map<number, Queue>();
-  const queue = byBroker.get(brokerId) ?? {
+  const byBroker = queues.getOrInsert(cluster, new Map());
+  return byBroker.getOrInsertComputed(brokerId, () => ({
     semaphore: new Semaphore(PAGES_IN_FLIGHT_MAX),
     answeredMs: -Infinity,
-  };
-  queues.set(cluster, byBroker.set(brokerId, queue));
-  return queue;
+  }));
 }

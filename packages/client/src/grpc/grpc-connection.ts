@@ -156,9 +156,10 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
   ): Promise<MethodResponse<S, M>> {
     const { totalMs } = options;
     if (totalMs === undefined) return this.#call(service, method, request, options);
-    const limiter =
-      this.#limiters.get(method) ?? new CallLimiter({ clock: this.#clock, timers: this.#timers });
-    this.#limiters.set(method, limiter);
+    const limiter = this.#limiters.getOrInsertComputed(
+      method,
+      () => new CallLimiter({ clock: this.#clock, timers: this.#timers }),
+    );
     return limiter.run({ ...options, totalMs }, (timeoutMs) =>
       this.#call(service, method, request, { ...options, timeoutMs }),
     );
@@ -348,14 +349,10 @@ class GrpcConnection implements TokenConnection, CheckableConnection {
 
   /** Each service has its own, so that a commit never waits behind a long read. */
   #callChannel(service: ServiceName): CallChannel {
-    let channel = this.#callChannels.get(service);
-    if (channel === undefined) {
-      channel = new CallChannel(this.#clock, this.#channelOptions, () =>
-        this.#closeClient(service),
-      );
-      this.#callChannels.set(service, channel);
-    }
-    return channel;
+    return this.#callChannels.getOrInsertComputed(
+      service,
+      () => new CallChannel(this.#clock, this.#channelOptions, () => this.#closeClient(service)),
+    );
   }
 
   /** The calls that the client has sent still get their answers. */

@@ -27,9 +27,10 @@ export class DispatchScheduler {
   #wakeUp: { readonly dueMs: number; readonly timer: Timer } | undefined;
 
   static of(cluster: Cluster): DispatchScheduler {
-    const scheduler = BY_CLUSTER.get(cluster) ?? new DispatchScheduler(cluster.environment);
-    BY_CLUSTER.set(cluster, scheduler);
-    return scheduler;
+    return BY_CLUSTER.getOrInsertComputed(
+      cluster,
+      () => new DispatchScheduler(cluster.environment),
+    );
   }
 
   private constructor(environment: ClientEnvironment) {

@@ -38,9 +38,7 @@ export class PipelinePool {
   #timer: Timer | undefined;
 
   static of(cluster: Cluster): PipelinePool {
-    const pool = BY_CLUSTER.get(cluster) ?? new PipelinePool(cluster);
-    BY_CLUSTER.set(cluster, pool);
-    return pool;
+    return BY_CLUSTER.getOrInsertComputed(cluster, () => new PipelinePool(cluster));
   }
 
   private constructor(cluster: Cluster) {
@@ -92,9 +90,7 @@ export class PipelinePool {
     entry.wasUsed = true;
     if (entry.isListed) return;
     entry.isListed = true;
-    const listed = this.#listed.get(entry.key);
-    if (listed === undefined) this.#listed.set(entry.key, [entry]);
-    else listed.push(entry);
+    this.#listed.getOrInsert(entry.key, []).push(entry);
   }
 
   #scheduleSweep(): void {

@@ -41,9 +41,7 @@ export class SharedStreams {
   #correlation = 0;
 
   static of(connection: Connection): SharedStreams {
-    const streams = BY_CONNECTION.get(connection) ?? new SharedStreams(connection);
-    BY_CONNECTION.set(connection, streams);
-    return streams;
+    return BY_CONNECTION.getOrInsertComputed(connection, () => new SharedStreams(connection));
   }
 
   private constructor(connection: Connection) {

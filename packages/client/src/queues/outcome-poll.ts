@@ -46,8 +46,7 @@ export class OutcomePoll {
 
   /** The poll to which a new wait belongs. The caller must call `wait` at once. */
   static of(cluster: Cluster, queue: WireQueue, partition: number): OutcomePoll {
-    const polls = pollsByClient.get(cluster) ?? new Set();
-    pollsByClient.set(cluster, polls);
+    const polls = pollsByClient.getOrInsert(cluster, new Set());
     for (const poll of polls) if (poll.#accepts(queue, partition)) return poll;
     return new OutcomePoll(cluster, queue, partition, polls);
   }

@@ -45,14 +45,13 @@ export class SharedTail {
 
   /** The tail that reads a key's records. The caller must `listen` at once. */
   static of(cluster: Cluster, topic: KnownTopic, key: Uint8Array): SharedTail {
-    const tails = tailsByCluster.get(cluster) ?? new Map<string, SharedTail>();
+    const tails = tailsByCluster.getOrInsert(cluster, new Map());
     const name = [topic.topicId, ...(homesOf(topic, [key]) ?? [])].join();
-    const running = tails.get(name);
-    if (running !== undefined) return running;
-    const tail = new SharedTail(cluster, topic.name, key);
-    tailsByCluster.set(cluster, tails.set(name, tail));
-    tail.reader.scope.onClose(() => tails.delete(name));
-    return tail;
+    return tails.getOrInsertComputed(name, () => {
+      const tail = new SharedTail(cluster, topic.name, key);
+      tail.reader.scope.onClose(() => tails.delete(name));
+      return tail;
+    });
   }
 
   /** Returns a function that removes the listener. */

@@ -7,8 +7,7 @@ const LOGGED_MAX = 100;
 
 /** Logs a warning, unless the logger has had it already. */
 export function warnOnce(logger: Logger, fields: Record<string, string>, text: string): void {
-  const texts = logged.get(logger) ?? new Set();
-  logged.set(logger, texts);
+  const texts = logged.getOrInsert(logger, new Set());
   if (texts.has(text) || texts.size >= LOGGED_MAX) return;
   texts.add(text);
   logger.warn(fields, text);

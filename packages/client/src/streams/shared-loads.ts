@@ -24,8 +24,10 @@ export class SharedLoads<Loaded> {
   /** `isOwn` is true for one caller of a pass. The others must copy what they may change. */
   async load(key: Uint8Array, signal: AbortSignal | undefined) {
     const name = keyName(key);
-    const shared = this.#keys.get(name) ?? { runs: new SharedRuns<Pass<Loaded>>(), count: 0 };
-    this.#keys.set(name, shared);
+    const shared = this.#keys.getOrInsertComputed(name, () => ({
+      runs: new SharedRuns<Pass<Loaded>>(),
+      count: 0,
+    }));
     shared.count++;
     // A caller that has aborted may use its key's buffer again while the pass goes on.
     const own = Buffer.from(key);

@@ -138,10 +138,9 @@ async function listCandidates(cluster: Cluster): Promise<readonly string[]> {
 async function sourcesOf(cluster: Cluster, topic: string) {
   const { sources } = searchOf(cluster);
   const idOf = ({ snapshot }: KeyedSnapshot): string => snapshot.history.origin.split("/")[1] ?? "";
-  const reading =
-    sources.get(topic) ??
-    firstSnapshots(cluster, topic).then((found) => found && new Set(found.map(idOf)));
-  sources.set(topic, reading);
+  const reading = sources.getOrInsertComputed(topic, () =>
+    firstSnapshots(cluster, topic).then((found) => found && new Set(found.map(idOf))),
+  );
   let ids: ReadonlySet<string> | undefined;
   try {
     return (ids = await reading);

@@ -323,12 +323,10 @@ export class StreamStates<Event, State> {
       for (const { key, snapshot } of named)
         if (await this.#startAt(snapshot, topic, key, { signal: undefined })) return;
     };
-    const checks = foldChecks.get(this.#cluster) ?? new Map<string, Promise<void>>();
+    const checks = foldChecks.getOrInsert(this.#cluster, new Map());
     const name = [snapshotTopic, this.#knownOrigin(), this.#version, this.#folds.own].join(" ");
     this.#folds.check();
-    const checking = checks.get(name) ?? compare();
-    foldChecks.set(this.#cluster, checks.set(name, checking));
-    await checking.catch((error: unknown) => {
+    await checks.getOrInsertComputed(name, compare).catch((error: unknown) => {
       checks.delete(name);
       throw error;
     });

@@ -221,7 +221,7 @@ export class TransactionDraft {
     }
     const key = streamKey(givenKey);
     const name = keyName(key);
-    const entity: DraftEntity = this.entities.get(name) ?? {
+    const entity = this.entities.getOrInsertComputed(name, () => ({
       givenKey,
       // The caller may use the key's buffer again.
       key: Buffer.from(name, "latin1"),
@@ -231,8 +231,7 @@ export class TransactionDraft {
       readings: new Map(),
       records: [],
       deletedCount: 0,
-    };
-    this.entities.set(name, entity);
+    }));
     entity.streams.add(stream);
     const call = { stream, entity, ids: [], records: [] };
     this.calls.push(call);

@@ -266,8 +266,10 @@ async function checkSameCluster(
 function mergeClaims(claims: readonly OffsetClaim[]): readonly OffsetClaim[] {
   const merged = new Map<OffsetOwner, { first: OffsetClaim; last: Map<string, ClaimedOffset> }>();
   for (const claim of claims) {
-    const known = merged.get(claim.owner) ?? { first: claim, last: new Map() };
-    merged.set(claim.owner, known);
+    const known = merged.getOrInsertComputed(claim.owner, () => ({
+      first: claim,
+      last: new Map(),
+    }));
     for (const each of claim.offsets) known.last.set(partitionName(each), each);
   }
   return [...merged.values()].map(({ first, last }) => ({ ...first, offsets: [...last.values()] }));

@@ -42,9 +42,8 @@ export class SnapshotClaim {
     view: ViewDefinition & { readonly origin: Origin },
     scope: Scope,
   ) {
-    const uses = usesByStore.get(store) ?? new Map<string, NameUse>();
-    const use = uses.get(name) ?? { writeCount: 0, idle: Promise.resolve() };
-    usesByStore.set(store, uses.set(name, use));
+    const uses = usesByStore.getOrInsert(store, new Map());
+    const use = uses.getOrInsert(name, { writeCount: 0, idle: Promise.resolve() });
     const { open } = use;
     const isSameVersion = open?.version === view.version;
     if (open && (open.topic !== view.topic || (isSameVersion && codeOf(open) !== codeOf(view)))) {

@@ -64,8 +64,7 @@ export async function valuesOf(
   topic: string,
   options: { readonly uncommitted?: boolean; readonly to?: "stable" } = {},
 ): Promise<(string | null)[]> {
-  const records = [];
-  for await (const record of log.replay({ topic, ...options })) records.push(record);
+  const records = await Array.fromAsync(log.replay({ topic, ...options }));
   return records.toSorted((a, b) => a.partition - b.partition).map((record) => record.text());
 }
 

@@ -37,9 +37,7 @@ export function pushedHeaders(job: DescribedJob, queue: string): Record<string, 
   const own = new Map<string, string[]>();
   for (const { key, value } of job.headers) {
     const name = `stratalog-header-${percentEncoded(encodeUtf8(key), UNSAFE_IN_NAME)}`;
-    const values = own.get(name) ?? [];
-    values.push(percentEncoded(value ?? new Uint8Array(), UNSAFE_IN_VALUE));
-    own.set(name, values);
+    own.getOrInsert(name, []).push(percentEncoded(value ?? new Uint8Array(), UNSAFE_IN_VALUE));
   }
   for (const [name, values] of own) {
     // Servers join the values of a repeated name with commas, so their own commas must differ.

@@ -95,10 +95,9 @@ export class SessionKeeper {
 
   #sharedLogIn(place: LogInPlace): Promise<string> {
     const { address } = place;
-    const running =
-      this.#running.get(address) ?? this.#logIn(place).finally(() => this.#running.delete(address));
-    this.#running.set(address, running);
-    return running;
+    return this.#running.getOrInsertComputed(address, () =>
+      this.#logIn(place).finally(() => this.#running.delete(address)),
+    );
   }
 
   /** Uses a connection of its own, so that no idle socket is left. */

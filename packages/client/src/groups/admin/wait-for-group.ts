@@ -56,9 +56,12 @@ export async function waitForGroup(
   const sinceMs = cluster.environment.clock.monotonicMs();
   let goals = await goalsFor(cluster, options);
   const writes = goals.filter(({ origin }) => origin !== undefined);
-  const polls = pollsByCluster.get(cluster) ?? new Map<string, Poll>();
-  const poll = polls.get(groupId) ?? { runs: new SharedRuns(), waiters: new Set(), dueAtMs: 0 };
-  pollsByCluster.set(cluster, polls.set(groupId, poll));
+  const polls = pollsByCluster.getOrInsert(cluster, new Map());
+  const poll = polls.getOrInsert(groupId, {
+    runs: new SharedRuns(),
+    waiters: new Set(),
+    dueAtMs: 0,
+  });
   const ask = (signal: AbortSignal) => askWhenDue(cluster, groupId, poll, signal);
   const waiter = { sinceMs };
   poll.waiters.add(waiter);

@@ -125,10 +125,11 @@ function assignorMembers(group: Group, view: TopicsView): readonly AssignorMembe
   const matched = new Map<string, ReadonlySet<TopicId>>();
   return membersById(group).map((member) => {
     const key = JSON.stringify([member.topics, member.prefixes, member.pattern]);
-    const topics =
-      matched.get(key) ??
-      new Set(all.filter(({ name }) => wantsTopic(member, name, view)).map((one) => one.topicId));
-    matched.set(key, topics);
+    const topics = matched.getOrInsertComputed(
+      key,
+      () =>
+        new Set(all.filter(({ name }) => wantsTopic(member, name, view)).map((one) => one.topicId)),
+    );
     const previous = group.targets.get(member.memberId) ?? new Set<PartitionKey>();
     return { memberId: member.memberId, topics, previous };
   });
@@ -169,5 +170,5 @@ function isSame(
 }
 
 function isSameSet(a: ReadonlySet<PartitionKey>, b: ReadonlySet<PartitionKey>): boolean {
-  return a.size === b.size && [...a].every((key) => b.has(key));
+  return a.size === b.size && a.isSubsetOf(b);
 }

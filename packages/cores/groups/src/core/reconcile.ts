@@ -24,7 +24,7 @@ export function reconcileMember(
   }
   if (member.revoking.size > 0) return member;
 
-  const missing = [...target.partitions].filter((key) => !kept.has(key));
+  const missing = [...target.partitions.difference(kept)];
   const gained = missing.filter(isFree);
   const state: MemberState = gained.length < missing.length ? "waiting" : "stable";
   const isSame =

@@ -83,7 +83,7 @@ export class ModelPoller {
     const { memberEpoch, assigned, mustSend } = answer;
     this.epoch = memberEpoch;
     const latest = this.#heard ?? this.owned;
-    const isSame = assigned.size === latest.size && [...assigned].every((key) => latest.has(key));
+    const isSame = assigned.size === latest.size && assigned.isSubsetOf(latest);
     if (mustSend && !isSame) this.#heard = assigned;
   }
 }

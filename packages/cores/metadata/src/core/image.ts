@@ -225,9 +225,7 @@ const sortedTopics = new WeakMap<MetadataImage["topics"], readonly TopicImage[]>
 
 /** All topics, sorted by name. */
 export function topicsByName(image: MetadataImage): readonly TopicImage[] {
-  const known = sortedTopics.get(image.topics);
-  if (known !== undefined) return known;
-  const sorted = [...image.topics.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  sortedTopics.set(image.topics, sorted);
-  return sorted;
+  return sortedTopics.getOrInsertComputed(image.topics, () =>
+    [...image.topics.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1)),
+  );
 }

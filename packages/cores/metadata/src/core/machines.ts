@@ -104,9 +104,8 @@ function vitalPlaces(
     for (const place of new Set(used)) {
       const replicaCount = used.filter((each) => each === place).length;
       if (place === undefined || 2 * replicaCount < used.length) continue;
-      const found = dependents.get(place) ?? { groupCount: 0, names: [] };
+      const found = dependents.getOrInsert(place, { groupCount: 0, names: [] });
       if (found.groupCount++ < NAMES_MAX) found.names.push(name);
-      dependents.set(place, found);
     }
   }
   return [...dependents].toSorted(([a], [b]) => (a < b ? -1 : 1));

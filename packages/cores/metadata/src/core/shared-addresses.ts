@@ -14,9 +14,8 @@ export function sharedAddressWarnings({ brokers }: Pick<MetadataImage, "brokers"
     for (const { name, host, port } of clientListeners) {
       const address = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
       const key = address.toLowerCase();
-      const use = uses.get(key) ?? { address, name, ids: new Set() };
+      const use = uses.getOrInsertComputed(key, () => ({ address, name, ids: new Set() }));
       use.ids.add(brokerId);
-      uses.set(key, use);
     }
   }
   return [...uses.values()]

@@ -21,10 +21,9 @@ const countsOf = PersistentMap.summarizer((topics: Iterable<TopicImage>) => {
     for (const partition of partitions) {
       const replicas = targetReplicas(partition);
       for (const replica of replicas) {
-        const totals = brokers.get(replica.brokerId) ?? { replicaCount: 0, leaderCount: 0 };
+        const totals = brokers.getOrInsert(replica.brokerId, { replicaCount: 0, leaderCount: 0 });
         totals.replicaCount++;
         if (replica === replicas[0]) totals.leaderCount++;
-        brokers.set(replica.brokerId, totals);
       }
     }
   }

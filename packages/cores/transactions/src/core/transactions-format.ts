@@ -25,9 +25,7 @@ const snapshotShape = shape.exact({
 const texts = new WeakMap<TransactionalProducer, string>();
 
 function textOf(producer: TransactionalProducer): string {
-  const text = texts.get(producer) ?? JSON.stringify(toStored(producer));
-  texts.set(producer, text);
-  return text;
+  return texts.getOrInsertComputed(producer, () => JSON.stringify(toStored(producer)));
 }
 
 /**

@@ -132,8 +132,8 @@ export class Catalog {
   }
 
   #once(key: string, request: () => Promise<void>): Promise<void> {
-    const running = this.#requests.get(key) ?? request().finally(() => this.#requests.delete(key));
-    this.#requests.set(key, running);
-    return running;
+    return this.#requests.getOrInsertComputed(key, () =>
+      request().finally(() => this.#requests.delete(key)),
+    );
   }
 }

@@ -70,8 +70,7 @@ async function longestBase(stored: StoredPartition, clusterIds: readonly string[
       const id = parseBaseId(prefix, folder);
       const object = parseObjectName(folder, listed);
       if (id === undefined || object === undefined) continue;
-      const firstOffset = firstOffsets.get(folder) ?? object.firstOffset;
-      firstOffsets.set(folder, firstOffset);
+      const firstOffset = firstOffsets.getOrInsert(folder, object.firstOffset);
       const { endOffset, closedMs: madeMs } = object;
       if (endOffset < (longest?.base.endOffset ?? 0)) continue;
       const sizes = { sizeBytes: object.bytesBefore + object.sizeBytes, replacedBytes: 0 };

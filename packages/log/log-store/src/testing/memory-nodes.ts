@@ -217,11 +217,9 @@ export class MemoryDirectory {
     const copied = new MemoryDirectory();
     copies.set(this, copied);
     const copyOf = (node: MemoryNode): MemoryNode => {
-      const known = copies.get(node);
-      if (known !== undefined) return known;
-      const made = node instanceof MemoryFile ? node.copy() : node.copy(copies);
-      copies.set(node, made);
-      return made;
+      return copies.getOrInsertComputed(node, () =>
+        node instanceof MemoryFile ? node.copy() : node.copy(copies),
+      );
     };
     for (const [name, node] of this.names) copied.names.set(name, copyOf(node));
     for (const [name, node] of this.#durable) copied.#durable.set(name, copyOf(node));

@@ -22,7 +22,7 @@ export class TestTransactions implements LogTransactions {
 
   /** Notes a batch of a writer, and returns its producer id. */
   write(writer: number, offset: number): number {
-    if (!this.open.has(writer)) this.open.set(writer, offset);
+    this.open.getOrInsert(writer, offset);
     return TRANSACTIONAL_PRODUCER_ID_MIN + writer;
   }
 

@@ -95,9 +95,7 @@ export class AbortedRanges {
   }
 
   #index(range: AbortedRange): void {
-    const ranges = this.#byProducer.get(range[0]);
-    if (ranges === undefined) this.#byProducer.set(range[0], [range]);
-    else ranges.push(range);
+    this.#byProducer.getOrInsert(range[0], []).push(range);
     while ((this.#outermost.at(-1)?.[1] ?? -1) >= range[1]) this.#outermost.pop();
     this.#outermost.push(range);
     this.#count++;

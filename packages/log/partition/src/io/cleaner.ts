@@ -178,8 +178,7 @@ export class Cleaner {
       reportsByGroup.set(group, [...this.reports([group])]);
       for (const { brokerId } of cleaned.placed().map(replicaIdentity)) {
         if (brokerId === replicaIdentity(cleaned.self).brokerId) continue;
-        if (!groupsByBroker.has(brokerId)) groupsByBroker.set(brokerId, []);
-        groupsByBroker.get(brokerId)?.push(group);
+        groupsByBroker.getOrInsert(brokerId, []).push(group);
       }
     }
     this.#isAsking = true;

@@ -141,9 +141,7 @@ export const PART_CONTRACT = {
 
 /** All keys in a store. */
 export async function keysOf(store: MemoryKeyValueStore): Promise<readonly string[]> {
-  const keys: string[] = [];
-  for await (const [key] of store.entries({ from: "", to: "~" })) keys.push(key);
-  return keys;
+  return await Array.fromAsync(store.entries({ from: "", to: "~" }), ([key]) => key);
 }
 
 /** Opens a replica with the part, and delivers what its log knows to be committed. */

@@ -95,9 +95,10 @@ export class TcpRelayTunnels {
   #dialsTo(peer: BrokerId): Semaphore {
     const { limits, memberCount } = this.#options;
     const share = Math.floor(limits.greetingCountMax / 2 / memberCount());
-    const dials = this.#dials.get(peer) ?? new Semaphore(Math.max(1, Math.min(DIALS_MAX, share)));
-    this.#dials.set(peer, dials);
-    return dials;
+    return this.#dials.getOrInsertComputed(
+      peer,
+      () => new Semaphore(Math.max(1, Math.min(DIALS_MAX, share))),
+    );
   }
 
   #dial(to: BrokerId, client: object): Promise<Socket> {

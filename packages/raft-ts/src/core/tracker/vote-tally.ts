@@ -6,7 +6,7 @@ export class VoteTally implements Votes {
   readonly #votes = new Map<ReplicaId, boolean>();
 
   record(id: ReplicaId, granted: boolean): void {
-    if (!this.#votes.has(id)) this.#votes.set(id, granted);
+    this.#votes.getOrInsert(id, granted);
   }
 
   voteOf(id: ReplicaId): boolean | undefined {

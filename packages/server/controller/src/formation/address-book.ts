@@ -105,9 +105,7 @@ export class AddressBook {
   }
 
   #entry(id: BrokerId, dialled: PeerAddress): Entry {
-    const entry = this.#entries.get(id) ?? { dialled, downTickCount: 0, isRemoved: false };
-    this.#entries.set(id, entry);
-    return entry;
+    return this.#entries.getOrInsert(id, { dialled, downTickCount: 0, isRemoved: false });
   }
 }
 

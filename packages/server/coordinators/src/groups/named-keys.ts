@@ -11,10 +11,10 @@ import type { NamedPartitions } from "@stratalog/services";
 const indexes = new WeakMap<Group["topics"], ReadonlyMap<string, SubscribedTopic>>();
 
 function topicsByName({ topics }: Group): ReadonlyMap<string, SubscribedTopic> {
-  const index =
-    indexes.get(topics) ?? new Map(Array.from(topics.values(), (topic) => [topic.name, topic]));
-  indexes.set(topics, index);
-  return index;
+  return indexes.getOrInsertComputed(
+    topics,
+    () => new Map(Array.from(topics.values(), (topic) => [topic.name, topic])),
+  );
 }
 
 /**

@@ -52,13 +52,11 @@ export class TransactionalGroups {
   }
 
   #commitsOf(groupId: GroupId): Commits {
-    const known = this.#groups.get(groupId);
-    if (known !== undefined) return known;
-    const offsets = [...(this.#state.groups.get(groupId)?.offsets ?? [])];
-    const since = new Map(offsets.map(([key, { offset }]) => [key, offset]));
-    const commits = { producerIds: new Set<number>(), since };
-    this.#groups.set(groupId, commits);
-    return commits;
+    return this.#groups.getOrInsertComputed(groupId, () => {
+      const offsets = [...(this.#state.groups.get(groupId)?.offsets ?? [])];
+      const since = new Map(offsets.map(([key, { offset }]) => [key, offset]));
+      return { producerIds: new Set<number>(), since };
+    });
   }
 
   #follow(record: GroupRecord): void {

@@ -277,11 +277,10 @@ export class CoordinatorCluster {
   }
 
   #raft(group: GroupNumber): FakeRaftCluster {
-    const known = this.#rafts.get(group);
-    if (known !== undefined) return known;
-    const raft = new FakeRaftCluster(this.time, { commitMs: this.#commitMs });
-    this.#rafts.set(group, raft);
-    return raft;
+    return this.#rafts.getOrInsertComputed(
+      group,
+      () => new FakeRaftCluster(this.time, { commitMs: this.#commitMs }),
+    );
   }
 
   #electFirst(group: GroupNumber): void {

@@ -66,9 +66,7 @@ export class LeaderQueries<Answer> {
     const asked = { group, leader, query, answer: Promise.withResolvers<Answer | undefined>() };
     this.#unanswered.add(asked);
     if (this.#unsent.size === 0) timers.endOfStep(() => this.#flush());
-    const list = this.#unsent.get(leader);
-    if (list === undefined) this.#unsent.set(leader, [asked]);
-    else list.push(asked);
+    this.#unsent.getOrInsert(leader, []).push(asked);
     return asked.answer.promise;
   }
 

@@ -10,15 +10,15 @@ const indexes = new WeakMap<MetadataImage["topics"], ReadonlyMap<number, Partiti
 
 /** The partition that a Raft group is; undefined if the image has none. */
 export function partitionOfGroup(image: MetadataImage, group: number): PartitionName | undefined {
-  let index = indexes.get(image.topics);
-  if (index === undefined) {
-    index = new Map(
-      [...image.topics.values()].flatMap(({ name: topic, partitions }) =>
-        partitions.map(({ group: number, partition }) => [number, { topic, partition }]),
+  const index = indexes.getOrInsertComputed(
+    image.topics,
+    () =>
+      new Map(
+        [...image.topics.values()].flatMap(({ name: topic, partitions }) =>
+          partitions.map(({ group: number, partition }) => [number, { topic, partition }]),
+        ),
       ),
-    );
-    indexes.set(image.topics, index);
-  }
+  );
   return index.get(group);
 }
 

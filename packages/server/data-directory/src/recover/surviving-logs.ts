@@ -60,7 +60,7 @@ export class SurvivingLogs {
     this.#image = image;
     for (const survey of surveys) {
       for (const log of survey.logs) {
-        this.#logs.set(log.group, [...(this.#logs.get(log.group) ?? []), { ...log, survey }]);
+        this.#logs.getOrInsert(log.group, []).push({ ...log, survey });
       }
       for (const log of survey.setAside ?? []) {
         const others = this.#setAside.get(log.group) ?? [];

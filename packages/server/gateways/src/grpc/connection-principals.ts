@@ -61,13 +61,10 @@ export class ConnectionPrincipals {
   /** Who is on a connection. Throws ABORTED if it has closed. */
   of(session: Http2Session | undefined): Connection {
     if (session === undefined || session.destroyed) throw closed();
-    let connection = this.#connections.get(session);
-    if (connection === undefined) {
+    return this.#connections.getOrInsertComputed(session, () => {
       const ofSocket = socketPrincipal(this.#environment, session.socket);
-      connection = new Connection(this.#environment, session, ofSocket);
-      this.#connections.set(session, connection);
-    }
-    return connection;
+      return new Connection(this.#environment, session, ofSocket);
+    });
   }
 }
 

@@ -47,8 +47,7 @@ export class TakeOverCheck {
       let endMs = nowMs;
       for (const id of ids) {
         const reading = await this.#read(id);
-        const { sign, sinceMs } = first.get(id) ?? reading;
-        if (!first.has(id)) first.set(id, reading);
+        const { sign, sinceMs } = first.getOrInsert(id, reading);
         if (!isSameSign(sign, reading.sign)) throw this.#refusal(id, earlierIds);
         if (sign !== undefined && sign.changesWithinMs > 0)
           endMs = Math.max(endMs, sinceMs + sign.changesWithinMs);

@@ -187,8 +187,7 @@ export class ReplicaAudits {
       if (this.#standsBy(group, open)) {
         if (open.standbySweeps-- === 0) this.#open.delete(group);
       } else if (!this.#asked.has(leader)) {
-        const groups = byLeader.get(leader) ?? [];
-        byLeader.set(leader, groups);
+        const groups = byLeader.getOrInsert(leader, []);
         // Logs that wait go first.
         if (this.holds(group, leader)) groups.unshift(group);
         else groups.push(group);

@@ -107,12 +107,11 @@ export class ResultSearch {
 
   /** Undefined for a partition that has never erased anything, or does not answer. */
   async #begin(partition: number): Promise<Share | undefined> {
-    const progress = this.#progress.get(partition) ?? {
+    const progress = this.#progress.getOrInsert(partition, {
       position: 0,
       erasedOffset: 0,
       searches: [],
-    };
-    this.#progress.set(partition, progress);
+    });
     try {
       const running = await this.#ports.findErased(partition, "locked");
       const erasedOffset = checkedOffset(running, progress.erasedOffset);

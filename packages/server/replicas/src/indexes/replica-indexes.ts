@@ -116,8 +116,7 @@ export class ReplicaIndexes {
     // All replicas are maintained in one turn, so they share a report.
     if (this.#reports.size === 0) this.#options.timers.endOfTurn(() => void this.#submit());
     const build = keyIndexBuild.number;
-    const report = this.#reports.get(topicId) ?? { topicId, build, partitions: [] };
-    this.#reports.set(topicId, report);
+    const report = this.#reports.getOrInsert(topicId, { topicId, build, partitions: [] });
     if (outcome === "complete") report.partitions.push(partition);
     else report.misplaced ??= { ...outcome, key: shownKey(outcome.key), partition };
   }

@@ -273,8 +273,7 @@ export class RangeRepairer {
   #judgeDisk(group: GroupNumber, result: RangeRepairResult): string | undefined {
     const log = this.#local.logs.group(group);
     if (log === undefined) return undefined;
-    const disk = this.#disks.get(log.descriptor) ?? new FailingDisk();
-    this.#disks.set(log.descriptor, disk);
+    const disk = this.#disks.getOrInsertComputed(log.descriptor, () => new FailingDisk());
     disk.note(result, this.#local.steadyTime.clock.monotonicMs());
     return disk.verdict && `the disk fails: ${disk.verdict}`;
   }

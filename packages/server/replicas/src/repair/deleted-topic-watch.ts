@@ -155,8 +155,7 @@ export class DeletedTopicWatch {
     const { wallClock } = this.#options;
     const { keptMs } = DELETED_TOPIC_LIMITS;
     const nowMs = wallClock.monotonicMs();
-    const seenMs = this.#seenMs.get(deletion) ?? nowMs;
-    this.#seenMs.set(deletion, seenMs);
+    const seenMs = this.#seenMs.getOrInsert(deletion, nowMs);
     // The monotonic clock ends the day if a wall clock has dated the deletion far ahead.
     if (nowMs - seenMs >= keptMs) return true;
     if (wallClock.wallMs() - deletion.deletedMs < keptMs) return false;

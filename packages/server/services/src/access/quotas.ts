@@ -200,12 +200,12 @@ export class Quotas {
   /** Certificates without a user share the account of anonymous clients. */
   #accountOf({ user }: Principal): Account {
     const name = this.#metadata.image.access.users.has(user) ? user : ANONYMOUS_USER;
-    let account = this.#accounts.get(name);
-    if (account === undefined) {
-      account = { buckets: new Map(), connections: 0, waitingCount: 0, slowedMs: -Infinity };
-      this.#accounts.set(name, account);
-    }
-    return account;
+    return this.#accounts.getOrInsertComputed(name, () => ({
+      buckets: new Map(),
+      connections: 0,
+      waitingCount: 0,
+      slowedMs: -Infinity,
+    }));
   }
 
   /** Undefined without a limit. A changed limit begins without debt. */

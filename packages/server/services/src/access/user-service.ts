@@ -180,8 +180,10 @@ export class UserService {
 
   #chargeOwnChange(user: string): void {
     const nowMs = this.#options.host.time.clock.monotonicMs();
-    const bucket = this.#ownChanges.get(user) ?? new RateBucket(OWN_CHANGES_PER_SECOND, nowMs);
-    this.#ownChanges.set(user, bucket);
+    const bucket = this.#ownChanges.getOrInsertComputed(
+      user,
+      () => new RateBucket(OWN_CHANGES_PER_SECOND, nowMs),
+    );
     const retryAfterMs = bucket.waitMs(nowMs);
     if (retryAfterMs > 0) {
       const message = `user ${user} changes its credentials too often; try again`;

@@ -45,7 +45,7 @@ export class ElectionService {
     for (const partition of partitions) {
       if (CodedError.is(partition) || this.#isPreferredLeading(partition)) continue;
       const leader = this.#leaderOf(partition);
-      if (leader !== undefined) away.set(leader, (away.get(leader) ?? new Set()).add(partition));
+      if (leader !== undefined) away.getOrInsert(leader, new Set()).add(partition);
     }
     const asked = [...away].map(([leader, ledGroups]) =>
       this.#giveBack(leader, [...ledGroups], call),

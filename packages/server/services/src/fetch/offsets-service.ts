@@ -108,10 +108,9 @@ export class OffsetsService {
     const access = { operation: "deleteRecords", principal } as const;
     const checks = new Map<string, Promise<void>>();
     return this.#each(deletions, access, async ({ replica }, { topic, partition, before }) => {
-      const check =
-        checks.get(topic) ??
-        checkUnprotected(this.#sources, topic, "its records cannot be deleted", { timeoutMs });
-      checks.set(topic, check);
+      const check = checks.getOrInsertComputed(topic, () =>
+        checkUnprotected(this.#sources, topic, "its records cannot be deleted", { timeoutMs }),
+      );
       await check;
       // The oldest record of a compacted topic is as current as the newest.
       if (

@@ -112,11 +112,12 @@ export class PollSession {
   /** Adds a partition, or moves it to another offset. */
   set(partition: PolledPartition): void {
     const key = keyOf(partition);
-    let entry = this.#entries.get(key);
-    if (entry === undefined) {
-      entry = { partition, replica: undefined, stopListening: () => {}, reported: undefined };
-      this.#entries.set(key, entry);
-    }
+    const entry = this.#entries.getOrInsertComputed(key, () => ({
+      partition,
+      replica: undefined,
+      stopListening: () => {},
+      reported: undefined,
+    }));
     entry.partition = partition;
     this.#due.add(entry);
   }

@@ -181,12 +181,11 @@ const namesByGroup = new WeakMap<GroupDetails, readonly string[]>();
 
 /** All names that `withTopics` asks about. Many callers may share one description. */
 function namesIn(group: GroupDetails): readonly string[] {
-  const known = namesByGroup.get(group);
-  if (known !== undefined) return known;
-  const names = new Set<string>();
-  withTopics(group, (name) => names.add(name).has(name));
-  namesByGroup.set(group, [...names]);
-  return [...names];
+  return namesByGroup.getOrInsertComputed(group, () => {
+    const names = new Set<string>();
+    withTopics(group, (name) => names.add(name).has(name));
+    return [...names];
+  });
 }
 
 /** A group without the topics, prefixes and patterns that the caller may not see. */

@@ -328,12 +328,9 @@ export class WorkService {
 
   #lineOf(queue: QueueRef): WorkLine {
     const key = `${queue.topicId}/${queue.number}`;
-    let line = this.#lines.get(key);
-    if (line === undefined) {
+    return this.#lines.getOrInsertComputed(key, () => {
       const onLedChanged = (): void => this.#layoutWatch.noteChange();
-      line = new WorkLine({ ...this.#options, onLedChanged }, queue, () => this.#lines.delete(key));
-      this.#lines.set(key, line);
-    }
-    return line;
+      return new WorkLine({ ...this.#options, onLedChanged }, queue, () => this.#lines.delete(key));
+    });
   }
 }

@@ -29,11 +29,9 @@ export function followSchedules(partition: number): (topic: TopicImage) => Parti
 }
 
 function definitionOf({ queues }: TopicImage, schedule: ScheduleImage): ScheduleDefinition {
-  const known = definitions.get(schedule);
-  if (known !== undefined) return known;
-  const queue = queues?.find(({ number }) => number === schedule.queue);
-  const queueName = present(queue, "the queue of a schedule").name;
-  const definition = { ...schedule, queueName, job: jobOfImage(schedule.job) };
-  definitions.set(schedule, definition);
-  return definition;
+  return definitions.getOrInsertComputed(schedule, () => {
+    const queue = queues?.find(({ number }) => number === schedule.queue);
+    const queueName = present(queue, "the queue of a schedule").name;
+    return { ...schedule, queueName, job: jobOfImage(schedule.job) };
+  });
 }

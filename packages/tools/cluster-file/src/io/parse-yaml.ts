@@ -176,7 +176,7 @@ class TreeBuilder {
     }
     for (const other of merged) {
       if (other.type !== "map") problems.add(other.line, `${MERGE_KEY} takes a map`);
-      else for (const [key, field] of other.fields) if (!own.has(key)) own.set(key, field);
+      else for (const [key, field] of other.fields) own.getOrInsert(key, field);
     }
     return own;
   }

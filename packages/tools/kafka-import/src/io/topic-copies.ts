@@ -64,8 +64,7 @@ export class TopicCopies {
     });
     const ranges = await session.rangesOf(grown);
     for (const { topic, starts, ends } of targets) {
-      const copies = this.#byTopic.get(topic.name) ?? [];
-      this.#byTopic.set(topic.name, copies);
+      const copies = this.#byTopic.getOrInsert(topic.name, []);
       for (const place of topic.partitions.slice(copies.length)) {
         const { partition } = place;
         const label = labelOf(place);

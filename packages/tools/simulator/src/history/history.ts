@@ -37,13 +37,6 @@ export function nameOf({ topic, partition }: Place): string {
   return `${topic}/${partition}`;
 }
 
-/** The entry of a map, which `create` makes if there is none. */
-export function entryOf<Key, Value>(map: Map<Key, Value>, key: Key, create: () => Value): Value {
-  const value = map.get(key) ?? create();
-  map.set(key, value);
-  return value;
-}
-
 /** Whether a reader of committed records got the value. An acknowledgement does not say that. */
 export function isVisible({ sightings }: ValueInfo): boolean {
   return sightings.some(({ type }) => type !== "ack");
@@ -92,7 +85,7 @@ export class History {
 
   /** The outcome that the client got; for an unknown one, what the records show. */
   fateOf(transaction: TransactionInfo): Fate {
-    return entryOf(this.#fates, transaction, () => {
+    return this.#fates.getOrInsertComputed(transaction, () => {
       const claim = claimOf(transaction);
       if (claim !== "unknown") return claim;
       if (transaction.values.some(isVisible)) return "committed";
@@ -140,13 +133,13 @@ export class History {
     } else if (event.type === "end") {
       this.#transaction(event.txn).end = event;
     } else if (event.type === "trimmed" && event.offset > 0) {
-      const starts = entryOf(this.#starts, event.topic, () => new Map<number, number>());
+      const starts = this.#starts.getOrInsertComputed(event.topic, () => new Map<number, number>());
       starts.set(event.partition, Math.max(event.offset, starts.get(event.partition) ?? 0));
     }
   }
 
   #value({ topic, value }: Pick<Send, "topic" | "value">): ValueInfo {
-    return entryOf(this.values, `${topic} ${value}`, () => ({
+    return this.values.getOrInsertComputed(`${topic} ${value}`, () => ({
       topic,
       value,
       send: undefined,
@@ -156,7 +149,7 @@ export class History {
   }
 
   #transaction(name: string): TransactionInfo {
-    return entryOf(this.transactions, name, () => ({
+    return this.transactions.getOrInsertComputed(name, () => ({
       name,
       values: [],
       offsets: [],

@@ -1,6 +1,6 @@
 import { firstWhere } from "@stratalog/base";
 import type { Anomaly } from "./anomaly.ts";
-import { entryOf, type History, nameOf } from "./history.ts";
+import { type History, nameOf } from "./history.ts";
 
 /** Between two seeks a reader moves forward, and passes no committed record. */
 export function* readerAnomalies(history: History): Iterable<Anomaly> {
@@ -26,7 +26,7 @@ function dueOffsets(history: History): ReadonlyMap<string, readonly number[]> {
   for (const info of history.values.values()) {
     const [seen] = info.sightings;
     if (seen === undefined || !history.isCommitted(info) || history.mayBeRemoved(info)) continue;
-    entryOf(due, nameOf(seen), () => []).push(seen.offset);
+    due.getOrInsert(nameOf(seen), []).push(seen.offset);
   }
   for (const offsets of due.values()) offsets.sort((a, b) => a - b);
   return due;

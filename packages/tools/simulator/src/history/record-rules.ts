@@ -1,5 +1,5 @@
 import type { Anomaly } from "./anomaly.ts";
-import { claimOf, entryOf, type History, isVisible, nameOf, type ValueInfo } from "./history.ts";
+import { claimOf, type History, isVisible, nameOf, type ValueInfo } from "./history.ts";
 import type { Place } from "./history-event.ts";
 
 /** Each committed value has one place, its own, in the order of its producer. */
@@ -60,7 +60,7 @@ function* sharedOffsets(history: History): Iterable<Anomaly> {
   const owners = new Map<string, string>();
   for (const { value, sightings } of history.values.values()) {
     for (const place of new Set(sightings.map(at))) {
-      const owner = entryOf(owners, place, () => value);
+      const owner = owners.getOrInsert(place, value);
       if (owner === value) continue;
       yield { kind: "two-values-at-one-offset", text: `${place} has "${owner}" and "${value}"` };
     }

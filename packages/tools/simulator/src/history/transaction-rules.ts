@@ -1,5 +1,5 @@
 import type { Anomaly } from "./anomaly.ts";
-import { entryOf, type History, nameOf, type TransactionInfo } from "./history.ts";
+import { type History, nameOf, type TransactionInfo } from "./history.ts";
 import type { Position } from "./history-event.ts";
 
 /** An offset that a transaction tried to commit. */
@@ -16,7 +16,7 @@ export function* offsetAnomalies(history: History): Iterable<Anomaly> {
   for (const transaction of history.transactions.values()) {
     for (const { group, offset, ...place } of transaction.offsets) {
       const attempt = { offset, transaction, knownMs: knownMsOf(transaction) };
-      entryOf(attempts, `${nameOf(place)} ${group}`, () => []).push(attempt);
+      attempts.getOrInsert(`${nameOf(place)} ${group}`, []).push(attempt);
     }
   }
   for (const position of history.all("position")) {

@@ -76,9 +76,8 @@ export class MemberRules {
 
   /** Checks a step that a leader has just taken towards `wanted`. */
   checkStep(raft: RaftGroup, step: MemberStep, wanted: readonly number[], nowMs: number): void {
-    const commits = this.#commits.get(raft) ?? [];
+    const commits = this.#commits.getOrInsert(raft, []);
     commits.push({ atMs: nowMs, index: raft.commitIndex });
-    this.#commits.set(raft, commits);
     if (step.type !== "promoting" && step.type !== "handing-over") return;
     const { confState, progress, transferee } = raft.status();
     const voters = [...confState.voters, ...confState.votersOutgoing];

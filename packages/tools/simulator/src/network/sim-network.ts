@@ -271,8 +271,7 @@ export class SimNetwork {
 
   #connection(from: number, to: number): SimConnection {
     const key = keyOf(from, to);
-    if (!this.#connections.has(key)) this.#connections.set(key, new SimConnection(from, to));
-    return present(this.#connections.get(key), "connection");
+    return this.#connections.getOrInsertComputed(key, () => new SimConnection(from, to));
   }
 
   #latency(): number {

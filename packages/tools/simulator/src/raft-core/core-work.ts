@@ -160,7 +160,7 @@ export class CoreWork {
       .map(({ id }) => id)
       .filter((id) => !members.has(id) && !this.#removed.has(id) && !this.#group.isFormer(id));
     if (fresh.length === 0 && this.#group.hasRoom) fresh.push(this.#group.spawn().id);
-    const usable = [...members].filter((id) => !this.#removed.has(id));
+    const usable = [...members.difference(this.#removed)];
     const pool = [...usable, ...fresh];
     return pool.length === 0 ? undefined : this.#pick(pool);
   }

@@ -65,8 +65,7 @@ export class WireRules {
   /** Election safety: one leader per term. */
   checkLeader(group: number, term: number, replica: number): void {
     const key = `${group} ${term}`;
-    const known = this.#leaders.get(key) ?? replica;
-    this.#leaders.set(key, known);
+    const known = this.#leaders.getOrInsert(key, replica);
     must(
       known === replica,
       `election safety: ${known} and ${replica} lead group ${group} in term ${term}`,
@@ -92,12 +91,10 @@ export class WireRules {
 
   #saidBy(replica: number, group: number): Said {
     const key = `${replica} ${group}`;
-    const said = this.#said.get(key) ?? {
+    return this.#said.getOrInsertComputed(key, () => ({
       vote: { term: 0, to: 0 },
       acknowledged: { term: 0, index: 0 },
-    };
-    this.#said.set(key, said);
-    return said;
+    }));
   }
 
   #checkVote(
@@ -107,8 +104,7 @@ export class WireRules {
   ): void {
     const what = `replica ${vote.from} votes for ${vote.to} in term ${vote.term} of group ${group}`;
     const key = `${group} ${vote.term} ${vote.from}`;
-    const known = this.#votes.get(key) ?? vote.to;
-    this.#votes.set(key, known);
+    const known = this.#votes.getOrInsert(key, vote.to);
     must(known === vote.to, `one vote per term: ${what} after ${known}`);
     const said = this.#saidBy(vote.from, group);
     if (vote.term >= said.vote.term) said.vote = { term: vote.term, to: vote.to };

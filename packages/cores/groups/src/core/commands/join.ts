@@ -124,9 +124,8 @@ function refuseReturn(member: Member, command: Join): Refusal | undefined {
   const wrong = refuseEpoch(member, command.memberEpoch);
   if (wrong !== undefined) return wrong;
   if (command.revision > 0) return refuseReport(member, command);
-  const held = ownedPartitionsOf(member);
-  const isWithin = [...command.owned].every((key) => held.has(key));
-  return isWithin ? undefined : refuseFenced(member, "it claims partitions that it was not given");
+  if (command.owned.isSubsetOf(ownedPartitionsOf(member))) return undefined;
+  return refuseFenced(member, "it claims partitions that it was not given");
 }
 
 /** The member to replace: the one with the same instance id. */

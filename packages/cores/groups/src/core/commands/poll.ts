@@ -96,6 +96,6 @@ export function isIdlePoll(group: Group, member: Member, poll: Poll): boolean {
 function refusePoll(member: Member, { memberEpoch, owned = new Set() }: Poll) {
   if (memberEpoch >= member.memberEpoch) return refuseEpoch(member, memberEpoch);
   const held = ownedPartitionsOf(member);
-  if ([...owned].every((key) => held.has(key))) return undefined;
+  if (owned.isSubsetOf(held)) return undefined;
   return refuseFenced(member, "it claims partitions that it has lost");
 }

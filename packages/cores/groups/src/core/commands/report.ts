@@ -47,9 +47,9 @@ export function refuseReport(
   // An older report may list partitions that have moved since. `acknowledge` ignores it.
   if (report.revision < member.revision) return undefined;
   const held = ownedPartitionsOf(member);
-  const unassigned = [...report.owned].filter((key) => !held.has(key));
-  if (unassigned.length === 0) return undefined;
-  return refuseFenced(member, `it claims ${unassigned.length} partitions that it was not given`);
+  const unassigned = report.owned.difference(held);
+  if (unassigned.size === 0) return undefined;
+  return refuseFenced(member, `it claims ${unassigned.size} partitions that it was not given`);
 }
 
 /**

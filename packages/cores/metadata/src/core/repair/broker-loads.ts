@@ -72,9 +72,10 @@ export class BrokerLoads {
 
   /** The counts of a group's topic alone. */
   ofTopic({ topic }: PlacedGroup): Counts {
-    const counts = this.#topics.get(topic) ?? { replicas: new Tally(), leaders: new Tally() };
-    this.#topics.set(topic, counts);
-    return counts;
+    return this.#topics.getOrInsertComputed(topic, () => ({
+      replicas: new Tally(),
+      leaders: new Tally(),
+    }));
   }
 
   /** How much a broker shares its machine and its rack with the others of a list; 0: not at all. */

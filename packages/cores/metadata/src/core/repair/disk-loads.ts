@@ -32,8 +32,7 @@ export class DiskLoads {
     for (const broker of brokers) {
       const { disk } = health.brokerOf(broker);
       if (disk === undefined) continue;
-      const load = byId.get(disk.id) ?? { ...disk, bytes: 0, peakBytes: 0 };
-      byId.set(disk.id, load);
+      const load = byId.getOrInsertComputed(disk.id, () => ({ ...disk, bytes: 0, peakBytes: 0 }));
       this.#disks.set(broker, load);
     }
     // With a single disk there is nothing to choose, so counts alone decide.

@@ -40,8 +40,7 @@ export function unpackOutcomes(packed: Float64Array): Outcomes {
   const byProducer = new Map<number, AbortedRange[]>();
   for (let at = 0; at < packed.length; at += RANGE_NUMBERS) {
     const producerId = packed[at] as number;
-    const own = byProducer.get(producerId) ?? [];
-    byProducer.set(producerId, own);
+    const own = byProducer.getOrInsert(producerId, []);
     own.push([producerId, packed[at + 1] as number, packed[at + 2] as number]);
   }
   return {

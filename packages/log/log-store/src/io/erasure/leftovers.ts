@@ -37,7 +37,7 @@ export class Leftovers {
    */
   purgeWal(): Promise<boolean> {
     return this.#purges.run(async () => {
-      this.#purging = new Set([...this.#purging, ...this.#dropped]);
+      this.#purging = this.#purging.union(this.#dropped);
       this.#dropped = new Set();
       const firstKept = await this.#wal.leaveFiles();
       await this.#store.checkpoint();

@@ -152,11 +152,9 @@ export class GroupTable {
   }
 
   drop(group: GroupNumber, options: DropOptions = {}): Promise<void> {
-    const running = this.#dropping.get(group);
-    if (running !== undefined) return running;
-    const dropping = this.#remove(group, options).finally(() => this.#dropping.delete(group));
-    this.#dropping.set(group, dropping);
-    return dropping;
+    return this.#dropping.getOrInsertComputed(group, () =>
+      this.#remove(group, options).finally(() => this.#dropping.delete(group)),
+    );
   }
 
   /**

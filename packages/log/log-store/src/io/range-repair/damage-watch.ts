@@ -141,10 +141,9 @@ export class DamageWatch {
 
   /** Scans a segment and acts on the result, or joins the scan in progress. */
   examine(segment: Segment): Promise<SegmentVerdict> {
-    const running =
-      this.#scans.get(segment) ?? this.#examine(segment).finally(() => this.#scans.delete(segment));
-    this.#scans.set(segment, running);
-    return running;
+    return this.#scans.getOrInsertComputed(segment, () =>
+      this.#examine(segment).finally(() => this.#scans.delete(segment)),
+    );
   }
 
   /** A repair has ended. Waiting reads try again. */

@@ -352,11 +352,7 @@ function indexRuns(
   const byBatch = new Map<number, RunsByGroup>();
   for (const [group, { runs }] of recovering) {
     for (const run of runs) {
-      const byGroup: RunsByGroup = byBatch.get(run.batch) ?? new Map();
-      const list = byGroup.get(group) ?? [];
-      list.push(run);
-      byGroup.set(group, list);
-      byBatch.set(run.batch, byGroup);
+      byBatch.getOrInsert(run.batch, new Map()).getOrInsert(group, []).push(run);
     }
   }
   return byBatch;
@@ -373,9 +369,7 @@ function survivingFrames(
     const survives = (run: ReplayRun): boolean =>
       ordinal >= run.firstRecord && ordinal <= run.lastRecord && record.header.index <= run.toIndex;
     if (runs.get(record.group)?.some(survives) !== true) continue;
-    const list = frames.get(record.group) ?? [];
-    list.push(content.frame(record));
-    frames.set(record.group, list);
+    frames.getOrInsert(record.group, []).push(content.frame(record));
   }
   return frames;
 }

@@ -55,9 +55,7 @@ export async function readCheckpoints(keyValue: KeyValueStore): Promise<StoredCh
       copies.set(parsed.group, checked(key, decodeGroupCheckpoint(value)));
     } else {
       const info = checked(key, decodeSegmentInfo(value));
-      const list = segments.get(parsed.group) ?? [];
-      list.push(info);
-      segments.set(parsed.group, list);
+      segments.getOrInsert(parsed.group, []).push(info);
     }
   }
   return { wal, groups, copies, segments };
@@ -73,10 +71,9 @@ export async function readCopy(
 }> {
   const stored = await keyValue.get(copyKey(group));
   const checkpoint = checked(copyKey(group), stored && decodeGroupCheckpoint(stored));
-  const segmentInfos: SegmentInfo[] = [];
-  for await (const [key, value] of keyValue.entries(segmentKeys(group))) {
-    segmentInfos.push(checked(key, decodeSegmentInfo(value)));
-  }
+  const segmentInfos = await Array.fromAsync(keyValue.entries(segmentKeys(group)), ([key, value]) =>
+    checked(key, decodeSegmentInfo(value)),
+  );
   return { checkpoint, segmentInfos };
 }
 

@@ -36,7 +36,7 @@ export function followChains(
     if (kind === "queue") continue;
     const written = [...(outputs.get(name) ?? [])];
     for (const { reader } of written.flatMap((topicId) => readers.get(topicId) ?? [])) {
-      writers.set(reader, (writers.get(reader) ?? new Set<string>()).add(name));
+      writers.getOrInsert(reader, new Set()).add(name);
       repeating.add(reader);
     }
   }

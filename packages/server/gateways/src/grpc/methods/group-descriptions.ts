@@ -12,10 +12,9 @@ export function groupDescriptions(
   const brief = new WeakMap<GroupDetails, Input<DescribeGroupResponse>>();
   return (group, isBrief) => {
     const known = isBrief ? brief : whole;
-    const response =
-      known.get(group) ?? sharedResponse({ ...(isBrief ? briefOf(group) : group), coordinatorId });
-    known.set(group, response);
-    return response;
+    return known.getOrInsertComputed(group, () =>
+      sharedResponse({ ...(isBrief ? briefOf(group) : group), coordinatorId }),
+    );
   };
 }
 

@@ -60,7 +60,7 @@ export function followingHints(
   };
   return async (request, call) => {
     const deadlineMs = clock.monotonicMs() + call.timeoutMs;
-    let answer = (async () => await method.answer(request, call))();
+    let answer = Promise.try(() => method.answer(request, call));
     for (let hintCount = 0; hintCount < HINTS_MAX; hintCount++) {
       const target = await answer.then((response) => method.leaderIn?.(response), hintedBroker);
       if (target === undefined || target === services.brokerId) break;

@@ -113,11 +113,9 @@ function rootOf(leaf: DetailedPeerCertificate): string {
 const rootsByOptions = new WeakMap<object, ReadonlySet<string>>();
 
 function rootsOf({ current }: ListenerTls): ReadonlySet<string> {
-  const known = rootsByOptions.get(current);
-  if (known !== undefined) return known;
-  // Node takes an empty text to mean its own list.
-  const pem = String(current.ca ?? "") || rootCertificates.join("\n");
-  const roots = new Set(pemCertificates(pem).map(({ fingerprint256 }) => fingerprint256));
-  rootsByOptions.set(current, roots);
-  return roots;
+  return rootsByOptions.getOrInsertComputed(current, () => {
+    // Node takes an empty text to mean its own list.
+    const pem = String(current.ca ?? "") || rootCertificates.join("\n");
+    return new Set(pemCertificates(pem).map(({ fingerprint256 }) => fingerprint256));
+  });
 }

@@ -91,9 +91,8 @@ async function fetchGroup(
 function partitionsOf(topics: NonNullable<Topics>) {
   const byTopic = new Map<string, Set<number>>();
   for (const { name, partitionIndexes } of topics) {
-    const numbers = byTopic.get(name) ?? new Set();
+    const numbers = byTopic.getOrInsert(name, new Set());
     for (const number of partitionIndexes) numbers.add(number);
-    byTopic.set(name, numbers);
   }
   return Array.from(byTopic, ([topic, numbers]) => ({ topic, partitions: [...numbers] }));
 }

@@ -75,12 +75,8 @@ function byTopic(
   const topics = new Map<string, Topic & { readonly partitions: Partition[] }>();
   for (const result of results) {
     const key = `${result.topic}/${result.topicId}`;
-    let topic = topics.get(key);
-    if (topic === undefined) {
-      const topicId = result.topicId === "" ? NO_UUID : result.topicId;
-      topic = { topic: result.topic, topicId, partitions: [] };
-      topics.set(key, topic);
-    }
+    const topicId = result.topicId === "" ? NO_UUID : result.topicId;
+    const topic = topics.getOrInsert(key, { topic: result.topic, topicId, partitions: [] });
     topic.partitions.push(toWire(result));
   }
   return [...topics.values()];

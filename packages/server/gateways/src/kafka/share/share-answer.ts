@@ -44,9 +44,8 @@ export class ShareAnswer {
   }
 
   note({ topicId, partition }: SharePlace, outcomes: Partial<PartitionOutcomes>): void {
-    const partitions = this.#topics.get(topicId) ?? new Map<number, PartitionOutcomes>();
+    const partitions = this.#topics.getOrInsert(topicId, new Map());
     partitions.set(partition, { ...(partitions.get(partition) ?? NOTHING), ...outcomes });
-    this.#topics.set(topicId, partitions);
   }
 
   /** An answer has one time for all locks, so it names the shortest. */
