@@ -1,6 +1,6 @@
 // Bundles what users install: in `lib` of each released package, its code and its types with our other packages inside.
 // Input is what `tsc -b` has made. What the package's manifest names stays outside.
-import { cpSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, globSync, readFileSync, rmSync } from "node:fs";
 import { dts } from "rolldown-plugin-dts";
 import { quickStrataBuild } from "./packages/cli/build.mjs";
 import { consoleBuilds } from "./packages/tools/console/build.mjs";
@@ -48,6 +48,18 @@ function dependenciesOf(folder) {
   return (id) => names.some((name) => id === name || id.startsWith(`${name}/`));
 }
 
+/** A library that is built into a file must bring its license. */
+function licenses({ moduleIds }) {
+  const folderOf = (id) => /^.*node_modules[/\\](?:@[^/\\]+[/\\])?[^/\\]+/.exec(id) ?? [];
+  const banners = [...new Set(moduleIds.flatMap(folderOf))].map((cwd) => {
+    const read = (path) => readFileSync(`${cwd}/${path}`, "utf8");
+    const { name, license } = JSON.parse(read("package.json"));
+    const texts = globSync("LICENSE*", { cwd }).map(read);
+    return `/*! This file contains ${name}, under ${license}.\n\n${texts.join("\n")}*/`;
+  });
+  return banners.join("\n");
+}
+
 /** The threads that brokers start, beside the module that starts them. */
 const THREADS = {
   "recoder-thread": "../../broker/dist/node/recoder-thread",
@@ -89,7 +101,7 @@ function bundle({ name, entries, format, below = "", plugins = [] }) {
     {
       ...from("js"),
       transform: { target: SYNTAX },
-      output: { ...to(code), format, comments: false, cleanDir: true },
+      output: { ...to(code), format, comments: false, cleanDir: true, postBanner: licenses },
       plugins,
     },
     {
@@ -110,15 +122,12 @@ function bundle({ name, entries, format, below = "", plugins = [] }) {
  */
 function fetchClientBuilds() {
   const [code, types] = bundle({ name: "client", entries: { fetch: "http/index" }, format: "cjs" });
-  const parser = `${import.meta.dirname}/packages/client/node_modules/eventsource-parser`;
-  const license = readFileSync(`${parser}/LICENSE`, "utf8");
-  const postBanner = `/*! This file contains eventsource-parser.\n\n${license}*/`;
   return [
     {
       ...code,
       treeshake: { moduleSideEffects: false },
       plugins: [withoutImports],
-      output: { ...code.output, cleanDir: false, postBanner },
+      output: { ...code.output, cleanDir: false },
     },
     types,
   ];
