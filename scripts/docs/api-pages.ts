@@ -29,6 +29,7 @@ const CONSTRUCTED = new Set(["CodedError", "MemorySnapshotStore"]);
 
 const OPTIONS: TypeDocOptions & PluginOptions = {
   plugin: [load],
+  // This file cannot extend the base one, whose target typedoc's older TypeScript does not know.
   tsconfig: join(import.meta.dirname, "tsconfig.api.json"),
   // The build checks the types.
   skipErrorChecking: true,
