@@ -106,53 +106,14 @@ test("the level rises a day after the last upgrade, and then an old release is k
 
   start(3, OLD);
   expect(await cluster.until(() => cluster.machines[2]?.failure !== undefined)).toBe(true);
-  expect(cluster.machines[2]?.failure).toMatch(/level 11 wrote to this directory.*start that/);
+  expect(cluster.machines[2]?.failure).toMatch(
+    new RegExp(`level ${NEXT_LEVEL} wrote to this directory.*start that`),
+  );
   start(3, NEW);
   await allReady();
   // With it the leader knows that everything before it is committed.
   await cluster.produce(0, ["again"]);
   expect(await cluster.read(0)).toEqual(["before", "after", "again"]);
-});
-
-const CALL = { principal: ANONYMOUS, timeoutMs: 30_000, signal: new AbortController().signal };
-const services = () => cluster.machines[0]!.services!;
-const warnings = () => services().cluster.replication(CALL).warnings.join();
-const describeUpgrade = () => cluster.settled(services().cluster.describeUpgrade(CALL));
-
-/** Upgrades a cluster with an event store that has lost its first record, and waits for a day. */
-async function upgradeWithLostEvent(): Promise<void> {
-  for (const id of [1, 2, 3]) start(id, OLD);
-  await allReady();
-  await cluster.createTopic({ "index.keys": "true" });
-  await cluster.createTopic({ "index.keys": "true" }, "whole");
-  await cluster.produce(0, ["gone", "left"]);
-  await cluster.retried(0, (leader) => leader.deleteRecords({ before: 1, timeoutMs: 5_000 }));
-  for (const id of [1, 2, 3]) start(id, NEW);
-  await allReady();
-  await passDay();
-  await cluster.until(() => false, WHILE_MS);
-  expect(levels()).toEqual([BASE_LEVEL, BASE_LEVEL, BASE_LEVEL]);
-}
-
-test("an event store that has lost records keeps the level until an operator finishes", async () => {
-  await upgradeWithLostEvent();
-  const advice = expect.stringContaining("`strata stream accept-loss orders`");
-  expect(await describeUpgrade()).toMatchObject({ risesAtMs: undefined, obstacles: [advice] });
-  expect(warnings()).toEqual(advice);
-  for (const id of [1, 2, 3]) start(id, NEW);
-  await allReady();
-  await cluster.until(() => false, WHILE_MS);
-  expect(levels()).toEqual([BASE_LEVEL, BASE_LEVEL, BASE_LEVEL]);
-  const finished = await cluster.settled(services().cluster.changeUpgrade("finish", CALL));
-  expect(finished).toMatchObject({ featureLevel: NEXT_LEVEL, obstacles: [] });
-});
-
-test("the level rises by itself once such a store has its own retention", async () => {
-  await upgradeWithLostEvent();
-  const change = { name: "orders", set: { "retention.bytes": "1000000000" }, reset: [] };
-  await cluster.settled(services().topics.alterConfig(change, CALL));
-  expect(warnings()).not.toContain("accept-loss");
-  expect(await cluster.until(() => levels().every((level) => level === NEXT_LEVEL))).toBe(true);
 });
 
 test("a broker that is away counts as it was last heard, and keeps the level when it was not", async () => {

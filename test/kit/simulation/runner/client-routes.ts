@@ -152,7 +152,7 @@ export class ClientRoutes {
     };
   }
 
-  /** A broker of another cluster, which would serve any call, as those before 0.6.0 do. */
+  /** A broker of another cluster, which no call may reach. */
   #stranger({ name, node }: Caller, address: string): CheckableConnection {
     const serve = (_service: string, method: PropertyKey): never => {
       const violation = new Violation(`${String(method)} of ${name} has reached another cluster`);
