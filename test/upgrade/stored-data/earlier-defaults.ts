@@ -6,8 +6,6 @@ import { PASSWORD } from "./fixture.ts";
 
 // The fixture "0.10.0-defaults" has what feature level 11 treats differently, for base-level.test.ts.
 
-/** The retention has passed when the fixture is opened, and the default is younger than the topics. */
-export const EARLIER_SETTINGS = { "retention.ms": 200_000, "remote.storage.default": "true" };
 export const ADMIN = { user: "admin", password: PASSWORD };
 
 /** Stores that fixture's data with a release's broker, and with its SDK from `connect`. */
@@ -36,9 +34,13 @@ export async function writeEarlierDefaults(
   await log.admin().deleteRecords("cut", { before: { offset: 1n } });
   const jobs = await eraseAfterJobs(log, "letters");
 
+  // The default of the archive is younger than those topics.
   const broker = cluster.broker(1);
   await broker.stop();
-  Object.assign(broker.plan.settings, EARLIER_SETTINGS);
+  Object.assign(broker.plan.settings, {
+    "retention.ms": 200_000,
+    "remote.storage.default": "true",
+  });
   await broker.start();
   await eventually("the default of the archive", async () => {
     const name = `new-${Date.now()}`;
