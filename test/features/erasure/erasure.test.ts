@@ -1,9 +1,8 @@
 // Erasure as programs see it, against a real broker whose clock the tests advance.
 import { silentLogger } from "@stratalog/base";
-import { connect, type Stratalog, string } from "@stratalog/client";
+import { type Stratalog, string } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
-import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 
 const DAY_MS = 86_400_000;
 const WEEKLY = { partitions: 1, keyIndex: true, erasure: { withinMs: 7 * DAY_MS } };

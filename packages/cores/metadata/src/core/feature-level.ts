@@ -31,7 +31,7 @@ export const STORED_LEVEL = {
  * reads does not: a build reads everything up to its own highest level.
  *
  * A released level is closed, because brokers of that release claim it without knowing anything
- * that is added later. Level 11 is released, so a new feature belongs to level 12, which has none yet.
+ * that is added later. Level 11 is released, so a new feature belongs to level 12.
  */
 const RELEASES: readonly string[] = ["0.11.0", "0.12.0"];
 

@@ -109,8 +109,11 @@ export const PART_CONTRACT = {
       raft.becomeLeader();
       raft.commit();
       const { lastIndex } = log;
-      subject.propose(leader);
-      subject.propose(leader);
+      for (let call = 0; call < 2; call++) {
+        subject.propose(leader);
+        // A part may read the log before it proposes.
+        await leader.time.advanceAsync(0);
+      }
       strictEqual(log.lastIndex - lastIndex, 1, `proposals in leadership ${term}`);
       raft.becomeFollower({ leader: 2, truncate: true });
       deepStrictEqual(subject.observe(leader), committed, `state after leadership ${term}`);

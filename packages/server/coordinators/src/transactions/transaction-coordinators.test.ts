@@ -150,7 +150,7 @@ describe("a commit", () => {
     const rig = await Rig.start();
     const writer = await rig.open();
     rig.partitions.clear();
-    rig.change({ type: "delete-topic", name: "orders" });
+    rig.change({ type: "delete-topic", name: "orders", isFinal: true });
     const { image, appliedIndex } = rig.view;
     rig.view.replace({ ...image, nextGroup: rig.groups[2]! }, appliedIndex);
     await rig.commit(writer);

@@ -203,7 +203,7 @@ export class RangeRepairer {
     patient: Patient,
     peers: readonly PeerSource[],
   ): readonly RangeSource[] {
-    const { logs, view } = this.#local;
+    const { logs } = this.#local;
     const { archive, service } = replica;
     const log = logs.group(group.group);
     if (archive?.status === undefined || log === undefined) return [];
