@@ -3,6 +3,7 @@ import { availableParallelism } from "node:os";
 import { relative } from "node:path";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, parseCLI, type TestSpecification } from "vitest/node";
+import { DEADLINES } from "./packages/formats/base/src/testing/deadlines.ts";
 import { testSeed } from "./packages/formats/base/src/testing/test-seed.ts";
 import { readCosts } from "./scripts/tests/costs.mjs";
 import {
@@ -76,13 +77,6 @@ class LongFirst extends BaseSequencer {
   }
 }
 
-/** Bounds and no claims: on a busy machine a test takes many times as long. */
-const patient = {
-  testTimeout: 300_000,
-  hookTimeout: 300_000,
-  expect: { poll: { timeout: 60_000 } },
-};
-
 /** These files run first, so that they take no processor time from real brokers. */
 const inSharedProcess = {
   sequence: { groupOrder: 0 },
@@ -93,7 +87,6 @@ const inSharedProcess = {
 };
 
 const withProcesses = {
-  ...patient,
   sequence: { groupOrder: 1 },
   // In a shared process, the clients, timers and memory of earlier files would pile up.
   isolate: true,
@@ -109,7 +102,7 @@ function projects(mode: string) {
   return [
     {
       ...modules,
-      test: { ...inSharedProcess, ...patient, name: "computing", include: filesOf("computing") },
+      test: { ...inSharedProcess, name: "computing", include: filesOf("computing") },
     },
     { ...modules, test: { ...inSharedProcess, name: "packages", include: filesOf("packages") } },
     { ...bundled, test: { ...withProcesses, name: "bundled", include: filesOf("bundled") } },
@@ -135,10 +128,9 @@ export default defineConfig(({ mode }) => ({
     execArgv: mode === "compiled" ? ["--no-turbo-inlining"] : [],
     server: { deps: { external: [COMPILED_PATH] } },
     sequence: { sequencer: tier === "" ? CheapFirst : LongFirst },
-    testTimeout: 30_000,
-    hookTimeout: 30_000,
-    // The default of one second is less than a pause of a busy machine.
-    expect: { poll: { timeout: 20_000 } },
+    testTimeout: DEADLINES.testMs,
+    hookTimeout: DEADLINES.testMs,
+    expect: { poll: { timeout: DEADLINES.waitMs } },
     coverage: {
       reporter: ["text-summary", "html"],
       reportOnFailure: true,

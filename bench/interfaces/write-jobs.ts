@@ -1,5 +1,5 @@
 import { mapConcurrently } from "@stratalog/base";
-import { patiently } from "../../test/kit/waits/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import { inBatches, type Interfaces, type Job } from "./job.ts";
 import type { Workload } from "./workload.ts";
 
@@ -53,7 +53,7 @@ async function backUp({ log }: Interfaces, { events, nameOf }: Workload): Promis
   await log.admin().createTopic({ name: topic, partitions: 3, config });
   await using producer = log.producer();
   await mapConcurrently(events, CALLERS, (event) => producer.send({ topic, ...event }));
-  await patiently("the backup is complete", async () => {
+  await eventually("the backup is complete", async () => {
     const partitions = await log.admin().describeTopicArchive(topic);
     return partitions.reduce((sum, { endOffset }) => sum + Number(endOffset), 0) === events.length;
   });

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { mapConcurrently } from "@stratalog/base";
-import { patiently } from "../../test/kit/waits/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import { residentMiB } from "../process-cpu.ts";
 import { type Trial, times } from "./trial.ts";
 
@@ -19,7 +19,7 @@ export async function measureClients(trial: Trial, size: number): Promise<void> 
     const expectedCount = handledCount + 2 * size;
     await producer.send({ topic: "news", value: "v" });
     await mail.addBatch(times(size, (value) => ({ value })));
-    await patiently("the record and the jobs are handled", () => handledCount >= expectedCount);
+    await eventually("the record and the jobs are handled", () => handledCount >= expectedCount);
   };
 
   await trial.step("connect, send, consume and work", async () => {

@@ -1,4 +1,4 @@
-import { patiently } from "../../test/kit/waits/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import { type Trial, times } from "./trial.ts";
 
 const [topic, group] = ["orders", "billing"];
@@ -17,14 +17,14 @@ export async function measureMembers(trial: Trial, size: number): Promise<void> 
       void member.run({ handler: ({ partition }) => void readPartitions.add(partition) });
     }
     const isEven = (): boolean => members.every(({ assignment }) => assignment.length === 2);
-    return patiently("each member has two partitions", isEven);
+    return eventually("each member has two partitions", isEven);
   });
 
   await trial.cluster.broker((await log.admin().describeGroup(group)).coordinator).kill();
   await trial.step("the coordinator is killed; each reads and commits", async () => {
     const records = times(2 * size, (partition) => ({ partition, value: "v" }));
     await log.producer().sendBatch({ topic, records });
-    await patiently("each partition is read", () => readPartitions.size === records.length);
+    await eventually("each partition is read", () => readPartitions.size === records.length);
     await Promise.all(members.map((member) => member.commit()));
   });
   await trial.step("all leave", () => Promise.all(members.map((member) => member.close())));
@@ -43,7 +43,7 @@ async function measureKafkaMembers(trial: Trial, size: number): Promise<void> {
     });
     await Promise.all(starts);
     const isEven = (): boolean => partitionCounts.every((count) => count === 2);
-    await patiently("each member has two partitions", isEven);
+    await eventually("each member has two partitions", isEven);
   });
   await Promise.all(members.map((member) => member.disconnect()));
 }

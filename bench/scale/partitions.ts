@@ -1,5 +1,5 @@
 import { mapConcurrently } from "@stratalog/base";
-import { patiently } from "../../test/kit/waits/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import { residentMiB } from "../process-cpu.ts";
 import { type Trial, times } from "./trial.ts";
 
@@ -31,7 +31,7 @@ export async function measurePartitions(trial: Trial, size: number): Promise<voi
   await trial.step("a broker is killed; a record to each", sendToEach);
   await trial.step("it starts and catches up", async () => {
     await broker.spawn();
-    await patiently("the broker catches up", async () => {
+    await eventually("the broker catches up", async () => {
       return (await broker.get("/readyz?replicas=caught-up"))?.status === 200;
     });
   });

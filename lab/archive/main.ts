@@ -29,7 +29,7 @@ import { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
 import { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
 import { repositoryRoot } from "../../test/kit/skips.ts";
 import { localEnvironment, STRATA } from "../../test/kit/strata/strata-program.ts";
-import { patiently } from "../../test/kit/waits/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import { type KillableStore, startStore } from "./killable-store.ts";
 import { NumberedTopic, PARTITION_COUNT, TOPIC } from "./numbered-topic.ts";
 
@@ -80,7 +80,7 @@ function mountDisks({ brokers }: ProcessCluster): Disposable {
 }
 
 async function untilWritten(bytes: number): Promise<void> {
-  await patiently(`${bytes} bytes are acknowledged`, () => topic.acknowledgedBytes >= bytes);
+  await eventually(`${bytes} bytes are acknowledged`, () => topic.acknowledgedBytes >= bytes);
 }
 
 async function writeThroughKills(cluster: ProcessCluster, store: KillableStore): Promise<void> {
@@ -183,7 +183,7 @@ async function secondLife(cluster: ProcessCluster, store: KillableStore, committ
   const { first: resumed } = await consume(log, 1);
   must(resumed === committed, `the group goes on at ${resumed}, not at ${committed}`);
   say(`the group goes on at ${resumed}`);
-  await patiently("each partition has three replicas again", async () => {
+  await eventually("each partition has three replicas again", async () => {
     const described = await log.admin().describeTopic(TOPIC);
     return described.partitions.every(({ replicas, move }) => replicas.length === 3 && !move);
   });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Consumer, Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { repositoryRoot } from "../../test/kit/skips.ts";
-import { eventuallyWithin } from "../../test/kit/waits/eventually.ts";
+import { promptly } from "../../test/kit/waits/eventually.ts";
 import { DeliveryLog, faultsOf, type Pauses, pausesIn } from "./delivery-log.ts";
 
 /** How large the group is and how much it is sent. */
@@ -37,7 +37,6 @@ const GROUP = "billing";
 const SESSION_TIMEOUT_MS = 6_000;
 const TICK_MS = 10;
 const QUIET_MS = 2_000;
-const WAIT_MS_MAX = 60_000;
 
 interface Member {
   readonly name: string;
@@ -106,7 +105,7 @@ class GroupUnderLoad {
   /** Waits until the members in this process share all partitions but `others` evenly. */
   async settle(others = 0): Promise<void> {
     const { partitions } = this.#options;
-    await until("the group shares all partitions", () => {
+    await promptly("the group shares all partitions", () => {
       const counts = this.members.map(({ consumer }) => consumer.assignment.length);
       const owned = counts.reduce((sum, count) => sum + count, 0);
       return owned === partitions - others && Math.max(...counts) - Math.min(...counts) <= 1;
@@ -129,7 +128,7 @@ class GroupUnderLoad {
 
   /** The log sees a move only with the new owner's first record, which must fall into its span. */
   #ownersDeliver(): Promise<void> {
-    return until("each partition's owner has got a record", () =>
+    return promptly("each partition's owner has got a record", () =>
       this.members.every(({ name, consumer }) =>
         consumer.assignment.every(({ partition }) => this.log.owners.get(partition) === name),
       ),
@@ -164,7 +163,7 @@ class GroupUnderLoad {
       this.note({ name: "crashing", partition, offset, sentMs });
     });
     const share = Math.floor(this.#options.partitions / (this.members.length + 1));
-    await until("the member in its own process has a share", () => partitions.size >= share);
+    await promptly("the member in its own process has a share", () => partitions.size >= share);
     await delay(1_500);
     const end = this.begin();
     child.kill("SIGKILL");
@@ -181,7 +180,7 @@ class GroupUnderLoad {
 
   /** Resolves when everything that was sent was delivered. */
   async drain(): Promise<void> {
-    await until("everything is read", () => {
+    await promptly("everything is read", () => {
       const ends = new Map<number, number>();
       for (const { partition, offset } of this.log.deliveries) {
         ends.set(partition, Math.max(offset + 1, ends.get(partition) ?? 0));
@@ -238,8 +237,6 @@ export async function restartGroup(options: RestartOptions): Promise<RestartRepo
   const repeated = group.log.deliveries.length - sent;
   return { sent, faults, repeated, quietMs: quiet.keptMs, restarts, crash: crash?.pauses };
 }
-
-const until = eventuallyWithin(WAIT_MS_MAX, TICK_MS);
 
 function delay(ms: number): Promise<void> {
   return new Promise((resolve) => {

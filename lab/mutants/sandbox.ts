@@ -67,7 +67,8 @@ export class Sandbox {
         cwd: this.#folder,
         stdio: "ignore",
         detached: true,
-        env: { ...process.env, CI: "true", FORCE_COLOR: "0" },
+        // Many planted bugs make a test wait until its deadline.
+        env: { TEST_WAIT_MS: "30000", ...process.env, CI: "true", FORCE_COLOR: "0" },
       });
       // The whole process group is stopped: test runners have workers of their own.
       let isHung = false;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { present } from "@stratalog/base";
 import { jobHeaders, type Queue } from "@stratalog/client";
 import { crash } from "../../test/kit/faults/broker-faults.ts";
-import { patiently } from "../../test/kit/waits/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import { inBulks, moveLeader, type Scenario, type Stage } from "./scenario.ts";
 import { weigh } from "./weigh.ts";
 
@@ -59,7 +59,7 @@ export const delayed: Scenario = {
 
     await admin.createQueue({ name: TOPIC, from: "earliest" });
     const queue = client.queue({ name: TOPIC });
-    await patiently("all are delayed", async () => (await queue.counts()).delayed === jobCount);
+    await eventually("all are delayed", async () => (await queue.counts()).delayed === jobCount);
     compare(stage, `${jobCount} delayed jobs`, await weigh(stage, TOPIC), before);
 
     await crash(...stage.cluster.brokers);

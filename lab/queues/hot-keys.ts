@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { crash } from "../../test/kit/faults/broker-faults.ts";
-import { patiently } from "../../test/kit/waits/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import { leaderOf, type Scenario, type Stage } from "./scenario.ts";
 
 const WRITERS = 8;
@@ -38,7 +38,7 @@ async function replaceConstantly(stage: Stage, keyCount: number, compression: "n
   await Promise.all(Array.from({ length: WRITERS }, write));
   say(`${name}: ${runCount} jobs ran while ${jobCount} were added`);
   assert(runCount > keyCount, "the worker starves");
-  await patiently("the queue is empty", async () => {
+  await eventually("the queue is empty", async () => {
     return Object.values(await queue.counts()).every((count) => count === 0);
   });
   stop.abort();

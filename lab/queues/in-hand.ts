@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
 import { start } from "../../test/kit/faults/broker-faults.ts";
-import { patiently } from "../../test/kit/waits/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import { Crew } from "./crew.ts";
 import { leaderOf, type Scenario } from "./scenario.ts";
 import type { Step } from "./script.ts";
@@ -27,14 +27,14 @@ export const inHand: Scenario = {
     await crew.start(WORKER_COUNT);
     const long = jobOf({ takes: "until finish", outcome: "done" });
     await queue.add(Array.from({ length: jobCount }, () => long));
-    await patiently("all jobs are in hand", () => crew.runs(QUEUE).length >= jobCount);
+    await eventually("all jobs are in hand", () => crew.runs(QUEUE).length >= jobCount);
 
     for (let kill = 1; kill <= KILL_COUNT; kill++) {
       const leader = await leaderOf(stage, QUEUE);
       await leader.kill();
       const killedMs = performance.now();
       await queue.add([jobOf({ outcome: "done" })]);
-      await patiently("a new job runs", () => crew.runs(QUEUE).length >= jobCount + kill);
+      await eventually("a new job runs", () => crew.runs(QUEUE).length >= jobCount + kill);
       const tookMs = Math.round(performance.now() - killedMs);
       say(`kill -9 of leader ${leader.plan.id}; a new job has run within ${tookMs} ms`);
       await delay(1.2 * LOCK_MS);

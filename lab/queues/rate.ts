@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { start } from "../../test/kit/faults/broker-faults.ts";
-import { patiently } from "../../test/kit/waits/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import { Crew } from "./crew.ts";
 import { leaderOf, type Scenario } from "./scenario.ts";
 import type { Step } from "./script.ts";
@@ -52,7 +52,7 @@ export const rate: Scenario = {
     assert.equal(workers.length, WORKER_COUNT, "workers that got jobs");
 
     const untilLocked = (count: number) =>
-      patiently(
+      eventually(
         `${count} jobs are locked`,
         async () => (await queue.queue.counts()).locked >= count,
       );

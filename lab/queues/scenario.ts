@@ -2,7 +2,7 @@ import { present, type Random } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
 import type { ProcessCluster } from "../../test/kit/clusters/process-cluster.ts";
-import { patiently } from "../../test/kit/waits/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 
 /** Four brokers that run, and a client of them. */
 export interface Stage {
@@ -30,7 +30,7 @@ export async function leaderOf(
   partition = 0,
 ): Promise<BrokerProcess> {
   let leader: BrokerProcess | undefined;
-  await patiently(`${topic} has a leader`, async () => {
+  await eventually(`${topic} has a leader`, async () => {
     const id = (await stage.client.admin().describeTopic(topic)).partitions[partition]?.leader;
     leader = id === undefined ? undefined : stage.cluster.broker(id);
     return leader?.isRunning === true;
@@ -51,7 +51,7 @@ export async function moveLeader(
   const free = cluster.brokers.map(({ plan }) => plan.id).filter((id) => !replicas.includes(id));
   await admin.movePartition({ topic, partition, brokers: [...free, ...replicas.slice(1)] });
   await meanwhile?.();
-  await patiently("the new replica leads", async () => {
+  await eventually("the new replica leads", async () => {
     const { move, leader } = await described();
     return move === undefined && leader === free[0];
   });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { present } from "@stratalog/base";
 import { crash } from "../../test/kit/faults/broker-faults.ts";
-import { patiently } from "../../test/kit/waits/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import { inBulks, type Scenario } from "./scenario.ts";
 import { weigh } from "./weigh.ts";
 
@@ -32,7 +32,7 @@ export const unique: Scenario = {
       const startMs = performance.now();
       const jobOf = (at: number) => ({ key: keyOf(idOf(at)), value: what, at: tomorrowMs + at });
       await inBulks(count, (numbers) => queue.addBatch(numbers.map(jobOf)));
-      await patiently("all are scanned", async () => (await queue.counts()).waiting === 0);
+      await eventually("all are scanned", async () => (await queue.counts()).waiting === 0);
       assert.equal((await queue.counts()).delayed, jobCount, "each key has one job");
       say(`${count} ${what} in ${Math.round(performance.now() - startMs)} ms`);
     };

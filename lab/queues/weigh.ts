@@ -1,7 +1,7 @@
 import { present } from "@stratalog/base";
 import type { BrokerProcess } from "../../test/kit/clusters/broker-process.ts";
 import { footprintOf } from "../../test/kit/observers/footprint.ts";
-import { patiently } from "../../test/kit/waits/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 import type { Stage } from "./scenario.ts";
 
 async function heldMB(broker: BrokerProcess): Promise<number> {
@@ -14,7 +14,7 @@ export async function weigh(
   { cluster, client }: Stage,
   topic: string,
 ): Promise<Map<number, number>> {
-  await patiently("all replicas are in sync", async () => {
+  await eventually("all replicas are in sync", async () => {
     const { underReplicatedCount, leaderlessCount } = await client.admin().describeReplication();
     return underReplicatedCount + leaderlessCount === 0;
   });

@@ -37,7 +37,7 @@ import {
   startPipeline,
 } from "../../test/kit/loads/order-pipeline.ts";
 import { strata } from "../../test/kit/strata/strata-process.ts";
-import { patiently } from "../../test/kit/waits/eventually.ts";
+import { eventually } from "../../test/kit/waits/eventually.ts";
 
 const PARTITION_COUNT = 3;
 const ORDER_PAUSE_MS = 20;
@@ -86,11 +86,11 @@ async function loseDisksUnderLoad(
   try {
     await createPipeline(log, PARTITION_COUNT, () => between(1_000, 8_000), pipelineOf(seed));
     await startPipeline(log, pipelineOf(seed));
-    await patiently("the groups are backed up", () => areGroupsBackedUp(s3));
+    await eventually("the groups are backed up", () => areGroupsBackedUp(s3));
     // The sends end with an error when the client is closed.
     sendOrders(log).catch(() => {});
     for (const topic of ["orders", "bookings"]) {
-      await patiently(`${topic} are archived`, async () => {
+      await eventually(`${topic} are archived`, async () => {
         const partitions = await log.admin().describeTopicArchive(topic);
         return partitions.some(({ archivedBytes = 0 }) => archivedBytes > 0);
       });
@@ -127,7 +127,7 @@ async function run(seed: number): Promise<string> {
   await using log = clientOf(cluster);
   const { hasIds } = pipelineOf(seed);
   await startPipeline(log, { hasIds });
-  await patiently("all work is done", () => isPipelineIdle(log));
+  await eventually("all work is done", () => isPipelineIdle(log));
   const { orderCount, results } = await pipelineResults(log);
   const checks = Object.entries(results).map(([topic, { missing, repeated }]) => {
     const writer = RESULT_WRITERS[topic] ?? "";

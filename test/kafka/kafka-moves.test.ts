@@ -12,7 +12,6 @@ import {
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
-const PATIENTLY = { timeout: 60_000 };
 const [TOPIC, BROKER] = [2, 4];
 const [SET, RESET] = [0, 1];
 
@@ -56,12 +55,12 @@ it("an election gives partitions to their preferred leader, unless that one is d
     return replicaElectionResults[0]?.partitionResult.map(({ errorCode }) => errorCode);
   };
   await client.admin().startDrain(2, 600_000);
-  await expect.poll(() => leadersOf("orders"), PATIENTLY).toEqual([1, 3]);
+  await expect.poll(() => leadersOf("orders")).toEqual([1, 3]);
   const { PREFERRED_LEADER_NOT_AVAILABLE: away, ELECTION_NOT_NEEDED: home } = KAFKA_ERRORS;
-  await expect.poll(elect, PATIENTLY).toEqual([away, away]);
+  await expect.poll(elect).toEqual([away, away]);
   await client.admin().startDrain(2, 1);
-  await expect.poll(elect, PATIENTLY).toEqual([home, home]);
-  await expect.poll(() => leadersOf("orders"), PATIENTLY).toEqual([2, 2]);
+  await expect.poll(elect).toEqual([home, home]);
+  await expect.poll(() => leadersOf("orders")).toEqual([2, 2]);
 });
 
 it("a throttle holds the move that it names, until it is removed", async () => {
@@ -90,7 +89,7 @@ it("a throttle holds the move that it names, until it is removed", async () => {
   await change(BROKER, "3", "follower.replication.throttled.rate", "10");
   await move(0);
   await move(1);
-  await expect.poll(() => leadersOf("large"), PATIENTLY).toEqual([1, 3]);
+  await expect.poll(() => leadersOf("large")).toEqual([1, 3]);
   await change(BROKER, "3", "follower.replication.throttled.rate");
-  await expect.poll(() => leadersOf("large"), PATIENTLY).toEqual([3, 3]);
+  await expect.poll(() => leadersOf("large")).toEqual([3, 3]);
 });

@@ -4,13 +4,14 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect, json, type Stratalog } from "@stratalog/client";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 
 const MIB = 1024 * 1024;
 const COUNT = 1_000;
-const PATIENT = { timeout: 120_000, interval: 50 };
+const PATIENT = { timeout: DEADLINES.waitMs, interval: 50 };
 
 let cluster: ProcessCluster;
 let log: Stratalog;
@@ -24,14 +25,14 @@ beforeAll(async () => {
   await admin.createQueue({ name: "mail", partitions: 1 });
   await admin.createTopic({ name: "orders", partitions: 1 });
   await admin.createTopic({ name: "accounts", partitions: 1, config: { "index.keys": "true" } });
-}, 120_000);
+});
 
 beforeEach(() => {
   // On a busy machine a thousand handles need longer to start than the default allows.
   log = connect({ brokers: cluster.addresses, requestTimeoutMs: 300_000, logger: silentLogger });
 });
 
-afterEach(() => log.close({ timeoutMs: 60_000 }), 120_000);
+afterEach(() => log.close({ timeoutMs: 60_000 }));
 afterAll(() => cluster[Symbol.asyncDispose]());
 
 setFlagsFromString("--expose-gc");
@@ -71,7 +72,7 @@ async function recordCount(topic: string): Promise<number> {
   return count;
 }
 
-describe("a handle for each request, which nobody closes", { timeout: 300_000 }, () => {
+describe("a handle for each request, which nobody closes", () => {
   const requests = {
     producer: (n: number) => log.producer({ value: json() }).send({ topic: "orders", value: n }),
     queue: (n: number) => log.queue({ name: "mail", value: json() }).add({ value: n }),
@@ -148,7 +149,7 @@ describe("a handle for each request, which nobody closes", { timeout: 300_000 },
   });
 });
 
-describe("a client with a thousand", { timeout: 300_000 }, () => {
+describe("a client with a thousand", () => {
   it("producers stores each record once", async () => {
     await log.admin().createTopic({ name: "many", partitions: 1 });
     const producers = Array.from({ length: COUNT }, () => log.producer());

@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { repositoryRoot } from "../kit/skips.ts";
 import type { Outcome } from "./guide-runner.ts";
@@ -99,7 +100,7 @@ const hasHistory = RELEASES.every((release) => isInHistory(release, "released pr
 const OLD = releasedProgram(LAST_RELEASE.version, "released programs");
 
 /** Each test runs dozens of programs. `UserProject.run` ends one that hangs long before this. */
-const PATIENT = { skip: !hasHistory || OLD === undefined, timeout: 900_000 };
+const PATIENT = { skip: !hasHistory || OLD === undefined, timeout: DEADLINES.longTestMs };
 
 describe("the examples and guide programs of the releases", PATIENT, () => {
   let project: UserProject;

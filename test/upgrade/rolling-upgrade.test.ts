@@ -1,3 +1,4 @@
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect, type Stratalog } from "@stratalog/client";
 import { BUILD_FEATURE_LEVELS } from "@stratalog/metadata";
 import { describe, expect, it } from "vitest";
@@ -139,7 +140,7 @@ describe.each(OLD)(
   ({ old, level }) => {
     it.skipIf(old === "")(
       "lose nothing that either SDK has written, whichever release the controller runs",
-      { timeout: TEST_MS_MAX },
+      { timeout: DEADLINES.longTestMs },
       async () => {
         await using cluster = await ProcessCluster.create({ brokers: 3 });
         for (const broker of cluster.brokers) broker.program = old;

@@ -164,7 +164,7 @@ describe("a broker whose disk fails", () => {
     fatal.length = 0;
     // In production the process ends here. In this test `stop` must still release the files.
     await broker.stop();
-  }, 20_000);
+  });
 });
 
 describe("a broker whose cluster has not formed", () => {

@@ -82,7 +82,7 @@ describe("strata queue", () => {
     expect((await run("queue get renders 0/0")).out).toMatch(/state +waiting.*value +a\.mp4/s);
     const script = "trap 'echo tidied; exit 1' TERM; echo ready; while :; do sleep 0.1; done";
     const worker = start("queue work renders --max 1", script);
-    await expect.poll(() => worker.result.out, { timeout: 20_000 }).toContain("ready");
+    await expect.poll(() => worker.result.out).toContain("ready");
     const cancel = "queue cancel renders --key intro";
     expect((await run(cancel)).code).toBe(6);
     expect((await run(`${cancel} --abort --dry-run`)).out).toContain("would abort");
@@ -444,7 +444,7 @@ describe("strata stream", () => {
     await run("dlq redrive orders.dlq --all-readers");
     const { events, records: stored } = await log.stream({ topic: "orders" }).read("e");
     expect([events, stored[0]?.header("message.id")]).toEqual([[2], "i"]);
-  }, 60_000);
+  });
 });
 
 describe("strata produce", () => {
@@ -483,7 +483,7 @@ describe("a command that writes a message id again", () => {
     expect(await log.admin().listOffsets({ topic: "paid", at: "latest" })).toMatchObject([
       { offset: 3n },
     ]);
-  }, 60_000);
+  });
 
   it.each([
     ["produce", "copies"],
@@ -520,7 +520,7 @@ it("a redrive needs --yes where an old record replaces a newer one", async () =>
   const { value: job } = await log.queue({ name: "reminders" }).jobs().next();
   expect(job.text()).toBe("old");
   await job.done();
-}, 60_000);
+});
 
 describe("strata topic", () => {
   const turnOn = (topic: string) => `topic alter ${topic} --set index.keys=true`;
@@ -624,4 +624,4 @@ it("strata dlq redrive names the other readers of a topic, and sends only on req
   expect(await sentCount()).toBe(1n);
   await run("dlq redrive sold.dlq --all-readers");
   expect(await sentCount()).toBe(2n);
-}, 60_000);
+});

@@ -43,7 +43,6 @@ it.each([1, 3] as const)(
     expect(await log.queue({ name: "mail" }).schedules()).toMatchObject([{ name: "digest" }]);
     expect((await log.access().listUsers()).map(({ name }) => name)).not.toContain("shop");
   },
-  120_000,
 );
 
 it.each([
@@ -53,13 +52,9 @@ it.each([
     "topics:\n  - { name: a }\n  - { name: b, tieredStorage: true }",
     /yaml:3: topic b: /,
   ],
-])(
-  "a file with %s fails the start, and names the line",
-  async (_, text, says) => {
-    await expect(startTestCluster({ apply: await fileWith(text) })).rejects.toThrow(says);
-  },
-  120_000,
-);
+])("a file with %s fails the start, and names the line", async (_, text, says) => {
+  await expect(startTestCluster({ apply: await fileWith(text) })).rejects.toThrow(says);
+});
 
 it("a missing file fails the start", async () => {
   await expect(startTestCluster({ apply: "absent.yaml" })).rejects.toThrow(

@@ -12,4 +12,4 @@ it.each([
 it("a test cluster's client takes no brokers", async () => {
   await using cluster = await startTestCluster();
   expect(() => cluster.connect({ brokers: ["127.0.0.1:1"] } as object)).toThrow('"brokers"');
-}, 60_000);
+});

@@ -15,25 +15,20 @@ it.each([
   ["Date.now", 2020],
   ["Date.now", 2090],
   ["Date", 2020],
-] as const)(
-  "runs a job while %s is faked to %i",
-  async (what, year) => {
-    await using cluster = await startTestCluster();
-    const nowMs = Date.UTC(year, 0, 15);
-    FAKES[what](nowMs);
-    await using log = cluster.connect();
-    await log.admin().createQueue({ name: "mail", partitions: 1 });
-    const queue = log.queue({ name: "mail" });
-    await queue.add({ value: "hello" });
-    const ran = Promise.withResolvers<number>();
-    await queue.work({ handler: (job) => ran.resolve(job.timestamp) });
-    expect(await ran.promise).toBe(nowMs);
-  },
-  60_000,
-);
+] as const)("runs a job while %s is faked to %i", async (what, year) => {
+  await using cluster = await startTestCluster();
+  const nowMs = Date.UTC(year, 0, 15);
+  FAKES[what](nowMs);
+  await using log = cluster.connect();
+  await log.admin().createQueue({ name: "mail", partitions: 1 });
+  const queue = log.queue({ name: "mail" });
+  await queue.add({ value: "hello" });
+  const ran = Promise.withResolvers<number>();
+  await queue.work({ handler: (job) => ran.resolve(job.timestamp) });
+  expect(await ran.promise).toBe(nowMs);
+});
 
 it("skips a backoff when the date is moved forward", async () => {
-  const poll = { timeout: 20_000 };
   await using cluster = await startTestCluster();
   await using log = cluster.connect();
   await log.admin().createQueue({ name: "mail", partitions: 1 });
@@ -46,7 +41,7 @@ it("skips a backoff when the date is moved forward", async () => {
       attemptCount++;
     },
   });
-  await expect.poll(() => attemptCount, poll).toBe(1);
+  await expect.poll(() => attemptCount).toBe(1);
   FAKES["Date.now"](Date.now() + 86_400_000);
-  await expect.poll(() => attemptCount, poll).toBe(2);
-}, 60_000);
+  await expect.poll(() => attemptCount).toBe(2);
+});

@@ -18,12 +18,12 @@ it("serves HTTP on request, across a restart of the broker, until the cluster st
   expect(await (await post(url)).json()).toMatchObject({ offset: "1" });
   await cluster.stop();
   await expect(fetch(`${cluster.httpUrl}/healthz`)).rejects.toThrow("fetch failed");
-}, 60_000);
+});
 
 it("has no httpUrl without the option", async () => {
   await using cluster = await startTestCluster();
   expect(cluster.httpUrl).toBeUndefined();
-}, 60_000);
+});
 
 it("measures a job's delay with the virtual clock", async () => {
   const startAt = Date.UTC(2001, 0);
@@ -36,8 +36,8 @@ it("measures a job's delay with the virtual clock", async () => {
   const status = async () => (await fetch(`${jobs}/${job}`)).json();
   expect(await status()).toMatchObject({ state: "delayed" });
   await cluster.advance(2 * DAY_MS);
-  await expect.poll(status, { timeout: 30_000 }).toMatchObject({ state: "waiting" });
-}, 60_000);
+  await expect.poll(status).toMatchObject({ state: "waiting" });
+});
 
 it("passes tokens on to a cluster with access control", async () => {
   await using cluster = await startTestCluster({ http: true });
@@ -50,7 +50,7 @@ it("passes tokens on to a cluster with access control", async () => {
   const url = `${cluster.httpUrl}/v1/topics/orders/records`;
   expect((await post(url)).status).toBeOneOf([401, 403]);
   expect((await post(url, { authorization: `Bearer ${token}` })).status).toBe(200);
-}, 60_000);
+});
 
 it("refuses a gateway for a client listener with TLS", async () => {
   const settings = { "listeners.client.tls.cert.file": "c", "listeners.client.tls.key.file": "k" };

@@ -80,7 +80,6 @@ describe("startTestCluster", () => {
       for await (const record of log.replay({ topic: "orders" })) values.push(record.text() ?? "");
       expect(values).toEqual(["0", "1", "2"]);
     },
-    60_000,
   );
 
   it("stops, kills and starts brokers of a cluster of three while producers go on", async () => {
@@ -100,7 +99,7 @@ describe("startTestCluster", () => {
     let count = 0;
     for await (const _ of log.replay({ topic: "orders" })) count++;
     expect(count).toBe(3);
-  }, 120_000);
+  });
 });
 
 it("leaves no broker behind when another one cannot start", async () => {

@@ -18,7 +18,7 @@ beforeAll(async () => {
   };
   log = cluster.connect({ logger: { ...silentLogger, warn } });
   admin = log.admin();
-}, 60_000);
+});
 
 beforeEach(() => void (warnings.length = 0));
 

@@ -1,4 +1,5 @@
 // Dry runs of the SDK's administration against a real broker.
+import { DEADLINES } from "@stratalog/base/testing";
 import { type AccessAdmin, type Admin, CodedError, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -35,8 +36,10 @@ beforeAll(async () => {
   tokenId = (await access.createToken({ user: "ann" })).id;
   const consumer = log.consumer({ group: "busy", topics: ["prices"] });
   consumer.run({ handler: () => {} }).catch(() => {});
-  await vi.waitFor(() => expect(consumer.assignment).not.toEqual([]), { timeout: 20_000 });
-}, 60_000);
+  await vi.waitFor(() => expect(consumer.assignment).not.toEqual([]), {
+    timeout: DEADLINES.waitMs,
+  });
+});
 
 afterAll(async () => {
   await log.close();

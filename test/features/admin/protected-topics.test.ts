@@ -12,7 +12,6 @@ import { runStrata } from "../../kit/strata/in-process-strata.ts";
 
 const COUNT = 4;
 const YEAR_MS = "31536000000";
-const WITHIN = { timeout: 30_000 };
 const filled = new Set<string>();
 let cluster: ProcessCluster;
 let log: Stratalog;
@@ -35,11 +34,11 @@ beforeAll(async () => {
     name: "table",
     config: { "cleanup.policy": "compact", "min.compaction.lag.ms": YEAR_MS },
   });
-}, 120_000);
+});
 
 afterEach(async () => {
   for (const topic of filled) expect(await countOf(topic), topic).toBe(COUNT);
-}, 60_000);
+});
 
 afterAll(async () => {
   await log?.close();
@@ -174,8 +173,8 @@ it("lets an existing removeDone delete only the jobs that are finished", async (
 
   filled.delete(topic);
   await using _ = await log.queue({ name: "jobs" }).work({ handler: () => {} });
-  await expect.poll(() => countOf(topic), WITHIN).toBe(0);
-}, 60_000);
+  await expect.poll(() => countOf(topic)).toBe(0);
+});
 
 it("protects the topic that a queue creates", async () => {
   await admin.createQueue({ name: "sms", deletionProtection: true, deduplication: true });
@@ -201,7 +200,7 @@ queues: [{ name: push, from: latest, removeDone: true, deletionProtection: true 
   expect(exported).toContain("deletionProtection: true");
   for (const text of [file, exported]) expect((await apply(text)).stderr).toContain("no changes");
   expect((await strata("topic describe plain")).stdout).toMatch(/deletion\.protection +true/);
-}, 60_000);
+});
 
 it("deletes once a separate call has removed the protection, and logs that call", async () => {
   await admin.createTopic({ name: "old", partitions: 3, deletionProtection: true });
@@ -209,10 +208,7 @@ it("deletes once a separate call has removed the protection, and logs that call"
   await admin.deleteRecords("old", { before: "latest" });
   await admin.deleteTopic("old");
   await expect
-    .poll(
-      async () => (await Promise.all(cluster.brokers.map((each) => each.logTail(200)))).join(),
-      WITHIN,
-    )
+    .poll(async () => (await Promise.all(cluster.brokers.map((each) => each.logTail(200)))).join())
     .toMatch(/alterTopic.*"setting":"deletion.protection","before":"true","after":"false"/);
 });
 
@@ -228,5 +224,5 @@ it("keeps the retention of protected topics when the brokers' defaults change", 
   // A topic that is protected now takes over the short retention, which shows that retention runs.
   await fill({ name: "brief" });
   filled.delete("brief");
-  await expect.poll(() => countOf("brief"), WITHIN).toBeLessThan(COUNT);
-}, 120_000);
+  await expect.poll(() => countOf("brief")).toBeLessThan(COUNT);
+});

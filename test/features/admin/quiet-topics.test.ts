@@ -29,7 +29,7 @@ afterAll(async () => {
 
 const IDS = { "message.id.window.ms": "1000" };
 const TIERED = { "remote.storage.enable": "true", "remote.upload.interval.ms": "1000" };
-const PATIENCE = { timeout: 20_000, interval: 250 };
+const PATIENCE = { interval: 250 };
 
 async function valuesOf(topic) {
   const values = [];

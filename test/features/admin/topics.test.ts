@@ -4,7 +4,7 @@ import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { strata } from "../../kit/strata/strata-process.ts";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
-import { eventuallyWithin } from "../../kit/waits/eventually.ts";
+import { promptly } from "../../kit/waits/eventually.ts";
 
 // Topics over their life, on one broker process with small segments.
 
@@ -34,8 +34,6 @@ async function countOf(topic: string): Promise<number> {
   for await (const _ of client.replay({ topic })) count++;
   return count;
 }
-
-const until = eventuallyWithin(10_000, 20);
 
 const groupDirectories = (): Promise<string[]> =>
   readdir(join(cluster.broker(1).plan.directory, "data", "groups"));
@@ -78,7 +76,7 @@ describe("a topic", () => {
     await fill("short-lived", 30);
     expect((await groupDirectories()).length).toBe(before.length + 3);
     await client.admin().deleteTopic("short-lived", { now: true });
-    await until(
+    await promptly(
       "the directories are removed",
       async () => (await groupDirectories()).length === before.length,
     );
@@ -103,7 +101,7 @@ describe("a topic", () => {
       });
     expect(await consumeOne()).toMatchObject({ code: 0 });
     await client.admin().alterConfig("bounded", { set: { "retention.bytes": "150000" } });
-    await until("retention removes records", async () => (await earliest()) > 0n);
+    await promptly("retention removes records", async () => (await earliest()) > 0n);
     const first = Number(await earliest());
     const left = await countOf("bounded");
     expect(first + left).toBe(400);

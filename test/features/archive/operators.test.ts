@@ -7,6 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import type { Stratalog } from "@stratalog/client";
 import { describeConfigsApi, listOffsetsApi } from "@stratalog/kafka-protocol";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -14,7 +15,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { WireClient } from "../../../packages/server/gateways/src/testing/wire-client.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 
-const SOON = { timeout: 30_000, interval: 100 };
+const SOON = { timeout: DEADLINES.waitMs, interval: 100 };
 const UNHEALTHY = 10;
 
 let directory: string;

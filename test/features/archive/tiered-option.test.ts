@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { startTestCluster } from "@stratalog/testing";
 
-it("uploads a topic with tieredStorage, and none without", { timeout: 60_000 }, async () => {
+it("uploads a topic with tieredStorage, and none without", async () => {
   const archive = mkdtempSync(join(tmpdir(), "stratalog-tiers-"));
   const cluster = await startTestCluster({ archive });
   onTestFinished(async () => {
@@ -18,8 +18,6 @@ it("uploads a topic with tieredStorage, and none without", { timeout: 60_000 }, 
   await admin.createTopic({ name: "tiered", partitions: 1, tieredStorage });
   await admin.createTopic({ name: "local", partitions: 1, tieredStorage: false });
   await log.producer().send({ topic: "tiered", value: 1 });
-  await expect
-    .poll(() => admin.describeTopicArchive("tiered"), { timeout: 50_000 })
-    .toMatchObject([{ endOffset: 1n }]);
+  await expect.poll(() => admin.describeTopicArchive("tiered")).toMatchObject([{ endOffset: 1n }]);
   expect(await admin.describeTopicArchive("local")).toEqual([]);
 });

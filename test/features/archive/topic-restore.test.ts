@@ -252,7 +252,7 @@ test("a pending erasure is carried out in the restored topic", async () => {
   await expectDone("patients --as pending");
   expect((await log.stream({ topic: "pending" }).last("ann")).revision).toBe("none");
   await admin.alterConfig("pending", { set: { "erasure.ms": "2000" } });
-  await expect.poll(() => recordsOf("pending"), { timeout: 30_000 }).toEqual(["1 bob", "2 ann"]);
+  await expect.poll(() => recordsOf("pending")).toEqual(["1 bob", "2 ann"]);
 });
 
 test("all groups get their offsets, but never beyond the restored records", async () => {

@@ -278,7 +278,7 @@ beforeAll(async () => {
   // The broker would serve these records from its cache.
   await cluster.broker(1).stop();
   await cluster.broker(1).start();
-}, 300_000);
+});
 
 afterAll(async () => {
   await Promise.allSettled([log, old].map(async (client) => client?.close({ timeoutMs: 0 })));

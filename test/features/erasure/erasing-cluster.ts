@@ -17,7 +17,7 @@ export const QUICK = { "erasure.ms": "2000" };
 export const LATE = { "erasure.ms": "86400000", "remote.upload.interval.ms": "1000" };
 export const BACKOFF = { "log.cleaner.backoff.ms": 100 };
 /** An upload that a change of leader has interrupted delays a confirmation by a minute. */
-const WAIT = { waitMs: 150_000, pollMs: 250 };
+const WAIT = { pollMs: 250 };
 
 /** Broker processes with an archive, whose files and objects a test can search. */
 export class ErasingCluster implements AsyncDisposable {

@@ -46,7 +46,7 @@ test("no file and no object has the results of an erased entity's jobs, and othe
   const history = await queue.history();
   expect(history.map(({ address }) => address)).toEqual(["0/43", "0/41", "0/0"]);
   expect(await cluster.placesOf("the address of cem")).toHaveLength(EVERYWHERE);
-}, 240_000);
+});
 
 test("an erasure waits for a job that is still running, and removes its result", async () => {
   const [topic, secret] = ["parcels", "the street of ann"];
@@ -70,7 +70,7 @@ test("an erasure waits for a job that is still running, and removes its result",
     .finally(() => released.resolve());
   expect(await queue.wait(job)).toMatchObject({ outcome: "done" });
   await cluster.expectErased(written, [secret]);
-}, 240_000);
+});
 
 test("the results of a deleted topic are erased while it can be restored", async () => {
   const [topic, secret, admin] = ["orders", "the order of ann", cluster.log.admin()];
@@ -85,4 +85,4 @@ test("the results of a deleted topic are erased while it can be restored", async
   await admin.deleteTopic(topic);
   await cluster.spread(secret, 0);
   expect(await admin.listDeletedTopics()).toMatchObject([{ name: topic }]);
-}, 240_000);
+});

@@ -12,7 +12,7 @@ import { findInFiles, findInObjects } from "./find-text.ts";
 
 /** Three brokers and the archive. */
 const EVERYWHERE = 4;
-const WAIT = { waitMs: 90_000, pollMs: 500 };
+const WAIT = { pollMs: 500 };
 
 async function recordsOf({ log }: ErasingCluster, topic: string): Promise<string[]> {
   const lines = [];
@@ -126,5 +126,4 @@ test.skipIf(!canRun(needsS3Server("the restore of single topics from an S3 bucke
     expect(await findInFiles(processes.directory, bank.texts)).toEqual([]);
     expect(await findInObjects(cluster.store, bank.texts)).toEqual([]);
   },
-  600_000,
 );

@@ -1,11 +1,9 @@
 import { startTestCluster } from "@stratalog/testing";
 import { expect, it } from "vitest";
-import { eventuallyWithin } from "../../kit/waits/eventually.ts";
+import { promptly } from "../../kit/waits/eventually.ts";
 
 // Topics and partitions that come after the group: nothing of them is skipped, whatever the group's
 // rule for beginners says.
-
-const until = eventuallyWithin(15_000, 10);
 
 it("a group that begins at the latest record reads later partitions and topics from their first", async () => {
   await using cluster = await startTestCluster();
@@ -29,9 +27,9 @@ it("a group that begins at the latest record reads later partitions and topics f
     return { consumer, reading };
   };
   const first = open();
-  await until("the group has the topic", () => first.consumer.assignment.length === 1);
+  await promptly("the group has the topic", () => first.consumer.assignment.length === 1);
   await producer.send({ topic: "shop.orders", partition: 0, value: "to the group" });
-  await until("the first record is read", () => seen.length === 1);
+  await promptly("the first record is read", () => seen.length === 1);
 
   // Stored before the group can have heard of where they are.
   await admin.addPartitions("shop.orders", 2);
@@ -40,7 +38,7 @@ it("a group that begins at the latest record reads later partitions and topics f
   await later.send({ topic: "shop.orders", partition: 1, value: "in a later partition" });
   await admin.createTopic({ name: "shop.payments", partitions: 1 });
   await later.send({ topic: "shop.payments", partition: 0, value: "in a later topic" });
-  await until("both are read", () => seen.length === 3);
+  await promptly("both are read", () => seen.length === 3);
   await first.consumer.close();
   await first.reading;
 
@@ -51,7 +49,7 @@ it("a group that begins at the latest record reads later partitions and topics f
     .producer()
     .send({ topic: "shop.orders", partition: 2, value: "while nobody was there" });
   const second = open();
-  await until("it is read", () => seen.length === 4);
+  await promptly("it is read", () => seen.length === 4);
   await second.consumer.close();
   await second.reading;
   expect(seen.toSorted()).toEqual([

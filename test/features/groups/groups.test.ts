@@ -2,7 +2,7 @@ import { connect, type Consumer, type Stratalog } from "@stratalog/client";
 import { describe, expect, it } from "vitest";
 import { AcknowledgedLoad } from "../../kit/loads/acknowledged-load.ts";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
-import { eventuallyWithin } from "../../kit/waits/eventually.ts";
+import { promptly } from "../../kit/waits/eventually.ts";
 
 // Consumer groups on three broker processes: partitions move, offsets stay.
 
@@ -17,8 +17,6 @@ function read(consumer: Consumer, into: string[]): Promise<void> {
     }
   })();
 }
-
-const until = eventuallyWithin(60_000, 10);
 
 function member(client: Stratalog): Consumer {
   return client.consumer({ group: GROUP, topics: [TOPIC], fromBeginning: true });
@@ -35,15 +33,15 @@ describe("a consumer group", () => {
     const seen: string[] = [];
     const [first, second] = [member(client), member(client)];
     const reading = [read(first, seen), read(second, seen)];
-    await until("both members have partitions", () => {
+    await promptly("both members have partitions", () => {
       return first.assignment.length === 3 && second.assignment.length === 3;
     });
     await first.close();
-    await until("the other member has all", () => second.assignment.length === 6);
+    await promptly("the other member has all", () => second.assignment.length === 6);
     await load.more(500);
     await load.stop();
     const acknowledged = load.acknowledged.map((each) => `${each.partition}/${each.offset}`);
-    await until("everything is read", () => new Set(seen).size >= acknowledged.length);
+    await promptly("everything is read", () => new Set(seen).size >= acknowledged.length);
     await second.close();
     await Promise.all(reading);
     expect(new Set(seen)).toEqual(new Set(acknowledged));
@@ -59,7 +57,7 @@ describe("a consumer group", () => {
     const third = member(client);
     const readingOn = read(third, later);
     await client.producer().send({ topic: TOPIC, key: "new", value: "after the kill" });
-    await until("the new record is read", () => later.length > 0);
+    await promptly("the new record is read", () => later.length > 0);
     await third.close();
     await readingOn;
     expect(later).toHaveLength(1);

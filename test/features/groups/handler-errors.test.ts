@@ -45,19 +45,18 @@ describe.each(["run", "transform"] as const)("the error of a handler in %s", (ca
   }
 
   const stack = expect.stringMatching(STACK);
-  const patiently = { timeout: 20_000 };
 
   it("reaches the logger and the dead letter with its stack and cause", async () => {
     const retry = { attempts: 2, backoffMs: 1 };
     const { warnings, stacks } = await start([1], { deadLetter: true, retry });
     const fields = { partition: 0, offset: 0, err: expect.any(TypeError), stack };
     await expect
-      .poll(() => warnings, patiently)
+      .poll(() => warnings)
       .toMatchObject([
         [fields, expect.stringMatching(/has failed in attempt 1: .*caused by Error: ENOTFOUND/)],
         [fields, expect.stringMatching(/went to .*caused by Error: ENOTFOUND/)],
       ]);
-    await expect.poll(stacks, patiently).toEqual([stack]);
+    await expect.poll(stacks).toEqual([stack]);
   });
 
   it("ends the run unchanged, and is only counted when it repeats often", async () => {
@@ -71,7 +70,7 @@ describe.each(["run", "transform"] as const)("the error of a handler in %s", (ca
 
   it("loses its stack only in a dead letter that has no room for it", async () => {
     const { stacks } = await start([LIMIT_BYTES - 400, 1], { deadLetter: true });
-    await expect.poll(stacks, patiently).toEqual([undefined, stack]);
+    await expect.poll(stacks).toEqual([undefined, stack]);
   });
 
   it("is part of the rejection when the dead letter is too large anyway", async () => {

@@ -112,7 +112,6 @@ describe("a handler that blocks the event loop", () => {
       await delay(500);
       expect({ lost, values }).toEqual({ lost: [], values: ["a", "b", "c", "d"] });
     },
-    30_000,
   );
 
   it("loses them when it is longer, and its late commit is refused", async () => {
@@ -129,15 +128,11 @@ describe("a handler that blocks the event loop", () => {
     name: "a handler that blocks for 40 s",
     reason: "it takes 45 s; STRATALOG_REQUIRE=slow runs it",
   });
-  it.skipIf(!isSlow)(
-    "for 40 s keeps its partitions with the session that is default",
-    async () => {
-      const blocked = await block("default", 40_000, {});
-      process.stdout.write(`blocked for 40 s: commit after ${blocked.pauseMs.toFixed(0)} ms\n`);
-      expect(blocked).toMatchObject({ lost: [], commit: "stored", values: ["a", "b", "c"] });
-    },
-    90_000,
-  );
+  it.skipIf(!isSlow)("for 40 s keeps its partitions with the session that is default", async () => {
+    const blocked = await block("default", 40_000, {});
+    process.stdout.write(`blocked for 40 s: commit after ${blocked.pauseMs.toFixed(0)} ms\n`);
+    expect(blocked).toMatchObject({ lost: [], commit: "stored", values: ["a", "b", "c"] });
+  });
 });
 
 describe("a handler that takes longer than maxPollIntervalMs", () => {

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { startTestCluster } from "@stratalog/testing";
 
-it("whole batches never split a transfer", { timeout: 60_000 }, async () => {
+it("whole batches never split a transfer", async () => {
   await using cluster = await startTestCluster({ clock: "virtual" });
   await using log = cluster.connect();
   const [topic, keys] = ["bank", ["ann", "bob"]];

@@ -4,7 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { testSeed } from "@stratalog/base/testing";
+import { DEADLINES, testSeed } from "@stratalog/base/testing";
 import { startTestCluster } from "@stratalog/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { GatewayProcess } from "../../kit/http/gateway-process.ts";
@@ -13,7 +13,6 @@ import { RunningProgram } from "../../kit/strata/strata-process.ts";
 
 const PROGRAM = join(repositoryRoot, "node_modules/.cache/schemathesis/bin/schemathesis");
 const EXAMPLE_COUNT = 100;
-const RUN_MS_MAX = 30 * 60_000;
 /** What Compose gives a gateway. Node takes half of it for its heap. */
 const LIMIT_MIB = 762;
 const CHECKS = [
@@ -32,7 +31,7 @@ const runs = canRun({
 
 it.skipIf(!runs)(
   "no request gets a server error or an answer outside the document",
-  { timeout: RUN_MS_MAX },
+  { timeout: DEADLINES.longTestMs },
   async () => {
     await using cluster = await startTestCluster();
     await using log = cluster.connect();

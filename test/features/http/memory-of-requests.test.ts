@@ -72,7 +72,7 @@ it("short lines count as what they take, so that a crowd of batches is refused",
   const crowd = Array.from({ length: 40 }, () => open(head + body).resume());
   const [answer] = await Promise.race(crowd.map((socket) => once(socket, "data")));
   expect(String(answer)).toMatch(/^HTTP\/1.1 503 /);
-  await expect.poll(() => gateway.gauge("memory_used_bytes"), { timeout: 60_000 }).toBe(0);
+  await expect.poll(() => gateway.gauge("memory_used_bytes")).toBe(0);
 });
 
 it("connections that send thousands of requests ahead are closed", async () => {

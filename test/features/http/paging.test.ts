@@ -39,7 +39,7 @@ beforeAll(async () => {
   await cluster.broker(1).stop();
   await cluster.broker(1).start();
   gateway = await GatewayProcess.start(["--brokers", cluster.addresses.join()]);
-}, 300_000);
+});
 
 afterAll(async () => {
   await log?.close({ timeoutMs: 0 });

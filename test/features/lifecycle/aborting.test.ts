@@ -2,12 +2,13 @@
 import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import type { Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 
 const ABORTED = { code: "ABORTED" };
-const PATIENT = { timeout: 20_000 };
+const PATIENT = { timeout: DEADLINES.waitMs };
 let cluster: TestCluster;
 let log: Stratalog;
 

@@ -1,13 +1,14 @@
 // What has been closed or aborted during an outage logs nothing afterwards.
 import { setTimeout as sleep } from "node:timers/promises";
 import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import type { Stratalog } from "@stratalog/client";
 import { describe, it, vi } from "vitest";
 import { startTestCluster } from "@stratalog/testing";
 
 const topic = "orders";
 const CLOSE = { timeoutMs: 200 };
-const PATIENT = { timeout: 60_000 };
+const PATIENT = { timeout: DEADLINES.waitMs };
 /** Long enough to notice the outage, and too short to warn of it. */
 const NOTICE_MS = 700;
 /** The client logs a wait once it has lasted for two seconds. */

@@ -19,7 +19,7 @@ let count = 0;
 beforeAll(async () => {
   cluster = await startTestCluster();
   observer = cluster.connect();
-}, 60_000);
+});
 
 afterAll(() => cluster.stop());
 
@@ -92,7 +92,7 @@ function slowWork() {
 
 const LONG = { timeoutMs: 120_000 };
 
-describe("closing a client", { timeout: 60_000 }, () => {
+describe("closing a client", () => {
   it("lets a job's handler use the caller's timeout, and send in every way", async () => {
     const [name, next, topic] = [await newQueue(1, 2), await newQueue(), await newTopic()];
     const [mail, producer, work] = [log.queue({ name: next }), log.producer(), slowWork()];
@@ -228,7 +228,7 @@ describe.each([
     { timeoutMs: 8_000 },
     7_010,
   ],
-])("a handler that outlasts %s", { timeout: 60_000 }, (_name, drain, closing, afterMs) => {
+])("a handler that outlasts %s", (_name, drain, closing, afterMs) => {
   const expectAbort = async (work: ReturnType<typeof slowWork>) => {
     const signal = await work.begun;
     const closed = log.close(closing);
@@ -260,4 +260,4 @@ it("gives a record's handler its drainTimeoutMs when close has no timeout", asyn
   await work.outlast({}, 8_000);
   await run;
   expect(await committed(input)).toBe(1n);
-}, 60_000);
+});

@@ -1,12 +1,13 @@
 // One client with more streams than a connection allows. A small limit keeps the numbers small.
 import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import type { Stratalog } from "@stratalog/client";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 
 const STREAMS_PER_CONNECTION = 2;
 const STREAMS_MAX = 32 * STREAMS_PER_CONNECTION;
-const PATIENT = { timeout: 50_000, interval: 20 };
+const PATIENT = { timeout: DEADLINES.waitMs, interval: 20 };
 
 let cluster: TestCluster;
 let log: Stratalog;
@@ -19,14 +20,14 @@ beforeAll(async () => {
   await setup.admin().createQueue({ name: "mail", partitions: 1 });
   await setup.admin().createTopic({ name: "orders", partitions: 1 });
   await setup.producer().send({ topic: "orders", value: "one" });
-}, 60_000);
+});
 
 beforeEach(() => {
   log = cluster.connect({ logger: silentLogger });
 });
 
 // The readers still hold their records.
-afterEach(() => log.close({ timeoutMs: 2_000 }), 60_000);
+afterEach(() => log.close({ timeoutMs: 2_000 }));
 afterAll(() => cluster.stop());
 
 function refusal(what: string) {
@@ -37,7 +38,7 @@ function refusal(what: string) {
   };
 }
 
-describe("the streams of one client to one broker", { timeout: 60_000 }, () => {
+describe("the streams of one client to one broker", () => {
   it("serves workers up to the limit, refuses one more, and has room again after a close", async () => {
     const queue = log.queue({ name: "mail" });
     const workers = [];

@@ -1,5 +1,6 @@
 // Each pair in docs/reference/combining-features.md, at the point where its two features meet.
 import { rename } from "node:fs/promises";
+import { DEADLINES } from "@stratalog/base/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { COMPACTED, IDS, INDEXED, startPairCluster, TIERED } from "./pair-cluster.ts";
@@ -15,7 +16,7 @@ afterAll(() => stop?.());
 /** `expect.poll` does not work in concurrent tests. */
 function becomes(read, expected) {
   const check = async () => expect(await read()).toEqual(expected);
-  return vi.waitFor(check, { timeout: 30_000, interval: 100 });
+  return vi.waitFor(check, { timeout: DEADLINES.waitMs, interval: 100 });
 }
 
 function refusal(words, code = "INVALID_CONFIG") {

@@ -11,7 +11,7 @@ let log: Stratalog;
 beforeAll(async () => {
   cluster = await startTestCluster({ clock: "virtual" });
   log = cluster.connect();
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -30,7 +30,7 @@ async function stored(topic: string): Promise<unknown[]> {
   return values;
 }
 
-describe("a message id", { timeout: 60_000 }, () => {
+describe("a message id", () => {
   it("is stored once, through a restart, until its window is over", async () => {
     const record = { topic: await newTopic("hooks", 4), value: 1, id: "hook-1" };
     const first = await log.producer().send(record);

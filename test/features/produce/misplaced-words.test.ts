@@ -13,7 +13,7 @@ beforeAll(async () => {
   const quiet = { debug() {}, info() {}, error() {}, child: () => logger };
   const logger = { ...quiet, warn: (_fields: object, text: string) => void warnings.push(text) };
   log = cluster.connect({ logger });
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -33,7 +33,7 @@ async function storedIds(topic: string) {
   return ids;
 }
 
-describe("a word that a producer would ignore", { timeout: 60_000 }, () => {
+describe("a word that a producer would ignore", () => {
   const words = [
     { expected: "none" },
     { expectedRevision: 0 },
@@ -165,7 +165,7 @@ describe("a word that a producer would ignore", { timeout: 60_000 }, () => {
   });
 });
 
-describe("an id in forwarded headers", { timeout: 60_000 }, () => {
+describe("an id in forwarded headers", () => {
   const headers = { "message.id": "first", trace: "t" };
 
   it("drops neither its record nor a later one", async () => {
@@ -198,8 +198,8 @@ describe("an id in forwarded headers", { timeout: 60_000 }, () => {
       return [result, result, { ...result, id: "own" }];
     };
     void consumer.transform({ handler, retry: { attempts: 1 }, deadLetter: true });
-    await expect.poll(() => storedIds("inputs.dlq"), { timeout: 50_000 }).toEqual(["b"]);
-    await expect.poll(() => storedIds(topic), { timeout: 50_000 }).toHaveLength(3);
+    await expect.poll(() => storedIds("inputs.dlq")).toEqual(["b"]);
+    await expect.poll(() => storedIds(topic)).toHaveLength(3);
   });
 
   it("stays on a copy, which is stored whatever is sent with it", async () => {

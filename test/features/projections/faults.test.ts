@@ -12,7 +12,7 @@ import { type Carrier, TcpBalancer } from "../../kit/faults/tcp-balancer.ts";
 import { hasPostgres, PostgresServer } from "../../kit/outside/postgres-server.ts";
 
 const topic = "bank";
-const PATIENT = { timeout: 60_000, interval: 200 };
+const PATIENT = { interval: 200 };
 
 /** A proxy that drops the answer to a COMMIT of balances for each function in `cuts`, and calls it. */
 async function commitCutter(port: number, cuts: (() => unknown)[]): Promise<string> {
@@ -69,7 +69,7 @@ async function foldOf(log): Promise<unknown[]> {
   return [...rows.values()].sort((a, b) => a.account - b.account);
 }
 
-const options = { skip: !hasPostgres("projections under faults"), timeout: 300_000 };
+const options = { skip: !hasPostgres("projections under faults") };
 
 it("the table equals a fold of the log, and no query sees half a transfer", options, async () => {
   await using server = await PostgresServer.start();

@@ -123,7 +123,7 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     await send(1, 2);
     const broken = vi.fn((records, _tx) => records.pop() && fail());
     const projection = await project({ apply: broken });
-    await expect.poll(() => broken.mock.calls.length, PATIENT).toBeGreaterThan(6);
+    await expect.poll(() => broken.mock.calls.length).toBeGreaterThan(6);
     const text = `applying offsets 0 to 1 of ${topic}/0 has failed`;
     expect(projection.status.state).toBe("retrying");
     expect(projection.status.error).toMatchObject({
@@ -170,7 +170,7 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
       (await log.admin().describeGroup(topic)).offsets.map(({ offset }) => offset);
     for (const _start of [1, 2]) {
       await using _projection = await project({ from: "earliest" });
-      await expect.poll(offsets, PATIENT).toEqual([2n, 0n]);
+      await expect.poll(offsets).toEqual([2n, 0n]);
     }
     await send(3);
     const projection = await project({ from: "earliest" });
@@ -179,7 +179,7 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     expect([store.rows, lines]).toEqual([[3], []]);
     store.partitions.clear();
     await project({ from: "earliest" });
-    await expect.poll(() => store.rows, PATIENT).toEqual([3]);
+    await expect.poll(() => store.rows).toEqual([3]);
     expect(lines).toEqual([expect.stringContaining("up to offset 3, but its store has 0")]);
   });
 
@@ -233,7 +233,7 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     const [stop, gate] = [new AbortController(), Promise.withResolvers()];
     const held = vi.fn((records, tx) => gate.promise.then(() => apply(records, tx)));
     const projection = await project({ signal: stop.signal, apply: held });
-    await expect.poll(() => held, PATIENT).toHaveBeenCalled();
+    await expect.poll(() => held).toHaveBeenCalled();
     stop.abort();
     expect(projection.status.state).toBe("closed");
     gate.resolve();
@@ -265,7 +265,7 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
           records.some(({ value }) => value === 27) ? fail() : apply(records, tx),
       });
       await expect
-        .poll(() => projection.status, PATIENT)
+        .poll(() => projection.status)
         .toMatchObject({
           state: attempts === 3 ? "closed" : "retrying",
           error: { details: { firstOffset: 26, lastOffset: 27 } },
@@ -364,7 +364,7 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     expect(store.rows).toEqual([300, 150]);
     store.partitions.clear();
     await send(1);
-    await expect.poll(() => store.rows, PATIENT).toEqual([300, 150, 1]);
+    await expect.poll(() => store.rows).toEqual([300, 150, 1]);
   });
 
   it("stops at missed tombstones, but not at those from before a rebuild", async () => {
@@ -388,12 +388,12 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     store.partitions.clear();
     const stalling = (records, tx) => (records[0].value === 0 ? apply(records, tx) : fail());
     const interrupted = await project({ max: 1, apply: stalling });
-    await expect.poll(() => store.rows, PATIENT).toEqual([0]);
+    await expect.poll(() => store.rows).toEqual([0]);
     await interrupted.close();
     const resumed = await project();
     await Promise.race([resumed.finished, caughtUp()]);
     expect(store.rows).toEqual([0, 2, 3]);
-  }, 90_000);
+  });
 
   it("reads a partition that is added later", async () => {
     await project();
@@ -411,7 +411,7 @@ it("hands partitions over while it retries", async () => {
     retry: { backoffMs: 600_000, maxBackoffMs: 600_000 },
   });
   await project();
-  await expect.poll(() => store.rows, PATIENT).toEqual([1]);
+  await expect.poll(() => store.rows).toEqual([1]);
   await broken.close();
   await caughtUp();
   expect(store.rows).toEqual([1, 1]);
@@ -423,7 +423,7 @@ it("lets other partitions go on while one is retried", async () => {
     apply: (records, tx) =>
       records[0].partition === 0 && store.rows.length === 0 ? fail() : apply(records, tx),
   });
-  await expect.poll(() => projection.status.state, PATIENT).toBe("retrying");
+  await expect.poll(() => projection.status.state).toBe("retrying");
   await log.producer().send({ topic, partition: 1, value: 2 });
   await caughtUp();
   expect([store.rows.length, projection.status.state]).toEqual([2, "running"]);
@@ -498,7 +498,7 @@ describe("in time order with many partitions", () => {
       offsets.push(await offsetOfFirst());
     }
     expect(offsets).toContain(0n);
-    await expect.poll(offsetOfFirst, PATIENT).toBe(1n);
+    await expect.poll(offsetOfFirst).toBe(1n);
   });
 
   it("no event is applied before the lost ones of other partitions", async () => {
@@ -516,7 +516,7 @@ describe("in time order with many partitions", () => {
     await sendEach([1, 2, 3, 4, 5, 6, 7, 8]);
     store.setOffset(`${topic}/1`, 0);
     while (!lines.join().includes(`${topic}/1 has gone back`)) await sendEach([8]);
-    await expect.poll(() => store.rows.filter((row) => row === 1), PATIENT).toEqual([1, 1]);
+    await expect.poll(() => store.rows.filter((row) => row === 1)).toEqual([1, 1]);
   });
 });
 

@@ -167,7 +167,7 @@ describe.skipIf(!hasPostgres("offset stores on PostgreSQL"))("on PostgreSQL", ()
     const apply = (_records, sql) =>
       insert(sql, 10).then(() => new Promise(() => void (isHanging = true)));
     await log.project({ group, topics: [topic], store: postgresOffsets(pool), apply });
-    await expect.poll(() => isHanging, { timeout: 30_000 }).toBe(true);
+    await expect.poll(() => isHanging).toBe(true);
     await log.close({ timeoutMs: 100 });
     expect([await sum(), pool.totalCount - pool.idleCount]).toEqual([1, 0]);
   });

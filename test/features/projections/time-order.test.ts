@@ -12,7 +12,6 @@ import { LAST_RELEASE, releasedProgram } from "../../kit/repository/releases.ts"
 import { repositoryRoot } from "../../kit/skips.ts";
 
 const TOPICS = ["customers", "orders"];
-const PATIENT = { timeout: 90_000 };
 const REBUILD = `BEGIN; LOCK stratalog_offsets; DELETE FROM stratalog_offsets;
   UPDATE fold SET hash = 0, count = 0; COMMIT`;
 
@@ -74,7 +73,6 @@ const skip = !hasPostgres("projections in time order");
 
 it("the live run and two rebuilds agree, while instances and brokers are killed", {
   skip,
-  timeout: 300_000,
 }, async () => {
   const { cluster, pool, written, start, strike, table, caughtUp, stopWriting } = await shop();
   const members = [start(), start()];
@@ -95,7 +93,7 @@ it("the live run and two rebuilds agree, while instances and brokers are killed"
   for (const id of [3, 1]) {
     // Signal 0 lets a transaction pass, so that the kill comes in the middle of the rebuild.
     await Promise.all([strike(0), strike(0), killBoth(cluster.broker(id)), pool.query(REBUILD)]);
-    await expect.poll(table, PATIENT).toEqual(written);
+    await expect.poll(table).toEqual(written);
   }
   expect(members.map(({ exitCode }) => exitCode)).toEqual(members.map(() => null));
 });
@@ -106,7 +104,6 @@ const newest = skip
 
 it(`instances of ${LAST_RELEASE.version} and of this build take over from each other, and keep the order`, {
   skip: !newest,
-  timeout: 300_000,
 }, async () => {
   const { written, start, table, caughtUp, stopWriting } = await shop(newest);
   const released = join(newest, "../../../..");
@@ -117,7 +114,7 @@ it(`instances of ${LAST_RELEASE.version} and of this build take over from each o
     await sleep(working ? 2_000 : 0);
     working?.kill("SIGKILL");
     const { applyCount } = next;
-    await expect.poll(() => next.applyCount, PATIENT).toBeGreaterThan(applyCount + 3);
+    await expect.poll(() => next.applyCount).toBeGreaterThan(applyCount + 3);
     working = next;
   }
   await stopWriting();

@@ -14,7 +14,7 @@ beforeAll(async () => {
     brokers: cluster.addresses,
     logger: silentLogger,
   });
-}, 60_000);
+});
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -47,7 +47,7 @@ function skipTime(): void {
   vi.spyOn(machineClock, "monotonicMs").mockImplementation(() => performance.now() + 6_000);
 }
 
-describe("the last argument of add", { timeout: 60_000 }, () => {
+describe("the last argument of add", () => {
   it("gives its time and priority to jobs that have none of their own", async () => {
     const queue = await newQueue("timed");
     await queue.add({ value: "a" }, { delayMs: DAY_MS });
@@ -84,7 +84,7 @@ describe("the last argument of add", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a list of jobs that fails", { timeout: 60_000 }, () => {
+describe("a list of jobs that fails", () => {
   const failureOf = (call: Promise<unknown>) => call.then(undefined, (error: unknown) => error);
 
   it("says which jobs the broker has stored", async () => {
@@ -141,7 +141,7 @@ describe("a list of jobs that fails", { timeout: 60_000 }, () => {
 });
 
 // The last tests of the file, because the monotonic clock steps back when its mock is removed.
-describe("a queue object that outlives its queue", { timeout: 60_000 }, () => {
+describe("a queue object that outlives its queue", () => {
   it("refuses jobs while the queue is gone, and follows it to a new topic", async () => {
     const admin = log.admin();
     const queue = await newQueue("mail");

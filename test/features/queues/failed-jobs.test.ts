@@ -3,14 +3,13 @@ import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 
-const PATIENT = { timeout: 20_000 };
 let cluster: TestCluster;
 let log: Stratalog;
 
 beforeAll(async () => {
   cluster = await startTestCluster({ brokers: 3 });
   log = connect({ brokers: cluster.addresses, logger: silentLogger });
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -36,7 +35,7 @@ it("every way to add a job takes its own attempts, and onError knows the last on
       ((heard[job.text() ?? ""] ??= [])[job.attempt - 1] = isLast),
   });
   await expect
-    .poll(() => heard, PATIENT)
+    .poll(() => heard)
     .toEqual({
       plain: [false],
       once: [true],
@@ -56,7 +55,7 @@ it("every way to add a job takes its own attempts, and onError knows the last on
     [5n, 3, 0],
     [6n, 3, 1],
   ]);
-}, 60_000);
+});
 
 it("the first job with its own attempts keeps the value that it had in the call", async () => {
   await log.admin().createQueue({ name: "reused", partitions: 1 });
@@ -66,14 +65,14 @@ it("the first job with its own attempts keeps the value that it had in the call"
   const adding = queue.add({ value, attempts: 2 });
   value.page = 2;
   expect((await queue.get(await adding))?.record?.json()).toEqual({ page: 1 });
-}, 60_000);
+});
 
 it("peek shows a job's own attempts, whichever broker leads its partition", async () => {
   await log.admin().createQueue({ name: "wide", partitions: 3 });
   await using queue = log.queue({ name: "wide" });
   await queue.addBatch([0, 1, 2].map((partition) => ({ value: 1, partition, attempts: 7 })));
   expect((await queue.peek()).map(({ maxAttempts }) => maxAttempts)).toEqual([7, 7, 7]);
-}, 60_000);
+});
 
 it.each<[object, string]>([
   [{ attempts: 0 }, "attempts is 0; it must be an integer from 1"],

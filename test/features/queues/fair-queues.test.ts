@@ -1,5 +1,6 @@
 // Fairness and the limit for each key, through the SDK and real brokers.
 import { present, silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import type { Queue, Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -12,7 +13,7 @@ let log: Stratalog;
 beforeAll(async () => {
   cluster = await startTestCluster({ brokers: 3 });
   log = cluster.connect({ logger: silentLogger });
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -24,7 +25,7 @@ function jobs(key: string, length: number) {
 }
 
 function until(check: () => unknown): Promise<unknown> {
-  return vi.waitFor(check, { timeout: 40_000, interval: 10 });
+  return vi.waitFor(check, { timeout: DEADLINES.waitMs, interval: 10 });
 }
 
 /** Starts a worker whose handlers, after the first `quickCount`, run until the test ends them. */
@@ -55,7 +56,7 @@ async function killLeaderOf(name: string) {
   return { [Symbol.asyncDispose]: () => cluster.startBroker(leader) };
 }
 
-describe("a fair queue", { timeout: 120_000 }, () => {
+describe("a fair queue", () => {
   it("hands out a new tenant's job next, behind 200,000 others and after an election", async () => {
     await log.admin().createQueue({ name: "exports", ...FAIR });
     await using queue = log.queue({ name: "exports" });

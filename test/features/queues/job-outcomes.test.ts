@@ -10,7 +10,7 @@ let log: Stratalog;
 beforeAll(async () => {
   cluster = await startTestCluster({ brokers: 3, clock: "virtual" });
   log = cluster.connect({ logger: silentLogger });
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -24,7 +24,7 @@ async function newQueue(settings: NewQueue) {
 
 const codeOf = (call: Promise<unknown>) => call.catch(({ code }) => code);
 
-describe("wait", { timeout: 120_000 }, () => {
+describe("wait", () => {
   it("gives the same outcome before and after a job's end, as get does", async () => {
     await using queue = await newQueue({ name: "ends", unique: "key" });
     const jobs = await queue.addBatch(

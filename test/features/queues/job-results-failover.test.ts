@@ -5,7 +5,7 @@ import { connect } from "@stratalog/client";
 import { expect, onTestFinished, test } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 
-const PATIENT = { timeout: 120_000, interval: 20 };
+const PATIENT = { interval: 20 };
 const [CALLERS, WAVE] = [1_000, 200];
 
 /** It holds each job until its parent has allowed that number, so every kill meets running jobs. */
@@ -78,4 +78,4 @@ test("1,000 callers each get their own result while each broker and a worker are
   expect(added.map(({ address }) => byAddress.get(address))).toMatchObject(
     results.map((result) => ({ result, attempt: result.attempt })),
   );
-}, 600_000);
+});

@@ -4,9 +4,7 @@ import { bytes, json, type NewQueue, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 
-vi.setConfig({ testTimeout: 90_000 });
-
-const PATIENT = { timeout: 30_000, interval: 20 };
+const PATIENT = { interval: 20 };
 const HOUR_MS = 3_600_000;
 const MIB = 1024 * 1024;
 const DONE = "JOB_ACTION_DONE";
@@ -21,7 +19,7 @@ beforeAll(async () => {
   cluster = await startTestCluster({ brokers: 3, clock: "virtual" });
   const warn = (_fields: unknown, text?: string): void => void logged.push(text ?? "");
   log = cluster.connect({ logger: { ...silentLogger, warn } });
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();

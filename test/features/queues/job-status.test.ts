@@ -1,10 +1,11 @@
 // get, progress and abort, from the SDK to real brokers.
 import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { type Job, json, type NewQueue, type Queue, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 
-const PATIENT = { timeout: 20_000, interval: 10 };
+const PATIENT = { timeout: DEADLINES.waitMs, interval: 10 };
 const CALL = { timeoutMs: 10_000 };
 const INVALID = { code: "INVALID_REQUEST" };
 const ABORT = { abort: true };
@@ -19,7 +20,7 @@ beforeAll(async () => {
   cluster = await startTestCluster({ brokers: 3, clock: "virtual" });
   const note = (_fields: unknown, text?: string): void => void logged.push(text ?? "");
   log = cluster.connect({ logger: { ...silentLogger, warn: note, error: note } });
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -48,7 +49,7 @@ async function hold(queue: Queue, count: number) {
   return { jobs, job: jobs[0]!, onError, finish: () => gate.resolve() };
 }
 
-describe("get", { timeout: 60_000 }, () => {
+describe("get", () => {
   it("follows a job through its states", async () => {
     await using queue = await newQueue({ name: "life" });
     const dueMs = cluster.now() + 600_000;
@@ -105,7 +106,7 @@ describe("get", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a key", { timeout: 60_000 }, () => {
+describe("a key", () => {
   it("goes through the serde, and is found in any partition", async () => {
     await log.admin().createQueue({ name: "spread", unique: "key", partitions: 3 });
     await using queue = log.queue({ name: "spread", key: json<string>() });
@@ -151,7 +152,7 @@ describe("a key", { timeout: 60_000 }, () => {
   });
 });
 
-describe("progress", { timeout: 60_000 }, () => {
+describe("progress", () => {
   it("is a number, or JSON of up to 1,024 bytes", async () => {
     await using queue = await newQueue({ name: "bars" });
     await queue.add({ value: 1 });
@@ -190,7 +191,7 @@ describe("progress", { timeout: 60_000 }, () => {
   });
 });
 
-describe("an abort", { timeout: 60_000 }, () => {
+describe("an abort", () => {
   it("stops one job of a lock, which keeps its slot until the handler returns", async () => {
     await using queue = await newQueue({ name: "shared", maxRunning: 2 });
     await queue.addBatch([{ value: 0 }, { value: 1 }, { value: 2 }]);

@@ -1,12 +1,13 @@
 // The SDK's queues against real brokers, whose clock the tests move.
 import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { type Job, jobHeaders, json, type NewQueue, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 
 const NONE = { waiting: 0, delayed: 0, locked: 0, retrying: 0, dead: 0 };
 const HOUR_MS = 3_600_000;
-const PATIENT = { timeout: 20_000, interval: 10 };
+const PATIENT = { timeout: DEADLINES.waitMs, interval: 10 };
 const CALL = { timeoutMs: 10_000 };
 
 let cluster: TestCluster;
@@ -17,7 +18,7 @@ beforeAll(async () => {
   cluster = await startTestCluster({ brokers: 3, clock: "virtual" });
   const note = (_fields: unknown, text?: string): void => void logged.push(text ?? "");
   log = cluster.connect({ logger: { ...silentLogger, warn: note, error: note } });
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -45,7 +46,7 @@ function hang(): Promise<never> {
   return new Promise(() => {});
 }
 
-describe("a queue", { timeout: 60_000 }, () => {
+describe("a queue", () => {
   it("runs a delayed job when the cluster's clock has reached it, and once", async () => {
     await using queue = await newQueue({ name: "mail" });
     await cluster.advance(HOUR_MS);

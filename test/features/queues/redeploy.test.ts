@@ -101,4 +101,4 @@ it("runs no job twice, and neither loses nor doubles a result, through twenty de
   expect(sorted(jobRuns)).toEqual(orders);
   for (const topic of outputs) expect(await stored(topic), topic).toEqual(orders);
   expect(await bills.counts()).toMatchObject({ waiting: 0, locked: 0, retrying: 0, dead: 0 });
-}, 600_000);
+});

@@ -1,5 +1,6 @@
 // Rates, maxRunning and holds against real brokers, whose clock the tests move.
 import { present, silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import type { NewQueue, Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -13,7 +14,7 @@ let log: Stratalog;
 beforeAll(async () => {
   cluster = await startTestCluster({ brokers: 3, clock: "virtual" });
   log = cluster.connect({ logger: silentLogger });
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -28,7 +29,7 @@ async function backlog(settings: NewQueue, jobCount: number) {
 }
 
 function until(check: () => unknown): Promise<unknown> {
-  return vi.waitFor(check, { timeout: 20_000, interval: 10 });
+  return vi.waitFor(check, { timeout: DEADLINES.waitMs, interval: 10 });
 }
 
 function untilDescribed(name: string, counts: object, reason?: string): Promise<unknown> {
@@ -43,7 +44,7 @@ async function leaderOf(name: string): Promise<number> {
   return present((await log.admin().describeQueue(name)).partitions[0], "a partition").leader;
 }
 
-describe("a throttled queue", { timeout: 60_000 }, () => {
+describe("a throttled queue", () => {
   it("shares its rate among the workers", async () => {
     await using queue = await backlog({ name: "shared", rate: { max: 30, perMs: HOUR_MS } }, 100);
     const handlers = Array.from({ length: 3 }, () => vi.fn<() => void>());

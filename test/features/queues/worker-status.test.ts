@@ -3,7 +3,7 @@ import { connect } from "@stratalog/client";
 import { expect, test } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 
-const PATIENT = { timeout: 60_000, interval: 20 };
+const PATIENT = { interval: 20 };
 
 test("a worker's status follows a broker that is killed and restarted", async () => {
   await using cluster = await ProcessCluster.start({ brokers: 1 });

@@ -116,7 +116,7 @@ describe.each(Object.entries(FORMS))("a %s log of five years", (topic, config) =
       return topic === "plain" || size.storedBytes < size.sizeBytes / 2;
     });
     all = await readAll(log.replay({ topic }));
-  }, 120_000);
+  });
 
   it("sends at most twice the bytes of a month, also at the first replay", async () => {
     const range = { topic, from: dayAt(900), to: dayAt(931) };
@@ -127,7 +127,7 @@ describe.each(Object.entries(FORMS))("a %s log of five years", (topic, config) =
     expect((await sentBytes()) - before).toBeLessThan(2 * returnedBytes);
   });
 
-  it("gives what a filter over the whole log does", { timeout: 120_000 }, async () => {
+  it("gives what a filter over the whole log does", async () => {
     const ranges = fc.record({
       day: fc.integer({ min: -10, max: DAYS + 10 }),
       days: fc.integer({ min: 0, max: 120 }),

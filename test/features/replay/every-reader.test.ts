@@ -179,7 +179,7 @@ const READERS = [
 
 /** Starts a reader, and resolves once `isDone` holds. Rejects if the reader fails before that. */
 async function readUntil(reading: Promise<unknown>, isDone: () => boolean) {
-  const done = eventually("the reader has had its records", isDone, { waitMs: 25_000, pollMs: 10 });
+  const done = eventually("the reader has had its records", isDone, { pollMs: 10 });
   await Promise.race([done, reading.then(() => done)]);
 }
 

@@ -67,7 +67,7 @@ beforeAll(async () => {
   for (let count = 0; count < RECORD_COUNT; count += records.length) {
     await producer.sendBatch({ topic: "events", records });
   }
-}, 120_000);
+});
 
 afterAll(() => cluster?.[Symbol.asyncDispose]());
 
@@ -89,10 +89,9 @@ test.each([
     expect(fullCount).toBeLessThan(FULL_COUNT_MAX);
     expect(after).toEqual(before);
   },
-  180_000,
 );
 
 test("a fast reader works where V8's flags are frozen", async () => {
   const { recordCount } = await run(READER, "--freeze-flags-after-init");
   expect(recordCount).toBe(REPLAY_COUNT * RECORD_COUNT);
-}, 180_000);
+});

@@ -419,7 +419,7 @@ describe("a live view", () => {
     const deleted = await send({ ann: null });
     await send({ bob: "last" });
     const stored = async () => (await writer.materialize({ topic, fold: () => 1 })).foldedCount;
-    await expect.poll(stored, { timeout: 30_000, interval: 250 }).toBe(1);
+    await expect.poll(stored, { interval: 250 }).toBe(1);
     open();
     await view.waitFor(deleted);
     expect([...view]).toEqual([["bob", "last"]]);
@@ -479,7 +479,7 @@ describe("waitForGroup", () => {
     const polls = await countCalls("describeGroup");
     const onEnd = vi.fn();
     const waiting = log.admin().waitForGroup(topic, { topic, to: "end" }).then(onEnd);
-    await expect.poll(polls, { timeout: 20_000 }).toBeGreaterThan(21);
+    await expect.poll(polls).toBeGreaterThan(21);
     expect(onEnd).not.toHaveBeenCalled();
     await consumer.commit([{ topic, partition: 1, offset: 1n }]);
     await waiting;

@@ -3,9 +3,7 @@ import type { Stratalog } from "@stratalog/client";
 import { describe, expect, it, vi } from "vitest";
 import { startTestCluster } from "@stratalog/testing";
 
-it("slow replays and views report progress between single events", {
-  timeout: 60_000,
-}, async () => {
+it("slow replays and views report progress between single events", async () => {
   await using cluster = await startTestCluster();
   await using log = cluster.connect();
   const topic = "events";
@@ -25,7 +23,7 @@ it("slow replays and views report progress between single events", {
   expect(told).toEqual([0n, 1n, 2n, 3n]);
 });
 
-describe("a loop that slows down within a batch", { timeout: 60_000 }, () => {
+describe("a loop that slows down within a batch", () => {
   const topic = "events";
   const records = Array.from({ length: 200 }, (_none, value) => ({ key: "k", value }));
 

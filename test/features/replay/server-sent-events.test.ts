@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer, get } from "node:http";
 import { createInterface } from "node:readline";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect } from "@stratalog/client";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { sendEvents } from "../../../examples/server-sent-events.ts";
@@ -60,7 +61,7 @@ async function visit(topic, cursor, wanted) {
   return /^id: (.*)$/m.exec(text)?.[1];
 }
 
-it(`holds no stream after ${VISITS} visits`, { timeout: 1_200_000 }, async () => {
+it(`holds no stream after ${VISITS} visits`, { timeout: DEADLINES.longTestMs }, async () => {
   const cursor = await visit("visits", "", "event: start");
   await writer.producer().send({ topic: "visits", value: "hello" });
   let streamsMax = 0;

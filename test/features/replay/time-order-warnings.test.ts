@@ -156,7 +156,7 @@ describe("a copy of a topic", () => {
       handler: ({ partition, value, timestamp }) => [{ topic: copy, partition, value, timestamp }],
     });
     await log.admin().waitForGroup(topic, { topic, to: "end" });
-    await expect.poll(() => valuesOf(copy), PATIENT).toHaveLength(COUNT);
+    await expect.poll(() => valuesOf(copy)).toHaveLength(COUNT);
     expect(warnings[0]).toContain(`timestamps are out of order: ${copy}/`);
   });
 });
@@ -227,7 +227,7 @@ describe("one record from a clock that is a day ahead", () => {
     const topic = await newTopic(2);
     await write(topic, 2);
     const live = follow(topic);
-    await expect.poll(() => live, PATIENT).toHaveLength(7);
+    await expect.poll(() => live).toHaveLength(7);
     expect(await valuesOf(topic)).toEqual([1, 3, 5, 0, 2, 4, 6]);
     nowMs += 2 * DAY_MS;
     await valuesOf(topic);
@@ -278,7 +278,7 @@ describe("no warning comes from", () => {
     await expect(aborted).rejects.toThrow("undone");
     nowMs += DAY_MS;
     await log.producer().send({ topic, partition: 0, value: 8 });
-    await expect.poll(() => live, PATIENT).toHaveLength(9);
+    await expect.poll(() => live).toHaveLength(9);
     expect(await valuesOf(topic)).toEqual([0, 2, 1, 3, 4, 5, 6, 7, 8]);
     expect(warnings).toEqual([]);
   });
@@ -314,7 +314,7 @@ describe("no warning comes from", () => {
     await delayed.flush();
     await log.producer().send({ topic, partition: 1, value: 3 });
     await cluster.startBroker(leader);
-    await expect.poll(() => live, PATIENT).toEqual(upTo(4));
+    await expect.poll(() => live).toEqual(upTo(4));
     const records = await recordsOf(topic);
     expect(records[1].timestamp - records[2].timestamp).toBeGreaterThan(2 * MINUTE_MS);
     expect(warnings).toEqual([]);

@@ -5,7 +5,6 @@ import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { beforeAll, beforeEach, expect, it } from "vitest";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 
-const PATIENT = { timeout: 30_000 };
 let cluster: TestCluster;
 let log: Stratalog;
 let lines: string[];
@@ -119,7 +118,7 @@ it.for([false, true])(
     await send(1, 1);
     const values = [];
     const reading = read(replay({ follow }), 2, values);
-    await expect.poll(() => lines.join(), PATIENT).toContain(`until ${topic}/0 can be read`);
+    await expect.poll(() => lines.join()).toContain(`until ${topic}/0 can be read`);
     expect(values).toEqual([]);
     gate.reject(new Error("undone"));
     await expect(aborted).rejects.toThrow("undone");
@@ -133,11 +132,11 @@ it("a live reader waits for a partition whose broker is down, and says so", asyn
   const values = [];
   const reading = read(replay({ follow: true }), 2, values);
   await send(0, 0);
-  await expect.poll(() => values, PATIENT).toEqual([0]);
+  await expect.poll(() => values).toEqual([0]);
   const [{ leader }] = (await log.admin().describeTopic(topic)).partitions;
   await cluster.killBroker(leader);
   await send(1, 1);
-  await expect.poll(() => lines.join(), PATIENT).toContain("until lone/0 can be read");
+  await expect.poll(() => lines.join()).toContain("until lone/0 can be read");
   expect(values).toEqual([0]);
   await cluster.startBroker(leader);
   expect(await reading).toEqual([0, 1]);

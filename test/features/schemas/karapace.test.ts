@@ -83,7 +83,7 @@ const isWanted = canRun({
   reason: "opt-in: `npm run test:all`, with a Python that has Karapace 6 in KARAPACE_PYTHON",
 });
 
-describe.skipIf(!isWanted)("through Karapace", { timeout: 120_000 }, () => {
+describe.skipIf(!isWanted)("through Karapace", () => {
   let cluster: TestCluster;
   let karapace: AsyncDisposable | undefined;
   let browser: Browser | undefined;
@@ -108,7 +108,7 @@ describe.skipIf(!isWanted)("through Karapace", { timeout: 120_000 }, () => {
       await register(url, `${writer}-${format}-value`, ORDER[format]);
     }
     if (canUseBrowser()) browser = await launchChromium();
-  }, 180_000);
+  });
   afterAll(async () => {
     await browser?.close();
     await karapace?.[Symbol.asyncDispose]();

@@ -37,7 +37,7 @@ async function newStore(topic: string, options = {}) {
 const removeBefore = (topic: string, offset: number) =>
   admin.deleteRecords(topic, { before: { offset } });
 
-describe("the brokers' retention", { timeout: 90_000 }, () => {
+describe("the brokers' retention", () => {
   const retentionOf = async (topic: string) =>
     (await admin.describeTopic(topic)).config
       .filter(({ name }) => name.startsWith("retention."))
@@ -54,7 +54,7 @@ describe("the brokers' retention", { timeout: 90_000 }, () => {
       await cluster.advance(8 * DAY_MS);
       return (await admin.listOffsets({ topic: "clicks", at: "earliest" }))[0].offset;
     };
-    await expect.poll(startOfClicks, { timeout: 60_000, interval: 500 }).toBe(1n);
+    await expect.poll(startOfClicks, { interval: 500 }).toBe(1n);
     for (const topic of ["kept", "indexed-later"]) {
       expect(await retentionOf(topic)).toEqual(["-1", "-1"]);
       expect((await log.stream({ topic, ...SUM }).load("ann")).state).toBe(15);
@@ -71,7 +71,7 @@ describe("the brokers' retention", { timeout: 90_000 }, () => {
   });
 });
 
-describe("a store whose first records are gone", { timeout: 60_000 }, () => {
+describe("a store whose first records are gone", () => {
   it("refuses whatever depends on an entity's history, and stores nothing", async () => {
     const topic = "cut";
     const stream = await newStore(topic);
@@ -120,7 +120,7 @@ describe("a store whose first records are gone", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a later page", { timeout: 60_000 }, () => {
+describe("a later page", () => {
   const CLIENTS = { sdk: log, fetch: web };
   const READERS = ["sdk", "fetch"].flatMap((client) => [
     [client, "forwards"],
@@ -162,7 +162,7 @@ describe("a later page", { timeout: 60_000 }, () => {
       await cluster.advance(DAY_MS);
       return (await admin.describeErasure(written)).isErased;
     };
-    await expect.poll(isErased, { timeout: 50_000, interval: 500 }).toBe(true);
+    await expect.poll(isErased, { interval: 500 }).toBe(true);
     await expect(readOn()).rejects.toMatchObject(DELETED);
     expect((await stream.load("bob")).state).toBe(1);
   });

@@ -15,7 +15,7 @@ beforeAll(async () => {
   const quiet = { debug() {}, info() {}, error() {}, child: () => logger };
   const logger = { ...quiet, warn: (_fields: object, text: string) => void warnings.push(text) };
   log = cluster.connect({ logger });
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -38,7 +38,7 @@ async function history(items) {
 
 const parse = (bytes: Uint8Array) => JSON.parse(Buffer.from(bytes).toString());
 
-describe("an event that could not be read back", { timeout: 60_000 }, () => {
+describe("an event that could not be read back", () => {
   const validate = (value) => (value.at instanceof Date ? { value } : { issues: ["no date"] });
   const refuse = (bytes: Uint8Array) => (parse(bytes).at ? Promise.reject(new Error("no")) : 1);
 
@@ -72,7 +72,7 @@ describe("an event that could not be read back", { timeout: 60_000 }, () => {
   });
 });
 
-describe("an asynchronous serde", { timeout: 60_000 }, () => {
+describe("an asynchronous serde", () => {
   const value = {
     serialize: async (event: number) => String(event),
     deserialize: async (bytes: Uint8Array) => Number(parse(bytes)),
@@ -104,7 +104,7 @@ describe("an asynchronous serde", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a fold", { timeout: 60_000 }, () => {
+describe("a fold", () => {
   const fold = (cart, item) => (cart.items.push(item), cart);
 
   it("gets new events as a reader would, and may return a promise", async () => {
@@ -247,7 +247,7 @@ describe("a fold", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a repeated command on a kept state", { timeout: 60_000 }, () => {
+describe("a repeated command on a kept state", () => {
   const refuse = () => {
     throw new Error("insufficient funds");
   };
@@ -277,7 +277,7 @@ describe("a repeated command on a kept state", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a read of a part of a stream", { timeout: 60_000 }, () => {
+describe("a read of a part of a stream", () => {
   it("has no events from before a deletion, in either direction", async () => {
     const stream = await newStream("paged");
     await stream.append("a", [1, 2, 3]);
@@ -311,7 +311,7 @@ describe("a read of a part of a stream", { timeout: 60_000 }, () => {
   });
 });
 
-describe("the options of streams and views", { timeout: 60_000 }, () => {
+describe("the options of streams and views", () => {
   it("are refused where ignoring them would store an event unchecked", async () => {
     const stream = await newStream("words");
     const words = [

@@ -12,7 +12,7 @@ let log: Stratalog;
 beforeAll(async () => {
   cluster = await startTestCluster({ brokers: 1 });
   log = cluster.connect();
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -30,7 +30,7 @@ const outcomeOf = (call) =>
     ({ code }) => code,
   );
 
-describe("concurrent appends", { timeout: 60_000 }, () => {
+describe("concurrent appends", () => {
   it("share batches, and those of one key keep their order", async () => {
     await using stream = await newStream("shared");
     const before = log.metrics().batchesStored;
@@ -100,7 +100,7 @@ describe("concurrent appends", { timeout: 60_000 }, () => {
   });
 });
 
-describe("an append", { timeout: 60_000 }, () => {
+describe("an append", () => {
   it("names its place, also as a duplicate, as a deletion and as JSON", async () => {
     await using stream = await newStream("places", { partitions: 3 });
     const place = { topic: "places", partition: partitionOfKey(Buffer.from("a"), 3) };
@@ -126,7 +126,7 @@ describe("an append", { timeout: 60_000 }, () => {
   });
 });
 
-describe("AppendMany of plain gRPC", { timeout: 60_000 }, () => {
+describe("AppendMany of plain gRPC", () => {
   const write = (key: string, expected, ...ids: string[]) => {
     return {
       key: Buffer.from(key),

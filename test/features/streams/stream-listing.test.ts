@@ -9,7 +9,7 @@ let log: Stratalog;
 beforeAll(async () => {
   cluster = await startTestCluster();
   log = cluster.connect();
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -27,7 +27,7 @@ function plainPage(request: object) {
   return broker.call("StreamService", "list", request, { timeoutMs: 60_000 });
 }
 
-describe("a listing", { timeout: 60_000 }, () => {
+describe("a listing", () => {
   it("fills a page across partitions, with the newest first in each", async () => {
     await using stream = await newStream("people", 4);
     expect(await stream.list()).toEqual({ entities: [], next: undefined });

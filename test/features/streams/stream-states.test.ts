@@ -19,7 +19,7 @@ beforeAll(async () => {
   const logger = { ...quiet, warn: (_fields, text) => void warnings.push(text) };
   log = cluster.connect({ logger });
   other = cluster.connect();
-}, 60_000);
+});
 
 afterAll(() => cluster.stop());
 
@@ -60,7 +60,7 @@ async function scene(settings = {}) {
   return { topic, open, loadCold, decoded, stored, outsider: other.stream({ topic }) };
 }
 
-describe("a cached state", { timeout: 60_000 }, () => {
+describe("a cached state", () => {
   it("saves the read, and is out of reach of decide and of the caller", async () => {
     const { topic, open, decoded } = await scene();
     const stream = open({ snapshots: undefined });
@@ -208,7 +208,7 @@ describe("a cached state", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a load", { timeout: 60_000 }, () => {
+describe("a load", () => {
   const numbers = (length) => Array.from({ length }, (_, at) => at);
 
   it("to a date stops before the first later event, whatever is cached", async () => {
@@ -264,7 +264,7 @@ describe("a load", { timeout: 60_000 }, () => {
   });
 });
 
-describe("the metadata of events", { timeout: 60_000 }, () => {
+describe("the metadata of events", () => {
   const noting = {
     withMetadata: true,
     fold: (state, n, { timestamp, header }) => [
@@ -331,7 +331,7 @@ describe("the metadata of events", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a snapshot", { timeout: 60_000 }, () => {
+describe("a snapshot", () => {
   it("saves reading a long history, and is not replaced by an older version", async () => {
     const { loadCold, decoded, outsider } = await scene();
     const events = [...Array(6_000).keys()];
@@ -472,7 +472,7 @@ describe("a snapshot", { timeout: 60_000 }, () => {
   });
 });
 
-describe("the origin of a result", { timeout: 60_000 }, () => {
+describe("the origin of a result", () => {
   const own = { ...list, initial: [], decide: ([first = 1]) => [first] };
 
   it("is in the JSON of every call, whether or not that has stored anything", async () => {
@@ -516,7 +516,7 @@ describe("the origin of a result", { timeout: 60_000 }, () => {
   });
 });
 
-it("cached, snapshotted and freshly folded states agree", { timeout: 180_000 }, async () => {
+it("cached, snapshotted and freshly folded states agree", async () => {
   const writes = ["update", "update", "update", "append", "append", "refuse", "nothing", "load"];
   const upsets = ["delete", "deleteOutside", "version", "recreate", "damage"];
   const step = fc.record({

@@ -13,7 +13,7 @@ let log: Stratalog;
 beforeAll(async () => {
   cluster = await startTestCluster({ brokers: 3 });
   log = cluster.connect();
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -35,7 +35,7 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
   return found;
 }
 
-describe("a stream", { timeout: 60_000 }, () => {
+describe("a stream", () => {
   it("refuses a revision of another cluster, although the topic's id is the same", async () => {
     await using stream = await newStream("origins");
     await stream.append("a", [1]);
@@ -138,7 +138,7 @@ describe("a stream", { timeout: 60_000 }, () => {
   });
 });
 
-describe("update", { timeout: 60_000 }, () => {
+describe("update", () => {
   it("loses and doubles nothing among writers, through the death of each broker", async () => {
     await newStream("counters");
     let hasFaults = true;
@@ -190,7 +190,7 @@ describe("update", { timeout: 60_000 }, () => {
   });
 });
 
-describe("follow and replay", { timeout: 60_000 }, () => {
+describe("follow and replay", () => {
   it("give the history, the word that it is over, and what comes", async () => {
     await using stream = await newStream("followed");
     await stream.append("order-1", [1, 2]);
@@ -239,7 +239,7 @@ describe("follow and replay", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a key index", { timeout: 60_000 }, () => {
+describe("a key index", () => {
   const stateOf = async (topic: string) => (await log.admin().describeKeyIndex(topic)).state;
   const turnOn = (name: string) => log.admin().alterConfig(name, { set: { "index.keys": "true" } });
 

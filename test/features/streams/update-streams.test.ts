@@ -10,7 +10,7 @@ let topicCount = 0;
 beforeAll(async () => {
   cluster = await startTestCluster();
   log = cluster.connect();
-}, 60_000);
+});
 
 afterAll(() => cluster.stop());
 
@@ -48,7 +48,7 @@ async function bank(partitions = 1) {
   return { topic, accounts, balances, outsider: log.stream({ topic }) };
 }
 
-describe("updateStreams", { timeout: 60_000 }, () => {
+describe("updateStreams", () => {
   it.each([30, 70])("stores a transfer of %i once, whatever its repeat decides", async (cents) => {
     const { topic, accounts, balances } = await bank();
     const at = (key, offset) => ({ key, topic, partition: 0, offset, revision: offset });
@@ -274,7 +274,7 @@ describe("updateStreams", { timeout: 60_000 }, () => {
   });
 });
 
-describe("tx.delete", { timeout: 60_000 }, () => {
+describe("tx.delete", () => {
   it("deletes together with the other writes, or not at all", async () => {
     const { topic, accounts, outsider, balances } = await bank();
     const view = await log.materialize({

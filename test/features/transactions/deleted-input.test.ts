@@ -22,16 +22,16 @@ it("commits no result without its offset while the input is deleted", async () =
         const before = await groupEpoch();
         await admin.deleteTopic("orders");
         // The group drops the topic, but the member keeps its partition until this handler has ended.
-        await expect.poll(groupEpoch, { timeout: 60_000 }).toBeGreaterThan(before);
+        await expect.poll(groupEpoch).toBeGreaterThan(before);
       }
       return [{ topic: "invoices", value: record.text() }];
     },
   });
-  await expect.poll(() => isRevoked, { timeout: 60_000 }).toBe(true);
+  await expect.poll(() => isRevoked).toBe(true);
   await admin.undeleteTopic({ name: "orders" });
   await Promise.race([running, admin.waitForGroup("billing", { topic: "orders", to: "end" })]);
 
   const invoices = [];
   for await (const record of log.replay({ topic: "invoices" })) invoices.push(record.text());
   expect(invoices).toEqual(["o-1"]);
-}, 120_000);
+});

@@ -10,7 +10,7 @@ import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { canRun, isRequired } from "../../kit/skips.ts";
 import { RunningProgram, strata } from "../../kit/strata/strata-process.ts";
 
-const WITHIN = { timeout: 120_000, interval: 500 };
+const WITHIN = { interval: 500 };
 const isAsked = canRun({
   need: "slow",
   isMet: isRequired("slow"),
@@ -121,5 +121,4 @@ it.runIf(isAsked)(
     startInstance(restored, "rebuilt");
     await expectExact(again, "rebuilt");
   },
-  600_000,
 );

@@ -15,7 +15,7 @@ let serial = 0;
 beforeAll(async () => {
   cluster = await startTestCluster();
   log = cluster.connect({ logger: silentLogger });
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -64,7 +64,7 @@ async function newMeter(partitions = 1) {
   };
 }
 
-describe("the states of a transform", { timeout: 120_000 }, () => {
+describe("the states of a transform", () => {
   it("go on after a restart, and a view reads them", async () => {
     const meter = await newMeter(3);
     for (const round of [1, 2]) {
@@ -213,7 +213,7 @@ describe("the states of a transform", { timeout: 120_000 }, () => {
   });
 });
 
-describe("a transform with states stops, and says how to rebuild,", { timeout: 120_000 }, () => {
+describe("a transform with states stops, and says how to rebuild,", () => {
   const admin = () => log.admin();
   const offsetsOf = async (group: string) => (await admin().describeGroup(group)).offsets;
 
@@ -304,7 +304,7 @@ describe("a transform with states stops, and says how to rebuild,", { timeout: 1
     const meter = await newMeter(2);
     await meter.send("ann", 1);
     await using instance = meter.start();
-    await expect.poll(() => meter.stored().catch(() => ({})), WITHIN).toEqual({ "ann.n": 1 });
+    await expect.poll(() => meter.stored().catch(() => ({}))).toEqual({ "ann.n": 1 });
     await admin().addPartitions(meter.topic, 3);
     // This key is in partition 0 of two and of three, so only the count shows the change.
     const key = Array.from({ length: 100 }, (_, at) => `k${at}`).find(
@@ -319,14 +319,14 @@ describe("a transform with states stops, and says how to rebuild,", { timeout: 1
     const meter = await newMeter();
     await meter.send("ann", 1);
     await using instance = meter.start();
-    await expect.poll(() => meter.stored().catch(() => ({})), WITHIN).toEqual({ "ann.n": 1 });
+    await expect.poll(() => meter.stored().catch(() => ({}))).toEqual({ "ann.n": 1 });
     instance.consumer.seek({ topic: meter.topic, partition: 0, offset: 0 });
     await expect(instance.running).rejects.toThrow("offset was moved");
     expect(await meter.stored()).toEqual({ "ann.n": 1 });
   });
 });
 
-describe("the totals stay complete", { timeout: 120_000 }, () => {
+describe("the totals stay complete", () => {
   const admin = () => log.admin();
 
   it("if a key's records are in two partitions, by failing the misplaced one", async () => {
@@ -444,7 +444,7 @@ it("refuses options and topics with which states would go wrong", async () => {
     };
     await expect(run(), text).rejects.toThrow(text);
   }
-}, 120_000);
+});
 
 it("leaves no record of a removed state after two days", async () => {
   await using own = await startTestCluster({ clock: "virtual" });
@@ -474,4 +474,4 @@ it("leaves no record of a removed state after two days", async () => {
   }
   await handle("bob", 1);
   expect((await valuesAfterAMinute()).at(-1)).toBe("2");
-}, 180_000);
+});

@@ -20,7 +20,7 @@ let lineCount = 0;
 beforeAll(async () => {
   cluster = await startTestCluster({ clock: "virtual" });
   log = cluster.connect({ logger: silentLogger });
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -58,7 +58,7 @@ async function firstBatch(consumer: Consumer) {
   return value ?? expect.unreachable();
 }
 
-describe("a transaction that reads a batch", { timeout: 60_000 }, () => {
+describe("a transaction that reads a batch", () => {
   it.each([
     ["at once, and failed in the middle", false, 2],
     ["at once, and failed at the end", false, 5],
@@ -192,7 +192,7 @@ describe("a transaction that reads a batch", { timeout: 60_000 }, () => {
   );
 });
 
-describe("a loop that gathers records", { timeout: 60_000 }, () => {
+describe("a loop that gathers records", () => {
   /** Gathers six records. A visitor then takes one partition, commits some records and leaves. */
   async function afterVisit(
     visitCount: number,
@@ -287,7 +287,7 @@ describe("a loop that gathers records", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a consumer with manual commits", { timeout: 60_000 }, () => {
+describe("a consumer with manual commits", () => {
   it("that begins at the end keeps its start when its first transaction fails", async () => {
     const line = await newLine(2);
     const reading = { ...line.reading, fromBeginning: false };

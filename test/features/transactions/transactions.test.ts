@@ -19,7 +19,7 @@ let topicCount = 0;
 beforeAll(async () => {
   cluster = await startTestCluster({ clock: "virtual" });
   log = cluster.connect();
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -36,7 +36,7 @@ function lostAnswer(): CodedError {
   return new CodedError("REQUEST_TIMED_OUT", "the answer was lost");
 }
 
-describe("a transaction", { timeout: 60_000 }, () => {
+describe("a transaction", () => {
   it("commits on return, also sends that were not awaited, with one Add and one End", async () => {
     const [a, b] = [await newTopic(3), await newTopic()];
     await using client = await watchedClient(cluster);
@@ -384,7 +384,7 @@ describe("a transaction", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a reader", { timeout: 60_000 }, () => {
+describe("a reader", () => {
   it("waits for an open transaction beyond its request timeout, and says which", async () => {
     const topic = await newTopic();
     await using producer = log.producer({ transactionalId: "slow", transactionTimeoutMs: 60_000 });

@@ -17,7 +17,7 @@ let pipelineCount = 0;
 beforeAll(async () => {
   cluster = await startTestCluster({ clock: "virtual" });
   log = cluster.connect({ logger: silentLogger });
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -60,7 +60,7 @@ async function newPipeline(partitions = 3) {
   };
 }
 
-describe("transform", { timeout: 90_000 }, () => {
+describe("transform", () => {
   it("sends one result of each record, with retries and concurrency, and no plain commit", async () => {
     const line = await newPipeline();
     await line.feed(300);

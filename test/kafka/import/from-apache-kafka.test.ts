@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect } from "@stratalog/client";
 import kafkajs from "kafkajs";
 import { expect, it, onTestFinished } from "vitest";
@@ -23,8 +24,6 @@ const isPossible = canRun({
 });
 const TOPICS = ["codecs", "history", "large", "latest", "live", "paid", "stamped"];
 const PROTOCOLS = ["classic", "consumer"];
-/** Java's programs and twenty commands take many minutes beside the other opt-in tests. */
-const MOVE_MS_MAX = 900_000;
 
 /** Every committed record, and where each partition ends. */
 async function kcat(brokers: string, topic: string): Promise<readonly string[]> {
@@ -56,7 +55,7 @@ function startImport(cluster: ProcessCluster, line: string, password = "") {
 
 it.skipIf(!isPossible)(
   "a running Kafka moves here through kills, and its groups go on",
-  { timeout: MOVE_MS_MAX },
+  { timeout: DEADLINES.longTestMs },
   async () => {
     await using old = await startOldCluster();
     const settings = { "group.initial.rebalance.delay.ms": 0 };

@@ -8,7 +8,6 @@ import { remainingSteps } from "../../../packages/cli/src/import/left-behind-tex
 import { MemoryDatabase } from "../../kit/loads/memory-database.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 
-const PATIENT = { timeout: 30_000 };
 const PASSWORD = "a long enough password";
 const settings = {
   "groups.topic.num.partitions": 1,
@@ -123,9 +122,7 @@ it("finish outlasts an erasure, and turns on the settings that erase here too", 
   for (const name of ["ann", "bob"]) await people.append(name, [{ type: "In" }, { type: "Out" }]);
   expect(await strata(`import kafka run ${topic}`)).toMatchObject({ code: 0 });
   const receipt = await people.delete("bob", { erase: true, expected: "some" });
-  await expect
-    .poll(() => old.admin().describeErasure(receipt), PATIENT)
-    .toMatchObject({ isErased: true });
+  await expect.poll(() => old.admin().describeErasure(receipt)).toMatchObject({ isErased: true });
 
   const admin = log.admin();
   admin.alterConfig = (name, changes) =>
@@ -146,7 +143,7 @@ it("finish outlasts an erasure, and turns on the settings that erase here too", 
     for await (const record of log.replay({ topic })) if (record.value) keys.push(record.keyText());
     return keys;
   };
-  await expect.poll(keysOfEvents, PATIENT).toEqual(["ann", "ann"]);
+  await expect.poll(keysOfEvents).toEqual(["ann", "ann"]);
 });
 
 describe.each([undefined, "time"] as const)("a projection with orderBy %s", (orderBy) => {
@@ -163,7 +160,7 @@ describe.each([undefined, "time"] as const)("a projection with orderBy %s", (ord
       await using _projection = await project(client);
       await using producer = client.producer();
       for (const value of values) await producer.send({ topic, partition: 1, value });
-      await expect.poll(() => store.rows.at(-1), PATIENT).toBe(values.at(-1));
+      await expect.poll(() => store.rows.at(-1)).toBe(values.at(-1));
     };
     const failure = () =>
       project(log)

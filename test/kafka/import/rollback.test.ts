@@ -32,8 +32,6 @@ const TOOLS = {
 const ON_ONE_BROKER = ["config.storage", "offset.storage", "status.storage", "offset-syncs.topic"]
   .map((name) => `${name}.replication.factor=1\n`)
   .join("");
-/** A dozen Java programs take minutes beside the other opt-in tests. */
-const ROLLBACK_MS_MAX = 600_000;
 
 function guideSteps() {
   const [, section] = textOf("docs/operations/moving-from-kafka.md").split("## Roll back to Kafka");
@@ -79,7 +77,6 @@ async function openShell(jars: string, old: ApacheKafka, cluster: ProcessCluster
 
 it.skipIf(!isPossible)(
   "the guide's rollback brings every committed record back to Kafka, once and in order",
-  { timeout: ROLLBACK_MS_MAX },
   async () => {
     const guide = guideSteps();
     const jars = await kafkaJars(import.meta.dirname);

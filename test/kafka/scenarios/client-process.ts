@@ -2,6 +2,7 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
+import { DEADLINES } from "@stratalog/base/testing";
 import { repositoryRoot } from "../../kit/skips.ts";
 import { localEnvironment } from "../../kit/strata/strata-program.ts";
 import type { StoredRecord } from "./records.ts";
@@ -10,7 +11,6 @@ import type { StoredRecord } from "./records.ts";
 const TERMINATED = 143;
 const ERROR_CHARACTERS_MAX = 4_000;
 const POLL_MS = 10;
-const WAIT_MS_MAX = 90_000;
 
 /** One run of a client's program, as ../clients/README.md describes it. */
 export class ClientProcess implements AsyncDisposable {
@@ -56,11 +56,11 @@ export class ClientProcess implements AsyncDisposable {
 
   /** Waits for something that the program brings about; rejects when it ends before. */
   async until(what: string, holds: () => boolean): Promise<void> {
-    const deadlineMs = performance.now() + WAIT_MS_MAX;
+    const deadlineMs = performance.now() + DEADLINES.waitMs;
     while (!holds()) {
       if (!this.#isRunning) throw this.#failure(`ended before this held: ${what}`);
       if (performance.now() > deadlineMs) {
-        throw this.#failure(`has after ${WAIT_MS_MAX} ms not brought about: ${what}`);
+        throw this.#failure(`has after ${DEADLINES.waitMs} ms not brought about: ${what}`);
       }
       await delay(POLL_MS);
     }

@@ -3,7 +3,6 @@ import type { ClientProcess } from "./client-process.ts";
 import type { KafkaServer } from "./kafka-server.ts";
 
 const ROUND_COUNT = 24;
-const SETTLE_MS_MAX = 60_000;
 
 /** Records for a consumer group, in rounds. The values are numbers, from 0 without a gap. */
 export class GroupWork {
@@ -52,7 +51,7 @@ export class GroupWork {
       found = `${group.settledCount} and ${group.committedCount}`;
       return group.settledCount === memberCount && group.committedCount === this.#count;
     };
-    await eventually(what, isSettled, { waitMs: SETTLE_MS_MAX, pollMs: 50 });
+    await eventually(what, isSettled, { pollMs: 50 });
   }
 }
 

@@ -153,42 +153,37 @@ test.each(READERS)(
       expect(read.map(({ offset }) => offset)).toEqual(Array.from({ length: end }, (_, n) => n));
     }
   },
-  300_000,
 );
 
-test.each(READERS)(
-  "$name leaves a replica that is removed",
-  async ({ name, open }) => {
-    const topic = `${name}-moved`;
-    const admin = writer.admin();
-    const move = async (brokers: number[]) => {
-      await admin.movePartition({ topic, partition: 0, brokers });
-      await eventually(`the partition is on ${String(brokers)}`, async () => {
-        const [{ replicas, move }] = (await admin.describeTopic(topic)).partitions;
-        return move === undefined && String(replicas) === String(brokers);
-      });
-    };
-    await admin.createTopic({ name: topic, partitions: PARTITIONS.length, replicationFactor: 2 });
-    // A replica that joins last does not lead.
-    await move([1, 3]);
-    await move([1, NEAR]);
-    await write(topic);
-    let count = PARTITIONS.length * ROUND_RECORDS;
-    await using reader = open(topic);
-    await using producer = writer.producer();
-    const readOneMore = async () => {
-      await producer.send({ topic, partition: 0, value: "x" });
-      count++;
-      await reader.until(`${count} records are read`, () => reader.records.length >= count);
-    };
-    await readOneMore();
-    await expectNear(readOneMore);
-    await move([1, 3]);
-    await readOneMore();
-    expect(reader.records).toHaveLength(count);
-  },
-  300_000,
-);
+test.each(READERS)("$name leaves a replica that is removed", async ({ name, open }) => {
+  const topic = `${name}-moved`;
+  const admin = writer.admin();
+  const move = async (brokers: number[]) => {
+    await admin.movePartition({ topic, partition: 0, brokers });
+    await eventually(`the partition is on ${String(brokers)}`, async () => {
+      const [{ replicas, move }] = (await admin.describeTopic(topic)).partitions;
+      return move === undefined && String(replicas) === String(brokers);
+    });
+  };
+  await admin.createTopic({ name: topic, partitions: PARTITIONS.length, replicationFactor: 2 });
+  // A replica that joins last does not lead.
+  await move([1, 3]);
+  await move([1, NEAR]);
+  await write(topic);
+  let count = PARTITIONS.length * ROUND_RECORDS;
+  await using reader = open(topic);
+  await using producer = writer.producer();
+  const readOneMore = async () => {
+    await producer.send({ topic, partition: 0, value: "x" });
+    count++;
+    await reader.until(`${count} records are read`, () => reader.records.length >= count);
+  };
+  await readOneMore();
+  await expectNear(readOneMore);
+  await move([1, 3]);
+  await readOneMore();
+  expect(reader.records).toHaveLength(count);
+});
 
 test("kafkajs reads on while the broker in its rack returns, stops and is killed", async () => {
   const topic = "kafkajs";
@@ -238,4 +233,4 @@ test("kafkajs reads on while the broker in its rack returns, stops and is killed
     await rounds();
   }
   await near.start();
-}, 300_000);
+});

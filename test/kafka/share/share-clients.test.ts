@@ -101,7 +101,7 @@ async function askCoordinator(groupId: string, port: number) {
   return { brokerId: found.nodeId, memberCount: members?.length };
 }
 
-describe.skipIf(!isPossible)("share consumers", { timeout: 240_000 }, () => {
+describe.skipIf(!isPossible)("share consumers", () => {
   beforeAll(async () => {
     server = await StratalogServer.start();
   });

@@ -42,7 +42,6 @@ const clients = isPossible
 const BROKER_IDS = [1, 2, 3];
 /** Time for a client to notice that an idle connection has ended. */
 const NOTICE_MS = 2_000;
-const TIMEOUT_MS = 300_000;
 /** Leaders change only when a test moves them. */
 const SETTINGS = {
   "group.initial.rebalance.delay.ms": 0,
@@ -133,7 +132,7 @@ async function leadAllAt(leaderId: number): Promise<void> {
   }
 }
 
-describe.skipIf(!isPossible)("behind a proxy", { timeout: TIMEOUT_MS }, () => {
+describe.skipIf(!isPossible)("behind a proxy", () => {
   beforeAll(async () => {
     cluster = await ProcessCluster.create({ brokers: 3, servesKafka: true, settings: SETTINGS });
     for (const { plan } of cluster.brokers) {
@@ -159,7 +158,7 @@ describe.skipIf(!isPossible)("behind a proxy", { timeout: TIMEOUT_MS }, () => {
       await run.do("begin", "send 1", "send 2", "send 3", "send 4", "commit");
       await run.expectCommitted("1234");
     });
-  }, TIMEOUT_MS);
+  });
 
   afterAll(async () => {
     await Promise.all(runs.map((run) => run.kill()));

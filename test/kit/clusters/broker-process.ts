@@ -6,6 +6,7 @@ import { get as getSecure, type RequestOptions } from "node:https";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
+import { DEADLINES } from "@stratalog/base/testing";
 import { FileLog, offerBrokerLog } from "./broker-logs.ts";
 import { lastLinesOf, spawnServer } from "./server-process.ts";
 import {
@@ -15,8 +16,6 @@ import {
   STRATA,
 } from "../strata/strata-program.ts";
 
-const READY_MS_MAX = 60_000;
-const END_MS_MAX = 60_000;
 const ANSWER_MS_MAX = 15_000;
 const POLL_MS = 50;
 
@@ -110,7 +109,7 @@ export class BrokerProcess {
    * Resolves once the broker says that it is ready; rejects with its log when it ends or takes
    * too long.
    */
-  async ready(waitMs = READY_MS_MAX): Promise<void> {
+  async ready(waitMs = DEADLINES.waitMs): Promise<void> {
     const deadlineMs = performance.now() + waitMs;
     while (this.isRunning && performance.now() < deadlineMs) {
       if ((await this.get("/readyz"))?.status === 200) return;
@@ -166,7 +165,7 @@ export class BrokerProcess {
   /** How the process ended; waits for it within a bound. */
   async ended(): Promise<number | NodeJS.Signals | null> {
     const timeout = new AbortController();
-    const late = delay(END_MS_MAX, "late" as const, { signal: timeout.signal });
+    const late = delay(DEADLINES.waitMs, "late" as const, { signal: timeout.signal });
     const end = await Promise.race([this.#ended, late]);
     timeout.abort();
     late.catch(() => "aborted");

@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { DEADLINES } from "@stratalog/base/testing";
 import {
   BROKER_HEADER,
   callUnary,
@@ -6,8 +7,6 @@ import {
   type ServiceName,
   type UnaryInvoke,
 } from "@stratalog/protocol";
-
-const CALL_MS_MAX = 30_000;
 
 export interface PlainAnswer {
   readonly response: object;
@@ -33,7 +32,9 @@ export async function plainCall(
     return call;
   };
   try {
-    const response = await callUnary(invoke, request, { deadlineMs: Date.now() + CALL_MS_MAX });
+    const response = await callUnary(invoke, request, {
+      deadlineMs: Date.now() + DEADLINES.waitMs,
+    });
     const [broker] = (await ended)?.[0]?.metadata.get(BROKER_HEADER) ?? [];
     return { response, servedBy: broker === undefined ? undefined : Number(broker) };
   } finally {

@@ -1,13 +1,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { BrokerProcess } from "../clusters/broker-process.ts";
 
-/** A start can take minutes on a busy machine, and that is no fault of the broker. */
-const START_MS_MAX = 600_000;
-
 /** Starts brokers together, and resolves when all are ready. */
 export async function start(...brokers: readonly BrokerProcess[]): Promise<void> {
   await Promise.all(brokers.map((broker) => broker.spawn()));
-  await Promise.all(brokers.map((broker) => broker.ready(START_MS_MAX)));
+  await Promise.all(brokers.map((broker) => broker.ready()));
 }
 
 /** Ends brokers with `kill -9`, and starts them again at once. */

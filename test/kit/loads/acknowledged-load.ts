@@ -103,12 +103,12 @@ export class AcknowledgedLoad implements Disposable {
   }
 
   /** Waits until so many more records are acknowledged. */
-  async more(count: number, withinMs = 60_000): Promise<void> {
+  async more(count: number): Promise<void> {
     const target = this.acknowledgedCount + count;
     const what = (): string =>
       `${count} more records; ${target - this.acknowledgedCount} are missing, ` +
       `with the failures ${JSON.stringify(Object.fromEntries(this.failures))}`;
-    await eventually(what, () => this.acknowledgedCount >= target, { waitMs: withinMs, pollMs: 5 });
+    await eventually(what, () => this.acknowledgedCount >= target, { pollMs: 5 });
   }
 
   /** Sends nothing more and waits for what is on its way. */

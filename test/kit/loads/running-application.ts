@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
+import { DEADLINES } from "@stratalog/base/testing";
 import {
   type AddedJob,
   type ConnectOptions,
@@ -24,7 +25,6 @@ const GROUPS = { consumer: "billing", projection: "balances" };
 const USER = "application";
 const ACCOUNTS = ["ann", "bob", "eve"];
 const PAUSE_MS = 200;
-const WAIT_MS_MAX = 90_000;
 
 /** What the application has done in all its deployments, and what it has stored outside the log. */
 class Ledger {
@@ -240,7 +240,7 @@ class Instance {
     const queue = log.queue({ name: TOPICS.jobs });
     const runJob = async (value: string) => {
       const job = await queue.add({ value });
-      await queue.wait(job, { signal: AbortSignal.timeout(WAIT_MS_MAX) });
+      await queue.wait(job, { signal: AbortSignal.timeout(DEADLINES.waitMs) });
       ledger.finishedJobs.set(value, job);
     };
     this.#writers = [this.#repeat("deposit", deposit), this.#repeat("job", runJob)];
@@ -289,7 +289,7 @@ function accountsOf(log: Stratalog) {
 }
 
 async function caughtUp(log: Stratalog, group: string, topic: string): Promise<void> {
-  const signal = AbortSignal.timeout(WAIT_MS_MAX);
+  const signal = AbortSignal.timeout(DEADLINES.waitMs);
   await log.admin().waitForGroup(group, { topic, to: "end", signal });
 }
 

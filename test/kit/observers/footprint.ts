@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { writeHeapSnapshot } from "node:v8";
 import type { BrokerProcess } from "../clusters/broker-process.ts";
 import { repositoryRoot } from "../skips.ts";
-import { patiently } from "../waits/eventually.ts";
+import { eventually } from "../waits/eventually.ts";
 
 /** The `strata` for brokers whose footprint is measured. */
 export const WEIGHED_STRATA: string = join(repositoryRoot, "test/kit/strata/weighed-strata.cjs");
@@ -38,7 +38,7 @@ export async function footprintOf(
   await rm(path, { force: true });
   if (snapshotPath !== undefined) await writeFile(join(directory, "wants-snapshot"), snapshotPath);
   broker.signal("SIGUSR2");
-  await patiently("the broker has weighed itself", async () => existsSync(path));
+  await eventually("the broker has weighed itself", async () => existsSync(path));
   return JSON.parse(await readFile(path, "utf8")) as Footprint;
 }
 

@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { DEADLINES } from "@stratalog/base/testing";
 import { vi } from "vitest";
 
 /** Starts the Karapace that `python` has, on loopback, with its schemas in a topic of `broker`. */
@@ -29,7 +30,7 @@ export async function startKarapace(
   try {
     // It takes writes only once it has elected itself.
     const first = () => register(`http://127.0.0.1:${port}`, "ready", { schema: '"int"' });
-    await vi.waitFor(first, { timeout: 90_000, interval: 500 });
+    await vi.waitFor(first, { timeout: DEADLINES.waitMs, interval: 500 });
   } catch (error) {
     await stop();
     throw error;

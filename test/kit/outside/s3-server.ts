@@ -7,12 +7,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { machineTime } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { S3ObjectStore } from "@stratalog/object-store/adapters";
 import { freePorts, LOOPBACK } from "../../../packages/testing/src/free-ports.ts";
 import type { Requirement } from "../skips.ts";
 import { condaProgram } from "./conda-program.ts";
 
-const START_MS_MAX = 120_000;
 const BUCKET = "stratalog";
 const KEYS = { accessKey: "test-key-id", secretKey: "test-secret-key" };
 const PORT_FLAGS = ["s3", "master", "volume", "filer"].flatMap((part) => [
@@ -100,7 +100,7 @@ export class S3Server implements AsyncDisposable {
     const killAtExit = (): void => void child.kill("SIGKILL");
     process.once("exit", killAtExit);
     child.once("exit", () => process.off("exit", killAtExit));
-    for (const endMs = Date.now() + START_MS_MAX; ; await sleep(200)) {
+    for (const endMs = Date.now() + DEADLINES.waitMs; ; await sleep(200)) {
       const problem = await this.#probe().then(() => undefined, String);
       if (problem === undefined) return;
       if (Date.now() < endMs && !hasEnded(child)) continue;

@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
+import { DEADLINES } from "@stratalog/base/testing";
 import type { Admin, TopicDescription } from "@stratalog/client";
 import { startStrata } from "./strata-process.ts";
 import type { BrokerProcess } from "../clusters/broker-process.ts";
 import { eventually } from "../waits/eventually.ts";
 import type { ProcessCluster } from "../clusters/process-cluster.ts";
-
-const COMMAND_MS_MAX = 90_000;
 
 /** Changes a cluster of processes by the command line, and looks at it through the SDK. */
 export class Operator {
@@ -23,7 +22,7 @@ export class Operator {
   async run(command: string, exitCode = 0): Promise<string> {
     const first = this.#cluster.brokers.find(({ isRunning }) => isRunning);
     const program = startStrata(command.split(" "), { STRATALOG_BROKERS: first?.address ?? "" });
-    const limit = setTimeout(() => program.child.kill("SIGINT"), COMMAND_MS_MAX);
+    const limit = setTimeout(() => program.child.kill("SIGINT"), DEADLINES.waitMs);
     const { code, stdout, stderr } = await program.finished;
     clearTimeout(limit);
     const terminal = `$ strata ${command}\n${stdout}${stderr}`.trimEnd();

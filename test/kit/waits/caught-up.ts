@@ -1,7 +1,6 @@
 import type { BrokerProcess } from "../clusters/broker-process.ts";
 import { eventually } from "./eventually.ts";
 
-const WAIT_MS_MAX = 60_000;
 const POLL_MS = 50;
 
 /** One figure of a broker's metrics page; undefined when it does not answer. */
@@ -21,6 +20,6 @@ export async function caughtUp(
   await eventually(
     `broker ${broker.plan.id} catches up`,
     async () => ((await figureOf(broker, "high_watermark_sum")) ?? 0) >= target,
-    { waitMs: WAIT_MS_MAX, pollMs: POLL_MS },
+    { pollMs: POLL_MS },
   );
 }

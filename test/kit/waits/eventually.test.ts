@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { eventually, eventuallyWithin } from "./eventually.ts";
+import { eventually } from "./eventually.ts";
 
 it("asks until the condition holds", async () => {
   let count = 0;
@@ -9,12 +9,13 @@ it("asks until the condition holds", async () => {
 
 it("describes the last state at the timeout", async () => {
   let state = "unasked";
-  const waiting = eventuallyWithin(5, 1)(
+  const waiting = eventually(
     () => `the state is ${state}`,
     () => {
       state = "wrong";
       return false;
     },
+    { waitMs: 5, pollMs: 1 },
   );
   await expect(waiting).rejects.toThrow("not within 5 ms: the state is wrong");
 });

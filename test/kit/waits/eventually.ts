@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
+import { DEADLINES } from "@stratalog/base/testing";
 
-const WAIT_MS_MAX = 90_000;
 const POLL_MS = 100;
 
 /** The pause between checks that run `strata`. Each takes tenths of a second of CPU time. */
@@ -10,11 +10,11 @@ export const COMMAND_POLL_MS = 1_000;
 type Description = string | (() => string | Promise<string>);
 type Condition = () => boolean | Promise<boolean>;
 
-/** Waits until a condition holds; rejects with its description when that takes too long. */
+/** Waits until a condition holds; at the deadline it rejects with its description. */
 export async function eventually(
   what: Description,
   holds: Condition,
-  { waitMs = WAIT_MS_MAX, pollMs = POLL_MS } = {},
+  { waitMs = DEADLINES.waitMs, pollMs = POLL_MS } = {},
 ): Promise<void> {
   const deadlineMs = performance.now() + waitMs;
   while (!(await holds())) {
@@ -25,13 +25,7 @@ export async function eventually(
   }
 }
 
-/** Returns an {@link eventually} with other limits, for a file that waits many times. */
-export function eventuallyWithin(
-  waitMs: number,
-  pollMs: number,
-): (what: Description, holds: Condition) => Promise<void> {
-  return (what, holds) => eventually(what, holds, { waitMs, pollMs });
+/** An {@link eventually} that polls often, for tests that act on a state which does not last. */
+export function promptly(what: Description, holds: Condition): Promise<void> {
+  return eventually(what, holds, { pollMs: 10 });
 }
-
-/** The wait of lab programs, in which a broker's start can take minutes on a busy machine. */
-export const patiently = eventuallyWithin(600_000, 200);

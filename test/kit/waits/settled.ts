@@ -2,7 +2,6 @@ import type { ProcessCluster } from "../clusters/process-cluster.ts";
 import { eventually } from "./eventually.ts";
 
 const FIGURE = /^stratalog_(log_end_offset|high_watermark)_sum (\d+)$/gm;
-const WAIT_MS_MAX = 60_000;
 
 /** Waits until all brokers hold the same records, and all of them are committed. */
 export async function settled(cluster: ProcessCluster): Promise<void> {
@@ -14,5 +13,5 @@ export async function settled(cluster: ProcessCluster): Promise<void> {
     const isWhole = figures.length === 2 * cluster.brokers.length;
     return isWhole && new Set(figures).size === 1;
   };
-  await eventually("the replicas become equal", areEqual, { waitMs: WAIT_MS_MAX });
+  await eventually("the replicas become equal", areEqual);
 }

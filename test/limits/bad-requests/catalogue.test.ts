@@ -73,7 +73,7 @@ beforeAll(async () => {
   // The first calls fill caches that are not the attacks' doing.
   for (const entry of [NAMES[0], BATCHES[3], PROTOBUF[0], PEERS[5]]) await entry?.attack(target);
   target.release();
-  await healthy.more(1, 5_000);
+  await healthy.more(1);
   lastHeldMiB = heldMiB();
 });
 
@@ -100,7 +100,7 @@ describe("the catalogue of bad input", () => {
     expect([outcome, isExpected(outcome, expected)]).toEqual([outcome, true]);
     expect(extra).toBeLessThan(EXTRA_MIB_MAX);
     expect(passing).toBeLessThan(PASSING_MIB_MAX);
-    await healthy.more(1, 5_000);
+    await healthy.more(1);
     expect(faults).toEqual([]);
     healthy.throwIfFailed();
   });

@@ -122,10 +122,10 @@ describe.each([
     controller.abort();
     expect(await aborted).toMatchObject({ code: "ABORTED", outcomeUnknown: true });
     const states = () => runs.map(({ signal }) => signal.aborted);
-    await expect.poll(states, { timeout: 20_000 }).toEqual([true, false]);
+    await expect.poll(states).toEqual([true, false]);
     connection.close();
     expect(await closed).toMatchObject({ code: "CLOSED", outcomeUnknown: true });
-    await expect.poll(states, { timeout: 20_000 }).toEqual([true, true]);
+    await expect.poll(states).toEqual([true, true]);
   });
 
   it("times out, and its late answer reaches no other call", async () => {

@@ -118,8 +118,8 @@ describe("a client", () => {
     proxy.drop();
     await using other = connect({ brokers: [proxy.address] });
     await other.queue({ name: "mail" }).add({ value: "one" });
-    await expect.poll(() => handler.mock.calls.length, { timeout: 90_000 }).toBe(1);
-  }, 120_000);
+    await expect.poll(() => handler.mock.calls.length).toBe(1);
+  });
 
   it("does not wait at its close for aborted calls that never reached a cluster", async () => {
     await using proxy = await TcpBalancer.start();
@@ -137,7 +137,7 @@ describe("a client", () => {
     ]);
     expect(calls.map(({ reason }) => reason?.code)).toEqual(calls.map(() => "ABORTED"));
     await log.close({ timeoutMs: 300_000 });
-  }, 30_000);
+  });
 
   // The keepalive alone needs at least 30 seconds, which none of these calls has.
   it.each([

@@ -3,12 +3,12 @@ import { cp } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
+import { DEADLINES } from "@stratalog/base/testing";
 import { codeOf } from "../../kit/repository/told-commands.ts";
 import { repositoryRoot } from "../../kit/skips.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 
 export const GUIDE = "docs/guides/grpc.md";
-export const BUILD_MS_MAX = 600_000;
 
 /** scripts/install-grpc-tools.mjs creates this virtual environment. */
 const PYTHON_BIN = join(repositoryRoot, "test-results/grpc-tools/python/bin");
@@ -16,7 +16,7 @@ const env = { ...process.env, PATH: `${PYTHON_BIN}${delimiter}${process.env["PAT
 
 /** Runs shell commands, and rejects when one fails. */
 export async function runIn(cwd: string, commands: string): Promise<void> {
-  await promisify(execFile)("sh", ["-ec", commands], { cwd, env, timeout: BUILD_MS_MAX });
+  await promisify(execFile)("sh", ["-ec", commands], { cwd, env, timeout: DEADLINES.testMs });
 }
 
 /** Copies an example into a folder, and runs the guide's first commands for its language there. */

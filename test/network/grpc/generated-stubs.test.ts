@@ -3,6 +3,7 @@ import { readdirSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
@@ -10,7 +11,7 @@ import { codeOf, textOf } from "../../kit/repository/told-commands.ts";
 import { canRun, isRequired, repositoryRoot } from "../../kit/skips.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 import { settled } from "../../kit/waits/settled.ts";
-import { BUILD_MS_MAX, buildExample, ExampleProgram, GUIDE, runIn } from "./example-programs.ts";
+import { buildExample, ExampleProgram, GUIDE, runIn } from "./example-programs.ts";
 
 const LANGUAGES = [
   {
@@ -59,7 +60,7 @@ describe.skipIf(!canGenerate).each(LANGUAGES)("the $language program", (example)
     await buildExample(example.language, folder);
     cluster = await ProcessCluster.start({ brokers: 3 });
     client = connect({ brokers: cluster.addresses });
-  }, BUILD_MS_MAX);
+  }, DEADLINES.longTestMs);
 
   afterAll(async () => {
     await client?.close();

@@ -40,7 +40,7 @@ it("no HTTP status ends a consumer, view, transform, worker or wait", async (con
     proxy.status = undefined;
     await expectRound(`status ${status}`);
   }
-}, 200_000);
+});
 
 it.concurrent.for<[string, string | undefined, Feature[]]>([
   ["this version", STRATA, ["worker", "transform", "wait"]],
@@ -51,7 +51,6 @@ it.concurrent.for<[string, string | undefined, Feature[]]>([
   ],
 ])(
   "readers notice streams that a killed broker of %s has left at a proxy",
-  { timeout: 200_000 },
   async ([, program, features], context) => {
     const setup = await startBehindProxy(context, program ?? context.skip(), features);
     await setup.broker.kill();

@@ -42,7 +42,6 @@ const hasEnvoy =
     name: "the manual's configuration of Envoy",
     reason: "there is no `envoy` on the PATH",
   });
-const TEST_MS_MAX = 400_000;
 
 /** With "one address", the brokers advertise ports on which nothing listens. */
 type Layout = "one address" | "a port for each broker";
@@ -123,7 +122,6 @@ describe.skipIf(!runs)("behind a proxy", () => {
     ...(hasEnvoy ? [["Envoy", "one address", ENVOY] as const] : []),
   ])(
     "a service outlasts restarts of %s with %s, restarts of each broker, and a frozen one",
-    { timeout: TEST_MS_MAX },
     async (_name, layout, kind) => {
       const setup = await startBehind(kind, layout);
       const { cluster, proxies, warnings } = setup;
@@ -151,7 +149,7 @@ describe.skipIf(!runs)("behind a proxy", () => {
     },
   );
 
-  it("nginx's default limit is named in a warning", { timeout: TEST_MS_MAX }, async () => {
+  it("nginx's default limit is named in a warning", async () => {
     const edit = (text: string) => text.replace("client_max_body_size 0;", "");
     const setup = await startBehind(NGINX, "a port for each broker", edit);
     // nginx gives the status only before the broker's first response, and resets the stream later.

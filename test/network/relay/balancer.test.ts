@@ -65,7 +65,7 @@ function placed(record: { partition: number; offset: bigint; text(): string | nu
   return { topic, partition, offset: Number(offset), value: record.text() ?? "" };
 }
 
-it("nothing is lost, doubled or reordered", { timeout: 600_000 }, async () => {
+it("nothing is lost, doubled or reordered", async () => {
   await using cluster = await startHiddenCluster();
   await using balancer = await TcpBalancer.start(
     cluster.brokers.map(({ plan }) => plan.clientPort),

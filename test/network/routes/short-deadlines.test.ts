@@ -20,8 +20,7 @@ it("calls with short deadlines succeed again while their first broker stays froz
   await using reading = connect({ brokers, ...SHORT });
   await using aborting = connect({ brokers });
   await using balanced = connect({ brokers: [balancer.address], route: "entry", ...SHORT });
-  const eventually = (call: () => Promise<unknown>) =>
-    expect.poll(call, { timeout: 30_000 }).toBeDefined();
+  const eventually = (call: () => Promise<unknown>) => expect.poll(call).toBeDefined();
   const list = (log: Stratalog) => eventually(() => log.admin().listTopics());
   // A client learns of the other brokers when it first looks a topic up.
   for (const log of [sending, reading, aborting])

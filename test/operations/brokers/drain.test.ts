@@ -31,7 +31,7 @@ it("a broker is drained under load and leads again when the time is over", async
   };
   const { preferred } = await shares();
   expect(preferred).toBeGreaterThan(0);
-  await expect.poll(shares, { timeout: 60_000 }).toEqual({ led: preferred, preferred });
+  await expect.poll(shares).toEqual({ led: preferred, preferred });
 
   const load = new AcknowledgedLoad(client, TOPIC);
   await load.more(500);
@@ -44,7 +44,7 @@ it("a broker is drained under load and leads again when the time is over", async
   expect(status.stdout).toContain("drained until");
 
   await admin.startDrain(DRAINED, 1);
-  await expect.poll(shares, { timeout: 60_000 }).toEqual({ led: preferred, preferred });
+  await expect.poll(shares).toEqual({ led: preferred, preferred });
   await load.more(500);
   await load.stop();
   const records = await replayAll(client, TOPIC);

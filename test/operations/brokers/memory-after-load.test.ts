@@ -10,7 +10,6 @@ const canTrim = isBuiltin("node:ffi") && "glibcVersionRuntime" in process.report
 
 it.runIf(canTrim)(
   "a broker gives back the memory that a load took, and prints no warning",
-  { timeout: 300_000 },
   async () => {
     const cluster = await ProcessCluster.create({ brokers: 1 });
     onTestFinished(() => cluster[Symbol.asyncDispose]());
@@ -34,7 +33,7 @@ it.runIf(canTrim)(
     await eventually(
       () => `about the ${startMib} MiB of the start, and not ${residentMib()}`,
       () => residentMib() < startMib + 25,
-      { waitMs: 150_000, pollMs: 500 },
+      { pollMs: 500 },
     );
     await producer.send({ topic: "events", value: "it still works" });
     expect(readFileSync(broker.logPath, "utf8")).not.toContain("Warning");

@@ -18,36 +18,32 @@ const canBeSlow = canRun({
   reason: "it writes 150 MB: `npm run test:all -- long` runs it",
 });
 
-it.runIf(canBeSlow)(
-  "a broker compresses its history in little memory",
-  { timeout: 600_000 },
-  async () => {
-    const cluster = await ProcessCluster.create({ brokers: 1, settings: SETTINGS });
-    onTestFinished(() => cluster[Symbol.asyncDispose]());
-    const broker = cluster.broker(1);
-    broker.optimize();
-    await broker.start();
-    const log = connect({ brokers: cluster.addresses });
-    onTestFinished(() => log.close());
-    const admin = log.admin();
-    const config = { "segment.bytes": `${16 * MIB}` };
-    await admin.createTopic({ name: "events", partitions: 1, config });
-    const records = Array.from({ length: 500 }, (_, at) => {
-      return { value: TEXT.subarray(20 * at, 20 * at + 1_000) };
-    });
-    const producer = log.producer();
-    for (let count = 0; count < 300; count++) {
-      await producer.sendBatch({ topic: "events", records });
-    }
+it.runIf(canBeSlow)("a broker compresses its history in little memory", async () => {
+  const cluster = await ProcessCluster.create({ brokers: 1, settings: SETTINGS });
+  onTestFinished(() => cluster[Symbol.asyncDispose]());
+  const broker = cluster.broker(1);
+  broker.optimize();
+  await broker.start();
+  const log = connect({ brokers: cluster.addresses });
+  onTestFinished(() => log.close());
+  const admin = log.admin();
+  const config = { "segment.bytes": `${16 * MIB}` };
+  await admin.createTopic({ name: "events", partitions: 1, config });
+  const records = Array.from({ length: 500 }, (_, at) => {
+    return { value: TEXT.subarray(20 * at, 20 * at + 1_000) };
+  });
+  const producer = log.producer();
+  for (let count = 0; count < 300; count++) {
+    await producer.sendBatch({ topic: "events", records });
+  }
 
-    const before = residentMemoryOf(broker.pid);
-    await admin.alterConfig("events", { set: { "segment.compression.delay.ms": "0" } });
-    await eventually(
-      "a compressed history",
-      async () => (await admin.describeTopicSizes()).topics[0].storedBytes < 40 * MIB,
-      { waitMs: 450_000, pollMs: 500 },
-    );
-    // The thread takes about 25 MiB, and zstd contexts that zlib did not free would take 55 more.
-    expect(residentMemoryOf(broker.pid).peakMib - before.peakMib).toBeLessThan(55);
-  },
-);
+  const before = residentMemoryOf(broker.pid);
+  await admin.alterConfig("events", { set: { "segment.compression.delay.ms": "0" } });
+  await eventually(
+    "a compressed history",
+    async () => (await admin.describeTopicSizes()).topics[0].storedBytes < 40 * MIB,
+    { pollMs: 500 },
+  );
+  // The thread takes about 25 MiB, and zstd contexts that zlib did not free would take 55 more.
+  expect(residentMemoryOf(broker.pid).peakMib - before.peakMib).toBeLessThan(55);
+});

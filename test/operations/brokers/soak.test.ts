@@ -71,7 +71,7 @@ it(
     while (performance.now() < endMs) {
       const fault = FAULTS[random.below(FAULTS.length)] ?? "kill";
       await inflict(fault, cluster, random);
-      await load.more(100, 30_000);
+      await load.more(100);
     }
     await load.stop();
     await settled(cluster);

@@ -78,7 +78,7 @@ it("a group continues after the last of --max records", async () => {
 
 it("a group does not commit what a reader that has stopped never got", async () => {
   const program = await startStalled([...consume("stalled"), "--max", `${VALUES.length}`]);
-  await expect.poll(() => committed("stalled"), { timeout: 30_000 }).toBeGreaterThan(0);
+  await expect.poll(() => committed("stalled")).toBeGreaterThan(0);
   program.child.stdout?.destroy();
   expect(await program.finished).toMatchObject({ code: 0 });
   expect(await committed("stalled")).toBeLessThan(VALUES.length / 2);

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 
-const WAIT = { timeout: 60_000, interval: 100 };
+const WAIT = { interval: 100 };
 const SETTINGS = { "log.cleaner.backoff.ms": 50, "wal.checkpoint.interval.ms": 100 };
 
 let cluster: ProcessCluster;

@@ -105,7 +105,7 @@ function needingTenAtOnce() {
   };
 }
 
-describe("an outage", { timeout: 180_000 }, () => {
+describe("an outage", () => {
   test("of refused connections costs no attempt, and full concurrency returns", async () => {
     await queueOf("refused", numbered(200), { retry: { attempts: 1 } });
     const [port] = await freePorts(1);
@@ -210,7 +210,7 @@ describe("an outage", { timeout: 180_000 }, () => {
   });
 });
 
-describe("a request", { timeout: 180_000 }, () => {
+describe("a request", () => {
   test("has the exact value, headers as text, and a signature for each of two secrets", async () => {
     const values = [Buffer.from('{"n": 12345678901234567890123}'), Buffer.of(0, 255, 192, 10)];
     const queue = await queueOf("exact", values);
@@ -456,7 +456,7 @@ describe("a request", { timeout: 180_000 }, () => {
   });
 });
 
-describe("NODE_USE_ENV_PROXY", { timeout: 180_000 }, () => {
+describe("NODE_USE_ENV_PROXY", () => {
   /** A name of this machine that the worker does not take for loopback. */
   const HOST = "app.localhost";
   const through = (host: string) => ({

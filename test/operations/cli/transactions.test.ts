@@ -85,9 +85,7 @@ it("shows the transaction that holds a topic's readers, and aborts it", async ()
   });
   void member.run({ handler: () => {} });
   const passed = [{ committed: 4n, end: 4n, lag: 0n }];
-  await expect
-    .poll(() => log.admin().groupLag("billing"), { timeout: 30_000 })
-    .toMatchObject(passed);
+  await expect.poll(() => log.admin().groupLag("billing")).toMatchObject(passed);
   expect(await printed("transaction abort held")).toMatch(/^nothing aborted/);
   expect(await printed("transaction list --json")).toBe("[]\n");
   const [idle] = JSON.parse(await printed("transaction list --all --json"));

@@ -1,7 +1,6 @@
 import { eventually } from "../../kit/waits/eventually.ts";
 import { type Engine, execute } from "../../kit/compose/engine.ts";
 
-const HEALTHY_MS_MAX = 120_000;
 const POLL_MS = 250;
 
 /** The cluster of `docker-compose.yml` under a project name of its own. */
@@ -58,7 +57,7 @@ export class ComposeCluster {
       states = await Promise.all(services.map((service) => this.#health(service)));
       return states.every((state) => state === "healthy");
     };
-    await eventually(what, areHealthy, { waitMs: HEALTHY_MS_MAX, pollMs: POLL_MS });
+    await eventually(what, areHealthy, { pollMs: POLL_MS });
   }
 
   /** Runs `strata` in a container of its own, in the brokers' network, with what it reads. */

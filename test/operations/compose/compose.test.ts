@@ -1,6 +1,7 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { freePorts } from "../../kit/clusters/free-ports.ts";
@@ -18,7 +19,6 @@ import { requiredEngine } from "../../kit/compose/test-image.ts";
 // an image that is there already and is then not built.
 
 const TOPIC = "orders";
-const MINUTES_MS = 60_000;
 const ALL_BROKERS = ["broker-1", "broker-2", "broker-3"];
 const HOSTS = ["localhost", "127.0.0.1", ...ALL_BROKERS];
 
@@ -110,71 +110,59 @@ describe.skipIf(!hasEngine)("docker-compose.yml", () => {
     const project = "stratalog-test";
     cluster = new ComposeCluster(engine!, { project, environment });
     await cluster.down();
-  }, 10 * MINUTES_MS);
+  });
 
-  afterAll(() => cluster?.down(), MINUTES_MS);
+  afterAll(() => cluster?.down());
 
-  it(
-    "builds, stores from host and container, survives a stop, a kill and a restart",
-    async () => {
-      await cluster.up(buildFlag);
-      await using client = connect({ brokers });
-      await client.admin().createTopic({ name: TOPIC, partitions: 3, replicationFactor: 3 });
-      await produce(client, 200, "host");
-      await cluster.strata("container 0\\ncontainer 1\\n", "produce", TOPIC);
+  it("builds, stores from host and container, survives a stop, a kill and a restart", async () => {
+    await cluster.up(buildFlag);
+    await using client = connect({ brokers });
+    await client.admin().createTopic({ name: TOPIC, partitions: 3, replicationFactor: 3 });
+    await produce(client, 200, "host");
+    await cluster.strata("container 0\\ncontainer 1\\n", "produce", TOPIC);
 
-      await execute(["docker", "stop", await containerOf(cluster, "broker-2")]);
-      await produce(client, 50, "stopped");
-      await cluster.up("--no-build");
-      await execute(["docker", "kill", await containerOf(cluster, "broker-3")]);
-      await produce(client, 50, "killed");
-      const all = expected({ host: 200, container: 2, stopped: 50, killed: 50 });
-      expect(await readAll(client)).toEqual(all);
+    await execute(["docker", "stop", await containerOf(cluster, "broker-2")]);
+    await produce(client, 50, "stopped");
+    await cluster.up("--no-build");
+    await execute(["docker", "kill", await containerOf(cluster, "broker-3")]);
+    await produce(client, 50, "killed");
+    const all = expected({ host: 200, container: 2, stopped: 50, killed: 50 });
+    expect(await readAll(client)).toEqual(all);
 
-      await cluster.up("--no-build");
-      expect(lines(await cluster.strata("", "replay", TOPIC))).toHaveLength(all.length);
-      await cluster.compose("restart");
+    await cluster.up("--no-build");
+    expect(lines(await cluster.strata("", "replay", TOPIC))).toHaveLength(all.length);
+    await cluster.compose("restart");
+    await cluster.healthy(ALL_BROKERS);
+    expect(await readAll(client)).toEqual(all);
+  });
+
+  it("is used as the guide tells, command by command", async () => {
+    const [commands = []] = await toldCommands();
+    expect(commands).toHaveLength(6);
+    for (const command of commands) {
+      const output = await execute(["sh", "-c", translated(command, cluster)], environment);
+      if (/ up | start /.test(command)) await cluster.healthy(ALL_BROKERS);
+      if (command.includes("cluster status")) expect(output).toMatch(/^ +3 +\S+:\d+ .*in /m);
+    }
+  });
+
+  it("runs the README's commands and programs, and keeps their data through down and up", async () => {
+    const [up = "", status = ""] = codeOf("README.md", "console").join("").trim().split("\n");
+    const tell = (command: string) =>
+      execute(["sh", "-c", translated(command, cluster)], environment);
+    const programs = codeOf("README.md", "js").map((code) => withBrokers(code, brokers));
+    for (const offset of [0, 1]) {
+      await tell(up);
       await cluster.healthy(ALL_BROKERS);
-      expect(await readAll(client)).toEqual(all);
-    },
-    10 * MINUTES_MS,
-  );
-
-  it(
-    "is used as the guide tells, command by command",
-    async () => {
-      const [commands = []] = await toldCommands();
-      expect(commands).toHaveLength(6);
-      for (const command of commands) {
-        const output = await execute(["sh", "-c", translated(command, cluster)], environment);
-        if (/ up | start /.test(command)) await cluster.healthy(ALL_BROKERS);
-        if (command.includes("cluster status")) expect(output).toMatch(/^ +3 +\S+:\d+ .*in /m);
+      expect(await tell(status)).toMatch(/^ +3 +\S+:\d+ .*in /m);
+      const printed: string[] = [];
+      for (const program of programs) {
+        printed.push(await execute([process.execPath, "--input-type=module", "-e", program]));
       }
-    },
-    10 * MINUTES_MS,
-  );
-
-  it(
-    "runs the README's commands and programs, and keeps their data through down and up",
-    async () => {
-      const [up = "", status = ""] = codeOf("README.md", "console").join("").trim().split("\n");
-      const tell = (command: string) =>
-        execute(["sh", "-c", translated(command, cluster)], environment);
-      const programs = codeOf("README.md", "js").map((code) => withBrokers(code, brokers));
-      for (const offset of [0, 1]) {
-        await tell(up);
-        await cluster.healthy(ALL_BROKERS);
-        expect(await tell(status)).toMatch(/^ +3 +\S+:\d+ .*in /m);
-        const printed: string[] = [];
-        for (const program of programs) {
-          printed.push(await execute([process.execPath, "--input-type=module", "-e", program]));
-        }
-        expect(printed).toEqual([`${offset}n p-1 { amount: 12 }\n`, "70\n"]);
-        await tell("docker compose down");
-      }
-    },
-    10 * MINUTES_MS,
-  );
+      expect(printed).toEqual([`${offset}n p-1 { amount: 12 }\n`, "70\n"]);
+      await tell("docker compose down");
+    }
+  });
 });
 
 describe.skipIf(!hasEngine)("the profile http", () => {
@@ -195,7 +183,7 @@ describe.skipIf(!hasEngine)("the profile http", () => {
           COMPOSE_PROFILES: "http",
         },
       });
-      onTestFinished(() => cluster.down(), MINUTES_MS);
+      onTestFinished(() => cluster.down());
       await cluster.up(buildFlag);
       await cluster.healthy(["http-gateway"]);
       await using client = connect({ brokers });
@@ -206,7 +194,7 @@ describe.skipIf(!hasEngine)("the profile http", () => {
       const read = `fetch("http://http-gateway:9640${path}").then((it) => it.text()).then(console.log)`;
       expect(await cluster.compose("exec", "-T", "broker-1", "node", "-e", read)).toContain("paid");
     },
-    20 * MINUTES_MS,
+    DEADLINES.longTestMs,
   );
 });
 
@@ -228,60 +216,52 @@ describe.skipIf(!hasEngine || !canMakeCertificates("compose over TLS"))(
         environment: { ...environment, STRATALOG_CERTS: certificates },
       });
       await cluster.down();
-    }, 10 * MINUTES_MS);
+    });
 
     afterAll(async () => {
       await cluster?.down();
       await rm(certificates, { recursive: true, force: true });
-    }, MINUTES_MS);
+    });
 
-    it(
-      "encrypts for host and container, and refuses whoever does not",
-      async () => {
-        await cluster.up(buildFlag);
-        const [ca, cert, key] = ["ca.crt", "client.crt", "client.key"].map((name) =>
-          pemOf(certificates, name),
-        );
-        await using client = connect({ brokers, tls: { ca: ca!, cert: cert!, key: key! } });
-        await client.admin().createTopic({ name: TOPIC, partitions: 3, replicationFactor: 3 });
-        await produce(client, 50, "host");
-        await cluster.strata("container 0\\n", "produce", TOPIC);
-        const all = expected({ host: 50, container: 1 });
-        expect(await readAll(client)).toEqual(all);
-        expect(lines(await cluster.strata("", "replay", TOPIC))).toHaveLength(all.length);
-        const asRoot = ["exec", "-T", "--user", "root", "broker-1"];
-        expect(await cluster.compose(...asRoot, "cat", "/certs/ca.key")).toBe("");
-        await using stranger = connect({ brokers, requestTimeoutMs: 2_000 });
-        await expect(stranger.admin().listTopics()).rejects.toBeInstanceOf(Error);
-      },
-      10 * MINUTES_MS,
-    );
+    it("encrypts for host and container, and refuses whoever does not", async () => {
+      await cluster.up(buildFlag);
+      const [ca, cert, key] = ["ca.crt", "client.crt", "client.key"].map((name) =>
+        pemOf(certificates, name),
+      );
+      await using client = connect({ brokers, tls: { ca: ca!, cert: cert!, key: key! } });
+      await client.admin().createTopic({ name: TOPIC, partitions: 3, replicationFactor: 3 });
+      await produce(client, 50, "host");
+      await cluster.strata("container 0\\n", "produce", TOPIC);
+      const all = expected({ host: 50, container: 1 });
+      expect(await readAll(client)).toEqual(all);
+      expect(lines(await cluster.strata("", "replay", TOPIC))).toHaveLength(all.length);
+      const asRoot = ["exec", "-T", "--user", "root", "broker-1"];
+      expect(await cluster.compose(...asRoot, "cat", "/certs/ca.key")).toBe("");
+      await using stranger = connect({ brokers, requestTimeoutMs: 2_000 });
+      await expect(stranger.admin().listTopics()).rejects.toBeInstanceOf(Error);
+    });
 
-    it(
-      "starts as the guide tells, with certificates from its one command",
-      async () => {
-        await cluster.down();
-        const [, commands = []] = await toldCommands();
-        expect(commands).toHaveLength(2);
-        const told = await mkdtemp(join(tmpdir(), "stratalog-compose-told-"));
-        await execute(["chmod", "755", told]);
-        const env = { ...environment, STRATALOG_CERTS: told };
-        for (const command of commands) {
-          const here = translated(command, cluster).replace("cluster/certs", told);
-          await execute(["sh", "-c", here], env);
-        }
-        await cluster.healthy(ALL_BROKERS);
-        const [ca, cert, key] = ["ca.crt", "client.crt", "client.key"].map((name) =>
-          join(told, name),
-        );
-        const strata = `node packages/cli/bin/strata.js cluster status --brokers ${brokers.join()}`;
-        const tls = `--tls-ca ${ca} --tls-cert ${cert} --tls-key ${key}`;
-        const status = await execute(["sh", "-c", `${strata} ${tls}`]);
-        expect(status).toMatch(/^ +3 +\S+:\d+ .*in /m);
-        await rm(told, { recursive: true });
-      },
-      10 * MINUTES_MS,
-    );
+    it("starts as the guide tells, with certificates from its one command", async () => {
+      await cluster.down();
+      const [, commands = []] = await toldCommands();
+      expect(commands).toHaveLength(2);
+      const told = await mkdtemp(join(tmpdir(), "stratalog-compose-told-"));
+      await execute(["chmod", "755", told]);
+      const env = { ...environment, STRATALOG_CERTS: told };
+      for (const command of commands) {
+        const here = translated(command, cluster).replace("cluster/certs", told);
+        await execute(["sh", "-c", here], env);
+      }
+      await cluster.healthy(ALL_BROKERS);
+      const [ca, cert, key] = ["ca.crt", "client.crt", "client.key"].map((name) =>
+        join(told, name),
+      );
+      const strata = `node packages/cli/bin/strata.js cluster status --brokers ${brokers.join()}`;
+      const tls = `--tls-ca ${ca} --tls-cert ${cert} --tls-key ${key}`;
+      const status = await execute(["sh", "-c", `${strata} ${tls}`]);
+      expect(status).toMatch(/^ +3 +\S+:\d+ .*in /m);
+      await rm(told, { recursive: true });
+    });
   },
 );
 
@@ -290,14 +270,14 @@ describe.skipIf(!hasEngine)("a broker with data.dir and an HTTP port in its YAML
     await prepare();
     if (builtImage !== undefined) return;
     await new ComposeCluster(engine!, { project: "stratalog-test", environment }).compose("build");
-  }, 10 * MINUTES_MS);
+  });
 
   async function deploy() {
     const folder = await mkdtemp(join(tmpdir(), "stratalog-compose-yaml-"));
     const [file, settings] = [join(folder, "compose.yml"), join(folder, "broker.yaml")];
     await writeFile(settings, "node.id: 1\ndata.dir: /data\nlisteners.http.port: 8080\n");
     const cluster = new ComposeCluster(engine!, { project: "stratalog-yaml", file, environment });
-    onTestFinished(() => cluster.down().then(() => rm(folder, { recursive: true })), MINUTES_MS);
+    onTestFinished(() => cluster.down().then(() => rm(folder, { recursive: true })));
     const configure = (...flags: string[]) => {
       const broker = {
         image: environment["STRATALOG_IMAGE"],
@@ -326,49 +306,41 @@ describe.skipIf(!hasEngine)("a broker with data.dir and an HTTP port in its YAML
     };
   }
 
-  it(
-    "keeps its records through down and up",
-    async () => {
-      const broker = await deploy();
-      const run = (...args: string[]) => broker.cluster.compose("run", "--rm", "-T", ...args);
-      await broker.configure();
-      await run("--user", "root", "--entrypoint", "chown", "broker", "10001", "/data");
-      await broker.cluster.compose("up", "-d");
-      await broker.write();
-      expect(await broker.readAfterDownAndUp()).toContain("kept");
-      await broker.cluster.compose("stop");
-      await run("broker", "log", "verify", "/data");
-      await run("broker", "cluster", "recover", "/data", "--survey");
-    },
-    10 * MINUTES_MS,
-  );
+  it("keeps its records through down and up", async () => {
+    const broker = await deploy();
+    const run = (...args: string[]) => broker.cluster.compose("run", "--rm", "-T", ...args);
+    await broker.configure();
+    await run("--user", "root", "--entrypoint", "chown", "broker", "10001", "/data");
+    await broker.cluster.compose("up", "-d");
+    await broker.write();
+    expect(await broker.readAfterDownAndUp()).toContain("kept");
+    await broker.cluster.compose("stop");
+    await run("broker", "log", "verify", "/data");
+    await run("broker", "cluster", "recover", "/data", "--survey");
+  });
 
-  it(
-    "keeps the data that an earlier image has misplaced, and warns until it is moved as told",
-    async () => {
-      const broker = await deploy();
-      const { cluster } = broker;
-      await broker.configure("--set", "data.dir=/var/lib/stratalog");
-      await cluster.compose("up", "-d");
-      await broker.write();
-      await broker.configure();
-      await cluster.compose("up", "-d");
-      expect(await broker.health()).toContain("/var/lib/stratalog, which stays in use");
-      expect(await cluster.compose("logs")).toContain("/var/lib/stratalog, which stays in use");
+  it("keeps the data that an earlier image has misplaced, and warns until it is moved as told", async () => {
+    const broker = await deploy();
+    const { cluster } = broker;
+    await broker.configure("--set", "data.dir=/var/lib/stratalog");
+    await cluster.compose("up", "-d");
+    await broker.write();
+    await broker.configure();
+    await cluster.compose("up", "-d");
+    expect(await broker.health()).toContain("/var/lib/stratalog, which stays in use");
+    expect(await cluster.compose("logs")).toContain("/var/lib/stratalog, which stays in use");
 
-      const page = await readFile(join(repositoryRoot, "docs/operations/containers.md"), "utf8");
-      const [, moving = ""] = page.split("## Moving data out");
-      const [copy, detach] = blocksOf(moving).map(({ code }) =>
-        code
-          .replaceAll("docker compose", cluster.command.join(" "))
-          .replace("stratalog:dev", environment["STRATALOG_IMAGE"]!),
-      );
-      await execute(["sh", "-ec", copy!]);
-      expect(await broker.health()).toContain("has data too");
-      await execute(["sh", "-ec", detach!]);
-      expect(await broker.health()).not.toContain("warning");
-      expect(await broker.readAfterDownAndUp()).toContain("kept");
-    },
-    10 * MINUTES_MS,
-  );
+    const page = await readFile(join(repositoryRoot, "docs/operations/containers.md"), "utf8");
+    const [, moving = ""] = page.split("## Moving data out");
+    const [copy, detach] = blocksOf(moving).map(({ code }) =>
+      code
+        .replaceAll("docker compose", cluster.command.join(" "))
+        .replace("stratalog:dev", environment["STRATALOG_IMAGE"]!),
+    );
+    await execute(["sh", "-ec", copy!]);
+    expect(await broker.health()).toContain("has data too");
+    await execute(["sh", "-ec", detach!]);
+    expect(await broker.health()).not.toContain("warning");
+    expect(await broker.readAfterDownAndUp()).toContain("kept");
+  });
 });

@@ -20,7 +20,6 @@ import { blocksUnder, ProductionReader } from "../../kit/compose/production-read
 const topic = "orders";
 const KEYS = ["ann", "bob", "cy", "dee", "eve", "flo"];
 const ACCOUNTS = { topic, initial: () => 0, fold: (sum, cents) => sum + cents };
-const WAIT = { waitMs: 90_000 };
 
 /** Keeps the command's own arguments, and replaces the container's paths and addresses. */
 const dockerScript = (home: string, brokers: string[]) => `#!/bin/sh
@@ -103,16 +102,16 @@ test.skipIf(!canRun(needsS3Server("the on-call procedure for a deleted topic")))
     const [view, projection] = [await log.materialize(totals), await log.project(report)];
     const first = startBilling();
     const hasBegun = () => first.consumer.assignment.length === 3;
-    await eventually("the group's start", hasBegun, WAIT);
+    await eventually("the group's start", hasBegun);
     await pay(2);
-    await eventually("the first bills", () => billed.size === amounts.length, WAIT);
+    await eventually("the first bills", () => billed.size === amounts.length);
     await first.consumer.close();
     await pay(3);
     await admin.waitForGroup("report", { topic, to: "end" });
     // A new cluster takes a moment to write its first backup, before which no time can be restored.
     const from = `--from s3://${s3.bucket}/backup --endpoint ${s3.endpoint} --keys-file ${s3.keysFile}`;
     const plan = () => operator.attempt(`strata cluster restore ../plan ${from}`);
-    await eventually("a backup", async () => (await plan()).stdout.includes(topic), WAIT);
+    await eventually("a backup", async () => (await plan()).stdout.includes(topic));
     const at = new Date().toISOString();
     await pay(1);
 
@@ -151,7 +150,7 @@ test.skipIf(!canRun(needsS3Server("the on-call procedure for a deleted topic")))
     const isHalfDone = async () =>
       (await exists()) &&
       (await admin.listOffsets({ topic, at: "latest" })).some(({ offset }) => offset > 0n);
-    const halfDone = eventually("a part of the records", isHalfDone, WAIT).then(() => "half done");
+    const halfDone = eventually("a part of the records", isHalfDone).then(() => "half done");
     expect(await Promise.race([halfDone, interrupted])).toBe("half done");
     process.kill(Number(readFileSync(join(home, "pid"), "utf8")), "SIGKILL");
     expect((await interrupted).code).not.toBe(0);
@@ -160,7 +159,7 @@ test.skipIf(!canRun(needsS3Server("the on-call procedure for a deleted topic")))
     // A supervisor starts the programs again too early.
     const second = startBilling();
     const reopened = log.materialize(totals).then((each) => Object.fromEntries(each));
-    await eventually("a refused read", () => answers.includes("restore-unfinished"), WAIT);
+    await eventually("a refused read", () => answers.includes("restore-unfinished"));
     expect(await strata("cluster health --wait 60")).toContain(
       "restore of topic orders is unfinished",
     );
@@ -171,19 +170,18 @@ test.skipIf(!canRun(needsS3Server("the on-call procedure for a deleted topic")))
       waiting: amounts.length,
     });
     const isRight = () => answers.slice(-KEYS.length).every((answer) => answer === true);
-    await eventually("right balances", isRight, WAIT);
+    await eventually("right balances", isRight);
     await reading.close();
     await reader;
     expect(answers).not.toContain(false);
     await pay(1);
-    await eventually("all bills", () => billed.size === amounts.length, WAIT);
+    await eventually("all bills", () => billed.size === amounts.length);
     await Promise.all([second.consumer.close(), second.running]);
     const stale = log.project(report).then(({ finished }) => finished);
     await expect(stale).rejects.toMatchObject({ details: { subcode: "other-origin" } });
     database.partitions.clear();
     await log.project(report);
-    await eventually("the rebuild", () => database.rows.length >= amounts.length, WAIT);
+    await eventually("the rebuild", () => database.rows.length >= amounts.length);
     expect(database.rows.toSorted((a, b) => a - b)).toEqual(amounts);
   },
-  600_000,
 );

@@ -1,6 +1,7 @@
 // One container from `docker run`, on a real engine.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect } from "@stratalog/client";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { freePorts } from "../../kit/clusters/free-ports.ts";
@@ -13,14 +14,13 @@ import { requiredEngine, testImage } from "../../kit/compose/test-image.ts";
 const engine = requiredEngine("docker run of the image");
 const INSECURE = "--env=STRATALOG_INSECURE=true";
 const NETWORK = "stratalog-test-run";
-const MINUTES_MS = 60_000;
 
 const docker = async (...args: string[]) => (await execute(["docker", ...args])).trim();
 
 async function healthy(id: string): Promise<string> {
   onTestFinished(async () => {
     await docker("rm", "--force", "--volumes", id);
-  }, MINUTES_MS);
+  });
   const health = () => docker("inspect", "--format={{.State.Health.Status}}", id);
   const isHealthy = async () => (await health()) === "healthy";
   await eventually(() => docker("logs", id), isHealthy, { pollMs: 500 });
@@ -40,14 +40,14 @@ async function sendAndReplay(id: string, value: string): Promise<string[]> {
   return values;
 }
 
-describe.skipIf(engine === undefined)("docker run", { timeout: 5 * MINUTES_MS }, () => {
+describe.skipIf(engine === undefined)("docker run", () => {
   let image = "";
   beforeAll(async () => {
     image = await testImage();
     await docker("network", "rm", NETWORK).catch(() => "");
     await docker("network", "create", NETWORK);
     return () => docker("network", "rm", NETWORK);
-  }, 20 * MINUTES_MS);
+  }, DEADLINES.longTestMs);
 
   it.each([
     ["-P"],

@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect, type Stratalog } from "@stratalog/client";
 import { expect, it, onTestFinished } from "vitest";
 import { freePorts } from "../../kit/clusters/free-ports.ts";
@@ -52,7 +53,7 @@ async function startCluster(on: Engine, limitMib: number, isArchived: boolean) {
   };
   const project = "stratalog-test-memory";
   const cluster = new ComposeCluster(on, { project, overlays: [overlay], environment });
-  onTestFinished(() => cluster.down().then(() => rm(folder, { recursive: true })), 120_000);
+  onTestFinished(() => cluster.down().then(() => rm(folder, { recursive: true })));
   await cluster.down();
   await cluster.up("--no-build");
   return { cluster, brokers: ports.slice(0, 3).map((port) => `127.0.0.1:${port}`) };
@@ -115,7 +116,7 @@ it.skipIf(engine === undefined).each([
     expect(await replayedBytes(client)).toBe(LOAD_BYTES);
     await expectNoneKilled(cluster);
   },
-  30 * 60_000,
+  DEADLINES.longTestMs,
 );
 
 it.skipIf(engine === undefined).each([
@@ -134,5 +135,5 @@ it.skipIf(engine === undefined).each([
     expect(await replayedBytes(client)).toBe(EVENT_COUNT * EVENT_BYTES);
     await expectNoneKilled(cluster);
   },
-  30 * 60_000,
+  DEADLINES.longTestMs,
 );

@@ -5,6 +5,7 @@ import { writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
+import { DEADLINES } from "@stratalog/base/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { needsS3Server, S3Server } from "../../kit/outside/s3-server.ts";
 import { canRun } from "../../kit/skips.ts";
@@ -14,8 +15,7 @@ import { hasComposePlugin, testImage } from "../../kit/compose/test-image.ts";
 
 const NAME = "the on-call procedures in containers";
 const isPossible = hasComposePlugin(NAME) && canRun(needsS3Server(NAME));
-const TIMEOUT_MS = 20 * 60_000;
-const PATIENTLY = { timeout: 180_000, interval: 3000 };
+const PATIENTLY = { interval: 3000 };
 const NETWORK = `127.79.${process.pid % 256}`;
 const RECORDS = ["a", "b", "c"];
 const SMALL_DISK = "{ driver_opts: { type: tmpfs, device: tmpfs, o: size=200m } }";
@@ -35,7 +35,7 @@ const steps = (heading: string) => blocksUnder(heading, "docs/operations/on-call
 
 describe.skipIf(!isPossible).each(["machine", "hosts"])(
   "on call (%s)",
-  { timeout: TIMEOUT_MS },
+  { timeout: DEADLINES.longTestMs },
   (form) => {
     const hasHosts = form === "hosts";
     const name = `on-call-${form}-${process.pid}`;
@@ -103,7 +103,7 @@ describe.skipIf(!isPossible).each(["machine", "hosts"])(
       strata apply stratalog.yaml
       strata topic alter orders --set remote.upload.interval.ms=1000
       printf '%s\\n' ${RECORDS.join(" ")} | strata produce orders --partition 0`);
-    }, TIMEOUT_MS);
+    }, DEADLINES.longTestMs);
 
     afterAll(async () => {
       const removals = hasHosts ? [1, 2, 3, 4].map(loseDisk) : ["docker compose down -v -t 0"];
@@ -111,7 +111,7 @@ describe.skipIf(!isPossible).each(["machine", "hosts"])(
       relay.close();
       await s3.stop();
       reader.remove();
-    }, TIMEOUT_MS);
+    }, DEADLINES.longTestMs);
 
     it("takes the first steps", async () => {
       expect(await reader.run(steps("First steps")[0]!)).toMatch(/^healthy\nbroker/m);

@@ -1,6 +1,7 @@
 // Follows the README of the example service, and compares each output with the command's comment.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { freePorts } from "../../kit/clusters/free-ports.ts";
 import { repositoryRoot } from "../../kit/skips.ts";
@@ -21,7 +22,7 @@ const engine = requiredEngine("the example service on a container engine");
 
 it.skipIf(engine === undefined)(
   "the order service works as its README says",
-  { timeout: 30 * 60_000 },
+  { timeout: DEADLINES.longTestMs },
   async ({ skip }) => {
     skip(!(await hasImage(POSTGRES)), `needs \`docker pull ${POSTGRES}\``);
     const readme = readFileSync(join(repositoryRoot, "examples/orders/README.md"), "utf8");

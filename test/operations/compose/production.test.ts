@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { request } from "node:https";
 import { createServer } from "node:net";
 import { connect as connectTls } from "node:tls";
+import { DEADLINES } from "@stratalog/base/testing";
 import { Kafka, logLevel } from "kafkajs";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { blocksUnder, ProductionReader } from "../../kit/compose/production-reader.ts";
@@ -85,7 +86,7 @@ describe.skipIf(!hasCompose)("the guide to production", () => {
 
   beforeAll(async () => {
     image = await testImage();
-  }, 20 * MINUTES_MS);
+  }, DEADLINES.longTestMs);
 
   it(
     "works on one machine, for a user who has only the image and is not root",
@@ -101,7 +102,7 @@ describe.skipIf(!hasCompose)("the guide to production", () => {
       onTestFinished(async () => {
         await reader.attempt(`docker compose -p ${reader.name} down -v; docker rmi ${next}`, "/");
         reader.remove();
-      }, 5 * MINUTES_MS);
+      });
       reader.prelude = blocksUnder("What you need")[1]!;
       if (process.getuid?.() === 0) {
         await reader.run("chown -R 4321 .", reader.home);
@@ -159,7 +160,7 @@ describe.skipIf(!hasCompose)("the guide to production", () => {
       await using admin = reader.connect(brokers, "admin");
       expect((await admin.admin().describeTopic("later")).partitions).toHaveLength(3);
     },
-    30 * MINUTES_MS,
+    DEADLINES.longTestMs,
   );
 
   it(
@@ -176,7 +177,7 @@ describe.skipIf(!hasCompose)("the guide to production", () => {
       onTestFinished(async () => {
         await Promise.all([1, 2, 3, 4].map((id) => reader.attempt(on(id, "down -v -t 0"), "/")));
         reader.remove();
-      }, 5 * MINUTES_MS);
+      });
 
       await reader.run(blocksUnder("On three machines")[0]!, reader.home);
       await reader.run(blocksUnder("2. Create topics and users")[0]!);
@@ -217,6 +218,6 @@ describe.skipIf(!hasCompose)("the guide to production", () => {
       });
       expect(await reader.records()).toEqual([FIRST_RECORD, "without-2", ...sent].toSorted());
     },
-    30 * MINUTES_MS,
+    DEADLINES.longTestMs,
   );
 });

@@ -1,3 +1,4 @@
+import { DEADLINES } from "@stratalog/base/testing";
 import type { Stratalog } from "@stratalog/client";
 import { expect, vi } from "vitest";
 import { numbers } from "./sample-records.ts";
@@ -16,5 +17,8 @@ export async function addDeadJobs(
     onError: () => {},
     handler: (job) => Promise.reject(new Error(messageOf(Number(String(job.key))))),
   });
-  await vi.waitFor(async () => expect(await queue.counts()).toMatchObject({ dead: count }), 60_000);
+  await vi.waitFor(
+    async () => expect(await queue.counts()).toMatchObject({ dead: count }),
+    DEADLINES.waitMs,
+  );
 }

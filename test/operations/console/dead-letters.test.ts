@@ -45,7 +45,7 @@ function openMailbox(brokerId: number, topic: string, query = ""): Promise<Conso
 const listed = async (tab: ConsoleTab) =>
   (await tab.cells("Records")).map((cells) => Number(cells.at(-3))).toSorted((a, b) => a - b);
 
-describe.skipIf(!canUseBrowser())("dead letters in the console", { timeout: 240_000 }, () => {
+describe.skipIf(!canUseBrowser())("dead letters in the console", () => {
   beforeAll(async () => {
     [cluster, browser] = await Promise.all([
       ProcessCluster.start({ brokers: 3 }),
@@ -53,7 +53,7 @@ describe.skipIf(!canUseBrowser())("dead letters in the console", { timeout: 240_
     ]);
     log = connect({ brokers: cluster.addresses });
     env = { STRATALOG_BROKERS: cluster.addresses.join() };
-  }, 120_000);
+  });
   afterAll(async () => {
     await browser?.close();
     await log?.close();
@@ -95,7 +95,7 @@ describe.skipIf(!canUseBrowser())("dead letters in the console", { timeout: 240_
     });
     await expect(aborted).rejects.toThrow("undone");
     await fail("open", [1]);
-    await expect.poll(() => listed(tab), WITHIN).toEqual([0, 1]);
+    await expect.poll(() => listed(tab)).toEqual([0, 1]);
     await tab.sees("2 waiting");
     await tab.press("Send all back");
     await fail("open", [2]);
@@ -151,7 +151,7 @@ describe.skipIf(!canUseBrowser())("dead letters in the console", { timeout: 240_
     const { code, stderr } = await command.finished;
     expect(code, stderr).toBe(0);
     for (const tab of [first, second]) {
-      await expect.poll(() => tab.page.locator("dialog").count(), WITHIN).toBe(0);
+      await expect.poll(() => tab.page.locator("dialog").count()).toBe(0);
       await tab.sees("None waiting");
     }
     expect(before).toBeLessThan(count);

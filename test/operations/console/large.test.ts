@@ -84,7 +84,7 @@ describe.skipIf(!isAsked)("the console with large data", () => {
       heapBytes = Math.max(heapBytes, (await tools.send("Runtime.getHeapUsage")).usedSize);
       return await tab.page.innerText(".listing-foot");
     };
-    await expect.poll(scroll, { timeout: 240_000 }).toContain("1,000,000 of 1,000,000 records");
+    await expect.poll(scroll).toContain("1,000,000 of 1,000,000 records");
     process.stdout.write(`largest heap of the page: ${Math.round(heapBytes / 1e6)} MB\n`);
     expect(heapBytes).toBeLessThan(300e6);
   });

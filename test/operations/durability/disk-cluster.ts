@@ -5,7 +5,7 @@ import { type Broker, loadBrokerConfig, nodeEnvironment, startBroker } from "@st
 import { connect, type Stratalog } from "@stratalog/client";
 import { MemoryLog } from "../../kit/clusters/broker-logs.ts";
 import { freePorts } from "../../kit/clusters/free-ports.ts";
-import { eventuallyWithin } from "../../kit/waits/eventually.ts";
+import { eventually } from "../../kit/waits/eventually.ts";
 import { FaultyDisk } from "./faulty-disk.ts";
 
 /** A broker in this process on a disk that fails on command. */
@@ -113,7 +113,7 @@ export class DiskCluster implements AsyncDisposable {
 
   async leaderOf(topic: string): Promise<DiskBroker> {
     let leader: DiskBroker | undefined;
-    await until(`${topic} has a leader`, async () => {
+    await eventually(`${topic} has a leader`, async () => {
       const { partitions } = await this.client.admin().describeTopic(topic);
       leader = this.brokers.find(({ id }) => id === partitions[0]?.leader);
       return leader !== undefined;
@@ -129,9 +129,6 @@ export class DiskCluster implements AsyncDisposable {
     await rm(this.#directory, { recursive: true, force: true });
   }
 }
-
-/** Polls often, because these tests act while an fsync is in progress. */
-export const until = eventuallyWithin(60_000, 10);
 
 /** Values of a topic's one partition, in order. */
 export async function valuesOf(client: Stratalog, topic: string): Promise<readonly string[]> {

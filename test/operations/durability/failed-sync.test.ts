@@ -10,7 +10,8 @@ import {
   replayAll,
 } from "../../kit/loads/acknowledged-load.ts";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
-import { DiskCluster, until, valuesOf } from "./disk-cluster.ts";
+import { promptly } from "../../kit/waits/eventually.ts";
+import { DiskCluster, valuesOf } from "./disk-cluster.ts";
 
 const TOPIC = "orders";
 const PRELOAD = new URL("failing-sync.mjs", import.meta.url).href;
@@ -27,9 +28,9 @@ test("a broker alone whose sync fails acknowledges none of what waited for it", 
     acknowledged++;
   });
   const ends = Promise.allSettled(sends);
-  await until("an fsync is held", () => disk.heldCount > 0);
+  await promptly("an fsync is held", () => disk.heldCount > 0);
   disk.fail();
-  await until("the broker ends", () => broker.fatal !== undefined);
+  await promptly("the broker ends", () => broker.fatal !== undefined);
   expect(broker.fatal).toBe("the log store cannot write");
   await broker.stop();
   expect(disk.failureCount).toBe(1);
@@ -43,28 +44,24 @@ test("a broker alone whose sync fails acknowledges none of what waited for it", 
 });
 
 describe("three brokers under load", () => {
-  test.each(["leader", "follower"])(
-    "lose nothing when a sync of the %s fails",
-    async (whose) => {
-      await using cluster = await DiskCluster.start(3);
-      const leader = await cluster.createTopic(TOPIC);
-      const follower = cluster.brokers.find((broker) => broker !== leader);
-      const victim = whose === "leader" ? leader : (follower ?? leader);
-      const load = new AcknowledgedLoad(cluster.client, TOPIC);
-      await load.more(200);
-      victim.running.disk.fail();
-      await until("the broker ends", () => victim.fatal !== undefined);
-      await load.more(500);
-      await victim.stop();
-      await victim.start();
-      await load.more(200);
-      await load.stop();
-      const records = await replayAll(cluster.client, TOPIC);
-      expect(missing(load.acknowledged, records)).toEqual([]);
-      expect(doubled(records)).toEqual([]);
-    },
-    60_000,
-  );
+  test.each(["leader", "follower"])("lose nothing when a sync of the %s fails", async (whose) => {
+    await using cluster = await DiskCluster.start(3);
+    const leader = await cluster.createTopic(TOPIC);
+    const follower = cluster.brokers.find((broker) => broker !== leader);
+    const victim = whose === "leader" ? leader : (follower ?? leader);
+    const load = new AcknowledgedLoad(cluster.client, TOPIC);
+    await load.more(200);
+    victim.running.disk.fail();
+    await promptly("the broker ends", () => victim.fatal !== undefined);
+    await load.more(500);
+    await victim.stop();
+    await victim.start();
+    await load.more(200);
+    await load.stop();
+    const records = await replayAll(cluster.client, TOPIC);
+    expect(missing(load.acknowledged, records)).toEqual([]);
+    expect(doubled(records)).toEqual([]);
+  });
 
   test("go on without the process whose sync failed; it ends with its own exit code", async () => {
     const options = process.env["NODE_OPTIONS"];

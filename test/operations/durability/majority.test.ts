@@ -1,7 +1,8 @@
 // An acknowledgement needs the syncs of a majority, and no more than those.
 import type { Producer } from "@stratalog/client";
 import { describe, expect, test } from "vitest";
-import { DiskCluster, until, valuesOf } from "./disk-cluster.ts";
+import { promptly } from "../../kit/waits/eventually.ts";
+import { DiskCluster, valuesOf } from "./disk-cluster.ts";
 
 const TOPIC = "orders";
 const SYNC_MS = 300;
@@ -51,13 +52,13 @@ describe("a topic with three replicas", () => {
       // Twenty came while one and the same sync was not answered.
       expect(disk.syncsUnderWay).toBeGreaterThan(0);
       // A leader whose disk is stuck gives its place away.
-      await until(
+      await promptly(
         "the leader has a working disk",
         async () => whose === "follower" || (await cluster.leaderOf(TOPIC)) !== leader,
       );
       expect(disk.syncsUnderWay).toBeGreaterThan(0);
       disk.heal();
-      await until("every fsync ends", () => disk.syncsUnderWay === 0);
+      await promptly("every fsync ends", () => disk.syncsUnderWay === 0);
       expect(await valuesOf(cluster.client, TOPIC)).toHaveLength(21);
     },
   );
@@ -74,7 +75,7 @@ test("a broker alone acknowledges nothing that its disk has not synced", async (
     await producer.send({ topic: TOPIC, value: `held-${index}` });
     acknowledged++;
   });
-  await until("an fsync begins", () => disk.syncsUnderWay > 0);
+  await promptly("an fsync begins", () => disk.syncsUnderWay > 0);
   // A reader that sees everything there is sees none of them: they are not committed.
   expect(await valuesOf(cluster.client, TOPIC)).toEqual(["first"]);
   expect(acknowledged).toBe(0);

@@ -118,7 +118,7 @@ it("a pass survives a restart, and ends by naming a range without a good copy", 
   for (const id of IDS) await flipStoredBit(cluster.broker(id).plan.directory, "entry 3;");
   const waiting = run(cluster, "scrub", "--wait");
   await expect
-    .poll(async () => (await scrubOf(client, 2))?.runningPass?.verifiedBytes, { timeout: 60_000 })
+    .poll(async () => (await scrubOf(client, 2))?.runningPass?.verifiedBytes)
     .toBeGreaterThan(2_500_000);
   await cluster.broker(2).stop();
   await cluster.broker(2).start();

@@ -30,7 +30,6 @@ const runs = canRun({
 
 it.runIf(runs)(
   "balancing relieves the fullest of five disks under load, loses nothing, and stops",
-  { timeout: 400_000 },
   async () => {
     const cluster = await ProcessCluster.create({
       brokers: 3,
@@ -94,7 +93,7 @@ it.runIf(runs)(
       const hasMoved = large.some((partition) => !now[partition]!.includes(1));
       return hasMoved && disks[0]!.freeBytes > (DISK_MIB * MIB) / 4;
     };
-    await eventually("free space on broker 1", isRelieved, { waitMs: 180_000 });
+    await eventually("free space on broker 1", isRelieved);
     await load.more(500);
     await load.stop();
 

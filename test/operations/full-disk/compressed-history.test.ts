@@ -17,7 +17,7 @@ const SETTINGS = {
   "wal.file.bytes": MIB,
   "wal.checkpoint.interval.ms": 30_000,
 };
-const WAIT = { timeout: 120_000, interval: 250 };
+const WAIT = { interval: 250 };
 
 /** A quarter of a MiB of orders. They shrink to about a fifth, as the events in the manual do. */
 const RECORDS = Array.from({ length: 16 }, (_, record) => {
@@ -86,14 +86,14 @@ describe.runIf(runs)("disks for the compressed history", () => {
       .toBeGreaterThan((3 * DISK_MIB + 1) * MIB);
     await cluster.broker(1).stop();
     await write(log, 1);
-  }, 300_000);
+  });
 
   it("take a burst that is larger than the disk, also in many small partitions", async () => {
     const { log } = await start(1);
     await log.admin().createTopic({ name: "orders", partitions: 200 });
     await write(log, DISK_MIB + 8, 200);
     expect((await sizeOn(log, 1))?.sizeBytes).toBeGreaterThan((DISK_MIB + 8) * MIB);
-  }, 180_000);
+  });
 
   it("take writes again after a start below the reserve, unless the topic stays plain", async () => {
     const { cluster, disks, log } = await start(1);
@@ -108,7 +108,7 @@ describe.runIf(runs)("disks for the compressed history", () => {
 
     await log.admin().alterConfig("orders", { reset: ["segment.compression.delay.ms"] });
     await write(log, 6, 3);
-  }, 180_000);
+  });
 
   it("are reported as full, instead of making producers wait, when nothing shrinks", async () => {
     const { cluster, disks, log } = await start(1);
@@ -119,7 +119,7 @@ describe.runIf(runs)("disks for the compressed history", () => {
     await expect.poll(() => healthOf(cluster), WAIT).toContain("is full");
     disks[0].remove("other program");
     await Promise.all(sends);
-  }, 180_000);
+  });
 
   it("say that they wait for compression when another program has taken its room", async () => {
     const { cluster, disks, log } = await start(1);
@@ -138,5 +138,5 @@ describe.runIf(runs)("disks for the compressed history", () => {
 
     disks[0].remove("other program");
     await write(log, 1);
-  }, 180_000);
+  });
 });

@@ -5,10 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
+import { DEADLINES } from "@stratalog/base/testing";
 import { CodedError, connect, type Stratalog } from "@stratalog/client";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
-import { eventuallyWithin } from "../../kit/waits/eventually.ts";
+import { eventually } from "../../kit/waits/eventually.ts";
 import { settled } from "../../kit/waits/settled.ts";
 import { storedRecords } from "../../kit/observers/stored-records.ts";
 import { canRun } from "../../kit/skips.ts";
@@ -28,7 +29,6 @@ const FILLER_BYTES = 100 * 1024;
 /** All records share these bytes, because a buffer for each causes many full garbage collections. */
 const FILLER = new Uint8Array(FILLER_BYTES);
 const WINDOW = 8;
-const WAIT_MS_MAX = 60_000;
 
 const reason = whyNoSmallDisk();
 const runs = canRun({
@@ -130,7 +130,7 @@ class SmallCluster implements AsyncDisposable {
 
   /** Sends filler for which there is room, and outlasts elections. */
   async store(bytes: number, place: { readonly partition?: number } = {}): Promise<void> {
-    expect(await this.fill(bytes, place, WAIT_MS_MAX)).toBeUndefined();
+    expect(await this.fill(bytes, place, DEADLINES.waitMs)).toBeUndefined();
   }
 
   leaderOfKept(): Promise<number | undefined> {
@@ -150,8 +150,6 @@ class SmallCluster implements AsyncDisposable {
   }
 }
 
-const until = eventuallyWithin(WAIT_MS_MAX, 50);
-
 /** A kill while the ballast is being made leaves less of it. */
 function isBallastWhole({ path }: SmallDisk): boolean {
   const stats = statSync(join(path, "ballast"), { throwIfNoEntry: false });
@@ -166,7 +164,7 @@ function fillUpToBallast(disk: SmallDisk): void {
 /** What is left of a disk once nothing has changed it for a second. */
 async function quietFreeBytes(disk: SmallDisk): Promise<number> {
   let freeBytes = Number.NaN;
-  await until("a quiet disk", async () => {
+  await eventually("a quiet disk", async () => {
     const before = disk.freeBytes;
     await delay(1_000);
     freeBytes = disk.freeBytes;
@@ -187,7 +185,7 @@ describe.skipIf(!runs)("a disk at its reserve", () => {
 
     const leader = processes.broker((await cluster.leaderOfKept()) ?? 0);
     await leader.kill();
-    await until("another leader", async () => {
+    await eventually("another leader", async () => {
       const now = await cluster.leaderOfKept();
       return now !== undefined && now !== leader.plan.id;
     });
@@ -197,7 +195,7 @@ describe.skipIf(!runs)("a disk at its reserve", () => {
 
     const set = { "retention.bytes": String(MIB) };
     await client.admin().alterConfig("filler", { set });
-    await until("room on every disk", () =>
+    await eventually("room on every disk", () =>
       disks.every(({ freeBytes }) => freeBytes > RESERVE_BYTES * 1.5),
     );
     await cluster.keep(50);
@@ -226,7 +224,7 @@ describe.skipIf(!runs)("with segments of the default size", () => {
       if (state === "without a free byte") fillUpToBallast(cluster.disks[2]!);
       const freeBytes = cluster.disks.map((disk) => disk.freeBytes);
       await cluster.client.admin().alterConfig("filler", { set: { "retention.ms": "1000" } });
-      await until("room on every disk", () =>
+      await eventually("room on every disk", () =>
         cluster.disks.every((disk, at) => disk.freeBytes > freeBytes[at]! + RESERVE_BYTES / 2),
       );
       await cluster.keep(20);
@@ -247,7 +245,7 @@ describe.skipIf(!runs)("partitions that have only one segment", () => {
       if (state === "without a free byte") fillUpToBallast(cluster.disks[2]!);
       const freeBytes = cluster.disks.map((disk) => disk.freeBytes);
       await cluster.client.admin().deleteRecords("filler", { before: "latest" });
-      await until("room on every disk", () =>
+      await eventually("room on every disk", () =>
         cluster.disks.every((disk, at) => disk.freeBytes > freeBytes[at]! + RESERVE_BYTES / 2),
       );
       await cluster.keep(20);
@@ -268,8 +266,8 @@ describe.skipIf(!runs)("a follower's disk that is fuller than the others", () =>
     const small = disks[follower - 1]!;
     small.take("other", small.freeBytes - RESERVE_BYTES - 4 * MIB);
     await cluster.store(20 * MIB, { partition: 0 });
-    await until("half of its reserve gone", () => small.freeBytes < RESERVE_BYTES / 2);
-    await until("others leading what it led", async () => {
+    await eventually("half of its reserve gone", () => small.freeBytes < RESERVE_BYTES / 2);
+    await eventually("others leading what it led", async () => {
       const { partitions } = await client.admin().describeTopic("filler");
       return partitions.every(({ leader }) => leader !== undefined && leader !== follower);
     });
@@ -281,7 +279,7 @@ describe.skipIf(!runs)("a follower's disk that is fuller than the others", () =>
 
     await client.admin().alterConfig("filler", { set: { "retention.bytes": String(MIB) } });
     // The other file stays: what retention frees must be room enough for all that was left out.
-    await until("room for records", () => small.freeBytes > RESERVE_BYTES / 2);
+    await eventually("room for records", () => small.freeBytes > RESERVE_BYTES / 2);
     await cluster.keep(20);
     await settled(processes);
     small.remove("other");
@@ -305,7 +303,7 @@ describe.skipIf(!runs)("a follower that has missed more than its disk takes", ()
     await cluster.store(2 * RESERVE_BYTES);
 
     await follower.start();
-    await until("its reserve", () => small.freeBytes < RESERVE_BYTES);
+    await eventually("its reserve", () => small.freeBytes < RESERVE_BYTES);
     expect(await quietFreeBytes(small)).toBeGreaterThan(RESERVE_BYTES / 3);
 
     small.remove("other");
@@ -323,17 +321,20 @@ describe.skipIf(!runs)("a disk that somebody else fills to the last byte", () =>
     const broker = processes.broker(1);
     await cluster.keep(50);
     await cluster.fill(12 * MIB);
-    await until("the ballast", () => isBallastWhole(disk));
+    await eventually("the ballast", () => isBallastWhole(disk));
     const { pid } = broker;
 
     fillUpToBallast(disk);
-    await until("the ballast overboard", () => disk.freeBytes > BALLAST_BYTES / 2);
+    await eventually("the ballast overboard", () => disk.freeBytes > BALLAST_BYTES / 2);
     // A batch that was taken before the broker looked at its disk may wait there until it times out.
-    await until("producers refused", async () => (await cluster.fill())?.code === "STORAGE_FULL");
+    await eventually(
+      "producers refused",
+      async () => (await cluster.fill())?.code === "STORAGE_FULL",
+    );
     expect(await cluster.readKept()).toEqual(cluster.kept);
     const set = { "retention.bytes": String(MIB) };
     await client.admin().alterConfig("filler", { set });
-    await until("room by retention", () => disk.freeBytes > BALLAST_BYTES + 3 * MIB);
+    await eventually("room by retention", () => disk.freeBytes > BALLAST_BYTES + 3 * MIB);
 
     // Now without ballast: everything waits, and no broker ends.
     disk.fill("more");
@@ -342,7 +343,7 @@ describe.skipIf(!runs)("a disk that somebody else fills to the last byte", () =>
     expect(await cluster.readKept()).toEqual(cluster.kept);
     disk.remove("other");
     disk.remove("more");
-    await until("producers welcome", async () => (await cluster.fill(MIB)) === undefined);
+    await eventually("producers welcome", async () => (await cluster.fill(MIB)) === undefined);
     await cluster.keep(50);
     expect(broker.pid).toBe(pid);
     await broker.kill();
@@ -362,14 +363,14 @@ describe.skipIf(!runs)("a disk that somebody else fills to the last byte", () =>
     const set = { "remote.storage.enable": "true", "segment.bytes": String(MIB) };
     await cluster.client.admin().alterConfig("filler", { set });
     await cluster.keep(20);
-    await until("the ballast", () => isBallastWhole(disk));
+    await eventually("the ballast", () => isBallastWhole(disk));
     await cluster.store(3 * RESERVE_BYTES);
 
     // These are in no segment yet, so the checkpoint that frees space has to write them first.
     await cluster.keep(20);
     fillUpToBallast(disk);
-    await until("room for producers", () => disk.freeBytes > RESERVE_BYTES);
-    await until("producers welcome", async () => (await cluster.fill(MIB)) === undefined);
+    await eventually("room for producers", () => disk.freeBytes > RESERVE_BYTES);
+    await eventually("producers welcome", async () => (await cluster.fill(MIB)) === undefined);
     await cluster.keep(20);
     expect(await cluster.readKept()).toEqual(cluster.kept);
   });
@@ -379,14 +380,14 @@ describe.skipIf(!runs)("a disk that somebody else fills to the last byte", () =>
     const disk = cluster.disks[0]!;
     const broker = cluster.processes.broker(1);
     await cluster.keep(50);
-    await until("the ballast", () => isBallastWhole(disk));
+    await eventually("the ballast", () => isBallastWhole(disk));
     await broker.kill();
     disk.fill("other");
     expect(disk.freeBytes).toBe(0);
     await broker.start();
     expect(await cluster.readKept()).toEqual(cluster.kept);
     disk.remove("other");
-    await until("producers welcome", async () => (await cluster.fill(MIB)) === undefined);
+    await eventually("producers welcome", async () => (await cluster.fill(MIB)) === undefined);
     await cluster.keep(10);
     expect(await cluster.readKept()).toEqual(cluster.kept);
   });

@@ -10,7 +10,7 @@ import { runStrata } from "../../kit/strata/in-process-strata.ts";
 
 const MIB = 1024 * 1024;
 const RESERVE_BYTES = 24 * MIB;
-const WAIT = { timeout: 60_000, interval: 250 };
+const WAIT = { interval: 250 };
 
 const reason = whyNoSmallDisk();
 const runs = canRun({
@@ -40,7 +40,7 @@ describe.runIf(runs)("an operator", () => {
     for (let sent = 0; sent < 8; sent++)
       await producer.send({ topic: "clicks", partition: sent % 2, value });
     for (const partition of [0, 1, 2]) await producer.send({ topic: "audit", partition, value });
-  }, 120_000);
+  });
 
   afterAll(async () => {
     await log?.close();
@@ -87,7 +87,7 @@ describe.runIf(runs)("an operator", () => {
     disks[2].limitFreeInodes(10_000);
     await expect.poll(health, WAIT).toMatchObject({ isHealthy: true });
     expect(JSON.stringify(await health())).not.toContain("cannot open");
-  }, 180_000);
+  });
 
   it("is told the largest topics on a full disk", async () => {
     disks[0].take("other program", disks[0].freeBytes - RESERVE_BYTES / 2);
@@ -98,7 +98,7 @@ describe.runIf(runs)("an operator", () => {
       /^warning: the largest topics on the disk of broker 1: clicks \(4.0 MiB\), audit \(512.\d KiB\)/m,
     );
     disks[0].remove("other program");
-  }, 120_000);
+  });
 
   it("is told that the sizes are incomplete while a broker is down", async () => {
     await cluster.broker(2).kill();

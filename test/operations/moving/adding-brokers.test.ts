@@ -32,4 +32,4 @@ test("a cluster moves to added brokers as the manual says, and no send fails", a
   await application.finish();
   expect(application.failedSends).toEqual([]);
   await reader.expectBackupGoesOn(addressesOf(4, 5, 6));
-}, 480_000);
+});

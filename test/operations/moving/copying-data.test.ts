@@ -17,7 +17,7 @@ test("a stopped cluster moves to other hosts as the manual says, and its applica
   await application.finish();
   expect(application.failedSends).toEqual([]);
   await reader.expectBackupGoesOn(addressesOf(1, 2, 3));
-}, 480_000);
+});
 
 test("the script copies no running broker, overwrites no data, and keeps no part of a copy", async () => {
   const reader = new MovingReader();
@@ -33,7 +33,7 @@ test("the script copies no running broker, overwrites no data, and keeps no part
   expect(await failure("./cluster.sh save-data log-1")).toContain("its volume is empty");
 
   await reader.run(onFirst("up -d"));
-  await expect.poll(() => reader.run(onFirst("logs")), { timeout: 60_000 }).not.toBe("");
+  await expect.poll(() => reader.run(onFirst("logs"))).not.toBe("");
   expect(await failure("./cluster.sh save-data log-1")).toContain("Stop all brokers first");
   expect(await failure("./cluster.sh load-data log-1")).toContain("is running");
 
@@ -46,4 +46,4 @@ test("the script copies no running broker, overwrites no data, and keeps no part
     expect(await failure(`${spoiled} | ./cluster.sh load-data log-2`)).toContain("did not arrive");
   }
   expect(await reader.run("./cluster.sh load-data log-2 < saved")).toContain("loaded the data");
-}, 240_000);
+});

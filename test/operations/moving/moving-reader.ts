@@ -12,7 +12,6 @@ import { eventually } from "../../kit/waits/eventually.ts";
 export const PAGE = "docs/operations/moving-a-cluster.md";
 const HOST_NUMBERS = [1, 2, 3, 4, 5, 6];
 const STAND_IN_IMAGE = "stratalog:0.9-stand-in";
-const CLEAN_UP_MS = 120_000;
 
 /** The loopback address that stands for the host `log-NUMBER`. The page's ports are free on it. */
 export function host(number: number): string {
@@ -46,7 +45,7 @@ export class MovingReader extends ProductionReader {
       await Promise.all(HOST_NUMBERS.map(down));
       if (image !== undefined) await this.attempt(`docker compose -p ${name} down -v -t 0`, "/");
       this.remove();
-    }, CLEAN_UP_MS);
+    });
   }
 
   /** Writes a deployment with a backup in `s3`, and starts it. */

@@ -3,6 +3,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createConnection, createServer } from "node:net";
 import { pipeline } from "node:stream";
+import { DEADLINES } from "@stratalog/base/testing";
 import { expect, onTestFinished, test } from "vitest";
 import { execute } from "../../kit/compose/engine.ts";
 import { hasComposePlugin, testImage } from "../../kit/compose/test-image.ts";
@@ -51,5 +52,5 @@ test.skipIf(!hasComposePlugin("the move from one machine to three"))(
     await reader.expectBackupGoesOn(addressesOf(1, 2, 3));
     expect(await reader.run("strata cluster health 2>&1")).not.toContain("machine");
   },
-  30 * 60_000,
+  DEADLINES.longTestMs,
 );

@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
+import { DEADLINES } from "@stratalog/base/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { hasPostgres, PostgresServer } from "../../kit/outside/postgres-server.ts";
 import { canRun, isRequired, repositoryRoot } from "../../kit/skips.ts";
@@ -149,13 +150,13 @@ describe.skipIf(!hasRegistry)("a project with the archives", () => {
     await run("sh", ["-ec", `${install}npm install jest pg @types/pg`], {
       cwd: join(home, "stratalog"),
     });
-  }, 600_000);
+  });
 
   it("is installed as the installation page says", () => {
     expect(install).toContain(codeOf("docs/getting-started/installation.md", "console")[0]);
   });
 
-  it("follows the tutorial, whose programs type-check", { timeout: 600_000 }, async () => {
+  it("follows the tutorial, whose programs type-check", async () => {
     const files = await followTutorial(project);
     expect(files).toHaveLength(5);
     await compile(project, ["--noEmit", "--types", "node", ...files]);
@@ -220,7 +221,7 @@ const isClone = existsSync(join(repositoryRoot, ".git"));
 
 describe.skipIf(!hasRegistry || !isClone || !installsFromGit)("git's address", () => {
   // npm installs and builds the whole repository in a clone of its own.
-  it("gives all three packages", { timeout: 1_200_000 }, async () => {
+  it("gives all three packages", { timeout: DEADLINES.longTestMs }, async () => {
     const project = await makeProject("by-git");
     await run("npm", ["install", `git+${pathToFileURL(repositoryRoot).href}`], { cwd: project });
     expectContract(project);

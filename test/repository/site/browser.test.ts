@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { DEADLINES } from "@stratalog/base/testing";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { OUTPUT_FOLDER, SITE_FOLDER, workingTree } from "../../../scripts/site/generator-input.mjs";
@@ -25,7 +26,6 @@ const runs = canRun({
 const MAIN = join(SITE_FOLDER, "main.mjs");
 /** A link that forgets the base works at the root of a host, and fails here. */
 const BASE = "/manual/";
-const LONG_MS_MAX = 20 * 60_000;
 const node = (...args: string[]) =>
   promisify(execFile)(process.execPath, args, { cwd: SITE_FOLDER });
 
@@ -77,7 +77,7 @@ describe.skipIf(!runs)("the documentation site", () => {
     pages = collectPages(workingTree).pages;
     host = await startStaticHost(OUTPUT_FOLDER, BASE);
     browser = await launchChromium();
-  }, LONG_MS_MAX);
+  }, DEADLINES.longTestMs);
 
   afterAll(async () => {
     await browser?.close();
@@ -86,7 +86,7 @@ describe.skipIf(!runs)("the documentation site", () => {
 
   it.each([DESKTOP, PHONE])(
     "has GitHub's anchors, no broken link and nothing that is too wide, at $width",
-    { timeout: LONG_MS_MAX },
+    { timeout: DEADLINES.longTestMs },
     async (window) => {
       await using tab = await SiteTab.open(browser, host.url, window);
       await tab.go("docs/");

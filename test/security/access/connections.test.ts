@@ -141,7 +141,7 @@ it("a client that waits for a connection of its quota advises raising the quota"
     const producer = rig.connect({ token }, { logger }).producer();
     producer.send({ topic: "crowded", value: "x" }).catch(() => {});
     const warning = () => said.find((text) => text.includes("quota of 1 connections"));
-    await expect.poll(warning, { timeout: 20_000 }).toMatch(/raise that quota\.$/);
+    await expect.poll(warning).toMatch(/raise that quota\.$/);
   }
 });
 

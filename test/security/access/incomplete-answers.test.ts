@@ -102,7 +102,7 @@ describe("a group with a hidden topic", () => {
 it("a member's prefix alone does not make a group's answer incomplete", async () => {
   await using consumer = rig.root.consumer({ group: "by-prefix", topicPrefixes: ["ord"] });
   consumer.run({ handler: () => {} }).catch(() => {});
-  await expect.poll(() => consumer.assignment, { timeout: 20_000 }).toHaveLength(1);
+  await expect.poll(() => consumer.assignment).toHaveLength(1);
   const group = await connect("on-call").admin.describeGroup("by-prefix");
   expect(group.members).toMatchObject([{ topicPrefixes: [], owned: [{ topic: "orders" }] }]);
   expect(group).not.toHaveProperty("hasHiddenTopics");

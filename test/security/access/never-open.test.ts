@@ -30,9 +30,7 @@ it("a single broker exits before it makes its directory, as its check says", asy
 it("founders exit when they learn that their cluster is open, and start with an administrator", async () => {
   await using cluster = await ProcessCluster.create({ brokers: 3, settings });
   for (const broker of cluster.brokers) await broker.spawn();
-  await expect
-    .poll(() => cluster.brokers.some(({ isRunning }) => !isRunning), { timeout: 60_000 })
-    .toBe(true);
+  await expect.poll(() => cluster.brokers.some(({ isRunning }) => !isRunning)).toBe(true);
   expect(await cluster.brokers.find(({ isRunning }) => !isRunning).logTail()).toMatch(REFUSAL);
 
   const file = join(cluster.directory, "password");
@@ -47,7 +45,7 @@ it("founders exit when they learn that their cluster is open, and start with an 
   expect(await codeOf(stranger.admin().listTopics())).toBe("AUTHENTICATION_FAILED");
   await using admin = connect({ ...options, auth: { user: "admin", password: PASSWORD } });
   expect(await admin.admin().listTopics()).toEqual([]);
-}, 180_000);
+});
 
 it("an exposed gateway serves no caller without a token until the cluster leaves mode open", async () => {
   await using cluster = await startTestCluster();

@@ -72,7 +72,7 @@ it("anonymous gets the memory for bodies only while it may write", async () => {
   expect(await gateway.call(PATH, { body: "1" })).toMatchObject({ status: 401 });
   // A malformed batch shows whether the gateway still reads bodies.
   const malformed = () => gateway.call(`${PATH}/batch`, { body: "x" });
-  await expect.poll(malformed, { timeout: 30_000, interval: 500 }).toMatchObject({ status: 401 });
+  await expect.poll(malformed, { interval: 500 }).toMatchObject({ status: 401 });
 });
 
 it("requests that wait for the brokers' check share an eighth of the memory", async () => {

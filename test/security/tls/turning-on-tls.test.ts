@@ -28,9 +28,7 @@ async function sendWithKafka(brokers: string[], ssl): Promise<void> {
   await producer.disconnect();
 }
 
-it("a running cluster gets TLS as the page says, and no send fails", {
-  timeout: 540_000,
-}, async () => {
+it("a running cluster gets TLS as the page says, and no send fails", async () => {
   await using cluster = await ProcessCluster.start({ brokers: 3, servesKafka: true });
   const { brokers, directory } = cluster;
   const files = join(directory, "production");

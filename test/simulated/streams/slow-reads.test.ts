@@ -109,26 +109,22 @@ async function readLikeReleased({ log }, key) {
 test.each([
   ["this SDK", async ({ stream }, key) => (await stream.read(key)).events],
   ["a released SDK", readLikeReleased],
-])(
-  "a hundred long reads of %s all finish, and a short one passes them",
-  async (_, read) => {
-    using cluster = new ChangingCluster({ seed: 1, founders: 1, joiners: 0 });
-    const broker = await historiesOnSlowDisk(cluster, 2);
-    const keys = Array.from({ length: 100 }, (_none, at) => KEYS[at % KEYS.length]);
-    const reading = Promise.allSettled(keys.map((key) => read(broker, key)));
-    await cluster.pass(500);
-    const before = broker.disk.readCount;
-    const short = broker.stream.read("short").then(({ events }) => [events, broker.disk.readCount]);
-    const [events, after] = await cluster.settled(short);
-    expect(events).toHaveLength(10);
-    expect(after - before).toBeLessThan(60);
-    await cluster.pass(90_000);
-    expect(await cluster.settled(reading)).toEqual(
-      keys.map(() => ({ status: "fulfilled", value: EVENTS })),
-    );
-  },
-  120_000,
-);
+])("a hundred long reads of %s all finish, and a short one passes them", async (_, read) => {
+  using cluster = new ChangingCluster({ seed: 1, founders: 1, joiners: 0 });
+  const broker = await historiesOnSlowDisk(cluster, 2);
+  const keys = Array.from({ length: 100 }, (_none, at) => KEYS[at % KEYS.length]);
+  const reading = Promise.allSettled(keys.map((key) => read(broker, key)));
+  await cluster.pass(500);
+  const before = broker.disk.readCount;
+  const short = broker.stream.read("short").then(({ events }) => [events, broker.disk.readCount]);
+  const [events, after] = await cluster.settled(short);
+  expect(events).toHaveLength(10);
+  expect(after - before).toBeLessThan(60);
+  await cluster.pass(90_000);
+  expect(await cluster.settled(reading)).toEqual(
+    keys.map(() => ({ status: "fulfilled", value: EVENTS })),
+  );
+});
 
 /** One broker, whose reads of keys are counted and can be held up. */
 async function watchedBroker(cluster) {
@@ -207,5 +203,4 @@ test.each([
     await cluster.pass(endMs);
     expect(outcomes).toEqual(all.map(() => status));
   },
-  60_000,
 );

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { brokerId, machineTimers } from "@stratalog/base";
-import { untilWithin } from "@stratalog/base/testing";
+import { until } from "@stratalog/base/testing";
 import { PartitionReplica } from "@stratalog/partition";
 import { MemoryPeerNetwork } from "@stratalog/raft-host/testing";
 import { expect, it } from "vitest";
@@ -15,8 +15,6 @@ import {
 
 // Replicas over the real log store and Raft host; only the metadata, the links and how much room
 // there is are made up.
-
-const until = untilWithin(10_000, 10);
 
 /** Three nodes with files of a few records; those in `full` have no room for records. */
 async function threeNodes(directory: string, full: ReadonlySet<number>): Promise<HostingNode[]> {

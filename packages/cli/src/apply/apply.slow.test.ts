@@ -2,6 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CodedError } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import type { Stratalog } from "@stratalog/client";
 import { optionDeclarations } from "@stratalog/client/internal";
 import { optionsOf } from "@stratalog/cluster-file";
@@ -82,7 +83,9 @@ async function pending(text: string, ...flags: readonly string[]): Promise<reado
 async function converge(text: string, ...flags: readonly string[]): Promise<void> {
   const { code, stderr } = await apply(text, ...flags);
   expect(code, stderr).toBe(0);
-  await vi.waitFor(async () => expect(await pending(text)).toEqual([]), { timeout: 20_000 });
+  await vi.waitFor(async () => expect(await pending(text)).toEqual([]), {
+    timeout: DEADLINES.waitMs,
+  });
 }
 
 const exported = async (...flags: readonly string[]) => (await run(["export", ...flags])).stdout;
@@ -250,7 +253,7 @@ describe("a change", () => {
       expect(stderr).toContain(done < steps.length ? "interrupted" : "applied 1 change");
       await expect.poll(() => pending(after("i"))).toEqual(steps.slice(done));
     }
-  }, 120_000);
+  });
 
   it("succeeds in each of several runs at once", async () => {
     for (const text of [before("c"), after("c")]) {
@@ -258,7 +261,7 @@ describe("a change", () => {
       expect(results.filter(({ code }) => code !== 0)).toEqual([]);
       await expect.poll(() => pending(text)).toEqual([]);
     }
-  }, 60_000);
+  });
 
   it("leaves alone what the file leaves out", async () => {
     await converge(`
@@ -507,7 +510,7 @@ it("exports a stored retention of 0 in a form that can be applied", async () => 
   const config = { "retention.bytes": "0", "import.source": "old" };
   await log.admin().createTopic({ name: "zero", config });
   await log.admin().alterConfig("zero", { reset: ["import.source"] });
-  await expect.poll(exported, { timeout: 20_000 }).toMatch(/name: zero[^]*retention.bytes: 1\b/);
+  await expect.poll(exported).toMatch(/name: zero[^]*retention.bytes: 1\b/);
   for (const bytes of [0, 1]) {
     const file = `topics: [{ name: zero, config: { retention.bytes: ${bytes} } }]`;
     expect(await pending(file)).toEqual([]);

@@ -47,7 +47,7 @@ beforeAll(async () => {
   await producer.close();
   await client.close();
   await broker.stop();
-}, 60_000);
+});
 
 afterAll(async () => {
   await rm(scratch, { recursive: true, force: true });

@@ -41,7 +41,7 @@ async function run(line: string, ...more: string[]) {
   return result;
 }
 
-describe("strata stream delete", { timeout: 60_000 }, () => {
+describe("strata stream delete", () => {
   it("erases only when confirmed, and its receipt tells when the events are gone", async () => {
     for (const name of ["bank", "states"]) {
       await run(`topic create ${name} -c index.keys=true -c erasure.ms=3600000`);
@@ -92,7 +92,7 @@ it("strata stream accept-loss serves a topic again whose first records are gone"
   const { text } = await run("stream accept-loss cut -o json");
   expect(JSON.parse(text)).toMatchObject([{ offset: "2" }]);
   expect((await run("stream append cut ann 3 --expect none")).text).toBe("2");
-}, 60_000);
+});
 
 it("strata apply turns erasure on only with --yes, and export writes it", async () => {
   const file = join(folder, "cluster.yaml");
@@ -106,4 +106,4 @@ it("strata apply turns erasure on only with --yes, and export writes it", async 
   expect((await run("export")).text).not.toContain("60000");
   await run(`apply ${file} --yes`);
   expect((await run("export")).text).toMatch(/erasure:[\s{]*withinMs: 60000/);
-}, 60_000);
+});

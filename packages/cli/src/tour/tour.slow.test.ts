@@ -81,7 +81,7 @@ describe("the tour", () => {
       startMs: machineClock.monotonicMs(),
     };
     await runSteps(tour);
-  }, 120_000);
+  });
 
   afterAll(async () => {
     await tour.log.close();

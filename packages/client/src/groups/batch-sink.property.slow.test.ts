@@ -89,34 +89,30 @@ const scenario = fc.record({
   }),
 });
 
-test.each([false, true])(
-  "a sink skips no record with whole: %s",
-  { timeout: 120_000 },
-  async (whole) => {
-    const property = fc.property(scenario, async ({ appendSizes, max, events }) => {
-      const orders = await FakeOrders.start();
-      const sink = new Sink(orders, { max, whole }, events);
-      const appendEnds: number[] = [];
-      let total = 0;
-      try {
-        const producer = orders.log.producer();
-        for (const size of appendSizes) {
-          const records = PARTITIONS.flatMap((partition) =>
-            Array(size).fill({ partition, value: "v" }),
-          );
-          await producer.sendBatch({ topic: "orders", records });
-          appendEnds.push((total += size));
-        }
-        sink.addMember();
-        await until(() => sink.faults.length > 0 || sink.stored.every((end) => end === total));
-      } finally {
-        await sink.close();
-        await orders.stop();
+test.each([false, true])("a sink skips no record with whole: %s", async (whole) => {
+  const property = fc.property(scenario, async ({ appendSizes, max, events }) => {
+    const orders = await FakeOrders.start();
+    const sink = new Sink(orders, { max, whole }, events);
+    const appendEnds: number[] = [];
+    let total = 0;
+    try {
+      const producer = orders.log.producer();
+      for (const size of appendSizes) {
+        const records = PARTITIONS.flatMap((partition) =>
+          Array(size).fill({ partition, value: "v" }),
+        );
+        await producer.sendBatch({ topic: "orders", records });
+        appendEnds.push((total += size));
       }
-      expect(sink.faults).toEqual([]);
-      expect(sink.applied.map(({ size }) => size)).toEqual(PARTITIONS.map(() => total));
-      if (whole) expect(appendEnds).toEqual(expect.arrayContaining([...sink.ends]));
-    });
-    await fc.assert(property, { numRuns: 15, endOnFailure: true });
-  },
-);
+      sink.addMember();
+      await until(() => sink.faults.length > 0 || sink.stored.every((end) => end === total));
+    } finally {
+      await sink.close();
+      await orders.stop();
+    }
+    expect(sink.faults).toEqual([]);
+    expect(sink.applied.map(({ size }) => size)).toEqual(PARTITIONS.map(() => total));
+    if (whole) expect(appendEnds).toEqual(expect.arrayContaining([...sink.ends]));
+  });
+  await fc.assert(property, { numRuns: 15, endOnFailure: true });
+});

@@ -147,5 +147,4 @@ test.each(testSeeds(2).flatMap((seed) => ORDERS.map((order) => [seed, order] as 
     expect(isThrough()).toBe(true);
     expect(ledger.done.size).toBe(PARTITIONS * PER_PARTITION);
   },
-  60_000,
 );

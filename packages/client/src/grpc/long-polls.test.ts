@@ -15,7 +15,6 @@ import { grpcTransport } from "./grpc-connection.ts";
 
 const requests = messageCodec<WaitJobsRequest>("WaitJobsRequest");
 const LIMITS = { timeoutMs: 300_000, totalMs: 300_000 };
-const PATIENT = { timeout: 50_000 };
 const HEADERS = { ":status": 200, "content-type": "application/grpc" };
 
 function answer(stream: ServerHttp2Stream): void {
@@ -72,14 +71,14 @@ async function start(maxConcurrentStreams: number, refusal?: CodedError) {
       );
   const hold = async (count: number, heldCount = count) => {
     const polls = Array.from({ length: count }, () => poll("slow"));
-    await expect.poll(() => held.size, PATIENT).toBe(heldCount);
+    await expect.poll(() => held.size).toBe(heldCount);
     return { polls };
   };
   await getJob();
   return { connection, sessions, held, getJob, poll, hold };
 }
 
-describe("long polls", { timeout: 60_000 }, () => {
+describe("long polls", () => {
   it("delay neither each other nor other calls, and keep their length", async () => {
     const { held, getJob, poll, hold } = await start(128);
     await hold(500);
@@ -128,15 +127,15 @@ describe("long polls", { timeout: 60_000 }, () => {
     expect(await aborted).toBe("ABORTED");
     expect(await poll("slow", { timeoutMs: 50 })).toBe("REQUEST_TIMED_OUT");
     await poll("finished");
-    await expect.poll(() => held.size, PATIENT).toBe(1);
+    await expect.poll(() => held.size).toBe(1);
     connection.close();
     expect(await Promise.all(polls)).toEqual(["CLOSED"]);
-    await expect.poll(() => held.size, PATIENT).toBe(0);
+    await expect.poll(() => held.size).toBe(0);
   });
 });
 
 it("a connection for polls closes soon after the last one, to free its user's quota", async () => {
   const { sessions, poll } = await start(100);
   expect(await poll("finished")).toBe("answered");
-  await expect.poll(() => sessions.map(({ closed }) => closed), PATIENT).toEqual([false, true]);
+  await expect.poll(() => sessions.map(({ closed }) => closed)).toEqual([false, true]);
 });

@@ -109,9 +109,7 @@ describe("a producer", () => {
     const records = Array(300).fill({ partition: 0, value: new Uint8Array(1_000) });
     const sent = log.producer({ compression: "lz4" }).sendBatch({ topic: "orders", records });
     // The sender's periodic check closes the open batch of a partition that has no id.
-    await expect
-      .poll(() => provide.mock.lastCall?.[0].sequencer.batchCount, { timeout: 10_000 })
-      .toBe(2);
+    await expect.poll(() => provide.mock.lastCall?.[0].sequencer.batchCount).toBe(2);
     provide.mockRestore();
     await sent;
     const { batches } = cluster.partition("orders", 0);

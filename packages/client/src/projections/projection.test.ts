@@ -12,7 +12,7 @@ it("a projection whose cluster is replaced stops, and says to rebuild", async ()
     void positions.set(partition, await work(undefined, positions.get(partition)));
   const options = { group: "billing", topics: ["orders"], store: { advance }, apply };
   const { finished } = await orders.log.project(options);
-  await expect.poll(() => apply, { timeout: 10_000 }).toHaveBeenCalled();
+  await expect.poll(() => apply).toHaveBeenCalled();
   const { cluster, group } = orders;
   await cluster.stop();
   cluster.clusterId = "another";

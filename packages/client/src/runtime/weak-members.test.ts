@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { DEADLINES } from "@stratalog/base/testing";
 import { expect, test, vi } from "vitest";
 import { WeakMembers } from "./weak-members.ts";
 
@@ -25,7 +26,7 @@ test("a set that is collected right after its member does not stop other finaliz
       gc();
       expect(others.size).toBe(0);
     },
-    { timeout: 10_000 },
+    { timeout: DEADLINES.waitMs },
   );
   expect(onEmpty).toHaveBeenCalledOnce();
 });

@@ -1,4 +1,5 @@
 import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import type { ConnectOptions, Producer, ProducerRecord, Stratalog } from "@stratalog/client";
 import { expect, vi } from "vitest";
 import type { TestCluster } from "../test-cluster.ts";
@@ -90,5 +91,5 @@ export async function leaveOpen(producer: Producer, record: ProducerRecord) {
 }
 
 export function until(check: () => unknown): Promise<unknown> {
-  return vi.waitFor(check, { timeout: 30_000, interval: 20 });
+  return vi.waitFor(check, { timeout: DEADLINES.waitMs, interval: 20 });
 }

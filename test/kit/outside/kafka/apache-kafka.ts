@@ -6,13 +6,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
+import { DEADLINES } from "@stratalog/base/testing";
 import { freePorts } from "../../clusters/free-ports.ts";
 import { lastLinesOf, spawnServer } from "../../clusters/server-process.ts";
 
 const CLUSTER_ID = "c3RyYXRhbG9nLXRvb2xzMQ";
 /** Flags for a JVM that runs for minutes at most. */
 export const QUICK_START_JVM = ["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
-const START_MS_MAX = 120_000;
 
 interface ApacheKafkaOptions {
   /** Default: 1. Each broker is also a controller. */
@@ -74,7 +74,7 @@ export class ApacheKafka implements AsyncDisposable {
     });
     const bootstrap = clientPorts.map((port) => `127.0.0.1:${port}`).join(",");
     const cluster = new ApacheKafka(bootstrap, directory, await Promise.all(brokers));
-    const untilMs = performance.now() + START_MS_MAX;
+    const untilMs = performance.now() + DEADLINES.waitMs;
     while ((await Promise.all(clientPorts.map(isListening))).includes(false)) {
       if (performance.now() > untilMs) {
         const logs = clientPorts.map((_, at) => lastLinesOf(logPathOf(at))).join("\n");

@@ -51,7 +51,6 @@ it.each([1, 3] as const)(
     expect(input).not.toMatch(/tieredStorage|remote\./);
     expect(await strata(["apply", "-", ...connection], { input })).toMatchObject(unchanged);
   },
-  120_000,
 );
 
 it("gives up on a cluster that does not start", async () => {

@@ -129,4 +129,4 @@ it("a classic group comes to rest with one reader of every partition", async () 
     { numRuns: HISTORIES },
   );
   expect(settled).toBeGreaterThan(HISTORIES);
-}, 120_000);
+});

@@ -45,4 +45,4 @@ test("a disk that is full from time to time changes no log", async () => {
       expect(found, `${context}, restarted`).toBe(model.issued);
     }
   }
-}, 120_000);
+});

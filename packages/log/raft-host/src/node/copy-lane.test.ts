@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { machineTimers, silentLogger } from "@stratalog/base";
-import { testRandom } from "@stratalog/base/testing";
+import { DEADLINES, testRandom } from "@stratalog/base/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { decodeHandshake, encodeHandshake } from "../core/handshake.ts";
 import { type Lane, PEER_MESSAGE } from "../ports/peer-link.ts";
@@ -11,7 +11,7 @@ import { RIG_BROKERS, RIG_HOST } from "../testing/tcp-rig.ts";
 import { TcpPeerLink } from "./tcp-peer-link.ts";
 
 const [FIRST, SECOND] = RIG_BROKERS;
-const PATIENCE = { timeout: 8_000, interval: 2 };
+const PATIENCE = { timeout: DEADLINES.waitMs, interval: 2 };
 
 test("the copy lane is dialled by its first message, and closes when idle while the peer stays up", async () => {
   const open = new Map<Socket, Lane>();

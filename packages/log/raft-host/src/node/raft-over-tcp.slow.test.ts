@@ -6,7 +6,7 @@ import {
   machineTimers,
   silentLogger,
 } from "@stratalog/base";
-import { testRandom, untilWithin } from "@stratalog/base/testing";
+import { testRandom, until } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { PeerHub } from "../io/peer-hub.ts";
 import { RaftHost } from "../io/raft-host.ts";
@@ -60,8 +60,6 @@ async function startMember(self: BrokerId): Promise<Member & { readonly port: nu
   });
   return { hub, host, group, listener, port };
 }
-
-const until = untilWithin(15_000);
 
 describe("RaftHost over TcpPeerLink", () => {
   it("commits, and fails over without waiting for an election timeout", async () => {

@@ -7,7 +7,7 @@ import {
   machineTimers,
   silentLogger,
 } from "@stratalog/base";
-import { testRandom, untilWithin } from "@stratalog/base/testing";
+import { testRandom, until } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { MalformedMessageError } from "../core/malformed-message.ts";
 import { decodeHandshake, encodeHandshake } from "../core/handshake.ts";
@@ -19,8 +19,6 @@ import type { TcpLimits } from "./tcp-options.ts";
 import { TcpPeerLink } from "./tcp-peer-link.ts";
 
 const [FIRST, SECOND] = RIG_BROKERS;
-
-const until = untilWithin(8_000);
 
 function createLink(
   port: number,

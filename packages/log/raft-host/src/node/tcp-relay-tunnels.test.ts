@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { brokerId, machineTimers, silentLogger } from "@stratalog/base";
-import { testRandom } from "@stratalog/base/testing";
+import { DEADLINES, testRandom } from "@stratalog/base/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { testHello } from "../testing/peer-link-contract.ts";
 import { RecordingPeerHandler } from "../testing/recording-peer-handler.ts";
@@ -9,7 +9,7 @@ import { RIG_HOST } from "../testing/tcp-rig.ts";
 import { TcpPeerLink } from "./tcp-peer-link.ts";
 
 const [FIRST, SECOND] = [brokerId(1), brokerId(2)];
-const PATIENCE = { timeout: 30_000, interval: 5 };
+const PATIENCE = { timeout: DEADLINES.waitMs, interval: 5 };
 
 /** Two connected links. Unless `isMember`, the second has not listed the first. */
 async function startPair(isMember = true) {

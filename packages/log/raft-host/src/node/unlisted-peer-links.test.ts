@@ -30,7 +30,7 @@ afterEach(async () => {
 });
 
 async function until(condition: () => boolean): Promise<void> {
-  await expect.poll(condition, { timeout: 8_000, interval: 2 }).toBe(true);
+  await expect.poll(condition, { interval: 2 }).toBe(true);
 }
 
 /** A broker that no `setPeers` contains; its hello has its address. */

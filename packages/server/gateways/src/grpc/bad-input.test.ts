@@ -125,7 +125,7 @@ describe("every method", () => {
     await expectServing(api);
     await expect.poll(() => api.metrics.openStreamCount).toBe(0);
     expect(api.services.produce.backpressure.budget.usedBytes).toBe(0);
-  }, 60_000);
+  });
 });
 
 describe("the listener", () => {

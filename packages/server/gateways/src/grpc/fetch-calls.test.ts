@@ -1,6 +1,6 @@
 import type { ClientDuplexStream } from "@grpc/grpc-js";
 import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
-import { untilWithin } from "@stratalog/base/testing";
+import { until } from "@stratalog/base/testing";
 import { testBatch } from "@stratalog/partition/testing";
 import {
   type ConsumePush,
@@ -64,8 +64,6 @@ class Consumer {
       .reduce((sum, batch) => sum + batch.length, 0);
   }
 }
-
-const until = untilWithin(5_000);
 
 async function append(api: RunningPort, partition: number, ...values: string[]): Promise<void> {
   const { replica } = api.cluster.harness("orders", partition);

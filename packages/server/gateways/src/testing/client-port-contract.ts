@@ -1,5 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import { untilWithin } from "@stratalog/base/testing";
+import { until } from "@stratalog/base/testing";
 import { testBatch } from "@stratalog/partition/testing";
 import type {
   ConsumeResponse,
@@ -53,8 +53,6 @@ class Heard<Message> implements LocalStreamListener {
     this.messages.push(message as Message);
   }
 }
-
-const until = untilWithin(5_000);
 
 const limits = { timeoutMs: 5_000 };
 const join = {

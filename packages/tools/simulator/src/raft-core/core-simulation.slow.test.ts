@@ -5,8 +5,6 @@ import { runCoreSimulation } from "./core-simulation.ts";
 
 const FIXED_COUNT = 100;
 const CHOSEN_COUNT = 40;
-/** The tests compute for two seconds; a busy machine needs much longer. */
-const TIMEOUT_MS = 120_000;
 const first = testSeed("core");
 
 /** Runs consecutive seeds and adds up their results. A failure names its seed. */
@@ -25,34 +23,22 @@ function runMany(
 }
 
 describe("Raft cores under faults", () => {
-  it(
-    `keep every rule and make progress afterwards (seeds 1 to ${FIXED_COUNT})`,
-    () => {
-      const { committed, configurations } = runMany(1, FIXED_COUNT);
-      expect(committed / FIXED_COUNT).toBeGreaterThan(50);
-      expect(configurations / FIXED_COUNT).toBeGreaterThan(2);
-    },
-    TIMEOUT_MS,
-  );
+  it(`keep every rule and make progress afterwards (seeds 1 to ${FIXED_COUNT})`, () => {
+    const { committed, configurations } = runMany(1, FIXED_COUNT);
+    expect(committed / FIXED_COUNT).toBeGreaterThan(50);
+    expect(configurations / FIXED_COUNT).toBeGreaterThan(2);
+  });
 
-  it(
-    `do so with synchronous storage (seeds 1 to ${FIXED_COUNT})`,
-    () => {
-      const { committed, configurations } = runMany(1, FIXED_COUNT, true);
-      expect(committed / FIXED_COUNT).toBeGreaterThan(30);
-      expect(configurations / FIXED_COUNT).toBeGreaterThan(2);
-    },
-    TIMEOUT_MS,
-  );
+  it(`do so with synchronous storage (seeds 1 to ${FIXED_COUNT})`, () => {
+    const { committed, configurations } = runMany(1, FIXED_COUNT, true);
+    expect(committed / FIXED_COUNT).toBeGreaterThan(30);
+    expect(configurations / FIXED_COUNT).toBeGreaterThan(2);
+  });
 
-  it(
-    `do so in the histories that TEST_SEED chooses (from seed ${first})`,
-    () => {
-      const { committed } = runMany(first, CHOSEN_COUNT);
-      expect(committed).toBeGreaterThan(CHOSEN_COUNT);
-    },
-    TIMEOUT_MS,
-  );
+  it(`do so in the histories that TEST_SEED chooses (from seed ${first})`, () => {
+    const { committed } = runMany(first, CHOSEN_COUNT);
+    expect(committed).toBeGreaterThan(CHOSEN_COUNT);
+  });
 
   it("have the same history twice from one seed, and another from another", () => {
     for (let seed = 1; seed <= 10; seed++) {

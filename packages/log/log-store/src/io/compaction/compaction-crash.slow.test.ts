@@ -8,7 +8,7 @@ test("a crash at any point of compaction leaves the view of the full log (seed 5
   expect(Object.keys(counts)).toEqual(
     expect.arrayContaining(["tombstone removals", "aborts", "removals of ends"]),
   );
-}, 120_000);
+});
 
 test("nor does a crash lose anything while segments are compressed, or then compacted (seed 1)", async () => {
   const density = { killEvery: 8, failedSyncEvery: 20, nestedEvery: 40 };
@@ -16,7 +16,7 @@ test("nor does a crash lose anything while segments are compressed, or then comp
   const { failures, counts } = await crashCompactionEverywhere(run);
   expect(failures).toEqual([]);
   expect(Object.keys(counts)).toEqual(expect.arrayContaining(["compressions", "rounds"]));
-}, 120_000);
+});
 
 test("nor while a segment is split at the log start (seed 2)", async () => {
   const density = { killEvery: 8, failedSyncEvery: 20, nestedEvery: 40 };
@@ -24,4 +24,4 @@ test("nor while a segment is split at the log start (seed 2)", async () => {
   const { failures, counts } = await crashCompactionEverywhere(run);
   expect(failures).toEqual([]);
   expect(Object.keys(counts)).toContain("splits");
-}, 120_000);
+});

@@ -42,12 +42,12 @@ test("a crash at any call leaves a copy that resumes, or the whole log (seed 1)"
   expect(failures).toEqual([]);
   expect(points).toBeGreaterThan(80);
   for (const [kind, count] of Object.entries(tally)) expect(count, kind).toBeGreaterThan(0);
-}, 60_000);
+});
 
 test("the same holds for a source with compressed segments (seed 1)", async () => {
   const run = { seed: 1, steps: 50, density, isCompressed: true };
   expect((await crashCopyEverywhere(run)).failures).toEqual([]);
-}, 60_000);
+});
 
 test.each(["dataSync", "syncDirectory"] as const)("a copy without %s is noticed", async (call) => {
   const sabotage = ({ ignored }: StoreFixture["fileSystem"]) => ignored.add(call);

@@ -46,5 +46,4 @@ it.each([
     expect(readCount).toBeLessThan(1.2 * ENTITY_COUNT * EVENT_COUNT);
     expect(bufferCount).toBeLessThan(ENTITY_COUNT);
   },
-  60_000,
 );

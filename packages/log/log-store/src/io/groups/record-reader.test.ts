@@ -100,7 +100,7 @@ it("gives what a filtered replay has, for each codec and direction, also during 
   expect(log.rewriteCount).toBeGreaterThan(0);
   expect(during).toEqual((await readKeyed(log)).filter(({ offset }) => offset % 2 === 0));
   await compare();
-}, 30_000);
+});
 
 it("reads neighbouring batches together, and distant ones alone", async () => {
   const { log, disk } = await coldLog(async (fixture) => {

@@ -23,7 +23,6 @@ test.each([27])(
     for (const what of CRASH_EVENTS) expect(counts[what] ?? 0, what).toBeGreaterThan(0);
     for (const [kind, count] of Object.entries(tally)) expect(count, kind).toBeGreaterThan(0);
   },
-  300_000,
 );
 
 test.each(["dataSync", "syncDirectory"] as const)(

@@ -46,7 +46,7 @@ describe.each(["closed", "killed"] as const)("a flipped bit in a %s directory", 
     expect(wrong).toEqual([]);
     expect(outcomes.served).toBeGreaterThan(20);
     expect(outcomes.refused).toBeGreaterThan(20);
-  }, 120_000);
+  });
 });
 
 test("a flipped bit in a compressed segment is never served, wherever it is", async () => {
@@ -62,7 +62,7 @@ test("a flipped bit in a compressed segment is never served, wherever it is", as
   }
   // The blocks can be read without the header in front of them, and without the table behind them.
   expect(results).toEqual(["served", "refused", "served"]);
-}, 120_000);
+});
 
 describe("an index file", () => {
   test("that is wrong or missing is rebuilt from the segment", async () => {
