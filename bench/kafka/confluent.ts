@@ -1,3 +1,4 @@
+/// <reference lib="es2024.promise" />
 // @confluentinc/kafka-javascript fetches or compiles librdkafka when it is installed, so it is no
 // dependency of ours. It is used where Node finds it, for example through NODE_PATH.
 import { randomUUID } from "node:crypto";

@@ -1,3 +1,4 @@
+/// <reference lib="es2024.promise" />
 import { setTimeout as delay } from "node:timers/promises";
 import { CodedError, type Producer, type Stratalog } from "@stratalog/client";
 

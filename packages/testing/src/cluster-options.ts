@@ -87,7 +87,7 @@ export function startTimeOf({ startAt, clock }: TestClusterOptions): number | un
   const startMs = millisecondsOf(startAt);
   if (startMs >= START_MS.min && startMs < START_MS.end) return startMs;
   throw new RangeError(
-    `startAt is ${String(startAt)}; it must be a Date, a Temporal.Instant or ZonedDateTime, ` +
+    `startAt is ${String(startAt as unknown)}; it must be a Date, a Temporal.Instant or ZonedDateTime, ` +
       "milliseconds since 1970, or ISO 8601, in the years 1971 to 2399",
   );
 }

@@ -57,7 +57,7 @@ async function transact(transactionalId, groupId) {
     console.log(step);
   }
   await producer.close();
-  consumer.close(true);
+  await consumer.close(true);
 }
 
 /** A transaction takes an offset only from a message that a member has read. */

@@ -1,3 +1,4 @@
+/// <reference lib="es2024.promise" />
 import { groupNumber, silentLogger } from "@stratalog/base";
 import { describe, expect, it } from "vitest";
 import type { Frame } from "../ports/frame.ts";
