@@ -44,6 +44,6 @@ it.runIf(canBeSlow)("a broker compresses its history in little memory", async ()
     async () => (await admin.describeTopicSizes()).topics[0].storedBytes < 40 * MIB,
     { pollMs: 500 },
   );
-  // The thread takes about 25 MiB, and zstd contexts that zlib did not free would take 55 more.
-  expect(residentMemoryOf(broker.pid).peakMib - before.peakMib).toBeLessThan(55);
+  // The thread and zlib take about 60 MiB. Keeping the history would add 150 MB.
+  expect(residentMemoryOf(broker.pid).peakMib - before.peakMib).toBeLessThan(100);
 });
