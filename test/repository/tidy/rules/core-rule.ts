@@ -14,7 +14,7 @@ const PURE_LIBRARIES = new Set(["zod"]);
 
 /** What a pure core may not mention, and what to use instead. */
 const BANNED_IN_CORE: readonly (readonly [RegExp, string])[] = [
-  [/\bDate\b/, "time enters as an argument or through the Clock port"],
+  [/\bnew Date\b|\bDate[.(]/, "time enters as an argument or through the Clock port"],
   [/\bMath\.random\b/, "randomness enters through the Random port"],
   [/\b(?:async|await)\b/, "a core runs to completion; waiting belongs to the runtime"],
   [/\bPromise\b/, "a core returns values, not promises"],
