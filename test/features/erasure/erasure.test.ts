@@ -16,7 +16,7 @@ let log: Stratalog;
 beforeAll(async () => {
   cluster = await startTestCluster({ clock: "virtual" });
   log = cluster.connect({ logger: silentLogger });
-}, 60_000);
+});
 
 afterAll(async () => {
   await log.close();
@@ -39,7 +39,7 @@ async function withSnapshots(topic: string, ofSnapshots = {}, options = {}) {
 async function untilErased(written): Promise<void> {
   await cluster.advance(7 * DAY_MS);
   const erased = { isErased: true, waitsFor: [] };
-  await expect.poll(() => log.admin().describeErasure(written), WITHIN).toEqual(erased);
+  await expect.poll(() => log.admin().describeErasure(written)).toEqual(erased);
 }
 
 /** All records of a topic as "offset key value". */
@@ -54,7 +54,7 @@ async function stored(topic: string): Promise<string[]> {
 const snapshotsIn = async (topic: string) =>
   (await stored(`${topic}-states`)).filter((line) => line.includes("history"));
 
-describe("delete with erase", { timeout: 90_000 }, () => {
+describe("delete with erase", () => {
   it("removes an entity's events at the deadline, and leaves all others as they were", async () => {
     await using stream = await newStream("bank");
     // Concurrent appends share batches, of which the erasure has to take a part.
@@ -124,9 +124,7 @@ describe("delete with erase", { timeout: 90_000 }, () => {
     const offsets = [];
     const queue = log.queue({ name: "on-holes" });
     await using _worker = await queue.work({ handler: (job) => void offsets.push(job.offset) });
-    await expect
-      .poll(() => offsets.toSorted((a, b) => Number(a - b)), WITHIN)
-      .toEqual([1n, 3n, 5n, 6n]);
+    await expect.poll(() => offsets.toSorted((a, b) => Number(a - b))).toEqual([1n, 3n, 5n, 6n]);
   });
 
   it('takes "true" for true, as its warning says', async () => {
@@ -153,7 +151,7 @@ describe("delete with erase", { timeout: 90_000 }, () => {
   });
 });
 
-describe("an erasure with a known message id", { timeout: 90_000 }, () => {
+describe("an erasure with a known message id", () => {
   const CONFLICT = { code: "MESSAGE_ID_CONFLICT" };
 
   it("is a duplicate only of an erasure of the same entity", async () => {
@@ -224,7 +222,7 @@ describe("an erasure with a known message id", { timeout: 90_000 }, () => {
   });
 });
 
-describe("an unfinished job", { timeout: 90_000 }, () => {
+describe("an unfinished job", () => {
   async function withJob(name: string, state: string, options = {}) {
     await using stream = await newStream(name);
     await log.admin().createQueue({ name, topic: name, attempts: 1, ...options });
@@ -238,7 +236,7 @@ describe("an unfinished job", { timeout: 90_000 }, () => {
     const written = await stream.delete("ann", { erase: true });
     const handler = (job) => (job.offset === 0n ? Promise.reject(new Error("failed")) : undefined);
     await using _worker = await queue.work({ handler, onError: () => {} });
-    await expect.poll(() => queue.peek(), WITHIN).toMatchObject([{ state }]);
+    await expect.poll(() => queue.peek()).toMatchObject([{ state }]);
     return { queue, written };
   }
 
@@ -246,7 +244,7 @@ describe("an unfinished job", { timeout: 90_000 }, () => {
     const { queue, written } = await withJob(state, state);
     await cluster.advance(7 * DAY_MS);
     const waits = async () => (await log.admin().describeErasure(written)).waitsFor.join();
-    await expect.poll(waits, WITHIN).toContain(`queue ${state} has the ${state} job 0/0`);
+    await expect.poll(waits).toContain(`queue ${state} has the ${state} job 0/0`);
     await queue.cancel("0/0");
     await untilErased(written);
   });
@@ -260,7 +258,7 @@ describe("an unfinished job", { timeout: 90_000 }, () => {
   });
 });
 
-describe("a deleted topic", { timeout: 90_000 }, () => {
+describe("a deleted topic", () => {
   const HOUR_MS = 3_600_000;
   const erasure = { withinMs: 8 * HOUR_MS };
   const deletedNames = async (prefix: string) =>
@@ -277,7 +275,7 @@ describe("a deleted topic", { timeout: 90_000 }, () => {
     };
     const before = await passes();
     await cluster.advance(7 * HOUR_MS);
-    await expect.poll(passes, WITHIN).toBeGreaterThan(before);
+    await expect.poll(passes).toBeGreaterThan(before);
     await log.admin().undeleteTopic({ name: "binned" });
     expect(await stored("binned")).toEqual(["1 bob 1", "2 ann null"]);
     await untilErased(written);
@@ -299,7 +297,7 @@ describe("a deleted topic", { timeout: 90_000 }, () => {
   });
 });
 
-describe("describeErasure", { timeout: 90_000 }, () => {
+describe("describeErasure", () => {
   it("refuses what is no erasure, and an erasure of an earlier topic", async () => {
     await using stream = await newStream("checked");
     const describeErasure = (written) => log.admin().describeErasure(written);
@@ -343,7 +341,7 @@ describe("describeErasure", { timeout: 90_000 }, () => {
   });
 });
 
-describe("snapshots", { timeout: 90_000 }, () => {
+describe("snapshots", () => {
   async function storeSnapshot(options, key: string): Promise<void> {
     await using stream = log.stream(options);
     await stream.update(key, { decide: () => [7] });
@@ -383,7 +381,7 @@ describe("snapshots", { timeout: 90_000 }, () => {
     expect(await snapshotsIn(topic)).toEqual([expect.stringContaining("eve")]);
     await using reader = log.stream(options);
     await reader.load("eve");
-    await expect.poll(() => ownerOf(topic), WITHIN).toBe(topic);
+    await expect.poll(() => ownerOf(topic)).toBe(topic);
   });
 
   it("keep a bare mark from being confirmed, unless its entity has none", async () => {
@@ -450,7 +448,7 @@ describe("snapshots", { timeout: 90_000 }, () => {
   });
 });
 
-describe("erasure.ms", { timeout: 60_000 }, () => {
+describe("erasure.ms", () => {
   const alter = (name: string, change) => log.admin().alterConfig(name, change);
 
   it("needs a key index and a deadline", async () => {
