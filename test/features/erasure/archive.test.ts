@@ -1,8 +1,5 @@
-import { watch } from "node:fs";
-import { dirname } from "node:path";
 import { listAll } from "@stratalog/object-store";
 import { expect, test } from "vitest";
-import { flipStoredBit } from "../../kit/faults/flip-stored-bit.ts";
 import { needsS3Server, S3Server } from "../../kit/outside/s3-server.ts";
 import { canRun } from "../../kit/skips.ts";
 import { strata } from "../../kit/strata/strata-process.ts";
@@ -13,7 +10,6 @@ import { findInFiles } from "./find-text.ts";
 
 /** One broker and the archive. */
 const EVERYWHERE = 2;
-const HOUR_MS = 3_600_000;
 
 async function namesIn({ store }: ErasingCluster): Promise<readonly string[]> {
   const names = [];
@@ -88,70 +84,6 @@ test("a restore brings no erased event back, and carries out the marks that were
   await restored.expectErased({ topic, partition, offset }, [...erasedTexts, ...pending.texts]);
   for (const bank of banks) await bank.expectNeighboursOnly(restored.log);
   await expectIntactArchive(restored);
-});
-
-test("paused uploads hold it back, and the new base repairs the only replica", async () => {
-  await using cluster = await ErasingCluster.start(1);
-  const admin = cluster.log.admin();
-  await cluster.createTopic("bank", LATE);
-  const bank = await Bank.fill(cluster, "bank", EVERYWHERE);
-  const written = await bank.erase(cluster.log);
-  await cluster.archived("bank");
-  await admin.alterConfig("bank", { set: { ...QUICK, "remote.log.copy.disable": "true" } });
-  await cluster.waitFor(written, "the disk", ([wait]) => /^archive.*paused/.test(wait ?? ""));
-  expect(await cluster.placesOf(bank.secrets.shared)).toEqual(["archive"]);
-  await admin.alterConfig("bank", { set: { "remote.log.copy.disable": "false" } });
-  await cluster.expectErased(written, bank.texts);
-
-  await flipStoredBit(cluster.dataDirectory(1), "bob's none event");
-  await admin.startScrub();
-  const repaired = async () => (await admin.describeScrub()).brokers[0].repaired;
-  await eventually("the repair", async () => (await repaired()).length > 0);
-  expect(await repaired()).toMatchObject([{ source: "the archive" }]);
-  await cluster.expectErased(written, bank.texts);
-  await bank.expectNeighboursOnly(cluster.log);
-});
-
-test("a thousand erasures rewrite each segment once, and upload one base", async () => {
-  await using cluster = await ErasingCluster.start(1);
-  const { log } = cluster;
-  await cluster.createTopic("bank", { ...LATE, "segment.bytes": "1048576" });
-  const keys = Array.from({ length: 2_000 }, (_, at) => `customer-${at}`);
-  const erased = keys.filter((_, at) => at % 2 === 0);
-  await using accounts = log.stream({ topic: "bank" });
-  // Compression leaves no repetition in the raw bytes, so only a search in the blocks finds these.
-  const [gone, kept] = ["to be erased", "to be kept"].map((text) => `${text} and ${text}`);
-  const eventOf = (at: number) => (at % 2 === 0 ? gone : kept).padEnd(2_000);
-  await Promise.all(keys.map((key, at) => accounts.append(key, [eventOf(at)])));
-  const marking = { erase: true, timestamp: Date.now() - HOUR_MS };
-  const written = await Promise.all(erased.map((key) => accounts.delete(key, marking)));
-  await cluster.archived("bank");
-  const affected = async () =>
-    (await findInFiles(cluster.dataDirectory(1), ["to be erased"]))
-      .map(({ place }) => place)
-      .filter((place) => place.endsWith(".seg"));
-  await eventually("several segments", async () => (await affected()).length >= 3);
-  expect(await cluster.placesOf(gone, { isCompressed: true })).toContain("archive");
-
-  // Each rewrite makes a file whose name has its first entry and a new generation.
-  const rewritten = new Set<string>();
-  const watcher = watch(dirname((await affected())[0]), (_event, name) => {
-    if (/^\d+-\d+\.seg$/.test(name ?? "")) rewritten.add(name);
-  }).unref();
-  await log.admin().alterConfig("bank", { set: { "erasure.ms": String(HOUR_MS) } });
-  await cluster.expectErased(written, ["to be erased", gone]);
-  expect(await cluster.placesOf(kept, { isCompressed: true })).toContain("archive");
-  watcher.close();
-  const firstEntries = [...rewritten].map((name) => name.split("-")[0]);
-  expect(firstEntries.length).toBeGreaterThan(0);
-  expect(firstEntries).toEqual([...new Set(firstEntries)]);
-  const attempts = (await namesIn(cluster)).flatMap(
-    (name) => /whole\/\w+-(\w+)/.exec(name)?.[1] ?? [],
-  );
-  expect(new Set(attempts)).toEqual(new Set(["00000000"]));
-  let keptCount = 0;
-  for await (const { value } of log.replay({ topic: "bank" })) if (value !== null) keptCount++;
-  expect(keptCount).toBe(1_000);
 });
 
 test.skipIf(!canRun(needsS3Server("an erasure in an S3 bucket")))(

@@ -15,7 +15,7 @@ type Settings = Readonly<Record<string, string>>;
 export const QUICK = { "erasure.ms": "2000" };
 /** No pass begins during a test, until the topic gets the deadline `QUICK`. */
 export const LATE = { "erasure.ms": "86400000", "remote.upload.interval.ms": "1000" };
-export const BACKOFF = { "log.cleaner.backoff.ms": 100 };
+const BACKOFF = { "log.cleaner.backoff.ms": 100 };
 /** An upload that a change of leader has interrupted delays a confirmation by a minute. */
 const WAIT = { pollMs: 250 };
 
