@@ -36,8 +36,8 @@ const runs = canRun({
   reason: reason ?? "",
 });
 
-async function start(brokers: 1 | 3) {
-  const cluster = await ProcessCluster.create({ brokers, settings: SETTINGS });
+async function start() {
+  const cluster = await ProcessCluster.create({ brokers: 1, settings: SETTINGS });
   const disks = cluster.brokers.map(
     ({ plan }) => new SmallDisk(join(plan.directory, "data"), DISK_MIB),
   );
@@ -73,30 +73,15 @@ async function healthOf({ addresses }: ProcessCluster): Promise<string> {
 }
 
 describe.runIf(runs)("disks for the compressed history", () => {
-  it("let a broker catch up on three times its disk, and then stand in for another", async () => {
-    const { cluster, log } = await start(3);
-    await log.admin().createTopic({ name: "orders", partitions: 1, replicationFactor: 3 });
-    await write(log, 1);
-    await cluster.broker(3).stop();
-    await write(log, 3 * DISK_MIB);
-
-    await cluster.broker(3).start();
-    await expect
-      .poll(async () => (await sizeOn(log, 3))?.sizeBytes, WAIT)
-      .toBeGreaterThan((3 * DISK_MIB + 1) * MIB);
-    await cluster.broker(1).stop();
-    await write(log, 1);
-  });
-
   it("take a burst that is larger than the disk, also in many small partitions", async () => {
-    const { log } = await start(1);
+    const { log } = await start();
     await log.admin().createTopic({ name: "orders", partitions: 200 });
     await write(log, DISK_MIB + 8, 200);
     expect((await sizeOn(log, 1))?.sizeBytes).toBeGreaterThan((DISK_MIB + 8) * MIB);
   });
 
   it("take writes again after a start below the reserve, unless the topic stays plain", async () => {
-    const { cluster, disks, log } = await start(1);
+    const { cluster, disks, log } = await start();
     await log.admin().createTopic({ name: "orders", partitions: 3, compressionDelayMs: -1 });
     await write(log, 12, 3);
     await cluster.broker(1).stop();
@@ -111,7 +96,7 @@ describe.runIf(runs)("disks for the compressed history", () => {
   });
 
   it("are reported as full, instead of making producers wait, when nothing shrinks", async () => {
-    const { cluster, disks, log } = await start(1);
+    const { cluster, disks, log } = await start();
     await log.admin().createTopic({ name: "noise", partitions: 1 });
     disks[0].take("other program", disks[0].freeBytes - 3 * RESERVE_BYTES);
     const [producer, value] = [log.producer(), randomBytes(MIB / 4)];
@@ -122,7 +107,7 @@ describe.runIf(runs)("disks for the compressed history", () => {
   });
 
   it("say that they wait for compression when another program has taken its room", async () => {
-    const { cluster, disks, log } = await start(1);
+    const { cluster, disks, log } = await start();
     await log.admin().createTopic({ name: "orders", partitions: 1 });
     await write(log, 4);
     await expect

@@ -1,5 +1,6 @@
 // Brokers on disks of a few MiB: at the reserve producers are refused with an error that they may retry, and nothing
 // else stops; what frees space brings producers back, without a restart.
+// test/simulated/small-disks.test.ts has the other ways to free space.
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -203,56 +204,6 @@ describe.skipIf(!runs)("a disk at its reserve", () => {
     expect(await cluster.readKept()).toEqual(cluster.kept);
     expect(processes.brokers.map(({ pid }) => pid)).toEqual(pids);
   });
-});
-
-describe.skipIf(!runs)("with segments of the default size", () => {
-  const settings = { "segment.bytes": 1024 * MIB };
-
-  test("retention.bytes lets ten times the size of the disks through", async () => {
-    await using cluster = await SmallCluster.start(3, { partitions: 2, settings });
-    const set = { "retention.bytes": String(2 * MIB) };
-    await cluster.client.admin().alterConfig("filler", { set });
-    await cluster.store(10 * DISK_MIB * MIB);
-  });
-
-  test.for(["at its reserve", "without a free byte"])(
-    "retention.ms frees a disk %s",
-    async (state) => {
-      await using cluster = await SmallCluster.start(3, { settings });
-      await cluster.keep(20);
-      expect(await cluster.fillUp()).toMatchObject({ code: "STORAGE_FULL" });
-      if (state === "without a free byte") fillUpToBallast(cluster.disks[2]!);
-      const freeBytes = cluster.disks.map((disk) => disk.freeBytes);
-      await cluster.client.admin().alterConfig("filler", { set: { "retention.ms": "1000" } });
-      await eventually("room on every disk", () =>
-        cluster.disks.every((disk, at) => disk.freeBytes > freeBytes[at]! + RESERVE_BYTES / 2),
-      );
-      await cluster.keep(20);
-      expect(await cluster.readKept()).toEqual(cluster.kept);
-    },
-  );
-});
-
-describe.skipIf(!runs)("partitions that have only one segment", () => {
-  test.for(["at its reserve", "without a free byte"])(
-    "free a disk %s when their records are deleted",
-    async (state) => {
-      await using cluster = await SmallCluster.start(3, {
-        settings: { "segment.bytes": 1024 * MIB },
-      });
-      await cluster.keep(20);
-      expect(await cluster.fillUp()).toMatchObject({ code: "STORAGE_FULL" });
-      if (state === "without a free byte") fillUpToBallast(cluster.disks[2]!);
-      const freeBytes = cluster.disks.map((disk) => disk.freeBytes);
-      await cluster.client.admin().deleteRecords("filler", { before: "latest" });
-      await eventually("room on every disk", () =>
-        cluster.disks.every((disk, at) => disk.freeBytes > freeBytes[at]! + RESERVE_BYTES / 2),
-      );
-      await cluster.keep(20);
-      await cluster.store(2 * MIB);
-      expect(await cluster.readKept()).toEqual(cluster.kept);
-    },
-  );
 });
 
 describe.skipIf(!runs)("a follower's disk that is fuller than the others", () => {
