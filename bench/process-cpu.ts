@@ -41,12 +41,6 @@ export class CpuMeter {
   }
 }
 
-/** The time for which the host of a virtual machine has withheld its cores; 0 where it is unknown. */
-export async function stolenSeconds(): Promise<number> {
-  const stat = await readFile("/proc/stat", "utf8").catch(() => "");
-  return Number(stat.split(/\s+/, 9)[8] ?? 0) / TICKS_PER_SECOND;
-}
-
 /** The sum of the processes' resident memory, as `ps` shows it. */
 export async function residentMiB(processes: readonly HasPid[]): Promise<number> {
   let kib = 0;
