@@ -117,20 +117,20 @@ describe("the metadata cache", () => {
   });
 
   test("limits the number of remembered errors", () => {
-    const cache = new MetadataCache();
+    const cache = new MetadataCache(10);
     const error = {
       code: "UNKNOWN_TOPIC_OR_PARTITION",
       message: "none",
       details: [],
       leader: null,
     };
-    const topics = Array.from({ length: 200_000 }, (_, number) => {
+    const topics = Array.from({ length: 25 }, (_, number) => {
       return { name: `t-${number}`, topicId: "", internal: false, partitions: [], error };
     });
     cache.apply({ ...answer(1, []), topics }, 0);
     const kept = topics.filter(({ name }) => cache.topicError(name) !== undefined);
-    expect(kept.length).toBeLessThanOrEqual(100_000);
-    expect(cache.topicError("t-199999")?.code).toBe("UNKNOWN_TOPIC_OR_PARTITION");
+    expect(kept.length).toBeLessThanOrEqual(10);
+    expect(cache.topicError("t-24")?.code).toBe("UNKNOWN_TOPIC_OR_PARTITION");
   });
 
   test("writes addresses as gRPC wants them", () => {

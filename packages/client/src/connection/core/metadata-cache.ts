@@ -78,12 +78,18 @@ export class MetadataCache {
   readonly #topics = new Map<string, KnownTopic>();
   readonly #errors = new Map<string, CodedError>();
   readonly #listeners = new Set<NewLeaderListener>();
+  readonly #topicsMax: number;
   #sharedAddresses: ReadonlySet<string> = new Set();
   #version = -1;
   #racks: readonly string[] = [];
   clusterId: string | undefined;
   /** From the last answer, even a stale one. */
   controllerId: number | undefined;
+
+  /** `topicsMax` limits the topics and, separately, their errors. */
+  constructor(topicsMax: number = TOPICS_MAX) {
+    this.#topicsMax = topicsMax;
+  }
 
   /** Applies a broker's answer. Throws CLUSTER_ID_MISMATCH when it comes from another cluster. */
   apply(response: GetMetadataResponse, nowMs: number): void {
@@ -214,7 +220,7 @@ export class MetadataCache {
     const { isStale, nowMs: askedMs } = answer;
     if (topic.error !== null) {
       const code: ErrorCode = isErrorCode(topic.error.code) ? topic.error.code : "INTERNAL";
-      if (this.#errors.size >= TOPICS_MAX) this.#errors.clear();
+      if (this.#errors.size >= this.#topicsMax) this.#errors.clear();
       this.#errors.set(topic.name, new CodedError(code, topic.error.message));
       if (!isStale) this.#topics.delete(topic.name);
       return;
@@ -232,7 +238,7 @@ export class MetadataCache {
       const reported = { brokerId: partition.leaderId, leaderEpoch: partition.leaderEpoch };
       return cached !== undefined && cached.leaderEpoch > reported.leaderEpoch ? cached : reported;
     });
-    if (this.#topics.size >= TOPICS_MAX && before === undefined) this.#topics.clear();
+    if (this.#topics.size >= this.#topicsMax && before === undefined) this.#topics.clear();
     const changed: number[] = [];
     // This pass fills both `changed` and `lost`. A partition with a newer leader than the last one,
     // cached or failed, has changed and drops its failed leader. Other partitions keep theirs.
