@@ -2,6 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { createGrpcPort } from "@stratalog/gateways";
 import { type FileSystem, FileSystemError, NodeFileSystem } from "@stratalog/log-store";
 import { type FileHandle } from "@stratalog/log-store/testing";
@@ -82,7 +83,7 @@ async function ask(
   const address = `127.0.0.1:${broker.ports.client}`;
   const admin = createServiceClient("AdminService", { address });
   try {
-    await call(admin, Date.now() + 2_000);
+    await call(admin, Date.now() + DEADLINES.waitMs);
     return "OK";
   } catch (error) {
     return error instanceof Error && "code" in error ? String(error.code) : String(error);
@@ -97,8 +98,10 @@ function listTopics(broker: Broker): Promise<string> {
   );
 }
 
+/** The deadline is short, because a broker with a broken disk never answers this call. */
 function createTopic(broker: Broker): Promise<string> {
-  return ask(broker, (admin, deadlineMs) =>
+  const deadlineMs = Date.now() + 2_000;
+  return ask(broker, (admin) =>
     callUnary((...call) => admin.createTopic(...call), { name: "orders" }, { deadlineMs }),
   );
 }
@@ -156,7 +159,7 @@ describe("a broker whose disk fails", () => {
     expect(await page(broker, "/healthz")).toMatchObject({ status: 200 });
     expect(Object.values(await page(broker, "/membership"))).toContain("member\n");
     disk.isBroken = true;
-    expect(await createTopic(broker)).not.toBe("OK");
+    while (fatal.length === 0) expect(await createTopic(broker)).not.toBe("OK");
     expect(fatal).toEqual(["the log store cannot write"]);
     const health = await page(broker, "/healthz");
     expect(health.status).toBe(503);

@@ -72,7 +72,8 @@ describe.concurrent("a member whose signal has aborted", () => {
   });
 
   it("commits and leaves without any further call", async () => {
-    const { consumer, end } = await member("left", { from: "earliest", commitIntervalMs: 60_000 });
+    const times = { commitIntervalMs: 3_600_000, sessionTimeoutMs: 1_800_000 };
+    const { consumer, end } = await member("left", { from: "earliest", ...times });
     const state = async () => [
       await committed("left"),
       (await log.admin().describeGroup("left")).members.length,
@@ -125,7 +126,7 @@ it("an aborted worker returns its job, without using up an attempt", async () =>
 it("an aborted transaction frees its readers and its producer, even if its function hangs", async () => {
   const topic = "payments";
   await log.admin().createTopic({ name: topic, partitions: 1 });
-  const [end, producer] = [new AbortController(), log.producer()];
+  const [end, producer] = [new AbortController(), log.producer({ transactionTimeoutMs: 900_000 })];
   const hang = async (tx) => {
     await tx.send({ topic, value: "aborted" });
     end.abort();

@@ -1,3 +1,4 @@
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect, type Stratalog } from "@stratalog/client";
 import { eventually } from "../../kit/waits/eventually.ts";
 import { ProcessCluster, type ProcessClusterOptions } from "../../kit/clusters/process-cluster.ts";
@@ -11,7 +12,8 @@ export class StratalogServer implements KafkaServer {
 
   private constructor(cluster: ProcessCluster) {
     this.#cluster = cluster;
-    this.client = connect({ brokers: cluster.addresses });
+    // By default, the first call would have five seconds, while the tests start their processes.
+    this.client = connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
   }
 
   static async start(more: ProcessClusterOptions["settings"] = {}): Promise<StratalogServer> {

@@ -1,5 +1,6 @@
 // The SDK's transport against a gRPC port whose calls end when the test says so.
 import { CodedError, machineTime, silentLogger } from "@stratalog/base";
+import { postponeTimers } from "@stratalog/base/testing";
 import type { CallsRequest, CallsResponse, Input } from "@stratalog/protocol";
 import type { Call } from "@stratalog/services";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -115,6 +116,7 @@ describe.each([
   });
 
   it("is cancelled on the broker by its signal, and by closing the client", async () => {
+    onTestFinished(postponeTimers(30_000));
     const { call, runs, started, connection } = await start();
     const controller = new AbortController();
     const [aborted, closed] = [call("a", { signal: controller.signal }), call("b")];

@@ -2,6 +2,7 @@ import { gzipSync } from "node:zlib";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { partitionOfKey } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
 import { expect, it, onTestFinished } from "vitest";
@@ -18,13 +19,16 @@ const context: CliContext = {
   setExitCode: () => {},
 };
 
+/** Without a timeout of its own, a client gives up after five seconds without a first answer. */
+const FLAGS = { compression: "none", requestTimeout: DEADLINES.requestMs } as const;
+
 it("names the lines that are left after a failure, and a second run sends them", async () => {
   await using cluster = await startTestCluster();
-  await using log = cluster.connect();
+  await using log = cluster.connect({ requestTimeoutMs: DEADLINES.requestMs });
   await log.admin().createTopic({ name: "orders", partitions: 1 });
   const folder = await mkdtemp(join(tmpdir(), "strata-produce-"));
   const file = join(folder, "orders.txt");
-  const options = { brokers: cluster.addresses.join(","), file, compression: "none" } as const;
+  const options = { brokers: cluster.addresses.join(","), file, ...FLAGS };
   try {
     await writeFile(file, `one\ntwo\n${"x".repeat(2 << 20)}\nfour\n`);
     await expect(runProduce("orders", options, context)).rejects.toThrow(
@@ -44,7 +48,7 @@ it("names the lines that are left after a failure, and a second run sends them",
 /** A cluster with the topic "orders", and a way to send it a file. */
 async function shop(partitions: number) {
   const cluster = await startTestCluster();
-  const log = cluster.connect();
+  const log = cluster.connect({ requestTimeoutMs: DEADLINES.requestMs });
   const folder = await mkdtemp(join(tmpdir(), "strata-produce-"));
   onTestFinished(async () => {
     await log.close();
@@ -56,7 +60,7 @@ async function shop(partitions: number) {
     const [file, notes] = [join(folder, "input"), [] as string[]];
     await writeFile(file, content);
     const output = { ...context.output, note: (text: string) => void notes.push(text) };
-    const options = { brokers: cluster.addresses.join(","), file, compression: "none" } as const;
+    const options = { brokers: cluster.addresses.join(","), file, ...FLAGS };
     await runProduce("orders", { ...options, ...flags }, { ...context, output });
     return notes.filter((note) => note.startsWith("strata: "));
   };

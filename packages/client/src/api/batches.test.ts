@@ -1,6 +1,7 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { FakeOrders, until } from "../testing/index.ts";
+import { FakeOrders } from "../testing/index.ts";
 
 const topic = "orders";
 const FOR_EVER = 3_600_000;

@@ -1,10 +1,11 @@
 // Every way to read a partition from which compaction has removed records.
 import { encodeUtf8 } from "@stratalog/base";
+import { until } from "@stratalog/base/testing";
 import { BatchBuilder, emptiedBatch, patchProducer } from "@stratalog/record-batch";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import type { FakePartition } from "../testing/fake-partition.ts";
-import { FakeOrders, until } from "../testing/index.ts";
+import { FakeOrders } from "../testing/index.ts";
 import type { Consumer } from "./consumer.ts";
 import { MemorySnapshotStore } from "../views/snapshot-store.ts";
 

@@ -1,9 +1,12 @@
 // Consumers against brokers and a coordinator that speak real gRPC on loopback.
+import { postponeTimers, until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "./connect.ts";
-import { delay, FakeOrders, take, until } from "../testing/index.ts";
+import { delay, FakeOrders, take } from "../testing/index.ts";
 
 let orders: FakeOrders;
+
+beforeEach(() => postponeTimers(30_000));
 
 beforeEach(async () => {
   orders = await FakeOrders.start();
@@ -15,7 +18,7 @@ describe("a consumer", () => {
   test("leaves a silent broker that no longer leads", async () => {
     await orders.fillEvenly(40);
     const assign = [{ topic: "orders", partition: 0, offset: 0 }];
-    const consumer = orders.patientLog.consumer({ assign });
+    const consumer = orders.log.consumer({ assign });
     expect((await take(consumer, 10)).length).toBe(10);
     consumer.pass();
     orders.cluster.broker(1).isMute = true;
@@ -190,7 +193,7 @@ describe("a consumer", () => {
 
   test("close ends a waiting loop in bounded time without a broker", async () => {
     await orders.fillEvenly(4);
-    const consumer = orders.member({}, orders.patientLog);
+    const consumer = orders.member();
     const loop = take(consumer, 5);
     await until(
       () => consumer.positions.every(({ lag }) => lag === 0n) && orders.storedCount === 4,

@@ -1,4 +1,5 @@
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { postponeTimers } from "@stratalog/base/testing";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "./connect.ts";
 import { delay, FakeCluster } from "../testing/index.ts";
 
@@ -12,6 +13,7 @@ afterEach(() => cluster.stop());
 
 describe("a client that is closed", () => {
   it("ends the calls that still wait for an answer", async () => {
+    onTestFinished(postponeTimers(2_000));
     let isAsked = false;
     const never = (): Promise<never> => {
       isAsked = true;
@@ -23,8 +25,7 @@ describe("a client that is closed", () => {
     const outcome = call.catch((error: unknown) => error);
     while (!isAsked) await delay(5);
     await log.close();
-    const late = delay(1_000).then(() => "still waits");
-    expect(await Promise.race([outcome, late])).toMatchObject({ code: "CLOSED" });
+    expect(await outcome).toMatchObject({ code: "CLOSED" });
   });
 });
 

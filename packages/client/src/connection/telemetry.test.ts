@@ -1,6 +1,7 @@
 // Counters and events of a client, against brokers with real gRPC on loopback.
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { CodedError } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
 import { FakeGroup } from "../testing/fake-group.ts";
@@ -24,7 +25,7 @@ beforeEach(async () => {
   heard.length = 0;
   cluster = await FakeCluster.start(1);
   cluster.createTopic("orders", 1);
-  log = connect({ brokers: cluster.addresses, requestTimeoutMs: 5_000 });
+  log = connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
 });
 
 afterEach(async () => {

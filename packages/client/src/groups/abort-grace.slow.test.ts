@@ -26,7 +26,7 @@ async function abortAtThird(consumer: Consumer, finish = async () => {}) {
 }
 
 it("commits and leaves its group, and later calls end as they did before", async () => {
-  const consumer = orders.member({ signal: end.signal, commitIntervalMs: 60_000 });
+  const consumer = orders.member({ signal: end.signal, commitIntervalMs: 3_600_000 });
   await expect(abortAtThird(consumer)).rejects.toMatchObject(ABORTED);
   await consumer.closed;
   expect([orders.group.members.size, orders.storedOf(0)]).toEqual([0, 3]);
@@ -46,7 +46,7 @@ it("leaves after a run", async () => {
 });
 
 it("leaves after maxPollIntervalMs, without committing the unfinished record", async () => {
-  const times = { maxPollIntervalMs: 1_000, commitIntervalMs: 60_000 };
+  const times = { maxPollIntervalMs: 1_000, commitIntervalMs: 3_600_000 };
   const consumer = orders.member({ signal: end.signal, ...times });
   for await (const record of consumer) if (record.position === 2) break;
   end.abort();

@@ -1,10 +1,11 @@
 // A sink awaits between records, and stores `endOffset` after its loop over each batch.
+import { until } from "@stratalog/base/testing";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Consumer } from "../api/consumer.ts";
 import type { TopicPartition } from "../core/topic-partition.ts";
 import type { BatchOptions } from "../fetch/core/batch-size.ts";
-import { delay, FakeOrders, until } from "../testing/index.ts";
+import { delay, FakeOrders } from "../testing/index.ts";
 
 const PARTITIONS = [0, 1, 2, 3];
 const EVENTS = ["join", "lose", "pause", "seek", "close", "abort"] as const;

@@ -1,6 +1,7 @@
 // Consumers that commit records before they deliver them.
+import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { delay, FakeOrders, take, until } from "../testing/index.ts";
+import { delay, FakeOrders, take } from "../testing/index.ts";
 
 let orders: FakeOrders;
 

@@ -1,7 +1,8 @@
 // Outages of real brokers are in test/features/groups/readiness.test.ts.
+import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Consumer } from "../api/consumer.ts";
-import { FakeOrders, take, until } from "../testing/index.ts";
+import { FakeOrders, take } from "../testing/index.ts";
 
 let orders: FakeOrders;
 

@@ -1,9 +1,14 @@
 // Members of a group that join, leave and are removed.
+import { silentLogger } from "@stratalog/base";
+import { postponeTimers, until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { FakeOrders, take, until } from "../testing/index.ts";
+import { FakeOrders, take } from "../testing/index.ts";
+import { connect } from "../api/connect.ts";
 import type { Consumer } from "../api/consumer.ts";
 
 let orders: FakeOrders;
+
+beforeEach(() => postponeTimers(30_000));
 
 beforeEach(async () => {
   orders = await FakeOrders.start();
@@ -346,7 +351,14 @@ describe("a member of a group", () => {
 
   test("loses its partitions after a session timeout without a coordinator", async () => {
     await orders.fillEvenly(40);
-    const consumer = orders.member({ sessionTimeoutMs: 1_000 });
+    // The member notices the session timeout when its search for the coordinator has timed out.
+    const brokers = orders.cluster.addresses;
+    await using log = connect({ brokers, requestTimeoutMs: 1_000, logger: silentLogger });
+    // On a busy machine, the first answer takes longer than that timeout.
+    await expect
+      .poll(() => log.admin().listOffsets({ topic: "orders", at: "latest" }))
+      .toBeDefined();
+    const consumer = orders.member({ sessionTimeoutMs: 1_000 }, log);
     const reasons = revocationsOf(consumer);
     await take(consumer, 10);
     orders.group.isGone = true;
@@ -356,6 +368,7 @@ describe("a member of a group", () => {
     expect(consumer.assignment).toEqual([]);
     orders.group.isGone = false;
     expect((await take(consumer, 5)).length).toBe(5);
+    await consumer.close({ timeoutMs: 500 });
   });
 });
 

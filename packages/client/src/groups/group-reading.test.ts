@@ -1,8 +1,11 @@
 // What members of a group read and commit.
+import { postponeTimers, until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { delay, FakeOrders, take, until } from "../testing/index.ts";
+import { delay, FakeOrders, take } from "../testing/index.ts";
 
 let orders: FakeOrders;
+
+beforeEach(() => postponeTimers(30_000));
 
 beforeEach(async () => {
   orders = await FakeOrders.start();
@@ -124,7 +127,7 @@ describe("a member of a group", () => {
 
   test("ends a commit when its signal aborts, also behind one that waits for the coordinator", async () => {
     await orders.fillEvenly(40);
-    const consumer = orders.member({ commitIntervalMs: 10 }, orders.patientLog);
+    const consumer = orders.member({ commitIntervalMs: 10 });
     await take(consumer, 5);
     orders.group.isGone = true;
     orders.group.breakStreams();

@@ -1,7 +1,8 @@
 // Runs of handlers against brokers and a coordinator that speak real gRPC on loopback.
 import { CodedError } from "@stratalog/base";
+import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { delay, FakeOrders, until } from "../testing/index.ts";
+import { delay, FakeOrders } from "../testing/index.ts";
 
 let orders: FakeOrders;
 

@@ -1,7 +1,8 @@
 // A member that leaves while its coordinator is hard to reach.
 import { CodedError } from "@stratalog/base";
+import { DEADLINES, postponeTimers } from "@stratalog/base/testing";
 import { type GroupSessionRequest, toWireError } from "@stratalog/protocol";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { FakeOrders } from "../testing/fake-orders.ts";
 import type { Consumer } from "../api/consumer.ts";
 
@@ -46,12 +47,6 @@ async function joined(): Promise<Consumer> {
   return consumer;
 }
 
-async function closedAfterMs(consumer: Consumer, timeoutMs: number): Promise<number> {
-  const startMs = performance.now();
-  await consumer.close({ timeoutMs });
-  return performance.now() - startMs;
-}
-
 describe("a member that closes", () => {
   it("leaves over its current stream", async () => {
     const consumer = await joined();
@@ -71,7 +66,7 @@ describe("a member that closes", () => {
   it("reconnects to leave when its stream broke", async () => {
     const consumer = await joined();
     orders.group.breakStreams();
-    expect(await closedAfterMs(consumer, 5_000)).toBeLessThan(4_000);
+    await consumer.close({ timeoutMs: 2 * DEADLINES.testMs });
     expect(orders.group.members.size).toBe(0);
     expect(streamCount).toBe(2);
   });
@@ -80,7 +75,7 @@ describe("a member that closes", () => {
     const consumer = await joined();
     orders.group.isGone = true;
     orders.group.breakStreams();
-    const closed = consumer.close({ timeoutMs: 5_000 });
+    const closed = consumer.close({ timeoutMs: 2 * DEADLINES.testMs });
     await new Promise((resolve) => setTimeout(resolve, 300));
     expect(orders.group.members.size).toBe(1);
     orders.group.isGone = false;
@@ -93,7 +88,7 @@ describe("a member that closes", () => {
     const consumer = orders.member();
     const next = consumer[Symbol.asyncIterator]().next();
     await expect.poll(() => streamCount).toBe(1);
-    const closed = consumer.close({ timeoutMs: 5_000 });
+    const closed = consumer.close({ timeoutMs: 2 * DEADLINES.testMs });
     await new Promise((resolve) => setTimeout(resolve, 100));
     for (const serve of unread) serve();
     await closed;
@@ -164,13 +159,14 @@ describe("a member that closes", () => {
     const consumer = await joined();
     orders.group.breakStreams();
     orders.group.members.clear();
-    expect(await closedAfterMs(consumer, 5_000)).toBeLessThan(4_000);
+    await consumer.close({ timeoutMs: 2 * DEADLINES.testMs });
     expect(orders.group.members.size).toBe(0);
   });
 
   it("gives up after its timeout without a broker", async () => {
     const consumer = await joined();
     await orders.cluster.stop();
-    expect(await closedAfterMs(consumer, 600)).toBeLessThan(2_000);
+    onTestFinished(postponeTimers(2_000));
+    await consumer.close({ timeoutMs: 600 });
   });
 });

@@ -1,7 +1,8 @@
 // Listeners of "assigned" that fail, for example because their database does.
 import { CodedError } from "@stratalog/base";
+import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { delay, FakeOrders, take, until } from "../testing/index.ts";
+import { delay, FakeOrders, take } from "../testing/index.ts";
 
 let orders: FakeOrders;
 

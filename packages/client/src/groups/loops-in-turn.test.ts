@@ -1,7 +1,8 @@
 // Loops of different kinds, one after the other, over one consumer.
 import { CodedError } from "@stratalog/base";
+import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { delay, FakeOrders, take, until } from "../testing/index.ts";
+import { delay, FakeOrders, take } from "../testing/index.ts";
 import { BatchQueue } from "../fetch/batch-queue.ts";
 import type { Consumer } from "../api/consumer.ts";
 

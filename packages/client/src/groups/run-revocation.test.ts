@@ -1,10 +1,13 @@
 // Runs whose partitions are moved, lost, or given up at a close.
 import { CodedError } from "@stratalog/base";
+import { postponeTimers, until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { delay, FakeOrders, until } from "../testing/index.ts";
+import { delay, FakeOrders } from "../testing/index.ts";
 import type { Consumer } from "../api/consumer.ts";
 
 let orders: FakeOrders;
+
+beforeEach(() => postponeTimers(30_000));
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

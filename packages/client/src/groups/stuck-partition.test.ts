@@ -1,6 +1,7 @@
 // A partition whose batches were returned because one of its records takes long.
+import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { delay, FakeOrders, until } from "../testing/index.ts";
+import { delay, FakeOrders } from "../testing/index.ts";
 import type { Consumer } from "../api/consumer.ts";
 
 let orders: FakeOrders;

@@ -1,9 +1,10 @@
 // Consumers whose brokers do not answer, from the start or later.
 import type { Logger } from "@stratalog/base";
 import { silentLogger } from "@stratalog/base";
+import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { connect } from "../api/connect.ts";
-import { delay, FakeOrders, take, until } from "../testing/index.ts";
+import { delay, FakeOrders, take } from "../testing/index.ts";
 import type { Stratalog } from "../api/stratalog.ts";
 
 let orders: FakeOrders;
@@ -21,6 +22,11 @@ afterEach(async () => {
   await log.close({ timeoutMs: 300 });
   await orders.stop();
 });
+
+/** Waits for a first answer, which on a busy machine takes longer than the client's short timeout. */
+async function reachCluster(): Promise<void> {
+  await expect.poll(() => log.admin().listOffsets({ topic: "orders", at: "latest" })).toBeDefined();
+}
 
 describe("a consumer that never reached a broker", () => {
   it.each([
@@ -54,6 +60,7 @@ describe("a group's consumer that was connected", () => {
   });
 
   it("waits through an outage, and warns once", async () => {
+    await reachCluster();
     await orders.fill(1, 1);
     const consumer = log.consumer({ group: "billing", topics: ["orders"], fromBeginning: true });
     expect(await take(consumer, 1)).toEqual([0]);
@@ -77,6 +84,7 @@ describe("a group's consumer that was connected", () => {
 
 describe("a consumer that gets nothing", () => {
   it("logs which topic does not exist", async () => {
+    await reachCluster();
     const consumer = log.consumer({ group: "billing", topics: ["oders"] });
     const reading = take(consumer, 1);
     await until(() => warnings.some((line) => line.includes("no topic oders")));
@@ -85,6 +93,7 @@ describe("a consumer that gets nothing", () => {
   });
 
   it("logs which leader's address it cannot reach", async () => {
+    await reachCluster();
     const second = orders.cluster.broker(2);
     const consumer = log.consumer({ assign: [{ topic: "orders", partition: 1, offset: 0 }] });
     const reading = take(consumer, 1);

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 // The producer against brokers that speak real gRPC on loopback and misbehave on request.
 import { randomBytes } from "node:crypto";
+import { DEADLINES, postponeTimers } from "@stratalog/base/testing";
 import { compressionTypeOf, decodeBatch } from "@stratalog/record-batch";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { MetadataCache } from "../connection/core/metadata-cache.ts";
@@ -13,10 +14,12 @@ import { IdentitySource } from "./identity-source.ts";
 let cluster: FakeCluster;
 let log: Stratalog;
 
+beforeEach(() => postponeTimers(30_000));
+
 beforeEach(async () => {
   cluster = await FakeCluster.start(2);
   cluster.createTopic("orders", 2);
-  log = connect({ brokers: cluster.addresses, requestTimeoutMs: 10_000 });
+  log = connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
 });
 
 afterEach(async () => {
@@ -362,11 +365,9 @@ describe("a producer", () => {
   });
 
   test("names an unknown topic", async () => {
-    const quick = connect({ brokers: cluster.addresses, requestTimeoutMs: 300 });
-    await expect(quick.producer().send({ topic: "nope", value: "x" })).rejects.toMatchObject({
+    await expect(log.producer().send({ topic: "nope", value: "x" })).rejects.toMatchObject({
       code: "UNKNOWN_TOPIC_OR_PARTITION",
     });
-    await quick.close();
   });
 
   test("close is bounded when no broker answers", async () => {

@@ -1,4 +1,5 @@
 // Records that wait before they enter a batch: for their topic's metadata, or for memory.
+import { DEADLINES } from "@stratalog/base/testing";
 import { decodeBatch } from "@stratalog/record-batch";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { connect } from "../api/connect.ts";
@@ -56,7 +57,7 @@ describe("of a topic that does not exist", () => {
   const record = { topic: "order", value: "x" };
   let log: Stratalog;
   beforeEach(() => {
-    log = connect({ brokers: orders.cluster.addresses, requestTimeoutMs: 1_000 });
+    log = connect({ brokers: orders.cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
   });
   afterEach(() => log.close());
 
@@ -148,7 +149,7 @@ test("hold up no flush when they come after it", async () => {
   // Together they keep the queue of waiting records from becoming empty.
   const senders = [send(), send(), send()];
   await delay(50);
-  await producer.flush({ signal: AbortSignal.timeout(2_000) }).finally(() => {
+  await producer.flush({ signal: AbortSignal.timeout(DEADLINES.waitMs) }).finally(() => {
     isOver = true;
   });
   await Promise.all(senders);

@@ -1,4 +1,5 @@
 // Which records a replay reads: keys, places by partition, new partitions; and its progress.
+import { DEADLINES } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
 import { FakePartition } from "../testing/fake-partition.ts";
@@ -12,7 +13,7 @@ let log: Stratalog;
 beforeEach(async () => {
   cluster = await FakeCluster.start(2);
   cluster.createTopic("orders", 3);
-  log = connect({ brokers: cluster.addresses, requestTimeoutMs: 5_000 });
+  log = connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
 });
 
 afterEach(async () => {

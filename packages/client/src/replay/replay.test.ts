@@ -1,4 +1,5 @@
 // Replay against brokers that speak real gRPC on loopback.
+import { DEADLINES, postponeTimers } from "@stratalog/base/testing";
 import { decodeBatch } from "@stratalog/record-batch";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
@@ -9,10 +10,12 @@ import type { Stratalog } from "../api/stratalog.ts";
 let cluster: FakeCluster;
 let log: Stratalog;
 
+beforeEach(() => postponeTimers(30_000));
+
 beforeEach(async () => {
   cluster = await FakeCluster.start(2);
   cluster.createTopic("orders", 3);
-  log = connect({ brokers: cluster.addresses, requestTimeoutMs: 5_000 });
+  log = connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
 });
 
 afterEach(async () => {
@@ -225,10 +228,9 @@ describe("a replay", () => {
 
   test("reports a deleted topic long before its timeout", async () => {
     await fill(3000);
-    await using patient = connect({ brokers: cluster.addresses, requestTimeoutMs: 300_000 });
     const read = async (): Promise<void> => {
       const options = { topic: "orders", partitions: [0], bufferBytes: 2_000 };
-      for await (const record of patient.replay(options)) {
+      for await (const record of log.replay(options)) {
         if (record.offset !== 10n) continue;
         cluster.topics.delete("orders");
         cluster.version++;

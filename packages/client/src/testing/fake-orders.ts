@@ -1,4 +1,5 @@
 import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect } from "../api/connect.ts";
 import type { Consumer } from "../api/consumer.ts";
 import type { Stratalog } from "../api/stratalog.ts";
@@ -10,16 +11,13 @@ export class FakeOrders {
   readonly cluster: FakeCluster;
   readonly group: FakeGroup;
   readonly log: Stratalog;
-  /** A client whose requests outlast any test, so that waiting for one of them fails the test. */
-  readonly patientLog: Stratalog;
 
   constructor(cluster: FakeCluster) {
     this.cluster = cluster;
     this.cluster.createTopic("orders", 4);
     this.group = new FakeGroup(cluster);
     const brokers = cluster.addresses;
-    this.log = connect({ brokers, requestTimeoutMs: 5_000, logger: silentLogger });
-    this.patientLog = connect({ brokers, requestTimeoutMs: 300_000, logger: silentLogger });
+    this.log = connect({ brokers, requestTimeoutMs: DEADLINES.requestMs, logger: silentLogger });
   }
 
   static async start(): Promise<FakeOrders> {
@@ -27,9 +25,7 @@ export class FakeOrders {
   }
 
   async stop(): Promise<void> {
-    await Promise.allSettled(
-      [this.log, this.patientLog].map((log) => log.close({ timeoutMs: 500 })),
-    );
+    await Promise.allSettled([this.log.close({ timeoutMs: 500 })]);
     await this.cluster.stop();
   }
 

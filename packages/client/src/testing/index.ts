@@ -9,5 +9,5 @@ export { FakeGroup } from "./fake-group.ts";
 export { KillableClient } from "./killable-client.ts";
 export { FakeOrders } from "./fake-orders.ts";
 export { take } from "./take.ts";
-export { delay, until } from "./waiting.ts";
+export { delay } from "./waiting.ts";
 export { clientOn } from "./client-on.ts";

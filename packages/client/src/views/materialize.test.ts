@@ -2,6 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
 import { openLevelSnapshotStore } from "../level/index.ts";
@@ -17,7 +18,7 @@ let log: Stratalog;
 beforeEach(async () => {
   cluster = await FakeCluster.start(2);
   cluster.createTopic("accounts", 3);
-  log = connect({ brokers: cluster.addresses, requestTimeoutMs: 5_000 });
+  log = connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
 });
 
 afterEach(async () => {

@@ -18,6 +18,8 @@ const waitMs = parseWaitMs(process.env["TEST_WAIT_MS"]);
 export const DEADLINES = {
   /** For one condition, process or answer. */
   waitMs,
+  /** For a client's `requestTimeoutMs`, which can be no longer. */
+  requestMs: 300_000,
   /** For a test or a hook. A wait ends first, because it can say what did not happen. */
   testMs: 2 * waitMs,
   /** For a test that builds programs, or runs outside systems for minutes. */

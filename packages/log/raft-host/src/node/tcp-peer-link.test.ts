@@ -7,7 +7,7 @@ import {
   machineTimers,
   silentLogger,
 } from "@stratalog/base";
-import { testRandom, until } from "@stratalog/base/testing";
+import { DEADLINES, testRandom, until } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { MalformedMessageError } from "../core/malformed-message.ts";
 import { decodeHandshake, encodeHandshake } from "../core/handshake.ts";
@@ -30,7 +30,7 @@ function createLink(
     timers: machineTimers,
     random: testRandom,
     logger,
-    limits: { redialMaxMs: 100, ...limits },
+    limits: { redialMaxMs: 100, handshakeTimeoutMs: DEADLINES.testMs, ...limits },
   });
 }
 

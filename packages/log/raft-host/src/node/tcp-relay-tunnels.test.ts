@@ -16,7 +16,7 @@ async function startPair(isMember = true) {
   const [first, second] = await Promise.all(
     [FIRST, SECOND].map(async (id) => {
       const deps = { timers: machineTimers, random: testRandom, logger: silentLogger };
-      const limits = { greetingCountMax: 8, handshakeTimeoutMs: 30_000 };
+      const limits = { greetingCountMax: 8, handshakeTimeoutMs: DEADLINES.testMs };
       const link = new TcpPeerLink({ ...deps, limits, listen: { host: RIG_HOST, port: 0 } });
       onTestFinished(() => link.stop());
       link.setHello(testHello(id));

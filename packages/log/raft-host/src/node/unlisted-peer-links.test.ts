@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { type BrokerId, brokerId, machineTimers, silentLogger } from "@stratalog/base";
-import { testRandom } from "@stratalog/base/testing";
+import { testRandom, until } from "@stratalog/base/testing";
 import { afterEach, describe, expect, it } from "vitest";
 import { encodeHandshake } from "../core/handshake.ts";
 import { PEER_MESSAGE, type PeerHello } from "../ports/peer-link.ts";
@@ -28,10 +28,6 @@ const closing: (() => unknown)[] = [];
 afterEach(async () => {
   for (const close of closing.splice(0)) await close();
 });
-
-async function until(condition: () => boolean): Promise<void> {
-  await expect.poll(condition, { interval: 2 }).toBe(true);
-}
 
 /** A broker that no `setPeers` contains; its hello has its address. */
 async function startMember(
@@ -128,21 +124,24 @@ describe("a broker that is missing in setPeers", () => {
     const { socket } = await greet(seed.port, hello);
     await until(() => mute.dialledCount >= 4);
     socket.destroy();
-    await delay(3 * REDIAL_MS);
-    const { dialledCount } = mute;
-    await delay(10 * REDIAL_MS);
-    expect(mute.dialledCount).toBe(dialledCount);
+    const countNewDials = async (): Promise<number> => {
+      const { dialledCount } = mute;
+      await delay(10 * REDIAL_MS);
+      return mute.dialledCount - dialledCount;
+    };
+    await expect.poll(countNewDials).toBe(0);
   });
 
   it("is dialled no faster than any peer when its address is wrong", async () => {
     const seed = await startMember(SEED, { limits: { redialMinMs: 100, redialMaxMs: 100 } });
     const mute = await startMute();
     const hello = { ...testHello(NEWCOMER), address: { host: RIG_HOST, port: mute.port } };
+    const startMs = performance.now();
     await greet(seed.port, hello);
-    await delay(450);
+    await until(() => mute.dialledCount >= 12);
     // Two lanes: the first dial, the redial at once, and one each 50 to 100 ms.
-    expect(mute.dialledCount).toBeGreaterThanOrEqual(4);
-    expect(mute.dialledCount).toBeLessThanOrEqual(2 * (2 + 9));
+    const redialsMax = Math.ceil((performance.now() - startMs) / 50);
+    expect(mute.dialledCount).toBeLessThanOrEqual(2 * (2 + redialsMax));
     expect(seed.link.isUp(NEWCOMER)).toBe(false);
   });
 

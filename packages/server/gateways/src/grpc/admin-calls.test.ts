@@ -5,14 +5,15 @@ import {
   machineTimers,
   type TopicId,
 } from "@stratalog/base";
+import { DEADLINES, postponeTimers } from "@stratalog/base/testing";
 import { callUnary } from "@stratalog/protocol";
 import { topicByName } from "@stratalog/metadata";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { FakeCluster } from "@stratalog/services/testing";
 import { startPort } from "../testing/running-port.ts";
 
 const NEW_ID = "00000000-0000-4000-8000-0000000000aa" as TopicId;
-const options = () => ({ deadlineMs: Date.now() + 5_000 });
+const options = () => ({ deadlineMs: Date.now() + DEADLINES.testMs });
 
 describe("the admin service", () => {
   it("creates a topic and describes it as soon as it answers", async () => {
@@ -229,7 +230,8 @@ describe("the admin service", () => {
     await using api = await startPort({ metadata: behind });
     const client = api.client("AdminService");
     const alter = client.alterTopicConfig.bind(client);
-    const startMs = Date.now();
+    // The broker would also answer when its wait for the metadata times out.
+    onTestFinished(postponeTimers(1_000));
     const set = [{ name: "retention.bytes", value: "5" }];
     const altered = callUnary(alter, { name: "orders", set }, options());
     const isAltered = (): boolean => {
@@ -241,7 +243,6 @@ describe("the admin service", () => {
     behind.follow(api.cluster);
     const { topic } = await altered;
     expect(topic?.config.find(({ name }) => name === "retention.bytes")?.value).toBe("5");
-    expect(Date.now() - startMs).toBeLessThan(2_000);
   });
 
   it("describes the cluster", async () => {

@@ -1,6 +1,7 @@
 // Raw HTTP/2 against every method: whatever comes, the call ends with a status or a reset, and the
 // next client is served.
 import { type ClientHttp2Session, connect, constants, type OutgoingHttpHeaders } from "node:http2";
+import { DEADLINES } from "@stratalog/base/testing";
 import { callUnary, type ServiceName, serviceDefinition } from "@stratalog/protocol";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -69,7 +70,7 @@ function call(
 
 async function expectServing(api: RunningPort): Promise<void> {
   const client = api.client("MetadataService");
-  const options = { deadlineMs: Date.now() + 5_000 };
+  const options = { deadlineMs: Date.now() + DEADLINES.testMs };
   const answer = await callUnary(client.getMetadata.bind(client), {}, options);
   expect(answer.brokerId).toBe(1);
 }

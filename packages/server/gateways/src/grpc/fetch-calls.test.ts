@@ -1,6 +1,6 @@
 import type { ClientDuplexStream } from "@grpc/grpc-js";
 import { decodeUtf8, encodeUtf8 } from "@stratalog/base";
-import { until } from "@stratalog/base/testing";
+import { DEADLINES, postponeTimers, until } from "@stratalog/base/testing";
 import { testBatch } from "@stratalog/partition/testing";
 import {
   type ConsumePush,
@@ -19,7 +19,7 @@ import {
   splitBatches,
 } from "@stratalog/record-batch";
 import { FOREIGN_BATCHES } from "@stratalog/record-batch/testing";
-import { describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { type RunningPort, startPort } from "../testing/running-port.ts";
 
 /** A consume stream and what came of it. */
@@ -71,6 +71,8 @@ async function append(api: RunningPort, partition: number, ...values: string[]):
 }
 
 const MIB = 1024 * 1024;
+
+beforeEach(() => postponeTimers(30_000));
 
 describe("consume", () => {
   it("pushes what is there and what comes, from the offset asked for", async () => {
@@ -355,7 +357,7 @@ describe("consume", () => {
 });
 
 describe("fetch", () => {
-  const options = () => ({ deadlineMs: Date.now() + 5_000 });
+  const options = () => ({ deadlineMs: Date.now() + DEADLINES.testMs });
 
   it.each(FOREIGN_BATCHES)("gives the records of $name", async ({ bytes, records }) => {
     await using api = await startPort();
@@ -406,7 +408,7 @@ describe("fetch", () => {
       callUnary(
         client.fetch.bind(client),
         { topic: "orders", partition: 0, offset },
-        { deadlineMs: Date.now() + 5_000 },
+        { deadlineMs: Date.now() + DEADLINES.testMs },
       );
     expect(await fetch(0)).toMatchObject({ records: [{ offset: 0 }], nextOffset: 1 });
     await expect(fetch(1)).rejects.toMatchObject({
@@ -420,13 +422,13 @@ describe("fetch", () => {
     await using api = await startPort();
     const client = api.client("FetchService");
     const fetch = client.fetch.bind(client);
-    const waiting = callUnary(fetch, { topic: "orders", maxWaitMs: 4_000 }, options());
+    const waiting = callUnary(fetch, { topic: "orders", maxWaitMs: 300_000 }, options());
     const { replica } = api.cluster.harness("orders", 0);
     await until(() => replica.describe().fetchWaiterCount === 1);
     await append(api, 0, "a");
     expect((await waiting).records).toHaveLength(1);
     const abort = new AbortController();
-    const request = { topic: "orders", offset: 1, maxWaitMs: 4_000 };
+    const request = { topic: "orders", offset: 1, maxWaitMs: 300_000 };
     const given = callUnary(fetch, request, { ...options(), signal: abort.signal });
     await until(() => replica.describe().fetchWaiterCount === 1);
     abort.abort();
@@ -468,7 +470,7 @@ describe("listOffsets", () => {
     const { answers } = await callUnary(
       client.listOffsets.bind(client),
       { queries },
-      { deadlineMs: Date.now() + 5_000 },
+      { deadlineMs: Date.now() + DEADLINES.testMs },
     );
     expect(answers.map((answer) => answer.offset)).toEqual([0, 2, 1, 2, -1]);
     expect(answers[2]?.timestampMs).toBe(200);
@@ -476,7 +478,7 @@ describe("listOffsets", () => {
     const without = callUnary(
       client.listOffsets.bind(client),
       { queries: [{ topic: "orders" }] },
-      { deadlineMs: Date.now() + 5_000 },
+      { deadlineMs: Date.now() + DEADLINES.testMs },
     );
     await expect(without).rejects.toMatchObject({ code: "INVALID_REQUEST" });
   });

@@ -1,5 +1,6 @@
 import type { ClientDuplexStream } from "@grpc/grpc-js";
 import { brokerId, CodedError } from "@stratalog/base";
+import { DEADLINES, until } from "@stratalog/base/testing";
 import {
   callUnary,
   type GroupSessionRequest,
@@ -11,7 +12,7 @@ import { type RunningPort, startPort } from "../testing/running-port.ts";
 
 const memberId = "00000000-0000-4000-8000-00000000000a";
 const join = { groupId: "billing", memberId, topics: ["orders"] };
-const options = () => ({ deadlineMs: Date.now() + 5_000 });
+const options = () => ({ deadlineMs: Date.now() + DEADLINES.testMs });
 
 /** A member's stream and what came of it. */
 class Member {
@@ -34,13 +35,7 @@ class Member {
   }
 
   async count(count: number): Promise<readonly GroupSessionResponse[]> {
-    const endMs = Date.now() + 5_000;
-    while (this.responses.length < count) {
-      if (Date.now() > endMs) throw new Error(`only ${this.responses.length} responses`);
-      await new Promise((resolve) => {
-        setTimeout(resolve, 2);
-      });
-    }
+    await until(() => this.responses.length >= count);
     return this.responses;
   }
 }

@@ -2,16 +2,17 @@ import { once } from "node:events";
 import { connect as connectHttp2 } from "node:http2";
 import { connect, type Socket } from "node:net";
 import { loadPackageDefinition, Server, ServerCredentials } from "@grpc/grpc-js";
+import { DEADLINES, postponeTimers, until } from "@stratalog/base/testing";
 import { testBatch } from "@stratalog/partition/testing";
 import { callUnary } from "@stratalog/protocol";
 import { loadDefinitions } from "@stratalog/protocol/testing";
 import { service as healthService } from "grpc-health-check";
 import { makeGenericClientConstructor, credentials } from "@grpc/grpc-js";
-import { describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { HTTP2_SETTINGS, hookHttp2, raiseWindows } from "./http2-window.ts";
 import { startPort } from "../testing/running-port.ts";
 
-const options = () => ({ deadlineMs: Date.now() + 5_000 });
+const options = () => ({ deadlineMs: Date.now() + DEADLINES.testMs });
 
 /** A raw connection: received bytes, and when it is closed. */
 function dial(port: number): { socket: Socket; closed: Promise<string> } {
@@ -27,11 +28,7 @@ function dial(port: number): { socket: Socket; closed: Promise<string> } {
   return { socket, closed };
 }
 
-async function settled(isThere: () => boolean): Promise<void> {
-  const endMs = Date.now() + 5_000;
-  while (!isThere() && Date.now() < endMs) await new Promise((resolve) => setTimeout(resolve, 5));
-  expect(isThere()).toBe(true);
-}
+beforeEach(() => postponeTimers(30_000));
 
 describe("HTTP/2 windows", () => {
   it("are raised with the grpc-js that is installed", async () => {
@@ -45,7 +42,7 @@ describe("HTTP/2 windows", () => {
     });
     expect(settings.initialWindowSize).toBe(HTTP2_SETTINGS.streamWindowBytes);
     expect(settings.maxConcurrentStreams).toBe(128);
-    await settled(() => (session.state.remoteWindowSize ?? 0) > 65_535);
+    await until(() => (session.state.remoteWindowSize ?? 0) > 65_535);
     expect(session.state.remoteWindowSize).toBe(HTTP2_SETTINGS.connectionWindowBytes);
     session.close();
   });
@@ -120,7 +117,7 @@ describe("GrpcListener", () => {
     const client = api.client("MetadataService");
     const answer = await callUnary(client.getMetadata.bind(client), {}, options());
     expect(answer.brokerId).toBe(1);
-    await settled(() => api.listener.connectionCount === 1);
+    await until(() => api.listener.connectionCount === 1);
   });
 
   it("closes a silent connection in time", async () => {
@@ -128,7 +125,7 @@ describe("GrpcListener", () => {
     const { closed } = dial(api.port);
     await closed;
     expect(api.listener.refusedConnectionCount).toBe(1);
-    await settled(() => api.listener.connectionCount === 0);
+    await until(() => api.listener.connectionCount === 0);
   });
 
   it("keeps a connection whose handshake waited for a blocked broker", async () => {
@@ -159,14 +156,14 @@ describe("GrpcListener", () => {
     const client = api.client("MetadataService");
     const answer = await callUnary(client.getMetadata.bind(client), {}, options());
     expect(answer.brokerId).toBe(1);
-    await settled(() => api.listener.connectionCount === 1);
+    await until(() => api.listener.connectionCount === 1);
   });
 
   it("turns away connections above the bound", async () => {
     await using api = await startPort({ limits: { connections: 2 } });
     const first = connectHttp2(`http://127.0.0.1:${api.port}`);
     const second = connectHttp2(`http://127.0.0.1:${api.port}`);
-    await settled(() => api.listener.connectionCount === 2);
+    await until(() => api.listener.connectionCount === 2);
     const third = dial(api.port);
     await third.closed;
     expect(api.listener.refusedConnectionCount).toBe(1);
@@ -196,13 +193,13 @@ describe("GrpcListener", () => {
     produce.write({ appends: [{ correlation: 1, topic: "orders", batch: testBatch() }] });
     watch(produce);
     const client = api.client("FetchService");
-    const request = { topic: "orders", partition: 1, maxWaitMs: 4_000 };
+    const request = { topic: "orders", partition: 1, maxWaitMs: 300_000 };
     const poll = callUnary(client.fetch.bind(client), request, options());
     const { replica } = api.cluster.harness("orders", 1);
     const { raft } = api.cluster.harness("orders", 0);
-    await settled(() => api.coordinator.received.length === 1);
-    await settled(() => replica.describe().fetchWaiterCount === 1);
-    await settled(() => api.services.produce.backpressure.budget.usedBytes > 0);
+    await until(() => api.coordinator.received.length === 1);
+    await until(() => replica.describe().fetchWaiterCount === 1);
+    await until(() => api.services.produce.backpressure.budget.usedBytes > 0);
     // The grace period outlasts the test: the stop must end as soon as the calls have.
     const stopped = api.listener.stop(600_000);
     await expect(poll).rejects.toMatchObject({ code: "BROKER_NOT_AVAILABLE" });
@@ -226,7 +223,7 @@ describe("GrpcListener", () => {
     });
     produce.on("data", () => {});
     produce.write({ appends: [{ correlation: 1, topic: "orders", batch: testBatch() }] });
-    await settled(() => api.services.produce.backpressure.budget.usedBytes > 0);
+    await until(() => api.services.produce.backpressure.budget.usedBytes > 0);
     await api.listener.stop(50);
     expect(await ended).toMatchObject({ code: expect.any(Number) });
     await api[Symbol.asyncDispose]();

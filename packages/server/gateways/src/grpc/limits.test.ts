@@ -3,6 +3,7 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:h
 import { once } from "node:events";
 import { createConnection } from "node:net";
 import { type LogFields, silentLogger } from "@stratalog/base";
+import { DEADLINES, until } from "@stratalog/base/testing";
 import { callUnary, messageCodec } from "@stratalog/protocol";
 import type { ConsumeRequest } from "@stratalog/protocol";
 import { testBatch } from "@stratalog/partition/testing";
@@ -59,12 +60,6 @@ function ending(stream: ClientHttp2Stream): Promise<string> {
   });
 }
 
-async function settled(isThere: () => boolean): Promise<void> {
-  const endMs = Date.now() + 8_000;
-  while (!isThere() && Date.now() < endMs) await new Promise((resolve) => setTimeout(resolve, 5));
-  expect(isThere()).toBe(true);
-}
-
 describe("connections", () => {
   it("of one address are turned away above its bound, and others come in when one goes", async () => {
     const lines: unknown[] = [];
@@ -77,10 +72,10 @@ describe("connections", () => {
     await new Promise((resolve) => third.once("close", resolve));
     expect(api.listener.refusedConnectionCount).toBe(1);
     first.destroy();
-    await settled(() => api.listener.connectionCount === 1);
+    await until(() => api.listener.connectionCount === 1);
     const fourth = await open(api);
-    await settled(() => api.listener.connectionCount === 2);
-    await settled(() => lines.length > 0);
+    await until(() => api.listener.connectionCount === 2);
+    await until(() => lines.length > 0);
     expect(lines).toMatchObject([
       { address: "127.0.0.1", reason: expect.stringContaining("max.connections.per.ip") },
     ]);
@@ -96,7 +91,7 @@ describe("connections", () => {
     await using api = await startPort({ limits: { ...limits, ...patient } });
     const first = await open(api);
     const client = api.client("MetadataService");
-    const deadlineMs = Date.now() + 300_000;
+    const deadlineMs = Date.now() + DEADLINES.testMs;
     const refused = callUnary(client.getMetadata.bind(client), {}, { deadlineMs });
     await expect(refused).rejects.toMatchObject({
       code: "BROKER_NOT_AVAILABLE",
@@ -104,7 +99,7 @@ describe("connections", () => {
       details: { subcode: "too-many-connections" },
     });
     first.destroy();
-    await settled(() => api.listener.connectionCount === 0);
+    await until(() => api.listener.connectionCount === 0);
     const next = await open(api);
     expect(await ending(request(next, METADATA).end(frame(new Uint8Array(0))))).toBe("status 0");
     next.destroy();
@@ -128,7 +123,7 @@ describe("connections", () => {
     socket.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
     socket.write(`${SETTINGS}${SETTINGS_ACK}${row.frames}`, "hex");
     await once(socket.resume(), "end");
-    await settled(() => api.listener.connectionCount === 0);
+    await until(() => api.listener.connectionCount === 0);
     socket.destroy();
   });
 
@@ -151,13 +146,16 @@ describe("connections", () => {
   it("answer what was asked before their age", async () => {
     await using api = await startPort({ limits: { ageMs: 400 } });
     const client = api.client("FetchService");
-    const ask = { topic: "orders", partition: 1, maxWaitMs: 4_000 };
-    const poll = callUnary(client.fetch.bind(client), ask, { deadlineMs: Date.now() + 5_000 });
-    await new Promise((resolve) => setTimeout(resolve, 800));
+    const ask = { topic: "orders", partition: 1, maxWaitMs: 300_000 };
+    const poll = callUnary(client.fetch.bind(client), ask, {
+      deadlineMs: Date.now() + DEADLINES.testMs,
+    });
     const { replica } = api.cluster.harness("orders", 1);
+    await until(() => replica.describe().fetchWaiterCount === 1);
+    await new Promise((resolve) => setTimeout(resolve, 800));
     await replica.produce({ batch: testBatch(), acks: "all", timeoutMs: 1_000 });
     expect((await poll).records).toHaveLength(1);
-    await settled(() => api.listener.connectionCount === 0);
+    await until(() => api.listener.connectionCount === 0);
   });
 
   it("take messages up to the bound and none above", async () => {
@@ -182,13 +180,13 @@ describe("the memory of calls", () => {
     const session = await open(api);
     const first = request(session, PRODUCE);
     first.write(frame(Buffer.alloc(700_000), 900_000));
-    await settled(() => callMemory.total.usedBytes >= 700_000);
+    await until(() => callMemory.total.usedBytes >= 700_000);
     const second = request(session, PRODUCE);
     second.write(frame(Buffer.alloc(500_000), 900_000));
     expect(await ending(second)).toBe("status 8");
-    await settled(() => callMemory.total.usedBytes < 800_000);
+    await until(() => callMemory.total.usedBytes < 800_000);
     first.close(CANCEL);
-    await settled(() => callMemory.total.usedBytes === 0);
+    await until(() => callMemory.total.usedBytes === 0);
     session.destroy();
   });
 
@@ -202,10 +200,10 @@ describe("the memory of calls", () => {
     for (let count = 0; count < 1_000; count++) {
       await new Promise((resolve) => stream.write(Buffer.alloc(1), resolve));
     }
-    await settled(() => callMemory.total.usedBytes === 16 * 1024);
+    await until(() => callMemory.total.usedBytes === 16 * 1024);
     stream.write(Buffer.alloc(16 * 1024));
     expect(await end).toBe("status 8");
-    await settled(() => callMemory.total.usedBytes === 0);
+    await until(() => callMemory.total.usedBytes === 0);
     session.destroy();
   });
 
@@ -237,11 +235,11 @@ describe("the memory of calls", () => {
     await closed;
     expect(stalled.rstCode).toBe(11);
     expect(callMemory.stalledCount).toBe(1);
-    await settled(() => readBytes > 2_000_000);
+    await until(() => readBytes > 2_000_000);
     expect(reading.destroyed).toBe(false);
     // Without a code, Node's client may never return from this call.
     reading.close(CANCEL);
-    await settled(() => callMemory.total.usedBytes === 0);
+    await until(() => callMemory.total.usedBytes === 0);
     session.destroy();
   });
 
@@ -263,7 +261,7 @@ describe("the memory of calls", () => {
       stream.write(frame(consume.encode({ subscribe: { partitions } })));
     }
     expect(await end).toBe("status 8");
-    await settled(() => callMemory.total.usedBytes === 0);
+    await until(() => callMemory.total.usedBytes === 0);
     session.destroy();
   });
 });

@@ -1,3 +1,4 @@
+import { DEADLINES } from "@stratalog/base/testing";
 import { callUnary } from "@stratalog/protocol";
 import { expect, it } from "vitest";
 import { startPort } from "../testing/running-port.ts";
@@ -5,7 +6,7 @@ import { startPort } from "../testing/running-port.ts";
 it("holds no large proofs while answers are delayed", async () => {
   await using port = await startPort();
   const client = port.client("AccessService");
-  const limits = { deadlineMs: Date.now() + 20_000 };
+  const limits = { deadlineMs: Date.now() + DEADLINES.testMs };
   const codeOfProof = async (clientFinal: string): Promise<unknown> => {
     const first = { mechanism: "SCRAM-SHA-256", clientFirst: "n,,n=billing,r=x" };
     const { exchangeId } = await callUnary(client.beginLogIn.bind(client), first, limits);

@@ -1,5 +1,6 @@
 import type { ClientDuplexStream } from "@grpc/grpc-js";
 import { encodeUtf8 } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { testBatch } from "@stratalog/partition/testing";
 import {
   type AppendResult,
@@ -15,7 +16,7 @@ import { type RunningPort, startPort } from "../testing/running-port.ts";
 
 type Stream = ClientDuplexStream<Input<ProduceStreamRequest>, ProduceStreamResponse>;
 
-const deadlineMs = (): number => Date.now() + 5_000;
+const deadlineMs = (): number => Date.now() + DEADLINES.testMs;
 
 /** Results as they come, and the stream's end. */
 class Results {

@@ -1,3 +1,4 @@
+import { DEADLINES } from "@stratalog/base/testing";
 import { callUnary } from "@stratalog/protocol";
 import { describe, expect, it } from "vitest";
 import { type RunningPort, startPort } from "../testing/running-port.ts";
@@ -11,7 +12,7 @@ function caller(api: RunningPort) {
     request: object = {},
   ): Promise<unknown> => {
     const invoke = client[method] as typeof client.describeRepairs;
-    return callUnary(invoke.bind(client), request, { deadlineMs: Date.now() + 5_000 });
+    return callUnary(invoke.bind(client), request, { deadlineMs: Date.now() + DEADLINES.testMs });
   };
 }
 

@@ -1,4 +1,5 @@
 // The calls about transactions up to the coordinator's port: their form and pages.
+import { DEADLINES } from "@stratalog/base/testing";
 import { callUnary } from "@stratalog/protocol";
 import type { TransactionCoordinator } from "@stratalog/services";
 import { expect, it } from "vitest";
@@ -17,7 +18,7 @@ async function setUp(ids: readonly string[] = []) {
   const client = api.client("TransactionService");
   const call = (method: string, request: object) =>
     callUnary(Reflect.get(client, method).bind(client), request, {
-      deadlineMs: Date.now() + 10_000,
+      deadlineMs: Date.now() + DEADLINES.testMs,
     });
   return { ...api, call };
 }

@@ -1,5 +1,6 @@
 // What readers get of open and aborted transactions, over partitions whose coordinator is a table.
 import { decodeUtf8, TRANSACTIONAL_PRODUCER_ID_MIN } from "@stratalog/base";
+import { DEADLINES, postponeTimers } from "@stratalog/base/testing";
 import { testBatch } from "@stratalog/partition/testing";
 import {
   callUnary,
@@ -19,7 +20,7 @@ import {
 import { FOREIGN_BATCHES } from "@stratalog/record-batch/testing";
 import { ANONYMOUS } from "@stratalog/services";
 import { grantsOf, SecuredCluster } from "@stratalog/services/testing";
-import { describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { startPort } from "../testing/running-port.ts";
 
 const PRODUCER = TRANSACTIONAL_PRODUCER_ID_MIN + 1;
@@ -35,7 +36,7 @@ const HOLDER = { producerId: PRODUCER, transactionalId: "billing", openedAtMs: 7
 const PLACE = { topic: "orders", partition: 0 };
 const [LOW_ATTRIBUTES_POSITION, TRANSACTIONAL_BIT] = [22, 0x10];
 const MIB = 1024 * 1024;
-/** Longer than any test: such a wait ends only for a reason. */
+/** The tests postpone timers of this length, so such a wait ends only for a reason. */
 const LONG_MS = 60_000;
 
 async function setUp() {
@@ -43,7 +44,7 @@ async function setUp() {
   const { transactions } = api.cluster;
   const { replica, raft } = api.cluster.harness("orders", 0);
   const client = api.client("FetchService");
-  const deadline = { deadlineMs: Date.now() + 2 * LONG_MS };
+  const deadline = { deadlineMs: Date.now() + DEADLINES.testMs };
   const store = (batch: Uint8Array) => replica.produce({ batch, acks: "all", timeoutMs: 1_000 });
   let sequence = 0;
   const batchOf = (value: string, isTransactional = true) =>
@@ -102,6 +103,8 @@ function valuesOf(records: Iterable<{ readonly value?: Uint8Array | null }>): st
 function pushedValues(pushes: readonly ConsumePush[]): string[] {
   return pushes.flatMap(({ batches }) => batches.flatMap((batch) => valuesOf(decodeBatch(batch))));
 }
+
+beforeEach(() => postponeTimers(30_000));
 
 describe("plain calls", () => {
   it("end at an open transaction and name it, unless they ask for uncommitted records", async () => {

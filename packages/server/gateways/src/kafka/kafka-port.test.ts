@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { CodedError } from "@stratalog/base";
-import { ManualTime } from "@stratalog/base/testing";
+import { DEADLINES, ManualTime, postponeTimers } from "@stratalog/base/testing";
 import {
   apiVersionsApi,
   describeConfigsApi,
@@ -17,9 +17,9 @@ import {
 } from "@stratalog/kafka-protocol";
 import { testBatch } from "@stratalog/partition/testing";
 import { ANONYMOUS } from "@stratalog/services";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { CallMemory } from "../sockets/call-memory.ts";
-import { BEFORE_TIMEOUTS, startKafkaPort } from "../testing/running-kafka-port.ts";
+import { startKafkaPort } from "../testing/running-kafka-port.ts";
 import { LINGER_MS } from "./kafka-connection.ts";
 
 const MIB = 1024 * 1024;
@@ -32,7 +32,7 @@ const software = { clientSoftwareName: "wire", clientSoftwareVersion: "1.0" };
 
 function batches(acks: number, ...records: readonly (readonly Uint8Array[] | null)[]) {
   const partitionData = records.map((one) => ({ index: 0, records: one }));
-  return { acks, timeoutMs: 5_000, topicData: [{ name: "orders", partitionData }] };
+  return { acks, timeoutMs: DEADLINES.requestMs, topicData: [{ name: "orders", partitionData }] };
 }
 
 function produceFrame(acks: number): Uint8Array {
@@ -44,6 +44,8 @@ function produceFrame(acks: number): Uint8Array {
   length.writeInt32BE(writer.size);
   return Buffer.concat([length, ...writer.finish()]);
 }
+
+beforeEach(() => postponeTimers(30_000));
 
 describe("ApiVersions", () => {
   it("is answered in version 0 when it comes in a later version than is known", async () => {
@@ -100,7 +102,7 @@ describe("a connection", () => {
     await expect.poll(() => replica.describe().pendingAppendCount).toBe(2);
     expect(client.answered).toEqual([]);
     raft.commit();
-    await expect.poll(() => client.answered, BEFORE_TIMEOUTS).toEqual([1, 2, 3]);
+    await expect.poll(() => client.answered).toEqual([1, 2, 3]);
   });
 
   it("gets no answer to batches without acknowledgement, and ends when one of them fails", async () => {
@@ -142,7 +144,7 @@ describe("a connection", () => {
     const version = { name: "wire", version: "1.0" };
     expect(users()).toMatchObject([{ clientId: "wire", address: "127.0.0.1", software: version }]);
     client[Symbol.dispose]();
-    await expect.poll(users, BEFORE_TIMEOUTS).toEqual([]);
+    await expect.poll(users).toEqual([]);
   });
 
   it.each([
@@ -188,7 +190,7 @@ describe("a connection", () => {
     const callMemory = new CallMemory({
       connectionBytes: MIB,
       totalBytes: 8 * MIB,
-      stalledMs: 60_000,
+      stalledMs: DEADLINES.testMs,
     });
     const guards = vi.spyOn(callMemory, "add");
     await using port = await startKafkaPort({ callMemory });
@@ -204,14 +206,14 @@ describe("a connection", () => {
       raft.commit();
       return client.answered;
     };
-    await expect.poll(commitAndCheck, BEFORE_TIMEOUTS).toEqual([1, 2, 3, 4]);
+    await expect.poll(commitAndCheck).toEqual([1, 2, 3, 4]);
   });
 
   it("makes no answer while the one before waits for its reader", async () => {
     const callMemory = new CallMemory({
       connectionBytes: 32 * MIB,
       totalBytes: 32 * MIB,
-      stalledMs: 60_000,
+      stalledMs: DEADLINES.testMs,
     });
     const guards = vi.spyOn(callMemory, "add");
     await using port = await startKafkaPort({ callMemory });

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { type LogFields, machineClock, RefusalLog, silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { ConnectionCounter } from "./connection-counter.ts";
 import type { ListenerTls } from "./listener-tls.ts";
@@ -22,7 +23,7 @@ it("turns one more away while HANDSHAKES_MAX have not ended", async () => {
   const admit = vi.spyOn(counter, "admit");
   const acceptor = new SocketAcceptor({
     tls: TLS,
-    handshakeTimeoutMs: 60_000,
+    handshakeTimeoutMs: DEADLINES.testMs,
     protocol: "h2",
     counter,
     accept: () => {},

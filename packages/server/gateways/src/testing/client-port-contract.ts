@@ -1,5 +1,5 @@
 import { CodedError } from "@stratalog/base";
-import { until } from "@stratalog/base/testing";
+import { DEADLINES, postponeTimers, until } from "@stratalog/base/testing";
 import { testBatch } from "@stratalog/partition/testing";
 import type {
   ConsumeResponse,
@@ -8,7 +8,7 @@ import type {
   ServiceName,
 } from "@stratalog/protocol";
 import type { FakeCluster, FakeCoordinator } from "@stratalog/services/testing";
-import { describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import type { LocalCallLimits, LocalOutgoingStream } from "../local/local-connection.ts";
 import type { LocalStreamListener } from "../local/local-stream.ts";
 
@@ -54,7 +54,7 @@ class Heard<Message> implements LocalStreamListener {
   }
 }
 
-const limits = { timeoutMs: 5_000 };
+const limits = { timeoutMs: DEADLINES.testMs };
 const join = {
   groupId: "billing",
   memberId: "00000000-0000-4000-8000-00000000000a",
@@ -64,6 +64,8 @@ const join = {
 /** Tests that every client port must pass. */
 export function clientPortContract(name: string, openPort: () => Promise<ContractPort>): void {
   describe(`${name} keeps the contract of a client port`, () => {
+    beforeEach(() => postponeTimers(30_000));
+
     it("answers calls, with the defaults of what was left out", async () => {
       await using port = await openPort();
       const connection = port.connect();
@@ -99,7 +101,7 @@ export function clientPortContract(name: string, openPort: () => Promise<Contrac
       await using port = await openPort();
       const connection = port.connect();
       const { replica } = port.cluster.harness("orders", 0);
-      const request = { topic: "orders", maxWaitMs: 4_000 };
+      const request = { topic: "orders", maxWaitMs: 300_000 };
       const abort = new AbortController();
       const { signal } = abort;
       const aborted = connection.call("FetchService", "fetch", request, { ...limits, signal });
@@ -174,13 +176,13 @@ export function clientPortContract(name: string, openPort: () => Promise<Contrac
       const consumed = new Heard();
       const consumer = connection.open("FetchService", "consume", consumed);
       consumer.write({ credit: { bytes: 1 } });
-      const request = { topic: "orders", partition: 1, maxWaitMs: 4_000 };
+      const request = { topic: "orders", partition: 1, maxWaitMs: 300_000 };
       const poll = connection.call("FetchService", "fetch", request, limits);
       poll.catch(() => {});
       const { replica } = port.cluster.harness("orders", 1);
       await until(() => replica.describe().fetchWaiterCount === 1);
       await until(() => port.produceBudget.usedBytes > 0);
-      const stopped = port.stop(3_000);
+      const stopped = port.stop(DEADLINES.testMs);
       await expect(poll).rejects.toMatchObject({ code: "BROKER_NOT_AVAILABLE" });
       expect((await consumed.ended).code).toBe("BROKER_NOT_AVAILABLE");
       port.cluster.harness("orders", 0).raft.commit();

@@ -1,5 +1,5 @@
 import { type LogFields, type Logger, machineTime, silentLogger, type Time } from "@stratalog/base";
-import { testRandom } from "@stratalog/base/testing";
+import { DEADLINES, testRandom } from "@stratalog/base/testing";
 import type { Services, TokenIssuer, TransactionCoordinator } from "@stratalog/services";
 import {
   fakeAccessHost,
@@ -10,9 +10,6 @@ import { KafkaPort, type KafkaPortOptions } from "../kafka/kafka-port.ts";
 import { CallMemory } from "../sockets/call-memory.ts";
 import { fakeServices } from "./running-port.ts";
 import { WireClient } from "./wire-client.ts";
-
-/** A bound for `expect.poll` that ends before any timeout of the port could fulfil it. */
-export const BEFORE_TIMEOUTS = { timeout: 4_000 };
 
 /** A port for Kafka's clients on loopback, over fakes, and what it logs as warnings. */
 export interface RunningKafkaPort extends AsyncDisposable {
@@ -64,19 +61,19 @@ export async function startKafkaPort(
       new CallMemory({
         connectionBytes: 32 * 1024 * 1024,
         totalBytes: 256 * 1024 * 1024,
-        stalledMs: 60_000,
+        stalledMs: DEADLINES.testMs,
       }),
     limits: {
       connections: 100,
       connectionsPerAddress: 100,
-      handshakeMs: 5_000,
+      handshakeMs: 3_600_000,
       ageMs: 0,
-      idleMs: 60_000,
+      idleMs: 3_600_000,
       keepaliveMs: 20_000,
       messageBytes: 1024 * 1024,
       ...options,
     },
-    requestTimeoutMs: 5_000,
+    requestTimeoutMs: DEADLINES.testMs,
     autoCreateTopics: options.autoCreateTopics ?? false,
     redirectsKafkajs: options.redirectsKafkajs ?? false,
   });

@@ -1,5 +1,5 @@
 import { brokerId, machineClock, machineTime, machineTimers, silentLogger } from "@stratalog/base";
-import { testRandom } from "@stratalog/base/testing";
+import { DEADLINES, testRandom } from "@stratalog/base/testing";
 import { createServiceClient, type ServiceName, type Contract } from "@stratalog/protocol";
 import { type ServiceClient } from "@stratalog/protocol/testing";
 import { batchTasks } from "@stratalog/record-batch";
@@ -124,9 +124,10 @@ export async function startPort(
     callMemory: new CallMemory({
       connectionBytes: 32 * 1024 * 1024,
       totalBytes: 256 * 1024 * 1024,
-      stalledMs: 60_000,
+      stalledMs: DEADLINES.testMs,
     }),
     ...options,
+    limits: { handshakeMs: DEADLINES.testMs, ...options.limits },
     metrics,
     services,
   });

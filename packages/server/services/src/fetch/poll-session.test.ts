@@ -1,4 +1,5 @@
 import { machineTime } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { testBatch } from "@stratalog/partition/testing";
 import { describe, expect, it, vi } from "vitest";
 import { ANONYMOUS } from "../access/principal.ts";
@@ -36,7 +37,7 @@ const limits = {
   signal: new AbortController().signal,
 };
 /** Longer than any test: such a poll ends only for a reason. */
-const LONG_MS = 60_000;
+const LONG_MS = 2 * DEADLINES.testMs;
 
 /** Partition and next offset, or the error's code. */
 const shown = (results: readonly PolledResult[]) =>

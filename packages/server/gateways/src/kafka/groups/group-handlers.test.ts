@@ -1,4 +1,5 @@
 import { CodedError } from "@stratalog/base";
+import { postponeTimers } from "@stratalog/base/testing";
 import {
   consumerGroupHeartbeatApi,
   deleteGroupsApi,
@@ -15,8 +16,8 @@ import {
 } from "@stratalog/kafka-protocol";
 import type { JoinAnswer, KafkaGroups } from "@stratalog/services";
 import { fakeKafkaGroups, type KafkaGroupsCall } from "@stratalog/services/testing";
-import { describe, expect, it } from "vitest";
-import { BEFORE_TIMEOUTS, startKafkaPort } from "../../testing/running-kafka-port.ts";
+import { beforeEach, describe, expect, it } from "vitest";
+import { startKafkaPort } from "../../testing/running-kafka-port.ts";
 import type { WireClient } from "../../testing/wire-client.ts";
 
 const groupId = "billing";
@@ -54,6 +55,8 @@ const joined = {
   skipAssignment: true,
   members: [{ memberId: "one", instanceId: "till-1", metadata: base64("topics") }],
 } as unknown as JoinAnswer;
+
+beforeEach(() => postponeTimers(30_000));
 
 describe("JoinGroup", () => {
   it("passes the client's bytes on, and what its version can do", async () => {
@@ -95,7 +98,7 @@ describe("JoinGroup", () => {
     port.client.send(joinGroupApi, 5, joinRequest);
     await expect.poll(() => signal?.aborted).toBe(false);
     port.client[Symbol.dispose]();
-    await expect.poll(() => signal?.aborted, BEFORE_TIMEOUTS).toBe(true);
+    await expect.poll(() => signal?.aborted).toBe(true);
   });
 });
 

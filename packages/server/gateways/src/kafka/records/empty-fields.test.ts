@@ -1,4 +1,5 @@
 // Empty lists and names in the requests for records. The answers are those of Apache Kafka 4.1.
+import { postponeTimers } from "@stratalog/base/testing";
 import {
   deleteRecordsApi,
   fetchApi,
@@ -10,7 +11,7 @@ import {
   produceApi,
 } from "@stratalog/kafka-protocol";
 import { testBatch } from "@stratalog/partition/testing";
-import { expect, it } from "vitest";
+import { beforeEach, expect, it } from "vitest";
 import { startKafkaPort } from "../../testing/running-kafka-port.ts";
 import type { WireClient } from "../../testing/wire-client.ts";
 
@@ -47,6 +48,8 @@ async function askAll(client: WireClient, name: string, indexes: readonly number
     ...[fetched.responses, listed.topics, deleted.topics, ends.topics].map(codesOf),
   ];
 }
+
+beforeEach(() => postponeTimers(30_000));
 
 it.each(["", "a b"])("the topic %j is unknown, not invalid", async (name) => {
   await using port = await startKafkaPort();

@@ -1,4 +1,5 @@
 import { getEventListeners } from "node:events";
+import { postponeTimers } from "@stratalog/base/testing";
 import {
   apiVersionsApi,
   fetchApi,
@@ -9,12 +10,8 @@ import {
 import { topicByName } from "@stratalog/metadata";
 import { testBatch } from "@stratalog/partition/testing";
 import { compressBatch, countBatches } from "@stratalog/record-batch";
-import { describe, expect, it, vi } from "vitest";
-import {
-  BEFORE_TIMEOUTS,
-  type RunningKafkaPort,
-  startKafkaPort,
-} from "../../testing/running-kafka-port.ts";
+import { beforeEach, describe, expect, it, vi } from "vitest";
+import { type RunningKafkaPort, startKafkaPort } from "../../testing/running-kafka-port.ts";
 import type { KafkaClient } from "../handler.ts";
 
 type Request = RequestTo<typeof fetchApi>;
@@ -43,6 +40,8 @@ async function append(port: RunningKafkaPort, partition: number): Promise<void> 
   const { replica } = port.cluster.harness("orders", partition);
   await replica.produce({ batch: testBatch(), acks: "all", timeoutMs: 1_000 });
 }
+
+beforeEach(() => postponeTimers(30_000));
 
 describe("Fetch", () => {
   it("counts each of the batches that a read has joined, and finds zstd among them", async () => {
@@ -155,7 +154,7 @@ describe("Fetch", () => {
     await expect.poll(() => listening).toHaveBeenCalled();
     expect(stopped).not.toHaveBeenCalled();
     client[Symbol.dispose]();
-    await expect.poll(() => stopped, BEFORE_TIMEOUTS).toHaveBeenCalled();
+    await expect.poll(() => stopped).toHaveBeenCalled();
   });
 
   it("answers what waits when the broker stops", async () => {
