@@ -8,6 +8,7 @@ import {
   APPLY_WORKER,
   type Entry,
   type HardState,
+  NO_REPLICA,
   type ReplicaId,
   type RoleName,
   type Snapshot,
@@ -73,6 +74,7 @@ export class ReadyAssembly {
     if (state.role.name === "leader" && state.role.hasUnsentAppends) {
       broadcastAppend(state, state.role);
     }
+    this.#checkInvariants();
     const committedEntries = this.#takeCommitted();
     const hardState = this.#hasNewHardState() ? state.hardState() : undefined;
     const work: StorageWork = {
@@ -108,6 +110,21 @@ export class ReadyAssembly {
     const steps = this.#stepsOnAdvance;
     this.#stepsOnAdvance = [];
     return steps;
+  }
+
+  /** Stops the replica before it stores or sends a state that breaks an earlier promise. */
+  #checkInvariants(): void {
+    const { term, vote, log } = this.#state;
+    const last = this.#lastHardState;
+    assert(term >= last.term, "the term fell");
+    assert(
+      term > last.term || last.vote === NO_REPLICA || vote === last.vote,
+      "the vote changed within a term",
+    );
+    assert(log.committed >= last.commit, "the commit index fell");
+    assert(log.applied <= log.applying, "entries were applied before they were handed out");
+    assert(log.applying <= log.committed, "uncommitted entries were handed out");
+    assert(log.committed <= log.lastIndex, "the log lacks committed entries");
   }
 
   /** Marks the content of `ready` as handed out, so that the next Ready does not repeat it. */

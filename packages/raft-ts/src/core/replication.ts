@@ -29,7 +29,10 @@ export function appendOwn(
     return false;
   }
   leader.uncommittedBytes += bytes;
+  const { lastIndex } = state.log;
+  assert(state.role === leader, "a former leader appends to its log");
   state.log.append(entries);
+  assert(state.log.lastIndex === lastIndex + entries.length, "a leader replaced its own entries");
   acknowledgeOwn(state);
   return true;
 }
@@ -135,6 +138,7 @@ function sendAppend(
   },
 ): void {
   const { entries } = content;
+  assert(state.role.name === "leader", "a former leader sends an append");
   state.send({
     type: "append",
     from: state.id,

@@ -48,6 +48,7 @@ export function becomeCandidate(state: ReplicaState): void {
  */
 export function becomeLeader(state: ReplicaState): LeaderRole {
   assert(state.role.name === "candidate", () => `a ${state.role.name} does not become leader`);
+  assert(state.vote === state.id, "a candidate wins without its own vote");
   resetForTerm(state, state.term);
   const lastIndex = state.log.lastIndex;
   const leader: LeaderRole = {

@@ -153,6 +153,8 @@ export class RaftLog {
 
   /** Replaces the whole log by a leader's snapshot. */
   restore(snapshot: Snapshot): void {
+    assert(snapshot.index > this.committed, "a snapshot would replace committed entries");
+    assert(this.applying === this.applied, "a snapshot would overtake entries being applied");
     this.committed = snapshot.index;
     this.unstable.restore(snapshot);
     this.configurationIndexes.truncateFrom(0);
@@ -226,6 +228,8 @@ export class RaftLog {
       last.index <= this.committed,
       () => `applying ${last.index} beyond commit ${this.committed}`,
     );
+    assert(last.index === this.applying + entries.length, "applying skips or repeats entries");
+    assert(allowUnstable || last.index < this.unstable.offset, "applying entries not yet durable");
     this.applying = last.index;
     this.#applyingBytes += totalEntryBytes(entries);
     // Applying pauses at the byte limit. A read that ended early counts as having reached it.

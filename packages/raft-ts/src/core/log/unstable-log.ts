@@ -65,6 +65,11 @@ export class UnstableLog {
 
   /** Marks all entries and the snapshot as handed out for writing. */
   acceptInProgress(): void {
+    assert(this.offset <= this.#offsetInProgress, "a durable entry counts as unwritten");
+    assert(
+      this.#offsetInProgress <= this.offset + this.#entries.length,
+      "a removed entry counts as being written",
+    );
     this.#offsetInProgress = this.offset + this.#entries.length;
     if (this.#snapshot !== undefined) this.#snapshotInProgress = true;
   }
