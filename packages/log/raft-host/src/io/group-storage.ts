@@ -1,4 +1,4 @@
-import { type GroupNumber, present } from "@stratalog/base";
+import { assert, type GroupNumber, present } from "@stratalog/base";
 import type { Entry, Message, Snapshot, StorageAppendMessage } from "raft-ts";
 import { snapshotData } from "../core/entry-frames.ts";
 import type { Frame, FrameCodec } from "../ports/frame.ts";
@@ -100,15 +100,13 @@ export class GroupStorage {
 
   /** A write of the commit index, if the stored one is older. No message depends on it. */
   takeCommitWrite(): GroupWrite | undefined {
-    const hardState = this.#unstoredCommit;
-    this.#unstoredCommit = undefined;
+    const hardState = this.#takeUnstoredCommit();
     return hardState && { group: this.#options.group, frames: [], hardState };
   }
 
   /** A write without frames: of a commit index that is not stored yet, and of `membership`. */
   takeStateWrite(membership: Membership): GroupWrite {
-    const hardState = this.#unstoredCommit;
-    this.#unstoredCommit = undefined;
+    const hardState = this.#takeUnstoredCommit();
     this.#writes.begin(this.#options.view.lastIndex);
     return { group: this.#options.group, frames: [], hardState, membership };
   }
@@ -116,6 +114,16 @@ export class GroupStorage {
   /** Called when the oldest write is durable. Returns whether that moved the durable index. */
   complete(): boolean {
     return this.#writes.complete();
+  }
+
+  #takeUnstoredCommit(): StoredHardState | undefined {
+    const hardState = this.#unstoredCommit;
+    this.#unstoredCommit = undefined;
+    assert(
+      hardState === undefined || !this.#changesTermOrVote(hardState),
+      "a write of the commit index would change the term or the vote",
+    );
+    return hardState;
   }
 
   #forgetEntries(fromIndex: number): void {
@@ -168,6 +176,8 @@ export class PendingWrites {
 
   /** A write began; after it the log ends at `lastIndex`. */
   begin(lastIndex: number): void {
+    const previous = this.#lastIndexes.at(-1) ?? this.#durableIndex;
+    assert(lastIndex >= previous, "the log became shorter without a truncation");
     this.#lastIndexes.push(lastIndex);
   }
 

@@ -243,6 +243,8 @@ export class HostedGroup implements RaftGroup {
       this.#collected = { messages, wants, append, state, truncatedFrom: undefined };
       if (append?.snapshot !== undefined && !this.#install(append.snapshot)) return undefined;
     }
+    const snapshotIndex = this.#collected.append?.snapshot?.index ?? 0;
+    assert(snapshotIndex <= this.#delivery.index, "the listener lacks the snapshot of the new log");
     try {
       const work = this.#storage.beginWrite(this.#collected.append, this.node.role !== "leader");
       this.#collected.truncatedFrom = work.truncatedFrom;
@@ -272,6 +274,8 @@ export class HostedGroup implements RaftGroup {
     if (collected.truncatedFrom !== undefined) this.listener.onTruncated?.(collected.truncatedFrom);
     for (const message of this.hibernation.inOrder(collected.messages)) {
       if (message.type === "storage-apply") {
+        const lastIndex = message.entries.at(-1)?.index ?? 0;
+        assert(lastIndex <= collected.state.commitIndex, "delivery of uncommitted entries");
         const failure = this.#applier.apply(message);
         if (failure !== undefined) return this.fail(failure);
         for (const response of message.responses) this.deliver(response);
@@ -413,12 +417,14 @@ export class HostedGroup implements RaftGroup {
   #reportCommit({ term, role, commitIndex }: CollectedWork["state"]): void {
     if (role !== "leader" || commitIndex <= this.#delivery.index) return;
     if (commitIndex === this.#reportedCommitIndex) return;
+    assert(commitIndex > this.#reportedCommitIndex, "the reported commit index fell");
     this.#reportedCommitIndex = commitIndex;
     this.listener.onCommitIndex?.(commitIndex, term);
   }
 
   #reportRole({ term, role, leader }: Omit<CollectedWork["state"], "commitIndex">): void {
     if (this.#term === term && this.#role === role && this.#leader === leader) return;
+    assert(term >= this.#term, "the reported term fell");
     if (this.#role !== role) this.#options.host.onRole(this.#role, role);
     this.#term = term;
     this.#role = role;

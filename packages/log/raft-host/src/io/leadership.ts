@@ -53,6 +53,8 @@ export class Leadership {
     this.end();
     this.#term = term;
     const { view, node, electionMs } = this.#options;
+    assert(view.lastIndex === node.lastIndex, "a new leader does not know the end of its log");
+    assert(view.term(view.lastIndex) === term, "a new leader's log lacks its first entry");
     this.#nextOffset = view.nextOffset;
     this.#commits = new RecentCommits(node.commitIndex, electionMs);
   }
