@@ -105,6 +105,7 @@ export class GroupState implements Evictable {
 
   /** Applies a write, visible at once, and adds its records to the sink. */
   apply(change: GroupChange, sink: RecordSink): void {
+    assert(this.tail.firstIndex <= this.flushedIndex + 1, "an unflushed frame was evicted");
     if (change.reset !== undefined) {
       sink.addReset(this.group, change.reset);
       this.reset(change.reset, sink.batch);

@@ -1,4 +1,4 @@
-import { CodedError, type KeyValueChange, Semaphore } from "@stratalog/base";
+import { assert, CodedError, type KeyValueChange, Semaphore } from "@stratalog/base";
 import {
   encodeCheckpoint,
   type GroupCheckpoint,
@@ -139,6 +139,7 @@ export class GroupWriter {
     if (this.#isCutting || this.#segments.list.at(-1)?.isIndexLoaded === false) return undefined;
     return this.#run(async () => {
       if ((await this.#flush(batch - 1)) === "full") return undefined;
+      assert(this.#staged === undefined, "staged frames would be overwritten");
       const segment = this.#segments.segmentWithRoom(frames);
       const unrecorded = this.#unrecordedSegments();
       if (segment === undefined || unrecorded === undefined) return undefined;
@@ -172,6 +173,10 @@ export class GroupWriter {
   #takeStaged(throughBatch: number): void {
     if (this.#staged === undefined || this.#staged.batch > throughBatch) return;
     const net = netChange(this.#state.takePending(this.#staged.batch));
+    assert(
+      net.reset === undefined && net.truncate === undefined,
+      "staged frames overtook a truncation or a reset",
+    );
     this.#segments.extend(this.#staged.segment, net.frames);
     this.#staged = undefined;
     this.#noteFlushed(net);
@@ -179,6 +184,7 @@ export class GroupWriter {
   }
 
   async #flush(throughBatch: number): Promise<FlushOutcome> {
+    assert(throughBatch <= this.#durable.batch, "a flush would overtake the WAL");
     this.#takeStaged(throughBatch);
     if (this.#isSealDue) await this.#seal();
     const changes = this.#state.takePending(throughBatch);
@@ -235,6 +241,8 @@ export class GroupWriter {
     this.#recordedIndex = Math.min(this.#recordedIndex, shape.lastIndex);
     for (const frame of net.frames) shape.append(frame);
     if (net.membership !== undefined) shape.membership = net.membership;
+    const { lastIndex = shape.lastIndex } = this.#segments;
+    assert(lastIndex === shape.lastIndex, "the segments do not end at the last flushed frame");
     this.#state.flushed(shape.lastIndex, net);
   }
 
@@ -268,6 +276,8 @@ export class GroupWriter {
       this.#dirtyAfter = undefined;
       const outcome = await this.#flush(batch);
       if (outcome === "full") return "full";
+      const { oldestPendingBatch = Infinity } = this.#state;
+      assert(oldestPendingBatch > batch, "a checkpoint would cover changes that no segment has");
       this.#dirtyAfter = this.#state.oldestPendingBatch ?? this.#dirtyAfter;
       this.#isMarkedForCheckpoint = false;
       this.#awaitingRemoval = this.#detached;
@@ -319,6 +329,10 @@ export class GroupWriter {
 
   /** Removes the segments below `first` from the log. */
   detachPrefix(first: number, firstOffset: number): void {
+    const { flushedIndex, hardState, appliedIndex } = this.#state;
+    assert(first - 1 <= flushedIndex, "removal of frames that are not flushed");
+    assert(first - 1 <= hardState.commit, "removal of frames that are not committed");
+    assert(first - 1 <= appliedIndex, "removal of frames that are not applied");
     this.#detached.push(...this.#segments.detachPrefix(first));
     this.#flushedShape.truncatePrefix(first, firstOffset);
     this.#state.truncatePrefix(first, firstOffset);

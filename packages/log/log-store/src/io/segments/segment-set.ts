@@ -271,6 +271,7 @@ export class SegmentSet {
 
   /** Adds a sealed and synced segment after the newest one, which must be sealed too. */
   add(segment: Segment): void {
+    assert(this.#segments.at(-1)?.info.isSealed !== false, "a segment follows an open one");
     this.#segments.push(segment);
     this.#changed.add(segment);
     this.#isDirectoryDirty = true;

@@ -1,4 +1,4 @@
-import { type KeyValueChange, type KeyValueStore, Semaphore } from "@stratalog/base";
+import { assert, type KeyValueChange, type KeyValueStore, Semaphore } from "@stratalog/base";
 import { putWal } from "./checkpoint-store.ts";
 import type { GroupEntry } from "../groups/group-entry.ts";
 import type { WalWriter } from "./wal-writer.ts";
@@ -119,6 +119,8 @@ export class Checkpointer {
       const dirtyFrom = prepared.has(entry) ? writer.dirtyAfterCheckpoint : writer.dirtyFrom;
       if (dirtyFrom !== undefined) needed = Math.min(needed, dirtyFrom);
     }
-    return this.#wal.replayFromFor(needed);
+    const replayFrom = this.#wal.replayFromFor(needed);
+    assert(replayFrom <= needed, "recovery would skip changes that no checkpoint covers");
+    return replayFrom;
   }
 }

@@ -245,6 +245,7 @@ export class WalWriter {
         await this.#write(batch, "commit");
         this.#checkStore();
         this.#writing = undefined;
+        assert(batch.batch <= this.#durableBatch, "a WAL batch is acknowledged before its sync");
         for (const complete of batch.completions) complete();
       }
       // No later batch proves that the last one was synced, so the mark file records it.
@@ -265,6 +266,11 @@ export class WalWriter {
   }
 
   async #write(batch: WalBatch, kind: BatchKind): Promise<void> {
+    // A stop may abandon a batch on a full disk, and still write its seal.
+    assert(
+      batch.batch === this.#durableBatch + 1 || this.#isSettling,
+      "a WAL batch is written before the previous one is synced",
+    );
     const startMs = this.#clock.monotonicMs();
     const { payloadBytes } = batch;
     const diverting = this.#bypass.divert(batch);
@@ -360,6 +366,7 @@ export class WalWriter {
    * makes all batches below `replayFrom` unnecessary.
    */
   async advanceReplayFrom(replayFrom: number): Promise<void> {
+    assert(replayFrom <= this.#durableBatch, "recovery would start at an unsynced WAL batch");
     this.#replayFrom = Math.max(this.#replayFrom, replayFrom);
     for (let next = this.#live[1]; next !== undefined; next = this.#live[1]) {
       const oldest = this.#live[0];
