@@ -23,7 +23,7 @@ export const PLANTED_IN_FOLLOWERS: readonly Mutant[] = [
   {
     id: "a follower serves aborted records",
     path: READER,
-    find: "return this.#finish(request, batches);",
+    find: "return this.#finishLocal(request, batches);",
     replace: "return this.#result(request, batches);",
   },
   {

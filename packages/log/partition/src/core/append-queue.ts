@@ -62,6 +62,7 @@ export class AppendQueue {
   push(append: PendingAppend): void {
     const last = this.#appends.at(-1);
     assert(last === undefined || last.index < append.index, () => `append at ${append.index}`);
+    assert(last === undefined || last.baseOffset < append.baseOffset, "an offset is given twice");
     this.#appends.push(append);
     this.#bytes += append.sizeBytes;
   }

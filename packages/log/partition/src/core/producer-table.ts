@@ -92,6 +92,7 @@ export class ProducerTable {
   propose(identity: BatchIdentity, baseOffset: number): void {
     const { producerId, epoch } = identity;
     let proposed = this.#proposed.get(producerId);
+    assert(proposed === undefined || proposed.epoch <= epoch, "a fenced producer's batch passed");
     if (proposed?.epoch !== epoch) {
       proposed = new ProposedBatches(epoch);
       this.#proposed.set(producerId, proposed);

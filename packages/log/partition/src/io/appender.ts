@@ -1,4 +1,5 @@
 import {
+  assert,
   type Clock,
   CodedError,
   type ErrorCode,
@@ -320,8 +321,9 @@ export class Appender {
     } else if (maxTimestampMs !== header.maxTimestamp) {
       patchMaxTimestamp(batch, maxTimestampMs);
     }
-    patchBaseOffset(batch, 0, replication.nextOffset);
-    patchLeaderEpoch(batch, 0, replication.term);
+    const { nextOffset, term: leaderEpoch } = replication;
+    patchBaseOffset(batch, 0, nextOffset);
+    patchLeaderEpoch(batch, 0, leaderEpoch);
     const proposal = { kind: "data", payload: batch, span: header.recordCount } as const;
     const answer = this.#transactions.begin(header) ?? replication.propose(proposal);
     if (!answer.ok) {
@@ -332,6 +334,8 @@ export class Appender {
       throw tooMuchInFlight(this.#state.name, this.#queue, this.#stalledMs());
     }
     const { index, term, baseOffset } = answer;
+    assert(baseOffset === nextOffset, "a batch and its frame have different offsets");
+    assert(term === leaderEpoch, "a batch and its frame have different leader epochs");
     const identity = identityOf(header, logAppendTimeMs);
     if (identity !== undefined) this.#producers.propose(identity, baseOffset);
     if (header.isTransactional) {

@@ -407,6 +407,8 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
   }
 
   onCommitted(frames: readonly Frame[]): void {
+    const { lastIndex } = this.#state.log;
+    assert((frames.at(-1)?.index ?? 0) <= lastIndex, "the high watermark would pass the log's end");
     const { oldest } = this.#state.transactions;
     let isMoreVisible = false;
     for (const frame of frames) {

@@ -1,5 +1,6 @@
 import type { BatchRange, BatchRead, CompressedBatches } from "@stratalog/log-store";
 import {
+  assert,
   type Clock,
   CodedError,
   type DeletedRecords,
@@ -205,7 +206,7 @@ export class Reader {
       if (batches.kind === "below-log-start" || this.#hasForgottenAborts(forgottenBelow, offset)) {
         throw notLeader(this.#state);
       }
-      return this.#finish(request, batches);
+      return this.#finishLocal(request, batches);
     };
     const read = this.#readLog(request, endOffset);
     if (!(read instanceof Promise)) return finish(read);
@@ -273,14 +274,14 @@ export class Reader {
         return this.#result(request, { batches: NO_BATCHES, bytes: 0, nextOffset: offset });
       case "readable": {
         const read = this.#readLog(request, endOffset);
-        if (!(read instanceof Promise)) return this.#finish(request, read);
+        if (!(read instanceof Promise)) return this.#finishLocal(request, read);
         const { forgottenBelow } = transactions.aborted;
         return read.then((late) =>
           this.#hasForgottenAborts(forgottenBelow, offset) ||
           this.#hasAbortsInBlocks(request, late) ||
           (late.kind === "below-log-start" && this.#state.archive !== undefined)
             ? this.#read(request, how)
-            : this.#finish(request, late),
+            : this.#finishLocal(request, late),
         );
       }
     }
@@ -395,6 +396,15 @@ export class Reader {
         },
       );
     });
+  }
+
+  /** Finishes a read of the log. The archive may be ahead of a new leader's high watermark. */
+  #finishLocal(request: PartitionReadRequest, read: BatchRead): FetchResult {
+    assert(
+      read.kind !== "batches" || read.nextOffset <= this.#state.highWatermark,
+      "a read passed the high watermark",
+    );
+    return this.#finish(request, read);
   }
 
   #finish(request: PartitionReadRequest, read: BatchRead): FetchResult {

@@ -58,7 +58,9 @@ test("the copy has the membership, the log start and the producers of its source
   const replica = await rig.target.openReplica();
   expect(replica.appliedIndex).toBe(log.lastIndex);
   const rest = await rig.leader.log.fetchFrames(log.lastIndex + 1, log.lastIndex + 3, MIB);
-  if (rest !== "compacted") replica.onCommitted(rest);
+  const frames = rest === "compacted" ? [] : rest;
+  await rig.target.disk.write([{ group, frames }]);
+  replica.onCommitted(frames);
   const end = { index: rig.leader.log.lastIndex, nextOffset: rig.leader.log.nextOffset };
   const stateOf = (bytes?: Uint8Array) =>
     new TextDecoder().decode(bytes).replace(/"seenWallMs":\d+/, "");

@@ -224,6 +224,7 @@ export class PartSet {
 
   /** The snapshot for a replica whose log has the frames after `end`, which is applied here. */
   handOver(end: SnapshotEnd): Uint8Array {
+    assert(end.index <= this.#state.appliedIndex, "a snapshot would cover unapplied frames");
     return encodePartitionSnapshot({
       index: end.index,
       nextOffset: end.nextOffset,
