@@ -1,6 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 // The producer against brokers that speak real gRPC on loopback and misbehave on request.
 import { randomBytes } from "node:crypto";
+import { machineClock } from "@stratalog/base";
 import { DEADLINES, postponeTimers } from "@stratalog/base/testing";
 import { compressionTypeOf, decodeBatch } from "@stratalog/record-batch";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
@@ -320,10 +321,13 @@ describe("a producer", () => {
     const startMs = performance.now();
     await producer.send({ topic: "orders", partition: 0, value: "lingers" });
     expect(performance.now() - startMs).toBeGreaterThan(120);
-    // This one would linger for longer than the test may take.
     const patient = log.producer({ lingerMs: 60_000 });
     await patient.enqueue({ topic: "orders", partition: 0, value: "flushed" });
+    // The clock stands still, because the end of the linger would also send the record.
+    const clock = vi.spyOn(machineClock, "monotonicMs").mockReturnValue(machineClock.monotonicMs());
+    onTestFinished(() => clock.mockRestore());
     await patient.flush();
+    clock.mockRestore();
     expect(stored(0)).toEqual(["warm", "lingers", "flushed"]);
   });
 
