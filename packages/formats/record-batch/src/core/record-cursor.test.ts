@@ -191,7 +191,9 @@ describe("a batch", () => {
 
 describe("the header of a zstd frame", () => {
   const MAGIC = [0x28, 0xb5, 0x2f, 0xfd];
-  const frame = (...rest: number[]): Uint8Array => Uint8Array.from([...MAGIC, ...rest]);
+  const LAST_EMPTY_BLOCK = [1, 0, 0];
+  const frame = (...header: number[]): Uint8Array =>
+    Uint8Array.from([...MAGIC, ...header, ...LAST_EMPTY_BLOCK]);
 
   test.each<[string, Uint8Array, object]>([
     ["one byte", frame(0x20, 9), { kind: "known", bytes: 9 }],
