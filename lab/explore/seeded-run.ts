@@ -42,7 +42,7 @@ export async function runSeeded(run: SeededRun): Promise<SeededOutcome> {
   // Tests that are killed cannot remove their temporary files, so they all get one folder.
   const scratch = mkdtempSync(join(tmpdir(), "explore-"));
   const findings: Finding[] = [];
-  const filter = testName === undefined ? [] : [`--testNamePattern=${patternOf(testName)}`];
+  const filter = testName === undefined ? [] : [`--testNamePattern=${RegExp.escape(testName)}`];
   try {
     const result = await runVitest([...filter, ...files], {
       env: {
@@ -62,9 +62,4 @@ export async function runSeeded(run: SeededRun): Promise<SeededOutcome> {
   } finally {
     rmSync(scratch, { recursive: true, force: true, maxRetries: 3 });
   }
-}
-
-/** Vitest prints " > " between a suite and its test, but matches names that have a space there. */
-function patternOf(testName: string): string {
-  return testName.split(" > ").map(RegExp.escape).join(" (?:> )?");
 }

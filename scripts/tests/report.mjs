@@ -38,8 +38,8 @@ function repeatCommand(path, test, env) {
   const variables = ["TEST_SEED", "STRATALOG_REQUIRE"]
     .filter((name) => (env[name] ?? "") !== "")
     .map((name) => `${name}=${env[name]} `);
-  // Vitest matches a regular expression against the names of suites and test, joined by blanks.
-  const pattern = test?.replaceAll(" > ", " ").replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&");
+  // Vitest matches a regular expression against the names of suites and test, joined by " > ".
+  const pattern = test?.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&");
   const filter = pattern === undefined ? "" : ` -t '${pattern.replaceAll("'", ".")}'`;
   return `${variables.join("")}npm test -- ${path}${filter}`;
 }
