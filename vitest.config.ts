@@ -128,6 +128,8 @@ export default defineConfig(({ mode }) => ({
     execArgv: mode === "compiled" ? ["--no-turbo-inlining"] : [],
     server: { deps: { external: [COMPILED_PATH] } },
     sequence: { sequencer: tier === "" ? CheapFirst : LongFirst },
+    // By default the start of a test erases the calls of all mocks, also of a concurrent test's.
+    clearMocks: false,
     testTimeout: DEADLINES.testMs,
     hookTimeout: DEADLINES.testMs,
     expect: { poll: { timeout: DEADLINES.waitMs } },
