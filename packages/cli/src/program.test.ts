@@ -114,6 +114,7 @@ describe("the command line", () => {
     [["cluster", "decommission", "4", "--cancel", "--dry-run"], "cannot be used with"],
     [["cluster", "add", "4", "--host", "log-4:9095"], "without a port"],
     [["topic", "list", "--password=s3cret"], "unknown option '--password'"],
+    [["user", "create", "shop", "s3cret"], "Expected 1 argument but got 2.\n"],
     [["access", "grant", "shop"], "name a permission"],
     [["quota", "set", "shop"], "name a limit"],
     [["user", "delete", "shop"], "confirm with --yes"],

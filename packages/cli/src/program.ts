@@ -113,7 +113,7 @@ function createTree(context: CliContext, firstWord: string): Command {
     .addHelpText("after", AFTER_HELP)
     .showSuggestionAfterError()
     .configureHelp({ optionDescription: plainDescription })
-    .configureOutput({ outputError: (text, write) => write(withoutValue(text)) })
+    .configureOutput({ outputError: (text, write) => write(withoutValues(text)) })
     .hook("preAction", (_root, command) => {
       if (!command.options.some(({ long }) => long === "--profile")) return;
       command.setOptionValue("mayChange", mayChangeCluster(command));
@@ -147,7 +147,12 @@ function plainDescription(option: Option): string {
   return new Help().optionDescription(plain as Option);
 }
 
-/** Commander quotes an unknown option whole, and that may be `--password=SECRET` or `-pSECRET`. */
-function withoutValue(message: string): string {
-  return message.replace(/(unknown option '(?:--[^=']*(?==)|-[^-])).+'/s, "$1'");
+/**
+ * Commander quotes an unknown option whole, and that may be `--password=SECRET` or `-pSECRET`. It
+ * also lists the arguments when there are too many, as in `user create NAME SECRET`.
+ */
+function withoutValues(message: string): string {
+  return message
+    .replace(/(unknown option '(?:--[^=']*(?==)|-[^-])).+'/s, "$1'")
+    .replace(/^(error: too many arguments.*? but got \d+): .*\./s, "$1.");
 }
