@@ -99,7 +99,7 @@ describe("a view's snapshot", () => {
       await send({ ann: 1 });
       expect((await open()).get("ann").items).toEqual([{ count: round }]);
     }
-    expect(logged).toEqual([expect.stringMatching(/white space.*0\.6\.0 saved it/)]);
+    expect(logged).toEqual([expect.stringMatching(/white space.*early release saved it/)]);
     await writer.admin().deleteRecords(topic, { before: "latest" });
     await expect(open()).rejects.toMatchObject(MISMATCH);
   });
