@@ -312,7 +312,7 @@ describe("erasure on an existing topic", () => {
 it("an export says that it leaves out a pause", async () => {
   await converge("queues: [{ name: resting }]");
   await log.admin().pauseQueue("resting");
-  await expect.poll(exported).toContain("# It leaves out that queue resting is paused.");
+  await expect.poll(() => exported()).toContain("# It leaves out that queue resting is paused.");
 });
 
 describe("a change that loses something", () => {
@@ -510,7 +510,7 @@ it("exports a stored retention of 0 in a form that can be applied", async () => 
   const config = { "retention.bytes": "0", "import.source": "old" };
   await log.admin().createTopic({ name: "zero", config });
   await log.admin().alterConfig("zero", { reset: ["import.source"] });
-  await expect.poll(exported).toMatch(/name: zero[^]*retention.bytes: 1\b/);
+  await expect.poll(() => exported()).toMatch(/name: zero[^]*retention.bytes: 1\b/);
   for (const bytes of [0, 1]) {
     const file = `topics: [{ name: zero, config: { retention.bytes: ${bytes} } }]`;
     expect(await pending(file)).toEqual([]);
