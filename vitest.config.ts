@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { relative } from "node:path";
+import { join, relative } from "node:path";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, parseCLI, type TestSpecification } from "vitest/node";
 import { DEADLINES } from "./packages/formats/base/src/testing/deadlines.ts";
@@ -19,6 +19,8 @@ import {
   testFiles,
   tierOf,
 } from "./scripts/tests/tiers.mjs";
+
+const WORKER_PRELOAD = join(import.meta.dirname, "test/kit/setup/worker-preload.cjs");
 
 /**
  * The files that the command line names, if it names nothing else. Vitest compares every folder of
@@ -99,13 +101,15 @@ const withProcesses = {
 function projects(mode: string) {
   const modules = mode === "compiled" ? COMPILED_MODULES : SOURCE_MODULES;
   const bundled = mode === "compiled" ? BUNDLED_MODULES : SOURCE_MODULES;
+  const saving = mode === "compiled" ? ["test/kit/setup/compiled-code.ts"] : [];
+  const withBundle = { ...withProcesses, setupFiles: [...withProcesses.setupFiles, ...saving] };
   return [
     {
       ...modules,
       test: { ...inSharedProcess, name: "computing", include: filesOf("computing") },
     },
     { ...modules, test: { ...inSharedProcess, name: "packages", include: filesOf("packages") } },
-    { ...bundled, test: { ...withProcesses, name: "bundled", include: filesOf("bundled") } },
+    { ...bundled, test: { ...withBundle, name: "bundled", include: filesOf("bundled") } },
     { ...modules, test: { ...withProcesses, name: "isolated", include: filesOf("isolated") } },
     { ...SOURCE_MODULES, test: { ...withProcesses, name: "mocked", include: filesOf("mocked") } },
   ].map((project) => ({ ...project, extends: true as const }));
@@ -123,9 +127,8 @@ export default defineConfig(({ mode }) => ({
     ],
     // Reading the seed here reports a bad value once, instead of once for each test file.
     env: { TEST_SEED: String(testSeed()) },
-    // Inlining costs V8 more than a test gains by it. Runs from source may use threads, which
-    // refuse the flag.
-    execArgv: mode === "compiled" ? ["--no-turbo-inlining"] : [],
+    // Runs from source may measure coverage, which V8 cannot do for cached code.
+    execArgv: mode === "compiled" ? ["--require", WORKER_PRELOAD] : [],
     server: { deps: { external: [COMPILED_PATH] } },
     sequence: { sequencer: tier === "" ? CheapFirst : LongFirst },
     // By default the start of a test erases the calls of all mocks, also of a concurrent test's.

@@ -4,13 +4,18 @@
 // `instanceof` would fail across packages, and the kit could not watch the broker's buffer pools.
 import { existsSync, readdirSync } from "node:fs";
 import { isBuiltin } from "node:module";
-import { isAbsolute, join } from "node:path";
+import { dirname, isAbsolute, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { packageFolders } from "../packages.mjs";
 import { root } from "../tools.mjs";
 
 const INDEX = "\0index";
 const LIBRARY = "\0library:";
+/**
+ * The libraries of every broker, whose files would take longer to load than the bundle. They are
+ * inside, so a test that imports one of them gets another copy. All others stay outside.
+ */
+const INSIDE = /^(?:@grpc\/.*|@prometheus-io\/client|grpc-health-check|jose|pino|re2js|yaml|zod)$/;
 
 /**
  * The compiled modules, relative to the repository. The list comes from the source, because `dist`
@@ -42,6 +47,7 @@ const allModules = {
     async handler(id, importer) {
       if (id === INDEX) return id;
       if (isBuiltin(id) || isAbsolute(id)) return null;
+      if (INSIDE.test(id) || importer?.includes("node_modules")) return null;
       const resolved = await this.resolve(id, importer);
       return resolved?.id.includes("node_modules") ? `${LIBRARY}${resolved.id}.cjs` : resolved;
     },
@@ -51,16 +57,18 @@ const allModules = {
     handler(id) {
       if (id === INDEX) return indexCode();
       if (!id.startsWith(LIBRARY)) return null;
-      // A library stays outside, so that a test which imports it gets the same copy.
+      // A test that imports this library gets the same copy.
       const path = JSON.stringify(id.slice(LIBRARY.length, -".cjs".length));
       return `module.exports = process.getBuiltinModule("module").createRequire(${path})(${path});`;
     },
   },
-  // A module finds its files and threads from its place in `dist`.
+  // A module finds its files and threads from its own place.
   transform: {
-    filter: { code: "import.meta.url" },
+    filter: { code: /import\.meta\.url|__dirname/ },
     handler: (code, id) =>
-      code.replaceAll("import.meta.url", JSON.stringify(pathToFileURL(id).href)),
+      code
+        .replaceAll("import.meta.url", JSON.stringify(pathToFileURL(id).href))
+        .replaceAll(/(?<!")\b__dirname\b/g, JSON.stringify(dirname(id))),
   },
 };
 
@@ -68,7 +76,7 @@ const allModules = {
 export const testBundleBuild = {
   input: INDEX,
   platform: "node",
-  resolve: { conditionNames: ["@stratalog/compiled", "node", "import"], mainFields: ["main"] },
+  resolve: { conditionNames: ["@stratalog/compiled", "node"], mainFields: ["main"] },
   treeshake: false,
   plugins: [allModules],
   output: {

@@ -6,7 +6,7 @@ import type { BrokerStart } from "../../../packages/testing/src/test-cluster.ts"
 import { isProblem, type LogLine, parseLogLine } from "./log-excerpt.ts";
 
 /** The channel on which `startTestCluster` announces each broker before it starts. */
-const BROKER_STARTS = "stratalog:test-cluster:broker-start";
+export const BROKER_STARTS = "stratalog:test-cluster:broker-start";
 const FILE_TAIL_BYTES = 256 * 1024;
 /** A log in memory keeps this many warnings and errors, and as many other lines. */
 const MEMORY_LINES_MAX = 50;

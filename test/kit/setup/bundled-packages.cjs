@@ -6,9 +6,6 @@ const bundle = path.join(__dirname, "../../dist/packages.cjs");
 const { exported, keepCompiledCode } = loadCached(bundle, "tests");
 
 /** @param {string} name the module's path in `dist`, from the repository's root */
-exports.loadModule = (name) => {
-  const loaded = exported.modules[name]();
-  // Most tests need the broker, so the cache is saved when its modules have been compiled.
-  if (name === "packages/testing/dist/index.js") keepCompiledCode();
-  return loaded;
-};
+exports.loadModule = (name) => exported.modules[name]();
+
+exports.keepCompiledCode = keepCompiledCode;

@@ -1,5 +1,5 @@
 // Loads a large CommonJS file with the code that V8 has compiled for it in an earlier process.
-// Node's own cache applies to a whole process, and so would also take the modules that vitest loads.
+// Unlike Node's own cache, each use of the file keeps its own code, at a moment that it chooses.
 const { existsSync, readFileSync, renameSync, writeFileSync } = require("node:fs");
 const { createRequire } = require("node:module");
 const process = require("node:process");
@@ -13,14 +13,16 @@ const { Script } = require("node:vm");
  * @param {string} use names the cache, so that each use of the file keeps the code that it runs
  */
 exports.loadCached = (filename, use) => {
-  const cachePath = `${filename}.${use}-${cachedDataVersionTag()}`;
+  const tag = cachedDataVersionTag();
+  const cachePath = `${filename}.${use}-${tag}`;
   const cachedData = existsSync(cachePath) ? readFileSync(cachePath) : undefined;
   const source = `(function (require, exports) {${readFileSync(filename, "utf8")}\n})`;
   const script = new Script(source, { filename, cachedData });
   const exported = {};
   script.runInThisContext()(createRequire(filename), exported);
   const keepCompiledCode = () => {
-    if (existsSync(cachePath)) return;
+    // After a change of V8's flags, the next process would reject the code.
+    if (existsSync(cachePath) || cachedDataVersionTag() !== tag) return;
     writeFileSync(`${cachePath}.${process.pid}`, script.createCachedData());
     renameSync(`${cachePath}.${process.pid}`, cachePath);
   };

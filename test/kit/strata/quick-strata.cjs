@@ -2,16 +2,12 @@
 // what V8 has compiled beside that: a start takes half the time.
 const path = require("node:path");
 const process = require("node:process");
-const { setFlagsFromString } = require("node:v8");
 const { loadCached } = require("../setup/cached-script.cjs");
+const { setV8Flags } = require("../setup/v8-flags.cjs");
 
-// Node's own modules load before any flag changes, because V8 then rejects their compiled code.
-const BUILT_IN = "assert child_process crypto dns fs/promises http2 https readline tty worker_threads zlib";
-for (const name of BUILT_IN.split(" ")) require(`node:${name}`);
-
-require("../../../packages/cli/bin/tune-process.js");
 // A test's process ends before optimized code repays its compilation.
-setFlagsFromString("--no-opt");
+setV8Flags("--no-opt");
+require("../../../packages/cli/bin/tune-process.js");
 
 /** By then a broker has compiled what every start needs. Many are killed, and never see `exit`. */
 const WARM_MS = 5_000;
