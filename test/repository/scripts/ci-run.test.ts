@@ -67,11 +67,11 @@ it("runs every suite where all programs are there", () => {
 });
 
 it("passes on a bare machine, and says what it could not install", () => {
-  expect(runCi({ isEquipped: false })).toEqual({
-    status: 0,
-    output: expect.stringContaining("Chromium could not be installed.\n"),
-    calls: ["npm test", IN_CLONE, "apt-get", "npm run test:system"],
-  });
+  const { status, output, calls } = runCi({ isEquipped: false });
+  expect({ status, last: calls.at(-1) }).toEqual({ status: 0, last: "npm run test:system" });
+  expect(output).toContain("Chromium could not be installed.\n");
+  // The installation runs beside the quick tests.
+  expect(calls.toSorted()).toEqual(["apt-get", ...ALL_SUITES].toSorted());
 });
 
 it.for([
