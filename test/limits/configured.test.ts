@@ -3,13 +3,14 @@ import { once } from "node:events";
 import type { ClientHttp2Session, ClientHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
-import { runsOn } from "@stratalog/base/testing";
+import { DEADLINES, ManualTime, runsOn, until } from "@stratalog/base/testing";
 import { messageCodec } from "@stratalog/protocol";
 import { connect } from "@stratalog/client";
 import { describe, expect, it } from "vitest";
 import { call } from "../kit/bad-requests/attacks.ts";
 import type { TargetPorts } from "../kit/bad-requests/target.ts";
 import { grpcFrame, openRawStream, rawCall } from "../kit/bad-requests/raw-client.ts";
+import { eventually } from "../kit/waits/eventually.ts";
 import { LimitedBroker, TOPIC } from "./limited-broker.ts";
 
 const METADATA = "/stratalog.v1.MetadataService/GetMetadata";
@@ -17,8 +18,6 @@ const CONSUME = "/stratalog.v1.FetchService/Consume";
 const PRODUCE = "/stratalog.v1.ProduceService/ProduceStream";
 const NOTHING = new Uint8Array(0);
 const KIB = 1024;
-/** Longer than any short limit here, with a busy machine. */
-const LONG_MS = 8_000;
 /** HTTP/2's preface, empty settings, and the acknowledgement of the other side's. */
 const HELLO = Buffer.concat([
   Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
@@ -30,31 +29,25 @@ function dial(broker: LimitedBroker, port: keyof TargetPorts, localAddress: stri
   return broker.target.socket(port, localAddress).resume();
 }
 
+/** Waits until the broker counts so many connections of clients. */
+function hasConnections(broker: LimitedBroker, count: number): Promise<void> {
+  const isSo = async () => (await broker.metric("client_connections")) === count;
+  return eventually(`the broker has ${count} connections`, isSo);
+}
+
 /** So many connections that stay. */
 async function dialMany(broker: LimitedBroker, count: number, address: string): Promise<Socket[]> {
   // The client that prepared the broker may still be on its way out.
-  await delay(300);
+  await hasConnections(broker, 0);
   const sockets = Array.from({ length: count }, () => dial(broker, "client", address));
-  const closed = await Promise.all(sockets.map((socket) => closes(socket)));
-  expect(closed).not.toContain(true);
+  await hasConnections(broker, count);
   return sockets;
 }
 
-/** Whether the other side closes a connection; it is given a moment to, or longer. */
-async function closes(socket: Socket, withinMs = 300): Promise<boolean> {
-  if (socket.closed) return true;
-  const timeout = AbortSignal.timeout(withinMs);
-  return await Promise.race([
-    once(socket, "close").then(() => true),
-    once(timeout, "abort").then(() => false),
-  ]);
-}
-
-/** Time until the other side closes a connection, from now on. */
-async function lifetimeMs(socket: Socket): Promise<number> {
-  const startMs = performance.now();
-  expect(await closes(socket, LONG_MS)).toBe(true);
-  return performance.now() - startMs;
+/** Whether a connection is still open after a moment. A slow machine can only make that true. */
+async function stays(socket: Socket): Promise<boolean> {
+  await delay(300);
+  return !socket.closed;
 }
 
 /** gRPC's status of a call without content, or how else it ended. */
@@ -64,17 +57,13 @@ async function statusOf(
   headers: Readonly<Record<string, string>> = {},
   body: Uint8Array = NOTHING,
 ): Promise<string> {
-  const wanted = { path, body: grpcFrame(body), headers, timeoutMs: LONG_MS };
+  const wanted = { path, body: grpcFrame(body), headers, timeoutMs: DEADLINES.waitMs };
   const ending = await rawCall(session, wanted);
   return ending?.grpcStatus ?? `reset ${ending?.resetCode ?? "never"}`;
 }
 
 function openStream(session: ClientHttp2Session, path: string): ClientHttp2Stream {
   return openRawStream(session, path).resume();
-}
-
-async function closed(session: ClientHttp2Session): Promise<void> {
-  if (!session.destroyed) await once(session, "close", { signal: AbortSignal.timeout(LONG_MS) });
 }
 
 /** Begins a message and does not go on. */
@@ -98,14 +87,24 @@ async function closesTheDeaf(times: {
   readonly intervalMs: number;
   readonly timeoutMs: number;
 }): Promise<void> {
-  await using broker = await LimitedBroker.start({
+  const time = new ManualTime();
+  const settings = {
     "connection.keepalive.interval.ms": times.intervalMs,
     "connection.keepalive.timeout.ms": times.timeoutMs,
-  });
+  };
+  await using broker = await LimitedBroker.start(settings, time);
   const deaf = dial(broker, "client", "127.0.0.1");
   deaf.write(HELLO);
-  const answering = await broker.target.session();
-  expect(await lifetimeMs(deaf)).toBeGreaterThan(700);
+  const [answering, talking] = [await broker.target.session(), await broker.target.session()];
+  // The first interval does not count, because it has the connection's first bytes.
+  const dueMs = 2 * times.intervalMs + times.timeoutMs;
+  while (!deaf.closed && time.monotonicMs() < 2 * dueMs) {
+    // During this call the other connections get their pings, and their ends.
+    expect(await statusOf(talking)).toBe("0");
+    time.advance(20);
+  }
+  expect(deaf.closed).toBe(true);
+  expect(time.monotonicMs()).toBeGreaterThanOrEqual(times.intervalMs + times.timeoutMs);
   expect(await statusOf(answering)).toBe("0");
 }
 
@@ -121,8 +120,10 @@ describe("a limit that is told as", () => {
     async () => {
       await using broker = await LimitedBroker.start({ ...PATIENT, "max.connections.per.ip": 5 });
       const first = await dialMany(broker, 5, "127.0.0.2");
-      expect(await closes(dial(broker, "client", "127.0.0.2"), 30_000)).toBe(true);
-      expect(await closes(dial(broker, "client", "127.0.0.3"), 1_500)).toBe(false);
+      const refused = dial(broker, "client", "127.0.0.2");
+      await until(() => refused.closed);
+      dial(broker, "client", "127.0.0.3");
+      await hasConnections(broker, 6);
       expect(first.map(({ closed }) => closed)).not.toContain(true);
     },
   );
@@ -132,43 +133,59 @@ describe("a limit that is told as", () => {
     async () => {
       await using broker = await LimitedBroker.start({ ...PATIENT, "max.connections": 5 });
       const [one] = await dialMany(broker, 5, "127.0.0.2");
-      expect(await closes(dial(broker, "client", "127.0.0.3"), 30_000)).toBe(true);
+      const refused = dial(broker, "client", "127.0.0.3");
+      await until(() => refused.closed);
       one?.destroy();
-      await delay(100);
-      expect(await closes(dial(broker, "client", "127.0.0.3"), 1_500)).toBe(false);
+      await hasConnections(broker, 4);
+      const admitted = dial(broker, "client", "127.0.0.3");
+      await hasConnections(broker, 5);
+      expect(await stays(admitted)).toBe(true);
     },
   );
 
   it("connection.handshake.timeout.ms: closes who does not speak HTTP/2 by then", async () => {
-    await using broker = await LimitedBroker.start({ "connection.handshake.timeout.ms": 400 });
-    const silent = await lifetimeMs(dial(broker, "client", "127.0.0.1"));
-    expect(silent).toBeGreaterThan(300);
+    const time = new ManualTime();
+    await using broker = await LimitedBroker.start(
+      { "connection.handshake.timeout.ms": 400 },
+      time,
+    );
+    const silent = dial(broker, "client", "127.0.0.1");
+    await once(silent, "data");
     const session = await broker.target.session();
-    await delay(600);
+    expect(await statusOf(session)).toBe("0");
+    time.advance(399);
+    expect(await stays(silent)).toBe(true);
+    time.advance(1);
+    await until(() => silent.closed);
     expect(await statusOf(session)).toBe("0");
   });
 
   it("connections.max.idle.ms: closes a connection without calls, and none with one", async () => {
-    await using broker = await LimitedBroker.start({ "connections.max.idle.ms": 300 });
+    const time = new ManualTime();
+    await using broker = await LimitedBroker.start({ "connections.max.idle.ms": 300 }, time);
     const [idle, busy] = [await broker.target.session(), await broker.target.session()];
     openStream(busy, CONSUME);
-    expect(await statusOf(idle)).toBe("0");
-    await once(idle, "close", { signal: AbortSignal.timeout(LONG_MS) });
+    expect([await statusOf(idle), await statusOf(busy)]).toEqual(["0", "0"]);
+    time.advance(299);
+    expect([await statusOf(busy), idle.closed]).toEqual(["0", false]);
+    time.advance(300);
+    await until(() => idle.destroyed);
     expect(await statusOf(busy)).toBe("0");
   });
 
   it("connection.max.age.ms: ends streams and closes then, a tenth early or late", async () => {
-    await using broker = await LimitedBroker.start({ "connection.max.age.ms": 2_000 });
-    const startMs = performance.now();
+    const time = new ManualTime();
+    await using broker = await LimitedBroker.start({ "connection.max.age.ms": 2_000 }, time);
     const session = await broker.target.session();
     const stream = openStream(session, CONSUME);
-    const [trailers] = (await once(stream, "response")) as [Record<string, string>];
-    expect(trailers["grpc-status"]).toBe("14");
-    expect(performance.now() - startMs).toBeGreaterThan(1_750);
+    const response = once(stream, "response");
+    time.advance(1_799);
+    expect([await statusOf(session), session.closed]).toEqual(["0", false]);
+    time.advance(401);
+    expect(await response).toHaveProperty("0.grpc-status", "14");
     // A gRPC library lets go of a stream that has its status; Node's leaves one half open.
     stream.close(8);
-    await closed(session);
-    expect(performance.now() - startMs).toBeLessThan(LONG_MS);
+    await until(() => session.destroyed);
   });
 
   it("connection.keepalive.interval.ms: closes who is asked then and does not answer", () =>
@@ -199,15 +216,16 @@ describe("a limit that is told as", () => {
   });
 
   it("connections.max.bytes: refuses requests in part of any connection", async () => {
-    await using broker = await LimitedBroker.start({
+    const settings = {
       "connections.max.bytes": 2 * KIB * KIB,
       "connection.max.bytes": 2 * KIB * KIB,
       "socket.request.max.bytes": 1_900 * KIB,
-      "connection.stalled.timeout.ms": 60_000,
-    });
+    };
+    // On a clock that stands still the first request does not count as stalled.
+    await using broker = await LimitedBroker.start(settings, new ManualTime());
     const [first, second] = [await broker.target.session(), await broker.target.session()];
     halfMessage(first, 1_500 * KIB);
-    await delay(200);
+    await expect.poll(() => broker.metric("client_calls_bytes")).toBeGreaterThan(1_400 * KIB);
     const refused = halfMessage(second, 1_500 * KIB);
     const [trailers] = (await once(refused, "response")) as [Record<string, string>];
     expect(trailers["grpc-status"]).toBe("8");
@@ -254,27 +272,28 @@ describe("a limit that is told as", () => {
   });
 
   it("peer.max.handshakes: turns one more away until another is through or gone", async () => {
-    await using broker = await LimitedBroker.start({ "peer.max.handshakes": 2 });
-    const silent = [1, 2].map(() => dial(broker, "peer", "127.0.0.1"));
-    await delay(100);
-    expect(await closes(dial(broker, "peer", "127.0.0.1"))).toBe(true);
-    expect(silent.map(({ closed }) => closed)).toEqual([false, false]);
-    for (const socket of silent) socket.destroy();
-    await delay(100);
-    expect(await closes(dial(broker, "peer", "127.0.0.1"))).toBe(false);
+    const settings = { "peer.max.handshakes": 2, "peer.handshake.timeout.ms": 600_000 };
+    await using broker = await LimitedBroker.start(settings);
+    const sockets = [1, 2, 3].map(() => dial(broker, "peer", "127.0.0.1"));
+    await until(() => sockets.some(({ closed }) => closed));
+    expect(await Promise.all(sockets.map(stays))).toEqual([true, true, false]);
+    for (const socket of sockets) socket.destroy();
+    await eventually("one more is taken", () => stays(dial(broker, "peer", "127.0.0.1")));
   });
 
   it("peer.handshake.timeout.ms: closes who has not said by then who it is", async () => {
     await using broker = await LimitedBroker.start({ "peer.handshake.timeout.ms": 400 });
-    expect(await lifetimeMs(dial(broker, "peer", "127.0.0.1"))).toBeGreaterThan(300);
+    const startMs = performance.now();
+    const silent = dial(broker, "peer", "127.0.0.1");
+    await until(() => silent.closed);
+    expect(performance.now() - startMs).toBeGreaterThan(300);
   });
 
   it("http.max.connections: turns one more away", async () => {
     await using broker = await LimitedBroker.start({ "http.max.connections": 2 });
-    const open = [1, 2].map(() => dial(broker, "http", "127.0.0.1"));
-    await delay(100);
-    expect(await closes(dial(broker, "http", "127.0.0.1"))).toBe(true);
-    expect(await Promise.all(open.map((socket) => closes(socket)))).toEqual([false, false]);
+    const sockets = [1, 2, 3].map(() => dial(broker, "http", "127.0.0.1"));
+    await until(() => sockets.some(({ closed }) => closed));
+    expect(await Promise.all(sockets.map(stays))).toEqual([true, true, false]);
   });
 
   it("max.message.bytes: stores a batch of so many bytes and none of one more", async () => {

@@ -2,6 +2,8 @@ import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { machineTimers, type Time } from "@stratalog/base";
+import { DEADLINES, type ManualTime } from "@stratalog/base/testing";
 import { loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect } from "@stratalog/client";
 import { Target } from "../kit/bad-requests/target.ts";
@@ -20,8 +22,14 @@ export class LimitedBroker implements AsyncDisposable {
     this.#stop = stop;
   }
 
-  /** Starts with settings under their outside names, and makes the topic. */
-  static async start(settings: Readonly<Record<string, string | number>>): Promise<LimitedBroker> {
+  /**
+   * Starts with settings under their outside names, and makes the topic. With `portTime`, the
+   * client port's timeouts pass only when the test advances that clock.
+   */
+  static async start(
+    settings: Readonly<Record<string, string | number>>,
+    portTime?: ManualTime,
+  ): Promise<LimitedBroker> {
     const directory = await mkdtemp(join(tmpdir(), "stratalog-limits-"));
     const ports = ["client", "peer", "http"].map((port) => `listeners.${port}.port=0`);
     const own = Object.entries(settings).map(([name, value]) => `${name}=${value}`);
@@ -32,7 +40,9 @@ export class LimitedBroker implements AsyncDisposable {
     };
     const logger = new MemoryLog("the limited broker", () => existsSync(directory)).open();
     const environment = nodeEnvironment(config, { logger, onFatal });
-    const broker = await startBroker(environment, config);
+    const openClientPort: typeof environment.openClientPort = (options) =>
+      environment.openClientPort({ ...options, ...(portTime && { steadyTime: timeOf(portTime) }) });
+    const broker = await startBroker({ ...environment, openClientPort }, config);
     await broker.ready;
     const target = new Target(broker.ports, await prepared(`127.0.0.1:${broker.ports.client}`));
     return new LimitedBroker(target, async () => {
@@ -42,14 +52,25 @@ export class LimitedBroker implements AsyncDisposable {
     });
   }
 
+  /** The value of the metric whose name and labels match a pattern, or 0 if there is none yet. */
+  async metric(pattern: string): Promise<number> {
+    const page = await fetch(`http://127.0.0.1:${this.target.ports.http}/metrics`);
+    return Number(new RegExp(`^stratalog_${pattern} (.*)$`, "m").exec(await page.text())?.[1] ?? 0);
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.#stop();
   }
 }
 
+/** Work for the end of a turn still runs by itself, because answers depend on it. */
+function timeOf(time: ManualTime): Time {
+  return { clock: time, timers: { ...machineTimers, after: (ms, task) => time.after(ms, task) } };
+}
+
 /** Makes the topic and waits for its leaders; gives the cluster's id. */
 async function prepared(address: string): Promise<string> {
-  await using client = connect({ brokers: [address] });
+  await using client = connect({ brokers: [address], requestTimeoutMs: DEADLINES.requestMs });
   const admin = client.admin();
   await admin.createTopic({ name: TOPIC, partitions: 2 });
   await admin.listOffsets({ topic: TOPIC, at: "latest" });
