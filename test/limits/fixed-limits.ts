@@ -6,8 +6,6 @@ import type { FixedLimit } from "./limit.ts";
 import { TOPIC } from "./limited-broker.ts";
 
 const MIB = 1024 * 1024;
-const QUIET_MS = 1_000;
-const SUBSCRIPTIONS_MAX = 50_000;
 const COMMAND_SIZE = 1_000;
 const TEXT_BYTES = 4_096;
 const RETRY_MS = 50;
@@ -33,18 +31,21 @@ const record = (fields: object): Attack =>
   call("ProduceService/Produce", { ...PLACE, records: [{ value: Buffer.from("v"), ...fields }] });
 const commit = (offsets: readonly object[], groupId = newName(20)): Attack =>
   call("GroupService/CommitOffsets", { groupId, offsets });
-const join = (fields: object): Attack => {
+const join = (fields: object, waitMs: number): Attack => {
   const memberId = "5a8e4a4e-0000-4000-8000-000000000001";
   const wanted = { groupId: newName(20), memberId, topics: [TOPIC], ...fields };
-  return stream("GroupService/GroupSession", { join: wanted });
+  return streamFor(waitMs, "GroupService/GroupSession", [{ join: wanted }]);
 };
 /** A stream that goes on when nothing is wrong: an answer need not come. */
-const consume = (request: object): Attack => streamFor(QUIET_MS, "FetchService/Consume", [request]);
+const consume = (request: object, waitMs: number): Attack =>
+  streamFor(waitMs, "FetchService/Consume", [request]);
 
-/** A batch of so many records without key or value; the stream goes on after its answer. */
-/** In zstd, because a million records are larger than a topic's default `max.message.bytes`. */
+/**
+ * A batch of so many records without key or value; the stream goes on after its answer. It is in
+ * zstd, because a million records are larger than a topic's default `max.message.bytes`.
+ */
 const produceBatch =
-  (count: number): Attack =>
+  (count: number, waitMs: number): Attack =>
   async (target) => {
     const builder = new BatchBuilder();
     for (let index = 0; index < count; index++) {
@@ -52,18 +53,14 @@ const produceBatch =
     }
     const batch = await compressBatch(builder.build(), "zstd");
     const append = { correlation: 1, ...PLACE, batch, timeoutMs: 5_000 };
-    return await streamFor(QUIET_MS, "ProduceService/ProduceStream", [{ appends: [append] }])(
-      target,
-    );
+    return await streamFor(waitMs, "ProduceService/ProduceStream", [{ appends: [append] }])(target);
   };
 /** So many subscriptions, by as few commands as may be. */
-const subscribe = (count: number): Attack => {
+const subscribe = (count: number, waitMs: number): Attack => {
   const partitions = many(count, (subscription) => ({ subscription, ...PLACE }));
   const commands = many(Math.ceil(count / COMMAND_SIZE), (index) => ({
     subscribe: { partitions: partitions.slice(index * COMMAND_SIZE, (index + 1) * COMMAND_SIZE) },
   }));
-  // A refusal ends the wait, and comes only after the broker has handled all earlier commands.
-  const waitMs = count > SUBSCRIPTIONS_MAX ? 60_000 : QUIET_MS;
   return streamFor(waitMs, "FetchService/Consume", commands);
 };
 /** Retries until the groups' topic exists; the first search for a coordinator creates it. */
@@ -114,7 +111,7 @@ export const FIXED_LIMITS: readonly FixedLimit[] = [
     bound: 255,
     unit: "bytes",
     code: REQUEST,
-    ask: (length) => join({ clientId: "c".repeat(length) }),
+    ask: (length, waitMs) => join({ clientId: "c".repeat(length) }, waitMs),
   },
   {
     what: "settings of a topic in one request",
@@ -209,20 +206,23 @@ export const FIXED_LIMITS: readonly FixedLimit[] = [
     bound: 8 * MIB,
     unit: "bytes",
     code: REQUEST,
-    ask: (bytes) => consume({ open: { maxMessageBytes: bytes } }),
+    ask: (bytes, waitMs) => consume({ open: { maxMessageBytes: bytes } }, waitMs),
   },
   {
     what: "partitions in one command to subscribe",
     bound: 1_000,
     code: REQUEST,
-    ask: (count) =>
-      consume({
-        subscribe: { partitions: many(count, (subscription) => ({ subscription, ...PLACE })) },
-      }),
+    ask: (count, waitMs) =>
+      consume(
+        {
+          subscribe: { partitions: many(count, (subscription) => ({ subscription, ...PLACE })) },
+        },
+        waitMs,
+      ),
   },
   {
     what: "subscriptions of one consume stream",
-    bound: SUBSCRIPTIONS_MAX,
+    bound: 50_000,
     code: REQUEST,
     ask: subscribe,
   },
@@ -230,27 +230,30 @@ export const FIXED_LIMITS: readonly FixedLimit[] = [
     what: "subscriptions in one command to pause",
     bound: 10_000,
     code: REQUEST,
-    ask: (count) => consume({ pause: { subscriptions: many(count, (n) => n) } }),
+    ask: (count, waitMs) => consume({ pause: { subscriptions: many(count, (n) => n) } }, waitMs),
   },
   {
     what: "subscriptions in one grant of credit",
     bound: 10_000,
     code: REQUEST,
-    ask: (count) =>
-      consume({ credit: { subscriptions: many(count, (n) => ({ subscription: n, bytes: 1 })) } }),
+    ask: (count, waitMs) =>
+      consume(
+        { credit: { subscriptions: many(count, (n) => ({ subscription: n, bytes: 1 })) } },
+        waitMs,
+      ),
   },
   {
     what: "topics and prefixes of a group member",
     bound: 1_000,
     code: REQUEST,
-    ask: (count) => join({ topics: many(count, (n) => `t${n}`) }),
+    ask: (count, waitMs) => join({ topics: many(count, (n) => `t${n}`) }, waitMs),
   },
   {
     what: "session timeout of a group member",
     bound: 1_800_000,
     unit: "ms",
     code: REQUEST,
-    ask: (sessionTimeoutMs) => join({ sessionTimeoutMs }),
+    ask: (sessionTimeoutMs, waitMs) => join({ sessionTimeoutMs }, waitMs),
   },
   {
     what: "offsets in one commit",

@@ -21,8 +21,8 @@ export interface FixedLimit {
   readonly unit?: "bytes" | "ms" | "characters";
   /** Code of the error beyond it. */
   readonly code: string;
-  /** Asks for so much. */
-  readonly ask: (count: number) => Attack;
+  /** Asks for so much. A stream that may go on without an answer is given `waitMs` to end. */
+  readonly ask: (count: number, waitMs: number) => Attack;
 }
 
 /** The same where asking for as much as the bound would take minutes: a test of its own has it. */
