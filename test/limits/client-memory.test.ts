@@ -1,23 +1,26 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { DEADLINES } from "@stratalog/base/testing";
 import { CodedError, connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { eventually } from "../kit/waits/eventually.ts";
 
 // What a client holds when the other side is slower than it, or gone. The brokers are processes of
 // their own, so that this one's memory is the client's.
 
 const MIB = 1024 * 1024;
 const VALUE = new Uint8Array(1024).fill(7);
-const RUN_MS = 3_500;
+const LARGE_VALUE = new Uint8Array(10 * 1024).fill(7);
 
 let cluster: ProcessCluster;
 let client: Stratalog;
 
 beforeAll(async () => {
-  cluster = await ProcessCluster.start({ brokers: 1 });
-  client = connect({ brokers: cluster.addresses });
+  const settings = { "group.initial.rebalance.delay.ms": 0 };
+  cluster = await ProcessCluster.start({ brokers: 1, settings });
+  client = connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
 });
 
 afterAll(async () => {
@@ -35,15 +38,15 @@ function usedBytes(): number {
   return heapUsed + arrayBuffers;
 }
 
-/** Most bytes in use, over what was before, while something goes on. */
-async function growthDuring(durationMs: number): Promise<number> {
+/** Most bytes in use, over what was before, until a condition holds. */
+async function growthUntil(isDone: () => boolean): Promise<number> {
   const beforeBytes = usedBytes();
   let most = 0;
-  const endMs = performance.now() + durationMs;
-  while (performance.now() < endMs) {
-    await delay(200);
+  const measure = (): boolean => {
     most = Math.max(most, usedBytes() - beforeBytes);
-  }
+    return isDone();
+  };
+  await eventually(String(isDone), measure, { pollMs: 300 });
   return most;
 }
 
@@ -67,9 +70,9 @@ describe("the memory of a client", () => {
     // Memory is measured between rounds. What a producer buffers while the broker is slow, up to
     // its own limit, would otherwise count as the consumer's.
     const round = async (): Promise<number> => {
-      for (let sent = 0; sent < 1_000; sent++) await producer.enqueue({ topic, value: VALUE });
+      for (let sent = 0; sent < 200; sent++) await producer.enqueue({ topic, value: LARGE_VALUE });
       await producer.flush();
-      allowed += 100;
+      allowed += 20;
       await expect.poll(() => handled).toBe(allowed);
       return usedBytes();
     };
@@ -80,12 +83,12 @@ describe("the memory of a client", () => {
             for await (const _ of consumer) await handle();
           })();
     const used: number[] = [];
-    while (used.length < 24) used.push(await round());
+    while (used.length < 12) used.push(await round());
     allowed = Infinity;
     await consumer.close();
     await reading;
-    // After the first four rounds the consumer falls behind by another 18 MB, which stay in the log.
-    expect(Math.max(...used.slice(4)) - used[3]!).toBeLessThan(8 * MIB);
+    // After the first two rounds the consumer falls behind by another 18 MB, which stay in the log.
+    expect(Math.max(...used.slice(2)) - used[1]!).toBeLessThan(8 * MIB);
   });
 
   it("keeps nothing of batches that were refused", async () => {
@@ -104,7 +107,7 @@ describe("the memory of a client", () => {
 
   it("keeps nothing of sends that were aborted in an outage", async () => {
     await using own = await ProcessCluster.start({ brokers: 1 });
-    const log = connect({ brokers: own.addresses });
+    const log = connect({ brokers: own.addresses, requestTimeoutMs: DEADLINES.requestMs });
     onTestFinished(() => log.close({ timeoutMs: 0 }).catch(() => {}));
     const topic = "aborted";
     await log.admin().createTopic({ name: topic, partitions: 1 });
@@ -165,11 +168,11 @@ describe("the memory of a client", () => {
         }
       }
     })();
-    const growthBytes = await growthDuring(RUN_MS);
+    const growthBytes = await growthUntil(
+      () => refused > 5 && lastRefusal.includes("no broker is reachable"),
+    );
     stop.abort();
     await sending;
-    expect(refused).toBeGreaterThan(2);
-    expect(lastRefusal).toContain("no broker is reachable");
     expect(producer.bufferedBytes).toBeLessThanOrEqual(maxBufferBytes + MIB);
     expect(growthBytes).toBeLessThan(3 * maxBufferBytes);
     const [, closing] = await Promise.allSettled([
