@@ -1,3 +1,4 @@
+import { DEADLINES } from "@stratalog/base/testing";
 import { startTestCluster } from "@stratalog/testing";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { expect, it } from "vitest";
@@ -13,7 +14,11 @@ it("a test cluster serves Kafka's clients on a free port, which a restart keeps"
 
   await using log = cluster.connect();
   await log.admin().createTopic({ name: "orders" });
-  const kafka = new Kafka({ brokers, logLevel: logLevel.NOTHING });
+  const kafka = new Kafka({
+    connectionTimeout: DEADLINES.waitMs,
+    brokers,
+    logLevel: logLevel.NOTHING,
+  });
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
   await producer.connect();
   await producer.send({ topic: "orders", messages: [{ value: "paid" }] });

@@ -1,3 +1,4 @@
+import { DEADLINES } from "@stratalog/base/testing";
 import { startTestCluster } from "@stratalog/testing";
 import { CompressionTypes, Kafka, logLevel } from "kafkajs";
 import { expect, it, onTestFinished } from "vitest";
@@ -12,7 +13,11 @@ it("a Kafka producer replaces the SDK's jobs in all partitions, and a metric cou
   const keys = ["", ...Array.from({ length: 9 }, (_, at) => `page-${at}`)];
   await queue.addBatch(keys.map((key) => ({ key, value: "old", delayMs: 3_600_000 })));
 
-  const kafka = new Kafka({ brokers: cluster.kafkaAddresses, logLevel: logLevel.NOTHING });
+  const kafka = new Kafka({
+    connectionTimeout: DEADLINES.waitMs,
+    brokers: cluster.kafkaAddresses,
+    logLevel: logLevel.NOTHING,
+  });
   const producer = kafka.producer();
   await producer.connect();
   onTestFinished(() => producer.disconnect());

@@ -1,5 +1,6 @@
 // Kafka's clients for Node against a broker that enforces rights.
 import { inspect } from "node:util";
+import { DEADLINES } from "@stratalog/base/testing";
 import { Producer } from "@platformatic/kafka";
 import kafkajs, { type SASLOptions } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
@@ -17,7 +18,7 @@ function kafkaBy(sasl: SASLOptions) {
     brokers: server.brokers,
     ssl,
     sasl,
-    connectionTimeout: 30_000,
+    connectionTimeout: DEADLINES.waitMs,
     logLevel: kafkajs.logLevel.NOTHING,
   });
 }
@@ -58,6 +59,8 @@ describe.skipIf(!canMakeCertificates("logins of Kafka's clients"))("in enforce",
           clientId: "shop",
           bootstrapBrokers: server.brokers,
           retries: 0,
+          connectTimeout: DEADLINES.waitMs,
+          timeout: DEADLINES.waitMs,
           tls: { ca: pemOf(server.directory, "ca.crt") },
           sasl: { mechanism, username: "shop", password },
         });

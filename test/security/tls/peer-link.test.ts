@@ -185,7 +185,12 @@ describe.skipIf(!canMakeCertificates("peer links over TLS"))("TcpPeerLink over T
   ])("with the broker name %s answers a broker's certificate by a %s", async (name, type) => {
     const tls = { ...tlsOf(directory), brokerNames: ["other", name] };
     const deps = { timers: machineTimers, random: testRandom, logger: silentLogger };
-    const link = new TcpPeerLink({ ...deps, listen: { host: RIG_HOST, port: 0 }, tls });
+    const link = new TcpPeerLink({
+      ...deps,
+      listen: { host: RIG_HOST, port: 0 },
+      tls,
+      limits: { handshakeTimeoutMs: NO_TIMEOUT_MS },
+    });
     link.setHello(testHello(FIRST));
     const { port } = await link.start(new RecordingPeerHandler());
     const socket = connectTls({ host: RIG_HOST, port, ...tls.current });
@@ -235,6 +240,7 @@ describe.skipIf(!canMakeCertificates("peer links over TLS"))("TcpPeerLink over T
           random: testRandom,
           logger,
           tls,
+          limits: { handshakeTimeoutMs: NO_TIMEOUT_MS },
         });
         const problems = new Set<string | undefined>();
         const handler = new RecordingPeerHandler();
