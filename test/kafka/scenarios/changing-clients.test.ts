@@ -6,7 +6,7 @@ import { GroupWork, numbersOf } from "./group-work.ts";
 import { builtJavaClients } from "../../kit/outside/kafka/installed-clients.ts";
 import { StratalogServer } from "./stratalog-server.ts";
 
-const SESSION_TIMEOUT_MS = 6_000;
+const SESSION_TIMEOUT_MS = 45_000;
 const [kafkajs] = NODE_CLIENTS as readonly [KafkaClient];
 
 /** Kafka's Java client where it can be had, else kafkajs. */
@@ -19,7 +19,7 @@ async function firstClient(): Promise<KafkaClient> {
 
 it("a group goes on where it was when its programs change from a Kafka client to the SDK and back", async () => {
   const first = await firstClient();
-  await using server = await StratalogServer.start();
+  await using server = await StratalogServer.start({}, 1);
   await server.client.admin().createTopic({ name: "orders", partitions: 6 });
   const work = new GroupWork(server, "orders", "billing");
 

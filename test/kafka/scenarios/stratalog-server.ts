@@ -5,7 +5,7 @@ import { ProcessCluster, type ProcessClusterOptions } from "../../kit/clusters/p
 import type { GroupState, KafkaServer } from "./kafka-server.ts";
 import type { SentRecord, StoredRecord } from "./records.ts";
 
-/** Three brokers of Stratalog, with the SDK as the second client. */
+/** Brokers of Stratalog, with the SDK as the second client. */
 export class StratalogServer implements KafkaServer {
   readonly client: Stratalog;
   readonly #cluster: ProcessCluster;
@@ -16,13 +16,16 @@ export class StratalogServer implements KafkaServer {
     this.client = connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
   }
 
-  static async start(more: ProcessClusterOptions["settings"] = {}): Promise<StratalogServer> {
+  static async start(
+    more: ProcessClusterOptions["settings"] = {},
+    brokers: 1 | 3 = 3,
+  ): Promise<StratalogServer> {
     const settings = {
       "group.initial.rebalance.delay.ms": 0,
       "log.cleaner.backoff.ms": 200,
       ...more,
     };
-    const cluster = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
+    const cluster = await ProcessCluster.start({ brokers, servesKafka: true, settings });
     return new StratalogServer(cluster);
   }
 
