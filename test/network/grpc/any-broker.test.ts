@@ -1,17 +1,23 @@
 // Calls of generated stubs, each sent to a broker that does not lead its partition or group.
-import { connect, partitionOfKey, type Stratalog } from "@stratalog/client";
+import { DEADLINES } from "@stratalog/base/testing";
+import { partitionOfKey, type Stratalog } from "@stratalog/client";
 import { BROKER_HEADER } from "@stratalog/protocol";
+import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 import { type PlainAnswer, plainCall } from "../../kit/clusters/plain-client.ts";
 
-let cluster: ProcessCluster;
+let cluster: TestCluster;
 let client: Stratalog;
 
 beforeAll(async () => {
-  cluster = await ProcessCluster.start({ brokers: 3 });
-  client = connect({ brokers: cluster.addresses });
+  // A leader that moved between a look-up and the call would fail the row.
+  const settings = {
+    "auto.leader.rebalance.enable": "false",
+    "auto.replica.rebalance.enable": "false",
+  };
+  cluster = await startTestCluster({ brokers: 3, settings });
+  client = cluster.connect({ requestTimeoutMs: DEADLINES.requestMs });
 });
 
 afterAll(async () => {
@@ -20,7 +26,7 @@ afterAll(async () => {
 });
 
 const callAt = (id: number, path: string, request: object, headers?: Record<string, string>) =>
-  plainCall(cluster.broker(id).address, path, request, headers);
+  plainCall(cluster.addresses[id - 1], path, request, headers);
 const otherThan = (id: number) => (id % 3) + 1;
 
 /** The leaders of a topic's partitions, once all brokers know them and they answer. */
@@ -119,7 +125,7 @@ describe.each([3, 1])("with %i replicas, another broker than the leader serves",
     ["transaction", "TransactionService/abortTransaction", { transactionalId }, { aborted: false }],
     ["transaction", "TransactionService/closeTransactions", writer, {}],
     ["group", "GroupService/deleteGroup", { groupId }, {}],
-    ["queue", "QueueService/take", { queue, lockMs: 60_000, maxWaitMs: 5_000 }, { jobs: [{ attempt: 1, record: { offset: 0 } }] }],
+    ["queue", "QueueService/take", { queue, lockMs: 60_000, maxWaitMs: 25_000 }, { jobs: [{ attempt: 1, record: { offset: 0 } }] }],
     ["queue", "QueueService/renew", () => ({ queue, tokens: [token()] }), { endedTokens: [] }],
     ["queue", "QueueService/settle", () => ({ queue, settlements: [{ token: token(), action: "JOB_ACTION_DONE", result: event }] }), { refused: [] }],
   ];

@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, type Stratalog } from "@stratalog/client";
+import { startTestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
   canMakeCertificates,
@@ -156,8 +157,8 @@ describe.runIf(canMakeCertificates("the identity of relayed clients"))("with TLS
 
   it("a client with TLS is not relayed over a peer port without it", async () => {
     const settings = tlsSettings("client", own(), "none");
-    await using weak = await ProcessCluster.start({ brokers: 3, settings });
-    const connection = new RawConnection(weak.broker(1).plan.clientPort, shown());
+    await using weak = await startTestCluster({ brokers: 2, settings });
+    const connection = new RawConnection(Number(weak.addresses[0].split(":")[1]), shown());
     expect(await connection.reach(2)).toMatch(/relayed only if the peer port has TLS/);
   });
 });

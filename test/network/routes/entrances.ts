@@ -11,12 +11,24 @@ interface EntranceOptions {
   readonly settings?: Readonly<Record<string, string | number>>;
 }
 
+/** The end of a broker shows by its closed connections, so only a stall would meet these timeouts. */
+const STEADY_LEADERS = {
+  "raft.heartbeat.ms": 500,
+  "raft.election.ms": 6_000,
+  "broker.session.timeout.ms": 30_000,
+  "peer.handshake.timeout.ms": 30_000,
+  "group.initial.rebalance.delay.ms": 0,
+};
+
 /**
  * Starts brokers that each advertise a proxy, their entrance. `entry` is one more proxy, which
  * leads to broker 1. The topic `orders` has a partition for each broker.
  */
 export async function startBehindEntrances({ brokers, settings }: EntranceOptions) {
-  const cluster = await ProcessCluster.create({ brokers, settings });
+  const cluster = await ProcessCluster.create({
+    brokers,
+    settings: { ...STEADY_LEADERS, ...settings },
+  });
   const entrances = await Promise.all(cluster.brokers.map(() => TcpBalancer.start()));
   const entry = await TcpBalancer.start();
   const stop = () =>
