@@ -1,4 +1,4 @@
-// Producers and readers behind a round-robin TCP balancer, while every broker is killed and frozen.
+// Producers and readers behind a round-robin TCP balancer, while brokers are killed and frozen.
 // Each broker is the entry of some connections and the target of others.
 import { silentLogger } from "@stratalog/base";
 import { connect, type Stratalog } from "@stratalog/client";
@@ -7,6 +7,7 @@ import { expect, it } from "vitest";
 import { relayedBytes, startHiddenCluster } from "../../kit/clusters/hidden-cluster.ts";
 import { crash, pause } from "../../kit/faults/broker-faults.ts";
 import { TcpBalancer } from "../../kit/faults/tcp-balancer.ts";
+import { isRequired } from "../../kit/skips.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 
 const topic = "orders";
@@ -95,7 +96,8 @@ it("nothing is lost, doubled or reordered", async () => {
   await progress();
   const relayed = await Promise.all(cluster.brokers.map((broker) => relayedBytes(broker)));
   expect(relayed.filter((bytes) => bytes > 0).length).toBeGreaterThan(1);
-  for (const broker of cluster.brokers) {
+  const busiestEntry = cluster.brokers[relayed.indexOf(Math.max(...relayed))]!;
+  for (const broker of isRequired("slow") ? cluster.brokers : [busiestEntry]) {
     await crash(broker);
     await progress();
     await pause(broker, FROZEN_MS);
