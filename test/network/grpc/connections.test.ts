@@ -140,7 +140,7 @@ describe("a client", () => {
   });
 
   // The keepalive alone needs at least 30 seconds, which none of these calls has.
-  it.each([
+  it.concurrent.each([
     ["send", (log, _, options) => log.producer().send({ topic: "orders", value: "x" }, options)],
     ["read", (log, _, options) => log.admin().listTopics(options)],
     ["change", (log, name, options) => log.admin().createTopic({ name }, options)],
@@ -180,14 +180,14 @@ describe("a client", () => {
   });
 
   it("gets back the streams of aborted consumers and job loops that nobody iterates", async () => {
-    await using cluster = await startTestCluster({ settings: { "connection.max.streams": 8 } });
+    await using cluster = await startTestCluster({ settings: { "connection.max.streams": 4 } });
     await using log = cluster.connect({ requestTimeoutMs: 60_000, logger: silentLogger });
     await createAll(log);
     await log.producer().send({ topic: "orders", value: "news" });
     const queue = log.queue({ name: "mail" });
     const assign = [{ topic: "orders", partition: 0, offset: 0 }];
-    // The client may have 256 streams of each kind.
-    for (let visit = 1; visit <= 270; visit++) {
+    // The client may have 128 streams of each kind.
+    for (let visit = 1; visit <= 140; visit++) {
       const request = new AbortController();
       const { signal } = request;
       const read = await log.consumer({ assign, signal })[Symbol.asyncIterator]().next();
