@@ -2,18 +2,21 @@ import { PGlite } from "@electric-sql/pglite";
 import { postgresOffsets } from "@stratalog/client/postgres";
 import { startTestCluster } from "@stratalog/testing";
 import type { Client } from "pg";
-import { expect, onTestFinished, test } from "vitest";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { testPool } from "../orders/test-pool.ts";
 import { postgres, type Query } from "./database.ts";
 import { placeOrder, runRelay, setUpOutbox } from "./outbox.ts";
+
+// Starting PGlite takes seconds, so the tests share one and use different tables.
+const server = await PGlite.create();
+afterAll(() => server.close());
 
 // An uncaught exception, which would end a service, fails the run.
 test("a lost connection fails only the call that uses it", async () => {
   await using cluster = await startTestCluster();
   await using log = cluster.connect();
-  const server = await PGlite.create();
   const pool = testPool(server);
-  onTestFinished(() => pool.end().then(() => server.close()));
+  onTestFinished(() => pool.end());
   let drop = (): void => {};
   pool.on("connect", (client) => {
     drop = () => void (client as unknown as Client).connection.stream.destroy();
@@ -38,9 +41,8 @@ test("a lost connection fails only the call that uses it", async () => {
 });
 
 test("a failed transaction rejects and stores nothing, even if its error was caught", async () => {
-  const server = await PGlite.create();
   const pool = testPool(server);
-  onTestFinished(() => pool.end().then(() => server.close()));
+  onTestFinished(() => pool.end());
   const db = postgres(pool);
   await db.query("CREATE TABLE totals (cents integer)");
   const failures: ((query: Query) => Promise<unknown>)[] = [
@@ -58,9 +60,8 @@ test("a failed transaction rejects and stores nothing, even if its error was cau
 });
 
 test("a failed projection leaves PGlite's session ready for the next commit", async () => {
-  const server = await PGlite.create();
   const pool = testPool(server);
-  onTestFinished(() => pool.end().then(() => server.close()));
+  onTestFinished(() => pool.end());
   const key = { group: "totals", topic: "payments", partition: 0 };
   const limits = { signal: new AbortController().signal, timeoutMs: 30_000 };
   const failing = postgresOffsets(pool).advance(
