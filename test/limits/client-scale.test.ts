@@ -1,26 +1,46 @@
-// One client with a thousand handles (producers, consumers and the like), and with a new one for
+// One client with many handles (producers, consumers and the like), and with a new one for
 // each request. The brokers run as processes, so that this one's memory is the client's.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { silentLogger } from "@stratalog/base";
-import { DEADLINES } from "@stratalog/base/testing";
+import { DEADLINES, postponeTimers } from "@stratalog/base/testing";
 import { connect, json, type Stratalog } from "@stratalog/client";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  describe,
+  expect,
+  it,
+  onTestFinished,
+  vi,
+} from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { isRequired } from "../kit/skips.ts";
 
 const MIB = 1024 * 1024;
-const COUNT = 1_000;
+/** Both are more than the 100 streams of a client's producers, and the 128 of one connection. */
+const COUNT = isRequired("slow") ? 1_000 : 150;
 const PATIENT = { timeout: DEADLINES.waitMs, interval: 50 };
 
 let cluster: ProcessCluster;
 let log: Stratalog;
 
+function open(): Stratalog {
+  const options = { requestTimeoutMs: DEADLINES.requestMs, logger: silentLogger };
+  return connect({ brokers: cluster.addresses, ...options });
+}
+
 beforeAll(async () => {
-  cluster = await ProcessCluster.create({ brokers: 1 });
-  cluster.broker(1).optimize();
+  cluster = await ProcessCluster.create({
+    brokers: 1,
+    settings: { "group.initial.rebalance.delay.ms": 0 },
+  });
+  if (isRequired("slow")) cluster.broker(1).optimize();
   await cluster.startAll();
-  await using setup = connect({ brokers: cluster.addresses });
+  await using setup = open();
   const admin = setup.admin();
   await admin.createQueue({ name: "mail", partitions: 1 });
   await admin.createTopic({ name: "orders", partitions: 1 });
@@ -28,11 +48,10 @@ beforeAll(async () => {
 });
 
 beforeEach(() => {
-  // On a busy machine a thousand handles need longer to start than the default allows.
-  log = connect({ brokers: cluster.addresses, requestTimeoutMs: 300_000, logger: silentLogger });
+  log = open();
 });
 
-afterEach(() => log.close({ timeoutMs: 60_000 }));
+afterEach(() => log.close({ timeoutMs: DEADLINES.waitMs }));
 afterAll(() => cluster[Symbol.asyncDispose]());
 
 setFlagsFromString("--expose-gc");
@@ -66,7 +85,7 @@ async function serve(
 }
 
 async function recordCount(topic: string): Promise<number> {
-  await using reader = connect({ brokers: cluster.addresses });
+  await using reader = open();
   let count = 0;
   for await (const _ of reader.replay({ topic })) count++;
   return count;
@@ -88,7 +107,7 @@ describe("a handle for each request, which nobody closes", () => {
 
   it.each(Object.entries(requests))("leaves no memory behind: %s", async (name, request) => {
     const count = name === "transaction" ? 300 : 1_500;
-    await serve(count / 2, request);
+    await serve(count / 5, request);
     const beforeBytes = await usedBytes();
     await serve(count, request);
     // A handle that stayed in memory would take at least 2 KiB, and one that has sent 80 KiB.
@@ -113,6 +132,8 @@ describe("a handle for each request, which nobody closes", () => {
     await log
       .admin()
       .createTopic({ name: "late-events", partitions: 1, config: { "index.keys": "true" } });
+    // The end of the longest linger would send the records too.
+    onTestFinished(postponeTimers(10_000));
     const lingering = { lingerMs: 60_000 };
     void log.producer(lingering).enqueue({ topic: "late", value: 1 });
     const sent = [
@@ -126,7 +147,7 @@ describe("a handle for each request, which nobody closes", () => {
   });
 
   it("has its failure reported when the client closes", async () => {
-    const client = connect({ brokers: cluster.addresses });
+    const client = open();
     void client.producer().enqueue({ topic: "orders", value: new Uint8Array(2 * MIB) });
     await vi.waitFor(() => expect(client.metrics().recordsGivenUp).toBe(1), PATIENT);
     await client.producer().send({ topic: "orders", value: "takes over the buffers" });
@@ -149,7 +170,7 @@ describe("a handle for each request, which nobody closes", () => {
   });
 });
 
-describe("a client with a thousand", () => {
+describe("a client with many", () => {
   it("producers stores each record once", async () => {
     await log.admin().createTopic({ name: "many", partitions: 1 });
     const producers = Array.from({ length: COUNT }, () => log.producer());
