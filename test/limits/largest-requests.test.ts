@@ -1,5 +1,6 @@
 // A broker process with the heap of a container of 1 GiB, and the largest requests of every kind.
 import { deflateSync, gzipSync } from "node:zlib";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect, type Stratalog } from "@stratalog/client";
 import { methodAt, SMALL_REQUEST_BYTES } from "@stratalog/protocol";
 import { REQUEST_ELEMENTS_MAX } from "@stratalog/protocol/testing";
@@ -22,7 +23,7 @@ const COMPRESSORS = { gzip: gzipSync, deflate: deflateSync };
 const decodesAll = canRun({
   need: "slow",
   isMet: isRequired("slow"),
-  name: "every list at the bound on elements",
+  name: "every list at the bound on elements, and with 16 MiB",
   reason: "it takes a minute: STRATALOG_REQUIRE=slow runs it",
 });
 const HEADERS = REQUEST_LISTS.find(({ title }) => title === "Produce.records.headers")!;
@@ -36,9 +37,10 @@ beforeAll(async () => {
   cluster.broker(1).optimize();
   vi.stubEnv("NODE_OPTIONS", "--max-old-space-size=512");
   await cluster.startAll().finally(() => vi.unstubAllEnvs());
-  await using first = connect({ brokers: cluster.addresses });
+  const options = { brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs };
+  await using first = connect(options);
   await first.access().init({ name: "adm", password: PASSWORD });
-  root = connect({ brokers: cluster.addresses, auth: { user: "adm", password: PASSWORD } });
+  root = connect({ ...options, auth: { user: "adm", password: PASSWORD } });
   await root.access().setMode("enforce");
   logIn = { authorization: `Bearer ${(await root.access().createToken()).token}` };
   const config = { "max.message.bytes": "8000000" };
@@ -73,11 +75,19 @@ async function send(path: string, request: Buffer, headers = {}) {
   return status === 0 ? "OK" : (error ?? status);
 }
 
-it.each(REQUEST_LISTS)("refuses 16 MiB of $title before it decodes them", async (list) => {
-  const request = list.fill("empty", MESSAGE_BYTES);
-  expect(await send(list.path, request)).toMatchObject(NO_LOG_IN);
-  expect(await send(list.path, request, logIn)).toMatchObject(TOO_MANY);
-});
+async function expectRefused(path: string, request: Buffer): Promise<void> {
+  expect(await send(path, request)).toMatchObject(NO_LOG_IN);
+  expect(await send(path, request, logIn)).toMatchObject(TOO_MANY);
+}
+
+it.each(REQUEST_LISTS)("refuses $title just above the bound on elements", ({ path, fill }) =>
+  expectRefused(path, fill("empty", MESSAGE_BYTES, REQUEST_ELEMENTS_MAX + 1_000)),
+);
+
+it.each(decodesAll ? REQUEST_LISTS : [HEADERS])(
+  "refuses 16 MiB of $title before it decodes them",
+  ({ path, fill }) => expectRefused(path, fill("empty", MESSAGE_BYTES)),
+);
 
 it.each(decodesAll ? REQUEST_LISTS : [HEADERS])(
   "answers $title at the bound on elements",
