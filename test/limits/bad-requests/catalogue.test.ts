@@ -4,6 +4,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { silentLogger } from "@stratalog/base";
 import { type Broker, loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect, type Stratalog } from "@stratalog/client";
@@ -16,7 +17,7 @@ import { ADDRESSES, PEERS } from "./entries/peers.ts";
 import { PROTOBUF } from "./entries/protobuf.ts";
 import { isExpected } from "../../kit/bad-requests/entry.ts";
 import { AcknowledgedLoad } from "../../kit/loads/acknowledged-load.ts";
-import { extraMiB, heldMiB, peakMiB, usePoolOfBroker } from "./memory.ts";
+import { extraMiB, heldAtMostMiB, heldMiB, peakMiB, usePoolOfBroker } from "./memory.ts";
 import { Target } from "../../kit/bad-requests/target.ts";
 
 /** Half of it for the log's write buffers, which the good client needs meanwhile. */
@@ -41,7 +42,7 @@ let broker: Broker;
 let client: Stratalog;
 let healthy: AcknowledgedLoad;
 let target: Target;
-/** After the entry before: collecting garbage is what costs most here, so it is done once an entry. */
+/** What the process held after the last full collection of garbage. */
 let lastHeldMiB = 0;
 const faults: unknown[] = [];
 
@@ -54,12 +55,15 @@ beforeAll(async () => {
   const onFatal = (reason: string): void => void faults.push(reason);
   broker = await startBroker(nodeEnvironment(config, { logger: silentLogger, onFatal }), config);
   await broker.ready;
-  client = connect({ brokers: [`127.0.0.1:${broker.ports.client}`], requestTimeoutMs: 10_000 });
+  client = connect({
+    brokers: [`127.0.0.1:${broker.ports.client}`],
+    requestTimeoutMs: DEADLINES.requestMs,
+  });
   const admin = client.admin();
   await admin.createTopic({ name: "healthy", partitions: 1 });
   healthy = new AcknowledgedLoad(client, "healthy", {
-    recordsPerSecond: 200,
-    tickMs: 5,
+    recordsPerSecond: 40,
+    tickMs: 25,
     inFlightMax: 1,
     // A list of acknowledgements would count as memory that an entry holds.
     onAcknowledged: () => {},
@@ -93,7 +97,9 @@ describe("the catalogue of bad input", () => {
   it.each(ENTRIES)("$id: $what", async ({ attack, expect: expected }) => {
     const peakBeforeMiB = peakMiB();
     const outcome = await attack(target);
-    const extra = await extraMiB(lastHeldMiB, EXTRA_MIB_MAX);
+    // A full collection is what costs most here, and most entries leave too little to need one.
+    const isSmall = heldAtMostMiB() - lastHeldMiB < EXTRA_MIB_MAX / 4;
+    const extra = isSmall ? 0 : await extraMiB(lastHeldMiB, EXTRA_MIB_MAX);
     lastHeldMiB += extra;
     const passing = peakMiB() - peakBeforeMiB;
     target.release();

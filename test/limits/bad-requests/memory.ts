@@ -9,13 +9,13 @@ const CHECKS_MAX = 20;
 const CHECK_MS = 25;
 
 /** Collects garbage. */
-const collect = ((): (() => void) => {
+const collect = ((): ((type: "major" | "minor") => void) => {
   setFlagsFromString("--expose-gc");
   const gc: unknown = runInNewContext("gc");
   setFlagsFromString("--no-expose-gc");
   if (typeof gc !== "function") throw new Error("this Node has no gc");
-  return () => {
-    gc();
+  return (type) => {
+    gc({ type });
   };
 })();
 
@@ -30,7 +30,17 @@ export function usePoolOfBroker(): void {
 
 /** What this process holds: the heap and the buffers outside it. */
 export function heldMiB(): number {
-  collect();
+  collect("major");
+  return usedMiB();
+}
+
+/** An upper bound of {@link heldMiB} that is much cheaper, because only young garbage is collected. */
+export function heldAtMostMiB(): number {
+  collect("minor");
+  return usedMiB();
+}
+
+function usedMiB(): number {
   const { heapUsed, external } = process.memoryUsage();
   return (heapUsed + external) / MIB;
 }

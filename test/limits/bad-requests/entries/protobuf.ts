@@ -1,4 +1,5 @@
 import { gzipSync } from "node:zlib";
+import { DEADLINES } from "@stratalog/base/testing";
 import { grpcFrame } from "../../../kit/bad-requests/raw-client.ts";
 import { rawBytes, rawMessage, stream } from "../../../kit/bad-requests/attacks.ts";
 import { section, type Row } from "../../../kit/bad-requests/entry.ts";
@@ -104,7 +105,7 @@ const ROWS: readonly Row[] = [
       grpcFrame(Buffer.concat([bytes(0x12, 0xc0, 0x9a, 0x0c), repeated(100_000, 0x12, 0)])),
       {
         ends: false,
-        waitMs: 8_000,
+        waitMs: DEADLINES.waitMs,
       },
     ),
     "INVALID_REQUEST",
