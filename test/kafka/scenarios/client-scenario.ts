@@ -11,10 +11,7 @@ import { asSent, inOrder, sampleRecords, type StoredRecord } from "./records.ts"
 import { TransactingClient } from "./transacting-client.ts";
 
 const PARTITIONS = 6;
-/**
- * Short, because the test waits for it once. But kafkajs sends a heartbeat only when its fetch of
- * 5 s has ended and the last one is 3 s old, so an idle member may be silent for 8 s.
- */
+/** The test waits for it once, and a member that a busy machine holds up must not reach it. */
 const SESSION_TIMEOUT_MS = 12_000;
 /** Aborted records that take several fetches of most clients. */
 const LARGE_HOLE = Array.from(

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll } from "vitest";
+import { canRun, isRequired } from "../../kit/skips.ts";
 import { describeClient } from "./client-scenario.ts";
-import { NODE_CLIENTS } from "./clients.ts";
+import { KAFKAJS, NODE_CLIENTS } from "./clients.ts";
 import type { KafkaServer } from "./kafka-server.ts";
 import { StratalogServer } from "./stratalog-server.ts";
 
@@ -17,6 +18,13 @@ const STEADY_LEADERS = {
   "raft.election.ms": 5_000,
 };
 
+const runsAll = canRun({
+  need: "slow",
+  isMet: isRequired("slow") || isRequired("kafka-clients"),
+  name: "the scenarios of @platformatic/kafka",
+  reason: "they take a minute: STRATALOG_REQUIRE=slow runs them",
+});
+
 let server: KafkaServer;
 
 beforeAll(async () => {
@@ -27,4 +35,4 @@ afterAll(async () => {
   await server[Symbol.asyncDispose]();
 });
 
-for (const client of NODE_CLIENTS) describeClient(client, () => server);
+for (const client of runsAll ? NODE_CLIENTS : [KAFKAJS]) describeClient(client, () => server);

@@ -15,7 +15,12 @@ const CODECS = {
 };
 
 const [command, bootstrap, topic, ...rest] = process.argv.slice(2);
-const kafka = new Kafka({ brokers: bootstrap.split(","), logLevel: logLevel.ERROR });
+const kafka = new Kafka({
+  brokers: bootstrap.split(","),
+  // The default of one second is too short for a busy machine.
+  connectionTimeout: 60_000,
+  logLevel: logLevel.ERROR,
+});
 
 async function create(partitions) {
   const admin = kafka.admin();
@@ -63,7 +68,9 @@ async function transact(transactionalId, consumerGroupId) {
 }
 
 async function consume(groupId, sessionTimeoutMs) {
-  const consumer = kafka.consumer({ groupId, sessionTimeout: Number(sessionTimeoutMs) });
+  // kafkajs sends a heartbeat only between fetches, so by default a member may be silent for 8 s.
+  const pace = { maxWaitTimeInMs: 500, heartbeatInterval: 500 };
+  const consumer = kafka.consumer({ groupId, sessionTimeout: Number(sessionTimeoutMs), ...pace });
   await consumer.subscribe({ topic, fromBeginning: true });
   await show(consumer);
 }
