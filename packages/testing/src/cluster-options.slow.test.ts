@@ -9,6 +9,13 @@ it.each([
   await expect(startTestCluster(options as object)).rejects.toThrow(says);
 });
 
+it("a test cluster starts at a date of another library, which converts to a number", async () => {
+  const startMs = Date.UTC(2001, 0);
+  const startAt = { valueOf: () => startMs } as Date;
+  await using cluster = await startTestCluster({ clock: "virtual", startAt });
+  expect(new Date(cluster.now()).toISOString()).toMatch(/^2001-01-01T/);
+});
+
 it("a test cluster's client takes no brokers", async () => {
   await using cluster = await startTestCluster();
   expect(() => cluster.connect({ brokers: ["127.0.0.1:1"] } as object)).toThrow('"brokers"');

@@ -1,4 +1,4 @@
-import { exactTimeMs, nearestName, parseIsoTime } from "@stratalog/base";
+import { nearestName, parseIsoTime, timeMsOfObject } from "@stratalog/base";
 import type { PointInTime } from "@stratalog/client";
 
 /** The options of {@link startTestCluster}. */
@@ -93,7 +93,7 @@ export function startTimeOf({ startAt, clock }: TestClusterOptions): number | un
 }
 
 function millisecondsOf(time: PointInTime): number {
-  if (typeof time === "object") return exactTimeMs(time) ?? Number.NaN;
+  if (typeof time === "object") return timeMsOfObject(time);
   const isReadable = typeof time !== "string" || parseIsoTime(time, "UTC") !== undefined;
   return isReadable ? new Date(time).getTime() : Number.NaN;
 }

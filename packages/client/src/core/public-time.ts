@@ -1,4 +1,4 @@
-import { CodedError, exactTimeMs, looksLikeSeconds, parseIsoTime } from "@stratalog/base";
+import { CodedError, looksLikeSeconds, parseIsoTime, timeMsOfObject } from "@stratalog/base";
 
 /**
  * A `Date`, a `Temporal.Instant` or a `Temporal.ZonedDateTime`. Fractions of a millisecond are
@@ -39,11 +39,5 @@ function millisecondsOf(time: unknown): number {
     return /^\s*-?\d+(?:\.\d+)?\s*$/.test(time) ? Number(time) : (parseIsoTime(time) ?? Number.NaN);
   }
   if (typeof time === "bigint") return Number(time);
-  if (typeof time !== "object" || time === null || Array.isArray(time)) return Number.NaN;
-  try {
-    return exactTimeMs(time) ?? Number(time);
-  } catch {
-    // Temporal's times without a zone throw when they are converted to a number.
-    return Number.NaN;
-  }
+  return typeof time === "object" && time !== null ? timeMsOfObject(time) : Number.NaN;
 }

@@ -24,7 +24,13 @@ export { BASE_LEVEL, FIRST_FEATURE_LEVELS, type FeatureLevels } from "./feature-
 export * from "./ids.ts";
 export { inertLine, inertText } from "./inert-text.ts";
 export { isError, messageOf } from "./is-error.ts";
-export { exactTimeMs, isoTextOf, looksLikeSeconds, parseIsoTime } from "./iso-time.ts";
+export {
+  exactTimeMs,
+  isoTextOf,
+  looksLikeSeconds,
+  parseIsoTime,
+  timeMsOfObject,
+} from "./iso-time.ts";
 export { firstWhere } from "./first-where.ts";
 export { fnv1a } from "./fnv1a.ts";
 export {

@@ -45,3 +45,18 @@ export function exactTimeMs(value: unknown): number | undefined {
   const timeMs = "epochMilliseconds" in value ? value.epochMilliseconds : undefined;
   return typeof timeMs === "number" ? timeMs : undefined;
 }
+
+/**
+ * The milliseconds since 1970 of an object that is meant as a time, or NaN. Beyond what
+ * {@link exactTimeMs} reads, it takes the dates of other libraries, which convert to a number.
+ */
+export function timeMsOfObject(value: object): number {
+  // `Number` would convert an empty list to 0.
+  if (Array.isArray(value)) return Number.NaN;
+  try {
+    return exactTimeMs(value) ?? Number(value);
+  } catch {
+    // Temporal's times without a zone throw when they are converted to a number.
+    return Number.NaN;
+  }
+}
