@@ -124,6 +124,7 @@ export default defineConfig(({ mode }) => ({
       "test/kit/setup/seed.ts",
       "test/kit/setup/broker-logs.ts",
       "test/kit/setup/buffer-pools.ts",
+      "test/kit/setup/first-contact.ts",
     ],
     // Reading the seed here reports a bad value once, instead of once for each test file.
     env: { TEST_SEED: String(testSeed()) },

@@ -5,7 +5,7 @@ const FIRST_CONTACT_MS = 5_000;
 
 /** Decides how long calls wait while a client has not found its cluster. */
 export class FirstContact {
-  readonly #clock: Clock;
+  readonly clock: Clock;
   readonly #waits: boolean;
   readonly #createdMs: number;
   #wasReached = false;
@@ -13,7 +13,7 @@ export class FirstContact {
 
   /** `waits` says whether calls have their whole timeout before any broker was reached. */
   constructor(clock: Clock, waits: boolean) {
-    this.#clock = clock;
+    this.clock = clock;
     this.#waits = waits;
     this.#createdMs = clock.monotonicMs();
   }
@@ -29,7 +29,7 @@ export class FirstContact {
 
   /** Notes that a broker has served a call, so the cluster has formed. */
   noteUp(): void {
-    this.#upSinceMs ??= this.#clock.monotonicMs();
+    this.#upSinceMs ??= this.clock.monotonicMs();
   }
 
   /** Whether a call with this failure has its whole timeout. No wait makes a certificate trusted. */
@@ -45,7 +45,7 @@ export class FirstContact {
 
   /** What is left of a client's start-up. Only a client that waits for its cluster has one. */
   startUpLeftMs(timeoutMs: number): number {
-    return this.#waits ? this.#createdMs + timeoutMs - this.#clock.monotonicMs() : 0;
+    return this.#waits ? this.#createdMs + timeoutMs - this.clock.monotonicMs() : 0;
   }
 
   /**
@@ -53,8 +53,8 @@ export class FirstContact {
    * does not count, because the program that creates them has been waiting too.
    */
   timeLeft(timeoutMs: number): () => number {
-    const startMs = this.#clock.monotonicMs();
+    const startMs = this.clock.monotonicMs();
     return () =>
-      Math.max(startMs, this.#upSinceMs ?? startMs) + timeoutMs - this.#clock.monotonicMs();
+      Math.max(startMs, this.#upSinceMs ?? startMs) + timeoutMs - this.clock.monotonicMs();
   }
 }
