@@ -1,11 +1,13 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { FakeOrders } from "../testing/index.ts";
+import { FakeOrders, useSteppedTime } from "../testing/index.ts";
 
 const topic = "orders";
 const FOR_EVER = 3_600_000;
 let orders: FakeOrders;
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

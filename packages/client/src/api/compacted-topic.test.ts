@@ -5,12 +5,14 @@ import { BatchBuilder, emptiedBatch, patchProducer } from "@stratalog/record-bat
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
 import type { FakePartition } from "../testing/fake-partition.ts";
-import { FakeOrders } from "../testing/index.ts";
+import { FakeOrders, useSteppedTime } from "../testing/index.ts";
 import type { Consumer } from "./consumer.ts";
 import { MemorySnapshotStore } from "../views/snapshot-store.ts";
 
 let orders: FakeOrders;
 let partition: FakePartition;
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

@@ -1,12 +1,12 @@
 // Consumers against brokers and a coordinator that speak real gRPC on loopback.
-import { postponeTimers, until } from "@stratalog/base/testing";
+import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "./connect.ts";
-import { delay, FakeOrders, take } from "../testing/index.ts";
+import { delay, FakeOrders, take, useSteppedTime } from "../testing/index.ts";
 
 let orders: FakeOrders;
 
-beforeEach(() => postponeTimers(30_000));
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

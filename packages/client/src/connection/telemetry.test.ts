@@ -5,7 +5,7 @@ import { DEADLINES } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
 import { FakeGroup } from "../testing/fake-group.ts";
-import { FakeCluster } from "../testing/index.ts";
+import { FakeCluster, useSteppedTime } from "../testing/index.ts";
 import type { Stratalog } from "../api/stratalog.ts";
 import { type StoredEvent, Telemetry } from "./telemetry.ts";
 
@@ -20,6 +20,8 @@ const NAMES = ["stored", "given-up", "fetched", "committed", "assigned", "revoke
 function messages(name: (typeof NAMES)[number]): readonly unknown[] {
   return heard.filter((each) => each.name === name).map(({ message }) => message);
 }
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   heard.length = 0;

@@ -3,13 +3,15 @@ import { blockCodec, crcOfBlocks, patchBaseOffset } from "@stratalog/record-batc
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
 import type { Stratalog } from "../api/stratalog.ts";
-import { FakeCluster } from "../testing/index.ts";
+import { FakeCluster, useSteppedTime } from "../testing/index.ts";
 
 const VALUES = Array.from({ length: 6 }, (_, index) => `${index}`.repeat(2_000));
 let cluster: FakeCluster;
 let log: Stratalog;
 /** The form of each batch that the broker has pushed. */
 let sent: ("block" | "plain")[];
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   cluster = await FakeCluster.start(2);

@@ -1,13 +1,14 @@
 // What a consumer gives back after its signal has aborted, and what its program can still do.
-import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { Scope } from "../runtime/scope.ts";
-import { FakeOrders } from "../testing/fake-orders.ts";
+import { delay, FakeOrders, useSteppedTime } from "../testing/index.ts";
 import type { Consumer } from "../api/consumer.ts";
 
 const ABORTED = { code: "ABORTED" };
 let orders: FakeOrders;
 let end: AbortController;
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

@@ -1,9 +1,11 @@
 // Consumers that commit records before they deliver them.
 import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { delay, FakeOrders, take } from "../testing/index.ts";
+import { delay, FakeOrders, take, useSteppedTime } from "../testing/index.ts";
 
 let orders: FakeOrders;
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

@@ -1,16 +1,16 @@
 // What a close waits for. A close that waited for its own caller would end with a warning.
-import { postponeTimers, until } from "@stratalog/base/testing";
+import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
 import type { Consumer } from "../api/consumer.ts";
 import type { Stratalog } from "../api/stratalog.ts";
-import { delay, FakeOrders } from "../testing/index.ts";
+import { delay, FakeOrders, useSteppedTime } from "../testing/index.ts";
 
 let orders: FakeOrders;
 let log: Stratalog;
 let warnings: string[];
 
-beforeEach(() => postponeTimers(30_000));
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

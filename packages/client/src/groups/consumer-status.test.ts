@@ -2,9 +2,11 @@
 import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Consumer } from "../api/consumer.ts";
-import { FakeOrders, take } from "../testing/index.ts";
+import { FakeOrders, take, useSteppedTime } from "../testing/index.ts";
 
 let orders: FakeOrders;
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

@@ -1,7 +1,7 @@
 // What is lost or repeated when a consumer dies at the worst moment, for each commit mode.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
-import { FakeCluster, FakeGroup, KillableClient } from "../testing/index.ts";
+import { delay, FakeCluster, FakeGroup, KillableClient, useSteppedTime } from "../testing/index.ts";
 import type { Stratalog } from "../api/stratalog.ts";
 import type { CommitMode, GroupConsumerOptions } from "./consumer-options.ts";
 
@@ -9,6 +9,8 @@ let cluster: FakeCluster;
 let group: FakeGroup;
 let log: Stratalog;
 const clients: KillableClient[] = [];
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   cluster = await FakeCluster.start(1);
@@ -69,7 +71,7 @@ async function handleAll(
     const loop = (async () => {
       for await (const record of consumer) {
         const value = Number(record.text());
-        await new Promise((resolve) => setTimeout(resolve, 1));
+        await delay(1);
         if (death?.at === value && death.when === "before") {
           died();
           await life.kill();
@@ -158,7 +160,7 @@ describe("a consumer that dies", () => {
           if (isDeath && when === "before") {
             died();
             // The group considers it dead while its write is still on the way to the database.
-            while (row === from) await new Promise((resolve) => setTimeout(resolve, 5));
+            while (row === from) await delay(5);
           }
           try {
             const { sum, count } = from;
@@ -181,7 +183,7 @@ describe("a consumer that dies", () => {
     await live(60, "before");
     await live(COUNT, "never");
     expect(row).toEqual({ sum: (COUNT * (COUNT - 1)) / 2, count: COUNT, offset: BigInt(COUNT) });
-    while (zombies.length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+    while (zombies.length === 0) await delay(5);
     expect(zombies).toEqual(["Error: another consumer has the partition by now"]);
     expect(row.count).toBe(COUNT);
   });

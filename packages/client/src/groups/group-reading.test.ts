@@ -1,11 +1,11 @@
 // What members of a group read and commit.
-import { postponeTimers, until } from "@stratalog/base/testing";
+import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { delay, FakeOrders, take } from "../testing/index.ts";
+import { delay, FakeOrders, take, useSteppedTime } from "../testing/index.ts";
 
 let orders: FakeOrders;
 
-beforeEach(() => postponeTimers(30_000));
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

@@ -1,15 +1,15 @@
 // Handlers that fail, and the dead letters of those that fail permanently.
 import { decodeUtf8, silentLogger } from "@stratalog/base";
-import { postponeTimers, until } from "@stratalog/base/testing";
+import { until } from "@stratalog/base/testing";
 import { decodeBatch } from "@stratalog/record-batch";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { readDeadLetter } from "./core/dead-letter.ts";
 import { json } from "../core/serdes/serde.ts";
-import { delay, FakeOrders } from "../testing/index.ts";
+import { delay, FakeOrders, useSteppedTime } from "../testing/index.ts";
 
 let orders: FakeOrders;
 
-beforeEach(() => postponeTimers(30_000));
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

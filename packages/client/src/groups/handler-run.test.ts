@@ -2,9 +2,11 @@
 import { CodedError } from "@stratalog/base";
 import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { delay, FakeOrders } from "../testing/index.ts";
+import { delay, FakeOrders, useSteppedTime } from "../testing/index.ts";
 
 let orders: FakeOrders;
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

@@ -1,9 +1,9 @@
 // A member that leaves while its coordinator is hard to reach.
 import { CodedError } from "@stratalog/base";
-import { DEADLINES, postponeTimers } from "@stratalog/base/testing";
+import { DEADLINES } from "@stratalog/base/testing";
 import { type GroupSessionRequest, toWireError } from "@stratalog/protocol";
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { FakeOrders } from "../testing/fake-orders.ts";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { delay, FakeOrders, useSteppedTime } from "../testing/index.ts";
 import type { Consumer } from "../api/consumer.ts";
 
 let orders: FakeOrders;
@@ -13,6 +13,8 @@ let streamCount: number;
 let unread: (() => void)[] | undefined;
 /** How long the coordinator takes to end a stream; its members ping every 100 ms. */
 let endMs: number;
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();
@@ -25,7 +27,7 @@ beforeEach(async () => {
       streamCount++;
       const end = call.end.bind(call);
       call.end = () => {
-        setTimeout(end, endMs);
+        void delay(endMs).then(() => end());
         return call;
       };
       if (unread === undefined) serve?.(call);
@@ -76,7 +78,7 @@ describe("a member that closes", () => {
     orders.group.isGone = true;
     orders.group.breakStreams();
     const closed = consumer.close({ timeoutMs: 2 * DEADLINES.testMs });
-    await new Promise((resolve) => setTimeout(resolve, 300));
+    await delay(300);
     expect(orders.group.members.size).toBe(1);
     orders.group.isGone = false;
     await closed;
@@ -89,7 +91,7 @@ describe("a member that closes", () => {
     const next = consumer[Symbol.asyncIterator]().next();
     await expect.poll(() => streamCount).toBe(1);
     const closed = consumer.close({ timeoutMs: 2 * DEADLINES.testMs });
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await delay(100);
     for (const serve of unread) serve();
     await closed;
     expect(await next).toMatchObject({ done: true });
@@ -132,10 +134,10 @@ describe("a member that closes", () => {
               return;
             }
             // The next member has its partitions by then.
-            setTimeout(() => {
+            void delay(200).then(() => {
               isTold = true;
               call.write({ fenced: { error } });
-            }, 200);
+            });
           });
         };
       }
@@ -146,7 +148,7 @@ describe("a member that closes", () => {
       orders.group.isGone = false;
       let readCount = 0;
       for await (const _ of consumer) {
-        await new Promise((resolve) => setTimeout(resolve, 5));
+        await delay(5);
         // Some more after the leave.
         if (isTold && ++readCount === 20) break;
       }
@@ -166,7 +168,7 @@ describe("a member that closes", () => {
   it("gives up after its timeout without a broker", async () => {
     const consumer = await joined();
     await orders.cluster.stop();
-    onTestFinished(postponeTimers(2_000));
-    await consumer.close({ timeoutMs: 600 });
+    const late = delay(1_000).then(() => "late");
+    expect(await Promise.race([consumer.close({ timeoutMs: 600 }), late])).toBeUndefined();
   });
 });

@@ -5,12 +5,14 @@ import { SeededRandom } from "@stratalog/base";
 import { testSeeds } from "@stratalog/base/testing";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { ConsumedRecord } from "../core/consumed-record.ts";
-import { delay, FakeOrders } from "../testing/index.ts";
+import { delay, FakeOrders, useSteppedTime } from "../testing/index.ts";
 import type { Consumer } from "../api/consumer.ts";
 
 const PER_PARTITION = 60;
 
 let orders: FakeOrders;
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

@@ -2,11 +2,13 @@
 import { CodedError } from "@stratalog/base";
 import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { delay, FakeOrders, take } from "../testing/index.ts";
+import { delay, FakeOrders, take, useSteppedTime } from "../testing/index.ts";
 import { BatchQueue } from "../fetch/batch-queue.ts";
 import type { Consumer } from "../api/consumer.ts";
 
 let orders: FakeOrders;
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

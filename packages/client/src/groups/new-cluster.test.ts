@@ -1,8 +1,10 @@
 // Brokers whose data was deleted restart at their old addresses as another cluster.
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { FakeOrders, take } from "../testing/index.ts";
+import { FakeOrders, take, useSteppedTime } from "../testing/index.ts";
 
 let orders: FakeOrders;
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

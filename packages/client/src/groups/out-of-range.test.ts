@@ -2,11 +2,13 @@
 import { CodedError } from "@stratalog/base";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
-import { delay, FakeOrders, take } from "../testing/index.ts";
+import { delay, FakeOrders, take, useSteppedTime } from "../testing/index.ts";
 
 let orders: FakeOrders;
 
 const assign = [{ topic: "orders", partition: 0, offset: 0 }];
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

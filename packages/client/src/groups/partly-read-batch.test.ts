@@ -1,11 +1,13 @@
 // A batch of which a loop has read a part.
 import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { delay, FakeOrders } from "../testing/index.ts";
+import { delay, FakeOrders, useSteppedTime } from "../testing/index.ts";
 import type { Consumer } from "../api/consumer.ts";
 
 let orders: FakeOrders;
 let seen: number[];
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

@@ -1,17 +1,17 @@
 // Pauses and seeks across rebalances, and before the first assignment.
 import { silentLogger } from "@stratalog/base";
-import { postponeTimers, until } from "@stratalog/base/testing";
+import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
 import type { Consumer } from "../api/consumer.ts";
 import type { Stratalog } from "../api/stratalog.ts";
-import { delay, FakeOrders, take } from "../testing/index.ts";
+import { delay, FakeOrders, take, useSteppedTime } from "../testing/index.ts";
 
 let orders: FakeOrders;
 let log: Stratalog;
 let warnings: string[];
 
-beforeEach(() => postponeTimers(30_000));
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

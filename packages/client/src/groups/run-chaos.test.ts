@@ -6,7 +6,7 @@ import { testSeeds } from "@stratalog/base/testing";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { WorkOrder } from "./core/work-window.ts";
 import { connect } from "../api/connect.ts";
-import { delay, FakeCluster, FakeGroup, KillableClient } from "../testing/index.ts";
+import { delay, FakeCluster, FakeGroup, KillableClient, useSteppedTime } from "../testing/index.ts";
 import type { Stratalog } from "../api/stratalog.ts";
 import type { Consumer } from "../api/consumer.ts";
 
@@ -17,6 +17,8 @@ const KEYS = 8;
 let cluster: FakeCluster;
 let group: FakeGroup;
 let log: Stratalog;
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   cluster = await FakeCluster.start(2);

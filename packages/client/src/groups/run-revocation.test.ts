@@ -1,13 +1,13 @@
 // Runs whose partitions are moved, lost, or given up at a close.
 import { CodedError } from "@stratalog/base";
-import { postponeTimers, until } from "@stratalog/base/testing";
+import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { delay, FakeOrders } from "../testing/index.ts";
+import { delay, FakeOrders, useSteppedTime } from "../testing/index.ts";
 import type { Consumer } from "../api/consumer.ts";
 
 let orders: FakeOrders;
 
-beforeEach(() => postponeTimers(30_000));
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();
@@ -47,9 +47,11 @@ describe("a run whose partitions are revoked", () => {
     await orders.fill(2, 1, 1);
     const first = orders.member();
     const aborted: string[] = [];
+    const begun = Promise.withResolvers<void>();
     const running = first.run({
       drainTimeoutMs: 100,
       handler: async (_record, { signal }) => {
+        begun.resolve();
         await new Promise((_resolve, reject) => {
           signal.addEventListener("abort", () => {
             aborted.push(String(signal.reason));
@@ -58,8 +60,7 @@ describe("a run whose partitions are revoked", () => {
         });
       },
     });
-    await until(() => first.assignment.length === 4);
-    await delay(50);
+    await begun.promise;
     const second = orders.member();
     const seen: number[] = [];
     const other = second.run({ handler: ({ position }) => void seen.push(position) });

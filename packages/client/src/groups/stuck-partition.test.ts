@@ -1,7 +1,7 @@
 // A partition whose batches were returned because one of its records takes long.
 import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { delay, FakeOrders } from "../testing/index.ts";
+import { delay, FakeOrders, useSteppedTime } from "../testing/index.ts";
 import type { Consumer } from "../api/consumer.ts";
 
 let orders: FakeOrders;
@@ -9,6 +9,8 @@ let consumer: Consumer;
 let seen: number[];
 let release: () => void;
 let running: Promise<void>;
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

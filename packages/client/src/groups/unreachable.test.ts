@@ -4,13 +4,15 @@ import { silentLogger } from "@stratalog/base";
 import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { connect } from "../api/connect.ts";
-import { delay, FakeOrders, take } from "../testing/index.ts";
+import { delay, FakeOrders, take, useSteppedTime } from "../testing/index.ts";
 import type { Stratalog } from "../api/stratalog.ts";
 
 let orders: FakeOrders;
 let log: Stratalog;
 let warnings: string[];
 const logger: Logger = { ...silentLogger, warn: (_, message) => warnings.push(message) };
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();
@@ -22,11 +24,6 @@ afterEach(async () => {
   await log.close({ timeoutMs: 300 });
   await orders.stop();
 });
-
-/** Waits for a first answer, which on a busy machine takes longer than the client's short timeout. */
-async function reachCluster(): Promise<void> {
-  await expect.poll(() => log.admin().listOffsets({ topic: "orders", at: "latest" })).toBeDefined();
-}
 
 describe("a consumer that never reached a broker", () => {
   it.each([
@@ -46,9 +43,7 @@ describe("a consumer that never reached a broker", () => {
 
 describe("a group's consumer that was connected", () => {
   it("does not take the confirmation of its leave for an outage", async () => {
-    // On a busy machine, joining can take longer than the short timeout of the other tests.
-    await using patient = connect({ brokers: orders.cluster.addresses, logger });
-    const members = [orders.member({}, patient), orders.member({}, patient)];
+    const members = [orders.member({}, log), orders.member({}, log)];
     const runs = members.map((member) => member.run({ handler: () => {} }));
     await until(() => members.every(({ assignment }) => assignment.length === 2));
     await members[0]?.close();
@@ -60,7 +55,6 @@ describe("a group's consumer that was connected", () => {
   });
 
   it("waits through an outage, and warns once", async () => {
-    await reachCluster();
     await orders.fill(1, 1);
     const consumer = log.consumer({ group: "billing", topics: ["orders"], fromBeginning: true });
     expect(await take(consumer, 1)).toEqual([0]);
@@ -84,7 +78,6 @@ describe("a group's consumer that was connected", () => {
 
 describe("a consumer that gets nothing", () => {
   it("logs which topic does not exist", async () => {
-    await reachCluster();
     const consumer = log.consumer({ group: "billing", topics: ["oders"] });
     const reading = take(consumer, 1);
     await until(() => warnings.some((line) => line.includes("no topic oders")));
@@ -93,7 +86,6 @@ describe("a consumer that gets nothing", () => {
   });
 
   it("logs which leader's address it cannot reach", async () => {
-    await reachCluster();
     const second = orders.cluster.broker(2);
     const consumer = log.consumer({ assign: [{ topic: "orders", partition: 1, offset: 0 }] });
     const reading = take(consumer, 1);

@@ -2,10 +2,12 @@
 // the record is not stored.
 import { CodedError } from "@stratalog/base";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { FakeOrders } from "../testing/index.ts";
+import { FakeOrders, useSteppedTime } from "../testing/index.ts";
 
 let orders: FakeOrders;
 const place = { topic: "orders", partition: 0 };
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();

@@ -3,7 +3,7 @@ import { machineClock, machineTimers, silentLogger } from "@stratalog/base";
 import { ManualTime, testRandom } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { grpcTransport } from "../grpc/grpc-connection.ts";
-import { FakeCluster } from "../testing/index.ts";
+import { FakeCluster, useSteppedTime } from "../testing/index.ts";
 import { Stratalog } from "../api/stratalog.ts";
 import { PIPELINE_SWEEP_MS, PIPELINES_KEPT } from "./pipeline-pool.ts";
 
@@ -12,6 +12,8 @@ const topic = "orders";
 let cluster: FakeCluster;
 let log: Stratalog;
 let backgroundTimers: ManualTime;
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   cluster = await FakeCluster.start();

@@ -1,21 +1,20 @@
-import { setTimeout as delay } from "node:timers/promises";
 // The producer against brokers that speak real gRPC on loopback and misbehave on request.
 import { randomBytes } from "node:crypto";
 import { machineClock } from "@stratalog/base";
-import { DEADLINES, postponeTimers } from "@stratalog/base/testing";
+import { DEADLINES } from "@stratalog/base/testing";
 import { compressionTypeOf, decodeBatch } from "@stratalog/record-batch";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { MetadataCache } from "../connection/core/metadata-cache.ts";
 import { json, string } from "../core/serdes/serde.ts";
 import { connect } from "../api/connect.ts";
-import { type AppendFate, FakeCluster } from "../testing/index.ts";
+import { type AppendFate, delay, FakeCluster, useSteppedTime } from "../testing/index.ts";
 import type { Stratalog } from "../api/stratalog.ts";
 import { IdentitySource } from "./identity-source.ts";
 
 let cluster: FakeCluster;
 let log: Stratalog;
 
-beforeEach(() => postponeTimers(30_000));
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   cluster = await FakeCluster.start(2);
@@ -169,7 +168,7 @@ describe("a producer", () => {
     cluster.fateOf = ({ brokerId }) => (brokerId === 1 ? "store-without-answer" : "store");
     const producer = log.producer();
     const sent = producer.send({ topic: "orders", partition: 0, value: "x" });
-    await new Promise((resolve) => setTimeout(resolve, 300));
+    await delay(300);
     cluster.moveLeader("orders", 0, 2);
     expect((await sent).offset).toBe(0n);
     expect(stored(0)).toEqual(["x"]);
@@ -318,16 +317,13 @@ describe("a producer", () => {
   test("lingers for more records, unless flush is called", async () => {
     const producer = log.producer({ lingerMs: 150 });
     await producer.send({ topic: "orders", partition: 0, value: "warm" });
-    const startMs = performance.now();
+    const startMs = machineClock.monotonicMs();
     await producer.send({ topic: "orders", partition: 0, value: "lingers" });
-    expect(performance.now() - startMs).toBeGreaterThan(120);
+    expect(machineClock.monotonicMs() - startMs).toBeGreaterThan(120);
+    // The stepped time ends before this linger does, so only the flush can send the record.
     const patient = log.producer({ lingerMs: 60_000 });
     await patient.enqueue({ topic: "orders", partition: 0, value: "flushed" });
-    // The clock stands still, because the end of the linger would also send the record.
-    const clock = vi.spyOn(machineClock, "monotonicMs").mockReturnValue(machineClock.monotonicMs());
-    onTestFinished(() => clock.mockRestore());
     await patient.flush();
-    clock.mockRestore();
     expect(stored(0)).toEqual(["warm", "lingers", "flushed"]);
   });
 
@@ -380,8 +376,8 @@ describe("a producer", () => {
     await cluster.stop();
     const lost = producer.send({ topic: "orders", partition: 0, value: "y" });
     lost.catch(() => {});
-    // Timers fire in order, however busy the machine is: this one comes before the default timeout.
-    const late = delay(9_000, "late", { ref: false });
+    // This comes before the default timeout.
+    const late = delay(9_000).then(() => "late");
     expect(await Promise.race([producer.close({ timeoutMs: 300 }), late])).toBeUndefined();
     await expect(lost).rejects.toMatchObject({ code: "CLOSED" });
     expect(() => producer.enqueue({ topic: "orders", value: "z" })).toThrow("closed");

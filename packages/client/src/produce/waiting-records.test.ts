@@ -1,13 +1,16 @@
 // Records that wait before they enter a batch: for their topic's metadata, or for memory.
+import { machineClock } from "@stratalog/base";
 import { DEADLINES } from "@stratalog/base/testing";
 import { decodeBatch } from "@stratalog/record-batch";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { connect } from "../api/connect.ts";
-import { delay, FakeOrders } from "../testing/index.ts";
+import { delay, FakeOrders, useSteppedTime } from "../testing/index.ts";
 import { Cluster } from "../connection/cluster.ts";
 import type { Stratalog } from "../api/stratalog.ts";
 
 let orders: FakeOrders;
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();
@@ -92,11 +95,11 @@ test("end their wait when their signal aborts, whoever waits before them", async
 
 /** How long each of 100 simultaneous sends waits until it is refused; in turn they would take 30 s. */
 async function refusalsMs(send: () => Promise<unknown>): Promise<readonly number[]> {
-  const startMs = performance.now();
+  const startMs = machineClock.monotonicMs();
   const sends = Array.from({ length: 100 }, () =>
     expect(send())
       .rejects.toThrow()
-      .then(() => performance.now() - startMs),
+      .then(() => machineClock.monotonicMs() - startMs),
   );
   return await Promise.all(sends);
 }
@@ -107,7 +110,7 @@ test("are all refused after `maxBlockMs` when there is no room", async () => {
   orders.cluster.fateOf = () => "drop";
   await producer.enqueue({ ...place, value: "x".repeat(2_000) });
   const waitsMs = await refusalsMs(() => producer.send({ ...place, value: "b" }));
-  expect(Math.max(...waitsMs)).toBeLessThan(15_000);
+  expect(Math.max(...waitsMs)).toBeLessThan(1_000);
   await producer.close({ timeoutMs: 0 }).catch(() => {});
 });
 
@@ -125,7 +128,7 @@ test("are all refused at once when no broker is there", async () => {
   await using log = connect({ brokers: ["127.0.0.1:1"], requestTimeoutMs: 300 });
   const producer = log.producer();
   const waitsMs = await refusalsMs(() => producer.send({ ...place, value: "a" }));
-  expect(Math.max(...waitsMs)).toBeLessThan(15_000);
+  expect(Math.max(...waitsMs)).toBeLessThan(1_000);
 });
 
 test("cost nothing when they are refused because so many wait", async () => {

@@ -4,13 +4,15 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
 import type { Stratalog } from "../api/stratalog.ts";
 import { clientOn } from "../testing/client-on.ts";
-import { FakeCluster } from "../testing/index.ts";
+import { FakeCluster, useSteppedTime } from "../testing/index.ts";
 
 const HOUR_MS = 3_600_000;
 const place = { topic: "orders", partition: 0 };
 let cluster: FakeCluster;
 let log: Stratalog;
 let writerAheadMs = 0;
+
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   cluster = await FakeCluster.start(3);
@@ -34,7 +36,9 @@ function setBrokers(...hours: number[]): void {
 /** By how many hours each stored timestamp is ahead of the right time. */
 function hoursAhead(): number[] {
   const records = cluster.partition("orders", 0).batches.flatMap((each) => [...decodeBatch(each)]);
-  return records.map(({ timestampMs }) => Math.round((timestampMs - Date.now()) / HOUR_MS) + 0);
+  return records.map(
+    ({ timestampMs }) => Math.round((timestampMs - machineClock.wallMs()) / HOUR_MS) + 0,
+  );
 }
 
 const records = [{ value: "a" }, { value: "b" }];
@@ -76,7 +80,7 @@ test("a right clock costs no call", async () => {
 });
 
 test("a timestamp that the program gives, also by the option now, is not corrected", async () => {
-  const timestamp = Date.now() + 4 * HOUR_MS;
+  const timestamp = machineClock.wallMs() + 4 * HOUR_MS;
   writerAheadMs = HOUR_MS;
   await log.producer().send({ ...place, value: "a", timestamp });
   await using other = connect({ brokers: cluster.addresses, now: () => timestamp });

@@ -1,16 +1,16 @@
 // Replay against brokers that speak real gRPC on loopback.
-import { DEADLINES, postponeTimers } from "@stratalog/base/testing";
+import { DEADLINES } from "@stratalog/base/testing";
 import { decodeBatch } from "@stratalog/record-batch";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "../api/connect.ts";
 import { json } from "../core/serdes/serde.ts";
-import { delay, FakeCluster } from "../testing/index.ts";
+import { delay, FakeCluster, useSteppedTime } from "../testing/index.ts";
 import type { Stratalog } from "../api/stratalog.ts";
 
 let cluster: FakeCluster;
 let log: Stratalog;
 
-beforeEach(() => postponeTimers(30_000));
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   cluster = await FakeCluster.start(2);
@@ -176,7 +176,7 @@ describe("a replay", () => {
       .replay({ topic: "orders", partitions: [0], bufferBytes: 4_000 })
       [Symbol.asyncIterator]();
     await iterator.next();
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await delay(100);
     const totalBytes = cluster.partition("orders", 0).batches.reduce((n, b) => n + b.length, 0);
     expect(totalBytes).toBeGreaterThan(30_000);
     // The granted credit is used up, so the other records wait at the broker.

@@ -6,7 +6,7 @@ import {
   type ServerUnaryCall,
   status as Status,
 } from "@grpc/grpc-js";
-import { CodedError } from "@stratalog/base";
+import { CodedError, machineClock } from "@stratalog/base";
 import {
   type AppendResult,
   type ConsumeRequest,
@@ -198,7 +198,7 @@ export class FakeBroker {
       featureLevel: this.#cluster.featureLevel,
       brokerId: this.id,
       controllerId: 1,
-      timeMs: Date.now() + this.clockAheadMs,
+      timeMs: machineClock.wallMs() + this.clockAheadMs,
       version,
       brokers: brokers.map(({ id, port }) => ({ brokerId: id, host: "127.0.0.1", port })),
       topics: request.topics.map((name) => {

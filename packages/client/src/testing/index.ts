@@ -8,6 +8,7 @@ export { FakePartition, storedSequences } from "./fake-partition.ts";
 export { FakeGroup } from "./fake-group.ts";
 export { KillableClient } from "./killable-client.ts";
 export { FakeOrders } from "./fake-orders.ts";
+export { useSteppedTime } from "./stepped-time.ts";
 export { take } from "./take.ts";
 export { delay } from "./waiting.ts";
 export { clientOn } from "./client-on.ts";

@@ -1,4 +1,6 @@
-/** Waits so many milliseconds of real time. */
+import { machineTimers } from "@stratalog/base";
+
+/** Waits so many milliseconds on the machine's timers, which `useSteppedTime` may have replaced. */
 export function delay(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
+  return new Promise((resolve) => void machineTimers.after(ms, resolve));
 }
