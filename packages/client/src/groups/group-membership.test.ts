@@ -1,14 +1,12 @@
 // Members of a group that join, leave and are removed.
-import { silentLogger } from "@stratalog/base";
-import { postponeTimers, until } from "@stratalog/base/testing";
+import { until } from "@stratalog/base/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { FakeOrders, take } from "../testing/index.ts";
-import { connect } from "../api/connect.ts";
+import { delay, FakeOrders, take, useSteppedTime } from "../testing/index.ts";
 import type { Consumer } from "../api/consumer.ts";
 
 let orders: FakeOrders;
 
-beforeEach(() => postponeTimers(30_000));
+beforeEach(useSteppedTime);
 
 beforeEach(async () => {
   orders = await FakeOrders.start();
@@ -53,7 +51,7 @@ describe("a member of a group", () => {
     await orders.fillEvenly(40);
     const consumer = orders.member();
     consumer.on("assigned", async (partitions) => {
-      await new Promise((resolve) => setTimeout(resolve, 50));
+      await delay(50);
       for (const each of partitions) consumer.seek({ ...each, offset: 9 });
     });
     expect([...(await take(consumer, 4))].sort((a, b) => a - b)).toEqual([36, 37, 38, 39]);
@@ -98,7 +96,7 @@ describe("a member of a group", () => {
     const reading = take(second, 1);
     // The member learns of the rebalance over a socket and keeps its record.
     await until(() => orders.group.members.size === 2);
-    await new Promise((resolve) => setTimeout(resolve, 200));
+    await delay(200);
     expect(events).toEqual(["busy"]);
     release();
     await until(() => second.assignment.length === 2);
@@ -126,7 +124,7 @@ describe("a member of a group", () => {
     const second = orders.member();
     const reading = take(second, 1);
     await until(() => first.assignment.length === 4 && orders.group.members.size === 2);
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await delay(50);
     await first.close({ timeoutMs: 1_000 });
     release();
     await loop;
@@ -162,7 +160,7 @@ describe("a member of a group", () => {
     const reading = take(second, 7);
     // The member learns of the rebalance over a socket and keeps its record.
     await until(() => orders.group.members.size === 2);
-    await new Promise((resolve) => setTimeout(resolve, 200));
+    await delay(200);
     release();
     expect(await reading).toEqual([3, 4, 5, 6, 7, 8, 9]);
     expect(seen).toEqual(["0", "1", "2"]);
@@ -281,7 +279,7 @@ describe("a member of a group", () => {
     const seen = new Set<number>();
     const running = consumer.run({ handler: (record) => void seen.add(Number(record.text())) });
     await until(() => orders.storedCount === 40);
-    await new Promise((resolve) => setTimeout(resolve, 400));
+    await delay(400);
     expect(orders.group.members.size).toBe(1);
     await consumer.close();
     await running;
@@ -294,10 +292,14 @@ describe("a member of a group", () => {
     await take(consumer, 1);
     const paused = consumer.assignment;
     consumer.pause(paused);
+    const held: (() => void)[] = [];
+    orders.group.heldJoins = held;
     for (const id of orders.group.members.keys()) orders.group.fence(id);
     await until(() => reasons.length === 1);
     expect(consumer.assignment).toEqual([]);
     consumer.resume(paused);
+    orders.group.heldJoins = undefined;
+    for (const answer of held) answer();
     expect(await take(consumer, 1)).toHaveLength(1);
   });
 
@@ -344,31 +346,39 @@ describe("a member of a group", () => {
       if (member !== undefined) group.members.set("next", { ...member, memberId: "next" });
       await until(() => reasons.length === 1);
       group.isGone = false;
-      await new Promise((resolve) => setTimeout(resolve, 300));
+      await delay(300);
     }
     expect(count).toBe(20);
   });
 
-  test("loses its partitions after a session timeout without a coordinator", async () => {
+  test.each([
+    ["finds no coordinator", () => void (orders.group.isGone = true)],
+    ["gets no answer to its join", () => void (orders.group.heldJoins = [])],
+  ])("loses its partitions at its session timeout while it %s", async (_, cutOff) => {
     await orders.fillEvenly(40);
-    // The member notices the session timeout when its search for the coordinator has timed out.
-    const brokers = orders.cluster.addresses;
-    await using log = connect({ brokers, requestTimeoutMs: 1_000, logger: silentLogger });
-    // On a busy machine, the first answer takes longer than that timeout.
-    await expect
-      .poll(() => log.admin().listOffsets({ topic: "orders", at: "latest" }))
-      .toBeDefined();
-    const consumer = orders.member({ sessionTimeoutMs: 1_000 }, log);
+    const consumer = orders.member({ sessionTimeoutMs: 1_000 });
     const reasons = revocationsOf(consumer);
     await take(consumer, 10);
-    orders.group.isGone = true;
+    cutOff();
     orders.group.breakStreams();
-    await until(() => reasons.length === 1);
-    expect(reasons).toEqual(["lost"]);
-    expect(consumer.assignment).toEqual([]);
+    await delay(700);
+    expect(consumer.assignment).toHaveLength(4);
+    await delay(400);
+    expect([reasons, consumer.assignment]).toEqual([["lost"], []]);
     orders.group.isGone = false;
-    expect((await take(consumer, 5)).length).toBe(5);
-    await consumer.close({ timeoutMs: 500 });
+    orders.group.heldJoins = undefined;
+    await until(() => consumer.assignment.length === 4);
+    expect(await take(consumer, 5)).toHaveLength(5);
+  });
+
+  test("keeps its partitions beyond the session timeout once it has joined again", async () => {
+    await orders.fillEvenly(40);
+    const consumer = orders.member({ sessionTimeoutMs: 1_000 });
+    const reasons = revocationsOf(consumer);
+    await take(consumer, 10);
+    orders.group.breakStreams();
+    await delay(1_500);
+    expect([reasons, consumer.assignment.length]).toEqual([[], 4]);
   });
 });
 

@@ -88,6 +88,7 @@ export class GroupSession {
   /** Callbacks of `caughtUp`, which waits for the next answer. */
   #answerWaiters: (() => void)[] = [];
   #pingTimer: Timer | undefined;
+  #timeoutTimer: Timer | undefined;
   #pingSequence = 0;
   #correlation = 0;
   readonly #commits = new Map<number, PromiseWithResolvers<void>>();
@@ -111,7 +112,7 @@ export class GroupSession {
     this.#busyMs = options.busyMs;
     this.#scope = new Scope("group session", cluster.environment.timers, options.scope);
     this.memberId = randomUuid(cluster.environment.random);
-    this.#scope.onClose(() => this.#cancelPingAndStream());
+    this.#scope.onClose(() => this.#cancelTimersAndStream());
     this.#running = this.#run();
   }
 
@@ -210,7 +211,7 @@ export class GroupSession {
         }
         this.#cluster.environment.logger.debug({ error: error.message }, "group session");
       }
-      this.#checkSessionTimeout();
+      this.#watchSessionTimeout();
       const skip = this.#isLeaving ? undefined : this.#skipWait.signal;
       await this.#scope
         .sleep(backoffMs(RETRY_BACKOFF, Math.max(attempt, 1), random), skip)
@@ -235,6 +236,8 @@ export class GroupSession {
     const found = await findCoordinator(this.#cluster, this.#groupId, this.#scope.signal, note);
     const { brokerId, connection } = found;
     this.#scope.check();
+    // The session of a leaving member may have timed out during the search.
+    if (this.#isOver()) return;
     const ended = Promise.withResolvers<void>();
     const stream = connection.open("GroupService", "groupSession", {
       onBetterRoute: () => (this.#hasBetterRoute = true),
@@ -341,18 +344,24 @@ export class GroupSession {
     this.#wakeAnswerWaiters();
   }
 
-  /** Treats the member as removed when no coordinator has answered for the session timeout. */
-  #checkSessionTimeout(): void {
-    if (this.#epoch === 0 || this.#nowMs() - this.#lastAnswerMs < this.#settings.sessionTimeoutMs) {
+  /**
+   * Treats the member as removed when no coordinator has answered for the session timeout. That
+   * needs a timer, because the search for a coordinator and the wait for its welcome can last longer.
+   */
+  #watchSessionTimeout(): void {
+    this.#timeoutTimer?.cancel();
+    if (this.#epoch === 0 || this.#isJoined) return;
+    const { sessionTimeoutMs } = this.#settings;
+    const leftMs = Math.ceil(this.#lastAnswerMs + sessionTimeoutMs - this.#nowMs());
+    if (leftMs > 0) {
+      const { timers } = this.#cluster.environment;
+      this.#timeoutTimer = timers.after(leftMs, () => this.#watchSessionTimeout());
       return;
     }
-    this.#lose(
-      new CodedError(
-        "COORDINATOR_NOT_AVAILABLE",
-        `group ${this.#groupId} has had no reachable coordinator for ` +
-          `${this.#settings.sessionTimeoutMs} ms`,
-      ),
-    );
+    const why = `group ${this.#groupId} has had no reachable coordinator for ${sessionTimeoutMs} ms`;
+    this.#lose(new CodedError("COORDINATOR_NOT_AVAILABLE", why));
+    // A join that is still unanswered claims the partitions that the member has just lost.
+    this.#stream?.cancel();
   }
 
   #schedulePing(intervalMs: number): void {
@@ -380,7 +389,8 @@ export class GroupSession {
     this.#commits.clear();
   }
 
-  #cancelPingAndStream(): void {
+  #cancelTimersAndStream(): void {
+    this.#timeoutTimer?.cancel();
     this.#pingTimer?.cancel();
     this.#stream?.cancel();
   }
