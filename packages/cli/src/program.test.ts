@@ -51,10 +51,12 @@ function previewsOrDeletes(command: Command): boolean {
 }
 
 describe("the command line", () => {
-  it.each(everyCommand(program().root).map(pathOf))(
+  const helping = program();
+  it.each(everyCommand(helping.root).map(pathOf))(
     "%s explains itself with examples",
     async (path) => {
-      const { root, lines } = program();
+      const { root, lines } = helping;
+      lines.length = 0;
       const names = path.split(" ").slice(1);
       await expect(root.parseAsync([...names, "--help"], { from: "user" })).rejects.toMatchObject({
         exitCode: 0,

@@ -91,7 +91,7 @@ describe("a cluster with a virtual clock", () => {
 
   it("does not affect elections, connections or clients", async () => {
     await using cluster = await startTestCluster({ brokers: 3, clock: "virtual" });
-    await using log = cluster.connect({ requestTimeoutMs: 10_000 });
+    await using log = cluster.connect();
     await log.admin().createTopic({ name: "orders", partitions: 3 });
     const producer = log.producer();
     for (const partition of [0, 1, 2]) {
@@ -110,7 +110,9 @@ describe("a cluster with a virtual clock", () => {
   it("refuses to advance the machine's clock", async () => {
     await using cluster = await startTestCluster();
     await expect(cluster.advance(1)).rejects.toThrow(RangeError);
-    expect(Math.abs(cluster.now() - Date.now())).toBeLessThan(1_000);
+    const [beforeMs, nowMs, afterMs] = [Date.now(), cluster.now(), Date.now()];
+    expect(nowMs).toBeGreaterThanOrEqual(beforeMs);
+    expect(nowMs).toBeLessThanOrEqual(afterMs);
   });
 });
 

@@ -7,12 +7,13 @@ const DAY_MS = 86_400_000;
 describe("VirtualTime", () => {
   it("advances both clocks together, and runs by itself", async () => {
     const time = new VirtualTime();
-    const skewMs = time.clock.wallMs() - time.clock.monotonicMs();
     await time.advance(3 * DAY_MS);
-    expect(time.clock.wallMs() - machineTime.clock.wallMs()).toBeGreaterThanOrEqual(3 * DAY_MS - 1);
-    expect(time.clock.wallMs() - machineTime.clock.wallMs()).toBeLessThanOrEqual(3 * DAY_MS + 1);
-    // The machine's own wall clock counts whole milliseconds and may be corrected a little.
-    expect(Math.abs(time.clock.wallMs() - time.clock.monotonicMs() - skewMs)).toBeLessThan(500);
+    for (const clock of ["wallMs", "monotonicMs"] as const) {
+      const earliestMs = machineTime.clock[clock]();
+      const shiftedMs = time.clock[clock]() - 3 * DAY_MS;
+      expect(shiftedMs).toBeGreaterThanOrEqual(earliestMs - 1);
+      expect(shiftedMs).toBeLessThanOrEqual(machineTime.clock[clock]() + 1);
+    }
     const beforeMs = time.clock.monotonicMs();
     await new Promise<void>((resolve) => {
       time.timers.after(5, resolve);

@@ -2,6 +2,7 @@
 import { execFile } from "node:child_process";
 import { isBuiltin } from "node:module";
 import { promisify } from "node:util";
+import { DEADLINES } from "@stratalog/base/testing";
 import { expect, it } from "vitest";
 
 const MODULE = new URL("../../dist/broker/process-memory.js", import.meta.url);
@@ -11,7 +12,7 @@ const hasGlibc = "glibcVersionRuntime" in process.report.getReport().header;
 
 function run(program: string, ...flags: string[]) {
   const args = [...flags, "--expose-gc", "--input-type=module", "-e", IMPORT + program];
-  return promisify(execFile)(process.execPath, args, { timeout: 50_000 });
+  return promisify(execFile)(process.execPath, args, { timeout: DEADLINES.waitMs });
 }
 
 it("starts incremental collections, which keep optimised code", async () => {

@@ -75,11 +75,6 @@ function isAlive(pid: number): boolean {
   }
 }
 
-async function isGoneSoon(pid: number): Promise<boolean> {
-  for (let attempt = 0; attempt < 200 && isAlive(pid); attempt++) await sleep(machineTimers, 25);
-  return !isAlive(pid);
-}
-
 describe("DevCluster", () => {
   it("starts each broker as a process, and stops all of them gracefully", async () => {
     const { plan, directory, clientAddresses, ...rest } = await start();
@@ -89,7 +84,7 @@ describe("DevCluster", () => {
     const run = await directory.readRun();
     expect(run?.supervisorPid).toBe(process.pid);
     for (const { httpPort } of plan.brokers) {
-      expect(await httpGet(httpPort, "/healthz")).toEqual({ status: 200, body: "ok" });
+      await expect.poll(() => httpGet(httpPort, "/healthz")).toEqual({ status: 200, body: "ok" });
     }
     await cluster?.stop();
     expect(await readFile(directory.logPath(2), "utf8")).toContain("stopped gracefully");
@@ -109,10 +104,7 @@ describe("DevCluster", () => {
     expect(running.pidOf(2)).not.toBe(before);
     expect(ends).toEqual([]);
     process.kill(running.pidOf(3) ?? 0, "SIGKILL");
-    for (let attempt = 0; attempt < 200 && ends.length === 0; attempt++) {
-      await sleep(machineTimers, 25);
-    }
-    expect(ends).toEqual(["broker 3"]);
+    await expect.poll(() => ends).toEqual(["broker 3"]);
   });
 
   it("resumes a directory with its brokers, and refuses a lower number", async () => {
@@ -199,14 +191,14 @@ describe("a directory that is taken", () => {
     });
     const supervisorPid = other.pid ?? 0;
     await directory.writeRun({ version: 1, supervisorPid, brokers: [{ id: 1, pid }] });
-    // Its broker is about to answer.
+    await expect.poll(() => httpGet(httpPort, "/healthz")).toBeDefined();
     expect((await findRunning(directory))?.run.brokers).toEqual([{ id: 1, pid }]);
     await expect(DevCluster.start(options())).rejects.toMatchObject({ code: "DIRECTORY_IN_USE" });
 
     // The supervisor dies without a word: its broker notices by itself, and the directory can be
     // used again.
     other.kill("SIGKILL");
-    expect(await isGoneSoon(pid)).toBe(true);
+    await expect.poll(() => isAlive(pid)).toBe(false);
     expect(await findRunning(directory)).toBeUndefined();
     await claimDirectory(directory);
     expect((await directory.readRun())?.supervisorPid).toBe(process.pid);

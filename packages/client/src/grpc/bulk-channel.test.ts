@@ -8,7 +8,7 @@ import {
 } from "node:http2";
 import { type AddressInfo, createServer as createTcpServer, type Socket } from "node:net";
 import { CodedError, machineTimers, present, silentLogger } from "@stratalog/base";
-import { ManualTime } from "@stratalog/base/testing";
+import { ManualTime, postponeTimers } from "@stratalog/base/testing";
 import {
   encodeConsumeParts,
   GrpcMessages,
@@ -19,14 +19,16 @@ import {
   writeMessage,
 } from "@stratalog/protocol";
 import { ERROR_METADATA_KEY } from "@stratalog/protocol/testing";
-import { afterEach, describe, expect, it, vi } from "vitest";
-import { BulkChannel } from "./bulk-channel.ts";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { BulkChannel, CONNECT_TIMEOUT_MS } from "./bulk-channel.ts";
 import { CONSUME, PRODUCE_STREAM } from "./bulk-methods.ts";
 
 const requests = messageCodec<ProduceStreamRequest>("ProduceStreamRequest");
 const responses = messageCodec<ProduceStreamResponse>("ProduceStreamResponse");
 
 const cleanups: (() => void)[] = [];
+
+beforeEach(() => postponeTimers(CONNECT_TIMEOUT_MS));
 
 afterEach(() => {
   for (const cleanup of cleanups.splice(0)) cleanup();

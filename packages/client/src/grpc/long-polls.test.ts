@@ -4,18 +4,22 @@ import { once } from "node:events";
 import { createServer, type Http2Session, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { CodedError, machineClock, machineTimers, silentLogger, SUBCODE } from "@stratalog/base";
+import { postponeTimers } from "@stratalog/base/testing";
 import {
   messageCodec,
   toCallStatus,
   type WaitJobsRequest,
   writeMessage,
 } from "@stratalog/protocol";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { CONNECT_TIMEOUT_MS } from "./bulk-channel.ts";
 import { grpcTransport } from "./grpc-connection.ts";
 
 const requests = messageCodec<WaitJobsRequest>("WaitJobsRequest");
 const LIMITS = { timeoutMs: 300_000, totalMs: 300_000 };
 const HEADERS = { ":status": 200, "content-type": "application/grpc" };
+
+beforeEach(() => postponeTimers(CONNECT_TIMEOUT_MS));
 
 function answer(stream: ServerHttp2Stream): void {
   stream.respond(HEADERS, { waitForTrailers: true });

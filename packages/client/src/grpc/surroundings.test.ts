@@ -2,13 +2,14 @@
 // changes.
 import dns from "node:dns";
 import { createServer, type Server } from "node:http";
+import { once } from "node:events";
 import net, {
   type AddressInfo,
   connect as connectTcp,
   createServer as createTcpServer,
 } from "node:net";
 import { machineClock, machineTimers, silentLogger } from "@stratalog/base";
-import { runsOn } from "@stratalog/base/testing";
+import { DEADLINES, runsOn } from "@stratalog/base/testing";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { FakeCluster } from "../testing/index.ts";
 import { connect } from "../api/connect.ts";
@@ -84,13 +85,24 @@ it.runIf(runsOn("Linux", "127.0.0.2"))("a host that says nothing is dialled anew
   await new Promise<void>((resolve) => {
     mute.listen(port, "127.0.0.2", resolve);
   });
-  const after = (delayMs: number, task: () => void) =>
-    machineTimers.after(delayMs === CONNECT_TIMEOUT_MS ? 200 : delayMs, task);
+  // The first dial is given up as soon as the silent host has accepted it, and no other dial is.
+  const accepted = once(mute, "connection");
+  let dialCount = 0;
+  const after = (delayMs: number, task: () => void) => {
+    if (delayMs !== CONNECT_TIMEOUT_MS) return machineTimers.after(delayMs, task);
+    if (++dialCount === 1) void accepted.then(task);
+    return { cancel: () => {} };
+  };
   const timers = { ...machineTimers, after };
   const transport = grpcTransport({ clock: machineClock, timers, logger: silentLogger });
   const connection = transport.connect(`broker.test:${port}`);
   const ask = () =>
-    connection.call("MetadataService", "getMetadata", { topics: [] }, { timeoutMs: 20_000 });
+    connection.call(
+      "MetadataService",
+      "getMetadata",
+      { topics: [] },
+      { timeoutMs: DEADLINES.waitMs },
+    );
   await expect(ask()).rejects.toMatchObject({ code: "BROKER_NOT_AVAILABLE" });
   expect(await ask()).toMatchObject({ brokerId: 1 });
   connection.close();
@@ -108,7 +120,7 @@ it("a closed client dials no more, also when no broker ever answered", async () 
   const brokers = [`127.0.0.1:${port}`];
   const log = connect({ brokers, logger: silentLogger, requestTimeoutMs: 200 });
   await expect(log.admin().listTopics()).rejects.toMatchObject({ code: "BROKER_NOT_AVAILABLE" });
-  expect(dial).toHaveBeenCalled();
+  await expect.poll(() => dial).toHaveBeenCalled();
   await log.close();
   dial.mockClear();
   // A dial of the library would begin within the time that a few others take.
