@@ -40,7 +40,9 @@ describe("a transaction", () => {
   it("commits on return, also sends that were not awaited, with one Add and one End", async () => {
     const [a, b] = [await newTopic(3), await newTopic()];
     await using client = await watchedClient(cluster);
-    const producer = client.log.producer({ compression: "gzip", lingerMs: 60_000 });
+    // A transaction that waited for the linger would time out.
+    const times = { lingerMs: 60_000, transactionTimeoutMs: 50_000 };
+    const producer = client.log.producer({ compression: "gzip", ...times });
     const sendAll = (text: string) => (tx: Transaction) => {
       const records = [0, 1, 2].map((partition) => ({ partition, value: `${text}${partition}` }));
       void tx.sendBatch({ topic: a, records });
