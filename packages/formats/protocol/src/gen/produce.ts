@@ -106,8 +106,8 @@ export interface BatchAppend {
    */
   readonly conditions: readonly KeyCondition[];
   /**
-   * Set it with check_message_ids. Without it, a broker of 0.11.0 may refuse a batch that has one id
-   * under several keys without known_ids.
+   * Required with check_message_ids. It says that the client takes the same id under another key for
+   * another message.
    */
   readonly idsByKey: boolean;
   /**

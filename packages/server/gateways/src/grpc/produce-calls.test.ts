@@ -114,6 +114,7 @@ describe("produceStream", () => {
       { topic: "orders", batch: testBatch(), leaderEpoch: 9 },
       { topic: "orders", batch: testBatch(), timeoutMs: 300_001 },
       { topic: "orders", batch: testBatch(), topicId: "00000000-0000-4000-8000-00000000000f" },
+      { topic: "orders", batch: testBatch(), checkMessageIds: true },
       { topic: "orders", batch: testBatch() },
     ];
     stream.write({ appends: cases.map((one, correlation) => ({ ...one, correlation })) });
@@ -133,6 +134,7 @@ describe("produceStream", () => {
       "UNKNOWN_LEADER_EPOCH",
       "INVALID_REQUEST",
       "UNKNOWN_TOPIC_OR_PARTITION",
+      "INVALID_REQUEST",
       "OK",
     ]);
   });

@@ -160,7 +160,7 @@ function pushInto(session: ProduceSession, append: BatchAppend): void {
       expectedOffset,
       expected,
       conditions,
-      checksIds: append.checkMessageIds,
+      checksIds: checksIds(append),
       idScopes: idScopesOf(append),
       leaderEpoch,
       batch,
@@ -169,6 +169,15 @@ function pushInto(session: ProduceSession, append: BatchAppend): void {
   } catch (error) {
     session.refuse(correlation, error);
   }
+}
+
+/** A client that takes one id under several keys for one message would drop the other records. */
+function checksIds({ checkMessageIds, idsByKey }: BatchAppend): boolean {
+  if (!checkMessageIds || idsByKey) return checkMessageIds;
+  throw invalidRequest(
+    "this client is too old to send message ids: upgrade its SDK to 0.11.0 or later, " +
+      "or set ids_by_key with check_message_ids",
+  );
 }
 
 function idScopesOf({ idScopes }: BatchAppend): ProduceOptions["idScopes"] {
