@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect } from "@stratalog/client";
 import { expect, it, onTestFinished } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
@@ -10,8 +11,8 @@ import {
   missing,
   replayAll,
 } from "../../kit/loads/acknowledged-load.ts";
-import { canRun } from "../../kit/skips.ts";
-import { strata } from "../../kit/strata/strata-process.ts";
+import { canRun, isRequired } from "../../kit/skips.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 
 const MIB = 1024 * 1024;
@@ -27,8 +28,14 @@ const runs = canRun({
   name: "balancing by size",
   reason: reason ?? "",
 });
+const canBeSlow = canRun({
+  need: "slow",
+  isMet: isRequired("slow"),
+  name: "balancing five disks under load",
+  reason: "it writes 270 MiB: `npm run test:all -- long` runs it",
+});
 
-it.runIf(runs)(
+it.runIf(runs && canBeSlow)(
   "balancing relieves the fullest of five disks under load, loses nothing, and stops",
   async () => {
     const cluster = await ProcessCluster.create({
@@ -51,7 +58,10 @@ it.runIf(runs)(
     for (const { plan } of cluster.brokers)
       disks.push(new SmallDisk(join(plan.directory, "data"), DISK_MIB));
     await cluster.startAll();
-    await using client = connect({ brokers: cluster.addresses, requestTimeoutMs: 60_000 });
+    await using client = connect({
+      brokers: cluster.addresses,
+      requestTimeoutMs: DEADLINES.requestMs,
+    });
     const admin = client.admin();
     const env = { STRATALOG_BROKERS: cluster.addresses.join(",") };
     const placement = async (topic = TOPIC) =>
@@ -75,7 +85,7 @@ it.runIf(runs)(
       stored.push(...(await Promise.all(sends)));
     }
     await eventually("a disk that is filling up", async () => (await fullestPercent()) > 72);
-    const dryRun = await strata(["cluster", "rebalance", "--dry-run"], { env });
+    const dryRun = await runStrata("cluster rebalance --dry-run", env);
     expect(dryRun.stdout).toMatch(/orders\/\d+ +balance +1 +\d +[\d.]+ MiB[^]*\n *1 +[78]\d% /);
     await eventually("a new topic that avoids broker 1", async () => {
       await admin.createTopic({ name: "new", partitions: 5, replicationFactor: 1 });
@@ -106,7 +116,7 @@ it.runIf(runs)(
     };
     await eventually("15 plans in a row without a move", hasStopped, { pollMs: 500 });
 
-    expect(await strata(["cluster", "rebalance"], { env })).toMatchObject({ code: 0 });
+    expect(await runStrata("cluster rebalance", env)).toMatchObject({ code: 0 });
     await eventually("even disks", async () => (await fullestPercent()) < 60);
     const records = await replayAll(client, TOPIC);
     expect(missing([...stored, ...load.acknowledged], records).length).toBe(0);
@@ -133,7 +143,10 @@ it.runIf(runs)("balancing goes by what compressed replicas take on the disk", as
     await cluster[Symbol.asyncDispose]();
   });
   await cluster.startAll();
-  await using client = connect({ brokers: cluster.addresses });
+  await using client = connect({
+    brokers: cluster.addresses,
+    requestTimeoutMs: DEADLINES.requestMs,
+  });
   const admin = client.admin();
   const topic = { name: TOPIC, partitions: 8, replicationFactor: 1, compressionDelayMs: 0 };
   // Broker 1 gets twice the plain bytes of broker 2, but only its records shrink.
@@ -155,6 +168,14 @@ it.runIf(runs)("balancing goes by what compressed replicas take on the disk", as
     return first!.replicaBytes < 6 * MIB && first!.diskUsePercent! < second!.diskUsePercent! / 2;
   });
   const env = { STRATALOG_BROKERS: cluster.addresses.join(",") };
-  const { stdout } = await strata(["cluster", "rebalance", "--dry-run"], { env });
+  const { stdout } = await runStrata("cluster rebalance --dry-run", env);
   expect(stdout).toMatch(/orders\/\d +balance +2 +1 +4.0 MiB/);
+
+  expect(await runStrata("cluster rebalance", env)).toMatchObject({ code: 0 });
+  await eventually("a replica has moved to broker 1", async () => {
+    const { partitions } = await admin.describeTopic(TOPIC);
+    return partitions.filter(({ replicas }) => replicas.join() === "1").length > 4;
+  });
+  const ends = await admin.listOffsets({ topic: TOPIC, at: "latest" });
+  expect(ends.reduce((sum, { offset }) => sum + Number(offset), 0)).toBe(4 * 32 + 4 * 16);
 });

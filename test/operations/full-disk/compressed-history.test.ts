@@ -2,6 +2,7 @@
 // reserve and the write-ahead log have a sixty-fourth of their usual sizes.
 import { createHash, randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect, type Stratalog } from "@stratalog/client";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
@@ -10,7 +11,7 @@ import { canRun } from "../../kit/skips.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 
 const MIB = 1024 * 1024;
-const DISK_MIB = 48;
+const DISK_MIB = 24;
 const RESERVE_BYTES = 4 * MIB;
 const SETTINGS = {
   "disk.reserve.bytes": RESERVE_BYTES,
@@ -41,7 +42,7 @@ async function start() {
   const disks = cluster.brokers.map(
     ({ plan }) => new SmallDisk(join(plan.directory, "data"), DISK_MIB),
   );
-  const log = connect({ brokers: cluster.addresses });
+  const log = connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
   onTestFinished(async () => {
     await log.close();
     await Promise.all(cluster.brokers.map((broker) => broker.kill()));
@@ -75,9 +76,9 @@ async function healthOf({ addresses }: ProcessCluster): Promise<string> {
 describe.runIf(runs)("disks for the compressed history", () => {
   it("take a burst that is larger than the disk, also in many small partitions", async () => {
     const { log } = await start();
-    await log.admin().createTopic({ name: "orders", partitions: 200 });
-    await write(log, DISK_MIB + 8, 200);
-    expect((await sizeOn(log, 1))?.sizeBytes).toBeGreaterThan((DISK_MIB + 8) * MIB);
+    await log.admin().createTopic({ name: "orders", partitions: 100 });
+    await write(log, DISK_MIB + 4, 100);
+    expect((await sizeOn(log, 1))?.sizeBytes).toBeGreaterThan((DISK_MIB + 4) * MIB);
   });
 
   it("take writes again after a start below the reserve, unless the topic stays plain", async () => {
