@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { closeSync, openSync, readdirSync, readFileSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
@@ -34,7 +35,7 @@ async function fill(
 
 beforeAll(async () => {
   cluster = await ProcessCluster.start({ brokers: 1, settings: SETTINGS });
-  log = connect({ brokers: cluster.addresses });
+  log = connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
 });
 
 afterAll(async () => {
@@ -58,7 +59,7 @@ it("a topic shows what waits, and afterwards the same plain size in less space",
     storedBytes: after.storedBytes,
     compressionBacklogBytes: 0,
   });
-  const { body } = await cluster.broker(1).get("/metrics", WAIT.timeout);
+  const { body } = await cluster.broker(1).get("/metrics");
   expect(body).toContain(`stratalog_topic_size_bytes{topic="events"} ${after.sizeBytes}\n`);
   expect(body).toContain(`stratalog_topic_stored_bytes{topic="events"} ${after.storedBytes}\n`);
 });
@@ -89,7 +90,7 @@ it("a topic says why it stays plain", async () => {
 
 it("a topic says where and why its compression has paused", async () => {
   await using own = await ProcessCluster.start({ brokers: 1, settings: SETTINGS });
-  await using client = connect({ brokers: own.addresses });
+  await using client = connect({ brokers: own.addresses, requestTimeoutMs: DEADLINES.requestMs });
   await fill("damaged", () => Buffer.alloc(10_000, "x"), -1, client);
   const directory = join(own.broker(1).plan.directory, "data");
   const closedFile = () =>

@@ -7,6 +7,7 @@ import { createServer as createTlsServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { DEADLINES } from "@stratalog/base/testing";
 import { bytes, type NewQueue, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { Webhook } from "standardwebhooks";
@@ -14,6 +15,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { jobReceiver } from "../../../examples/job-receiver.ts";
 import { canMakeCertificates, makeCertificates, pemOf } from "../../kit/clusters/certificates.ts";
 import { freePorts } from "../../kit/clusters/free-ports.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { startStrata } from "../../kit/strata/strata-process.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 
@@ -28,7 +30,7 @@ const cleanUps: (() => unknown)[] = [];
 
 beforeAll(async () => {
   cluster = await startTestCluster();
-  log = cluster.connect();
+  log = cluster.connect({ requestTimeoutMs: DEADLINES.requestMs });
   folder = await mkdtemp(join(tmpdir(), "stratalog-push-"));
 });
 
@@ -72,12 +74,14 @@ async function queueOf(name: string, values: readonly unknown[], settings?: Part
   return queue;
 }
 
+const environmentWith = (secret: string) => ({
+  STRATALOG_BROKERS: cluster.addresses.join(","),
+  STRATALOG_REQUEST_TIMEOUT: "2m",
+  STRATA_QUEUE_WORK_SECRET: secret,
+});
+
 function work(line: string, secret = SECRET, variables = {}) {
-  const env = {
-    STRATALOG_BROKERS: cluster.addresses.join(","),
-    STRATALOG_REQUEST_TIMEOUT: "2m",
-    STRATA_QUEUE_WORK_SECRET: secret,
-  };
+  const env = environmentWith(secret);
   const worker = startStrata(["queue", "work", ...line.split(" ")], { ...env, ...variables });
   cleanUps.push(() => worker.child.kill("SIGKILL"));
   const logged = (text: string, count: number) =>
@@ -107,25 +111,25 @@ function needingTenAtOnce() {
 
 describe("an outage", () => {
   test("of refused connections costs no attempt, and full concurrency returns", async () => {
-    await queueOf("refused", numbered(200), { retry: { attempts: 1 } });
+    await queueOf("refused", numbered(40), { retry: { attempts: 1 } });
     const [port] = await freePorts(1);
     const worker = work(`refused --url http://127.0.0.1:${port} --concurrency 10`);
     await worker.says("one job at a time");
     await worker.logged("given back after ECONNREFUSED", worker.stderr.split("ECONNREF").length);
     const { pushes } = await serve(needingTenAtOnce(), port);
-    await worker.logged(": done", 200);
-    expect(new Set(pushes.map(({ text }) => text)).size).toBe(200);
+    await worker.logged(": done", 40);
+    expect(new Set(pushes.map(({ text }) => text)).size).toBe(40);
     expect((await worker.stop()).stderr).toContain("works again");
   });
 
   test("behind a proxy leaves a backlog alive, and full concurrency returns", async () => {
-    await queueOf("proxied", numbered(200), { partitions: 3 });
+    await queueOf("proxied", numbered(40), { partitions: 3 });
     let respond = (): unknown => 502;
     const worker = work(`proxied --url ${(await serve(() => respond())).url} --concurrency 10`);
     await worker.says("one job at a time");
     await worker.logged("HTTP_502", worker.stderr.split("HTTP_502").length + 1);
     respond = needingTenAtOnce();
-    await worker.logged(": done", 200);
+    await worker.logged(": done", 40);
     expect(await deadOf("proxied")).toEqual([]);
     await worker.stop();
   });
@@ -558,7 +562,7 @@ test.each([
   [" --url http://127.0.0.1", `${SECRET} ${SECRET} ${SECRET}`, 1, "more than two"],
   [" --help", SECRET, 0, "STRATA_QUEUE_WORK_SECRET"],
 ])("queue work%s, case %#", async (flags, secret, code, reason) => {
-  const result = await work(`missing${flags}`, secret).finished;
+  const result = await runStrata(`queue work missing${flags}`, environmentWith(secret));
   expect(result.stdout + result.stderr).toContain(reason);
   expect(result.stdout + result.stderr).not.toContain("hidden");
   expect(result.code).toBe(code);

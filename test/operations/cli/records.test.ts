@@ -1,7 +1,7 @@
 // What `strata` writes and reads, against a broker.
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { strata } from "../../kit/strata/strata-process.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
 
 const TOPIC = "clicks";
 
@@ -20,7 +20,7 @@ afterAll(() => cluster.stop());
 
 /** Runs `strata` against the cluster. */
 function run(...args: readonly string[]) {
-  return strata(args, { env: { STRATALOG_BROKERS: cluster.addresses.join(",") } });
+  return runStrata(args.join(" "), { STRATALOG_BROKERS: cluster.addresses.join(",") });
 }
 
 describe("strata replay", () => {
@@ -50,7 +50,7 @@ it("strata topic describe shows a partition without a leader beside the others",
   const leaders = async (): Promise<unknown> => (await admin.describeTopic(TOPIC)).partitions;
   await expect.poll(leaders).toMatchObject([{ leader: undefined }, {}, {}]);
   const env = { STRATALOG_BROKERS: three.addresses.join(",") };
-  const { code, stdout } = await strata(["topic", "describe", TOPIC], { env });
+  const { code, stdout } = await runStrata(`topic describe ${TOPIC}`, env);
   expect(code).toBe(0);
   expect(stdout).toMatch(/^ +0 +none .* - +-$/m);
   expect(stdout).toMatch(/^ +1 +\d .* 0 +0$/m);

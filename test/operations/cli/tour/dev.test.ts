@@ -73,7 +73,7 @@ describe("strata dev", () => {
     expect(await run("topic create orders")).toMatchObject({ code: 0 });
   });
 
-  it("says at a second start what runs where, stops everything at Ctrl-C, and resumes", async () => {
+  it("says at a second start what runs where, stops everything at Ctrl-C, resumes, and leaves no broker when killed", async () => {
     const first = await startDev();
     const pids = brokerPids(first);
     expect(pids).toHaveLength(3);
@@ -97,21 +97,17 @@ describe("strata dev", () => {
     const resumed = await startDev();
     const replayed = await strata(["replay", "kept", "--brokers", clientAddresses(resumed)]);
     expect(replayed.stdout.trim().split("\n").toSorted()).toEqual(["one", "three", "two"]);
+
+    resumed.child.kill("SIGKILL");
+    await resumed.finished;
+    expect(brokerPids(resumed)).toHaveLength(3);
+    await expect.poll(() => brokerPids(resumed).filter(isAlive)).toEqual([]);
   });
 
   it("says that the tour needs three brokers", async () => {
     const tour = await strata(["dev", "--data", folder, "--brokers", "1", "--tour", "--exit"]);
     expect(tour.code).not.toBe(0);
     expect(tour.stderr).toContain("needs at least 3: pass --brokers 3");
-  });
-
-  it("leaves no broker behind when it is killed", async () => {
-    const killed = await startDev("--brokers", "1");
-    const pids = brokerPids(killed);
-    expect(pids).toHaveLength(1);
-    killed.child.kill("SIGKILL");
-    await killed.finished;
-    await expect.poll(() => pids.filter(isAlive)).toEqual([]);
   });
 });
 
@@ -124,13 +120,14 @@ describe("the HTTP API of strata dev", () => {
     return response.resume().statusCode;
   }
 
-  it("serves the cluster, and ends its streams at Ctrl-C", async () => {
+  it("serves the cluster on the host of its client listener, and ends its streams at Ctrl-C", async () => {
     const [port] = await freePorts(1);
     const flags = ["--brokers", "1", "--http-port", `${port}`, "--allow-host", "dev.test"];
-    const dev = await startDev(...flags);
-    expect(urlIn(dev)).toBe(`http://127.0.0.1:${port}`);
+    const dev = await startDev(...flags, "--set", "listeners.client.host=127.0.0.2");
+    expect(urlIn(dev)).toBe(`http://127.0.0.2:${port}`);
     expect(urlIn(await strata(["dev", "--data", folder]))).toBe(urlIn(dev));
-    await strata(["topic", "create", "orders", "--brokers", clientAddresses(dev)]);
+    const brokers = clientAddresses(dev).replace("127.0.0.1", "127.0.0.2");
+    await strata(["topic", "create", "orders", "--brokers", brokers]);
     const records = `${urlIn(dev)}/v1/topics/orders/records`;
     expect((await fetch(records, { method: "POST", body: "paid" })).status).toBe(200);
     expect(await statusUnder("dev.test", records)).toBe(200);
@@ -155,20 +152,12 @@ describe("the HTTP API of strata dev", () => {
     };
     const moved = await restart("--http-port", `${port}`);
     expect(moved.stderr).toContain(`The HTTP API is not on port ${port}`);
+    expect(urlIn(moved)).toMatch(/^http:\/\/127\.0\.0\.1:/);
     expect((await fetch(`${urlIn(moved)}/healthz`)).status).toBe(200);
     expect(urlIn(await restart("--http-port", `${port}`))).toBe(urlIn(moved));
 
     expect((await restart("--no-http")).stderr).not.toContain("HTTP API");
     expect((await strata(["dev", "--data", folder])).stderr).not.toContain("HTTP API");
-  });
-
-  it("listens on the host of the brokers' client listener", async () => {
-    const host = ["--set", "listeners.client.host=127.0.0.2"];
-    const dev = await startDev("--brokers", "1", "--http-port", "0", ...host);
-    expect(urlIn(dev)).toMatch(/^http:\/\/127\.0\.0\.2:/);
-    const brokers = clientAddresses(dev).replace("127.0.0.1", "127.0.0.2");
-    await strata(["topic", "create", "orders", "--brokers", brokers]);
-    expect((await fetch(`${urlIn(dev)}/v1/topics/orders/records`)).status).toBe(200);
   });
 });
 
