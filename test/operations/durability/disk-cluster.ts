@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { type Broker, loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect, type Stratalog } from "@stratalog/client";
 import { MemoryLog } from "../../kit/clusters/broker-logs.ts";
@@ -97,7 +98,10 @@ export class DiskCluster implements AsyncDisposable {
     });
     await Promise.all(brokers.map((broker) => broker.start()));
     await Promise.all(brokers.map((broker) => broker.running.broker.ready));
-    const client = connect({ brokers: brokers.map(({ address }) => address) });
+    const client = connect({
+      brokers: brokers.map(({ address }) => address),
+      requestTimeoutMs: DEADLINES.requestMs,
+    });
     return new DiskCluster(directory, brokers, client);
   }
 

@@ -1,6 +1,7 @@
 // The key-value store, which holds the checkpoints, is on a disk of its own here, and that disk fails: its contents are
 // unknown from then on. The process ends, says why in one line, and loses nothing.
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { EXIT_FATAL } from "@stratalog/broker";
 import { connect } from "@stratalog/client";
 import { describe, expect, test } from "vitest";
@@ -29,9 +30,12 @@ describe.skipIf(!runs)("a checkpoint that cannot be written", () => {
     const broker = cluster.broker(1);
     using disk = new SmallDisk(join(broker.plan.directory, "data", "kv"), 2);
     await broker.start();
-    await using client = connect({ brokers: cluster.addresses });
+    await using client = connect({
+      brokers: cluster.addresses,
+      requestTimeoutMs: DEADLINES.requestMs,
+    });
     await client.admin().createTopic({ name: TOPIC, partitions: 1, replicationFactor: 1 });
-    const load = new AcknowledgedLoad(client, TOPIC);
+    const load = new AcknowledgedLoad(client, TOPIC, { recordsPerSecond: 500 });
     await load.more(100);
     disk.fill("other");
     expect(await broker.ended()).toBe(EXIT_FATAL);

@@ -1,5 +1,6 @@
 // A sync that fails once ends the broker: what it had not synced is not acknowledged by it, ever, and nothing that was
 // acknowledged is lost. A second sync that succeeds proves nothing.
+import { DEADLINES } from "@stratalog/base/testing";
 import { EXIT_FATAL } from "@stratalog/broker";
 import { connect } from "@stratalog/client";
 import { describe, expect, test } from "vitest";
@@ -14,6 +15,7 @@ import { promptly } from "../../kit/waits/eventually.ts";
 import { DiskCluster, valuesOf } from "./disk-cluster.ts";
 
 const TOPIC = "orders";
+const LOAD = { recordsPerSecond: 1_000 };
 const PRELOAD = new URL("failing-sync.mjs", import.meta.url).href;
 
 test("a broker alone whose sync fails acknowledges none of what waited for it", async () => {
@@ -49,7 +51,7 @@ describe("three brokers under load", () => {
     const leader = await cluster.createTopic(TOPIC);
     const follower = cluster.brokers.find((broker) => broker !== leader);
     const victim = whose === "leader" ? leader : (follower ?? leader);
-    const load = new AcknowledgedLoad(cluster.client, TOPIC);
+    const load = new AcknowledgedLoad(cluster.client, TOPIC, LOAD);
     await load.more(200);
     victim.running.disk.fail();
     await promptly("the broker ends", () => victim.fatal !== undefined);
@@ -69,9 +71,12 @@ describe("three brokers under load", () => {
     await using cluster = await ProcessCluster.start({ brokers: 3 });
     if (options === undefined) delete process.env["NODE_OPTIONS"];
     else process.env["NODE_OPTIONS"] = options;
-    await using client = connect({ brokers: cluster.addresses });
+    await using client = connect({
+      brokers: cluster.addresses,
+      requestTimeoutMs: DEADLINES.requestMs,
+    });
     await client.admin().createTopic({ name: TOPIC, partitions: 3, replicationFactor: 3 });
-    const load = new AcknowledgedLoad(client, TOPIC);
+    const load = new AcknowledgedLoad(client, TOPIC, LOAD);
     await load.more(300);
     const victim = cluster.broker(2);
     victim.signal("SIGUSR2");
