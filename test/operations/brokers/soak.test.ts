@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { SeededRandom } from "@stratalog/base";
-import { testSeed } from "@stratalog/base/testing";
+import { DEADLINES, testSeed } from "@stratalog/base/testing";
 import { connect } from "@stratalog/client";
 import { expect, it } from "vitest";
 import {
@@ -10,6 +10,7 @@ import {
   replayAll,
 } from "../../kit/loads/acknowledged-load.ts";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+import { canRun, isRequired } from "../../kit/skips.ts";
 import { settled } from "../../kit/waits/settled.ts";
 import { storedRecords } from "../../kit/observers/stored-records.ts";
 
@@ -20,6 +21,12 @@ import { storedRecords } from "../../kit/observers/stored-records.ts";
 const TOPIC = "orders";
 const SECONDS = Number(process.env["STRATALOG_SOAK_SECONDS"] ?? 8);
 const SEED = testSeed();
+const canBeSlow = canRun({
+  need: "slow",
+  isMet: isRequired("slow"),
+  name: "random faults under load",
+  reason: "failures.test.ts has each fault once: `npm run test:all -- long` runs it",
+});
 
 const FAULTS = ["kill", "pause", "restart", "kill two", "kill all"] as const;
 
@@ -57,12 +64,12 @@ async function inflict(
   }
 }
 
-it(
+it.runIf(canBeSlow)(
   `loses and doubles nothing under random faults (seed ${SEED})`,
   async () => {
     const settings = { "segment.bytes": 1024 * 1024 };
     await using cluster = await ProcessCluster.start({ brokers: 3, settings });
-    const client = connect({ brokers: cluster.addresses });
+    const client = connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
     await client.admin().createTopic({ name: TOPIC, partitions: 4, replicationFactor: 3 });
     const load = new AcknowledgedLoad(client, TOPIC);
     await load.more(500);
@@ -84,5 +91,5 @@ it(
       expect(missing(load.acknowledged, await storedRecords(plan, TOPIC))).toEqual([]);
     }
   },
-  (SECONDS + 120) * 1_000,
+  SECONDS * 1_000 + DEADLINES.testMs,
 );
