@@ -1,13 +1,18 @@
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { expect } from "vitest";
 import { repositoryRoot } from "../skips.ts";
-import { RunningProgram, startStrata } from "./strata-process.ts";
+import { runStrata } from "./in-process-strata.ts";
+import { type Finished, RunningProgram, startStrata } from "./strata-process.ts";
 import { STRATA } from "./strata-program.ts";
 
 /** A list of local addresses, as the programs of the manual pass it to `connect`. */
 const PRINTED_BROKERS = /\[\s*"(?:127\.0\.0\.1|localhost):9\d\d5"[^\]]*\]/g;
+/** A command that needs no shell, no standard input and no file, and so no process of its own. */
+const PLAIN_COMMAND =
+  /^strata (?!queue (?:add|work) )((?:cluster|consume|dlq|group|queue|replay|stream|topic)(?: [\w.,=:-]+)+)$/;
 
 /** The addresses for the SDK in what `strata dev` printed. */
 export function devAddresses(printed: string): readonly string[] {
@@ -62,17 +67,25 @@ export class ManualReader {
   async runCommand(command: string, cwd = repositoryRoot): Promise<string> {
     // npx takes longer than the command, and finds it from inside the repository only.
     const script = command.replaceAll("npx stratalog", "strata");
-    const run = new RunningProgram("sh", ["-c", script], { cwd, env: this.#environment() });
-    run.child.stdin?.end();
-    const { code, stdout, stderr } = await run.finished;
+    const { code, stdout, stderr } = await this.#execute(script, cwd);
     expect({ command, code, stderr }).toMatchObject({ command, code: 0 });
     if (!/produce|queue add|--result |> /.test(command)) expect(stdout, command).not.toBe("");
     return stdout;
   }
 
+  #execute(script: string, cwd: string): Promise<Finished> {
+    const line = PLAIN_COMMAND.exec(script)?.[1];
+    if (line !== undefined) return runStrata(line, this.#environment());
+    const run = new RunningProgram("sh", ["-c", script], { cwd, env: this.#environment() });
+    run.child.stdin?.end();
+    return run.finished;
+  }
+
   #environment(): Record<string, string> {
     return {
       STRATALOG_BROKERS: this.addresses.join(","),
+      STRATALOG_REQUEST_TIMEOUT: `${DEADLINES.requestMs}ms`,
+      NODE_COMPILE_CACHE: join(this.folder, "compiled"),
       PATH: [join(this.folder, "bin"), process.env["PATH"]].join(delimiter),
     };
   }
