@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import type { Stratalog } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
 import { beforeAll, expect, it } from "vitest";
@@ -29,8 +30,11 @@ let env: Record<string, string>;
 let folder: string;
 beforeAll(async () => {
   const cluster = await startTestCluster();
-  log = cluster.connect();
-  env = { STRATALOG_BROKERS: cluster.addresses.join(",") };
+  log = cluster.connect({ requestTimeoutMs: DEADLINES.requestMs });
+  env = {
+    STRATALOG_BROKERS: cluster.addresses.join(","),
+    STRATALOG_REQUEST_TIMEOUT: `${DEADLINES.requestMs}ms`,
+  };
   folder = await mkdtemp(join(tmpdir(), "stratalog-output-"));
   await log.admin().createTopic({ name: "clicks", partitions: 1 });
   await log.producer().sendBatch({ topic: "clicks", records: VALUES.map((value) => ({ value })) });

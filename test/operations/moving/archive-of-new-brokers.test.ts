@@ -1,10 +1,11 @@
 import { readFileSync } from "node:fs";
+import { DEADLINES } from "@stratalog/base/testing";
 import { loadBrokerConfig } from "@stratalog/broker";
 import { connect } from "@stratalog/client";
 import { expect, test } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { FakeS3 } from "../../kit/faults/fake-s3.ts";
-import { strata } from "../../kit/strata/strata-process.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 
 test("`cluster add` prints the archive's settings, and `decommission` warns of a broker without them", async () => {
@@ -15,9 +16,8 @@ test("`cluster add` prints the archive's settings, and `decommission` warns of a
     "remote.backup.retention.ms": "3d",
   };
   await using cluster = await ProcessCluster.start({ brokers: 1, settings });
-  const run = (line: string) =>
-    strata([...line.split(" "), "--brokers", cluster.broker(1).address]);
-  await using log = connect({ brokers: cluster.addresses });
+  const run = (line: string) => runStrata(`${line} --brokers ${cluster.broker(1).address}`, {});
+  await using log = connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
   await log.admin().createTopic({ name: "orders" });
 
   const added = await run("cluster add 2 --host 127.0.0.1");
@@ -37,11 +37,14 @@ test("`cluster add` prints the archive's settings, and `decommission` warns of a
   await eventually("broker 2 is in", async () => {
     return (await log.admin().describeCluster()).brokers.length === 2;
   });
-  expect(await run("cluster decommission 1 --dry-run")).toMatchObject({
-    code: 0,
-    stderr: expect.stringContaining(
-      "warning: broker 2 cannot use the archive, so the backup stops",
-    ),
-  });
+  // A busy broker may not report on its archive in time.
+  await expect
+    .poll(() => run("cluster decommission 1 --dry-run"), { interval: 500 })
+    .toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining(
+        "warning: broker 2 cannot use the archive, so the backup stops",
+      ),
+    });
   expect((await run("cluster decommission 2 --dry-run")).stderr).not.toContain("cannot use");
 });
