@@ -129,6 +129,30 @@ describe.each(["at its reserve", "without a free byte"])("a disk %s", (state) =>
     }));
 });
 
+it("a follower with a fuller disk keeps part of its reserve, and has everything in the end", async () => {
+  using cluster = await SmallCluster.found();
+  const { fileSystem } = cluster.diskOf(3);
+  const other = await fileSystem.open("/other", "create");
+  await other.write([new Uint8Array(cluster.freeBytesOf(3) - RESERVE_BYTES - 64 * KIB)], 0);
+  await other.dataSync();
+  await other.close();
+  await fileSystem.syncDirectory("/");
+  for (const id of [1, 2]) cluster.diskOf(id).fileSystem.capacityBytes += DISK_BYTES;
+  expect(await cluster.fill(2 * RESERVE_BYTES)).toBeUndefined();
+  await cluster.pass(10_000);
+  expect(cluster.freeBytesOf(3)).toBeLessThan(RESERVE_BYTES);
+  expect(cluster.freeBytesOf(3)).toBeGreaterThan(RESERVE_BYTES / 3);
+
+  await cluster.produce(0, KEPT.slice(1));
+  await cluster.alterFiller({ "retention.bytes": String(64 * KIB) });
+  await cluster.pass(20_000);
+  // Without broker 1, no record is stored unless broker 3 has all earlier ones.
+  cluster.crash(1);
+  expect(await cluster.fill(64 * KIB)).toBeUndefined();
+  await cluster.produce(0, ["last"]);
+  expect(await cluster.read(0)).toEqual([...KEPT, "last"]);
+});
+
 it("compression lets a broker catch up on three times its disk, long before its delay", async () => {
   using cluster = await SmallCluster.found();
   await cluster.alterFiller({ "segment.compression.delay.ms": "3600000" });

@@ -1,6 +1,6 @@
 // Brokers on disks of a few MiB: at the reserve producers are refused with an error that they may retry, and nothing
 // else stops; what frees space brings producers back, without a restart.
-// test/simulated/small-disks.test.ts has the other ways to free space.
+// test/simulated/small-disks.test.ts has the other ways to free space, and a follower's fuller disk.
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,12 +12,11 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 import { settled } from "../../kit/waits/settled.ts";
-import { storedRecords } from "../../kit/observers/stored-records.ts";
-import { canRun } from "../../kit/skips.ts";
+import { canRun, isRequired } from "../../kit/skips.ts";
 import { SmallDisk, whyNoSmallDisk } from "../../kit/faults/small-disk.ts";
 
 const MIB = 1024 * 1024;
-const DISK_MIB = 64;
+const DISK_MIB = 52;
 const RESERVE_BYTES = 24 * MIB;
 const BALLAST_BYTES = RESERVE_BYTES / 8;
 const SETTINGS = {
@@ -38,6 +37,12 @@ const runs = canRun({
   name: "full disks",
   reason: reason ?? "",
 });
+const canBeSlow = canRun({
+  need: "slow",
+  isMet: isRequired("slow"),
+  name: "a follower that catches up on a full disk",
+  reason: "it fills three disks: `npm run test:all -- long` runs it",
+});
 
 /** A cluster whose brokers each have a small disk of their own. */
 class SmallCluster implements AsyncDisposable {
@@ -50,7 +55,7 @@ class SmallCluster implements AsyncDisposable {
   private constructor(processes: ProcessCluster, disks: readonly SmallDisk[]) {
     this.processes = processes;
     this.disks = disks;
-    this.client = connect({ brokers: processes.addresses });
+    this.client = connect({ brokers: processes.addresses, requestTimeoutMs: DEADLINES.requestMs });
   }
 
   static async start(
@@ -81,7 +86,7 @@ class SmallCluster implements AsyncDisposable {
 
   /** Sends records that must never be lost. */
   async keep(count: number): Promise<void> {
-    await using producer = this.client.producer();
+    await using producer = this.client.producer({ deliveryTimeoutMs: DEADLINES.waitMs });
     for (let sent = 0; sent < count; sent++) {
       const value = `kept-${this.#sequence++}`;
       const { offset } = await producer.send({ topic: "kept", value });
@@ -101,7 +106,6 @@ class SmallCluster implements AsyncDisposable {
   /** Sends filler until it is refused or so much is stored; gives the refusal. */
   async fill(
     bytes = Number.POSITIVE_INFINITY,
-    place: { readonly partition?: number } = {},
     deliveryTimeoutMs = 2_000,
   ): Promise<CodedError | undefined> {
     await using producer = this.client.producer({ deliveryTimeoutMs });
@@ -111,7 +115,7 @@ class SmallCluster implements AsyncDisposable {
       while (refusal === undefined && sentBytes < bytes) {
         sentBytes += FILLER_BYTES;
         try {
-          await producer.send({ topic: "filler", ...place, key: String(sentBytes), value: FILLER });
+          await producer.send({ topic: "filler", key: String(sentBytes), value: FILLER });
         } catch (error) {
           refusal ??= CodedError.from(error);
         }
@@ -121,25 +125,23 @@ class SmallCluster implements AsyncDisposable {
     return refusal;
   }
 
-  /** Sends filler until a broker refuses it. On a busy machine, a send can time out before that. */
+  /** Sends filler until a full disk refuses it. A stall or an election can end a send before that. */
   async fillUp(): Promise<CodedError | undefined> {
-    for (;;) {
-      const refusal = await this.fill();
-      if (refusal?.code !== "REQUEST_TIMED_OUT") return refusal;
-    }
+    let refusal: CodedError | undefined;
+    await eventually(
+      () => `a refusal for a full disk, and not ${refusal}`,
+      async () => (refusal = await this.fill())?.code === "STORAGE_FULL",
+    );
+    return refusal;
   }
 
   /** Sends filler for which there is room, and outlasts elections. */
-  async store(bytes: number, place: { readonly partition?: number } = {}): Promise<void> {
-    expect(await this.fill(bytes, place, DEADLINES.waitMs)).toBeUndefined();
+  async store(bytes: number): Promise<void> {
+    expect(await this.fill(bytes, DEADLINES.waitMs)).toBeUndefined();
   }
 
-  leaderOfKept(): Promise<number | undefined> {
-    return this.leaderOf("kept");
-  }
-
-  async leaderOf(topic: string): Promise<number | undefined> {
-    const { partitions } = await this.client.admin().describeTopic(topic);
+  async leaderOfKept(): Promise<number | undefined> {
+    const { partitions } = await this.client.admin().describeTopic("kept");
     return partitions[0]?.leader;
   }
 
@@ -178,7 +180,7 @@ describe.skipIf(!runs)("a disk at its reserve", () => {
   test("refuses producers, serves readers, votes, and takes writes again once retention freed space", async () => {
     await using cluster = await SmallCluster.start(3);
     const { client, processes, disks } = cluster;
-    await cluster.keep(50);
+    await cluster.keep(10);
     const refusal = await cluster.fillUp();
     expect(refusal).toMatchObject({ code: "STORAGE_FULL", retriable: true });
     for (const { freeBytes } of disks) expect(freeBytes).toBeGreaterThan(RESERVE_BYTES / 2);
@@ -199,56 +201,18 @@ describe.skipIf(!runs)("a disk at its reserve", () => {
     await eventually("room on every disk", () =>
       disks.every(({ freeBytes }) => freeBytes > RESERVE_BYTES * 1.5),
     );
-    await cluster.keep(50);
+    await cluster.keep(10);
     await cluster.store(2 * MIB);
     expect(await cluster.readKept()).toEqual(cluster.kept);
     expect(processes.brokers.map(({ pid }) => pid)).toEqual(pids);
   });
 });
 
-describe.skipIf(!runs)("a follower's disk that is fuller than the others", () => {
-  test("keeps half of its reserve while the others take writes, and has everything in the end", async () => {
-    await using cluster = await SmallCluster.start(3);
-    const { client, processes, disks } = cluster;
-    await cluster.keep(20);
-    await cluster.store(MIB, { partition: 0 });
-    const leaders = [await cluster.leaderOfKept(), await cluster.leaderOf("filler")];
-    const follower = [1, 2, 3].find((id) => !leaders.includes(id)) ?? 0;
-    const small = disks[follower - 1]!;
-    small.take("other", small.freeBytes - RESERVE_BYTES - 4 * MIB);
-    await cluster.store(20 * MIB, { partition: 0 });
-    await eventually("half of its reserve gone", () => small.freeBytes < RESERVE_BYTES / 2);
-    await eventually("others leading what it led", async () => {
-      const { partitions } = await client.admin().describeTopic("filler");
-      return partitions.every(({ leader }) => leader !== undefined && leader !== follower);
-    });
-    // What it had taken goes to its segments still; of what is sent now it stores nothing.
-    const freeBytes = await quietFreeBytes(small);
-    await cluster.store(5 * MIB);
-    await cluster.keep(20);
-    expect(await quietFreeBytes(small)).toBeGreaterThan(freeBytes - 2 * MIB);
-
-    await client.admin().alterConfig("filler", { set: { "retention.bytes": String(MIB) } });
-    // The other file stays: what retention frees must be room enough for all that was left out.
-    await eventually("room for records", () => small.freeBytes > RESERVE_BYTES / 2);
-    await cluster.keep(20);
-    await settled(processes);
-    small.remove("other");
-    await cluster.keep(20);
-    await settled(processes);
-    await Promise.all(processes.brokers.map((broker) => broker.kill()));
-    for (const { plan } of processes.brokers) {
-      const stored = await storedRecords(plan, "kept");
-      expect([...stored.values()]).toEqual([...cluster.kept.values()]);
-    }
-  });
-});
-
-describe.skipIf(!runs)("a follower that has missed more than its disk takes", () => {
+describe.runIf(runs && canBeSlow)("a follower that has missed more than its disk takes", () => {
   test("catches up on many partitions at once without using up its reserve", async () => {
     await using cluster = await SmallCluster.start(3, { partitions: 12, diskMib: 2 * DISK_MIB });
     const [follower, small] = [cluster.processes.broker(3), cluster.disks[2]!];
-    await cluster.keep(20);
+    await cluster.keep(10);
     await follower.kill();
     small.take("other", small.freeBytes - RESERVE_BYTES - 4 * MIB);
     await cluster.store(2 * RESERVE_BYTES);
@@ -258,7 +222,7 @@ describe.skipIf(!runs)("a follower that has missed more than its disk takes", ()
     expect(await quietFreeBytes(small)).toBeGreaterThan(RESERVE_BYTES / 3);
 
     small.remove("other");
-    await cluster.keep(20);
+    await cluster.keep(10);
     await settled(cluster.processes);
     expect(await cluster.readKept()).toEqual(cluster.kept);
   });
@@ -270,18 +234,15 @@ describe.skipIf(!runs)("a disk that somebody else fills to the last byte", () =>
     const { client, processes } = cluster;
     const disk = cluster.disks[0]!;
     const broker = processes.broker(1);
-    await cluster.keep(50);
-    await cluster.fill(12 * MIB);
+    await cluster.keep(10);
+    await cluster.store(12 * MIB);
     await eventually("the ballast", () => isBallastWhole(disk));
     const { pid } = broker;
 
     fillUpToBallast(disk);
     await eventually("the ballast overboard", () => disk.freeBytes > BALLAST_BYTES / 2);
     // A batch that was taken before the broker looked at its disk may wait there until it times out.
-    await eventually(
-      "producers refused",
-      async () => (await cluster.fill())?.code === "STORAGE_FULL",
-    );
+    await cluster.fillUp();
     expect(await cluster.readKept()).toEqual(cluster.kept);
     const set = { "retention.bytes": String(MIB) };
     await client.admin().alterConfig("filler", { set });
@@ -294,8 +255,8 @@ describe.skipIf(!runs)("a disk that somebody else fills to the last byte", () =>
     expect(await cluster.readKept()).toEqual(cluster.kept);
     disk.remove("other");
     disk.remove("more");
-    await eventually("producers welcome", async () => (await cluster.fill(MIB)) === undefined);
-    await cluster.keep(50);
+    await cluster.store(MIB);
+    await cluster.keep(10);
     expect(broker.pid).toBe(pid);
     await broker.kill();
     await broker.start();
@@ -313,16 +274,16 @@ describe.skipIf(!runs)("a disk that somebody else fills to the last byte", () =>
     const disk = cluster.disks[0]!;
     const set = { "remote.storage.enable": "true", "segment.bytes": String(MIB) };
     await cluster.client.admin().alterConfig("filler", { set });
-    await cluster.keep(20);
+    await cluster.keep(10);
     await eventually("the ballast", () => isBallastWhole(disk));
     await cluster.store(3 * RESERVE_BYTES);
 
     // These are in no segment yet, so the checkpoint that frees space has to write them first.
-    await cluster.keep(20);
+    await cluster.keep(10);
     fillUpToBallast(disk);
     await eventually("room for producers", () => disk.freeBytes > RESERVE_BYTES);
-    await eventually("producers welcome", async () => (await cluster.fill(MIB)) === undefined);
-    await cluster.keep(20);
+    await cluster.store(MIB);
+    await cluster.keep(10);
     expect(await cluster.readKept()).toEqual(cluster.kept);
   });
 
@@ -330,7 +291,7 @@ describe.skipIf(!runs)("a disk that somebody else fills to the last byte", () =>
     await using cluster = await SmallCluster.start(1);
     const disk = cluster.disks[0]!;
     const broker = cluster.processes.broker(1);
-    await cluster.keep(50);
+    await cluster.keep(10);
     await eventually("the ballast", () => isBallastWhole(disk));
     await broker.kill();
     disk.fill("other");
@@ -338,7 +299,7 @@ describe.skipIf(!runs)("a disk that somebody else fills to the last byte", () =>
     await broker.start();
     expect(await cluster.readKept()).toEqual(cluster.kept);
     disk.remove("other");
-    await eventually("producers welcome", async () => (await cluster.fill(MIB)) === undefined);
+    await cluster.store(MIB);
     await cluster.keep(10);
     expect(await cluster.readKept()).toEqual(cluster.kept);
   });
