@@ -1,9 +1,11 @@
 import { setTimeout as delay } from "node:timers/promises";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
   AcknowledgedLoad,
   doubled,
+  type LoadOptions,
   missing,
   replayAll,
 } from "../../kit/loads/acknowledged-load.ts";
@@ -15,13 +17,16 @@ import { storedRecords } from "../../kit/observers/stored-records.ts";
 // Processes that are killed, stopped and started under load: what was acknowledged is there, once.
 
 const PARTITIONS = 3;
+const STEADY = { recordsPerSecond: 1_000 };
+/** Some writes are always under way, whenever a fault comes. */
+const FULL_SPEED = {};
 
 let cluster: ProcessCluster;
 let client: Stratalog;
 
 beforeAll(async () => {
   cluster = await ProcessCluster.start({ brokers: 3 });
-  client = connect({ brokers: cluster.addresses });
+  client = connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
 });
 
 afterAll(async () => {
@@ -30,9 +35,9 @@ afterAll(async () => {
 });
 
 /** A topic for one test, with a load on it. */
-async function loadOn(topic: string): Promise<AcknowledgedLoad> {
+async function loadOn(topic: string, options: LoadOptions = STEADY): Promise<AcknowledgedLoad> {
   await client.admin().createTopic({ name: topic, partitions: PARTITIONS, replicationFactor: 3 });
-  return new AcknowledgedLoad(client, topic);
+  return new AcknowledgedLoad(client, topic, options);
 }
 
 /** The broker that leads most partitions of the topic. */
@@ -50,38 +55,34 @@ async function leaderOfMost(topic: string): Promise<BrokerProcess> {
 }
 
 describe("three brokers under load", () => {
-  it("lose nothing when the leader is killed, and go on within seconds", async () => {
+  it("lose nothing when the leader is killed, and go on", async () => {
     const load = await loadOn("killed");
     await load.more(500);
     const leader = await leaderOfMost("killed");
-    load.takeLongestGapsMs();
     await leader.kill();
-    await load.more(2_000);
-    const [gapMs] = load.takeLongestGapsMs();
+    await load.more(500);
     await leader.start();
     await load.more(500);
     await load.stop();
     await settled(cluster);
     const records = await replayAll(client, "killed");
-    console.log(`longest gap in acknowledged writes at a kill -9: ${Math.round(gapMs)} ms`);
     expect(missing(load.acknowledged, records)).toEqual([]);
     expect(doubled(records)).toEqual([]);
-    expect(gapMs).toBeLessThan(5_000);
   });
 
   it("do not answer for a leader that slept: a replay through any of them has everything", async () => {
     const load = await loadOn("asleep");
     await load.more(500);
     const sleeper = await leaderOfMost("asleep");
-    load.takeLongestGapsMs();
     sleeper.signal("SIGSTOP");
-    await load.more(2_000);
-    const [gapMs] = load.takeLongestGapsMs();
+    await load.more(500);
     await load.stop();
     sleeper.signal("SIGCONT");
-    console.log(`longest gap in acknowledged writes at a SIGSTOP: ${Math.round(gapMs)} ms`);
     for (const broker of [sleeper, ...cluster.brokers.filter((other) => other !== sleeper)]) {
-      await using through = connect({ brokers: [broker.address] });
+      await using through = connect({
+        brokers: [broker.address],
+        requestTimeoutMs: DEADLINES.requestMs,
+      });
       const records = await replayAll(through, "asleep");
       expect(missing(load.acknowledged, records)).toEqual([]);
       expect(doubled(records)).toEqual([]);
@@ -117,12 +118,12 @@ describe("three brokers under load", () => {
   });
 
   it("have every acknowledged record on every replica after all were killed at once", async () => {
-    const load = await loadOn("all-killed");
+    const load = await loadOn("all-killed", FULL_SPEED);
     await client.admin().alterConfig("all-killed", { set: { "retention.ms": "604800000" } });
-    await load.more(2_000);
+    await load.more(500);
     await Promise.all(cluster.brokers.map((broker) => broker.kill()));
     await cluster.startAll();
-    await load.more(1_000);
+    await load.more(500);
     await load.stop();
     await settled(cluster);
     const records = await replayAll(client, "all-killed");

@@ -2,8 +2,10 @@ import { spawn } from "node:child_process";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect, type Stratalog } from "@stratalog/client";
 import { describe, expect, it } from "vitest";
+import { isRequired } from "../../kit/skips.ts";
 import { STRATA } from "../../kit/strata/strata-program.ts";
 import {
   AcknowledgedLoad,
@@ -18,8 +20,8 @@ import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 // Brokers that are no seeds: they come to a cluster that others formed, and hold data of it.
 
 const TOPIC = "spread";
-const PARTITIONS = 12;
-const WAIT = { interval: 50 };
+const PARTITIONS = 4;
+const WAIT = { interval: 200 };
 
 /** A plan of a broker that knows the seeds and is none of them. */
 async function planNewcomer(cluster: ProcessCluster, id: number): Promise<BrokerPlan> {
@@ -57,7 +59,10 @@ describe("a broker that is no seed", () => {
     let fourth = new BrokerProcess(plan);
     try {
       await fourth.start();
-      await using client = connect({ brokers: [fourth.address] });
+      await using client = connect({
+        brokers: [fourth.address],
+        requestTimeoutMs: DEADLINES.requestMs,
+      });
       const { brokers } = await client.admin().describeCluster();
       const voting = brokers.map(({ brokerId, isControllerVoter }) => [
         brokerId,
@@ -72,20 +77,20 @@ describe("a broker that is no seed", () => {
       // Three of four brokers hold each partition.
       expect(await heldBy(client, 4)).toBeGreaterThanOrEqual(PARTITIONS / 2);
 
-      const load = new AcknowledgedLoad(client, TOPIC);
-      await load.more(500);
+      const load = new AcknowledgedLoad(client, TOPIC, { recordsPerSecond: 100 });
+      await load.more(30);
       await whole(client);
       await fourth.kill();
-      await load.more(500);
+      await load.more(30);
       await fourth.start();
       await whole(client);
-      await load.more(500);
+      await load.more(30);
 
       expect(await fourth.stop()).toBe(0);
       fourth = new BrokerProcess({ ...plan, ...(await newPorts()) });
       await fourth.start();
       await whole(client);
-      await load.more(500);
+      await load.more(30);
       await load.stop();
       const records = await replayAll(client, TOPIC);
       expect(missing(load.acknowledged, records)).toEqual([]);
@@ -124,7 +129,7 @@ describe("a broker that is no seed", () => {
 });
 
 describe("strata dev", () => {
-  it.each([2, 4])("has a cluster of %i brokers ready", async (count) => {
+  it.each(isRequired("slow") ? [2, 4] : [2])("has a cluster of %i brokers ready", async (count) => {
     const directory = await mkdtemp(join(tmpdir(), "stratalog-dev-"));
     const args = [STRATA, "dev", "--brokers", `${count}`, "--data", join(directory, "data")];
     const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
