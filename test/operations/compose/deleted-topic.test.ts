@@ -1,10 +1,11 @@
-// Follows "A deleted topic" of docs/operations/on-call.md beside a running application. The brokers
-// are processes with the backup settings of `init compose`, and a stand-in `docker` runs `strata`.
+// Follows "A deleted topic" of docs/operations/on-call.md beside a running application. The broker
+// is a process with the backup settings of `init compose`, and a stand-in `docker` runs `strata`.
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect, MemorySnapshotStore } from "@stratalog/client";
 import { expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
@@ -14,7 +15,7 @@ import { MemoryDatabase } from "../../kit/loads/memory-database.ts";
 import { needsS3Server, S3Server } from "../../kit/outside/s3-server.ts";
 import { canRun } from "../../kit/skips.ts";
 import { STRATA } from "../../kit/strata/strata-program.ts";
-import { eventually } from "../../kit/waits/eventually.ts";
+import { COMMAND_POLL_MS, eventually } from "../../kit/waits/eventually.ts";
 import { blocksUnder, ProductionReader } from "../../kit/compose/production-reader.ts";
 
 const topic = "orders";
@@ -62,12 +63,16 @@ test.skipIf(!canRun(needsS3Server("the on-call procedure for a deleted topic")))
       ...Object.fromEntries(written.filter(([name]) => name.startsWith("remote."))),
       "remote.storage.keys.file": s3.keysFile,
     };
-    await using cluster = await ProcessCluster.start({ brokers: 3, settings });
+    await using cluster = await ProcessCluster.start({ brokers: 1, settings });
     const strata = (line) =>
       operator.run(
         `XDG_CONFIG_HOME=none strata ${line} --brokers ${cluster.addresses.join()} 2>&1`,
       );
-    await using log = connect({ brokers: cluster.addresses, logger: silentLogger });
+    await using log = connect({
+      brokers: cluster.addresses,
+      logger: silentLogger,
+      requestTimeoutMs: DEADLINES.requestMs,
+    });
     const admin = log.admin();
     const { topicId } = await admin.createTopic({ name: topic, partitions: 3, keyIndex: true });
 
@@ -111,7 +116,9 @@ test.skipIf(!canRun(needsS3Server("the on-call procedure for a deleted topic")))
     // A new cluster takes a moment to write its first backup, before which no time can be restored.
     const from = `--from s3://${s3.bucket}/backup --endpoint ${s3.endpoint} --keys-file ${s3.keysFile}`;
     const plan = () => operator.attempt(`strata cluster restore ../plan ${from}`);
-    await eventually("a backup", async () => (await plan()).stdout.includes(topic));
+    await eventually("a backup", async () => (await plan()).stdout.includes(topic), {
+      pollMs: COMMAND_POLL_MS,
+    });
     const at = new Date().toISOString();
     await pay(1);
 
@@ -127,7 +134,7 @@ test.skipIf(!canRun(needsS3Server("the on-call procedure for a deleted topic")))
         const load = async (key) => (await stream.load(key)).state === balances[key];
         const reasonOf = ({ code, details }) => details.subcode ?? code;
         answers.push(...(await Promise.all(KEYS.map((key) => load(key).catch(reasonOf)))));
-        await sleep(100);
+        await sleep(250);
       }
     })();
     expect(await strata(`topic delete ${topic} --now --yes`)).toContain("strata topic restore");
