@@ -101,6 +101,7 @@ export async function hostReplicas(deps: JoinedDependencies): Promise<HostedRepl
     deadlines,
     keyValue: storage.directory.keyValue,
     logger: logger.child({ part: "partitions" }),
+    onFatal: (error) => environment.onFatal("a partition has broken an invariant", error),
     defaults: config.topicDefaults,
     pressure: (all) => (fullDisks.leaveNoMajority(all) ? "full" : pressureOf(storage.logs)),
     recentMigrationMs: () => grace.recentMigrationMs(),

@@ -13,7 +13,7 @@ import {
   sleep,
   type TopicId,
 } from "@stratalog/base";
-import { testRandom } from "@stratalog/base/testing";
+import { DEADLINES, testRandom } from "@stratalog/base/testing";
 import { findRevisions, makeRun } from "@stratalog/key-index";
 import { LevelKeyValueStore } from "@stratalog/level-store";
 import { frameCodec, LogStore, NodeFileSystem } from "@stratalog/log-store";
@@ -147,6 +147,7 @@ export async function startHostingNode(options: HostingNodeOptions): Promise<Hos
     deadlines,
     keyValue,
     logger,
+    onFatal,
     defaults: topicDefaults,
     pressure: () => "none",
     queues: shared,
@@ -224,16 +225,17 @@ export async function produceSomewhere(
   readonly duplicate: boolean;
   readonly leader: BrokerId;
 }> {
-  for (let attempt = 0; ; attempt++) {
+  const deadlineMs = machineClock.monotonicMs() + DEADLINES.waitMs;
+  for (;;) {
     const leader = nodes.find((node) => node.partition(partition).isLeader);
     try {
       if (leader === undefined) throw new Error(`nobody leads partition ${partition}`);
       const batch = sequencedBatch(record.value, record.sequence);
       const replica = leader.partition(partition);
-      const answer = await replica.produce({ batch, acks: "all", timeoutMs: 3_000 });
+      const answer = await replica.produce({ batch, acks: "all", timeoutMs: DEADLINES.waitMs });
       return { ...answer, leader: leader.id };
     } catch (error) {
-      if (attempt > 1_000) throw error;
+      if (machineClock.monotonicMs() > deadlineMs) throw error;
       await sleep(machineTimers, 10);
     }
   }

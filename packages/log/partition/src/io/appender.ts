@@ -3,6 +3,7 @@ import {
   type Clock,
   CodedError,
   type ErrorCode,
+  isError,
   TRANSACTIONAL_PRODUCER_ID_MIN,
 } from "@stratalog/base";
 import {
@@ -74,6 +75,7 @@ export class Appender {
   readonly #queue = new AppendQueue();
   readonly #delayed: DelayedAppends;
   readonly #refusal: () => CodedError | undefined;
+  readonly #onFatal: (error: Error) => void;
   /** When the oldest proposal last got further: onto this broker's disk, or out of the queue. */
   #movedAtMs = Number.NEGATIVE_INFINITY;
   config: PartitionConfig;
@@ -89,7 +91,9 @@ export class Appender {
     readonly pressure: (() => StoragePressure) | undefined;
     /** Why the partition takes no records now, such as a full queue. */
     readonly refusal: () => CodedError | undefined;
+    readonly onFatal: (error: Error) => void;
   }) {
+    this.#onFatal = options.onFatal;
     this.#refusal = options.refusal;
     this.#state = options.state;
     this.#pressure = options.pressure ?? (() => "none");
@@ -120,7 +124,7 @@ export class Appender {
   produce(request: ProduceRequest): Promise<ProduceResult> {
     return new Promise((resolve, reject) => {
       const reply = { resolve, reject };
-      // `#produce` throws only before it has proposed, so a refused batch is never stored.
+      // `#produce` refuses only before it has proposed, so a refused batch is never stored.
       const refuse = (error: unknown): void => {
         this.#noteRefused(request.batch);
         const judgesLog = CodedError.is(error) && LOG_VERDICTS.includes(error.code);
@@ -136,6 +140,8 @@ export class Appender {
           const timed = timeoutMs === request.timeoutMs ? request : { ...request, timeoutMs };
           this.#produce(timed, header, reply);
         } catch (error) {
+          if (isError(error) && error.name === "AssertionError")
+            return void this.#fail(error, reply);
           // Waiting does not cure a refusal that came with the request, whatever its code.
           const mayWait = waitsForRoom && error !== request.refusal;
           const waitedMs = request.timeoutMs - timeoutMs;
@@ -207,6 +213,15 @@ export class Appender {
     checkPressure(this.#pressure());
     request.beforeProposal?.();
     this.#propose(request, header, reply);
+  }
+
+  /**
+   * An assertion can fail after the proposal, with the batch in the log but not among its producer's
+   * batches. A broker that went on would store the producer's retry a second time.
+   */
+  #fail(error: Error, reply: Reply): void {
+    this.#onFatal(error);
+    reply.reject(outcomeUnknown(this.#state));
   }
 
   /** Holds an answer back until a majority has confirmed that this replica still leads. */

@@ -117,6 +117,7 @@ export class PartitionReplica implements PartitionService, GroupListener, PartOw
     const { transactions } = this.#parts;
     this.#appender = new Appender({
       refusal: () => this.#parts.refusal,
+      onFatal: options.onFatal,
       config,
       pressure,
       producers,

@@ -456,3 +456,18 @@ describe("a topic with the broker's time", () => {
     expect(waiting.state).toMatchObject({ baseOffset: 0, duplicate: false });
   });
 });
+
+describe("an assertion that fails after the proposal", () => {
+  it.each([false, true])("is fatal, and no refusal (waits for room: %s)", async (waitsForRoom) => {
+    const fatal: Error[] = [];
+    const { replica, raft, time } = await openLeader({ onFatal: (error) => fatal.push(error) });
+    const propose = raft.propose.bind(raft);
+    raft.propose = (proposal) => ({ ...propose(proposal), baseOffset: 99 });
+    if (waitsForRoom) raft.refusal = "overloaded";
+    const call = watch(replica.produce({ ...acksAll, batch: from(0), waitsForRoom }));
+    raft.refusal = undefined;
+    await time.advanceAsync(500);
+    expect(fatal).toMatchObject([{ message: "a batch and its frame have different offsets" }]);
+    expect(call.state).toMatchObject({ code: "OUTCOME_UNKNOWN" });
+  });
+});

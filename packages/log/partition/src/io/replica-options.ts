@@ -17,6 +17,8 @@ export interface PartitionReplicaOptions {
   /** May be shared by all replicas of a broker. */
   readonly deadlines: Deadlines;
   readonly logger: Logger;
+  /** Ends the process, because an assertion has failed while a batch was appended. */
+  readonly onFatal: (error: Error) => void;
   readonly config: PartitionConfig;
   readonly limits?: Partial<PartitionLimits>;
   /** Shared by all replicas of a broker. Without it only `limits` bounds the known producers. */

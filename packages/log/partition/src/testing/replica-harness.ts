@@ -40,6 +40,12 @@ export interface HarnessOptions {
   readonly config?: Partial<PartitionConfig>;
   readonly pressure?: () => StoragePressure;
   readonly time?: ManualTime;
+  /** By default the error rejects the call that met it. */
+  readonly onFatal?: (error: Error) => void;
+}
+
+function rethrow(error: Error): never {
+  throw error;
 }
 
 /** A replica that was just opened and has no leader. */
@@ -56,6 +62,7 @@ export async function openReplica<Definitions extends PartDefinitions>(
     clock: time,
     deadlines: new Deadlines(time, time),
     logger: silentLogger,
+    onFatal: options.onFatal ?? rethrow,
     config: { ...PARTITION_CONFIG_DEFAULTS, ...options.config },
     racks: options.racks,
     producerBudget: options.producerBudget,

@@ -53,6 +53,7 @@ export interface PartitionOpenerOptions {
   readonly deadlines: Deadlines;
   readonly keyValue: KeyValueStore;
   readonly logger: Logger;
+  readonly onFatal: PartitionReplicaOptions["onFatal"];
   readonly defaults: LogDefaults;
   readonly limits?: PartitionReplicaOptions["limits"];
   /** Whether the disks of these replicas can take more records, or are busy or full. */
@@ -153,7 +154,7 @@ function fixedOptions(
   options: PartitionOpenerOptions,
   { topic, partition: { group, partition }, log }: Parameters<ReplicaOpener>[0],
 ): Omit<PartitionReplicaOptions, "config"> {
-  const { clock, deadlines, keyValue, logger, limits = {} } = options;
+  const { clock, deadlines, keyValue, logger, onFatal, limits = {} } = options;
   return {
     topic: topic.name,
     partition,
@@ -161,6 +162,7 @@ function fixedOptions(
     clock,
     deadlines,
     logger,
+    onFatal,
     limits,
     askCoordinator: options.askCoordinator?.(group),
     recentMigrationMs: options.recentMigrationMs,

@@ -72,6 +72,9 @@ class CopyNode {
       clock: time,
       deadlines: new Deadlines(time, time),
       logger: silentLogger,
+      onFatal: (error) => {
+        throw error;
+      },
       config: resolveTopicConfig({}),
       snapshots: { store: keyValue, key: snapshotKey(group) },
     });

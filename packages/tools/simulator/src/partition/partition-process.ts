@@ -152,6 +152,7 @@ export class PartitionProcess {
       clock: node.clock,
       deadlines: new Deadlines(node.clock, node.timers),
       logger: silentLogger,
+      onFatal: (error) => node.kernel.fail(error),
       config: PARTITION_CONFIG_DEFAULTS,
       limits: REPLICA_LIMITS,
       ...(world.fault === "forgets-producers" ? {} : { snapshots }),
