@@ -1,3 +1,4 @@
+import { machineTimers } from "../node/machine-timers.ts";
 import type { Clock } from "../ports/clock.ts";
 import type { Timer, Timers } from "../ports/timers.ts";
 
@@ -52,6 +53,15 @@ export class ManualTime implements Clock, Timers {
 
   endOfStep(task: () => void): void {
     this.after(0, task);
+  }
+
+  /** Timers for code on real sockets: delays follow this clock, and turns follow the event loop. */
+  withRealTurns(): Timers {
+    return {
+      after: (delayMs, task) => this.after(delayMs, task),
+      endOfTurn: (task) => machineTimers.endOfTurn(task),
+      endOfStep: (task) => machineTimers.endOfStep(task),
+    };
   }
 
   /** Number of pending tasks. */

@@ -32,7 +32,12 @@ test("the copy lane is dialled by its first message, and closes when idle while 
     timers: machineTimers,
     random: testRandom,
     logger: silentLogger,
-    limits: { pingMs: 2, idlePingCount: 50, silentPingCount: Number.POSITIVE_INFINITY },
+    limits: {
+      handshakeTimeoutMs: DEADLINES.testMs,
+      pingMs: 2,
+      idlePingCount: 50,
+      silentPingCount: Number.POSITIVE_INFINITY,
+    },
   });
   onTestFinished(() => link.stop().then(() => void server.close()));
   const handler = new RecordingPeerHandler();

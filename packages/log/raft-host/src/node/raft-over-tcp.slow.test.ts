@@ -6,7 +6,7 @@ import {
   machineTimers,
   silentLogger,
 } from "@stratalog/base";
-import { testRandom, until } from "@stratalog/base/testing";
+import { DEADLINES, testRandom, until } from "@stratalog/base/testing";
 import { describe, expect, it } from "vitest";
 import { PeerHub } from "../io/peer-hub.ts";
 import { RaftHost } from "../io/raft-host.ts";
@@ -31,7 +31,8 @@ interface Member {
 
 async function startMember(self: BrokerId): Promise<Member & { readonly port: number }> {
   const shared = { timers: machineTimers, random: testRandom, logger: silentLogger };
-  const link = new TcpPeerLink({ ...shared, listen: { host: HOST, port: 0 } });
+  const limits = { handshakeTimeoutMs: DEADLINES.testMs, silentPingCount: Infinity };
+  const link = new TcpPeerLink({ ...shared, limits, listen: { host: HOST, port: 0 } });
   link.setHello(testHello(self));
   const hub = new PeerHub({ ...shared, self, link });
   const storage = new MemoryLogStorage({ afterSync: (sync) => void machineTimers.after(1, sync) });

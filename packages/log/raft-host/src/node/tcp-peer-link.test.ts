@@ -6,9 +6,10 @@ import {
   type Logger,
   machineTimers,
   silentLogger,
+  type Timers,
 } from "@stratalog/base";
-import { DEADLINES, testRandom, until } from "@stratalog/base/testing";
-import { describe, expect, it } from "vitest";
+import { DEADLINES, ManualTime, testRandom, until } from "@stratalog/base/testing";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { MalformedMessageError } from "../core/malformed-message.ts";
 import { decodeHandshake, encodeHandshake } from "../core/handshake.ts";
 import { PEER_MESSAGE, type PeerHello } from "../ports/peer-link.ts";
@@ -24,10 +25,11 @@ function createLink(
   port: number,
   limits: Partial<TcpLimits> = {},
   logger: Logger = silentLogger,
+  timers: Timers = machineTimers,
 ): TcpPeerLink {
   return new TcpPeerLink({
     listen: { host: RIG_HOST, port },
-    timers: machineTimers,
+    timers,
     random: testRandom,
     logger,
     limits: { redialMaxMs: 100, handshakeTimeoutMs: DEADLINES.testMs, ...limits },
@@ -194,12 +196,14 @@ async function startMute(hello: PeerHello): Promise<{ server: Server; port: numb
 async function startAnswering(hello: PeerHello) {
   const pingCounts = { control: 0, bulk: 0, copy: 0 };
   const muted = new Set<string>();
+  const sockets = new Map<string, Socket>();
   const server = createServer((socket) => {
     socket.on("error", () => socket.destroy());
     socket.once("data", (bytes: Uint8Array) => {
       const decoding = decodeHandshake(bytes);
       if (decoding.kind !== "handshake" || decoding.handshake.type !== "hello") return;
       const { lane } = decoding.handshake;
+      sockets.set(lane, socket);
       socket.write(encodeHandshake({ type: "welcome", hello }));
       socket.on("data", () => {
         pingCounts[lane]++;
@@ -208,31 +212,32 @@ async function startAnswering(hello: PeerHello) {
     });
   }).listen(0, RIG_HOST);
   await once(server, "listening");
+  onTestFinished(() => void server.close());
   const address = server.address();
   const port = typeof address === "object" && address !== null ? address.port : 0;
-  return { server, port, pingCounts, muted };
+  return { port, pingCounts, muted, sockets };
 }
 
-/** Answers every message, but slowly for large ones: after several silence limits. */
-async function startSlow(hello: PeerHello) {
-  let readBytes = 0;
-  const server = createServer((socket) => {
-    socket.on("error", () => socket.destroy());
-    socket.once("data", () => {
-      socket.write(encodeHandshake({ type: "welcome", hello }));
-      socket.on("data", ({ length }: Uint8Array) => {
-        if (length > 100 && readBytes === 0) {
-          socket.pause();
-          setTimeout(() => socket.resume(), 250);
-        } else socket.write("pong");
-        if (length > 100) readBytes += length;
-      });
-    });
-  }).listen(0, RIG_HOST);
-  await once(server, "listening");
-  const address = server.address();
-  const port = typeof address === "object" && address !== null ? address.port : 0;
-  return { server, port, readBytes: () => readBytes };
+/** A link that is connected to an answering peer, and pings only when the test says so. */
+async function startPinging(silentPingCount: number) {
+  const peer = await startAnswering(testHello(SECOND));
+  const [time, pingMs] = [new ManualTime(), 500];
+  const link = createLink(0, { pingMs, silentPingCount }, silentLogger, time.withRealTurns());
+  const handler = new RecordingPeerHandler();
+  link.setHello(testHello(FIRST));
+  await link.start(handler);
+  onTestFinished(() => link.stop());
+  link.setPeers(new Map([[SECOND, { host: RIG_HOST, port: peer.port }]]));
+  await until(() => link.isUp(SECOND));
+  /** Each ping waits for the one before it to arrive, so the control lane is never silent. */
+  const ping = async (count: number): Promise<void> => {
+    for (let round = 0; round < count && link.isUp(SECOND); round++) {
+      const before = peer.pingCounts.control;
+      time.advance(pingMs);
+      await until(() => peer.pingCounts.control > before || !link.isUp(SECOND));
+    }
+  };
+  return { peer, link, handler, ping };
 }
 
 describe("TcpPeerLink and silence", () => {
@@ -247,29 +252,26 @@ describe("TcpPeerLink and silence", () => {
   });
 
   it("notices a bulk lane that stops answering while nothing uses it", async () => {
-    const peer = await startAnswering(testHello(SECOND));
-    const { link, handler } = await startLone({ pingMs: 5, silentPingCount: 20 });
-    link.setPeers(new Map([[SECOND, { host: RIG_HOST, port: peer.port }]]));
-    await until(() => peer.pingCounts.control >= 30);
+    const { peer, handler, ping } = await startPinging(20);
+    await ping(30);
+    expect(handler.downReasons()).toEqual([]);
     expect(peer.pingCounts.bulk).toBeLessThan(peer.pingCounts.control / 2);
     peer.muted.add("bulk");
+    await ping(60);
     await until(() => handler.downReasons().length > 0);
     expect(handler.downReasons()[0]).toBe("silent");
-    await link.stop();
-    peer.server.close();
   });
 
   it("waits for a peer on a slow line while many bytes are in flight", async () => {
-    const slow = await startSlow(testHello(SECOND));
-    const message = new Uint8Array(24 * 1024 * 1024);
-    const { link, handler } = await startLone({ pingMs: 30, silentPingCount: 3 });
-    link.setPeers(new Map([[SECOND, { host: RIG_HOST, port: slow.port }]]));
-    await until(() => link.isUp(SECOND));
+    const { peer, link, handler, ping } = await startPinging(6);
+    const bulk = peer.sockets.get("bulk")!.pause();
+    // The kernel's buffers hold only a part of this message.
+    const message = new Uint8Array(48 * 1024 * 1024);
     expect(link.send(SECOND, "bulk", PEER_MESSAGE.raft, [message])).toBe("sent");
-    await until(() => slow.readBytes() >= message.length || handler.downReasons().length > 0);
+    await ping(20);
+    bulk.resume();
+    await until(() => bulk.bytesRead >= message.length || handler.downReasons().length > 0);
     expect(handler.downReasons()).toEqual([]);
-    await link.stop();
-    slow.server.close();
   });
 
   it("does not accept another broker in the peer's place", async () => {

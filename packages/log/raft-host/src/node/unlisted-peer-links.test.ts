@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { type BrokerId, brokerId, machineTimers, silentLogger } from "@stratalog/base";
-import { testRandom, until } from "@stratalog/base/testing";
+import { DEADLINES, testRandom, until } from "@stratalog/base/testing";
 import { afterEach, describe, expect, it } from "vitest";
 import { encodeHandshake } from "../core/handshake.ts";
 import { PEER_MESSAGE, type PeerHello } from "../ports/peer-link.ts";
@@ -43,7 +43,12 @@ async function startMember(
     timers: machineTimers,
     random: testRandom,
     logger: silentLogger,
-    limits: { redialMinMs: REDIAL_MS, redialMaxMs: REDIAL_MS, ...options.limits },
+    limits: {
+      handshakeTimeoutMs: DEADLINES.testMs,
+      redialMinMs: REDIAL_MS,
+      redialMaxMs: REDIAL_MS,
+      ...options.limits,
+    },
   });
   const handler = new RecordingPeerHandler();
   const { directoryId = `directory-${id}`, incarnation } = options;
@@ -202,7 +207,7 @@ describe("a broker that is missing in setPeers", () => {
 
   it("is refused with a reason beyond the limit, and accepted below it", async () => {
     const [seed, newcomer] = await startBoth({ unlistedCountMax: 1 });
-    const address = { host: RIG_HOST, port: 1 };
+    const address = { host: RIG_HOST, port: (await startMute()).port };
     const { answer } = await greet(seed.port, { ...testHello(OTHER), address });
     expect(answer).toContain("1 brokers that are not registered are connected");
     const other = await startMember(OTHER);
