@@ -12,6 +12,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type Broker, startBroker } from "./broker.ts";
 import { loadBrokerConfig } from "./config/load-broker-config.ts";
 import { type Environment, nodeEnvironment } from "./environment.ts";
+import { absentSeeds } from "./testing/absent-seeds.ts";
 
 // Tests of one broker on real ports and files.
 
@@ -171,10 +172,9 @@ describe("a broker whose disk fails", () => {
 });
 
 describe("a broker whose cluster has not formed", () => {
-  const seeds = "seeds=1@127.0.0.1:1,2@127.0.0.1:2,3@127.0.0.1:3";
-
   it("is healthy but not ready, with a reason, and clients get an error that they retry", async () => {
-    const broker = await start(seeds);
+    using seeds = await absentSeeds();
+    const broker = await start(seeds.flag);
     expect(await page(broker, "/healthz")).toMatchObject({ status: 200 });
     const readiness = await page(broker, "/readyz");
     expect(readiness.status).toBe(503);
@@ -184,7 +184,8 @@ describe("a broker whose cluster has not formed", () => {
   });
 
   it("stops immediately and rejects `ready`", async () => {
-    const broker = await start(seeds, "shutdown.timeout.ms=600000");
+    using seeds = await absentSeeds();
+    const broker = await start(seeds.flag, "shutdown.timeout.ms=600000");
     await broker.stop();
     await expect(broker.ready).rejects.toMatchObject({ code: "CLOSED" });
   });

@@ -3,11 +3,13 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { callUnary, createServiceClient, type GetMetadataResponse } from "@stratalog/protocol";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type Broker, startBroker } from "./broker.ts";
 import { loadBrokerConfig } from "./config/load-broker-config.ts";
 import { nodeEnvironment } from "./environment.ts";
+import { absentSeeds } from "./testing/absent-seeds.ts";
 
 let directory = "";
 
@@ -29,7 +31,7 @@ async function start(...flags: readonly string[]): Promise<Broker> {
 async function metadata(port: number): Promise<GetMetadataResponse> {
   const client = createServiceClient("MetadataService", { address: `127.0.0.1:${port}` });
   try {
-    const options = { deadlineMs: Date.now() + 5_000 };
+    const options = { deadlineMs: Date.now() + DEADLINES.waitMs };
     return await callUnary((...call) => client.getMetadata(...call), {}, options);
   } finally {
     client.close();
@@ -79,17 +81,13 @@ describe("the port for Kafka's clients", () => {
 
   it("refuses connections while the broker waits for its cluster, and takes them then", async () => {
     const first = await start(`data.dir=${join(directory, "first")}`);
-    const { http: kafka, client: absent, peer } = first.ports;
+    const kafka = first.ports.http;
     const taken = start(`listeners.kafka.port=${kafka}`);
     await expect(taken).rejects.toMatchObject({ code: "ADDRESS_IN_USE" });
     await first.stop();
 
-    const seeds = `seeds=1@127.0.0.1:${peer},2@127.0.0.1:${absent},3@127.0.0.2:${absent}`;
-    const waiting = await start(
-      `listeners.kafka.port=${kafka}`,
-      `listeners.peer.port=${peer}`,
-      seeds,
-    );
+    using seeds = await absentSeeds();
+    const waiting = await start(`listeners.kafka.port=${kafka}`, seeds.flag);
     expect(await dial(kafka)).toBe("ECONNREFUSED");
     await waiting.stop();
 

@@ -2,8 +2,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type BrokerId, brokerId, machineTimers, silentLogger, sleep } from "@stratalog/base";
-import { testRandom } from "@stratalog/base/testing";
+import { type BrokerId, brokerId, machineTimers, silentLogger } from "@stratalog/base";
+import { DEADLINES, testRandom, until } from "@stratalog/base/testing";
 import { LevelKeyValueStore } from "@stratalog/level-store";
 import { BASE_LEVEL, emptyImage } from "@stratalog/metadata";
 import { type PeerAddress, TcpPeerLink } from "@stratalog/raft-host";
@@ -84,7 +84,7 @@ describe("batches in snappy and lz4", () => {
       await produceSomewhere([node], 0, { value: "a", sequence: 0 });
       const { baseOffset } = await node
         .partition(0)
-        .produce({ batch: bytes.slice(), acks: "all", timeoutMs: 10_000 });
+        .produce({ batch: bytes.slice(), acks: "all", timeoutMs: DEADLINES.waitMs });
       // Decompresses the batch: its second record is a millisecond later.
       const found = await node.partition(0).listOffset({ timestampMs: 1_700_000_000_001 });
       expect(found.offset).toBe(baseOffset + 1);
@@ -147,7 +147,7 @@ describe("replicas of three brokers", () => {
     }
     const back = await start(first.leader);
     nodes = [...nodes, back];
-    while (back.partition(0).highWatermark < 50) await sleep(machineTimers, 10);
+    await until(() => back.partition(0).highWatermark >= 50);
     const retry = await produceSomewhere(nodes, 0, { value: "v49", sequence: 49 });
     expect(retry).toMatchObject({ baseOffset: 49, duplicate: true });
     await Promise.all(nodes.map((node) => node.stop()));
