@@ -73,6 +73,14 @@ export class EventLog {
     return this;
   }
 
+  /** Another replica with the same files, which costs much less than writing them again. */
+  async copy(options: Partial<LogStoreOptions> = {}): Promise<EventLog> {
+    const all = { ...this.#options, ...options };
+    const copy = new EventLog(await this.fixture.restart(all), all);
+    copy.log.appliedIndex = copy.log.lastIndex;
+    return copy;
+  }
+
   async compress(): Promise<this> {
     await compressLog(this.fixture.store, this.log);
     return this;

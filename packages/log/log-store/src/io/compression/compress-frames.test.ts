@@ -32,7 +32,8 @@ function framesOf(specs) {
   let place = { term: 1, index: owner.baseIndex, baseOffset: owner.baseOffset };
   const parts = specs.flatMap(({ kind, sizeBytes, isRandom, isNewTerm }) => {
     if (isNewTerm) place = { ...place, term: place.term + 1 };
-    const value = Uint8Array.from({ length: sizeBytes }, () => (isRandom ? random.below(256) : 7));
+    const value = new Uint8Array(sizeBytes).fill(7);
+    if (isRandom) for (let at = 0; at < sizeBytes; at++) value[at] = random.below(256);
     let frame = dataFrame(place, value, sizeBytes < 300 ? [1, 2] : [1]);
     if (kind === "emptied")
       frame = createFrame({

@@ -14,7 +14,8 @@ import { FULL_PACE } from "../segments/new-files.ts";
 import { readStoredTable } from "./read-blocks.ts";
 
 const COPIED = { group, kind: "partition", replicaEpoch: 2 } as const;
-const open = async (options = {}) => (await (await EventLog.open(options)).compress()).restart();
+const original = await (await (await EventLog.open()).compress()).restart();
+const open = (options = {}) => original.copy(options);
 const isCompressed = (log) => log.segments().map(({ storedBytes }) => storedBytes !== undefined);
 const repairerOf = ({ fixture }) => fixture.store.repairers.of(group);
 const rangeOf = (from, to) => Array.from({ length: to - from }, (_, at) => from + at);
@@ -111,7 +112,6 @@ describe("damage", () => {
     expect(await readKeyed((await replica.restart()).log)).toEqual(expected);
   });
 
-  let sharedPeer;
   const cutTo = (sizeBytes) => (bytes) => bytes.subarray(0, sizeBytes);
   const flips =
     (...positions) =>
@@ -172,7 +172,7 @@ describe("damage", () => {
   ])(
     "costs a broker and an export only the lost blocks: $what",
     async ({ changes, lost, index }) => {
-      const [replica, peer] = [await open(), await (sharedPeer ??= open())];
+      const [replica, peer] = [await open(), await open()];
       const table = await change(replica, ...changes);
       expect(table.count).toBe(4);
       const { fileSystem } = replica.fixture;

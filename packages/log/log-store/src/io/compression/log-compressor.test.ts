@@ -8,6 +8,7 @@ import { keyedRecords, readKeyed } from "../../testing/keyed-log.ts";
 import { plainSegmentBytes } from "../../testing/plain-segment.ts";
 import { FULL_PACE } from "../segments/new-files.ts";
 
+const original = await EventLog.open();
 const isCompressed = ({ log }) =>
   log.segments().map(({ storedBytes }) => storedBytes !== undefined);
 const sweep = ({ fixture }, pace = FULL_PACE) => fixture.store.compressor.sweep(() => pace);
@@ -17,8 +18,8 @@ describe("a compressed log", () => {
   let plain: EventLog;
   let compressed: EventLog;
   beforeAll(async () => {
-    plain = await EventLog.open();
-    compressed = await (await (await EventLog.open()).compress()).restart();
+    plain = await original.copy();
+    compressed = await (await (await original.copy()).compress()).restart();
   });
 
   it("has small files in place of its closed segments, and keeps its plain size", async () => {
@@ -91,7 +92,7 @@ describe("a compressed log", () => {
 
 describe("a closed segment", () => {
   it("waits for the delay, and for ever without one", async () => {
-    const replica = await EventLog.open();
+    const replica = await original.copy();
     const { log, fixture } = replica;
     expect([await sweep(replica), log.compressionBacklogBytes]).toEqual([false, 0]);
     log.compressionDelayMs = 600_000;
@@ -104,7 +105,7 @@ describe("a closed segment", () => {
   });
 
   it("waits until all its entries are applied", async () => {
-    const replica = await EventLog.open();
+    const replica = await original.copy();
     replica.log.appliedIndex = replica.log.segments()[1].lastIndex - 1;
     expect(isCompressed(await replica.compress())).toEqual([true, false, false, false]);
   });
@@ -122,7 +123,7 @@ describe("a closed segment", () => {
   });
 
   it("makes way for an erasure or a repair, and leaves no file", async () => {
-    const replica = await EventLog.open();
+    const replica = await original.copy();
     const repairer = replica.fixture.store.repairers.of(EVENT_GROUP);
     let repairing: Promise<unknown> | undefined;
     const admit = async () => void (repairing ??= repairer.repair({ sources: [] }));
@@ -133,7 +134,7 @@ describe("a closed segment", () => {
   });
 
   it("stays plain while it is damaged, and its damage is reported", async () => {
-    const replica = await EventLog.open();
+    const replica = await original.copy();
     replica.flip(1, 5_000);
     expect(isCompressed(await replica.compress())).toEqual([true, false, true, false]);
     expect(replica.fixture.store.repairers.of(EVENT_GROUP).holes).toHaveLength(1);
@@ -141,7 +142,7 @@ describe("a closed segment", () => {
   });
 
   it("stays plain if the new file does not read back", async () => {
-    const replica = await EventLog.open();
+    const replica = await original.copy();
     const { fileSystem, store } = replica.fixture;
     fileSystem.observer = ({ operation, path }) => {
       if (operation !== "open" || !/-\d+\.idx$/.test(path)) return;
@@ -153,7 +154,7 @@ describe("a closed segment", () => {
   });
 
   it("can be read while it is replaced", async () => {
-    const replica = await EventLog.open();
+    const replica = await original.copy();
     const expected = await readKeyed(replica.log);
     const [records] = await Promise.all([readKeyed(replica.log), replica.compress()]);
     expect(records).toEqual(expected);
