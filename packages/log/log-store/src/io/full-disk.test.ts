@@ -6,7 +6,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CodedError, groupNumber, silentLogger } from "@stratalog/base";
-import { ManualTime, MemoryKeyValueStore } from "@stratalog/base/testing";
+import { ManualTime, MemoryKeyValueStore, until } from "@stratalog/base/testing";
 import { describe, expect, test } from "vitest";
 import { dataFrame, nextPlace } from "../testing/frames.ts";
 import { StoreFixture } from "../testing/store-fixture.ts";
@@ -364,13 +364,11 @@ test("a real small disk is filled, refuses, and takes writes again", async (cont
       onFatal: (error) => fatal.push(error),
     });
     const fixture = { group: await createGroup(store), store };
-    const untilFull = async (isFull: boolean): Promise<void> => {
-      for (let check = 0; check < 200 && store.stats().isDiskFull !== isFull; check++) {
+    const untilFull = (isFull: boolean): Promise<void> =>
+      until(() => {
         time.advance(1100);
-        await new Promise((resolve) => setTimeout(resolve, 5));
-      }
-      expect(store.stats().isDiskFull).toBe(isFull);
-    };
+        return store.stats().isDiskFull === isFull;
+      });
     await append(fixture, 10);
     writeFileSync(`${mounted.path}/ballast`, new Uint8Array(3 * 1024 * 1024));
     await untilFull(true);
