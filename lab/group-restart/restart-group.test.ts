@@ -1,8 +1,16 @@
 import { describe, expect, it } from "vitest";
+import { canRun, isRequired } from "../../test/kit/skips.ts";
 import { DeliveryLog, faultsOf, pausesIn } from "./delivery-log.ts";
 import { restartGroup } from "./restart-group.ts";
 
-describe("a rolling restart of a group under load", () => {
+const isAsked = canRun({
+  need: "slow",
+  isMet: isRequired("slow"),
+  name: "a rolling restart of a group under load",
+  reason: "keeps eight members under load in real time; set STRATALOG_REQUIRE=slow",
+});
+
+describe.skipIf(!isAsked)("a rolling restart of a group under load", () => {
   it("skips no record, and delivers none twice but those uncommitted at a kill", async () => {
     const report = await restartGroup({
       members: 8,

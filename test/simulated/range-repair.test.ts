@@ -1,17 +1,17 @@
 // Whole brokers in simulated time, whose old segments go bad. `lab/raft-sim` runs more seeds.
 import { present } from "@stratalog/base";
-import { testSeeds } from "@stratalog/base/testing";
 import { FileSystemError } from "@stratalog/log-store";
 import { describe, expect, it } from "vitest";
 import { CALL } from "../kit/simulation/changing-cluster.ts";
 import { runPreset } from "../kit/simulation/presets.ts";
 import { agedCluster, AGED_VALUES as VALUES, fetchAt, warningsOf } from "./aged-cluster.ts";
+import { furtherSeeds } from "./further-seeds.ts";
 
 const BROKERS = [1, 2, 3];
 const UNREPAIRED = "damaged entries cannot be repaired yet";
 const NAMES_OFFSET = { code: "STORAGE_DAMAGED", message: expect.stringContaining("offset 7 is") };
 
-it.each(testSeeds(4))("all replicas end intact among other faults (seed %i)", async (seed) => {
+it.each(furtherSeeds(3))("all replicas end intact among other faults (seed %i)", async (seed) => {
   const { covered } = await runPreset("mending", seed);
   expect(covered.get("damaged frame")).toBeGreaterThan(0);
 });
