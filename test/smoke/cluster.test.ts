@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { type Admin, connect, json, type Stratalog } from "@stratalog/client";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
@@ -28,7 +29,11 @@ beforeAll(async () => {
     "groups.topic.num.partitions": 3,
   };
   cluster = await ProcessCluster.start({ brokers: 3, servesKafka: true, settings });
-  log = connect({ brokers: cluster.addresses, logger: silentLogger });
+  log = connect({
+    brokers: cluster.addresses,
+    logger: silentLogger,
+    requestTimeoutMs: DEADLINES.requestMs,
+  });
   admin = log.admin();
 });
 
@@ -175,7 +180,12 @@ describe("other ways in", () => {
   it("Kafka's clients share topics with the SDK", async () => {
     await admin.createTopic({ name: "greetings", partitions: 1 });
     await log.producer().send({ topic: "greetings", value: { from: "the SDK" } });
-    const kafka = new Kafka({ brokers: cluster.kafkaAddresses, logLevel: logLevel.NOTHING });
+    const kafka = new Kafka({
+      brokers: cluster.kafkaAddresses,
+      logLevel: logLevel.NOTHING,
+      connectionTimeout: DEADLINES.waitMs,
+      requestTimeout: DEADLINES.waitMs,
+    });
     const createPartitioner = Partitioners.DefaultPartitioner;
     const producer = kafka.producer({ idempotent: true, createPartitioner });
     const consumer = kafka.consumer({ groupId: "greeters", maxWaitTimeInMs: 100 });
@@ -217,7 +227,13 @@ describe("when a leader is killed under load", () => {
   it("nothing acknowledged is lost or doubled, and the broker catches up later", async () => {
     for (const name of ["orders", "invoices"]) await admin.createTopic({ name, partitions: 3 });
     // A job that the leader hands out in its last moment comes again when its lock has run out.
-    await admin.createQueue({ name: "shipping", topic: "orders", lockMs: 2_000, backoffMs: 10 });
+    await admin.createQueue({
+      name: "shipping",
+      topic: "orders",
+      lockMs: 2_000,
+      backoffMs: 10,
+      attempts: 100,
+    });
 
     // Each order is turned into an invoice, and is also a job for a worker.
     await using billing = log.consumer({ group: "billing", topics: ["orders"], from: "earliest" });

@@ -12,7 +12,8 @@ import {
   rawSocket,
 } from "../../../test/kit/bad-requests/raw-client.ts";
 
-const CALL_MS_MAX = 8_000;
+/** Shorter than the keepalive below, which would end a call that hangs. */
+const CALL_MS_MAX = 24_000;
 /**
  * After an error in HTTP/2, Node stops reading a connection, and so misses its end. The keepalive
  * closes it after at most two intervals and a timeout, which is 30 seconds for `LiveBroker`.

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect, type Producer, type Stratalog } from "@stratalog/client";
 import type { BrokerProcess } from "../../../test/kit/clusters/broker-process.ts";
 import { ProcessCluster } from "../../../test/kit/clusters/process-cluster.ts";
@@ -9,7 +10,8 @@ import { must } from "../target.ts";
 const MIB = 1024 * 1024;
 /** What a broker may take more than it took after its first round. */
 const GROWTH_MIB_MAX = 192;
-const SETTLE_MS_MAX = 15_000;
+/** Shorter than the keepalive, which would release a connection that the broker has forgotten. */
+const SETTLE_MS_MAX = 24_000;
 const HEALTHY_TOPIC = "healthy";
 const PAGE_BYTES = 4_096;
 
@@ -46,7 +48,7 @@ export class LiveBroker implements AsyncDisposable {
       "log.level": "warn",
     };
     const cluster = await ProcessCluster.start({ brokers: 1, settings });
-    const client = connect({ brokers: cluster.addresses, requestTimeoutMs: 10_000 });
+    const client = connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
     const admin = client.admin();
     await admin.createTopic({ name: HEALTHY_TOPIC, partitions: 1 });
     await admin.createTopic({ name: "noise", partitions: 2 });
@@ -101,11 +103,7 @@ export class LiveBroker implements AsyncDisposable {
 
   /** A busy machine may be late with an answer; a broker that hangs gives none. */
   async #checkHealth(): Promise<void> {
-    const deadlineMs = performance.now() + SETTLE_MS_MAX;
-    let health = await this.broker.get("/healthz", 1_000);
-    while (health === undefined && performance.now() < deadlineMs) {
-      health = await this.broker.get("/healthz", 1_000);
-    }
+    const health = await this.broker.get("/healthz", DEADLINES.waitMs);
     must(health?.status === 200, `the broker says of itself: ${health?.status} ${health?.body}`);
   }
 

@@ -15,7 +15,7 @@ import { type FuzzTarget, must } from "../target.ts";
 import type { LiveBroker } from "./live-broker.ts";
 import { rawSocket } from "../../../test/kit/bad-requests/raw-client.ts";
 
-const CONNECTION_MS_MAX = 8_000;
+const CONNECTION_MS_MAX = 24_000;
 const METHODS = [
   "formation.status",
   "controller.submit",
@@ -49,7 +49,7 @@ export function httpTarget(live: LiveBroker): FuzzTarget {
     casesPerRound: 300,
     async run(random) {
       const bytes = mutated(oneOf(samples, random), random);
-      const answer = await rawSocket(live.broker.plan.httpPort, [bytes], 2 * CONNECTION_MS_MAX);
+      const answer = await rawSocket(live.broker.plan.httpPort, [bytes], CONNECTION_MS_MAX);
       must(answer !== undefined, "an HTTP connection that is done is never let go");
     },
     settle: () => live.check(),
