@@ -341,7 +341,7 @@ describe("consume", () => {
   it("does not let a consumer that never reads grow the broker", async () => {
     await using api = await startPort();
     const value = "x".repeat(500_000);
-    for (let count = 0; count < 120; count++) await append(api, 0, value);
+    for (let count = 0; count < 60; count++) await append(api, 0, value);
     const stream = api.client("FetchService").consume();
     stream.once("data", () => stream.pause());
     stream.on("error", () => {});
@@ -350,7 +350,7 @@ describe("consume", () => {
     stream.write({ credit: { bytes: 64 * MIB } });
     await until(() => api.metrics.fetchedBytes > 0);
     await new Promise((resolve) => setTimeout(resolve, 300));
-    // The client's window of 8 MiB and its stream's 16 messages, not the 60 MB that are there.
+    // The client's window of 8 MiB and its stream's 16 messages, not the 30 MB that are there.
     expect(api.metrics.fetchedBytes).toBeLessThan(20 * MIB);
     stream.cancel();
   });

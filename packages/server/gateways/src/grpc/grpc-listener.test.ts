@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect as connectHttp2 } from "node:http2";
 import { connect, type Socket } from "node:net";
 import { loadPackageDefinition, Server, ServerCredentials } from "@grpc/grpc-js";
-import { DEADLINES, postponeTimers, until } from "@stratalog/base/testing";
+import { DEADLINES, ManualTime, postponeTimers, until } from "@stratalog/base/testing";
 import { testBatch } from "@stratalog/partition/testing";
 import { callUnary } from "@stratalog/protocol";
 import { loadDefinitions } from "@stratalog/protocol/testing";
@@ -10,7 +10,7 @@ import { service as healthService } from "grpc-health-check";
 import { makeGenericClientConstructor, credentials } from "@grpc/grpc-js";
 import { beforeEach, describe, expect, it } from "vitest";
 import { HTTP2_SETTINGS, hookHttp2, raiseWindows } from "./http2-window.ts";
-import { startPort } from "../testing/running-port.ts";
+import { startManualPort, startPort } from "../testing/running-port.ts";
 
 const options = () => ({ deadlineMs: Date.now() + DEADLINES.testMs });
 
@@ -110,10 +110,12 @@ describe("GrpcListener", () => {
     ["noise", "\x00\xff".repeat(5_000)],
     ["a preface and noise", `PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n${"\xff".repeat(500)}`],
   ])("closes a connection that speaks %s, and serves others", async (_name, bytes) => {
-    await using api = await startPort({ limits: { handshakeMs: 300 } });
-    const { socket, closed } = dial(api.port);
+    await using api = await startManualPort({ limits: { handshakeMs: 300 } });
+    const { socket } = dial(api.port);
     socket.write(Buffer.from(bytes, "latin1"));
-    await closed;
+    await until(() => socket.closed || socket.bytesRead > 0);
+    api.time.advance(300);
+    await until(() => socket.closed);
     const client = api.client("MetadataService");
     const answer = await callUnary(client.getMetadata.bind(client), {}, options());
     expect(answer.brokerId).toBe(1);
@@ -129,11 +131,17 @@ describe("GrpcListener", () => {
   });
 
   it("keeps a connection whose handshake waited for a blocked broker", async () => {
-    await using api = await startPort({ limits: { handshakeMs: 200 } });
+    const time = new ManualTime();
+    // A timer that is due in a blocked process runs late, and so sets its successor late.
+    let wakesAtMs = 0;
+    const after = (delayMs: number, task: () => void) =>
+      time.after(Math.max(0, wakesAtMs - time.monotonicMs()) + delayMs, task);
+    const steadyTime = { clock: time, timers: { ...time.withRealTurns(), after } };
+    await using api = await startPort({ limits: { handshakeMs: 200 }, steadyTime });
     const { socket, closed } = dial(api.port);
     await once(socket, "data");
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 250);
-    await new Promise((resolve) => setTimeout(resolve, 1));
+    wakesAtMs = 250;
+    time.advance(wakesAtMs);
     const [settings, acknowledgement] = ["\0\0\0\x04\0\0\0\0\0", "\0\0\0\x04\x01\0\0\0\0"];
     socket.end(`PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n${settings}${acknowledgement}`);
     expect(await closed).toContain(acknowledgement);
@@ -160,7 +168,7 @@ describe("GrpcListener", () => {
   });
 
   it("turns away connections above the bound", async () => {
-    await using api = await startPort({ limits: { connections: 2 } });
+    await using api = await startPort({ limits: { connections: 2, explainMs: 10 } });
     const first = connectHttp2(`http://127.0.0.1:${api.port}`);
     const second = connectHttp2(`http://127.0.0.1:${api.port}`);
     await until(() => api.listener.connectionCount === 2);

@@ -9,7 +9,7 @@ import type { ConsumeRequest } from "@stratalog/protocol";
 import { testBatch } from "@stratalog/partition/testing";
 import { describe, expect, it } from "vitest";
 import { CallMemory } from "../sockets/call-memory.ts";
-import { type RunningPort, startPort } from "../testing/running-port.ts";
+import { type RunningPort, startManualPort, startPort } from "../testing/running-port.ts";
 
 const MIB = 1024 * 1024;
 /** RST_STREAM's "never mind". */
@@ -60,11 +60,15 @@ function ending(stream: ClientHttp2Stream): Promise<string> {
   });
 }
 
+async function expectAnswer(session: ClientHttp2Session): Promise<void> {
+  expect(await ending(request(session, METADATA).end(frame(new Uint8Array(0))))).toBe("status 0");
+}
+
 describe("connections", () => {
   it("of one address are turned away above its bound, and others come in when one goes", async () => {
     const lines: unknown[] = [];
     const logger = { ...silentLogger, warn: (fields: LogFields) => void lines.push(fields) };
-    const limits = { connectionsPerAddress: 2, connections: 10 };
+    const limits = { connectionsPerAddress: 2, connections: 10, explainMs: 10 };
     await using api = await startPort({ limits, logger });
     const [first, second] = [await open(api), await open(api)];
     const third = connect(`http://127.0.0.1:${api.port}`);
@@ -101,17 +105,21 @@ describe("connections", () => {
     first.destroy();
     await until(() => api.listener.connectionCount === 0);
     const next = await open(api);
-    expect(await ending(request(next, METADATA).end(frame(new Uint8Array(0))))).toBe("status 0");
+    await expectAnswer(next);
     next.destroy();
   });
 
   it("have at most the allowed streams, and are closed after the idle time", async () => {
-    await using api = await startPort({ limits: { streamsPerConnection: 3, idleMs: 150 } });
+    await using api = await startManualPort({ limits: { streamsPerConnection: 3, idleMs: 150 } });
     const session = await open(api);
     expect(session.remoteSettings.maxConcurrentStreams).toBe(3);
-    const closed = new Promise((resolve) => session.once("close", resolve));
-    expect(await ending(request(session, METADATA).end(frame(new Uint8Array(0))))).toBe("status 0");
-    await closed;
+    await expectAnswer(session);
+    // The idle time begins when the broker has closed the stream, which this side cannot see.
+    await until(() => {
+      api.time.advance(25);
+      return session.destroyed;
+    });
+    expect(api.time.monotonicMs()).toBeGreaterThanOrEqual(150);
   });
 
   it.for([
@@ -128,23 +136,26 @@ describe("connections", () => {
   });
 
   it("are ended after their grace when a call outlives their age, and never without an age", async () => {
-    const old = { ageMs: 300, ageGraceMs: 400, handshakeMs: 5_000 };
-    await using api = await startPort({ limits: old });
-    await using ageless = await startPort({ limits: { ageMs: 0, ageGraceMs: 0 } });
-    const kept = await open(ageless);
-    const startMs = performance.now();
-    const session = await open(api);
-    const closed = new Promise((resolve) => session.once("close", resolve));
+    await using api = await startManualPort({ limits: { ageMs: 300, ageGraceMs: 400 } });
+    await using ageless = await startManualPort({ limits: { ageMs: 0, ageGraceMs: 0 } });
+    const [session, kept] = [await open(api), await open(ageless)];
     // A call in part: its client goes on for longer than it may.
-    request(session, METADATA).write(frame(new Uint8Array(0), 100));
-    await closed;
-    expect(performance.now() - startMs).toBeGreaterThan(600);
-    expect(await ending(request(kept, METADATA).end(frame(new Uint8Array(0))))).toBe("status 0");
+    const begun = request(session, METADATA);
+    begun.write(frame(new Uint8Array(0), 100));
+    await expectAnswer(session);
+    // The age varies by a tenth.
+    api.time.advance(660);
+    await until(() => session.closed);
+    expect([begun.closed, api.listener.connectionCount]).toEqual([false, 1]);
+    api.time.advance(80);
+    await until(() => session.destroyed);
+    ageless.time.advance(740);
+    await expectAnswer(kept);
     kept.destroy();
   });
 
   it("answer what was asked before their age", async () => {
-    await using api = await startPort({ limits: { ageMs: 400 } });
+    await using api = await startManualPort({ limits: { ageMs: 400 } });
     const client = api.client("FetchService");
     const ask = { topic: "orders", partition: 1, maxWaitMs: 300_000 };
     const poll = callUnary(client.fetch.bind(client), ask, {
@@ -152,7 +163,7 @@ describe("connections", () => {
     });
     const { replica } = api.cluster.harness("orders", 1);
     await until(() => replica.describe().fetchWaiterCount === 1);
-    await new Promise((resolve) => setTimeout(resolve, 800));
+    api.time.advance(800);
     await replica.produce({ batch: testBatch(), acks: "all", timeoutMs: 1_000 });
     expect((await poll).records).toHaveLength(1);
     await until(() => api.listener.connectionCount === 0);
@@ -176,7 +187,7 @@ describe("the memory of calls", () => {
 
   it("refuses requests in part above the bound of a connection, and lets go of them", async () => {
     const callMemory = memoryOf({});
-    await using api = await startPort({ callMemory });
+    await using api = await startManualPort({ callMemory });
     const session = await open(api);
     const first = request(session, PRODUCE);
     first.write(frame(Buffer.alloc(700_000), 900_000));
@@ -192,7 +203,7 @@ describe("the memory of calls", () => {
 
   it("holds only one block for a large message whose first bytes come one by one", async () => {
     const callMemory = memoryOf({ connectionBytes: 32 * 1024 });
-    await using api = await startPort({ callMemory });
+    await using api = await startManualPort({ callMemory });
     const session = await open(api);
     const stream = request(session, PRODUCE);
     const end = ending(stream);
@@ -213,11 +224,11 @@ describe("the memory of calls", () => {
       totalBytes: 90 * MIB,
       stalledMs: 300,
     });
-    await using api = await startPort({ callMemory });
+    await using api = await startManualPort({ callMemory });
     const { replica } = api.cluster.harness("orders", 0);
+    const batch = () => testBatch({ values: ["v".repeat(100_000)] });
     for (let count = 0; count < 20; count++) {
-      const batch = testBatch({ values: ["v".repeat(100_000)] });
-      await replica.produce({ batch, acks: "all", timeoutMs: 1_000 });
+      await replica.produce({ batch: batch(), acks: "all", timeoutMs: 1_000 });
     }
     const session = await open(api);
     const consume = messageCodec<ConsumeRequest>("ConsumeRequest");
@@ -231,11 +242,16 @@ describe("the memory of calls", () => {
     const [stalled, reading] = [start(), start()];
     let readBytes = 0;
     reading.on("data", (bytes: Buffer) => (readBytes += bytes.length));
-    const closed = new Promise((resolve) => stalled.once("close", resolve));
-    await closed;
+    // The reader has taken all of its answers before any time passes.
+    await until(() => readBytes > 20 * batch().length);
+    await expectAnswer(session);
+    await until(() => {
+      api.time.advance(1_000);
+      return callMemory.stalledCount > 0;
+    });
+    await until(() => stalled.closed);
     expect(stalled.rstCode).toBe(11);
     expect(callMemory.stalledCount).toBe(1);
-    await until(() => readBytes > 2_000_000);
     expect(reading.destroyed).toBe(false);
     // Without a code, Node's client may never return from this call.
     reading.close(CANCEL);
@@ -245,7 +261,7 @@ describe("the memory of calls", () => {
 
   it("refuses subscriptions above the bound of a connection", async () => {
     const callMemory = memoryOf({ connectionBytes: MIB });
-    await using api = await startPort({ callMemory });
+    await using api = await startManualPort({ callMemory });
     const session = await open(api);
     const consume = messageCodec<ConsumeRequest>("ConsumeRequest");
     const stream = request(session, CONSUME);

@@ -1,5 +1,5 @@
 import { brokerId, machineClock, machineTime, machineTimers, silentLogger } from "@stratalog/base";
-import { DEADLINES, testRandom } from "@stratalog/base/testing";
+import { DEADLINES, ManualTime, testRandom } from "@stratalog/base/testing";
 import { createServiceClient, type ServiceName, type Contract } from "@stratalog/protocol";
 import { type ServiceClient } from "@stratalog/protocol/testing";
 import { batchTasks } from "@stratalog/record-batch";
@@ -20,6 +20,8 @@ import type { ClientPort } from "../client-port.ts";
 import type { CallMetrics } from "../grpc/call-environment.ts";
 import { CallMemory } from "../sockets/call-memory.ts";
 import { createGrpcPort, type GrpcPortOptions } from "../grpc/grpc-port.ts";
+
+const STOP_GRACE_MS = 200;
 
 /** Metrics that tests read. */
 export class CountedCalls implements CallMetrics, ServiceMetrics {
@@ -148,7 +150,25 @@ export async function startPort(
     },
     [Symbol.asyncDispose]: async () => {
       for (const client of clients) client.close();
-      await listener.stop(200);
+      await listener.stop(STOP_GRACE_MS);
+    },
+  };
+}
+
+/** Like {@link startPort}, but the port's time limits end only when the test advances `time`. */
+export async function startManualPort(
+  options: Parameters<typeof startPort>[0] = {},
+): Promise<RunningPort & { readonly time: ManualTime }> {
+  const time = new ManualTime();
+  const steadyTime = { clock: time, timers: time.withRealTurns() };
+  const port = await startPort({ ...options, steadyTime });
+  return {
+    ...port,
+    time,
+    [Symbol.asyncDispose]: async () => {
+      const stopped = port[Symbol.asyncDispose]();
+      time.advance(STOP_GRACE_MS);
+      await stopped;
     },
   };
 }
