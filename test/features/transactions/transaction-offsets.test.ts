@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import {
   leaveOpen,
+  timedClient,
   until,
   valuesOf,
   watchedClient,
@@ -170,7 +171,7 @@ describe("a transaction that reads a batch", () => {
     "after an unknown outcome (commit: %s) is stored once",
     async (arrives) => {
       const line = await newLine(3);
-      await using client = await watchedClient(cluster, { requestTimeoutMs: 2_000 });
+      await using client = await timedClient(cluster);
       const [consumer, producer] = [client.log.consumer(line.reading), client.log.producer()];
       const batch = await firstBatch(consumer);
       const run = () =>
@@ -181,6 +182,7 @@ describe("a transaction that reads a batch", () => {
       client.intercept = async (method, pass) => {
         if (method !== "endTransaction") return await pass();
         if (arrives) await pass();
+        await client.passRequestTimeout();
         throw new CodedError("OUTCOME_UNKNOWN", "planted");
       };
       await expect(run()).rejects.toMatchObject({ code: "OUTCOME_UNKNOWN" });

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import {
   leaveOpen,
+  timedClient,
   until,
   valuesOf,
   watchedClient,
@@ -166,6 +167,8 @@ describe("a transaction", () => {
       signal = tx.signal;
       return Promise.withResolvers().promise;
     };
+    // The function then starts before its time can run out.
+    await producer.initTransactions();
     const error = await producer.transaction(hanging, { timeoutMs: 2_000 }).catch((each) => each);
     expect(error).toMatchObject({
       ...ABORTED,
@@ -193,32 +196,37 @@ describe("a transaction", () => {
 
   it("counts the wait for earlier transactions towards timeoutMs, but not towards the default", async () => {
     const topic = await newTopic();
-    await using client = await watchedClient(cluster, { requestTimeoutMs: 2_000 });
-    const producer = client.log.producer({ transactionTimeoutMs: 60_000 });
+    await using client = await timedClient(cluster);
+    const producer = client.log.producer({ transactionTimeoutMs: 600_000 });
     const open = await leaveOpen(producer, { topic, value: "first" });
     const patient = producer.transaction((tx) => tx.send({ topic, value: "patient" }));
-    await expect(
-      producer.transaction(() => expect.unreachable(), { timeoutMs: 2_100 }),
-    ).rejects.toMatchObject({ ...ABORTED, message: expect.stringContaining("still waiting") });
+    const impatient = producer.transaction(() => expect.unreachable(), { timeoutMs: 30_100 });
+    const message = expect.stringContaining("still waiting");
+    await Promise.all([
+      expect(impatient).rejects.toMatchObject({ ...ABORTED, message }),
+      client.passRequestTimeout(),
+    ]);
     await Promise.all([open.commit(), patient]);
     expect(await valuesOf(log, topic)).toEqual(["first", "patient"]);
   });
 
   it("blames an outage on the brokers, and the calls behind it fail together", async () => {
     const topic = await newTopic();
-    await using client = await watchedClient(cluster, { requestTimeoutMs: 2_000 });
-    const producer = client.log.producer({ transactionTimeoutMs: 1_000 });
+    await using client = await timedClient(cluster);
+    const producer = client.log.producer({ transactionTimeoutMs: 15_000 });
     await producer.initTransactions();
     client.intercept = () => Promise.reject(new CodedError("BROKER_NOT_AVAILABLE", "down"));
     const send = () => producer.transaction((tx) => tx.send({ topic, value: "a" }));
     const ends = Array.from({ length: 100 }, () =>
       send().catch((error) => ({ error, callCount: client.calls.length })),
     );
-    const failures = (await Promise.all(ends)) as { error: CodedError; callCount: number }[];
+    let failures: { error: CodedError; callCount: number }[] = [];
+    void Promise.all(ends).then((all) => (failures = all));
+    while (failures.length === 0) await client.passRequestTimeout();
     expect(failures[0]?.error.message).toMatch(/check that the brokers are running$/);
     expect(failures[99]).toMatchObject({ error: ABORTED, callCount: failures[10]?.callCount });
     client.intercept = undefined;
-    await producer.transaction((tx) => tx.send({ topic, value: "a" }), { timeoutMs: 30_000 });
+    await producer.transaction((tx) => tx.send({ topic, value: "a" }));
   });
 
   it("cannot fence its successor when both have called initTransactions", async () => {
@@ -315,13 +323,14 @@ describe("a transaction", () => {
 
   it("repeats its End, and is unknown only when no answer comes in time", async () => {
     const topic = await newTopic();
-    await using client = await watchedClient(cluster, { requestTimeoutMs: 1_500 });
+    await using client = await timedClient(cluster);
     const producer = client.log.producer();
     const send = (value: string) => producer.transaction((tx) => tx.send({ topic, value }));
     const loseEnds = (count: number, arrives: boolean): void => {
       client.intercept = async (method, pass) => {
         if (method !== "endTransaction" || count-- <= 0) return await pass();
         if (arrives) await pass();
+        if (count === Infinity) await client.passRequestTimeout();
         throw lostAnswer();
       };
     };
@@ -389,11 +398,11 @@ describe("a transaction", () => {
 describe("a reader", () => {
   it("waits for an open transaction beyond its request timeout, and says which", async () => {
     const topic = await newTopic();
-    await using producer = log.producer({ transactionalId: "slow", transactionTimeoutMs: 60_000 });
+    await using producer = log.producer({ transactionalId: "slow", transactionTimeoutMs: 600_000 });
     await producer.send({ topic, value: "before" });
     const open = await leaveOpen(producer, { topic, value: "inside" });
     await producer.send({ topic, value: "behind" });
-    await using client = await watchedClient(cluster, { requestTimeoutMs: 1_000 });
+    await using client = await timedClient(cluster);
     const whole = valuesOf(client.log, topic);
     const stop = new AbortController();
     const impatient = client.log.materialize({
@@ -411,6 +420,7 @@ describe("a reader", () => {
 
     const told = new RegExp(`a transaction of slow is open since .*${topic}/0 at offset 1`);
     await until(() => expect(client.logged.join()).toMatch(told));
+    await client.passRequestTimeout();
     stop.abort();
     await expect(impatient).rejects.toMatchObject({
       code: "ABORTED",

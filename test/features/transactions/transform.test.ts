@@ -5,6 +5,7 @@ import { type ConsumedRecord, readDeadLetter, type Stratalog } from "@stratalog/
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import {
+  timedClient,
   until,
   valuesOf,
   watchedClient,
@@ -154,7 +155,7 @@ describe("transform", () => {
   it.each(["missing", "no such name"])("names the input of a result for topic %s", async (name) => {
     const line = await newPipeline(1);
     await line.feed(3);
-    await using client = await watchedClient(cluster, { requestTimeoutMs: 2_000 });
+    await using client = await watchedClient(cluster);
     const running = client.log.consumer(line.reading).transform({
       handler: ({ position, value }) => ({ topic: position === 2 ? name : line.output, value }),
     });
@@ -220,7 +221,7 @@ describe("transform", () => {
     ["an unknown outcome that is an abort", "endTransaction", false, "OUTCOME_UNKNOWN"],
   ] as const)("goes on at the right record after %s", async (_name, failing, arrives, code) => {
     const line = await newPipeline();
-    await using client = await watchedClient(cluster, { requestTimeoutMs: 2_000 });
+    await using client = await timedClient(cluster);
     // Plain commits would run often, and pass the records of the failed transaction.
     const consumer = client.log.consumer({ ...line.reading, commitIntervalMs: 10 });
     await line.feed(20);
@@ -232,6 +233,7 @@ describe("transform", () => {
       if (method !== failing) return await pass();
       await (fedMeanwhile ??= line.feed(20));
       if (arrives) await pass();
+      if (code === "OUTCOME_UNKNOWN") await client.passRequestTimeout();
       throw new CodedError(code, "planted");
     };
     await line.feed(20);

@@ -1,20 +1,36 @@
-import { silentLogger } from "@stratalog/base";
+import { type Logger, silentLogger } from "@stratalog/base";
 import { DEADLINES } from "@stratalog/base/testing";
 import type { ConnectOptions, Producer, ProducerRecord, Stratalog } from "@stratalog/client";
+import { clientOn } from "@stratalog/client/testing";
 import { expect, vi } from "vitest";
 import type { TestCluster } from "../test-cluster.ts";
+import { VirtualTime } from "../virtual-time.ts";
+
+/** A little more than a client's default `requestTimeoutMs`, and less than its session timeout. */
+const OVERDUE_MS = 31_000;
 
 /** Decides about a call of a client: `pass` sends it to its broker. */
 type Interceptor = (method: string, pass: () => Promise<unknown>) => Promise<unknown>;
 
 /** A client whose log lines and calls a test sees, and whose calls it may fail or hold back. */
-export async function watchedClient(
-  cluster: TestCluster,
-  options: Omit<ConnectOptions, "brokers"> = {},
-) {
+export function watchedClient(cluster: TestCluster, options: Omit<ConnectOptions, "brokers"> = {}) {
+  return watch(cluster, (logger) => cluster.connect({ ...options, logger }));
+}
+
+/**
+ * A watched client with a clock of its own. `passRequestTimeout` moves that clock, so the calls
+ * that must succeed do not have to fit into a short timeout.
+ */
+export async function timedClient(cluster: TestCluster) {
+  const time = new VirtualTime();
+  const watched = await watch(cluster, (logger) => clientOn(time, cluster.addresses, logger));
+  return Object.assign(watched, { passRequestTimeout: () => time.advance(OVERDUE_MS) });
+}
+
+async function watch(cluster: TestCluster, connect: (logger: Logger) => Stratalog) {
   const logged: string[] = [];
   const warn = (_fields: unknown, text?: string): void => void logged.push(text ?? "");
-  const log = cluster.connect({ ...options, logger: { ...silentLogger, warn } });
+  const log = connect({ ...silentLogger, warn });
   let heldWrites: (() => void)[] | undefined;
   const watched = {
     log,
