@@ -20,15 +20,14 @@ const PROGRAM = `
   for await (const record of log.replay({ topic: "orders" }));
   await log.close();
   await cluster.stop();
-  const closedMs = performance.now();
-  process.on("exit", () => console.log(performance.now() - closedMs));
+  console.log(process.getActiveResourcesInfo().filter((kind) => kind === "Timeout").length);
 `;
 
-it("ends at once when client and cluster are closed", async () => {
+it("has no timer left, and ends, when client and cluster are closed", async () => {
   const run = promisify(execFile);
   const args = ["--input-type=module", "--eval", PROGRAM];
   const { stdout } = await run(process.execPath, args, { cwd: import.meta.dirname });
-  expect(Number(stdout)).toBeLessThan(1_000);
+  expect(stdout).toBe("0\n");
 });
 
 it("ends after a broker of its cluster was killed", async () => {
