@@ -1,17 +1,15 @@
 // A restore from a bucket that has lost objects and fails requests.
-import { execFile } from "node:child_process";
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { silentLogger } from "@stratalog/base";
 import { loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect, type Stratalog } from "@stratalog/client";
 import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { FakeS3, S3_FAULTS } from "../../kit/faults/fake-s3.ts";
-import { localEnvironment, STRATA } from "../../kit/strata/strata-program.ts";
-import { eventually } from "../../kit/waits/eventually.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
+import { COMMAND_POLL_MS, eventually } from "../../kit/waits/eventually.ts";
 
 const ARCHIVED = {
   "remote.storage.enable": "true",
@@ -38,9 +36,12 @@ let scratch: string;
 const objectsOf: Record<string, string[]> = {};
 const removed = new Map();
 
-function restore(folder: string, ...options: readonly string[]) {
-  const args = [STRATA, "cluster", "restore", ...s3.flags(""), join(scratch, folder), ...options];
-  return promisify(execFile)(process.execPath, args, { env: localEnvironment() });
+/** Rejects with the command's messages if it fails. */
+async function restore(folder: string, ...options: readonly string[]) {
+  const args = ["cluster restore", ...s3.flags(""), join(scratch, folder), ...options];
+  const finished = await runStrata(args.join(" "), {});
+  if (finished.code !== 0) throw new Error(finished.stderr);
+  return finished;
 }
 
 async function start(folder: string) {
@@ -100,9 +101,8 @@ beforeAll(async () => {
   await admin.createQueue({ name: "mail" });
   await admin.createTopic({ name: "last", partitions: 1, tieredStorage: false });
   for (const value of "0123") await archiveRecord(original.log, value);
-  await eventually("the metadata is backed up", async () =>
-    (await restore("plan")).stderr.includes("restored empty: last"),
-  );
+  const isBackedUp = async () => (await restore("plan")).stderr.includes("restored empty: last");
+  await eventually("the metadata is backed up", isBackedUp, { pollMs: COMMAND_POLL_MS });
   for (const [name, { missing, damaged }] of Object.entries(TOPICS)) {
     const { topicId } = await admin.describeTopic(name);
     const keys = [...s3.objects.keys()].filter((key) => key.includes(`${topicId}/0/0`)).toSorted();
@@ -209,7 +209,9 @@ describe("with --allow-gaps", () => {
     await archiveRecord(restored.log, "4");
     const choice = ["--cluster-id", JSON.parse(report.stdout).clusterId];
     await expect
-      .poll(() => restore("again", ...choice, "--execute", "--resume", "*"))
+      .poll(() => restore("again", ...choice, "--execute", "--resume", "*"), {
+        interval: COMMAND_POLL_MS,
+      })
       .toBeDefined();
     await using again = await start("again");
     for (const topic of ["orders", "prices", "carts"] as const) {

@@ -1,17 +1,15 @@
-import { execFile } from "node:child_process";
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pathToFileURL } from "node:url";
-import { promisify } from "node:util";
 import { silentLogger } from "@stratalog/base";
 import { loadBrokerConfig, nodeEnvironment, startBroker } from "@stratalog/broker";
 import { connect, MemorySnapshotStore, type Stratalog } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
-import { localEnvironment, STRATA } from "../../kit/strata/strata-program.ts";
+import { strata as spawnStrata } from "../../kit/strata/strata-process.ts";
 import { COMMAND_POLL_MS } from "../../kit/waits/eventually.ts";
 
 const SELDOM = { interval: COMMAND_POLL_MS };
@@ -38,10 +36,11 @@ async function temporaryFolder(): Promise<string> {
   return path;
 }
 
+/** Runs a command, and rejects with its messages if it fails. */
 async function strata(...args: readonly string[]) {
-  return await promisify(execFile)(process.execPath, [STRATA, ...args], {
-    env: localEnvironment(),
-  });
+  const finished = await runStrata(args.join(" "), {});
+  if (finished.code !== 0) throw new Error(finished.stderr);
+  return finished;
 }
 
 async function start(directory: string, url: string, ...settings: readonly string[]) {
@@ -396,9 +395,9 @@ test("only a test cluster, or one that ignores it, forms beside the backup of a 
     await archived(lost.log, "orders");
     await expect.poll(restore, SELDOM).toContain("orders/0");
   }
-  await expect(
-    strata("dev", "--brokers", "1", "--data", dev!, "--archive", store!),
-  ).rejects.toThrow(`another cluster (${lostId}), and the data directory is empty`);
+  const refused = await spawnStrata(["dev", "--brokers", "1", "--data", dev!, "--archive", store!]);
+  expect(refused.stderr).toContain(`another cluster (${lostId}), and the data directory is empty`);
+  expect(refused.code).not.toBe(0);
   await using empty = await start(second!, url, `remote.storage.ignored.clusters=${lostId}`);
   await expect.poll(restore, SELDOM).toContain(", empty");
   await empty.log.admin().createTopic({ name: "orders", partitions: 1, config: ARCHIVED });

@@ -2,6 +2,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { DEADLINES } from "@stratalog/base/testing";
 import { readOnlyStore } from "@stratalog/broker";
 import { MemorySnapshotStore } from "@stratalog/client";
 import { StoreFailure } from "@stratalog/object-store";
@@ -15,7 +16,7 @@ import {
   startEnforced,
 } from "../../kit/clusters/enforced-cluster.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
-import { eventually } from "../../kit/waits/eventually.ts";
+import { COMMAND_POLL_MS, eventually } from "../../kit/waits/eventually.ts";
 
 const ARCHIVED = { "remote.storage.enable": "true", "remote.upload.interval.ms": "1000" };
 let archive: string;
@@ -24,7 +25,7 @@ let log, admin;
 
 beforeAll(async () => {
   archive = await mkdtemp(join(tmpdir(), "stratalog-topic-restore-"));
-  const settings = { "log.cleaner.backoff.ms": 100, "remote.backup.retention.ms": 3_600_000 };
+  const settings = { "remote.backup.retention.ms": 3_600_000 };
   enforced = await startEnforced({ archive, settings });
   log = enforced.root;
   admin = log.admin();
@@ -63,7 +64,7 @@ async function planned(topic: string, text: string): Promise<number> {
     plan = stdout + stderr;
     return plan.includes(text);
   };
-  await eventually(() => `"${text}" in ${plan}`, hasText, { pollMs: 250 });
+  await eventually(() => `"${text}" in ${plan}`, hasText, { pollMs: COMMAND_POLL_MS });
   return Date.now();
 }
 
@@ -88,12 +89,20 @@ async function settingsOf(topic: string) {
   return Object.fromEntries(config.map(({ name, value }) => [name, value]));
 }
 
+function uploaded(topic: string, endOffset: number): Promise<void> {
+  return eventually(`the upload of ${topic}`, async () => {
+    const [partition] = await admin.describeTopicArchive(topic);
+    return partition?.endOffset === BigInt(endOffset);
+  });
+}
+
 /** Uploads one object for each key, and returns their paths. */
 async function objectsOf({ name, topicId }, keys: string[]): Promise<string[]> {
   for (const [offset, key] of keys.entries()) {
     await send(name, key);
-    await planned(name, `0 to ${offset}`);
+    await uploaded(name, offset + 1);
   }
+  await planned(name, `0 to ${keys.length - 1}`);
   const folder = join(archive, (await admin.describeCluster()).clusterId, topicId, "0");
   const names = (await readdir(folder)).filter((each) => each.startsWith("0"));
   return names.toSorted().map((each) => join(folder, each));
@@ -112,7 +121,7 @@ test("a topic keeps its first offset, its gaps and its message ids, but not its 
   await send(topic, "deleted", "a", "b");
   await admin.deleteRecords(topic, { before: { offset: 1 } });
   await admin.alterConfig(topic, { set: { "message.id.window.ms": "3600000" } });
-  await using producer = log.producer({ transactionTimeoutMs: 120_000 });
+  await using producer = log.producer({ transactionTimeoutMs: 600_000 });
   const transact = (key, end = async () => {}) =>
     producer.transaction(async (tx) => {
       await tx.send({ topic, key, value: "1" });
@@ -320,7 +329,9 @@ test("a broker refuses imported jobs that its partition cannot have", async () =
   const importJobs = (scannedTo, ...jobs) => {
     const queues = [{ queue: topic, scannedTo, jobs }];
     const request = { topic, expectedOffset: 9, nextOffset: 9, queues };
-    return connection.call("ProduceService", "importBatches", request, { timeoutMs: 10_000 });
+    return connection.call("ProduceService", "importBatches", request, {
+      timeoutMs: DEADLINES.waitMs,
+    });
   };
   const job = { offset: 2, count: 2 };
   await expect(importJobs(10)).rejects.toMatchObject({ code: "OFFSET_OUT_OF_RANGE" });
