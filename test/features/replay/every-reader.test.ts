@@ -5,10 +5,12 @@ import { setTimeout as delay } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { bytes, connect, string } from "@stratalog/client";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { MemoryDatabase } from "../../kit/loads/memory-database.ts";
+import { isRequired } from "../../kit/skips.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 
 const MIB = 1024 * 1024;
@@ -176,6 +178,12 @@ const READERS = [
       each((await queueOn(t)).jobs(), (job) => handle(job).then(() => job.done())),
   },
 ];
+
+/** These differ from another reader only in an option that does not decide what is buffered. */
+const VARIANT =
+  /commits first|"whole"|copied into|dead letters|with a serde|that follows|loop over jobs/;
+/** The readers for the tests that need megabytes of records. */
+const MAIN_READERS = READERS.filter(({ name }) => isRequired("slow") || !VARIANT.test(name));
 
 /** Starts a reader, and resolves once `isDone` holds. Rejects if the reader fails before that. */
 async function readUntil(reading: Promise<unknown>, isDone: () => boolean) {
@@ -348,12 +356,10 @@ describe("a backlog that is well compressed", () => {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("gc");
 
-  /** Buffers are freed some time after the collection that has found them. */
-  async function usedBytes(): Promise<number> {
-    for (let round = 0; round < 3; round++) {
-      collect();
-      await delay(20);
-    }
+  /** Buffers are freed some time after the collection that has found them, or by the next one. */
+  function usedBytes(): number {
+    collect();
+    collect();
     const { heapUsed, arrayBuffers } = process.memoryUsage();
     return heapUsed + arrayBuffers;
   }
@@ -363,44 +369,46 @@ describe("a backlog that is well compressed", () => {
     const producer = writer.producer({ compression: "gzip", maxBatchBytes: 1_000_000 });
     await writer.admin().createTopic({ name: "backlog", partitions: PARTITION_COUNT });
     await writer.admin().createTopic({ name: "backlog-by-key", partitions: 1, keyIndex: true });
-    for (let count = 0; count < 3 * PARTITION_COUNT; count++) {
+    for (let count = 0; count < 2 * PARTITION_COUNT; count++) {
       const records = BATCH.map((record) => ({ ...record, partition: count % PARTITION_COUNT }));
       await producer.sendBatch({ topic: "backlog", records });
+    }
+    for (let count = 0; count < PARTITION_COUNT; count++) {
       await producer.sendBatch({ topic: "backlog-by-key", records: BATCH });
     }
   });
 
-  it.for(READERS)("does not fill the memory of $name", async ({ read, isByKey }) => {
-    const beforeBytes = await usedBytes();
+  it.for(MAIN_READERS)("does not fill the memory of $name", async ({ read, isByKey }) => {
+    const beforeBytes = usedBytes();
     const measured = new AbortController();
     let count = 0;
     // By then a reader of small batches has been to every partition.
     const isHalted = () => count >= 10 * PARTITION_COUNT;
     const handle = async () => {
       count++;
-      if (isHalted()) await delay(60_000, undefined, measured).catch(() => {});
+      if (isHalted()) await delay(DEADLINES.testMs, undefined, measured).catch(() => {});
     };
     await readUntil(read(isByKey ? "backlog-by-key" : "backlog", handle), isHalted);
     // A reader that fetches and unpacks in the background gets time for that.
     await delay(300);
-    const heldBytes = (await usedBytes()) - beforeBytes;
+    const heldBytes = usedBytes() - beforeBytes;
     measured.abort();
-    // The backlog has 82 MiB, and one batch of each partition has 27 MiB.
+    // One batch of each partition has 27 MiB, and so has the topic with one key.
     expect(heldBytes).toBeLessThan(12 * MIB);
   });
 
   it("is read to its end beside a record that never finishes, without keeping what is done", async () => {
-    const beforeBytes = await usedBytes();
+    const beforeBytes = usedBytes();
     const measured = new AbortController();
     let count = 0;
     const handler = ({ position }) => {
-      if (position === 0) return delay(60_000, undefined, measured).catch(() => {});
+      if (position === 0) return delay(DEADLINES.testMs, undefined, measured).catch(() => {});
       count++;
     };
     const options = { concurrency: 2, orderBy: "none", readAhead: 100_000 };
-    const total = 3 * PARTITION_COUNT * BATCH.length;
+    const total = PARTITION_COUNT * BATCH.length;
     await readUntil(run("backlog-by-key", handler, options), () => count === total - 1);
-    const heldBytes = (await usedBytes()) - beforeBytes;
+    const heldBytes = usedBytes() - beforeBytes;
     measured.abort();
     expect(heldBytes).toBeLessThan(12 * MIB);
   });
@@ -414,7 +422,7 @@ describe("a backlog that is well compressed", () => {
     const done = new AbortController();
     let count = 0;
     const handler = (record) => {
-      if (record.keyText() === KEY) return delay(60_000, undefined, done).catch(() => {});
+      if (record.keyText() === KEY) return delay(DEADLINES.testMs, undefined, done).catch(() => {});
       count++;
     };
     await readUntil(
@@ -431,8 +439,8 @@ describe("a backlog that is well compressed", () => {
       if (partition < 4) throw new Error("this partition is stuck");
       count++;
     };
-    const retry = { attempts: 1_000, backoffMs: 50, maxBackoffMs: 50 };
-    const total = 3 * (PARTITION_COUNT - 4) * BATCH.length;
+    const retry = { attempts: 100_000, backoffMs: 50, maxBackoffMs: 50 };
+    const total = 2 * (PARTITION_COUNT - 4) * BATCH.length;
     await readUntil(run("backlog", handler, { retry }), () => count === total);
     expect(count).toBe(total);
   });
@@ -460,14 +468,21 @@ describe("beside a compressed backlog", () => {
     await fillBacklog(topic);
   }
 
+  /** Resolves once the broker has answered, so that a reader does not run ahead of a stalled one. */
+  const roundTrip = () => log.admin().listOffsets({ topic: "skewed", at: "latest" });
+  const timeToFetch = () =>
+    roundTrip()
+      .then(() => delay(300))
+      .then(roundTrip);
+
   /** How many other records a reader handles before it has had `count` of the quiet partition. */
   async function othersBefore(count: number, read: (handle) => Promise<unknown>) {
     const partitions: number[] = [];
     let quietCount = 0;
     // The first handlers wait, so that the reader has the records of all partitions to choose from.
-    let fetching: Promise<void> | undefined;
+    let fetching: Promise<unknown> | undefined;
     const handle = async ({ partition }) => {
-      await (fetching ??= delay(500));
+      await (fetching ??= timeToFetch());
       if (quietCount === count) return;
       partitions.push(partition);
       if (partition === QUIET) quietCount++;
@@ -483,7 +498,7 @@ describe("beside a compressed backlog", () => {
     await log.close();
   });
 
-  it.for(READERS.filter(({ isByKey }) => !isByKey))(
+  it.for(MAIN_READERS.filter(({ isByKey }) => !isByKey))(
     "a quiet partition waits for one stored batch at most in $name",
     async ({ read }) => {
       const count = await othersBefore(3, (handle) => read("skewed", handle));
@@ -503,7 +518,7 @@ describe("beside a compressed backlog", () => {
     const handler = async ({ partition }) => {
       if (partition === QUIET) countAtQuiet = count;
       count++;
-      await delay(5);
+      await Promise.all([delay(5), countAtQuiet < 0 && roundTrip()]);
     };
     const running = run(topic, handler, options);
     await readUntil(running, () => count > 20);
@@ -527,7 +542,7 @@ describe("beside a compressed backlog", () => {
     const partitions: number[] = [];
     const count = (BUSY_COUNT + 2) * BATCH_SIZE;
     const handle = async ({ partition }) => {
-      if (partitions.push(partition) === 1) await delay(500);
+      if (partitions.push(partition) === 1) await timeToFetch();
     };
     const reading = eachOfBatches(replay("skewed").batches({ max: 7 }), handle);
     await readUntil(reading, () => partitions.length >= count);
@@ -551,7 +566,7 @@ describe("beside a compressed backlog", () => {
       if (record.topic === "plain") await delay(5);
       else if (record.partition === 0) throw new Error("this partition is stuck");
     };
-    const retry = { attempts: 2, backoffMs: 60_000, maxBackoffMs: 60_000 };
+    const retry = { attempts: 2, backoffMs: 600_000, maxBackoffMs: 600_000 };
     const running = consumer(topic, { topics: [topic, "plain"] }).run({ handler, retry });
     await readUntil(running, () => seen.size === 4);
     await compressing.sendBatch({ topic, records: recordsOf(1, BATCH_SIZE) });
