@@ -15,6 +15,7 @@ import { eventsUntil, HttpCaller, requestHead } from "../../kit/http/http-caller
 import { eventually } from "../../kit/waits/eventually.ts";
 
 const RETRY_MS = 50;
+const PAUSE_MS = 100;
 const WRITES = {
   records: (n: number) => `/v1/topics/records/records?key=k${n % 7}`,
   events: () => "/v1/topics/events/events?key=cart",
@@ -68,6 +69,8 @@ class Load {
   readonly refused: number[] = [];
   readonly received = { records: [], events: [] };
   readonly statuses = new Set<number>();
+  /** The pause after each write. Without one, every writer has a write in flight. */
+  pauseMs = PAUSE_MS;
   isWriting = true;
   isReading = true;
   readonly #caller: HttpCaller;
@@ -122,7 +125,7 @@ class Load {
   async #post(path: string, n: number, headers = {}) {
     const answer = await this.#caller.call(path, { body: `${n}`, headers }).catch(() => undefined);
     if (answer !== undefined) this.statuses.add(answer.status);
-    if (answer?.status !== 200) await delay(RETRY_MS);
+    await delay(answer?.status === 200 ? this.pauseMs : RETRY_MS);
     return answer;
   }
 }
@@ -141,9 +144,12 @@ it("writes with an id are stored once and streams resume, while processes are ki
   await load.progress();
   for (const [index, gateway] of gateways.entries()) {
     const broker = cluster.broker(index + 1);
+    load.pauseMs = 0;
+    await load.progress();
     // The writes that wait for a new leader are then in flight when the gateway ends.
     await broker.kill();
     await gateway.stop("SIGKILL");
+    load.pauseMs = PAUSE_MS;
     await load.progress();
     await Promise.all([broker.start(), gateway.start()]);
   }

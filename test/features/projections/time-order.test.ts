@@ -9,17 +9,18 @@ import { expect, it, onTestFailed, onTestFinished } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { hasPostgres, PostgresServer } from "../../kit/outside/postgres-server.ts";
 import { LAST_RELEASE, releasedProgram } from "../../kit/repository/releases.ts";
-import { repositoryRoot } from "../../kit/skips.ts";
+import { isRequired, repositoryRoot } from "../../kit/skips.ts";
+import { localEnvironment } from "../../kit/strata/strata-program.ts";
 
 const TOPICS = ["customers", "orders"];
 const REBUILD = `BEGIN; LOCK stratalog_offsets; DELETE FROM stratalog_offsets;
   UPDATE fold SET hash = 0, count = 0; COMMIT`;
 
 /** Starts the servers, and a chain of writes of which each begins after the last has ended. */
-async function shop(program?: string) {
+async function shop(brokers: 1 | 3, program?: string) {
   const server = await PostgresServer.start();
   onTestFinished(() => server[Symbol.asyncDispose]());
-  const cluster = await ProcessCluster.create({ brokers: 3 });
+  const cluster = await ProcessCluster.create({ brokers });
   onTestFinished(() => cluster[Symbol.asyncDispose]());
   for (const broker of program ? cluster.brokers : []) broker.program = program;
   await cluster.startAll();
@@ -33,7 +34,7 @@ async function shop(program?: string) {
     for (let value = 0; !stop.signal.aborted || value < 200; value++) {
       await producer.send({ topic: TOPICS[value % 3 === 0 ? 0 : 1], key: `k${value}`, value });
       Object.assign(written, { hash: (written.hash * 31 + value) % 1_000_003, count: value + 1 });
-      await sleep(10);
+      await sleep(stop.signal.aborted ? 1 : 50);
     }
   })();
   /** Each of these gets the instance that has the next open transaction. */
@@ -52,7 +53,9 @@ async function shop(program?: string) {
     start: (options = { orderBy: "time", clone: repositoryRoot }) => {
       const args = [JSON.stringify({ url: server.url, brokers: cluster.addresses, ...options })];
       const child = fork(join(import.meta.dirname, "ordered-member.mjs"), args, {
-        execArgv: [],
+        // An instance ends before optimized code repays its compilation.
+        execArgv: ["--no-opt"],
+        env: localEnvironment(),
         silent: true,
       });
       const member = Object.assign(child, { output: "", applyCount: 0 });
@@ -71,10 +74,10 @@ async function shop(program?: string) {
 
 const skip = !hasPostgres("projections in time order");
 
-it("the live run and two rebuilds agree, while instances and brokers are killed", {
+it("the live run and a rebuild agree, while instances and brokers are killed", {
   skip,
 }, async () => {
-  const { cluster, pool, written, start, strike, table, caughtUp, stopWriting } = await shop();
+  const { cluster, pool, written, start, strike, table, caughtUp, stopWriting } = await shop(3);
   const members = [start(), start()];
   const killBoth = async (broker) => {
     await strike("SIGKILL");
@@ -86,14 +89,14 @@ it("the live run and two rebuilds agree, while instances and brokers are killed"
   const frozen = await strike("SIGSTOP");
   await caughtUp();
   frozen.kill("SIGCONT");
-  await killBoth(cluster.broker(2));
+  if (isRequired("slow")) await killBoth(cluster.broker(2));
   await stopWriting();
   await caughtUp();
   expect(await table()).toEqual(written);
-  for (const id of [3, 1]) {
+  for (const id of isRequired("slow") ? [3, 1] : [3]) {
     // Signal 0 lets a transaction pass, so that the kill comes in the middle of the rebuild.
     await Promise.all([strike(0), strike(0), killBoth(cluster.broker(id)), pool.query(REBUILD)]);
-    await expect.poll(table).toEqual(written);
+    await expect.poll(table, { interval: 200 }).toEqual(written);
   }
   expect(members.map(({ exitCode }) => exitCode)).toEqual(members.map(() => null));
 });
@@ -105,7 +108,7 @@ const newest = skip
 it(`instances of ${LAST_RELEASE.version} and of this build take over from each other, and keep the order`, {
   skip: !newest,
 }, async () => {
-  const { written, start, table, caughtUp, stopWriting } = await shop(newest);
+  const { written, start, table, caughtUp, stopWriting } = await shop(1, newest);
   const released = join(newest, "../../../..");
   let working;
   for (const clone of [released, repositoryRoot, released, repositoryRoot]) {

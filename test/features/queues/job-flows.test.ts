@@ -7,6 +7,7 @@ import type { Queue, Stratalog } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
 import { expect, onTestFinished, test } from "vitest";
 import { startPublisher } from "../../../examples/job-flows.ts";
+import { isRequired } from "../../kit/skips.ts";
 
 const tools = createRequire(new URL("../../../scripts/package.json", import.meta.url));
 const { build } = await import(pathToFileURL(tools.resolve("rolldown")).href);
@@ -15,7 +16,9 @@ const input = fileURLToPath(new URL("job-flows-worker.ts", import.meta.url));
 const { output } = await build({ input, external: ["@stratalog/client"], write: false });
 const WORKER = ["--input-type=module", "--eval", output[0].code, input];
 const CHILDREN = ["downloads", "encodings", "announcements"] as const;
-const POINTS = CHILDREN.flatMap((name) =>
+/** The second step has another step on each side, and two jobs. */
+const CRASHING = isRequired("slow") ? CHILDREN : ["encodings"];
+const POINTS = CRASHING.flatMap((name) =>
   ["before adding", "after adding", "inside", "after awaiting"].map((when) => `${when} ${name}`),
 );
 

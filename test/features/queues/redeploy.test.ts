@@ -5,11 +5,13 @@ import { createInterface } from "node:readline";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "@stratalog/client";
 import { expect, it, onTestFinished } from "vitest";
+import { isRequired } from "../../kit/skips.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { localEnvironment } from "../../kit/strata/strata-program.ts";
 
-const DEPLOYS = 20;
+/** Three deploys have both orders of stopping and starting, and a slow handler. */
+const DEPLOYS = isRequired("slow") ? 20 : 3;
 const ORDERS_MAX = 30_000;
 /** Longer than the time that handlers get when `close` has no timeout. */
 const SLOW_MS = 3_200;
@@ -46,7 +48,7 @@ function loadService(brokers: string[], lingerMs: number, jobRuns: number[]) {
   };
 }
 
-it("runs no job twice, and neither loses nor doubles a result, through twenty deploys", async () => {
+it(`runs no job twice, and neither loses nor doubles a result, through ${DEPLOYS} deploys`, async () => {
   const settings = { "groups.topic.num.partitions": 3 };
   await using cluster = await ProcessCluster.start({ brokers: 3, settings });
   await using log = connect({ brokers: cluster.addresses });
@@ -64,7 +66,7 @@ it("runs no job twice, and neither loses nor doubles a result, through twenty de
     while (!loading.signal.aborted && orders.length < ORDERS_MAX) {
       const value = orders.push(orders.length) - 1;
       const order = { topic: "orders", partition: value % 4, value };
-      await Promise.all([producer.send(order), bills.add({ value }), delay(10)]);
+      await Promise.all([producer.send(order), bills.add({ value }), delay(25)]);
     }
   })();
 
