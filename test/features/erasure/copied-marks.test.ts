@@ -1,12 +1,12 @@
 // A copy of an erasure mark must not erase the events that its key has stored since.
-import { execFile } from "node:child_process";
 import { silentLogger } from "@stratalog/base";
 import type { Stratalog } from "@stratalog/client";
 import { connect as connectOverHttp } from "@stratalog/client/fetch";
 import { startHttpGateway } from "@stratalog/http-api";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { localEnvironment, STRATA } from "../../kit/strata/strata-program.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
+import { strata as spawnStrata } from "../../kit/strata/strata-process.ts";
 
 const WEEKLY = { partitions: 1, keyIndex: true, erasure: { withinMs: 7 * 86_400_000 } };
 const HISTORY = ["old", "MARK", "new"];
@@ -45,13 +45,10 @@ async function erasedAndReused(name: string) {
   return (await recordsOf(name))[1];
 }
 
-function strata(line: string, input = "") {
-  const args = [STRATA, ...line.split(" "), "--brokers", cluster.addresses.join()];
-  return new Promise<{ code: unknown; stdout: string; stderr: string }>((resolve) => {
-    execFile(process.execPath, args, { env: localEnvironment() }, (error, stdout, stderr) =>
-      resolve({ code: error?.code ?? 0, stdout, stderr }),
-    ).stdin.end(input);
-  });
+/** Only a command that reads its standard input needs a process. */
+function strata(line: string, input?: string) {
+  const env = { STRATALOG_BROKERS: cluster.addresses.join() };
+  return input === undefined ? runStrata(line, env) : spawnStrata(line.split(" "), { input, env });
 }
 
 describe("a redrive for all readers", () => {
