@@ -4,7 +4,7 @@
 // `instanceof` would fail across packages, and the kit could not watch the broker's buffer pools.
 import { existsSync, readdirSync } from "node:fs";
 import { isBuiltin } from "node:module";
-import { dirname, isAbsolute, join } from "node:path";
+import { basename, dirname, isAbsolute, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { packageFolders } from "../packages.mjs";
 import { root } from "../tools.mjs";
@@ -40,6 +40,16 @@ function indexCode() {
   return `export const modules = { ${entries.join(",\n")} };`;
 }
 
+/**
+ * The place from which a module finds its files. Threads come from the command line's bundle,
+ * because a thread from `dist` takes twice as long to start.
+ * @param {string} id
+ */
+function placeOf(id) {
+  const name = basename(id);
+  return name === "task-thread.js" ? join(root, "packages/cli/lib/strata", name) : id;
+}
+
 const allModules = {
   name: "all-modules",
   resolveId: {
@@ -62,12 +72,11 @@ const allModules = {
       return `module.exports = process.getBuiltinModule("module").createRequire(${path})(${path});`;
     },
   },
-  // A module finds its files and threads from its own place.
   transform: {
     filter: { code: /import\.meta\.url|__dirname/ },
     handler: (code, id) =>
       code
-        .replaceAll("import.meta.url", JSON.stringify(pathToFileURL(id).href))
+        .replaceAll("import.meta.url", JSON.stringify(pathToFileURL(placeOf(id)).href))
         .replaceAll(/(?<!")\b__dirname\b/g, JSON.stringify(dirname(id))),
   },
 };
