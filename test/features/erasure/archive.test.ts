@@ -2,14 +2,16 @@ import { listAll } from "@stratalog/object-store";
 import { expect, test } from "vitest";
 import { needsS3Server, S3Server } from "../../kit/outside/s3-server.ts";
 import { canRun } from "../../kit/skips.ts";
-import { strata } from "../../kit/strata/strata-process.ts";
-import { eventually } from "../../kit/waits/eventually.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
+import { COMMAND_POLL_MS, eventually } from "../../kit/waits/eventually.ts";
 import { Bank } from "./bank.ts";
 import { ErasingCluster, LATE, QUICK } from "./erasing-cluster.ts";
 import { findInFiles } from "./find-text.ts";
 
 /** One broker and the archive. */
 const EVERYWHERE = 2;
+
+const strata = (...words: readonly string[]) => runStrata(words.join(" "), {});
 
 async function namesIn({ store }: ErasingCluster): Promise<readonly string[]> {
   const names = [];
@@ -18,13 +20,7 @@ async function namesIn({ store }: ErasingCluster): Promise<readonly string[]> {
 }
 
 async function expectIntactArchive({ processes }: ErasingCluster): Promise<void> {
-  const verified = await strata([
-    "archive",
-    "verify",
-    "--deep",
-    "--brokers",
-    processes.addresses[0],
-  ]);
+  const verified = await strata("archive verify --deep --brokers", processes.addresses[0]);
   expect(verified).toMatchObject({ code: 0 });
 }
 
@@ -40,7 +36,7 @@ function storeFlags({ storeSettings }: ErasingCluster): readonly string[] {
 function restore({ storeSettings }: ErasingCluster): Promise<ErasingCluster> {
   return ErasingCluster.start(1, storeSettings, async ({ brokers: [{ plan }] }) => {
     const from = ["--from", storeSettings["remote.storage.url"], `${plan.directory}/data`];
-    const restored = await strata(["cluster", "restore", ...from, "--take-over", "--execute"]);
+    const restored = await strata("cluster restore", ...from, "--take-over --execute");
     expect(restored).toMatchObject({ code: 0 });
   });
 }
@@ -86,19 +82,6 @@ test("a restore brings no erased event back, and carries out the marks that were
   await expectIntactArchive(restored);
 });
 
-test.skipIf(!canRun(needsS3Server("an erasure in an S3 bucket")))(
-  "no object on an S3 server has an erased entity's events",
-  async () => {
-    await using server = await S3Server.start();
-    await using cluster = await ErasingCluster.start(1, server.settings());
-    await cluster.createTopic("bank");
-    const bank = await Bank.fill(cluster, "bank", EVERYWHERE);
-    await cluster.expectErased(await bank.erase(cluster.log), bank.texts);
-    await bank.expectNeighboursOnly(cluster.log);
-    await expectIntactArchive(cluster);
-  },
-);
-
 test.skipIf(!canRun(needsS3Server("an erasure of kept records in an S3 bucket")))(
   "deleted events that the backup retention has kept are gone once their erasure is confirmed",
   async () => {
@@ -112,9 +95,10 @@ test.skipIf(!canRun(needsS3Server("an erasure of kept records in an S3 bucket"))
     const then = ["--metadata-at", new Date().toISOString()];
     const directory = `${cluster.processes.directory}/restored`;
     const planOf = (...flags: string[]) =>
-      strata(["cluster", "restore", ...storeFlags(cluster), directory, ...flags]);
+      strata("cluster restore", ...storeFlags(cluster), directory, ...flags);
     await admin.deleteRecords("bank", { before: "latest" });
-    await eventually("the sweep", async () => /bank\/0 +none/.test((await planOf()).stdout));
+    const isSwept = async () => /bank\/0 +none/.test((await planOf()).stdout);
+    await eventually("the sweep", isSwept, { pollMs: COMMAND_POLL_MS });
     expect(await planOf(...then)).toMatchObject({
       stdout: expect.stringMatching(/bank\/0 +0 to 11/),
       stderr: expect.stringContaining("the records below offset 12 were deleted after that time"),

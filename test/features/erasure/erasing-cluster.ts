@@ -15,9 +15,10 @@ type Settings = Readonly<Record<string, string>>;
 export const QUICK = { "erasure.ms": "2000" };
 /** No pass begins during a test, until the topic gets the deadline `QUICK`. */
 export const LATE = { "erasure.ms": "86400000", "remote.upload.interval.ms": "1000" };
-const BACKOFF = { "log.cleaner.backoff.ms": 100 };
-/** An upload that a change of leader has interrupted delays a confirmation by a minute. */
-const WAIT = { pollMs: 250 };
+/** An erasure takes several checks of the cleaner, and every search reads the whole WAL. */
+const SETTINGS = { "log.cleaner.backoff.ms": 250, "wal.file.bytes": 1024 * 1024 };
+/** A check may search every file and object, so it runs less often than others. */
+const WAIT = { pollMs: 500 };
 
 /** Broker processes with an archive, whose files and objects a test can search. */
 export class ErasingCluster implements AsyncDisposable {
@@ -43,7 +44,7 @@ export class ErasingCluster implements AsyncDisposable {
   ): Promise<ErasingCluster> {
     const folder = store ? undefined : await mkdtemp(join(tmpdir(), "stratalog-erasure-"));
     const storeSettings = store ?? { "remote.storage.url": pathToFileURL(folder ?? "").href };
-    const settings = { ...BACKOFF, ...storeSettings, "groups.topic.num.partitions": 1 };
+    const settings = { ...SETTINGS, ...storeSettings, "groups.topic.num.partitions": 1 };
     const processes = await ProcessCluster.create({ brokers, settings });
     const cluster = new ErasingCluster(processes, storeSettings, folder);
     try {

@@ -4,15 +4,15 @@ import { expect, test } from "vitest";
 import { needsS3Server, S3Server } from "../../kit/outside/s3-server.ts";
 import { canRun } from "../../kit/skips.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
-import { startStrata, strata } from "../../kit/strata/strata-process.ts";
-import { eventually } from "../../kit/waits/eventually.ts";
+import { startStrata } from "../../kit/strata/strata-process.ts";
+import { COMMAND_POLL_MS, eventually } from "../../kit/waits/eventually.ts";
 import { Bank } from "./bank.ts";
 import { ErasingCluster } from "./erasing-cluster.ts";
 import { findInFiles, findInObjects } from "./find-text.ts";
 
 /** Three brokers and the archive. */
 const EVERYWHERE = 4;
-const WAIT = { pollMs: 500 };
+const WAIT = { pollMs: COMMAND_POLL_MS };
 
 async function recordsOf({ log }: ErasingCluster, topic: string): Promise<string[]> {
   const lines = [];
@@ -122,7 +122,9 @@ test.skipIf(!canRun(needsS3Server("the restore of single topics from an S3 bucke
       code: "WRONG_EXPECTED_REVISION",
     });
     for (const topic of ["bank", "orders-back"]) await uploaded(cluster, topic);
-    expect(await strata(["archive", "verify", "--deep", ...brokers])).toMatchObject({ code: 0 });
+    expect(await runStrata(`archive verify --deep ${brokers.join(" ")}`, {})).toMatchObject({
+      code: 0,
+    });
     expect(await findInFiles(processes.directory, bank.texts)).toEqual([]);
     expect(await findInObjects(cluster.store, bank.texts)).toEqual([]);
   },

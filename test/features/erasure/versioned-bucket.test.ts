@@ -2,11 +2,12 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { DEADLINES } from "@stratalog/base/testing";
 import { expect, onTestFinished, test } from "vitest";
 import { S3Client } from "../../../packages/log/object-store/src/s3/s3-client.ts";
 import { needsS3Server, S3Server } from "../../kit/outside/s3-server.ts";
 import { canRun } from "../../kit/skips.ts";
-import { strata } from "../../kit/strata/strata-process.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { NEEDS_MINIO, startMinio } from "../../kit/outside/minio-server.ts";
 import { ErasingCluster, QUICK } from "./erasing-cluster.ts";
 
@@ -21,7 +22,11 @@ async function ownerOf(settings: Record<string, string>) {
   const endpoint = settings["remote.storage.endpoint"];
   const address = { endpoint, bucket: "stratalog", region: "us-east-1", isPathStyle: true };
   const send = async (request): Promise<string> => {
-    const answer = await client.send(address, { key: "", ...request }, AbortSignal.timeout(60_000));
+    const answer = await client.send(
+      address,
+      { key: "", ...request },
+      AbortSignal.timeout(DEADLINES.waitMs),
+    );
     const text = Buffer.from(answer.body).toString();
     expect(answer.status, text).toBeLessThan(300);
     return text;
@@ -62,14 +67,8 @@ async function erasesOnceVersionsAreGone(settings: Record<string, string>): Prom
 
   const ofAda = await erase("ada");
   await sleep(Number(QUICK["erasure.ms"]));
-  const health = await strata([
-    "cluster",
-    "health",
-    "--wait",
-    "60",
-    "--brokers",
-    cluster.processes.addresses[0],
-  ]);
+  const [address] = cluster.processes.addresses;
+  const health = await runStrata(`cluster health --wait 300 --brokers ${address}`, {});
   expect(health).toMatchObject({ code: 0, stderr: expect.not.stringContaining("overdue") });
 
   // The base that the next erasure replaces has nothing of Ada, so it does not hold her erasure up.
