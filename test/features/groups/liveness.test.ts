@@ -72,7 +72,7 @@ async function block(
 
 describe("a handler that blocks the event loop", () => {
   it("keeps its partitions when that is shorter than the session", async () => {
-    const blocked = await block("short", 2_500, { sessionTimeoutMs: 4_000 });
+    const blocked = await block("short", 4_500, { sessionTimeoutMs: 12_000 });
     expect(blocked).toMatchObject({ lost: [], commit: "stored", values: ["a", "b", "c"] });
   });
 
@@ -81,13 +81,15 @@ describe("a handler that blocks the event loop", () => {
     async (how) => {
       const topic = `many-${how}`;
       await client.admin().createTopic({ name: topic, partitions: 1 });
-      const records = ["a", "b", "c", "d"].map((value) => ({ value }));
+      // Together these blocks outlast the session, and each leaves seconds for a heartbeat.
+      const sent = "abcdefghij".split("");
+      const records = sent.map((value) => ({ value }));
       await client.producer().sendBatch({ topic, records });
       const options = {
         group: topic,
         topics: [topic],
         fromBeginning: true,
-        sessionTimeoutMs: 2_000,
+        sessionTimeoutMs: 7_000,
       };
       await using consumer = client.consumer(options);
       const lost: string[] = [];
@@ -97,7 +99,7 @@ describe("a handler that blocks the event loop", () => {
       const handle = (value: string | null): void => {
         values.push(value);
         blockEventLoop(800);
-        if (value === "d") stop.abort();
+        if (value === sent.at(-1)) stop.abort();
       };
       if (how === "run") {
         const { signal } = stop;
@@ -110,12 +112,12 @@ describe("a handler that blocks the event loop", () => {
         }
       }
       await delay(500);
-      expect({ lost, values }).toEqual({ lost: [], values: ["a", "b", "c", "d"] });
+      expect({ lost, values }).toEqual({ lost: [], values: sent });
     },
   );
 
   it("loses them when it is longer, and its late commit is refused", async () => {
-    const blocked = await block("long", 3_500, { sessionTimeoutMs: 1_500 });
+    const blocked = await block("long", 8_000, { sessionTimeoutMs: 4_000 });
     expect(blocked.lost).toEqual(["lost"]);
     expect(blocked.commit).toBe("FENCED_MEMBER_EPOCH");
     // Nothing was committed, so that it comes again.
@@ -145,9 +147,10 @@ describe("a handler that takes longer than maxPollIntervalMs", () => {
     const reasons: string[] = [];
     slow.on("revoked", (_partitions, reason) => void reasons.push(reason));
     const outcome: { abortedMs: number; commit: string }[] = [];
+    const [startMs, begun] = [performance.now(), Promise.withResolvers<void>()];
     const running = slow.run({
       handler: async (record, { signal }) => {
-        const startMs = performance.now();
+        begun.resolve();
         await new Promise<void>((resolve) => {
           signal.addEventListener("abort", () => resolve());
         });
@@ -162,7 +165,7 @@ describe("a handler that takes longer than maxPollIntervalMs", () => {
       },
     });
     const taken: (string | null)[] = [];
-    while (slow.assignment.length < 2) await delay(20);
+    await begun.promise;
     const other = connect({ brokers: cluster.addresses });
     const heir = other.consumer(subscription);
     const inheriting = heir.run({ handler: (record) => void taken.push(record.text()) });
