@@ -5,15 +5,16 @@ import { connect } from "@stratalog/client";
 import { expect, test } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { FakeS3 } from "../../kit/faults/fake-s3.ts";
-import { strata } from "../../kit/strata/strata-process.ts";
-import { eventually } from "../../kit/waits/eventually.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
+import { COMMAND_POLL_MS, eventually } from "../../kit/waits/eventually.ts";
 
 test("a restore keeps results, and a job that runs again gets its new one", async () => {
   await using s3 = await FakeS3.start();
   await using cluster = await ProcessCluster.create({ brokers: 1, settings: s3.settings() });
   const broker = cluster.broker(1);
   const data = join(broker.plan.directory, "data");
-  const restore = (...words: string[]) => strata(["cluster", "restore", ...s3.flags(), ...words]);
+  const restore = (...words: string[]) =>
+    runStrata(["cluster restore", ...s3.flags(), ...words].join(" "), {});
   await broker.start();
   await using log = connect({ brokers: cluster.addresses, logger: silentLogger });
   for (const name of ["kept", "again"]) {
@@ -26,13 +27,16 @@ test("a restore keeps results, and a job that runs again gets its new one", asyn
   await log.admin().alterConfig("jobs", {
     set: { "remote.storage.enable": "true", "remote.upload.interval.ms": "1000" },
   });
-  await eventually("the backup has the job, its results and the queues' progress", async () => {
+  const isBackedUp = async () => {
     const { code, stdout } = await restore(`${data}-unused`, "--json");
     if (code !== 0) return false;
     const { partitions, consumers } = JSON.parse(stdout);
     const isArchived = partitions.filter(({ endOffset }) => endOffset > 0).length === 3;
     const done = consumers.filter((one) => one.from === "verified" && one.pendingCount === 0);
     return isArchived && done.length === 2;
+  };
+  await eventually("the backup has the job, its results and the queues' progress", isBackedUp, {
+    pollMs: COMMAND_POLL_MS,
   });
   await log.close();
   await broker.kill();

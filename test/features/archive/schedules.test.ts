@@ -6,15 +6,16 @@ import { expect, test } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { FakeS3 } from "../../kit/faults/fake-s3.ts";
 import { firedTimes, nextTick, startTicking, TICKS } from "../../kit/loads/ticking-schedule.ts";
-import { strata } from "../../kit/strata/strata-process.ts";
-import { eventually } from "../../kit/waits/eventually.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
+import { COMMAND_POLL_MS, eventually } from "../../kit/waits/eventually.ts";
 
 test("a restored cluster has its schedules, and repeats none of their times", async () => {
   await using s3 = await FakeS3.start();
   await using cluster = await ProcessCluster.create({ brokers: 1, settings: s3.settings() });
   const broker = cluster.broker(1);
   const data = join(broker.plan.directory, "data");
-  const restore = (...words: string[]) => strata(["cluster", "restore", ...s3.flags(), ...words]);
+  const restore = (...words: string[]) =>
+    runStrata(["cluster restore", ...s3.flags(), ...words].join(" "), {});
   await broker.start();
   await using log = connect({ brokers: cluster.addresses, logger: silentLogger });
   await startTicking(log);
@@ -23,13 +24,14 @@ test("a restored cluster has its schedules, and repeats none of their times", as
   await log.admin().alterConfig(TICKS, {
     set: { "remote.storage.enable": "true", "remote.upload.interval.ms": "1000" },
   });
-  await eventually("the backup has a job", async () => {
+  const hasJob = async () => {
     const { code, stdout } = await restore(`${data}-unused`, "--json");
     return (
       code === 0 &&
       JSON.parse(stdout).partitions.some(({ topic, endOffset }) => topic === TICKS && endOffset > 0)
     );
-  });
+  };
+  await eventually("the backup has a job", hasJob, { pollMs: COMMAND_POLL_MS });
   const [first] = await firedTimes(log);
   await log.close();
   await broker.kill();

@@ -1,7 +1,7 @@
 import { type ConsumedRecord, readDeadLetter, type Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { strata } from "../../kit/strata/strata-process.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
 
 // Records that no handler can deal with: copied away, shown, and sent back as they were.
 
@@ -30,7 +30,7 @@ afterAll(async () => {
 /** Runs `strata dlq` against the cluster. */
 async function dlq(...args: readonly string[]): Promise<string> {
   const env = { STRATALOG_BROKERS: cluster.addresses.join(",") };
-  const { code, stdout, stderr } = await strata(["dlq", ...args], { env });
+  const { code, stdout, stderr } = await runStrata(["dlq", ...args].join(" "), env);
   expect(code, stderr).toBe(0);
   return stdout;
 }
@@ -133,5 +133,5 @@ it("come back also when retention has emptied another partition of their topic",
   await expect.poll(starts).toMatchObject([{ offset: 1n }, { offset: 0n }]);
   await producer.send({ topic: "orders.dlq", partition: 1, value: "new" });
   const env = { STRATALOG_BROKERS: old.addresses.join(",") };
-  expect(await strata(["dlq", "redrive", "orders.dlq"], { env })).toMatchObject({ code: 0 });
+  expect(await runStrata("dlq redrive orders.dlq", env)).toMatchObject({ code: 0 });
 });

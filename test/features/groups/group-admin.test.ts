@@ -1,7 +1,7 @@
 import type { Stratalog } from "@stratalog/client";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { strata } from "../../kit/strata/strata-process.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
 
 // What operators do with groups: lag, offsets, deletion, by the SDK and by `strata`.
 
@@ -29,7 +29,7 @@ afterAll(async () => {
 
 /** Runs `strata` against the cluster. */
 function run(...args: readonly string[]) {
-  return strata(args, { env: { STRATALOG_BROKERS: cluster.addresses.join(",") } });
+  return runStrata(args.join(" "), { STRATALOG_BROKERS: cluster.addresses.join(",") });
 }
 
 /** Where the group goes on, by partition. */
