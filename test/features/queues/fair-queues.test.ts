@@ -4,7 +4,9 @@ import { DEADLINES } from "@stratalog/base/testing";
 import type { Queue, Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
+import { isRequired } from "../../kit/skips.ts";
 
+const BACKLOG = isRequired("slow") ? 200_000 : 20_000;
 const FAIR = { fairBy: "key", lockMs: 600_000 } as const;
 
 let cluster: TestCluster;
@@ -57,10 +59,11 @@ async function killLeaderOf(name: string) {
 }
 
 describe("a fair queue", () => {
-  it("hands out a new tenant's job next, behind 200,000 others and after an election", async () => {
+  it(`hands out a new tenant's job next, behind ${BACKLOG} others and after an election`, async () => {
     await log.admin().createQueue({ name: "exports", ...FAIR });
     await using queue = log.queue({ name: "exports" });
-    for (let batch = 0; batch < 21; batch++) await queue.addBatch(jobs("big", 10_000));
+    for (let count = 0; count <= BACKLOG; count += 10_000)
+      await queue.addBatch(jobs("big", 10_000));
     // After so many quick jobs, the worker of a plain queue would prefetch.
     await using worker = await gatedWorker(queue, 4, 200);
     const { running } = worker;
@@ -75,7 +78,7 @@ describe("a fair queue", () => {
     expect(await nextTenantAfterAdding("small")).toBe("small");
     await using _ = await killLeaderOf("exports");
     expect(await nextTenantAfterAdding("tiny")).toBe("tiny");
-    expect((await queue.counts()).waiting).toBeGreaterThan(200_000);
+    expect((await queue.counts()).waiting).toBeGreaterThan(BACKLOG);
   });
 
   it("limits each key over all workers and partitions, and follows changes", async () => {

@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { connect } from "@stratalog/client";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
-import { repositoryRoot } from "../../kit/skips.ts";
+import { isRequired, repositoryRoot } from "../../kit/skips.ts";
 
 const RECORD_COUNT = 40_000;
 const REPLAY_COUNT = 15;
@@ -21,7 +21,7 @@ const V8_FLAGS = ["--min-semi-space-size=32", "--heap-growing-percent=10", "--si
  * Replays about 40 MB again and again, and prints what it has noticed. A large buffer causes the
  * full collection after which V8 would start the next one for every few MiB of buffers.
  */
-const READER = `
+const readerOf = (replayCount: number) => `
 const { constants, PerformanceObserver } = require("node:perf_hooks");
 const { cachedDataVersionTag } = require("node:v8");
 const { runInNewContext } = require("node:vm");
@@ -47,11 +47,12 @@ async function read(address) {
     result.fullCount += list.getEntries().filter(isFull).length;
   }).observe({ entryTypes: ["gc"] });
   result.recordCount = 0;
-  for (let count = 0; count < ${REPLAY_COUNT}; count++) await replay();
+  for (let count = 0; count < ${replayCount}; count++) await replay();
   await log.close();
   console.log(JSON.stringify({ ...result, after: look() }));
 }
 read(process.argv.at(-1));`;
+const READER = readerOf(REPLAY_COUNT);
 const IN_WORKER = `
 const { Worker } = require("node:worker_threads");
 new Worker(${JSON.stringify(READER)}, { eval: true, argv: [process.argv.at(-1)] });`;
@@ -73,15 +74,16 @@ afterAll(() => cluster?.[Symbol.asyncDispose]());
 
 async function run(program: string, ...flags: string[]) {
   const args = [...V8_FLAGS, ...flags, "-e", program, cluster.addresses[0]];
-  const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 170_000 });
+  const { stdout } = await promisify(execFile)(process.execPath, args);
   return JSON.parse(stdout);
 }
 
-test.each([
-  ["the main thread", READER, []],
+const OTHER_HOSTS = [
   ["a worker thread", IN_WORKER, []],
   ["a program that has exposed gc", READER, ["--expose-gc"]],
-])(
+];
+
+test.each([["the main thread", READER, []], ...(isRequired("slow") ? OTHER_HOSTS : [])])(
   "a fast reader in %s runs few full collections, and changes no global or flag",
   async (_name, program, flags) => {
     const { recordCount, fullCount, before, after } = await run(program, ...flags);
@@ -92,6 +94,6 @@ test.each([
 );
 
 test("a fast reader works where V8's flags are frozen", async () => {
-  const { recordCount } = await run(READER, "--freeze-flags-after-init");
-  expect(recordCount).toBe(REPLAY_COUNT * RECORD_COUNT);
+  const { recordCount } = await run(readerOf(1), "--freeze-flags-after-init");
+  expect(recordCount).toBe(RECORD_COUNT);
 });

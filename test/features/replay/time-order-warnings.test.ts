@@ -8,7 +8,6 @@ import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 
-const PATIENT = { timeout: 30_000 };
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
 const BROKER_TIME = { "message.timestamp.type": "LogAppendTime" };
@@ -23,7 +22,7 @@ let warnings: string[];
 let topicCount = 0;
 
 beforeAll(async () => {
-  cluster = await startTestCluster({ brokers: 3 });
+  cluster = await startTestCluster({ brokers: 3, settings: { "log.cleaner.backoff.ms": 1_000 } });
   folder = await mkdtemp(join(tmpdir(), "strata-time-order-"));
   return async () => {
     await cluster.stop();
@@ -296,7 +295,7 @@ describe("no warning comes from", () => {
       }
       return sentCount - (await valuesOf(topic)).length;
     };
-    await expect.poll(writeAndCountRemoved, { ...PATIENT, interval: 200 }).toBeGreaterThan(4);
+    await expect.poll(writeAndCountRemoved, { interval: 500 }).toBeGreaterThan(4);
     expect(warnings).toEqual([]);
   });
 
