@@ -6,6 +6,7 @@ import { BatchBuilder, patchBaseOffset } from "@stratalog/record-batch";
 import { startTestCluster } from "@stratalog/testing";
 import { Kafka, logLevel } from "kafkajs";
 import { expect, it, onTestFinished } from "vitest";
+import { timedClient } from "../../../packages/testing/src/testing/transaction-rig.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 
 const topic = "orders";
@@ -154,12 +155,16 @@ it("readers wait for the end of a restore, and then get the whole topic", async 
   await classic.subscribe({ topic });
   await classic.run({ eachMessage: async ({ message }) => (seen.kafka ??= message.offset) });
 
-  await using hasty = cluster.connect({ requestTimeoutMs: 3_000, logger: silentLogger });
+  // The client repeats a refused call until its time is over, which the test hastens.
+  await using hasty = await timedClient(cluster);
+  hasty.intercept = (_method, pass) =>
+    pass().catch(async (error) => {
+      if (error.details?.subcode === "restore-unfinished") await hasty.passRequestTimeout();
+      throw error;
+    });
   const refusal = { retriable: true, details: { subcode: "restore-unfinished" } };
-  await Promise.all([
-    expect(hasty.stream({ topic }).last("k")).rejects.toMatchObject(refusal),
-    expect(hasty.stream({ topic }).list()).rejects.toMatchObject(refusal),
-  ]);
+  await expect(hasty.log.stream({ topic }).last("k")).rejects.toMatchObject(refusal);
+  await expect(hasty.log.stream({ topic }).list()).rejects.toMatchObject(refusal);
   await eventually("the members", () => fetchCount > 2 && member.assignment.length > 0);
   await eventually("a warning", () => warnings.some((text) => text.includes("topic restore")));
   expect(member.assignment).toEqual([{ topic: "other", partition: 0 }]);
