@@ -8,7 +8,7 @@ import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
-import { eventually } from "../../kit/waits/eventually.ts";
+import { COMMAND_POLL_MS, eventually } from "../../kit/waits/eventually.ts";
 
 const PARTITIONS = [0, 1, 2];
 let cluster, log, kafka, bucket;
@@ -40,10 +40,8 @@ const plan = (topic: string, at: string) =>
 /** Creates a topic with two records in each partition, and returns a time to restore it to. */
 async function fill(topic: string, config = {}): Promise<string> {
   await log.admin().createTopic({ name: topic, partitions: PARTITIONS.length, config });
-  await eventually(
-    "a backup of the metadata",
-    async () => (await plan(topic, "-0s")).stdout !== "",
-  );
+  const isBackedUp = async () => (await plan(topic, "-0s")).stdout !== "";
+  await eventually("a backup of the metadata", isBackedUp, { pollMs: COMMAND_POLL_MS });
   await using producer = log.producer();
   for (const partition of [...PARTITIONS, ...PARTITIONS])
     await producer.send({ topic, partition, value: "1" });
@@ -145,6 +143,7 @@ test("a dry run refuses to delete records until their window of message ids is s
     );
   }
   expect((await strata("topic alter ids --set message.id.window.ms=1000 --yes")).code).toBe(0);
-  await eventually("the window's end", async () => (await remove("--dry-run")).code === 0);
+  const isAccepted = async () => (await remove("--dry-run")).code === 0;
+  await eventually("the window's end", isAccepted, { pollMs: COMMAND_POLL_MS });
   expect((await remove("--yes")).code).toBe(0);
 });

@@ -13,9 +13,11 @@ import {
   RESULT_WRITERS,
   startPipeline,
 } from "../../kit/loads/order-pipeline.ts";
-import { strata } from "../../kit/strata/strata-process.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { COMMAND_POLL_MS, eventually } from "../../kit/waits/eventually.ts";
 
+/** Each check of the pipeline makes a dozen calls. */
+const SELDOM = { pollMs: 300 };
 const IDLE = { billing: 0, audit: 0, pricing: 0, booking: 0, mail: 0, shipping: 0 };
 const ONCE = { missing: 0, repeated: 0 };
 const ALL_ONCE = Object.fromEntries(Object.keys(RESULT_WRITERS).map((topic) => [topic, ONCE]));
@@ -34,14 +36,18 @@ async function openShop(pipeline = {}) {
   await broker.start();
   const client = () => untilTestEnds(connect({ brokers: cluster.addresses, logger: silentLogger }));
   const restore = (directory: string, ...flags: readonly string[]) =>
-    strata(["cluster", "restore", ...s3.flags(), join(broker.plan.directory, directory), ...flags]);
+    runStrata(
+      ["cluster restore", ...s3.flags(), join(broker.plan.directory, directory), ...flags].join(
+        " ",
+      ),
+      {},
+    );
   const log = client();
   await createPipeline(log, 1, () => 1_000, pipeline);
   await startPipeline(log, pipeline);
   await processOrders(log, "early", 10, PIPELINE_TOPICS);
   return {
     log,
-    plan: (...flags: readonly string[]) => restore("unused", ...flags),
     /** Waits until a plan leaves these numbers of records to the groups and the queue. */
     async planned(pending: Record<string, number>, ...flags: readonly string[]) {
       const isPlanned = async () => {
@@ -67,7 +73,7 @@ async function openShop(pipeline = {}) {
       await broker.start();
       const restored = client();
       await startPipeline(restored, pipeline);
-      await eventually("all work is done", () => isPipelineIdle(restored));
+      await eventually("all work is done", () => isPipelineIdle(restored), SELDOM);
       return { notes: finished.stderr, restored, ...(await pipelineResults(restored)) };
     },
   };
@@ -82,7 +88,7 @@ async function processOrders(
   await using producer = log.producer();
   const records = Array.from({ length: count }, (_, number) => ({ value: `${name} ${number}` }));
   await producer.sendBatch({ topic: "orders", records });
-  await eventually("the orders are processed", () => isPipelineIdle(log));
+  await eventually("the orders are processed", () => isPipelineIdle(log), SELDOM);
   for (const topic of archived) {
     await eventually(
       `${topic} is archived`,
