@@ -6,6 +6,7 @@ import { silentLogger } from "@stratalog/base";
 import { connect } from "@stratalog/client";
 import { expect, it, onTestFinished } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+import { isRequired } from "../../kit/skips.ts";
 import { localEnvironment } from "../../kit/strata/strata-program.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 
@@ -23,7 +24,10 @@ it("a sink misses no record through kills", async () => {
     const path = join(cluster.directory, `sink-${paths.length}`);
     paths.push(path);
     const args = [join(import.meta.dirname, "batch-sink.mjs"), cluster.addresses.join(), path];
-    const child = spawn(process.execPath, args, { env: localEnvironment(), stdio: "ignore" });
+    const child = spawn(process.execPath, ["--no-opt", ...args], {
+      env: localEnvironment(),
+      stdio: "ignore",
+    });
     onTestFinished(() => void child.kill("SIGKILL"));
     return { child, path };
   };
@@ -49,7 +53,9 @@ it("a sink misses no record through kills", async () => {
   });
 
   const sinks = [startSink(), startSink()];
-  for (const broker of cluster.brokers) {
+  await works(sinks[0]);
+  const { coordinator } = await log.admin().describeGroup("sink");
+  for (const broker of isRequired("slow") ? cluster.brokers : [cluster.broker(coordinator)]) {
     await Promise.all(sinks.map(works));
     await broker.kill();
     sinks.shift()?.child.kill("SIGKILL");

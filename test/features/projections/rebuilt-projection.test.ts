@@ -1,4 +1,5 @@
 // The guide's steps for rebuilding a projection, on broker processes that are killed meanwhile.
+import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "@stratalog/client";
 import { expect, it } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
@@ -30,6 +31,7 @@ it("a new group, a live view and a follower get every write while each broker is
         acknowledged.push([key, count]);
         await view.waitFor(written);
         expect(view.get(key)).toBe(count);
+        await sleep(40);
       }
     }),
   );

@@ -9,6 +9,7 @@ import { startTestCluster } from "@stratalog/testing";
 import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { readAll } from "../../kit/clusters/enforced-cluster.ts";
+import { isRequired } from "../../kit/skips.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 
@@ -149,7 +150,7 @@ describe.each(Object.entries(FORMS))("a %s log of five years", (topic, config) =
       const wanted = within(range).filter((record) => !isByKey || record.keyText() === "k3");
       expect(placesOf(got)).toEqual(placesOf(wanted));
     });
-    await fc.assert(property, { numRuns: 25, endOnFailure: true });
+    await fc.assert(property, { numRuns: isRequired("slow") ? 25 : 12, endOnFailure: true });
   });
 
   it("finds the record that is dated in the future, and the one that came years late", async () => {

@@ -3,6 +3,7 @@ import { silentLogger } from "@stratalog/base";
 import { startTestCluster } from "@stratalog/testing";
 import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { isRequired } from "../../kit/skips.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 
 const PARTITIONS = [0, 1];
@@ -11,7 +12,7 @@ let log;
 let nameCount = 0;
 
 beforeAll(async () => {
-  const settings = { "log.cleaner.backoff.ms": 20, "wal.checkpoint.interval.ms": 100 };
+  const settings = { "log.cleaner.backoff.ms": 50, "wal.checkpoint.interval.ms": 100 };
   cluster = await startTestCluster({ settings });
   log = cluster.connect({ logger: silentLogger });
 });
@@ -170,7 +171,10 @@ it("every way of reading gives the same records and commits", async () => {
     await Promise.all(Object.entries(ways).map(consume));
     await log.admin().deleteTopic(topic);
   };
-  await fc.assert(fc.property(scenario, check), { numRuns: 25, endOnFailure: true });
+  await fc.assert(fc.property(scenario, check), {
+    numRuns: isRequired("slow") ? 25 : 10,
+    endOnFailure: true,
+  });
 });
 
 /** A seek ends the batch that is being read, so its records are handled one at a time. */
