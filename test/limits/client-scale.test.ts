@@ -135,7 +135,13 @@ describe("a handle for each request, which nobody closes", () => {
     // The end of the longest linger would send the records too.
     onTestFinished(postponeTimers(10_000));
     const lingering = { lingerMs: 60_000 };
-    void log.producer(lingering).enqueue({ topic: "late", value: 1 });
+    // A batch that waits for its producer's id does not linger, so a first record fetches the id.
+    await (async () => {
+      const producer = log.producer(lingering);
+      await producer.enqueue({ topic: "late", value: 0 });
+      await producer.flush();
+      void producer.enqueue({ topic: "late", value: 1 });
+    })();
     const sent = [
       log.queue({ name: "late", producer: lingering }).add({ value: 2 }),
       log.stream({ topic: "late-events" }).append("one", [3]),
@@ -143,7 +149,7 @@ describe("a handle for each request, which nobody closes", () => {
     await usedBytes();
     await log.close();
     await Promise.all(sent);
-    expect([await recordCount("late"), await recordCount("late-events")]).toEqual([2, 1]);
+    expect([await recordCount("late"), await recordCount("late-events")]).toEqual([3, 1]);
   });
 
   it("has its failure reported when the client closes", async () => {
