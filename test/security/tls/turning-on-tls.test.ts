@@ -2,6 +2,7 @@
 // hosts, ports and directories are replaced.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect } from "@stratalog/client";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { expect, it } from "vitest";
@@ -9,19 +10,26 @@ import { freePorts } from "../../kit/clusters/free-ports.ts";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { RunningApplication } from "../../kit/loads/running-application.ts";
 import { codeOf, commandsOf } from "../../kit/repository/told-commands.ts";
-import { strata } from "../../kit/strata/strata-process.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 
 const PAGE = "docs/operations/turning-on-tls.md";
 const [SECOND_PORT, PEER_PORT, FIRST_PORT] = codeOf(PAGE, "yaml");
 
-async function succeed(args: readonly string[], env = {}): Promise<void> {
-  const { code, stdout, stderr } = await strata(args, { env });
-  expect(code, `strata ${args.join(" ")}\n${stdout}${stderr}`).toBe(0);
+async function succeed(line: string, env = {}): Promise<void> {
+  const { code, stdout, stderr } = await runStrata(line, env);
+  expect(code, `strata ${line}\n${stdout}${stderr}`).toBe(0);
 }
 
+const logOf = ({ logPath }) => readFileSync(logPath, "utf8");
+
 async function sendWithKafka(brokers: string[], ssl): Promise<void> {
-  const kafka = new Kafka({ brokers, ssl, logLevel: logLevel.NOTHING });
+  const kafka = new Kafka({
+    connectionTimeout: DEADLINES.waitMs,
+    brokers,
+    ssl,
+    logLevel: logLevel.NOTHING,
+  });
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
   await producer.connect();
   await producer.send({ topic: "from-kafka", messages: [{ value: "paid" }] });
@@ -32,7 +40,7 @@ it("a running cluster gets TLS as the page says, and no send fails", async () =>
   await using cluster = await ProcessCluster.start({ brokers: 3, servesKafka: true });
   const { brokers, directory } = cluster;
   const files = join(directory, "production");
-  await succeed(["init", "compose", files, "--hosts", "log-1,log-2,log-3"], {
+  await succeed(`init compose ${files} --hosts log-1,log-2,log-3`, {
     XDG_CONFIG_HOME: directory,
   });
   const caFile = join(files, "ca.crt");
@@ -56,7 +64,7 @@ it("a running cluster gets TLS as the page says, and no send fails", async () =>
 
   const [printedCheck] = commandsOf(PAGE);
   const checkWithTls = printedCheck.replace("log-1:9096", external[0]).replace("ca.crt", caFile);
-  const isHealthy = () => succeed(checkWithTls.split(" ").slice(1));
+  const isHealthy = () => succeed(checkWithTls.replace("strata ", ""));
 
   async function restartInTurn(change = (_broker) => {}): Promise<void> {
     for (const broker of brokers) {
@@ -71,16 +79,7 @@ it("a running cluster gets TLS as the page says, and no send fails", async () =>
   }
 
   await using application = await RunningApplication.start({ brokers: cluster.addresses });
-  await using plain = connect({ brokers: cluster.addresses, requestTimeoutMs: 3_000 });
-  await succeed([
-    "topic",
-    "create",
-    "from-kafka",
-    "--partitions",
-    "3",
-    "--brokers",
-    brokers[0].address,
-  ]);
+  await succeed(`topic create from-kafka --partitions 3 --brokers ${brokers[0].address}`);
 
   addSettings(SECOND_PORT);
   await restartInTurn();
@@ -100,7 +99,7 @@ it("a running cluster gets TLS as the page says, and no send fails", async () =>
     const saysWhy = async () =>
       /one broker uses TLS/.test((await broker.get("/readyz"))?.body ?? "");
     await eventually("the first broker says why it is not ready", saysWhy);
-    expect(await brokers[1].logTail()).toContain("one broker uses TLS");
+    await expect.poll(() => logOf(brokers[1])).toContain("one broker uses TLS");
   }
   await Promise.all(brokers.map((broker) => broker.ready()));
   await isHealthy();
@@ -109,8 +108,9 @@ it("a running cluster gets TLS as the page says, and no send fails", async () =>
   addSettings(FIRST_PORT);
   await restartInTurn(({ plan }) => Object.assign(plan, { https: tls }));
   await sendWithKafka(cluster.kafkaAddresses, tls);
+  await using plain = connect({ brokers: [brokers[0].address] });
   await expect(plain.admin().listTopics()).rejects.toThrow();
-  expect(readFileSync(brokers[0].logPath, "utf8")).toContain("the client does not use TLS");
+  await expect.poll(() => logOf(brokers[0])).toContain("the client does not use TLS");
   await application.finish();
   expect(application.failedSends).toEqual([]);
 });
