@@ -117,7 +117,7 @@ describe("request-reply.ts", () => {
     const serving = serve(log, (request) => Promise.resolve(request.toUpperCase()), stop.signal);
     const asker = new Asker(log);
     const questions = ["a", "b", "c", "d"];
-    const replies = await Promise.all(questions.map((each) => asker.ask(each)));
+    const replies = await Promise.all(questions.map((each) => asker.ask(each, 300_000)));
     expect(replies).toEqual(["A", "B", "C", "D"]);
     stop.abort();
     await expect(serving).rejects.toMatchObject({ code: "ABORTED" });

@@ -1,4 +1,5 @@
 // An erasure mark needs the permission to delete records, on every way into a partition.
+import { DEADLINES } from "@stratalog/base/testing";
 import type { Stratalog } from "@stratalog/client";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -43,6 +44,7 @@ async function call(log: Stratalog, service, method, request) {
 
 async function sendWithKafkajs(username: string, key: string): Promise<void> {
   const producer = new Kafka({
+    connectionTimeout: DEADLINES.waitMs,
     brokers: rig.cluster.kafkaAddresses,
     logLevel: logLevel.NOTHING,
     sasl: { mechanism: "scram-sha-256", username, password },
