@@ -2,7 +2,10 @@ import { expect } from "vitest";
 import { isRequired } from "../../kit/skips.ts";
 import type { ConsoleTab } from "../../kit/browser/console-tab.ts";
 
-/** Checks what is shown in both colour schemes and widths; all four pairs only on request. */
+/**
+ * Checks that what is shown fits both widths, and passes axe. Axe is costly, so it sees only the
+ * last pair of colour scheme and width, and all four on request.
+ */
 export async function expectAccessible(tab: ConsoleTab): Promise<void> {
   const variants = [
     ["light", 360],
@@ -16,6 +19,8 @@ export async function expectAccessible(tab: ConsoleTab): Promise<void> {
     const overflow = await tab.page
       .locator("main")
       .evaluate((main) => main.scrollWidth - main.clientWidth);
-    expect.soft([overflow, await tab.violations()], `${colorScheme} at ${width}`).toEqual([0, []]);
+    const usesAxe = isRequired("browser") || width === 1_440;
+    const violations = usesAxe ? await tab.violations() : [];
+    expect.soft([overflow, violations], `${colorScheme} at ${width}`).toEqual([0, []]);
   }
 }

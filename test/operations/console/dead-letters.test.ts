@@ -1,18 +1,18 @@
 // Dead letters go back once, from any console or the command line.
-import { connect, type Stratalog } from "@stratalog/client";
+import type { Stratalog } from "@stratalog/client";
+import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { launchChromium } from "../../kit/browser/chromium.ts";
 import { ConsoleTab, canUseBrowser } from "../../kit/browser/console-tab.ts";
-import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
-import { startStrata, strata } from "../../kit/strata/strata-process.ts";
+import { isRequired } from "../../kit/skips.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
+import { startStrata } from "../../kit/strata/strata-process.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 import { expectAccessible } from "./accessibility.ts";
 import { letterHeaders, numbers, stored } from "./sample-records.ts";
 
-const WITHIN = { timeout: 90_000 };
-
-let cluster: ProcessCluster;
+let cluster: TestCluster;
 let log: Stratalog;
 let browser: Browser;
 let env: Record<string, string>;
@@ -35,11 +35,8 @@ const arrived = async (topic: string) =>
   (await stored(log, topic)).map((each) => Number(each.keyText())).toSorted((a, b) => a - b);
 
 function openMailbox(brokerId: number, topic: string, query = ""): Promise<ConsoleTab> {
-  const { httpPort } = cluster.broker(brokerId).plan;
-  return ConsoleTab.open(
-    browser,
-    `http://127.0.0.1:${httpPort}/#/dead-letters/${topic}.dlq${query}`,
-  );
+  const url = `${cluster.consoleUrls[brokerId - 1]}#/dead-letters/${topic}.dlq${query}`;
+  return ConsoleTab.open(browser, url);
 }
 
 const listed = async (tab: ConsoleTab) =>
@@ -47,17 +44,14 @@ const listed = async (tab: ConsoleTab) =>
 
 describe.skipIf(!canUseBrowser())("dead letters in the console", () => {
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([
-      ProcessCluster.start({ brokers: 3 }),
-      launchChromium(),
-    ]);
-    log = connect({ brokers: cluster.addresses });
+    [cluster, browser] = await Promise.all([startTestCluster({ brokers: 3 }), launchChromium()]);
+    log = cluster.connect();
     env = { STRATALOG_BROKERS: cluster.addresses.join() };
   });
   afterAll(async () => {
     await browser?.close();
     await log?.close();
-    await cluster?.[Symbol.asyncDispose]();
+    await cluster?.stop();
   });
 
   it("remembers a letter that was sent ahead of older ones, and does not send it with the rest", async () => {
@@ -75,8 +69,8 @@ describe.skipIf(!canUseBrowser())("dead letters in the console", () => {
     await tab.go("dead-letters/single.dlq", { show: "All", record: "0-3" });
     await tab.sees("Was sent back");
 
-    expect((await strata(["dlq", "list", "single.dlq"], { env })).stdout).toMatch(/dlq +5 +4$/m);
-    const { stdout } = await strata(["dlq", "show", "single.dlq", "--json"], { env });
+    expect((await runStrata("dlq list single.dlq", env)).stdout).toMatch(/dlq +5 +4$/m);
+    const { stdout } = await runStrata("dlq show single.dlq --json", env);
     expect(stdout.trim().split("\n")).toHaveLength(4);
     await tab.press("Send all back");
     await tab.press("Send back");
@@ -119,42 +113,45 @@ describe.skipIf(!canUseBrowser())("dead letters in the console", () => {
       await tab.press("Send back");
       await eventually("a chunk has arrived", async () => (await arrived("closed")).length > 0);
     }
-    const { stdout } = await strata(["dlq", "redrive", "closed.dlq"], { env });
+    const { stdout } = await runStrata("dlq redrive closed.dlq", env);
     expect(Number(/^closed +([\d,]+)$/m.exec(stdout)?.[1]?.replace(",", ""))).toBeLessThan(1_500);
     expect(await arrived("closed")).toEqual(numbers(1_500));
   });
 
-  it("sends each once from two brokers and the command line, although a broker and the command are killed", async () => {
-    // Each copy needs a batch of its own, so there are many transactions, and each is open for long.
-    const count = 900;
-    await log
-      .admin()
-      .createTopic({ name: "busy", partitions: 3, config: { "max.message.bytes": "1024" } });
-    await fail("busy", numbers(count), 700);
-    await using first = await openMailbox(1, "busy");
-    await using second = await openMailbox(2, "busy");
-    for (const tab of [first, second]) await tab.press("Send all back");
-    const storedCount = async (): Promise<number> => {
-      const ends = await log.admin().listOffsets({ topic: "busy", at: "latest" });
-      return ends.reduce((sum, { offset }) => sum + Number(offset), 0);
-    };
-    const killed = startStrata(["dlq", "redrive", "busy.dlq"], env);
-    await expect.poll(storedCount, { ...WITHIN, interval: 5 }).toBeGreaterThan(0);
-    killed.child.kill("SIGKILL");
-    const before = await storedCount();
-    const command = startStrata(["dlq", "redrive", "busy.dlq"], env);
-    await Promise.all([first.press("Send back"), second.press("Send back")]);
-    await expect.poll(storedCount, { ...WITHIN, interval: 5 }).toBeGreaterThan(before);
-    await cluster.broker(3).kill();
-    await cluster.broker(3).start();
+  it.runIf(isRequired("browser"))(
+    "sends each once from two brokers and the command line, although a broker and the command are killed",
+    async () => {
+      // Each copy needs a batch of its own, so there are many transactions, and each is open for long.
+      const count = 900;
+      await log
+        .admin()
+        .createTopic({ name: "busy", partitions: 3, config: { "max.message.bytes": "1024" } });
+      await fail("busy", numbers(count), 700);
+      await using first = await openMailbox(1, "busy");
+      await using second = await openMailbox(2, "busy");
+      for (const tab of [first, second]) await tab.press("Send all back");
+      const storedCount = async (): Promise<number> => {
+        const ends = await log.admin().listOffsets({ topic: "busy", at: "latest" });
+        return ends.reduce((sum, { offset }) => sum + Number(offset), 0);
+      };
+      const killed = startStrata(["dlq", "redrive", "busy.dlq"], env);
+      await expect.poll(storedCount, { interval: 5 }).toBeGreaterThan(0);
+      killed.child.kill("SIGKILL");
+      const before = await storedCount();
+      const command = startStrata(["dlq", "redrive", "busy.dlq"], env);
+      await Promise.all([first.press("Send back"), second.press("Send back")]);
+      await expect.poll(storedCount, { interval: 5 }).toBeGreaterThan(before);
+      await cluster.killBroker(3);
+      await cluster.startBroker(3);
 
-    const { code, stderr } = await command.finished;
-    expect(code, stderr).toBe(0);
-    for (const tab of [first, second]) {
-      await expect.poll(() => tab.page.locator("dialog").count()).toBe(0);
-      await tab.sees("None waiting");
-    }
-    expect(before).toBeLessThan(count);
-    expect(await arrived("busy")).toEqual(numbers(count));
-  });
+      const { code, stderr } = await command.finished;
+      expect(code, stderr).toBe(0);
+      for (const tab of [first, second]) {
+        await expect.poll(() => tab.page.locator("dialog").count()).toBe(0);
+        await tab.sees("None waiting");
+      }
+      expect(before).toBeLessThan(count);
+      expect(await arrived("busy")).toEqual(numbers(count));
+    },
+  );
 });

@@ -1,8 +1,7 @@
-import { connect } from "@stratalog/client";
+import { startTestCluster } from "@stratalog/testing";
 import { expect, it } from "vitest";
 import { launchChromium } from "../../kit/browser/chromium.ts";
 import { ConsoleTab, canUseBrowser } from "../../kit/browser/console-tab.ts";
-import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { expectAccessible } from "./accessibility.ts";
 
 const topic = "bank";
@@ -16,8 +15,8 @@ const AWKWARD = [
 ] as const;
 
 it.skipIf(!canUseBrowser())("a topic lists its entities, which lead to their events", async () => {
-  await using cluster = await ProcessCluster.start({ brokers: 2 });
-  await using log = connect({ brokers: cluster.addresses });
+  await using cluster = await startTestCluster({ brokers: 3 });
+  await using log = cluster.connect();
   await log.admin().createTopic({ name: topic, partitions: 4, keyIndex: true });
   await using accounts = log.stream({ topic });
   const customers = Array.from({ length: 70 }, (_, at) => `customer-${at}`);
@@ -25,8 +24,7 @@ it.skipIf(!canUseBrowser())("a topic lists its entities, which lead to their eve
   await accounts.delete("gone");
 
   await using browser = await launchChromium();
-  const url = `http://127.0.0.1:${cluster.broker(1).plan.httpPort}/`;
-  await using tab = await ConsoleTab.open(browser, url);
+  await using tab = await ConsoleTab.open(browser, cluster.consoleUrls[0]!);
   const keys = async () => (await tab.cells("Entities")).map(([key]) => key);
   const link = (name: string) => tab.page.getByRole("link", { name, exact: true });
   await tab.go(`topics/${topic}`);

@@ -1,23 +1,29 @@
-import { connect, type Stratalog } from "@stratalog/client";
+import type { Stratalog } from "@stratalog/client";
+import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { launchChromium } from "../../kit/browser/chromium.ts";
 import { ConsoleTab, canUseBrowser } from "../../kit/browser/console-tab.ts";
-import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
+import { isRequired } from "../../kit/skips.ts";
 import { expectAccessible } from "./accessibility.ts";
 
 const WEEK_MS = 7 * 86_400_000;
+/** The second has more than the rows that a list keeps. */
+const LARGE_HISTORIES = [
+  ["indexed", 100_000],
+  ["plain", 70_000],
+];
 const LONG = { interval: 200 };
 
 describe.skipIf(!canUseBrowser())("a key's history and copies of its records", () => {
-  let cluster: ProcessCluster;
+  let cluster: TestCluster;
   let log: Stratalog;
   let browser: Browser;
   let tab: ConsoleTab;
 
   beforeAll(async () => {
-    cluster = await ProcessCluster.start({ brokers: 1 });
-    log = connect({ brokers: cluster.addresses });
+    cluster = await startTestCluster();
+    log = cluster.connect();
     const admin = log.admin();
     await admin.createTopic({ name: "plain", partitions: 1 });
     await admin.createTopic({ name: "typed", partitions: 1 });
@@ -25,7 +31,7 @@ describe.skipIf(!canUseBrowser())("a key's history and copies of its records", (
     const erasure = { withinMs: WEEK_MS };
     await admin.createTopic({ name: "people", partitions: 1, keyIndex: true, erasure });
     browser = await launchChromium();
-    tab = await ConsoleTab.open(browser, `http://127.0.0.1:${cluster.broker(1).plan.httpPort}/`);
+    tab = await ConsoleTab.open(browser, cluster.consoleUrls[0]!);
   });
 
   afterAll(async () => {
@@ -56,9 +62,7 @@ describe.skipIf(!canUseBrowser())("a key's history and copies of its records", (
   it.each([
     ["indexed", 2_500],
     ["plain", 2_500],
-    ["indexed", 100_000],
-    // More than the rows that a list keeps.
-    ["plain", 70_000],
+    ...(isRequired("browser") ? LARGE_HISTORIES : []),
   ])("opens at the current state in the topic %s with %i events", async (topic, count) => {
     const key = `account-${count}`;
     await send(topic, key, events(count));
@@ -73,16 +77,19 @@ describe.skipIf(!canUseBrowser())("a key's history and copies of its records", (
     expect(await state()).toEqual({ owner: "Ann", n: 1 });
   });
 
-  it("says that a very long history is incomplete, and reads the rest when asked", async () => {
-    await send("indexed", "endless", events(210_500));
-    await tab.go("topics/indexed/history", { key: "endless" });
-    await expect.poll(() => tab.page.innerText("main"), LONG).toMatch("Read earlier records");
-    await tab.sees(/The newest 20[\d,]+ records[^]*of the 20[\d,]+ read[^]*may lack the fields/);
-    expect(await state()).toEqual({ n: 210_499 });
-    await tab.press("Read earlier records");
-    await seesState("State after record 210,500 of 210,500");
-    expect(await state()).toEqual({ owner: "Ann", n: 210_499 });
-  });
+  it.runIf(isRequired("browser"))(
+    "says that a very long history is incomplete, and reads the rest when asked",
+    async () => {
+      await send("indexed", "endless", events(210_500));
+      await tab.go("topics/indexed/history", { key: "endless" });
+      await expect.poll(() => tab.page.innerText("main"), LONG).toMatch("Read earlier records");
+      await tab.sees(/The newest 20[\d,]+ records[^]*of the 20[\d,]+ read[^]*may lack the fields/);
+      expect(await state()).toEqual({ n: 210_499 });
+      await tab.press("Read earlier records");
+      await seesState("State after record 210,500 of 210,500");
+      expect(await state()).toEqual({ owner: "Ann", n: 210_499 });
+    },
+  );
 
   it("shows a repeated event, every field, and the whole of a long change", async () => {
     const deposit = { type: "Deposited", cents: 500 };

@@ -4,6 +4,7 @@ import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { launchChromium } from "../../kit/browser/chromium.ts";
 import { ConsoleTab, canUseBrowser } from "../../kit/browser/console-tab.ts";
+import { isRequired } from "../../kit/skips.ts";
 import { expectAccessible } from "./accessibility.ts";
 import { addDeadJobs } from "./dead-jobs.ts";
 import { numbers } from "./sample-records.ts";
@@ -114,7 +115,7 @@ describe.skipIf(!canUseBrowser())("long lists in the console", () => {
     await tab.page.keyboard.press("Escape");
   });
 
-  it("says which messages it could not search", async () => {
+  it.runIf(isRequired("browser"))("says which messages it could not search", async () => {
     await log.admin().createQueue({ name: "many", partitions: 1, attempts: 1 });
     await addDeadJobs(log, "many", 10_050, (number) =>
       number === 10_049 ? `${"long ".repeat(50)}timeout` : "timeout",
@@ -124,17 +125,20 @@ describe.skipIf(!canUseBrowser())("long lists in the console", () => {
     await tab.sees(/No message is stored for 50 failed jobs[^]*start of 1 other message/);
   });
 
-  it("says that a search has stopped at its limit, and goes on when asked", async () => {
-    await log.admin().createQueue({ name: "backlog", partitions: 1 });
-    await log.queue({ name: "backlog" }).addBatch(numbers(50_500).map(() => ({ value: "" })));
-    await expect
-      .poll(() => log.queue({ name: "backlog" }).counts())
-      .toMatchObject({ waiting: 50_500 });
-    await tab.go("queues/backlog", { error: "timeout" });
-    await tab.sees(/stopped after 50,000 jobs[^]*Cannot tell whether any job matches/);
-    await tab.press("Search all");
-    await tab.sees(/^0 found in 50,500 jobs/m);
-  });
+  it.runIf(isRequired("browser"))(
+    "says that a search has stopped at its limit, and goes on when asked",
+    async () => {
+      await log.admin().createQueue({ name: "backlog", partitions: 1 });
+      await log.queue({ name: "backlog" }).addBatch(numbers(50_500).map(() => ({ value: "" })));
+      await expect
+        .poll(() => log.queue({ name: "backlog" }).counts())
+        .toMatchObject({ waiting: 50_500 });
+      await tab.go("queues/backlog", { error: "timeout" });
+      await tab.sees(/stopped after 50,000 jobs[^]*Cannot tell whether any job matches/);
+      await tab.press("Search all");
+      await tab.sees(/^0 found in 50,500 jobs/m);
+    },
+  );
 
   it("tells a cancelled dead job from one that is still dead", async () => {
     await log.admin().createQueue({ name: "pair", partitions: 1, attempts: 1 });

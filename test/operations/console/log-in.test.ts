@@ -19,6 +19,7 @@ import {
 import { launchChromium } from "../../kit/browser/chromium.ts";
 import { ConsoleTab, canUseBrowser } from "../../kit/browser/console-tab.ts";
 import { DECLINED_ORDER, seedShop } from "../../kit/loads/sample-shop.ts";
+import { expectAccessible } from "./accessibility.ts";
 import { strataConsole } from "./strata-console.ts";
 
 let rig: EnforcedCluster;
@@ -38,17 +39,6 @@ async function logInByToken(tab: ConsoleTab, token: string): Promise<void> {
 }
 
 const account = (tab: ConsoleTab, user: string) => tab.page.getByTitle(`Logged in as ${user}`);
-
-async function expectAccessible(tab: ConsoleTab): Promise<void> {
-  for (const [colorScheme, width] of [
-    ["dark", 360],
-    ["light", 1_440],
-  ] as const) {
-    await tab.page.emulateMedia({ colorScheme });
-    await tab.page.setViewportSize({ width, height: 640 });
-    expect(await tab.violations(), colorScheme).toEqual([]);
-  }
-}
 
 describe.skipIf(!canUseBrowser())("the console in mode enforce", () => {
   beforeAll(async () => {

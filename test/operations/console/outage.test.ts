@@ -31,7 +31,7 @@ describe.skipIf(!canUseBrowser())("the console with two of three brokers down", 
     tab = await ConsoleTab.open(browser, cluster.consoleUrls[0]!);
     // The last broker leads its partitions until it notices that it has no majority.
     await tab.page.goto(new URL("#/queues", cluster.consoleUrls[0]).href);
-    await tab.page.getByText("2 partitions unavailable").waitFor({ timeout: 60_000 });
+    await tab.sees("2 partitions unavailable");
   });
   afterEach(() => expect(tab.complaints.splice(0)).toEqual([]));
   afterAll(async () => {

@@ -11,9 +11,8 @@ let log: Stratalog;
 let browser: Browser;
 
 async function open(path: string, parameters?: Record<string, string>): Promise<ConsoleTab> {
-  const tab = await ConsoleTab.open(browser, cluster.consoleUrls[0]!);
-  await tab.go(path, parameters);
-  return tab;
+  const url = `${cluster.consoleUrls[0]}#/${path}?${new URLSearchParams(parameters)}`;
+  return await ConsoleTab.open(browser, url);
 }
 
 const isOffered = (tab: ConsoleTab, name: string) =>

@@ -592,7 +592,7 @@ describe.skipIf(!canUseBrowser())("the console in a browser", () => {
     await tab.go("");
     await expect.poll(differences).toEqual([]);
     const single = await log.admin().describeTopic("single");
-    const lost = single.partitions.find(({ leader }) => leader === 2)?.partition;
+    const lost = single.partitions.find(({ replicas }) => replicas[0] === 2)?.partition;
     await cluster.killBroker(2);
     await tab.sees(/Broker [13] was elected[^]*Broker 2 stopped responding/);
     await tab.sees(/1 broker down\s+1 partition without a leader/);

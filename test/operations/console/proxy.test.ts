@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
+import { DEADLINES } from "@stratalog/base/testing";
 import { startTestCluster } from "@stratalog/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { launchChromium } from "../../kit/browser/chromium.ts";
@@ -27,6 +28,7 @@ it.skipIf(!canUseBrowser())("works behind a proxy, and names a missing slash", a
   });
   await using browser = await launchChromium();
   const page = await browser.newPage();
+  page.setDefaultTimeout(DEADLINES.waitMs);
   const hint = page.getByText("must end with a slash");
 
   await page.goto(address);

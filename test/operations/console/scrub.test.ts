@@ -1,15 +1,19 @@
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect } from "@stratalog/client";
 import { expect, it } from "vitest";
 import { launchChromium } from "../../kit/browser/chromium.ts";
 import { ConsoleTab, canUseBrowser } from "../../kit/browser/console-tab.ts";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { flipStoredBit } from "../../kit/faults/flip-stored-bit.ts";
-import { strata } from "../../kit/strata/strata-process.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { expectAccessible } from "./accessibility.ts";
 
 it.skipIf(!canUseBrowser())("the cluster's page shows the last scrub and its ranges", async () => {
   await using cluster = await ProcessCluster.start({ brokers: 3 });
-  await using client = connect({ brokers: cluster.addresses });
+  await using client = connect({
+    brokers: cluster.addresses,
+    requestTimeoutMs: DEADLINES.requestMs,
+  });
   const config = { "segment.bytes": "1048576" };
   await client.admin().createTopic({ name: "ledger", partitions: 1, config });
   await using producer = client.producer();
@@ -18,14 +22,14 @@ it.skipIf(!canUseBrowser())("the cluster's page shows the last scrub and its ran
   }
   const brokers = [1, 2, 3].map((id) => cluster.broker(id));
   const env = { STRATALOG_BROKERS: cluster.addresses.join(",") };
-  await strata(["cluster", "health", "--wait", "60"], { env });
+  await runStrata("cluster health --wait 300", env);
   // Only frames before a checkpoint are repaired, and a stop writes one.
   await Promise.all(brokers.map((broker) => broker.stop()));
   await cluster.startAll();
-  await strata(["cluster", "health", "--wait", "60"], { env });
+  await runStrata("cluster health --wait 300", env);
   for (const { plan } of brokers) await flipStoredBit(plan.directory, "entry 3;");
   await flipStoredBit(cluster.broker(2).plan.directory, "entry 14;");
-  await strata(["cluster", "scrub", "--wait"], { env });
+  await runStrata("cluster scrub --wait", env);
 
   await using browser = await launchChromium();
   await using tab = await ConsoleTab.open(

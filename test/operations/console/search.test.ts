@@ -1,11 +1,13 @@
 import { readFileSync, statSync } from "node:fs";
-import { connect, type Stratalog } from "@stratalog/client";
+import { DEADLINES } from "@stratalog/base/testing";
+import type { Stratalog } from "@stratalog/client";
+import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import type { Browser, BrowserContextOptions } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { launchChromium } from "../../kit/browser/chromium.ts";
 import { ConsoleTab, canUseBrowser } from "../../kit/browser/console-tab.ts";
-import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
-import { strata } from "../../kit/strata/strata-process.ts";
+import { isRequired } from "../../kit/skips.ts";
+import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { expectAccessible } from "./accessibility.ts";
 
 const START_MS = Date.parse("2026-01-04T00:00Z");
@@ -20,36 +22,43 @@ const jsonLines = (text: string) =>
     .map((line) => JSON.parse(line));
 
 describe.skipIf(!canUseBrowser())("searching and saving records", () => {
-  let cluster: ProcessCluster;
+  let cluster: TestCluster;
   let log: Stratalog;
   let browser: Browser;
   const env = () => ({ STRATALOG_BROKERS: cluster.addresses.join() });
-  const consoleUrl = () => `http://127.0.0.1:${cluster.broker(1).plan.httpPort}/`;
+  const consoleUrl = () => cluster.consoleUrls[0]!;
   const openTab = (options: BrowserContextOptions = {}, url = `${consoleUrl()}#/nowhere`) =>
     ConsoleTab.open(browser, url, { timezoneId: "UTC", ...options });
   const footer = (tab: ConsoleTab) => tab.page.innerText(".listing-foot");
-  const download = (tab: ConsoleTab) => tab.page.waitForEvent("download", { timeout: 120_000 });
+  const download = (tab: ConsoleTab) =>
+    tab.page.waitForEvent("download", { timeout: DEADLINES.waitMs });
 
   /** The records that the command line prints, oldest first. */
   async function replayed(topic: string) {
-    const { stdout } = await strata(["replay", topic, "--json"], { env: env() });
+    const { stdout } = await runStrata(`replay ${topic} --json`, env());
     return jsonLines(stdout).sort((a, b) => a.timestamp - b.timestamp);
   }
 
   async function restart(brokerId: number): Promise<void> {
-    await cluster.broker(brokerId).start();
-    await strata(["cluster", "health", "--wait", "60"], { env: env() });
+    await cluster.startBroker(brokerId);
+    await runStrata("cluster health --wait 300", env());
   }
 
   /** Kills the leader of a partition of `orders` when the tab has read that partition in part. */
   async function killLeaderMidway(tab: ConsoleTab): Promise<{ killed: Promise<number> }> {
-    const { partitions } = await log.admin().describeTopic("orders");
-    const { partition, leader } = partitions.find((each) => each.leader !== 1)!;
+    const ledByOthers = async () =>
+      (await log.admin().describeTopic("orders")).partitions.filter(
+        ({ leader = 1 }) => leader !== 1,
+      );
+    const { partition, leader } = await vi.waitUntil(
+      async () => (await ledByOthers())[0],
+      DEADLINES.waitMs,
+    );
     const killed = Promise.withResolvers<number>();
     let readCount = 0;
     await tab.page.route(BATCHES, async (route) => {
       if (route.request().postDataJSON().partition === partition && ++readCount === 2) {
-        await cluster.broker(leader!).kill();
+        await cluster.killBroker(leader!);
         killed.resolve(leader!);
       }
       await route.continue();
@@ -59,10 +68,10 @@ describe.skipIf(!canUseBrowser())("searching and saving records", () => {
 
   beforeAll(async () => {
     [cluster, browser] = await Promise.all([
-      ProcessCluster.start({ brokers: 3 }),
+      startTestCluster({ brokers: 3, settings: { "log.cleaner.backoff.ms": 100 } }),
       launchChromium(),
     ]);
-    log = connect({ brokers: cluster.addresses });
+    log = cluster.connect();
     const config = { "retention.ms": "-1" };
     await log.admin().createTopic({ name: "orders", partitions: 6, config });
     for (let first = 0; first < ORDER_COUNT; first += 1_000) {
@@ -79,7 +88,7 @@ describe.skipIf(!canUseBrowser())("searching and saving records", () => {
   afterAll(async () => {
     await browser?.close();
     await log?.close();
-    await cluster?.[Symbol.asyncDispose]();
+    await cluster?.stop();
   });
 
   it("counts and saves the matches that the list has not loaded", async () => {
@@ -192,7 +201,7 @@ describe.skipIf(!canUseBrowser())("searching and saving records", () => {
     expect(await tab.saved()).toEqual(await replayed("packed"));
   });
 
-  it("says what the limit of a file leaves out", async () => {
+  it.runIf(isRequired("browser"))("says what the limit of a file leaves out", async () => {
     await log.admin().createTopic({ name: "wide" });
     // JSON takes six characters for each of these bytes, so 44 values fill a file.
     const value = Buffer.alloc(500_000, 1);
@@ -242,8 +251,8 @@ describe.skipIf(!canUseBrowser())("searching and saving records", () => {
     await log.producer().sendBatch({ topic: "single", records });
     const wanted = await replayed("single");
     const { partitions } = await log.admin().describeTopic("single");
-    const { partition, leader } = partitions.find((each) => each.leader !== 1)!;
-    await cluster.broker(leader!).kill();
+    const { partition } = partitions.find(({ replicas }) => replicas[0] === 2)!;
+    await cluster.killBroker(2);
     await using tab = await openTab();
     await tab.go("topics/single", { q: `v${partition}` });
     await tab.sees(/Not all records could be read[^]*So far 0 found/);
@@ -254,7 +263,7 @@ describe.skipIf(!canUseBrowser())("searching and saving records", () => {
     await tab.front.getByText(`Records of partition ${partition} are missing`).waitFor();
     await tab.sees("Save only 2 records");
     await expectAccessible(tab);
-    const [file] = await Promise.all([download(tab), cluster.broker(leader!).start()]);
+    const [file] = await Promise.all([download(tab), cluster.startBroker(2)]);
     expect(file.suggestedFilename()).toBe("single.jsonl");
     expect(jsonLines(readFileSync(await file.path(), "utf8"))).toEqual(wanted);
   });
