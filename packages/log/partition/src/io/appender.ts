@@ -3,7 +3,6 @@ import {
   type Clock,
   CodedError,
   type ErrorCode,
-  isError,
   TRANSACTIONAL_PRODUCER_ID_MIN,
 } from "@stratalog/base";
 import {
@@ -140,8 +139,6 @@ export class Appender {
           const timed = timeoutMs === request.timeoutMs ? request : { ...request, timeoutMs };
           this.#produce(timed, header, reply);
         } catch (error) {
-          if (isError(error) && error.name === "AssertionError")
-            return void this.#fail(error, reply);
           // Waiting does not cure a refusal that came with the request, whatever its code.
           const mayWait = waitsForRoom && error !== request.refusal;
           const waitedMs = request.timeoutMs - timeoutMs;
@@ -213,15 +210,6 @@ export class Appender {
     checkPressure(this.#pressure());
     request.beforeProposal?.();
     this.#propose(request, header, reply);
-  }
-
-  /**
-   * An assertion can fail after the proposal, with the batch in the log but not among its producer's
-   * batches. A broker that went on would store the producer's retry a second time.
-   */
-  #fail(error: Error, reply: Reply): void {
-    this.#onFatal(error);
-    reply.reject(outcomeUnknown(this.#state));
   }
 
   /** Holds an answer back until a majority has confirmed that this replica still leads. */
@@ -348,9 +336,28 @@ export class Appender {
       if (answer.reason === "transferring") throw handedOver(this.#state);
       throw tooMuchInFlight(this.#state.name, this.#queue, this.#stalledMs());
     }
-    const { index, term, baseOffset } = answer;
-    assert(baseOffset === nextOffset, "a batch and its frame have different offsets");
-    assert(term === leaderEpoch, "a batch and its frame have different leader epochs");
+    try {
+      assert(answer.baseOffset === nextOffset, "a batch and its frame have different offsets");
+      assert(answer.term === leaderEpoch, "a batch and its frame have different leader epochs");
+      const pending = this.#track(request, header, answer, logAppendTimeMs);
+      if (request.acks === "none") reply.resolve(this.#result(pending, answer.term, false));
+      else this.#wait(pending, request, { reply, duplicate: false });
+    } catch (error) {
+      // The batch is in the log, but perhaps not among its producer's batches. A broker that went on
+      // would store the producer's retry a second time.
+      this.#onFatal(CodedError.from(error));
+      reply.reject(outcomeUnknown(this.#state));
+    }
+  }
+
+  /** Records a batch that was just proposed. */
+  #track(
+    request: ProduceRequest,
+    header: BatchHeader,
+    { index, term, baseOffset }: Pick<PendingAppend, "index" | "term" | "baseOffset">,
+    logAppendTimeMs: number | undefined,
+  ): PendingAppend {
+    const { batch } = request;
     const identity = identityOf(header, logAppendTimeMs);
     if (identity !== undefined) this.#producers.propose(identity, baseOffset);
     if (header.isTransactional) {
@@ -369,8 +376,7 @@ export class Appender {
     this.#queue.push(pending);
     request.guard?.onProposed(baseOffset);
     this.#state.onProposed?.(batch);
-    if (request.acks === "none") reply.resolve(this.#result(pending, term, false));
-    else this.#wait(pending, request, { reply, duplicate: false });
+    return pending;
   }
 
   #wait(

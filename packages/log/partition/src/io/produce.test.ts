@@ -1,3 +1,4 @@
+import { assert } from "@stratalog/base";
 import { baseOffsetOf, decodeBatch, leaderEpochOf, validateBatch } from "@stratalog/record-batch";
 import { FOREIGN_BATCHES } from "@stratalog/record-batch/testing";
 import { describe, expect, it } from "vitest";
@@ -470,4 +471,14 @@ describe("an assertion that fails after the proposal", () => {
     expect(fatal).toMatchObject([{ message: "a batch and its frame have different offsets" }]);
     expect(call.state).toMatchObject({ code: "OUTCOME_UNKNOWN" });
   });
+});
+
+it("refuses only the batch whose check meets a bug, which every new leader would meet too", async () => {
+  const fatal: Error[] = [];
+  const { replica } = await openLeader({ onFatal: (error) => fatal.push(error) });
+  const beforeProposal = () => assert(false, "a bug");
+  await expect(replica.produce({ ...acksAll, batch: from(0), beforeProposal })).rejects.toThrow(
+    "a bug",
+  );
+  expect(fatal).toEqual([]);
 });

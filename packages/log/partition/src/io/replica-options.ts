@@ -17,7 +17,7 @@ export interface PartitionReplicaOptions {
   /** May be shared by all replicas of a broker. */
   readonly deadlines: Deadlines;
   readonly logger: Logger;
-  /** Ends the process, because an assertion has failed while a batch was appended. */
+  /** Ends the process, because a bug has left a batch in the log that the replica does not track. */
   readonly onFatal: (error: Error) => void;
   readonly config: PartitionConfig;
   readonly limits?: Partial<PartitionLimits>;
