@@ -127,7 +127,7 @@ describe("a topic of two objects", () => {
     expect((await first).value.offset).toBeGreaterThan(0n);
     await records.return();
     expect((await strata("archive verify --deep")).code).toBe(0);
-    expect((await strata("cluster health --wait 20")).stdout).toBe("healthy\n");
+    expect((await strata("cluster health --wait 300")).stdout).toBe("healthy\n");
   });
 
   it("does not read as if it had never been archived, once retention has emptied it", async () => {

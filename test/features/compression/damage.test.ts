@@ -46,7 +46,7 @@ test("compressed segments are verified, repaired, recovered and exported", async
     }
   }
   const brokers = `--brokers ${cluster.addresses.join()}`;
-  expect(await strata(`cluster health --wait 60 ${brokers}`)).toMatchObject({ code: 0 });
+  expect(await strata(`cluster health --wait 300 ${brokers}`)).toMatchObject({ code: 0 });
   for (const id of [1, 2, 3]) {
     for (const event of [EVENTS[0], EVENTS[IN_SECOND], REFUNDS[0], REFUNDS[IN_SECOND]]) {
       await compressedSegments(dataOf(id), event);

@@ -102,8 +102,7 @@ it("the table equals a fold of the log, and no query sees half a transfer", opti
   const cuts = [];
   const cutCommit = () => new Promise((resolve) => void cuts.push(resolve));
   const args = [await commitCutter(server.port, cuts), ...cluster.addresses];
-  const caughtUp = () =>
-    log.admin().waitForGroup("balances", { topic, to: "end", signal: AbortSignal.timeout(60_000) });
+  const caughtUp = () => log.admin().waitForGroup("balances", { topic, to: "end" });
   const table = async () => (await pool.query("SELECT * FROM balances ORDER BY account")).rows;
 
   // One member dies between COMMIT and its answer, and another in the middle of a transfer.

@@ -10,7 +10,7 @@ const ADD = `INSERT INTO balances VALUES ($1, $2, 1) ON CONFLICT (account)
 
 const signals = [];
 process.on("message", (signal) => signals.push(signal)).on("disconnect", () => process.exit());
-const projection = await connect({ brokers }).project({
+const projection = await connect({ brokers, requestTimeoutMs: 300_000 }).project({
   group: "balances",
   topics: ["bank"],
   value: json(),

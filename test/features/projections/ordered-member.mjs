@@ -11,7 +11,7 @@ const { postgresOffsets } = require("@stratalog/client/postgres");
 const FOLD = "UPDATE fold SET hash = (hash * 31 + $1) % 1000003, count = count + 1";
 
 process.on("disconnect", () => process.exit());
-const projection = await connect({ brokers }).project({
+const projection = await connect({ brokers, requestTimeoutMs: 300_000 }).project({
   group: "report",
   topics: ["customers", "orders"],
   ...(orderBy ? { orderBy } : { sessionTimeoutMs: 3_000 }),

@@ -17,7 +17,6 @@ import {
 } from "vitest";
 import { MemoryDatabase } from "../../kit/loads/memory-database.ts";
 
-const PATIENT = { timeout: 30_000 };
 let cluster: TestCluster;
 let log: Stratalog;
 let store: MemoryDatabase<unknown>;
@@ -27,7 +26,7 @@ let orderBy: "time" | undefined;
 let testCount = 0;
 
 beforeAll(async () => {
-  cluster = await startTestCluster({ settings: { "log.cleaner.backoff.ms": 100 } });
+  cluster = await startTestCluster({ settings: { "log.cleaner.backoff.ms": 500 } });
 });
 afterAll(() => cluster.stop());
 beforeEach(async () => {
@@ -381,7 +380,7 @@ describe.for([undefined, "time"])("with orderBy %s", (order) => {
     await put("bob", null);
     await put("joe", 3);
     const count = async () => (await log.materialize({ topic, fold: () => 1 })).foldedCount;
-    await expect.poll(count, { ...PATIENT, interval: 250 }).toBe(3);
+    await expect.poll(count, { interval: 250 }).toBe(3);
     for (const _start of [1, 2]) expect((await failureOf()).message).toMatch(/tombstones.*rebuild/);
     expect(store.rows).toEqual([0, 1]);
 

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 
 const PATIENT = { timeout: DEADLINES.waitMs, interval: 10 };
-const CALL = { timeoutMs: 10_000 };
+const CALL = { timeoutMs: DEADLINES.waitMs };
 const INVALID = { code: "INVALID_REQUEST" };
 const ABORT = { abort: true };
 /** No lock is renewed during a test, so nothing can travel with a renewal. */

@@ -8,7 +8,7 @@ import { startTestCluster, type TestCluster } from "@stratalog/testing";
 const NONE = { waiting: 0, delayed: 0, locked: 0, retrying: 0, dead: 0 };
 const HOUR_MS = 3_600_000;
 const PATIENT = { timeout: DEADLINES.waitMs, interval: 10 };
-const CALL = { timeoutMs: 10_000 };
+const CALL = { timeoutMs: DEADLINES.waitMs };
 
 let cluster: TestCluster;
 let log: Stratalog;

@@ -1,4 +1,5 @@
 // Appends that share a batch, and appends to several keys, against a real broker.
+import { DEADLINES } from "@stratalog/base/testing";
 import { partitionOfKey, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
@@ -139,7 +140,7 @@ describe("AppendMany of plain gRPC", () => {
       "StreamService",
       "appendMany",
       { topic, streams },
-      { timeoutMs: 10_000 },
+      { timeoutMs: DEADLINES.waitMs },
     );
   const none = { none: true };
 

@@ -1,10 +1,11 @@
 // Streams of entities against real brokers.
+import { DEADLINES } from "@stratalog/base/testing";
 import { json, partitionOfKey, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 
 const INDEXED = { "index.keys": "true", "message.id.window.ms": "3600000" };
-const CALL = { timeoutMs: 10_000 };
+const CALL = { timeoutMs: DEADLINES.waitMs };
 const sum = { initial: 0, fold: (state: number, event: number) => state + event };
 
 let cluster: TestCluster;

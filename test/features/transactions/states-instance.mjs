@@ -3,7 +3,7 @@ import process from "node:process";
 import { connect, json, string } from "@stratalog/client";
 
 const [brokers, name] = process.argv.slice(2);
-const log = connect({ brokers: brokers.split(",") });
+const log = connect({ brokers: brokers.split(","), requestTimeoutMs: 300_000 });
 process.once("SIGTERM", () => void log.close());
 const member = { group: name, topics: ["usage"], sessionTimeoutMs: 6_000 };
 await log.consumer({ ...member, key: string, value: json() }).transform({

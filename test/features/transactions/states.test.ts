@@ -5,7 +5,6 @@ import { json, partitionOfKey, type Stratalog, string } from "@stratalog/client"
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-const WITHIN = { timeout: 60_000 };
 const DAY_MS = 86_400_000;
 
 let cluster: TestCluster;
@@ -470,7 +469,7 @@ it("leaves no record of a removed state after two days", async () => {
   expect(await valuesAfterAMinute()).toEqual(["7", null, "1"]);
   for (const left of [[null, "1"], ["1"]]) {
     await own.advance(DAY_MS);
-    await expect.poll(valuesAfterAMinute, { ...WITHIN, interval: 500 }).toEqual(left);
+    await expect.poll(valuesAfterAMinute, { interval: 500 }).toEqual(left);
   }
   await handle("bob", 1);
   expect((await valuesAfterAMinute()).at(-1)).toBe("2");
