@@ -1,4 +1,5 @@
 import type { ClientHttp2Stream, IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http2";
+import { DEADLINES } from "@stratalog/base/testing";
 import {
   fromWireError,
   messageCodec,
@@ -11,8 +12,6 @@ import { grpcFrame } from "./raw-client.ts";
 import type { Attack, Outcome } from "./entry.ts";
 import type { Target, TargetPorts } from "./target.ts";
 
-/** Longest wait for an answer that must come. */
-const ANSWER_MS_MAX = 12_000;
 /** Wait for an answer that need not come. */
 const QUIET_MS = 300;
 const FRAME_HEADER_BYTES = 5;
@@ -48,7 +47,7 @@ export function call(method: string, request: object): Attack {
 
 /** A stream with well-formed messages that ask for something wrong; the client does not end it. */
 export function stream(method: string, ...requests: readonly object[]): Attack {
-  return streamFor(ANSWER_MS_MAX, method, requests);
+  return streamFor(DEADLINES.waitMs, method, requests);
 }
 
 /** The same where the stream may go on: what came within a moment counts. */
@@ -66,10 +65,12 @@ export function streamFor(waitMs: number, method: string, requests: readonly obj
   };
 }
 
-/** One batch on a produce stream. */
-export function produce(batch: Uint8Array, more: object = {}): Attack {
-  const append = { correlation: 1, topic: "catalogue", partition: 0, batch, timeoutMs: 2_000 };
-  return stream("ProduceService/ProduceStream", { appends: [{ ...append, ...more }] });
+/** One batch on a produce stream. Without acknowledgements, an answer need not come. */
+export function produce(batch: Uint8Array, more: Readonly<Record<string, unknown>> = {}): Attack {
+  const timeoutMs = DEADLINES.requestMs;
+  const append = { correlation: 1, topic: "catalogue", partition: 0, batch, timeoutMs, ...more };
+  const open = more["acks"] === "ACKS_NONE" ? quietStream : stream;
+  return open("ProduceService/ProduceStream", { appends: [append] });
 }
 
 /** A call whose bytes are said one by one. */
@@ -92,7 +93,7 @@ export function connection(port: keyof TargetPorts, ...chunks: readonly Uint8Arr
   return (target) =>
     new Promise((resolve) => {
       const socket = target.socket(port);
-      const timer = setTimeout(() => resolve({ kind: "open" }), ANSWER_MS_MAX);
+      const timer = setTimeout(() => resolve({ kind: "open" }), DEADLINES.waitMs);
       socket.resume();
       socket.on("connect", () => {
         for (const chunk of chunks) socket.write(chunk);
@@ -127,7 +128,7 @@ async function carryOut(
     ...headers,
   });
   const outcome = outcomeOf(request, {
-    waitMs: waitMs ?? (ends === false ? QUIET_MS : ANSWER_MS_MAX),
+    waitMs: waitMs ?? (ends === false ? QUIET_MS : DEADLINES.waitMs),
     decode: (message) => definition.responseDeserialize(message),
   });
   request.write(bytes);

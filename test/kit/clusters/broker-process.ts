@@ -16,7 +16,6 @@ import {
   STRATA,
 } from "../strata/strata-program.ts";
 
-const ANSWER_MS_MAX = 15_000;
 const POLL_MS = 50;
 
 /** Where one broker listens and keeps its data. */
@@ -31,6 +30,19 @@ export interface BrokerPlan {
   readonly seeds: readonly string[];
   /** More settings under their outside names. */
   readonly settings: Readonly<Record<string, string | number>>;
+}
+
+/** All settings of a planned broker, under their outside names. */
+export function settingsOf(plan: BrokerPlan): Record<string, string | number | readonly string[]> {
+  return {
+    "node.id": plan.id,
+    "data.dir": join(plan.directory, "data"),
+    seeds: plan.seeds,
+    "listeners.client.port": plan.clientPort,
+    "listeners.peer.port": plan.peerPort,
+    "listeners.http.port": plan.httpPort,
+    ...plan.settings,
+  };
 }
 
 /** One broker in a process of its own, started as users start it: `strata broker --config FILE`. */
@@ -69,19 +81,10 @@ export class BrokerProcess {
 
   /** Starts the process, without waiting for anything. */
   async spawn(): Promise<void> {
-    const { id, directory, clientPort, peerPort, httpPort, seeds, settings } = this.plan;
-    const values = {
-      "node.id": id,
-      "data.dir": join(directory, "data"),
-      seeds,
-      "listeners.client.port": clientPort,
-      "listeners.peer.port": peerPort,
-      "listeners.http.port": httpPort,
-      ...settings,
-    };
+    const { id, directory } = this.plan;
     const config = join(directory, "broker.yaml");
     // JSON is YAML.
-    const lines = Object.entries(values).map(
+    const lines = Object.entries(settingsOf(this.plan)).map(
       ([key, value]) => `${key}: ${JSON.stringify(value)}\n`,
     );
     await writeFile(config, lines.join(""));
@@ -127,7 +130,7 @@ export class BrokerProcess {
   /** An HTTP answer, or undefined when there is none in time. */
   async get(
     path: string,
-    timeoutMs = ANSWER_MS_MAX,
+    timeoutMs = DEADLINES.waitMs,
     headers: Record<string, string> = {},
   ): Promise<{ status: number; body: string } | undefined> {
     try {

@@ -1,3 +1,4 @@
+import { DEADLINES } from "@stratalog/base/testing";
 import type { Stratalog } from "@stratalog/client";
 import { eventually } from "../waits/eventually.ts";
 import type { BrokerProcess } from "./broker-process.ts";
@@ -39,7 +40,7 @@ export async function createAt(log: Stratalog, topic: string, broker: number): P
 /** The value of a broker's metric without labels. */
 export async function metricOf(broker: BrokerProcess, name: string, token = ""): Promise<number> {
   const headers = token === "" ? undefined : { authorization: `Bearer ${token}` };
-  const page = (await broker.get("/metrics", 60_000, headers))?.body ?? "";
+  const page = (await broker.get("/metrics", DEADLINES.waitMs, headers))?.body ?? "";
   const value = new RegExp(`^${name} (\\S+)$`, "m").exec(page)?.[1];
   if (value === undefined) throw new Error(`broker ${broker.plan.id} has no metric ${name}`);
   return Number(value);

@@ -1,5 +1,6 @@
 import { execFile, spawnSync } from "node:child_process";
 import { promisify } from "node:util";
+import { DEADLINES } from "@stratalog/base/testing";
 import { repositoryRoot } from "../skips.ts";
 
 const run = promisify(execFile);
@@ -14,7 +15,10 @@ export interface Engine {
 }
 
 function firstLine(command: string, ...args: readonly string[]): string | undefined {
-  const { status, stdout } = spawnSync(command, args, { encoding: "utf8", timeout: 60_000 });
+  const { status, stdout } = spawnSync(command, args, {
+    encoding: "utf8",
+    timeout: DEADLINES.waitMs,
+  });
   return status === 0 ? stdout.split("\n")[0] : undefined;
 }
 

@@ -145,7 +145,7 @@ export class S3Server implements AsyncDisposable {
   /** Makes the bucket, which is a folder of the filer, and writes to it. */
   async #probe(): Promise<void> {
     const filer = `http://${LOOPBACK}:${this.#ports[PORT_FLAGS.indexOf("filer.port")]}`;
-    const signal = AbortSignal.timeout(30_000);
+    const signal = AbortSignal.timeout(DEADLINES.waitMs);
     await (await fetch(`${filer}/buckets/${BUCKET}/`, { method: "POST", signal })).text();
     const store = new S3ObjectStore(
       {

@@ -2,6 +2,7 @@ import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { eventually } from "../../waits/eventually.ts";
 import { canRun, isRequired, repositoryRoot } from "../../skips.ts";
 
@@ -62,7 +63,11 @@ export class Programs implements AsyncDisposable {
   }
 
   /** Waits until a check holds, which may reject meanwhile. Rejects once a server has ended. */
-  async until(what: string, holds: () => Promise<boolean>, waitMs = 180_000): Promise<void> {
+  async until(
+    what: string,
+    holds: () => Promise<boolean>,
+    waitMs = DEADLINES.waitMs,
+  ): Promise<void> {
     const check = (): Promise<boolean> => {
       this.#checkServers();
       return holds().catch(() => false);
