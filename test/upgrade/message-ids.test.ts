@@ -1,4 +1,5 @@
 // Message ids from both SDKs, on one real broker that goes from the last release to this build.
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
@@ -64,7 +65,7 @@ describe.skipIf(OLD === "")("message ids", () => {
     cluster = await ProcessCluster.create({ brokers: 1 });
     cluster.broker(1).program = OLD;
     await cluster.startAll();
-    clients.new = connect({ brokers: cluster.addresses });
+    clients.new = connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
     const log = (clients.old = releasedClient(OLD, cluster.addresses));
     await log.admin().createTopic({ name: "usage", deduplication: true });
     await log.admin().createTopic({ name: "bank", keyIndex: true, deduplication: true });

@@ -1,3 +1,4 @@
+import { DEADLINES } from "@stratalog/base/testing";
 import { connect, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { replayAll } from "../kit/loads/acknowledged-load.ts";
@@ -28,7 +29,8 @@ describe.for(PAIRS)("$name", ({ old, isBrokerOld }) => {
       cluster.broker(1).program = isBrokerOld ? old : STRATA;
       await cluster.startAll();
       const brokers = cluster.addresses;
-      log = isBrokerOld ? connect({ brokers }) : releasedClient(old, brokers);
+      const requestTimeoutMs = DEADLINES.requestMs;
+      log = isBrokerOld ? connect({ brokers, requestTimeoutMs }) : releasedClient(old, brokers);
     });
 
     afterAll(async () => {

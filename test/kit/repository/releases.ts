@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import type { connect, Stratalog } from "@stratalog/client";
 import {
   BUILD_MS_MAX,
@@ -64,5 +65,5 @@ function build(version: string): ReturnType<typeof buildOutcome> {
 export function releasedClient(program: string, brokers: string[]): Stratalog {
   const bundle = join(dirname(program), "../../client/lib/index.cjs");
   const sdk: { connect: typeof connect } = createRequire(import.meta.url)(bundle);
-  return sdk.connect({ brokers });
+  return sdk.connect({ brokers, requestTimeoutMs: DEADLINES.requestMs });
 }
