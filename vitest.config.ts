@@ -57,25 +57,29 @@ const projectByFile = new Map(files.map((path) => [path, projectOf(path)]));
 const filesOf = (name: string): string[] =>
   files.filter((path) => projectByFile.get(path) === name);
 
+/** What a test of `LONG_TESTS` counts beyond its CPU time, because it also waits. */
+const LONG_SECONDS = 60;
+const costs = readCosts();
+const costOf = ({ moduleId }: TestSpecification): number =>
+  costs[relative(import.meta.dirname, moduleId).replaceAll("\\", "/")] ?? 0;
+
 /** Starts the cheap tests first, so that a failure shows early. */
 class CheapFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const costs = readCosts();
-    const rank = ({ moduleId }: TestSpecification): number =>
-      costs[relative(import.meta.dirname, moduleId).replaceAll("\\", "/")] ?? 0;
-    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
+    return (await super.sort(files)).toSorted((a, b) => costOf(a) - costOf(b));
   }
 }
 
-/** Starts the long tests first, so that none of them runs alone at the end of a tier. */
+/** Starts the long and the expensive tests first, so that none runs alone at the end of a tier. */
 class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    // A shared process ends when the next file belongs to another project.
-    const rank = ({ moduleId, project }: TestSpecification): number =>
-      project.name !== "packages" && LONG_TESTS.some((end) => moduleId.endsWith(`${end}.test.ts`))
-        ? 0
-        : 1;
-    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
+    const rank = (file: TestSpecification): number => {
+      // A shared process ends when the next file belongs to another project.
+      if (file.project.name === "packages") return 0;
+      const isLong = LONG_TESTS.some((end) => file.moduleId.endsWith(`${end}.test.ts`));
+      return costOf(file) + (isLong ? LONG_SECONDS : 0);
+    };
+    return (await super.sort(files)).toSorted((a, b) => rank(b) - rank(a));
   }
 }
 
