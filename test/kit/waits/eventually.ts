@@ -1,5 +1,4 @@
-import { setTimeout as delay } from "node:timers/promises";
-import { DEADLINES } from "@stratalog/base/testing";
+import { DEADLINES, until } from "@stratalog/base/testing";
 
 const POLL_MS = 100;
 
@@ -11,18 +10,12 @@ type Description = string | (() => string | Promise<string>);
 type Condition = () => boolean | Promise<boolean>;
 
 /** Waits until a condition holds; at the deadline it rejects with its description. */
-export async function eventually(
+export function eventually(
   what: Description,
   holds: Condition,
   { waitMs = DEADLINES.waitMs, pollMs = POLL_MS } = {},
 ): Promise<void> {
-  const deadlineMs = performance.now() + waitMs;
-  while (!(await holds())) {
-    if (performance.now() > deadlineMs) {
-      throw new Error(`not within ${waitMs} ms: ${typeof what === "string" ? what : await what()}`);
-    }
-    await delay(pollMs);
-  }
+  return until(holds, { what, waitMs, pollMs });
 }
 
 /** An {@link eventually} that polls often, for tests that act on a state which does not last. */
