@@ -7,7 +7,7 @@ import { packArchives } from "../../../scripts/packaging/pack-archives.mjs";
 import { publishedPage } from "../../../scripts/packaging/published-form.mjs";
 import { withVersion } from "../../../scripts/packaging/version-places.mjs";
 import { readSourceTree } from "../../kit/repository/source-tree.ts";
-import { repositoryRoot } from "../../kit/skips.ts";
+import { canRun, isRequired, repositoryRoot } from "../../kit/skips.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "stratalog-release-"));
 afterAll(() => rmSync(scratch, { recursive: true }));
@@ -65,6 +65,13 @@ describe("npm run release", () => {
   });
 });
 
+const runsCheckers = canRun({
+  need: "slow",
+  isMet: isRequired("slow"),
+  name: "publint and attw on the archives",
+  reason: "`npm run release` runs them too; STRATALOG_REQUIRE=slow runs these tests",
+});
+
 describe("the archives", () => {
   it("keep their own links, and name the repository's path for the others", () => {
     const kept = "[a](ERRORS.md#top) [b](proto) [c](#d) [e](https://example.com) `f[0](g)`";
@@ -76,35 +83,38 @@ describe("the archives", () => {
     expect(page).toContain(`${kept} the\n\`guide\` (\`docs/guide.md\`)\n`);
   });
 
-  it("pass every check", () => {
+  it.runIf(runsCheckers)("pass every check", () => {
     const { status, stdout, stderr } = check(packArchives(scratch));
     expect(status, stdout + stderr).toBe(0);
     expect(stdout.match(/^ok /gm)).toHaveLength(9);
   });
 
-  it("fail the checks with a missing file, wrong types and a broken link", () => {
-    const exports = { types: "./index.d.mts", default: "./index.cjs" };
-    const files = {
-      "package.json": JSON.stringify({ name: "bad", version: "1.0.0", bin: "gone.js", exports }),
-      "index.d.mts": "export const a: number;",
-      "index.cjs": "exports.a = 1;",
-      "README.md": "[the guide](../guide.md)",
-    };
-    mkdirSync(join(scratch, "package"));
-    for (const [name, text] of Object.entries(files)) {
-      writeFileSync(join(scratch, "package", name), text);
-    }
-    execFileSync(
-      "tar",
-      ["-czf", "bad.tgz", ...Object.keys(files).map((name) => `package/${name}`)],
-      {
-        cwd: scratch,
-      },
-    );
-    const { status, stdout } = check([join(scratch, "bad.tgz")]);
-    expect(status).toBe(1);
-    for (const problem of ["gone.js", "FalseESM", "../guide.md: no such file"]) {
-      expect(stdout).toContain(problem);
-    }
-  });
+  it.runIf(runsCheckers)(
+    "fail the checks with a missing file, wrong types and a broken link",
+    () => {
+      const exports = { types: "./index.d.mts", default: "./index.cjs" };
+      const files = {
+        "package.json": JSON.stringify({ name: "bad", version: "1.0.0", bin: "gone.js", exports }),
+        "index.d.mts": "export const a: number;",
+        "index.cjs": "exports.a = 1;",
+        "README.md": "[the guide](../guide.md)",
+      };
+      mkdirSync(join(scratch, "package"));
+      for (const [name, text] of Object.entries(files)) {
+        writeFileSync(join(scratch, "package", name), text);
+      }
+      execFileSync(
+        "tar",
+        ["-czf", "bad.tgz", ...Object.keys(files).map((name) => `package/${name}`)],
+        {
+          cwd: scratch,
+        },
+      );
+      const { status, stdout } = check([join(scratch, "bad.tgz")]);
+      expect(status).toBe(1);
+      for (const problem of ["gone.js", "FalseESM", "../guide.md: no such file"]) {
+        expect(stdout).toContain(problem);
+      }
+    },
+  );
 });

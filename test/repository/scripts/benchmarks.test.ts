@@ -4,12 +4,21 @@ import { join } from "node:path";
 import { runsOn } from "@stratalog/base/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { killWithDescendants, livingProcesses } from "../../../scripts/process-tree.mjs";
+import { canRun, isRequired } from "../../kit/skips.ts";
 import { RunningProgram } from "../../kit/strata/strata-process.ts";
+
+const isLinux = runsOn("Linux", "the CPU time of other processes");
+const runsWholeBenchmarks = canRun({
+  need: "slow",
+  isMet: isRequired("slow"),
+  name: "the benchmarks of history and of interfaces",
+  reason: "they run whole benchmarks; STRATALOG_REQUIRE=slow runs them",
+});
 
 const childrenOf = (pid) => livingProcesses().filter(({ parent }) => parent === pid);
 const isBroker = ({ pid }) => readFileSync(`/proc/${pid}/cmdline`, "utf8").includes("broker.yaml");
 
-it.runIf(runsOn("Linux", "the CPU time of other processes"))(
+it.runIf(isLinux)(
   "a benchmark stops when one of its servers dies, says why, and leaves nothing behind",
   async () => {
     const scratch = mkdtempSync(join(tmpdir(), "stratalog-bench-test-"));
@@ -37,10 +46,9 @@ it.runIf(runsOn("Linux", "the CPU time of other processes"))(
     await expect.poll(() => livingProcesses().filter(({ pid }) => pids.has(pid))).toEqual([]);
     expect(readdirSync(scratch)).toEqual([]);
   },
-  180_000,
 );
 
-it.runIf(runsOn("Linux", "the CPU time of other processes"))(
+it.runIf(isLinux && runsWholeBenchmarks)(
   "the benchmark of history replays a compressed log, and names its events",
   async () => {
     const args = "history --sides compressed --events 2000 --runs 1 --seconds 0 --warm-seconds 0";
@@ -59,10 +67,9 @@ it.runIf(runsOn("Linux", "the CPU time of other processes"))(
     expect(Number(storedBytes)).toBeLessThan(Number(eventBytes) / 2);
     expect(stdout).toMatch(/Loopback as JSON, records\/s \| \d/);
   },
-  180_000,
 );
 
-it.runIf(runsOn("Linux", "the CPU time of other processes"))(
+it.runIf(isLinux && runsWholeBenchmarks)(
   "the benchmark of interfaces has a figure for each job at both sizes",
   async () => {
     const args = ["scripts/program.mjs", "bench", "interfaces", "--events", "2000"];
@@ -74,5 +81,4 @@ it.runIf(runsOn("Linux", "the CPU time of other processes"))(
     expect(code, stderr).toBe(0);
     expect(stdout.match(/^\| \w+: .*?(?: \| [\d,.]+){2} \| /gm)).toHaveLength(4);
   },
-  180_000,
 );
