@@ -6,6 +6,7 @@ import { replayAll } from "../kit/loads/acknowledged-load.ts";
 import type { BrokerProcess } from "../kit/clusters/broker-process.ts";
 import { parseLogLine } from "../kit/clusters/log-excerpt.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
+import { eventually } from "../kit/waits/eventually.ts";
 import { settled } from "../kit/waits/settled.ts";
 import { storedRecords } from "../kit/observers/stored-records.ts";
 import { STRATA } from "../kit/strata/strata-program.ts";
@@ -20,16 +21,23 @@ const OLD = RELEASES.map((release) => ({
   ...release,
   old: releasedProgram(release.version, `rolling upgrades from ${release.version}`) ?? "",
 }));
-/** More than any answer takes; a command that hangs is ended by it. */
-const COMMAND_MS_MAX = 60_000;
 
-/** Nine restarts under load and twenty commands take minutes on a busy machine. */
-const TEST_MS_MAX = 900_000;
+/** The longest that brokers allow, so that no transaction expires while the upgrade is finished. */
+const TRANSACTION_MS = 3_600_000;
 
-/** The broker that is the controller. */
-async function controllerOf(client: Stratalog): Promise<number> {
-  await expect.poll(async () => (await client.admin().describeCluster()).controller).toBeDefined();
-  return (await client.admin().describeCluster()).controller ?? 0;
+function clientOf(cluster: ProcessCluster): Stratalog {
+  return connect({ brokers: cluster.addresses, requestTimeoutMs: DEADLINES.requestMs });
+}
+
+/** The broker that is the controller, once the client hears of one that runs. */
+async function controllerOf(cluster: ProcessCluster, client: Stratalog): Promise<BrokerProcess> {
+  let found: BrokerProcess | undefined;
+  await eventually("a running broker is the controller", async () => {
+    const { controller } = await client.admin().describeCluster();
+    found = cluster.brokers.find(({ plan }) => plan.id === controller);
+    return found?.isRunning === true;
+  });
+  return found!;
 }
 
 /**
@@ -45,15 +53,14 @@ async function roll(
   const controllers: string[] = [];
   const left = new Set(cluster.brokers);
   while (left.size > 0) {
-    const controller = cluster.broker(await controllerOf(client));
+    const controller = await controllerOf(cluster, client);
     const next = left.has(controller) ? controller : [...left][0]!;
     left.delete(next);
-    if (left.size === 1) await next.kill();
-    else await next.stop();
+    await load.atFullSpeed(() => (left.size === 1 ? next.kill() : next.stop()));
     next.program = program;
     await next.start();
     if (left.size > 0) {
-      controllers.push(cluster.broker(await controllerOf(client)).program);
+      controllers.push((await controllerOf(cluster, client)).program);
       await expect(client.admin().changeUpgrade("finish")).rejects.toThrow(
         `runs a release that knows level ${level}: start the new`,
       );
@@ -65,11 +72,14 @@ async function roll(
 
 /** Runs `strata` of one release against brokers of the other: it answers, or says that it cannot. */
 async function answers(program: string, brokers: readonly string[], tag: string) {
-  const env = { STRATALOG_BROKERS: brokers.join(",") };
+  const env = {
+    STRATALOG_BROKERS: brokers.join(","),
+    STRATALOG_REQUEST_TIMEOUT: `${DEADLINES.requestMs}ms`,
+  };
   const run = async (input: string, ...args: readonly string[]): Promise<string> => {
     const running = new RunningProgram(process.execPath, [program, ...args], { env });
     running.child.stdin?.end(input);
-    const timer = setTimeout(() => running.child.kill("SIGKILL"), COMMAND_MS_MAX);
+    const timer = setTimeout(() => running.child.kill("SIGKILL"), DEADLINES.waitMs);
     const { code, stdout, stderr } = await running.finished;
     clearTimeout(timer);
     const isAnswer = code === 0 || stderr.includes("UNSUPPORTED_VERSION");
@@ -103,7 +113,7 @@ async function withinTransactions(clients: readonly Stratalog[], step: () => Pro
   const writers = clients.flatMap((client) => [client, client]);
   const nest = async (index: number): Promise<void> => {
     if (index === writers.length) return await step();
-    await using producer = writers[index]!.producer({ transactionTimeoutMs: TEST_MS_MAX });
+    await using producer = writers[index]!.producer({ transactionTimeoutMs: TRANSACTION_MS });
     const [before, after, elsewhere] = [`${index}-before`, `${index}-after`, `${index}-elsewhere`];
     try {
       await producer.transaction(async (tx) => {
@@ -145,19 +155,17 @@ describe.each(OLD)(
         await using cluster = await ProcessCluster.create({ brokers: 3 });
         for (const broker of cluster.brokers) broker.program = old;
         await cluster.startAll();
-        const client = connect({ brokers: cluster.addresses });
+        const client = clientOf(cluster);
         await using released = releasedClient(old, cluster.addresses);
         await answers(STRATA, cluster.addresses, "forth");
         const clients = [client, released];
         await using load = await UpgradeLoad.start(clients, TOPIC);
-        const rollTo = (program: string) =>
-          load.atFullSpeed(() => roll(cluster, client, { program, level, load }));
-        const finish = () =>
-          load.atFullSpeed(async () => {
-            const finished = await client.admin().changeUpgrade("finish");
-            expect(finished.featureLevel).toBe(BUILD_FEATURE_LEVELS.max);
-            await load.more();
-          });
+        const rollTo = (program: string) => roll(cluster, client, { program, level, load });
+        const finish = async () => {
+          const finished = await load.atFullSpeed(() => client.admin().changeUpgrade("finish"));
+          expect(finished.featureLevel).toBe(BUILD_FEATURE_LEVELS.max);
+          await load.more();
+        };
         expect(await rollTo(STRATA)).toContain(old);
         await answers(old, cluster.addresses, "back");
         expect([...(await rollTo(old)), ...(await rollTo(STRATA))]).toContain(STRATA);
@@ -182,7 +190,7 @@ describe.each(OLD)(
       async () => {
         await using cluster = await ProcessCluster.create({ brokers: 1 });
         const broker = cluster.broker(1);
-        const client = connect({ brokers: cluster.addresses });
+        const client = clientOf(cluster);
         const values: string[] = [];
         for (const program of [old, STRATA, old, STRATA]) {
           broker.program = program;

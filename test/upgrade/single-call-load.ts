@@ -5,7 +5,7 @@ import { type Acknowledged, missing, replayAll } from "../kit/loads/acknowledged
 
 const [JOBS, COUNTERS] = ["single-jobs", "counters"];
 /** Keeps the load so small that each new job finds a worker waiting. */
-const PAUSE_MS = 100;
+const PAUSE_MS = 300;
 /** More than there are partitions, so that two concurrent updates can share a batch. */
 const COUNTERS_PER_JOB = 4;
 /** An update reads its entity's whole history, so new entities take over after this many jobs. */

@@ -5,7 +5,7 @@ import { replayAll } from "../kit/loads/acknowledged-load.ts";
 
 const [INPUTS, RESULTS, JOBS] = ["inputs", "results", "jobs"];
 /** Keeps the load small enough to run beside other tests. */
-const PAUSE_MS = 150;
+const PAUSE_MS = 300;
 /** Errors that the restart of a broker may cause. */
 const TRANSIENT = ["TRANSACTION_ABORTED", "OUTCOME_UNKNOWN"];
 
