@@ -1,14 +1,14 @@
 import { writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { BASE_LEVEL, silentLogger } from "@stratalog/base";
-import { connect, type Stratalog } from "@stratalog/client";
+import { BASE_LEVEL } from "@stratalog/base";
+import type { Stratalog } from "@stratalog/client";
 import { beforeEach, expect, it } from "vitest";
 import type { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { ADMIN } from "./earlier-defaults.ts";
 import { expectErasedResult, valuesOf } from "./feature-checks.ts";
-import { dataOf, ENDINGS, OPENED_AT_MS, readFixture, unpack } from "./fixture.ts";
+import { clientOf, dataOf, ENDINGS, OPENED_AT_MS, readFixture, unpack } from "./fixture.ts";
 import { readFolder } from "./folder-image.ts";
 
 // A cluster that migrates to the base level ends up as if it had gone through that level's release.
@@ -16,10 +16,6 @@ import { readFolder } from "./folder-image.ts";
 const { setClock } = createRequire(import.meta.url)("./shifted-clock.cjs");
 
 beforeEach(() => void setClock(OPENED_AT_MS));
-
-function clientOf({ addresses }: ProcessCluster, options = {}): Stratalog {
-  return connect({ brokers: addresses, logger: silentLogger, ...options });
-}
 
 /** Runs `strata broker --check` with the first broker's settings. */
 function check(cluster: ProcessCluster) {
@@ -34,7 +30,7 @@ async function archivedTopics(log: Stratalog): Promise<string[]> {
 }
 
 async function expectAnonymousRefused(cluster: ProcessCluster): Promise<void> {
-  await using anonymous = clientOf(cluster);
+  await using anonymous = clientOf(cluster.addresses);
   await expect(anonymous.admin().listTopics()).rejects.toMatchObject({
     code: "AUTHENTICATION_FAILED",
   });
@@ -53,7 +49,7 @@ it.for(ENDINGS)("a broker of 0.10.0 that was %s keeps what it has promised", asy
 
   await broker.start();
   await expectAnonymousRefused(cluster);
-  await using log = clientOf(cluster, { auth: ADMIN });
+  await using log = clientOf(cluster.addresses, { auth: ADMIN });
   expect(await log.admin().describeUpgrade()).toMatchObject({ featureLevel: BASE_LEVEL });
 
   // The broker's retention has run, and has spared the event stores.
@@ -90,7 +86,7 @@ it("a cluster that has not chosen a default for its store uploads no further top
   await using cluster = await unpack(fixture, "stopped");
   delete cluster.broker(1).plan.settings["remote.storage.default"];
   await cluster.startAll();
-  await using log = clientOf(cluster);
+  await using log = clientOf(cluster.addresses);
   await log.admin().createTopic({ name: "later" });
   const health = () => runStrata(`cluster health --brokers ${cluster.addresses[0]}`, {});
   await expect.poll(async () => (await health()).code).toBe(11);

@@ -1,7 +1,6 @@
 import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
-import { BASE_LEVEL, silentLogger } from "@stratalog/base";
-import { connect } from "@stratalog/client";
+import { BASE_LEVEL } from "@stratalog/base";
 import { beforeEach, describe, expect, it } from "vitest";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { RELEASES } from "../../kit/repository/releases.ts";
@@ -16,14 +15,17 @@ import {
 import {
   allFixtures,
   bucketOf,
+  clientOf,
   dataOf,
   ENDINGS,
   OPENED_AT_MS,
   readFixture,
   unpack,
 } from "./fixture.ts";
+import { InProcessBroker } from "./in-process-broker.ts";
 
 // This build opens what a single broker of each release has stored, and what its SDK gave to users.
+// The three brokers of the newest release, and those of migration.test.ts, run in real processes.
 
 const { setClock } = createRequire(import.meta.url)("./shifted-clock.cjs");
 const FIXTURES = allFixtures().filter(({ name, version }) => name === version);
@@ -46,10 +48,11 @@ it("three killed brokers of 0.11.0, which have witnessed each other, start with 
 describe.for(FIXTURES)("release $version", (fixture) => {
   it.for(ENDINGS)("was %s: all is there, work goes on, and a restart keeps it", async (ending) => {
     await using cluster = await unpack(fixture, ending);
-    const [broker, brokers] = [cluster.broker(1), cluster.addresses];
+    await using broker = new InProcessBroker(cluster.broker(1).plan);
+    const brokers = cluster.addresses;
     await broker.start();
     {
-      await using log = connect({ brokers, logger: silentLogger });
+      await using log = clientOf(brokers);
       const { featureLevel } = await log.admin().describeUpgrade();
       expect(featureLevel).toBe(Math.max(fixture.level, BASE_LEVEL));
     }
@@ -68,7 +71,8 @@ describe.for(FIXTURES)("release $version", (fixture) => {
       const line = `cluster restore --from ${from} ${dataOf(cluster, 1)} --execute --take-over`;
       const { code, stderr } = await runStrata(`${line} --keep-newest *`, {});
       expect(code, stderr).toBe(0);
-      await cluster.startAll();
+      await using broker = new InProcessBroker(cluster.broker(1).plan);
+      await broker.start();
       await expectRestored(fixture, cluster.addresses);
       await expectAppend(cluster.addresses, "segments");
     });

@@ -1,8 +1,7 @@
-import { silentLogger } from "@stratalog/base";
-import { connect, type Stratalog } from "@stratalog/client";
+import type { Stratalog } from "@stratalog/client";
 import { expect, vi } from "vitest";
 import { replayAll } from "../../kit/loads/acknowledged-load.ts";
-import { contentsOf, type Fixture, PASSWORD } from "./fixture.ts";
+import { clientOf, contentsOf, type Fixture, PASSWORD } from "./fixture.ts";
 import { countWords, offsetStoreOn, snapshotStoreOn } from "./user-stores.ts";
 
 // What this build must find of each feature in feature-writers.ts.
@@ -100,7 +99,7 @@ const FEATURE_CHECKS: Readonly<Record<string, FeatureCheck>> = {
     isInBucket: true,
     async find(log, { token }, brokers) {
       for (const auth of [{ user: "shop", password: PASSWORD }, { token }]) {
-        await using shop = connect({ brokers, auth, logger: silentLogger });
+        await using shop = clientOf(brokers, { auth });
         expect(await shop.access().describeUser()).toMatchObject({
           name: "shop",
           grants: [{ right: "read", resource: "topic", pattern: "orders*" }],
@@ -354,7 +353,7 @@ async function forFeatures(
   brokers: string[],
   stepOf: (check: FeatureCheck) => Step | undefined,
 ): Promise<void> {
-  await using log = connect({ brokers, logger: silentLogger });
+  await using log = clientOf(brokers);
   await Promise.all(
     Object.entries(features).map(async ([name, kept]) => {
       const step = stepOf(FEATURE_CHECKS[name]);
@@ -370,7 +369,7 @@ export async function expectTopics(brokers: string[], topics: Fixture["topics"])
 
 /** The present contents of these topics. */
 export async function readTopics(brokers: string[], topics: Fixture["topics"]) {
-  await using log = connect({ brokers, logger: silentLogger });
+  await using log = clientOf(brokers);
   const read = async ([name, topic]) => [name, { ...topic, ...(await contentsOf(log, name)) }];
   return Object.fromEntries(await Promise.all(Object.entries(topics).map(read)));
 }
@@ -390,7 +389,7 @@ export async function expectRestored(fixture: Fixture, brokers: string[]): Promi
 
 /** Appends to a topic behind its stored records. */
 export async function expectAppend(brokers: string[], topic: string): Promise<void> {
-  await using log = connect({ brokers, logger: silentLogger });
+  await using log = clientOf(brokers);
   const before = [...(await replayAll(log, topic)).values()];
   const { offset } = await log.producer().send({ topic, value: "appended" });
   expect(Number(offset)).toBe(before.length);

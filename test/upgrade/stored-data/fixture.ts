@@ -2,7 +2,9 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { Stratalog } from "@stratalog/client";
+import { silentLogger } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
+import { connect, type Stratalog } from "@stratalog/client";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { decodeImage, writeFolder } from "./folder-image.ts";
 
@@ -14,6 +16,16 @@ export const MADE_AT_MS = Date.UTC(2026, 0, 1);
 export const OPENED_AT_MS = MADE_AT_MS + 5 * 60_000;
 
 export const PASSWORD = "a password of a fixture";
+
+/**
+ * With the defaults, brokers that open dozens of partitions on a busy machine take each other for
+ * dead, and their elections leave them no time to become ready.
+ */
+const PATIENT_SETTINGS = {
+  "raft.heartbeat.ms": 500,
+  "raft.election.ms": 6_000,
+  "broker.session.timeout.ms": 30_000,
+};
 
 /** The two ways in which the brokers of a fixture have ended. */
 export const ENDINGS = ["stopped", "killed"] as const;
@@ -45,6 +57,11 @@ export function allFixtures(): readonly Fixture[] {
   const names = readdirSync(FIXTURES_FOLDER).filter((name) => name.endsWith(".json"));
   const fixtures = names.map((name) => readFixture(name.replace(".json", "")));
   return fixtures.toSorted((a, b) => a.level - b.level);
+}
+
+export function clientOf(brokers: string[], options = {}): Stratalog {
+  const requestTimeoutMs = DEADLINES.requestMs;
+  return connect({ brokers, logger: silentLogger, requestTimeoutMs, ...options });
 }
 
 /** Sums up the position, time, key, value and headers of every record of a topic. */
@@ -101,5 +118,6 @@ export async function unpack(
   for (const { plan } of cluster.brokers.filter((each) => !lostDisks.includes(each.plan.id))) {
     await writeFolder(entries, `${ending}/broker-${plan.id}`, dataOf(cluster, plan.id));
   }
+  for (const { plan } of cluster.brokers) Object.assign(plan.settings, PATIENT_SETTINGS);
   return cluster;
 }

@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { BASE_LEVEL, silentLogger } from "@stratalog/base";
-import { connect } from "@stratalog/client";
+import { BASE_LEVEL } from "@stratalog/base";
+import { DEADLINES } from "@stratalog/base/testing";
 import { STORED_LEVEL } from "@stratalog/metadata";
 import { beforeEach, expect, it } from "vitest";
 import { relayedBytes } from "../../kit/clusters/hidden-cluster.ts";
@@ -11,7 +11,7 @@ import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { Operator } from "../../kit/strata/operator.ts";
 import { STRATA } from "../../kit/strata/strata-program.ts";
 import { expectAppend, expectWhole, writeOn } from "./feature-checks.ts";
-import { dataOf, OPENED_AT_MS, readFixture, unpack } from "./fixture.ts";
+import { clientOf, dataOf, OPENED_AT_MS, readFixture, unpack } from "./fixture.ts";
 
 // Clusters below the base level migrate at their first start, also with kills and lost disks.
 
@@ -25,10 +25,6 @@ const KILL_POINTS = [
 ];
 
 beforeEach(() => void setClock(OPENED_AT_MS));
-
-function clientOf(brokers: string[], options = {}) {
-  return connect({ brokers, logger: silentLogger, ...options });
-}
 
 function recoverFrom(cluster: ProcessCluster, id: number) {
   return runStrata(`cluster recover ${dataOf(cluster, id)} --execute`, {});
@@ -87,7 +83,8 @@ it("a cluster of 0.5.0 relays no call until its operator opts in", async () => {
   const callThroughEntry = async () => {
     await using log = clientOf([entry.address], { route: "entry" });
     const connection = await log.connection({ brokerId: 2 });
-    return await connection.call("MetadataService", "getMetadata", {}, { timeoutMs: 60_000 });
+    const limits = { timeoutMs: DEADLINES.requestMs };
+    return await connection.call("MetadataService", "getMetadata", {}, limits);
   };
   await cluster.startAll();
   await expectWhole(fixture, cluster.addresses);
@@ -116,7 +113,7 @@ it("a cluster of 0.1.0 that has lost a disk migrates without that broker, and re
   await expect.poll(areFenced).toEqual([false, false, true]);
   const operator = new Operator(cluster, log.admin());
   await operator.run("cluster replace 3");
-  await operator.run("cluster health --wait 60");
+  await operator.run(`cluster health --wait ${Math.ceil(DEADLINES.waitMs / 1000)}`);
   await operator.allOn([1, 2, 3]);
   await cluster.broker(1).kill();
   await expectWhole(fixture, cluster.addresses);
