@@ -18,6 +18,8 @@ const INPUT_TOPICS = ["orders", "payments"];
 const OUTPUT_TOPICS = ["invoices", "totals"];
 const ORDER = { id: "order-17" };
 const POLL_MS = 50;
+/** By default, a client waits only five seconds for its first answer. */
+const PATIENT = { requestTimeoutMs: 300_000 };
 
 function usesGateway(code: string): boolean {
   return code.includes("gatewayUrl");
@@ -85,9 +87,9 @@ async function hasRecords(log: Stratalog, topics: readonly string[]): Promise<bo
 async function run(file: string): Promise<void> {
   const code = await readFile(file, "utf8");
   await using cluster = await startTestCluster({ http: usesGateway(code) });
-  await using observer = cluster.connect();
+  await using observer = cluster.connect(PATIENT);
   const outputs = await prepare(observer, code);
-  await using log = cluster.connect();
+  await using log = cluster.connect(PATIENT);
   const progress = { isDone: false };
   const finish = () => Promise.resolve(void (progress.isDone = true));
   Object.assign(globalThis, givenNames(cluster, log, finish));

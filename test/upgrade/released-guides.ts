@@ -11,6 +11,7 @@ export interface GuideProgram {
   readonly code: string;
 }
 
+const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 const GUIDE = /^(?:README|docs\/guides\/.*)\.md$/;
 /** Pages whose later programs continue the first one, before its last line. */
 const CONTINUED = new Set([
@@ -34,7 +35,19 @@ export function isInHistory({ commit }: Release, name: string): boolean {
 export function filesOf({ commit }: Release, pattern: RegExp): ReadonlyMap<string, string> {
   const paths = git("ls-tree", "-r", "--name-only", commit).split("\n");
   const matching = paths.filter((path) => pattern.test(path));
-  return new Map(matching.map((path) => [path, git("show", `${commit}:${path}`)]));
+  // One call for all files. It prints a line with the size before each, and a line feed after it.
+  const input = matching.map((path) => `${commit}:${path}\n`).join("");
+  const options = { cwd: repositoryRoot, input, maxBuffer: OUTPUT_BYTES_MAX };
+  const output = execFileSync("git", ["cat-file", "--batch=%(objectsize)"], options);
+  const files = new Map<string, string>();
+  let position = 0;
+  for (const path of matching) {
+    const start = output.indexOf("\n", position) + 1;
+    const end = start + Number(output.toString("utf8", position, start));
+    files.set(path, output.toString("utf8", start, end));
+    position = end + 1;
+  }
+  return files;
 }
 
 /** The programs in the README and the guides of a release. */

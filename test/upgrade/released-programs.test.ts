@@ -64,15 +64,19 @@ const PRINTED: readonly (readonly [RegExp, string])[] = [
   [/console\.log\(await record\.value\)/, "{ id: 'order-17' }"],
 ];
 
+/** The programs end before optimized code repays its compilation. */
+const NO_OPTIMIZATION = "--no-opt";
+
 /** One process for all files, and enough time for a busy machine. */
 const VITEST_CONFIG = {
   test: {
     dir: "out",
     maxWorkers: 1,
     isolate: false,
-    testTimeout: 120_000,
-    hookTimeout: 120_000,
-    expect: { poll: { timeout: 60_000 } },
+    execArgv: [NO_OPTIMIZATION],
+    testTimeout: DEADLINES.testMs,
+    hookTimeout: DEADLINES.testMs,
+    expect: { poll: { timeout: DEADLINES.waitMs } },
     server: { deps: { external: ["/lib/"] } },
   },
 };
@@ -158,7 +162,7 @@ describe("the examples and guide programs of the releases", PATIENT, () => {
   it("run, and print what the guides say", async () => {
     const runnable = programs.filter(({ code }) => !NOT_RUN.some(([which]) => which.test(code)));
     const files = runnable.map(({ path }) => join("out", path.replace(/\.ts$/, ".js")));
-    const { code, stdout, stderr } = await project.run("out/runner.js", ...files);
+    const { code, stdout, stderr } = await project.run(NO_OPTIMIZATION, "out/runner.js", ...files);
     const outcomes = (stdout.match(/^.+$/gm) ?? []).map((line): Outcome => JSON.parse(line));
     const failures = outcomes.flatMap((outcome, index) => {
       const expected = expectedOutput(runnable[index]!.code);

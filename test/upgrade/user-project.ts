@@ -1,6 +1,7 @@
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { DEADLINES } from "@stratalog/base/testing";
 import { repositoryRoot } from "../kit/skips.ts";
 import { type Finished, RunningProgram } from "../kit/strata/strata-process.ts";
 
@@ -32,7 +33,7 @@ const LIBRARIES = [
 ];
 
 /** A program that prints nothing for this long hangs. One that is only slow goes on printing. */
-const SILENCE_MS_MAX = 240_000;
+const SILENCE_MS_MAX = DEADLINES.testMs;
 
 const COMPILER_OPTIONS = {
   strict: true,
