@@ -16,7 +16,13 @@ import { codeOf } from "../../kit/repository/told-commands.ts";
 import { followTutorial, TUTORIAL } from "./tutorial-steps.ts";
 
 const run = promisify(execFile);
-const REGISTRY_MS_MAX = 20_000;
+
+// Each of these would cost npm further requests to the registry, at every installation.
+Object.assign(process.env, {
+  npm_config_audit: "false",
+  npm_config_prefer_offline: "true",
+  npm_config_update_notifier: "false",
+});
 
 const PROGRAM = `import { connect, type ConsumedRecord, type Stratalog } from "@stratalog/client";
 import { startTestCluster } from "@stratalog/testing";
@@ -69,7 +75,7 @@ void producer.send({ topic: "payments", value: 12 }).then(({ offset }) => consol
 `;
 
 /** Both runners allow a test five seconds, which a busy machine can exceed. */
-const BUSY_MACHINE = "--testTimeout=120000";
+const BUSY_MACHINE = `--testTimeout=${DEADLINES.testMs}`;
 
 /** For vitest and jest alike, once its imports stand before it. */
 const TEST = `
@@ -89,12 +95,21 @@ afterAll(() => rm(home, { recursive: true }));
 
 const hasRegistry = canRun({
   need: "registry",
-  isMet: await run("npm", ["view", "level", "version"], { timeout: REGISTRY_MS_MAX }).then(
+  isMet: await run("npm", ["view", "level", "version", "--fetch-retries=0"], {
+    timeout: DEADLINES.waitMs,
+  }).then(
     () => true,
     () => false,
   ),
   name: "packages in a project of its own",
   reason: "no npm registry is in reach",
+});
+
+const installsJest = canRun({
+  need: "slow",
+  isMet: isRequired("slow"),
+  name: "a test by jest",
+  reason: "it installs hundreds of packages; STRATALOG_REQUIRE=slow runs it",
 });
 
 async function makeProject(name: string): Promise<string> {
@@ -147,7 +162,7 @@ describe.skipIf(!hasRegistry)("a project with the archives", () => {
     // The reader's clone, beside which the tutorial creates the project.
     await mkdir(join(home, "stratalog"));
     await symlink(join(repositoryRoot, "archives"), join(home, "stratalog/archives"));
-    await run("sh", ["-ec", `${install}npm install jest pg @types/pg`], {
+    await run("sh", ["-ec", `${install}npm install pg @types/pg`], {
       cwd: join(home, "stratalog"),
     });
   });
@@ -191,7 +206,8 @@ describe.skipIf(!hasRegistry)("a project with the archives", () => {
     }
   });
 
-  it("has a test by jest, without a configuration", async () => {
+  it.runIf(installsJest)("has a test by jest, without a configuration", async () => {
+    await run("npm", ["install", "jest"], { cwd: project });
     const imports = `const { CodedError } = require("@stratalog/client");
 const { startTestCluster } = require("@stratalog/testing");`;
     await writeFile(join(project, "topic.test.cjs"), imports + TEST);
