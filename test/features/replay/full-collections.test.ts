@@ -72,7 +72,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.[Symbol.asyncDispose]());
 
-async function run(program: string, ...flags: string[]) {
+async function run(program: string, flags: string[] = []) {
   const args = [...V8_FLAGS, ...flags, "-e", program, cluster.addresses[0]];
   const { stdout } = await promisify(execFile)(process.execPath, args);
   return JSON.parse(stdout);
@@ -86,7 +86,7 @@ const OTHER_HOSTS = [
 test.each([["the main thread", READER, []], ...(isRequired("slow") ? OTHER_HOSTS : [])])(
   "a fast reader in %s runs few full collections, and changes no global or flag",
   async (_name, program, flags) => {
-    const { recordCount, fullCount, before, after } = await run(program, ...flags);
+    const { recordCount, fullCount, before, after } = await run(program, flags);
     expect(recordCount).toBe(REPLAY_COUNT * RECORD_COUNT);
     expect(fullCount).toBeLessThan(FULL_COUNT_MAX);
     expect(after).toEqual(before);
@@ -94,6 +94,6 @@ test.each([["the main thread", READER, []], ...(isRequired("slow") ? OTHER_HOSTS
 );
 
 test("a fast reader works where V8's flags are frozen", async () => {
-  const { recordCount } = await run(readerOf(1), "--freeze-flags-after-init");
+  const { recordCount } = await run(readerOf(1), ["--freeze-flags-after-init"]);
   expect(recordCount).toBe(RECORD_COUNT);
 });

@@ -346,7 +346,7 @@ export class GroupSession {
 
   /**
    * Treats the member as removed when no coordinator has answered for the session timeout. That
-   * needs a timer, because the search for a coordinator and the wait for its welcome can last longer.
+   * needs a timer, because finding a coordinator and waiting for its welcome can take longer.
    */
   #watchSessionTimeout(): void {
     this.#timeoutTimer?.cancel();
