@@ -1,3 +1,4 @@
+import { DEADLINES } from "@stratalog/base/testing";
 import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
@@ -31,7 +32,7 @@ describe.skipIf(!canUseBrowser())("the console with two of three brokers down", 
     tab = await ConsoleTab.open(browser, cluster.consoleUrls[0]!);
     // The last broker leads its partitions until it notices that it has no majority.
     await tab.page.goto(new URL("#/queues", cluster.consoleUrls[0]).href);
-    await tab.sees("2 partitions unavailable");
+    await tab.page.getByText("2 partitions unavailable").waitFor({ timeout: DEADLINES.waitMs });
   });
   afterEach(() => expect(tab.complaints.splice(0)).toEqual([]));
   afterAll(async () => {
