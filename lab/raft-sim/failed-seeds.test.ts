@@ -42,6 +42,8 @@ const FAILED_SEEDS = [
   { level: "all", seed: 1_192_736_860 },
   // An older copy stood in for a witness, with stored marks that it had just got from a third broker.
   { level: "all", seed: 1_192_736_932 },
+  // A waiting broker stored the mark of an older copy, and after a restart preferred it to the true one.
+  { level: "all", seed: 203_106_857 },
 ];
 
 test.for(FAILED_SEEDS)("seed $seed of $level breaks no rule", async ({ level, seed }) => {

@@ -105,6 +105,28 @@ describe("a rolled-back disk loses nothing after a power cut, if it was copied",
     await story.expectNoLoss(copy);
   });
 
+  test("while its broker was stopped, and the third broker has met the copy in an earlier run", async () => {
+    using story = await Story.begin();
+    await story.stop(2);
+    const copy = story.copyDisk(2);
+    await story.write();
+    story.crash(3);
+    await story.start(2);
+    await story.write();
+    story.cutPower(1, 2);
+    story.putDisk(2, copy);
+    await story.launchAndWait(2, 3);
+    story.cutPower(2, 3);
+    // Broker 3 learns the marks of broker 1, and not the metadata, because no election ends so soon.
+    for (const id of [1, 3]) story.launch(id);
+    await story.pass(500);
+    story.crash(1);
+    await story.launchAndWait(2);
+    expect(story.leaderId(0)).toBeUndefined();
+    await story.launchAndWait(1);
+    expect(await story.read(0)).toEqual(story.written);
+  });
+
   test("while its broker was stopped, and two of five left together before it was back", async () => {
     using story = await Story.begin(5);
     await story.stop(2);

@@ -152,7 +152,7 @@ export class Peers {
     });
     this.witnessKeeper = new WitnessKeeper({
       ...shared,
-      marks: () => this.#olderCopies.storedMarks.mergedWith(this.#witness.marks),
+      marks: () => this.#olderCopies.storedMarks.mergedWith(this.#witnessWait.marksToStore),
       store: options.store,
       isChecked: () => this.#witnessWait.isChecked,
       // A peer that cannot reach a third broker learns its marks this way.

@@ -85,6 +85,16 @@ export class WitnessWait {
     return this.#awaited.length === 0;
   }
 
+  /**
+   * The marks of this run that may outlast it. While this broker waits, any peer but a witness may
+   * be an older copy. Its stored mark would later displace the one that exposes it.
+   */
+  get marksToStore(): readonly Confirmation[] {
+    const [marks, { witnesses }] = [this.#options.marks(), this.#options.stored];
+    if (this.isChecked) return marks;
+    return marks.filter((mark) => witnesses.some((each) => each.directoryId === mark.directoryId));
+  }
+
   /** For whom this broker and its peers wait, and what to do about it. */
   get waits(): readonly string[] {
     const { self, clock } = this.#options;
