@@ -1,18 +1,17 @@
 // Dead letters go back once, from any console or the command line.
-import type { Stratalog } from "@stratalog/client";
-import { startTestCluster, type TestCluster } from "@stratalog/testing";
+import { connect, type Stratalog } from "@stratalog/client";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { launchChromium } from "../../kit/browser/chromium.ts";
 import { ConsoleTab, canUseBrowser } from "../../kit/browser/console-tab.ts";
+import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { isRequired } from "../../kit/skips.ts";
-import { runStrata } from "../../kit/strata/in-process-strata.ts";
-import { startStrata } from "../../kit/strata/strata-process.ts";
+import { startStrata, strata } from "../../kit/strata/strata-process.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 import { expectAccessible } from "./accessibility.ts";
 import { letterHeaders, numbers, stored } from "./sample-records.ts";
 
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 let log: Stratalog;
 let browser: Browser;
 let env: Record<string, string>;
@@ -35,8 +34,11 @@ const arrived = async (topic: string) =>
   (await stored(log, topic)).map((each) => Number(each.keyText())).toSorted((a, b) => a - b);
 
 function openMailbox(brokerId: number, topic: string, query = ""): Promise<ConsoleTab> {
-  const url = `${cluster.consoleUrls[brokerId - 1]}#/dead-letters/${topic}.dlq${query}`;
-  return ConsoleTab.open(browser, url);
+  const { httpPort } = cluster.broker(brokerId).plan;
+  return ConsoleTab.open(
+    browser,
+    `http://127.0.0.1:${httpPort}/#/dead-letters/${topic}.dlq${query}`,
+  );
 }
 
 const listed = async (tab: ConsoleTab) =>
@@ -44,14 +46,17 @@ const listed = async (tab: ConsoleTab) =>
 
 describe.skipIf(!canUseBrowser())("dead letters in the console", () => {
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([startTestCluster({ brokers: 3 }), launchChromium()]);
-    log = cluster.connect();
+    [cluster, browser] = await Promise.all([
+      ProcessCluster.start({ brokers: 3 }),
+      launchChromium(),
+    ]);
+    log = connect({ brokers: cluster.addresses });
     env = { STRATALOG_BROKERS: cluster.addresses.join() };
   });
   afterAll(async () => {
     await browser?.close();
     await log?.close();
-    await cluster?.stop();
+    await cluster?.[Symbol.asyncDispose]();
   });
 
   it("remembers a letter that was sent ahead of older ones, and does not send it with the rest", async () => {
@@ -69,8 +74,8 @@ describe.skipIf(!canUseBrowser())("dead letters in the console", () => {
     await tab.go("dead-letters/single.dlq", { show: "All", record: "0-3" });
     await tab.sees("Was sent back");
 
-    expect((await runStrata("dlq list single.dlq", env)).stdout).toMatch(/dlq +5 +4$/m);
-    const { stdout } = await runStrata("dlq show single.dlq --json", env);
+    expect((await strata(["dlq", "list", "single.dlq"], { env })).stdout).toMatch(/dlq +5 +4$/m);
+    const { stdout } = await strata(["dlq", "show", "single.dlq", "--json"], { env });
     expect(stdout.trim().split("\n")).toHaveLength(4);
     await tab.press("Send all back");
     await tab.press("Send back");
@@ -113,7 +118,7 @@ describe.skipIf(!canUseBrowser())("dead letters in the console", () => {
       await tab.press("Send back");
       await eventually("a chunk has arrived", async () => (await arrived("closed")).length > 0);
     }
-    const { stdout } = await runStrata("dlq redrive closed.dlq", env);
+    const { stdout } = await strata(["dlq", "redrive", "closed.dlq"], { env });
     expect(Number(/^closed +([\d,]+)$/m.exec(stdout)?.[1]?.replace(",", ""))).toBeLessThan(1_500);
     expect(await arrived("closed")).toEqual(numbers(1_500));
   });
@@ -141,8 +146,8 @@ describe.skipIf(!canUseBrowser())("dead letters in the console", () => {
       const command = startStrata(["dlq", "redrive", "busy.dlq"], env);
       await Promise.all([first.press("Send back"), second.press("Send back")]);
       await expect.poll(storedCount, { interval: 5 }).toBeGreaterThan(before);
-      await cluster.killBroker(3);
-      await cluster.startBroker(3);
+      await cluster.broker(3).kill();
+      await cluster.broker(3).start();
 
       const { code, stderr } = await command.finished;
       expect(code, stderr).toBe(0);
