@@ -1,6 +1,6 @@
-import { machineTimers } from "@stratalog/base";
+import { machineTimers, sleep } from "@stratalog/base";
 
 /** Waits so many milliseconds on the machine's timers, which `useSteppedTime` may have replaced. */
 export function delay(ms: number): Promise<void> {
-  return new Promise((resolve) => void machineTimers.after(ms, resolve));
+  return sleep(machineTimers, ms);
 }
