@@ -10,7 +10,7 @@ type Method = "describeScrub" | "startScrub";
 type WireScrub = NonNullable<MethodResponse<"AdminService", Method>["scrub"]>;
 type Silence = ScrubDescription["silentBrokers"][number];
 
-const BROKER_TIMEOUT_MS = 2_000;
+const DESCRIBE_TIMEOUT_MS = 2_000;
 
 /** Calls the chosen brokers at the same time. A broker without an answer does not fail the call. */
 export async function askScrubs(
@@ -44,8 +44,10 @@ async function ask(
   try {
     const { host, port } = splitAddress(address);
     const connection = cluster.brokerAt(brokerId, host, port);
-    const limits = { timeoutMs: BROKER_TIMEOUT_MS, signal };
-    const { scrub } = await connection.call("AdminService", method, {}, limits);
+    // A slow broker still starts its pass, which nobody would follow if it counted as silent.
+    const timeoutMs =
+      method === "startScrub" ? cluster.options.requestTimeoutMs : DESCRIBE_TIMEOUT_MS;
+    const { scrub } = await connection.call("AdminService", method, {}, { timeoutMs, signal });
     if (scrub?.brokerId === brokerId) return descriptionOf(scrub);
     return { brokerId, reason: `another broker answers at ${address}` };
   } catch (error) {
