@@ -1,14 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { canRun, isRequired } from "../../test/kit/skips.ts";
+import { runsLong } from "../../test/kit/long-tests.ts";
 import { DeliveryLog, faultsOf, pausesIn } from "./delivery-log.ts";
 import { restartGroup } from "./restart-group.ts";
 
-const isAsked = canRun({
-  need: "slow",
-  isMet: isRequired("slow"),
-  name: "a rolling restart of a group under load",
-  reason: "keeps eight members under load in real time; set STRATALOG_REQUIRE=slow",
-});
+const isAsked = runsLong(
+  "a rolling restart of a group under load",
+  "it keeps eight members under load in real time",
+);
 
 describe.skipIf(!isAsked)("a rolling restart of a group under load", () => {
   it("skips no record, and delivers none twice but those uncommitted at a kill", async () => {

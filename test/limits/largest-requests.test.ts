@@ -8,7 +8,7 @@ import { afterAll, afterEach, beforeAll, expect, it, onTestFinished, vi } from "
 import { grants, PASSWORD } from "../kit/clusters/enforced-cluster.ts";
 import { ProcessCluster } from "../kit/clusters/process-cluster.ts";
 import { endOf, RawConnection } from "../kit/clusters/raw-connection.ts";
-import { canRun, isRequired } from "../kit/skips.ts";
+import { runsLong } from "../kit/long-tests.ts";
 import { NAME, REQUEST_LISTS } from "./request-lists.ts";
 
 const MESSAGE_BYTES = 16 * 1024 * 1024;
@@ -20,12 +20,10 @@ const TOO_MANY = {
 const NO_LOG_IN = { code: "AUTHENTICATION_FAILED" };
 const COMPRESSORS = { gzip: gzipSync, deflate: deflateSync };
 
-const decodesAll = canRun({
-  need: "slow",
-  isMet: isRequired("slow"),
-  name: "every list at the bound on elements, and with 16 MiB",
-  reason: "it takes a minute: STRATALOG_REQUIRE=slow runs it",
-});
+const decodesAll = runsLong(
+  "every list at the bound on elements, and with 16 MiB",
+  "it takes a minute",
+);
 const HEADERS = REQUEST_LISTS.find(({ title }) => title === "Produce.records.headers")!;
 
 let cluster: ProcessCluster;

@@ -1,14 +1,10 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
-import { canRun, isRequired, repositoryRoot } from "../../../test/kit/skips.ts";
+import { runsLong } from "../../../test/kit/long-tests.ts";
+import { repositoryRoot } from "../../../test/kit/skips.ts";
 
-const isAsked = canRun({
-  need: "slow",
-  isMet: isRequired("slow"),
-  name: "transform through kill -9",
-  reason: "starts a cluster twice; set STRATALOG_REQUIRE=slow",
-});
+const isAsked = runsLong("transform through kill -9", "it starts a cluster twice");
 
 it.skipIf(!isAsked)("transform writes each input once through kill -9", async () => {
   const args = "scripts/program.mjs lab chaos pipelines --from=1 --clients=transform".split(" ");

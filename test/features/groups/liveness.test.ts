@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { CodedError, connect, type GroupConsumerOptions, type Stratalog } from "@stratalog/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { canRun, isRequired } from "../../kit/skips.ts";
+import { runsLong } from "../../kit/long-tests.ts";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 
 // What a handler that blocks the event loop costs, with the coordinator in a process of its own.
@@ -124,12 +124,7 @@ describe("a handler that blocks the event loop", () => {
     expect(blocked.values).toEqual(["a", "a", "b", "c"]);
   });
 
-  const isSlow = canRun({
-    need: "slow",
-    isMet: isRequired("slow"),
-    name: "a handler that blocks for 40 s",
-    reason: "it takes 45 s; STRATALOG_REQUIRE=slow runs it",
-  });
+  const isSlow = runsLong("a handler that blocks for 40 s", "it takes 45 s");
   it.skipIf(!isSlow)("for 40 s keeps its partitions with the session that is default", async () => {
     const blocked = await block("default", 40_000, {});
     process.stdout.write(`blocked for 40 s: commit after ${blocked.pauseMs.toFixed(0)} ms\n`);

@@ -8,7 +8,7 @@ import { startTestCluster, type TestCluster } from "@stratalog/testing";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { GatewayProcess } from "../../kit/http/gateway-process.ts";
 import { eventsUntil, requestHead } from "../../kit/http/http-caller.ts";
-import { canRun, isRequired } from "../../kit/skips.ts";
+import { runsLong } from "../../kit/long-tests.ts";
 
 const MIB = 1024 * 1024;
 const LIMIT_BYTES = 64 * MIB;
@@ -136,12 +136,10 @@ describe("readers", () => {
     await expect.poll(() => gateway.gauge("open_requests")).toBe(6);
   });
 
-  const runsMany = canRun({
-    need: "slow",
-    isMet: isRequired("slow"),
-    name: "a thousand live streams of the HTTP gateway",
-    reason: "they take long to open: `npm run test:all -- long` runs them",
-  });
+  const runsMany = runsLong(
+    "a thousand live streams of the HTTP gateway",
+    "they take long to open",
+  );
 
   it.skipIf(!runsMany).each(["records", "events?key=a"])(
     "get new %s, a thousand at a time",

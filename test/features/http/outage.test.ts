@@ -5,14 +5,9 @@ import { expect, it } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { GatewayProcess } from "../../kit/http/gateway-process.ts";
 import { eventsUntil } from "../../kit/http/http-caller.ts";
-import { canRun, isRequired } from "../../kit/skips.ts";
+import { runsLong } from "../../kit/long-tests.ts";
 
-const runs = canRun({
-  need: "slow",
-  isMet: isRequired("slow"),
-  name: "the HTTP gateway in an outage",
-  reason: "it waits for time limits: `npm run test:all -- long` runs it",
-});
+const runs = runsLong("the HTTP gateway in an outage", "it waits for time limits");
 
 it.skipIf(!runs).each([
   ["all brokers are down", [1, 2, 3], "SIGKILL"],

@@ -7,16 +7,11 @@ import { pathToFileURL } from "node:url";
 import { connect, json, type Stratalog, string } from "@stratalog/client";
 import { expect, it, onTestFinished } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
-import { canRun, isRequired } from "../../kit/skips.ts";
+import { runsLong } from "../../kit/long-tests.ts";
 import { RunningProgram, strata } from "../../kit/strata/strata-process.ts";
 
 const WITHIN = { interval: 500 };
-const isAsked = canRun({
-  need: "slow",
-  isMet: isRequired("slow"),
-  name: "states through kills and a restore",
-  reason: "it takes a minute: STRATALOG_REQUIRE=slow runs it",
-});
+const isAsked = runsLong("states through kills and a restore", "it takes a minute");
 
 function startInstance(cluster: ProcessCluster, name: string): RunningProgram {
   const args = [join(import.meta.dirname, "states-instance.mjs"), cluster.addresses.join(), name];

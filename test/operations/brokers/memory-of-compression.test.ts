@@ -4,19 +4,15 @@ import { connect } from "@stratalog/client";
 import { expect, it, onTestFinished } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { residentMemoryOf } from "../../kit/observers/resident-memory.ts";
-import { canRun, isRequired, repositoryRoot } from "../../kit/skips.ts";
+import { runsLong } from "../../kit/long-tests.ts";
+import { repositoryRoot } from "../../kit/skips.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 
 const MIB = 1024 * 1024;
 const TEXT = readFileSync(join(repositoryRoot, "ARCHITECTURE.md"));
 const SETTINGS = { "log.cleaner.backoff.ms": 50, "tail.cache.bytes": 8 * MIB };
 
-const canBeSlow = canRun({
-  need: "slow",
-  isMet: isRequired("slow"),
-  name: "the memory of compression",
-  reason: "it writes 150 MB: `npm run test:all -- long` runs it",
-});
+const canBeSlow = runsLong("the memory of compression", "it writes 150 MB");
 
 it.runIf(canBeSlow)("a broker compresses its history in little memory", async () => {
   const cluster = await ProcessCluster.create({ brokers: 1, settings: SETTINGS });

@@ -10,7 +10,7 @@ import {
   replayAll,
 } from "../../kit/loads/acknowledged-load.ts";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
-import { canRun, isRequired } from "../../kit/skips.ts";
+import { runsLong } from "../../kit/long-tests.ts";
 import { settled } from "../../kit/waits/settled.ts";
 import { storedRecords } from "../../kit/observers/stored-records.ts";
 
@@ -21,12 +21,7 @@ import { storedRecords } from "../../kit/observers/stored-records.ts";
 const TOPIC = "orders";
 const SECONDS = Number(process.env["STRATALOG_SOAK_SECONDS"] ?? 8);
 const SEED = testSeed();
-const canBeSlow = canRun({
-  need: "slow",
-  isMet: isRequired("slow"),
-  name: "random faults under load",
-  reason: "failures.test.ts has each fault once: `npm run test:all -- long` runs it",
-});
+const canBeSlow = runsLong("random faults under load", "failures.test.ts has each fault once");
 
 const FAULTS = ["kill", "pause", "restart", "kill two", "kill all"] as const;
 

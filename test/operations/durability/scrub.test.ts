@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DEADLINES } from "@stratalog/base/testing";
 import { connect, type Stratalog } from "@stratalog/client";
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { filesEndingIn, flipBitAt, flipStoredBit } from "../../kit/faults/flip-stored-bit.ts";
 import {
@@ -11,20 +11,14 @@ import {
   missing,
   replayAll,
 } from "../../kit/loads/acknowledged-load.ts";
-import { canRun, isRequired } from "../../kit/skips.ts";
+import { runsLong } from "../../kit/long-tests.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
-import { eventually } from "../../kit/waits/eventually.ts";
 
 const TOPIC = "ledger";
 const OLD_COUNT = 60;
 const IDS = [1, 2, 3];
 const WAIT_SECONDS = `${Math.ceil(DEADLINES.waitMs / 1_000)}`;
-const canBeSlow = canRun({
-  need: "slow",
-  isMet: isRequired("slow"),
-  name: "a scrub across a restart",
-  reason: "scrubber.test.ts has the rule: `npm run test:all -- long` runs it",
-});
+const canBeSlow = runsLong("a scrub across a restart", "scrubber.test.ts has the rule");
 
 /**
  * Three brokers with several full segments, in which record `n` begins with "entry n;". The restart
@@ -65,20 +59,6 @@ function run(cluster: ProcessCluster, ...words: string[]) {
   return runStrata(`cluster ${words.join(" ")}`, { STRATALOG_BROKERS: cluster.addresses.join() });
 }
 
-/** `scrub --wait` does not wait for a broker that is slow to answer, although its pass goes on. */
-async function afterPasses(cluster: ProcessCluster, ...flags: string[]) {
-  const haveEnded = async () => {
-    const { brokers } = JSON.parse((await run(cluster, "scrub", "--json")).stdout);
-    return brokers.filter((each) => each.lastPass && !each.runningPass).length === IDS.length;
-  };
-  await eventually("all passes have ended", haveEnded, { pollMs: 500 });
-  const report = async () => {
-    const result = await run(cluster, "scrub", ...flags);
-    return result.code === 0 && result;
-  };
-  return await vi.waitUntil(report, { timeout: DEADLINES.waitMs, interval: 500 });
-}
-
 async function metricsOf(cluster: ProcessCluster, id: number): Promise<string> {
   return await (await fetch(`http://127.0.0.1:${cluster.broker(id).plan.httpPort}/metrics`)).text();
 }
@@ -106,8 +86,8 @@ it("a scrub under load repairs bits that flipped on all three brokers", async ()
   const intactIndex = await readFile(indexPath);
   await flipBitAt(indexPath, intactIndex.length - 10);
 
-  await run(cluster, "scrub", "--wait");
-  const scrubbed = await afterPasses(cluster);
+  const scrubbed = await run(cluster, "scrub", "--wait");
+  expect(scrubbed).toMatchObject({ code: 0 });
   for (const id of IDS) {
     for (const at of [id, 12 * id + 3]) {
       expect(scrubbed.stdout).toContain(
@@ -128,9 +108,8 @@ it("a scrub under load repairs bits that flipped on all three brokers", async ()
   await load.more(50);
   await load.stop();
   expect(Object.fromEntries(load.failures)).toEqual({});
-  await run(cluster, "scrub", "--wait");
-  const again = await afterPasses(cluster, "--json");
-  const clean = { lastPass: { repairedRangeCount: 0, rebuiltIndexCount: 0 } };
+  const again = await run(cluster, "scrub", "--wait", "--json");
+  const clean = { lastPass: { repairedRangeCount: 0, rebuiltIndexCount: 0 }, repaired: [] };
   expect(JSON.parse(again.stdout)).toMatchObject({ brokers: [clean, clean, clean] });
   const records = await replayAll(client, TOPIC);
   expect([missing(load.acknowledged, records), doubled(records)]).toEqual([[], []]);

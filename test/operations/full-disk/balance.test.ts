@@ -11,7 +11,8 @@ import {
   missing,
   replayAll,
 } from "../../kit/loads/acknowledged-load.ts";
-import { canRun, isRequired } from "../../kit/skips.ts";
+import { runsLong } from "../../kit/long-tests.ts";
+import { canRun } from "../../kit/skips.ts";
 import { runStrata } from "../../kit/strata/in-process-strata.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 
@@ -28,12 +29,7 @@ const runs = canRun({
   name: "balancing by size",
   reason: reason ?? "",
 });
-const canBeSlow = canRun({
-  need: "slow",
-  isMet: isRequired("slow"),
-  name: "balancing five disks under load",
-  reason: "it writes 270 MiB: `npm run test:all -- long` runs it",
-});
+const canBeSlow = runsLong("balancing five disks under load", "it writes 270 MiB");
 
 it.runIf(runs && canBeSlow)(
   "balancing relieves the fullest of five disks under load, loses nothing, and stops",

@@ -12,7 +12,8 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { ProcessCluster } from "../../kit/clusters/process-cluster.ts";
 import { eventually } from "../../kit/waits/eventually.ts";
 import { settled } from "../../kit/waits/settled.ts";
-import { canRun, isRequired } from "../../kit/skips.ts";
+import { runsLong } from "../../kit/long-tests.ts";
+import { canRun } from "../../kit/skips.ts";
 import { SmallDisk, whyNoSmallDisk } from "../../kit/faults/small-disk.ts";
 
 const MIB = 1024 * 1024;
@@ -37,12 +38,7 @@ const runs = canRun({
   name: "full disks",
   reason: reason ?? "",
 });
-const canBeSlow = canRun({
-  need: "slow",
-  isMet: isRequired("slow"),
-  name: "a follower that catches up on a full disk",
-  reason: "it fills three disks: `npm run test:all -- long` runs it",
-});
+const canBeSlow = runsLong("a follower that catches up on a full disk", "it fills three disks");
 
 /** A cluster whose brokers each have a small disk of their own. */
 class SmallCluster implements AsyncDisposable {

@@ -2,15 +2,10 @@ import { expect, test } from "vitest";
 import { FakeS3 } from "../../kit/faults/fake-s3.ts";
 import { RunningApplication } from "../../kit/loads/running-application.ts";
 import { codeOf } from "../../kit/repository/told-commands.ts";
-import { canRun, isRequired } from "../../kit/skips.ts";
+import { runsLong } from "../../kit/long-tests.ts";
 import { addressesOf, host, MovingReader, PAGE } from "./moving-reader.ts";
 
-const canBeSlow = canRun({
-  need: "slow",
-  isMet: isRequired("slow"),
-  name: "the manual's move to added brokers",
-  reason: "it runs six brokers: `npm run test:all -- long` runs it",
-});
+const canBeSlow = runsLong("the manual's move to added brokers", "it runs six brokers");
 
 test.runIf(canBeSlow)(
   "a cluster moves to added brokers as the manual says, and no send fails",

@@ -10,7 +10,8 @@ import { promisify } from "node:util";
 import { DEADLINES } from "@stratalog/base/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { hasPostgres, PostgresServer } from "../../kit/outside/postgres-server.ts";
-import { canRun, isRequired, repositoryRoot } from "../../kit/skips.ts";
+import { runsLong } from "../../kit/long-tests.ts";
+import { canRun, repositoryRoot } from "../../kit/skips.ts";
 import { COMPRESSED_REPLAY } from "../../kit/repository/compressed-replay.ts";
 import { codeOf } from "../../kit/repository/told-commands.ts";
 import { followTutorial, TUTORIAL } from "./tutorial-steps.ts";
@@ -105,12 +106,7 @@ const hasRegistry = canRun({
   reason: "no npm registry is in reach",
 });
 
-const installsJest = canRun({
-  need: "slow",
-  isMet: isRequired("slow"),
-  name: "a test by jest",
-  reason: "it installs hundreds of packages; STRATALOG_REQUIRE=slow runs it",
-});
+const installsJest = runsLong("a test by jest", "it installs hundreds of packages");
 
 async function makeProject(name: string): Promise<string> {
   const project = join(home, name);
@@ -227,12 +223,10 @@ import { startTestCluster } from "@stratalog/testing";`;
   });
 });
 
-const installsFromGit = canRun({
-  need: "slow",
-  isMet: isRequired("slow"),
-  name: "an installation by the repository's git address",
-  reason: "it builds everything once more; STRATALOG_REQUIRE=slow runs it",
-});
+const installsFromGit = runsLong(
+  "an installation by the repository's git address",
+  "it builds everything once more",
+);
 const isClone = existsSync(join(repositoryRoot, ".git"));
 
 describe.skipIf(!hasRegistry || !isClone || !installsFromGit)("git's address", () => {

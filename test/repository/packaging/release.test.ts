@@ -7,7 +7,8 @@ import { packArchives } from "../../../scripts/packaging/pack-archives.mjs";
 import { publishedPage } from "../../../scripts/packaging/published-form.mjs";
 import { withVersion } from "../../../scripts/packaging/version-places.mjs";
 import { readSourceTree } from "../../kit/repository/source-tree.ts";
-import { canRun, isRequired, repositoryRoot } from "../../kit/skips.ts";
+import { runsLong } from "../../kit/long-tests.ts";
+import { repositoryRoot } from "../../kit/skips.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "stratalog-release-"));
 afterAll(() => rmSync(scratch, { recursive: true }));
@@ -65,12 +66,10 @@ describe("npm run release", () => {
   });
 });
 
-const runsCheckers = canRun({
-  need: "slow",
-  isMet: isRequired("slow"),
-  name: "publint and attw on the archives",
-  reason: "`npm run release` runs them too; STRATALOG_REQUIRE=slow runs these tests",
-});
+const runsCheckers = runsLong(
+  "publint and attw on the archives",
+  "`npm run release` runs them too",
+);
 
 describe("the archives", () => {
   it("keep their own links, and name the repository's path for the others", () => {

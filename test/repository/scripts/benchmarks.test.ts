@@ -4,16 +4,14 @@ import { join } from "node:path";
 import { runsOn } from "@stratalog/base/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { killWithDescendants, livingProcesses } from "../../../scripts/process-tree.mjs";
-import { canRun, isRequired } from "../../kit/skips.ts";
+import { runsLong } from "../../kit/long-tests.ts";
 import { RunningProgram } from "../../kit/strata/strata-process.ts";
 
 const isLinux = runsOn("Linux", "the CPU time of other processes");
-const runsWholeBenchmarks = canRun({
-  need: "slow",
-  isMet: isRequired("slow"),
-  name: "the benchmarks of history and of interfaces",
-  reason: "they run whole benchmarks; STRATALOG_REQUIRE=slow runs them",
-});
+const runsWholeBenchmarks = runsLong(
+  "the benchmarks of history and of interfaces",
+  "they run whole benchmarks",
+);
 
 const childrenOf = (pid) => livingProcesses().filter(({ parent }) => parent === pid);
 const isBroker = ({ pid }) => readFileSync(`/proc/${pid}/cmdline`, "utf8").includes("broker.yaml");

@@ -8,7 +8,8 @@ import { join } from "node:path";
 import { startTestCluster } from "@stratalog/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { freePorts } from "../../../kit/clusters/free-ports.ts";
-import { canRun, isRequired, outsideFolder } from "../../../kit/skips.ts";
+import { runsLong } from "../../../kit/long-tests.ts";
+import { canRun, outsideFolder } from "../../../kit/skips.ts";
 import { STRATA } from "../../../kit/strata/strata-program.ts";
 import { RunningProgram, startStrata, strata } from "../../../kit/strata/strata-process.ts";
 
@@ -164,12 +165,7 @@ describe("the HTTP API of strata dev", () => {
 const data = outsideFolder("TEST_HISTORIES");
 const TOUR = "the tour on another project's history";
 const runs =
-  canRun({
-    need: "slow",
-    isMet: isRequired("slow"),
-    name: TOUR,
-    reason: "`npm start` is tested with ours; STRATALOG_REQUIRE=slow runs it",
-  }) &&
+  runsLong(TOUR, "`npm start` is tested with ours") &&
   canRun({
     need: "data",
     isMet: data !== undefined,
