@@ -182,6 +182,43 @@ it("a view lacks deleted records only if it is told to, and keeps its snapshot o
   expect((await live({ from: "earliest" })).get("ann")).toBe(10);
 });
 
+describe("a view of a topic with its own retention", () => {
+  beforeEach(async () => {
+    await newTopic({ config: { "retention.ms": "604800000" } });
+    await send({ ann: 1 });
+    await send({ ann: 10 });
+  });
+  const expireFirst = () => writer.admin().deleteRecords(topic, { before: { offset: 1 } });
+
+  it("folds the records that are left, unless its snapshot has the others", async () => {
+    const store = new MemorySnapshotStore();
+    await (await live({ store })).close();
+    await expireFirst();
+    expect((await live()).get("ann")).toBe(10);
+    expect((await live({ store })).get("ann")).toBe(11);
+    expect((await live({ store, version: 2 })).get("ann")).toBe(10);
+  });
+
+  it("begins again if records expire while it is built", async () => {
+    for (let count = 0; count < 20; count++) await send({ bob: "x".repeat(2_000) });
+    const { offset } = (await send({ ann: 100 }))[0];
+    let expiring;
+    const fold = async (total, record) => {
+      await (expiring ??= writer.admin().deleteRecords(topic, { before: { offset } }));
+      return record.keyText() === "ann" ? sum(total, record) : undefined;
+    };
+    expect((await live({ fold, bufferBytes: 1_024 })).get("ann")).toBe(100);
+  });
+
+  it("still starts if its states never load from their snapshot", async () => {
+    const fold = (time, record) => new Date(sum(time?.getTime(), record));
+    const options = { fold, store: new MemorySnapshotStore() };
+    await (await live(options)).close();
+    await expireFirst();
+    expect((await live(options)).get("ann")).toEqual(new Date(10));
+  });
+});
+
 describe("two views with one name in a store", () => {
   const times = (factor) => (total, record) => (total ?? 0) + factor * record.json();
   const tenfold = times(10);

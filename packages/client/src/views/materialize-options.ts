@@ -42,8 +42,8 @@ export interface MaterializeOptions<
    */
   readonly keyOf?: (record: ConsumedRecord<Key, Value, Null>) => string | null;
   /**
-   * With "earliest", a view without a snapshot starts at the oldest remaining record. Default: offset
-   * 0, so the view fails if a topic that is not compacted has lost its first records.
+   * With "earliest", a view without a snapshot starts at the oldest remaining record. Default: the
+   * same if the topic is compacted or has its own retention, and otherwise offset 0.
    */
   readonly from?: "earliest" | undefined;
   /**

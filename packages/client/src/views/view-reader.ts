@@ -1,4 +1,5 @@
 import { CodedError, messageOf } from "@stratalog/base";
+import { askForTopic } from "../admin/topic-changes.ts";
 import type { ReplayPartition } from "../replay/core/replay-plan.ts";
 import type { ReadGoal } from "../core/written.ts";
 import type { Cluster } from "../connection/cluster.ts";
@@ -8,7 +9,7 @@ import type { ReplayEnd, ReplayOptions } from "../replay/replay-options.ts";
 import { resolveBounds } from "../replay/replay-ranges.ts";
 import { TopicReader } from "../replay/topic-reader.ts";
 import { isOutage, OUTAGE_PAUSE_MS } from "../connection/retry-until.ts";
-import { checkFirstRecords } from "./core/first-records.ts";
+import { firstRecordsError, hasOwnRetention, lacksFirstRecords } from "./core/first-records.ts";
 import type { MaterializeOptions } from "./materialize-options.ts";
 import { type ViewedTopic, ViewSnapshots } from "./view-snapshots.ts";
 import { type StatesOwner, ViewStates } from "./view-states.ts";
@@ -57,12 +58,14 @@ export class ViewReader<State, Key, Value> {
     const { folded } = this.states;
     const known = await wholeTopic(this.#cluster, topic, signal);
     this.#topic = known;
-    const positions = await this.#snapshots.load(known, folded.states, async (wanted) => {
-      // A restored topic may have fewer partitions than the snapshot.
-      const partitions = wanted?.filter((partition) => partition < known.leaders.length);
-      return partitions?.length === 0
-        ? []
-        : await this.bounds({ ...(partitions && { partitions }) }, signal);
+    const positions = await this.#snapshots.load(known, folded.states, {
+      boundsOf: async (wanted) => {
+        // A restored topic may have fewer partitions than the snapshot.
+        const partitions = wanted.filter((partition) => partition < known.leaders.length);
+        return partitions.length === 0 ? [] : await this.bounds({ partitions }, signal);
+      },
+      hasOwnRetention: () => this.#hasOwnRetention(signal),
+      checkBuild: async () => await this.#checkFirstRecords(await this.bounds({}, signal), signal),
     });
     for (const [partition, offset] of positions) folded.positions.set(partition, offset);
     this.states.resumedKeys = folded.states.size;
@@ -94,7 +97,15 @@ export class ViewReader<State, Key, Value> {
   async catchUp(to: ReplayEnd, signal: AbortSignal | undefined): Promise<void> {
     const { topic } = this.#options;
     for (let rebuildCount = 0, passCount = 1; ; passCount++) {
-      const outcome = await this.#foldPass(await this.#boundsUpTo(to, signal), signal);
+      const bounds = await this.#boundsUpTo(to, signal);
+      const outcome = await this.#foldPass(bounds, signal).catch((error: unknown) => {
+        if (this.#hasLostItsStart(error) && rebuildCount++ < REBUILDS_MAX) return "expired";
+        throw error;
+      });
+      if (outcome === "expired") {
+        await this.#beginRebuild("expired records");
+        continue;
+      }
       if (outcome === "missed-tombstones") {
         if (rebuildCount++ === REBUILDS_MAX) throw outrunByCompaction(topic, "delete.retention.ms");
         await this.#beginRebuild("expired tombstones");
@@ -185,6 +196,14 @@ export class ViewReader<State, Key, Value> {
     });
   }
 
+  /** Whether retention has overtaken a build that began at the oldest record, and can begin again. */
+  #hasLostItsStart(error: unknown): boolean {
+    const { isPublished, resumedKeys } = this.states;
+    if (isPublished || resumedKeys > 0 || !CodedError.is(error)) return false;
+    const { offset, logStartOffset } = error.details;
+    return Number(offset) < Number(logStartOffset);
+  }
+
   async #beginRebuild(missed: string): Promise<void> {
     const { topic } = this.#options;
     const message = `the view has missed ${missed} of ${topic}, so it is being rebuilt`;
@@ -212,10 +231,25 @@ export class ViewReader<State, Key, Value> {
         );
       }
     }
-    for (const each of bounds)
-      if (!positions.has(each.partition)) checkFirstRecords(each, this.#options.from);
+    const unread = bounds.filter(({ partition }) => !positions.has(partition));
+    await this.#checkFirstRecords(unread, signal);
     if (typeof to === "object") for (const each of bounds) checkUncompacted(each);
     return bounds;
+  }
+
+  /** Throws if a fold from these partitions' starts would lack records, unless that was chosen. */
+  async #checkFirstRecords(
+    bounds: readonly ReplayPartition[],
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const lacking = bounds.find(lacksFirstRecords);
+    if (lacking === undefined || this.#options.from === "earliest") return;
+    if (!(await this.#hasOwnRetention(signal))) throw firstRecordsError(lacking);
+  }
+
+  async #hasOwnRetention(signal: AbortSignal | undefined): Promise<boolean> {
+    const asking = askForTopic(this.#cluster, this.#options.topic, signal);
+    return hasOwnRetention((await this.#owner.scope.race(asking)).config);
   }
 
   #open(

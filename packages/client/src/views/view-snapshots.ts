@@ -1,5 +1,4 @@
 import { type Clock, CodedError, encodeUtf8, type Logger, SUBCODE } from "@stratalog/base";
-import { checkFirstRecords } from "./core/first-records.ts";
 import { hasLinks, type JsonLinks, relinked, withLinks } from "./core/json-links.ts";
 import type { KnownTopic } from "../connection/core/metadata-cache.ts";
 import { copyBytes } from "../core/copy-bytes.ts";
@@ -15,6 +14,7 @@ import {
   type SnapshotInputs,
   type SnapshotFate,
   snapshotFate,
+  type TopicStart,
 } from "./core/snapshot-fate.ts";
 import { decodeViewHeader, encodeViewHeader } from "./core/view-header.ts";
 import type { ReplayPartition } from "../replay/core/replay-plan.ts";
@@ -34,7 +34,6 @@ type Options<State> = Pick<
   MaterializeOptions<State>,
   | "topic"
   | "partitions"
-  | "from"
   | "store"
   | "name"
   | "version"
@@ -48,8 +47,13 @@ type Options<State> = Pick<
 /** The topic that a view's positions belong to. */
 export type ViewedTopic = Pick<KnownTopic, "topicId" | "origin">;
 
-/** Looks up which offsets the topic has in some partitions, by default in those of the view. */
-type BoundsLookup = (partitions?: readonly number[]) => Promise<readonly ReplayPartition[]>;
+/** Asks the brokers what is left of the view's topic. */
+interface RecordsLookup {
+  boundsOf(partitions: readonly number[]): Promise<readonly ReplayPartition[]>;
+  hasOwnRetention(): Promise<boolean>;
+  /** Rejects if the view cannot be built without a snapshot. */
+  checkBuild(): Promise<void>;
+}
 
 const MISMATCH: Record<Mismatch, string> = {
   "other-partitions": "includes partitions that the view does not read",
@@ -125,7 +129,7 @@ export class ViewSnapshots<State> {
   async load(
     topic: KnownTopic,
     into: Map<string, State>,
-    boundsOf: BoundsLookup,
+    records: RecordsLookup,
   ): Promise<ReadonlyMap<number, number>> {
     const { topic: name, store, fold, keyOf, follow = false } = this.#options;
     if (store === undefined) return new Map();
@@ -134,11 +138,11 @@ export class ViewSnapshots<State> {
     this.#claim = new SnapshotClaim(place, { ...view, ...(keyOf && { keyOf }) }, this.#scope);
     const positions = await this.#claim.read(async () => {
       const stored = await store.load(this.#name);
-      return stored ? await this.#resume(stored, topic, into, boundsOf) : new Map<number, number>();
+      return stored ? await this.#resume(stored, topic, into, records) : new Map<number, number>();
     });
     if (positions !== undefined) return positions;
     // A view that cannot be built must not delete its snapshot, which an earlier version can use.
-    for (const bounds of await boundsOf()) checkFirstRecords(bounds, this.#options.from);
+    await records.checkBuild();
     into.clear();
     await this.clear();
     return new Map();
@@ -213,7 +217,7 @@ export class ViewSnapshots<State> {
     stored: StoredSnapshot,
     topic: KnownTopic,
     into: Map<string, State>,
-    boundsOf: BoundsLookup,
+    records: RecordsLookup,
   ): Promise<ReadonlyMap<number, number> | undefined> {
     const header = decodeViewHeader(stored.header, this.#name);
     const { partitions, acceptSnapshot: isAccepted = false } = this.#options;
@@ -221,11 +225,12 @@ export class ViewSnapshots<State> {
     const view = { topic, foldVersion: this.#foldVersion, partitions, hasTwin, isAccepted };
     let bounds: readonly ReplayPartition[] = [];
     const decide = async (states: SnapshotInputs["states"]): Promise<SnapshotFate> => {
-      const fateIf = (canRebuild: boolean) => snapshotFate({ ...view, header, states, canRebuild });
+      const fateIf = (start: TopicStart) => snapshotFate({ ...view, header, states, start });
       // The brokers are asked only if their answer matters.
-      const matters = fateIf(true).action !== fateIf(false).action;
-      if (matters) bounds = await boundsOf(foldedPartitions(header));
-      return this.#report(fateIf(hasFirstRecords(bounds)));
+      const matters = fateIf("kept").action !== fateIf("lost").action;
+      if (matters) bounds = await records.boundsOf(foldedPartitions(header));
+      if (hasFirstRecords(bounds)) return this.#report(fateIf("kept"));
+      return this.#report(fateIf((await records.hasOwnRetention()) ? "expired" : "lost"));
     };
     const needsLinks = header.isExactWithLinks && this.#options.state === undefined;
     this.#isInexact = header.isInexact && !needsLinks;

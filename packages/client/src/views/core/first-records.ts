@@ -1,17 +1,43 @@
 import { CodedError } from "@stratalog/base";
 import type { ReplayPartition } from "../../replay/core/replay-plan.ts";
 
+/** A setting in a topic's description. */
+interface Setting {
+  readonly name: string;
+  readonly value: string;
+  readonly source: "topic" | "default";
+}
+
 /**
- * Throws OFFSET_OUT_OF_RANGE if a fold from a partition's start would lack records. The records of
- * a compacted topic do not depend on earlier ones.
+ * Whether a fold from a partition's start would lack records. The records of a compacted topic do
+ * not depend on earlier ones.
  */
-export function checkFirstRecords(bounds: ReplayPartition, from: "earliest" | undefined): void {
-  const { topic, partition, earliest, isCompacted } = bounds;
-  if (earliest === 0 || isCompacted === true || from === "earliest") return;
-  throw new CodedError(
+export function lacksFirstRecords({ earliest, isCompacted }: ReplayPartition): boolean {
+  return earliest > 0 && isCompacted !== true;
+}
+
+/**
+ * Whether a topic's own settings ask to delete old records. The brokers' default retention does not
+ * count, because that loss was not chosen for this topic.
+ */
+export function hasOwnRetention(config: readonly Setting[]): boolean {
+  return config.some(({ name, value, source }) => source === "topic" && deletes(name, value));
+}
+
+function deletes(setting: string, value: string): boolean {
+  if (setting === "remove.done") return value.trim().toLowerCase() === "true";
+  if (setting !== "retention.ms" && setting !== "retention.bytes") return false;
+  // Kafka's tools write the largest number for "no limit".
+  return Number(value) >= 0 && Number(value) < Number.MAX_SAFE_INTEGER;
+}
+
+/** The error for a view that would lack the first records of a partition. */
+export function firstRecordsError({ topic, partition, earliest }: ReplayPartition): CodedError {
+  return new CodedError(
     "OFFSET_OUT_OF_RANGE",
     `offsets 0 to ${earliest - 1} of ${topic}/${partition} were deleted, so the view's states ` +
-      'would lack them: to fold only the remaining records, pass from: "earliest"',
+      'would lack them: to fold only the remaining records, pass from: "earliest", or give the ' +
+      "topic a retention of its own",
     { details: { topic, partition, offset: 0, logStartOffset: earliest } },
   );
 }

@@ -36,10 +36,13 @@ it.each([
   ["of more partitions", {}, { partitions: [0] }, "rebuild refuse resume", "other-partitions"],
   ["that an open closure of the same code uses", {}, { hasTwin: true }, "rebuild resume resume"],
 ])("decides the fate of a snapshot %s", (_name, header, view, ...[actions, mismatch]) => {
-  const fate = (canRebuild, isAccepted) =>
-    snapshotFate({ ...VIEW, ...view, header: { ...HEADER, ...header }, canRebuild, isAccepted });
-  expect([fate(true, false), fate(false, false), fate(false, true)]).toEqual(
+  const fate = (start, isAccepted) =>
+    snapshotFate({ ...VIEW, ...view, header: { ...HEADER, ...header }, start, isAccepted });
+  expect([fate("kept", false), fate("lost", false), fate("lost", true)]).toEqual(
     actions.split(" ").map((action) => ({ action, mismatch })),
   );
-  expect(fate(true, true)).toEqual(fate(true, false));
+  expect(fate("kept", true)).toEqual(fate("kept", false));
+  expect(fate("expired", true)).toEqual(fate("lost", true));
+  const isUnloadable = mismatch === "changed-by-serde" || mismatch === "lost-links";
+  expect(fate("expired", false)).toEqual(fate(isUnloadable ? "kept" : "lost", false));
 });

@@ -1,6 +1,12 @@
 import type { KnownTopic } from "../../connection/core/metadata-cache.ts";
 import type { ViewHeader } from "./view-header.ts";
 
+/**
+ * What has become of a topic's first records. Unless they are "kept", a snapshot is all that is left
+ * of them. They have "expired" if the topic has a retention of its own.
+ */
+export type TopicStart = "kept" | "expired" | "lost";
+
 /** What a starting view knows about itself and the snapshot that it has found. */
 export interface SnapshotInputs {
   readonly header: ViewHeader;
@@ -14,8 +20,7 @@ export interface SnapshotInputs {
   readonly states: "exact" | "changed-by-serde" | "lost-links";
   /** The option `acceptSnapshot`. */
   readonly isAccepted: boolean;
-  /** The topic still has its first records. Otherwise the snapshot is all that is left of them. */
-  readonly canRebuild: boolean;
+  readonly start: TopicStart;
 }
 
 /** Why a snapshot may have other states than the view would fold. */
@@ -28,10 +33,12 @@ export type SnapshotFate =
 
 /**
  * A snapshot of another topic or version is obsolete. Any other that is in doubt is rebuilt if the
- * topic allows it, and is never deleted if it does not.
+ * topic has its first records, and is kept if it has not. One whose states do not load is the
+ * exception: its view is rebuilt at every start, and must not stop once records begin to expire.
  */
 export function snapshotFate(inputs: SnapshotInputs): SnapshotFate {
-  const { header, topic, canRebuild } = inputs;
+  const { header, topic, start } = inputs;
+  const canRebuild = start === "kept";
   const isOfTopic = [topic.topicId, ...topic.formerTopicIds].includes(header.topicId);
   if (!isOfTopic || header.foldVersion !== inputs.foldVersion) return { action: "rebuild" };
   const mismatch = mismatchOf(inputs);
@@ -40,7 +47,9 @@ export function snapshotFate(inputs: SnapshotInputs): SnapshotFate {
     return { action: isInDoubt && canRebuild ? "rebuild" : "resume" };
   }
   if (canRebuild) return { action: "rebuild", mismatch };
-  return { action: inputs.isAccepted ? "resume" : "refuse", mismatch };
+  if (inputs.isAccepted) return { action: "resume", mismatch };
+  const isGivenUp = start === "expired" && mismatch === inputs.states;
+  return { action: isGivenUp ? "rebuild" : "refuse", mismatch };
 }
 
 /** The partitions of which a snapshot has records. */
