@@ -370,6 +370,16 @@ describe("a change that loses something", () => {
   });
 });
 
+it("a file still applies after an operator has added partitions", async () => {
+  const text =
+    "topics: [{ name: grown, partitions: 2 }]\nqueues: [{ name: widened, partitions: 1 }]";
+  await converge(text);
+  for (const name of ["grown", "widened"]) await log.admin().addPartitions(name, 3);
+  expect(await pending(text)).toEqual([]);
+  const limited = await apply("queues: [{ name: widened, partitions: 1, maxRunning: 1 }]");
+  expect(limited.stderr).toContain("one partition, not 3");
+});
+
 describe("a file that cannot be applied", () => {
   beforeAll(() =>
     converge(`
@@ -377,13 +387,14 @@ describe("a file that cannot be applied", () => {
         - { name: indexed, partitions: 2, keyIndex: true }
         - { name: compacted, config: { cleanup.policy: compact } }
         - { name: used, partitions: 1 }
-      queues: [{ name: fixed, unique: key }]
-    `).then(() => log.producer().send({ topic: "used", key: "k", value: "v" })),
+      queues: [{ name: fixed, unique: key }, { name: used }]
+    `)
+      .then(() => log.producer().send({ topic: "used", key: "k", value: "v" }))
+      .then(() => log.admin().deleteQueue("used")),
   );
 
   it.each([
     ["topics: [{ name: indexed, partitons: 3 }]", 'did you mean "partitions"?'],
-    ["topics: [{ name: indexed, partitions: 1 }]", "partitions cannot be removed"],
     ["topics: [{ name: indexed, partitions: 3 }]", "it has a key index"],
     [
       "topics: [{ name: used, partitions: 2, config: { cleanup.policy: compact } }]",

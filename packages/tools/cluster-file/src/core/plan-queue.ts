@@ -18,7 +18,10 @@ export function planQueue(
   planning: Planning,
 ): readonly PlanStep[] {
   const { wanted, found } = queue;
-  const partitions = topic.wanted.partitions?.value ?? topic.found?.partitionCount ?? 1;
+  const partitions = Math.max(
+    topic.wanted.partitions?.value ?? 1,
+    topic.found?.partitionCount ?? 1,
+  );
   if (hasQueueLimit(queue) && partitions > 1 && !hasQueueLimit({ found })) {
     const { line } = wanted.options.get("rate") ?? wanted.options.get("maxRunning") ?? wanted;
     planning.problems.add(

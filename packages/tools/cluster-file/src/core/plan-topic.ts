@@ -122,12 +122,12 @@ function replicaChange({ wanted, found, changes }: ExistingGoal): PlanStep[] {
 function growth(goal: ExistingGoal, { state, problems }: Planning): PlanStep[] {
   const { wanted, found } = goal;
   const { name, partitionCount: before } = found;
-  if (wanted.partitions === undefined || wanted.partitions.value === before) return [];
+  // An operator may have added partitions, which cannot be removed and must stop no deployment.
+  if (wanted.partitions === undefined || wanted.partitions.value <= before) return [];
   const { value: after, line } = wanted.partitions;
   const refuse = (why: string): [] =>
     problems.add(line, `topic ${name} cannot go from ${before} to ${after} partitions: ${why}`) ??
     [];
-  if (after < before) return refuse("partitions cannot be removed");
   const hasIndex = wantsKeyIndex(ownSettings(found));
   if (hasIndex && wantsKeyIndex(goal.settings)) return refuse("it has a key index");
   // The brokers would not notice this, because the topic grows before its settings change.
