@@ -73,6 +73,17 @@ describe("the states of a transform", () => {
     expect(await meter.stored()).toEqual({ "ann.n": 6, "bob.n": 3 });
   });
 
+  it("go on after an operator has changed the cleanup policy of their topic", async () => {
+    const meter = await newMeter();
+    await meter.send("ann", 1);
+    await meter.run();
+    const set = { "cleanup.policy": "compact,delete" };
+    await log.admin().alterConfig(meter.states.topic, { set });
+    await meter.send("ann", 2);
+    await meter.run();
+    expect(await meter.stored()).toEqual({ "ann.n": 3 });
+  });
+
   it("are not changed by a failed or late attempt, or by changing what get has returned", async () => {
     const meter = await newMeter();
     for (const value of ["a", "fails", "late", "dead", "b"]) await meter.send("k", value);

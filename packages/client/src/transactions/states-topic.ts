@@ -67,7 +67,8 @@ export async function openStatesTopic(
     const known = await wholeTopic(cluster, name, signal);
     const { config } = await askForTopic(cluster, name, signal);
     const policy = config.find((entry) => entry.name === "cleanup.policy")?.value;
-    if (policy === "compact" && known.keyIndex === "off") return known;
+    // Only a first run asks for the policy. Later ones fail if states are really gone.
+    if (known.keyIndex === "off" && (policy === "compact" || !(await mayCreate()))) return known;
   } catch (error) {
     if (isLost && CodedError.from(error).code === "UNKNOWN_TOPIC_OR_PARTITION") return undefined;
     throw error;
